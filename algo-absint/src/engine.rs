@@ -90,6 +90,8 @@ pub struct Wanted {
     pub invariants: bool,
     /// The lines at which each pass describes its states.
     pub lines: Option<Lines>,
+    /// The passes that do not run.
+    pub skipped: Vec<Precision>,
 }
 
 /// Runs the passes of abstract interpretation, and publishes their results. It never reports a violation.
@@ -164,6 +166,10 @@ impl AbstractInterpreter {
             }
         }
         while let Some(&precision) = PRECISIONS.get(self.next) {
+            if self.wanted.skipped.contains(&precision) {
+                self.next += 1;
+                continue;
+            }
             match self.run_pass(cx, precision) {
                 // A coarse pass may be slow because it has lost a pointer that the next one keeps.
                 Err(Stop::GaveUp(_)) if precision.detail == Detail::Coarse => self.next += 1,

@@ -18,10 +18,14 @@ const MIN_JOBS: usize = 2;
 /// The maximum number of budget checks by which a job may run ahead of the calling thread.
 const MAX_LEAD: usize = 1024;
 
+/// A job reports its steps at least so often, even if it checks no budget.
+const REPORTING_INTERVAL: Steps = Steps::mega(20);
+
 /// What a job tells the calling thread, with its steps since its last message.
 enum Message {
     Check(Steps),
-    End(Steps),
+    /// Steps that no check follows, since the job has ended or is within a long operation.
+    Work(Steps),
 }
 
 /// The budget of a job on a worker thread, which forwards the job's steps and budget checks to the
@@ -40,6 +44,21 @@ impl Budget for Relay {
     }
 }
 
+/// Makes this thread send the steps on its `watch` periodically, so that the calling thread can pause.
+fn report_periodically(messages: SyncSender<Message>, watch: Rc<Cell<Stopwatch>>) {
+    steps::set_alarm(REPORTING_INTERVAL, move || {
+        _ = messages.send(Message::Work(watch.replace(Stopwatch::start()).elapsed()));
+        report_periodically(messages, watch);
+    });
+}
+
+impl Drop for Relay {
+    /// The alarm has a sender, which would keep the calling thread waiting.
+    fn drop(&mut self) {
+        steps::clear_alarm();
+    }
+}
+
 /// Charges the steps that a job reports in `messages` to this thread, and performs the job's budget
 /// checks.
 fn follow(cx: &Cx, messages: Receiver<Message>) -> Result<(), Stop> {
@@ -49,7 +68,7 @@ fn follow(cx: &Cx, messages: Receiver<Message>) -> Result<(), Stop> {
                 steps::advance(steps);
                 cx.check()?;
             }
-            Message::End(steps) => steps::advance(steps),
+            Message::Work(steps) => steps::advance(steps),
         }
     }
     Ok(())
@@ -101,9 +120,10 @@ impl Threads {
                         messages: messages.clone(),
                         watch: Rc::clone(&watch),
                     };
+                    report_periodically(messages.clone(), Rc::clone(&watch));
                     *result = work(&Cx::new(Box::new(relay), Default::default()), job);
                     // The calling thread no longer listens if it has been stopped.
-                    _ = messages.send(Message::End(watch.get().elapsed()));
+                    _ = messages.send(Message::Work(watch.get().elapsed()));
                 });
             }
             Vec::from_iter(receivers.into_iter().map(|messages| follow(cx, messages)))

@@ -174,7 +174,7 @@ pub(crate) struct Args {
     #[arg(long, value_name = "TIME", help_heading = "Analysis and limits")]
     pub(crate) timelimit: Option<String>,
     /// Limit on the work of the analysis, such as 20G; 1G steps take about a second. Unlike a time limit,
-    /// it gives the same results on every machine, under any load and with any number of cores.
+    /// it gives the same results on every machine and under any load, if --cores is given too.
     #[arg(long, value_name = "STEPS", help_heading = "Analysis and limits")]
     pub(crate) steplimit: Option<String>,
     /// Memory limit, such as 4GB; 0 for none. By default 80 % of the available memory.
@@ -242,8 +242,8 @@ pub(crate) struct Args {
     /// invariants that would close them.
     #[arg(long, help_heading = "Diagnosis")]
     pub(crate) explain_unknown: bool,
-    /// The CPU time in which --explain-unknown tries candidate invariants, in addition to --timelimit.
-    /// By default, they get up to 20s of what that limit leaves.
+    /// The CPU time in which --explain-unknown tries candidate invariants, in addition to --timelimit
+    /// and --steplimit. By default, they get up to 20s of what those limits leave.
     #[arg(long, value_name = "TIME", value_parser = parse_time, requires = "explain_unknown")]
     #[arg(help_heading = "Diagnosis")]
     pub(crate) suggest_for: Option<Duration>,

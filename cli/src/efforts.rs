@@ -2,8 +2,10 @@
 //! The steps of each pass and each engine, and the checks that they have decided.
 
 use std::collections::BTreeMap;
+use std::time::Duration;
 
 use cpa_core::{CheckId, Statistics};
+use itertools::Itertools;
 use steps::Steps;
 use verifier::Work;
 
@@ -13,6 +15,7 @@ struct Effort {
     stage: String,
     pass: Option<&'static str>,
     steps: Steps,
+    cpu_time: Duration,
     has_pass_ended: bool,
 }
 
@@ -22,8 +25,10 @@ pub(crate) struct Efforts {
     all: Vec<Effort>,
     /// The index of the pass or stage that ran last.
     current: Option<usize>,
-    /// For each check, the index of the pass or stage that first decided the check.
+    /// For each check, the index of the pass or stage that decided the check.
     deciders: BTreeMap<CheckId, usize>,
+    /// For each stage, the CPU time of the work that it has not reported yet.
+    unreported_time: BTreeMap<String, Duration>,
 }
 
 impl Efforts {
@@ -32,18 +37,28 @@ impl Efforts {
         let index = self.all.iter().position(is_same).unwrap_or(self.all.len());
         if index == self.all.len() {
             let (stage, pass) = (work.stage.to_owned(), work.pass);
-            self.all.push(Effort { stage, pass, steps: Steps::ZERO, has_pass_ended: false });
+            self.all.push(Effort {
+                stage,
+                pass,
+                steps: Steps::ZERO,
+                cpu_time: Duration::ZERO,
+                has_pass_ended: false,
+            });
         }
         self.all[index].steps += work.steps;
         self.all[index].has_pass_ended |= work.ends_pass;
+        self.all[index].cpu_time += self.unreported_time.remove(work.stage).unwrap_or_default();
         self.current = Some(index);
     }
 
-    /// Credits the decision of `check` to the pass or stage that ran last, unless the check is
-    /// already credited.
+    pub(crate) fn charge(&mut self, stage: &str, time: Duration) {
+        *self.unreported_time.entry(stage.into()).or_default() += time;
+    }
+
+    /// Credits the decision of `check` to the pass or stage that ran last.
     pub(crate) fn credit(&mut self, check: CheckId) {
         if let Some(current) = self.current {
-            self.deciders.entry(check).or_insert(current);
+            self.deciders.insert(check, current);
         }
     }
 
@@ -62,27 +77,35 @@ impl Efforts {
         self.all.iter().map(|effort| effort.steps).sum()
     }
 
-    /// A line of statistics for each pass or stage. Only the checks that are still `decided` count,
-    /// since a proof may be withdrawn.
+    /// Two lines of statistics for each stage and for each pass: its steps and checks, and its CPU time.
+    /// Only the checks that are still `decided` count, since a proof may be withdrawn.
     pub(crate) fn statistics(&self, decided: impl Iterator<Item = CheckId>) -> Statistics {
-        let mut counts = vec![0_usize; self.all.len()];
-        for check in decided {
-            if let Some(&index) = self.deciders.get(&check) {
-                counts[index] += 1;
+        let counts = decided.filter_map(|check| self.deciders.get(&check).copied()).counts();
+        let checks = |count: usize| {
+            format!("{count} {} decided", if count == 1 { "check" } else { "checks" })
+        };
+        let (mut earnings, mut times) = (Statistics::default(), Statistics::default());
+        for stage in self.all.iter().map(|effort| &effort.stage).unique() {
+            let (mut all_steps, mut all_time, mut all_checks) = (Steps::ZERO, Duration::ZERO, 0);
+            for (index, effort) in self.all.iter().enumerate().filter(|(_, it)| it.stage == *stage)
+            {
+                let (steps, count) = (effort.steps, counts.get(&index).copied().unwrap_or(0));
+                all_steps += steps;
+                all_time += effort.cpu_time;
+                all_checks += count;
+                if let Some(pass) = effort.pass {
+                    let ending = if effort.has_pass_ended { "ended" } else { "did not end" };
+                    let text = format!("{steps:.1} steps, {ending}, {}", checks(count));
+                    earnings = earnings.with(format!("Pass {pass}"), text);
+                    times = times.with(format!("Time for pass {pass}"), effort.cpu_time);
+                }
+            }
+            let text = format!("{all_steps:.1} steps, {}", checks(all_checks));
+            earnings = earnings.with(format!("Engine {stage}"), text);
+            if !all_time.is_zero() {
+                times = times.with(format!("Time for engine {stage}"), all_time);
             }
         }
-        let mut statistics = Statistics::default();
-        for (Effort { stage, pass, steps, has_pass_ended }, count) in self.all.iter().zip(counts) {
-            let decided =
-                format!("{count} {} decided", if count == 1 { "check" } else { "checks" });
-            statistics = if let Some(pass) = pass {
-                let ending = if *has_pass_ended { "ended" } else { "did not end" };
-                let text = format!("{steps:.1} steps, {ending}, {decided}");
-                statistics.with(format!("Pass {pass}"), text)
-            } else {
-                statistics.with(format!("Engine {stage}"), format!("{steps:.1} steps, {decided}"))
-            };
-        }
-        statistics.with("Total steps of passes and engines", self.steps())
+        earnings.with("Total steps of passes and engines", self.steps()).and(times)
     }
 }

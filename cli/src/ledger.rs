@@ -86,6 +86,9 @@ pub(crate) struct Ledger {
     pub(crate) outlook: Outlook,
     pub(crate) facts: Facts,
     pub(crate) efforts: Efforts,
+    /// The steps that count towards the step limit. Unlike the efforts, they include the searches for
+    /// dead code, and the stages that follow the result.
+    pub(crate) steps: steps::Steps,
     /// Whether the findings will be compared with those of another run. Identifying them takes longer
     /// than all other output.
     pub(crate) identifies_findings: bool,
@@ -136,6 +139,7 @@ impl Ledger {
             outlook: Outlook::default(),
             facts: Facts::default(),
             efforts: Efforts::default(),
+            steps: steps::Steps::ZERO,
             violations: 0,
             is_closed: false,
         }
@@ -155,9 +159,6 @@ impl Ledger {
         for (outcome, checks) in &outcomes.chunk_by(|&(_, outcome)| outcome) {
             let shared = Arc::new(outcome.clone());
             for (id, _) in checks {
-                if !is_open(outcome) {
-                    self.efforts.credit(id);
-                }
                 let old = self.outcomes.insert(id, shared.clone());
                 if let Verdict::False(run) = outcome.verdict()
                     && old.as_deref().is_some_and(is_open)

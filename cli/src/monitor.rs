@@ -134,11 +134,17 @@ impl Observer for Monitor {
         self.account(|timeline| timeline.begin(Phase::Verifier(activity)));
     }
 
+    fn settled(&self, checks: &[&Check]) {
+        self.record(|ledger| checks.iter().for_each(|check| ledger.efforts.credit(check.id)));
+    }
+
     fn worked(&self, work: &Work<'_>) {
+        self.ledger().iter_mut().for_each(|ledger| ledger.steps += work.steps);
         self.record(|ledger| ledger.efforts.add(work));
     }
 
     fn charged(&self, stage: &str, time: Duration) {
+        self.record(|ledger| ledger.efforts.charge(stage, time));
         self.account(|timeline| timeline.charge_stage(stage, time));
     }
 

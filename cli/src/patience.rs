@@ -73,9 +73,7 @@ impl Patience {
             || config.time_wall.is_some()
             || config.steps.is_some();
         // Experiments and the proofs of a project get their limits from outside.
-        let is_supervised = config.schedule.as_deref() != Some("default")
-            || args.input.spec.is_some()
-            || args.describe;
+        let is_supervised = config.schedule.is_none() || args.input.spec.is_some() || args.describe;
         // Cancelling the analysis would also cancel the searches that follow it.
         let has_later_searches =
             args.self_check || Mark::Cover.points(ledger.loaded.checked()).next().is_some();

@@ -81,7 +81,7 @@ impl Session {
             let missing = "--dump queries requires --output-path".to_owned();
             query_directory = Some(args.output_path.clone().ok_or(missing)?);
         }
-        let samples = Samples::read(args, &config)?;
+        let samples = Samples::read(args)?;
         let mut args = output::with_default_paths(args);
         let named = args.programs.clone();
         let witness =
@@ -206,7 +206,7 @@ impl Session {
                 return Ok(ControlFlow::Break(entry.write(path)?));
             }
             let caller = entry.caller();
-            let is_tested = self.samples.applies(args, entry.options(), caller)?;
+            let is_tested = self.samples.applies(args, config, entry.options(), caller)?;
             let mut types = None;
             let lowered = entry.load(kept, is_tested, |linkable| {
                 if args.state_at.is_some() || !args.states_of.is_empty() {
@@ -339,14 +339,15 @@ impl Session {
     pub(crate) fn close_ledger(&self, verification: Option<&mut Verification>) -> Option<Ledger> {
         let mut ledger = self.monitor.ledger();
         let ledger = ledger.as_mut().filter(|ledger| !ledger.is_closed)?;
-        if let Some(Verification { checks, dead, reachable, alarms, facts, campaign, .. }) =
-            verification
+        if let Some(Verification {
+            checks, dead, reachable, alarms, facts, campaign, steps, ..
+        }) = verification
         {
             ledger.record(checks.iter().map(|(&id, outcome)| (id, outcome)));
             ledger.dead = std::mem::take(dead);
             ledger.reachable = reachable.take();
             ledger.alarms = std::mem::take(alarms);
-            ledger.facts = facts.clone();
+            (ledger.facts, ledger.steps) = (facts.clone(), *steps);
             ledger.campaign = std::mem::take(campaign);
         }
         if self.cancel.is_cancelled() || self.limit_reached.get().is_some() {
@@ -449,9 +450,7 @@ impl Session {
         verifier.finds_dead_code = shows_proofs && verifier.until == Until::AllDecided;
         let mut verification = verifier.verify(loaded, &checks, &self.cancel)?;
         let Some(ledger) = self.close_ledger(Some(&mut verification)) else { return Ok(None) };
-        let log = verification.searches.iter().flat_map(|search| search.log.clone()).collect();
-        let reply =
-            self.conclude(&ledger, Some(SearchReport { log, ..verification.into_decisive() }))?;
+        let reply = self.conclude(&ledger, Some(verification.into_decisive()))?;
         if cfg!(debug_assertions) {
             // Building the program asserts that the list of checks is complete.
             loaded.program();
@@ -541,7 +540,7 @@ impl Session {
             summary.notes.push(format!(
                 "the self-check accepted {passes} of the passes of abstract interpretation: {invariants} invariants and summaries, and {states} states of {runs} runs"
             ));
-            if Schedule::of(config)?.stages.iter().any(|stage| stage.config.explores_module()) {
+            if Schedule::of(config)?.engines.iter().any(|stage| stage.config.explores_module()) {
                 summary.notes.push(
                     "the self-check does not test the proofs of the presets memory and memory-bam; it tests the same domain with --preset absint".into(),
                 );
@@ -681,6 +680,7 @@ impl Session {
         }
         let decided = ledger.decided().map(|check| check.id);
         all.and(ledger.efforts.statistics(decided))
+            .with("Total steps of the analysis", ledger.steps)
             .with("Total CPU time for cpa-verify", self.limits.cpu_time())
             .with("Memory of the process", Metric::Bytes(memory_used().unwrap_or(0)))
     }

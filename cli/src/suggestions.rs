@@ -16,19 +16,18 @@ mod variant;
 use std::cell::LazyCell;
 use std::cmp::Reverse;
 use std::sync::Arc;
-use std::sync::mpsc::{self, RecvTimeoutError, Sender};
+use std::sync::mpsc::{self, Sender};
 use std::thread;
 use std::time::Duration;
 
 use c_sema::SemanticModel;
 use cfa::Span;
 use cfa_c::link::Kept;
-use cpa_core::{CancelToken, Check, Reason, Stop, Verdict};
+use cpa_core::{CancelToken, Check, Cx, Reason, Stop, Verdict};
 use itertools::Itertools;
 use report::source::SourceMap;
 use report::summary::Summary;
-use verifier::resources::stack_size;
-use verifier::{AlarmCause, Config, Verifier};
+use verifier::{AlarmCause, Config, Error};
 
 use self::candidates::{Candidate, Guesser};
 use self::search::{Group, Line, Search};
@@ -81,7 +80,7 @@ pub(crate) fn add(
         };
         has_time && !is_interrupted()
     };
-    let (mut groups, mut remarks) = (Vec::new(), Vec::new());
+    let (mut groups, mut remarks, steps_before) = (Vec::new(), Vec::new(), ledger.steps);
     for message in search_while(session, ledger, open, may_go_on) {
         match message {
             Message::Remark(text) => remarks.push(text),
@@ -96,6 +95,10 @@ pub(crate) fn add(
     summary.advice.extend(groups.iter().map(|group| describe(&sources, group)));
     if !groups.is_empty() {
         summary.advice.push("Try: asserting a candidate that you believe; none is proved".into());
+    }
+    if let Some(ledger) = session.monitor.ledger().as_ref().filter(|_| session.args.stats) {
+        let steps = ledger.steps.saturating_sub(steps_before);
+        summary.statistics.push(("Steps for candidate invariants".into(), steps.to_string()));
     }
     summary.times.push(("candidate invariants".into(), limits.cpu_time().saturating_sub(start)));
 }
@@ -131,46 +134,53 @@ fn lacks_invariant(ledger: &Ledger, check: &Check) -> bool {
     }
 }
 
-/// Runs the search on a thread of its own, which is abandoned as soon as `may_go_on` is false.
+/// Runs the search as a stage, which is cancelled as soon as `may_go_on` is false. Without
+/// `--suggest-for`, the stage has the steps that the analysis has left of the step limit.
 fn search_while(
     session: &Arc<Session>,
     ledger: Ledger,
     open: Vec<(Line, Check)>,
     may_go_on: impl Fn() -> bool,
 ) -> Vec<Message> {
-    let out_of_time = Message::Remark("the time ran out (--suggest-for 1min gives more)".into());
-    if !may_go_on() {
-        return vec![out_of_time];
-    }
+    let mut verifier = session.verifier();
+    let limit = verifier.config.steps.filter(|_| session.args.suggest_for.is_none());
+    let steps = limit.map(|limit| limit.saturating_sub(ledger.steps));
+    verifier.config = Config { time_cpu: None, time_wall: None, steps, ..verifier.config };
     let (sender, receiver) = mpsc::channel();
-    let (session, cancel) = (Arc::clone(session), CancelToken::new());
-    let token = cancel.clone();
-    let run = move || {
-        let config = Config { time_cpu: None, time_wall: None, ..session.verifier().config };
-        let verifier = Verifier::new(config);
-        Trials { session: &session, ledger: &ledger, open: &open, verifier, cancel: &token }
-            .run(&sender)
-    };
     let failed = |why: String| Message::Remark(format!("the trials have stopped: {why}"));
-    let thread = match thread::Builder::new().stack_size(stack_size(1)).spawn(run) {
-        Ok(thread) => thread,
-        Err(error) => return vec![failed(error.to_string())],
-    };
-    let mut messages = Vec::new();
-    while may_go_on() {
-        match receiver.recv_timeout(TICK) {
-            Ok(message) => messages.push(message),
-            Err(RecvTimeoutError::Timeout) => {}
-            Err(RecvTimeoutError::Disconnected) => {
-                let ended = thread.join().unwrap_or(Err(verifier::Error::Panic.into()));
-                messages.extend(ended.err().map(|failure| failed(failure.to_string())));
-                return messages;
-            }
+    let (session, loaded, cancel) =
+        (Arc::clone(session), ledger.loaded.clone(), CancelToken::new());
+    let trials = move |cx: &Cx| {
+        let result = Trials { session: &session, ledger: &ledger, open: &open, cx }.run(&sender);
+        if let (Err(failure), Ok(())) = (result, cx.check()) {
+            _ = sender.send(failed(failure.to_string()));
         }
-    }
-    cancel.cancel();
-    messages.push(out_of_time);
-    messages
+    };
+    let watch = || {
+        if !may_go_on() {
+            cancel.cancel();
+        }
+    };
+    watch();
+    let ended = thread::scope(|scope| {
+        let stage = || verifier.suggest(&loaded, &cancel, trials);
+        let stage = thread::Builder::new().spawn_scoped(scope, stage).map_err(Error::Thread)?;
+        while !stage.is_finished() {
+            thread::sleep(TICK);
+            watch();
+        }
+        stage.join().unwrap_or(Err(Error::Panic))
+    });
+    let ran_out =
+        |what| Message::Remark(format!("the {what} ran out (--suggest-for 1min gives more)"));
+    let last = match ended {
+        Ok(None) => None,
+        Ok(Some(Stop::Cancelled)) => Some(ran_out("time")),
+        Ok(Some(Stop::StepLimit)) => Some(ran_out("steps")),
+        Ok(Some(limit)) => Some(failed(limit.to_string())),
+        Err(error) => Some(failed(error.to_string())),
+    };
+    receiver.try_iter().chain(last).collect()
 }
 
 fn describe(sources: &SourceMap<'_>, Group { candidates, closed, .. }: &Group) -> String {
@@ -195,14 +205,17 @@ struct Trials<'a> {
     session: &'a Session,
     ledger: &'a Ledger,
     open: &'a [(Line, Check)],
-    verifier: Verifier,
-    cancel: &'a CancelToken,
+    cx: &'a Cx,
 }
 
 impl Trials<'_> {
     fn run(&self, messages: &Sender<Message>) -> Result<(), Failure> {
-        // Sending fails only if the time is over.
-        let send = |message| _ = messages.send(message);
+        let send = |message| {
+            // A trial that was cut off has not seen all runs.
+            if self.cx.check().is_ok() {
+                _ = messages.send(message);
+            }
+        };
         let candidates = self.guess()?;
         if candidates.is_empty() {
             return Ok(());

@@ -19,6 +19,7 @@ use algo_campaign::Plan;
 use cfa::{Allocation, Options};
 use cfa_c::Executable;
 use test_case::{Bytes, Entry, EntryKind, Part, TestCase, dictionary};
+use verifier::schedule::{Kind, Schedule};
 use verifier::{Config, Testing};
 
 use crate::Failure;
@@ -84,8 +85,8 @@ impl TestArgs {
 pub(crate) struct Samples {
     /// The option that asks for test cases, if one does.
     requested_by: Option<&'static str>,
-    /// Whether the program is run on test cases if that is possible.
-    is_wanted: bool,
+    /// Whether an option switches off the campaign of the schedule, unless another asks for test cases.
+    is_declined: bool,
     /// The sample commands, which correspond to the leading elements of `cases`. The remaining test
     /// cases come from the corpus.
     commands: Vec<String>,
@@ -99,16 +100,14 @@ pub(crate) struct Samples {
 
 impl Samples {
     /// Reads the files that the arguments name.
-    pub(crate) fn read(args: &Args, config: &Config) -> Result<Self, Failure> {
+    pub(crate) fn read(args: &Args) -> Result<Self, Failure> {
         let requested_by = args.tests.first_given();
         // Witnesses and harnesses describe paths, and an unwinding bound says which executions are of interest.
         let asks_for_paths =
             args.witness.is_some() || args.harness.is_some() || args.input.unwind.is_some();
-        let is_default = config.schedule.as_deref() == Some("default");
         let mut samples = Self {
             requested_by,
-            is_wanted: requested_by.is_some()
-                || is_default && !asks_for_paths && !args.tests.no_test_cases,
+            is_declined: asks_for_paths || args.tests.no_test_cases,
             commands: Vec::new(),
             cases: Vec::new(),
             template: (TestCase::default(), Part::Input),
@@ -200,6 +199,7 @@ impl Samples {
     pub(crate) fn applies(
         &self,
         args: &Args,
+        config: &Config,
         options: &Options,
         caller: Caller,
     ) -> Result<bool, Failure> {
@@ -208,7 +208,8 @@ impl Samples {
             None if caller == Caller::Fuzzer && !self.commands.is_empty() => Err(Failure::Usage(
                 "a fuzz target has no command line; give its inputs with --corpus DIR".into(),
             )),
-            None => Ok(self.is_wanted),
+            None if self.requested_by.is_some() => Ok(true),
+            None => Ok(!self.is_declined && Schedule::of(config)?.has(Kind::Campaign)),
         }
     }
 

@@ -16,7 +16,7 @@ use itertools::Itertools;
 use steps::Steps;
 
 use crate::paths::{Labels, Paths};
-use crate::search::Run;
+use crate::run::Run;
 use crate::unsequenced::hiding_checks;
 use crate::vacuity::goal_kind;
 use crate::{AlarmCause, DeadCode, Error, Until, Verifier};

@@ -1,48 +1,42 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The turns of the search for test cases, and what its findings mean for the checks.
+//! The stage that searches for test cases, and what its findings mean for the checks.
 //!
-//! The samples run before anything else. After that, the campaign gets a turn before each turn of the
-//! opening and before each epoch. Its steps stay in proportion to the steps of all other analyses, and it hands a
-//! turn back early if it has stalled.
-//!
-//! A user who gives samples asks for bugs, so the campaign then keeps ahead of the other analyses. Without
-//! samples it delays no pass by more than a short first turn, since a pass proves nothing until it ends.
+//! The first [worker] runs the user's samples. Further workers join it, up to one for each core. They
+//! divide the share of the stage, so more workers take no steps from the proofs. A worker reports a
+//! [`Batch`] after a fixed number of steps, and then receives what the others have discovered.
+
+mod worker;
 
 use std::collections::{BTreeMap, BTreeSet, HashSet};
 use std::sync::Arc;
+use std::sync::mpsc::{self, Sender};
 
-use algo_campaign::{Campaign, Finding, Plan, Report};
+use algo_campaign::{Finding, Plan, Report};
 use cfa::{Fault, Span};
 use cfa_vm::{Failure, FailureKind};
-use cpa_core::{Assurance, Check, CheckId, CheckKind, Counterexample, Cx, Outcome, Verdict};
-use steps::{Steps, Stopwatch};
+use cpa_core::{
+    Assurance, Check, CheckId, CheckKind, Convergence, Counterexample, Cx, Outcome, Verdict,
+};
+use steps::Steps;
 
+pub(crate) use self::worker::Batch;
+use self::worker::{Focus, Message};
 use crate::attribution::{check_of, is_about_argument, is_exact, is_within};
 use crate::decisions::under_assumptions;
-use crate::resources::thread_time;
-use crate::search::{Run, is_limitation};
-use crate::{Activity, Error, SearchReport, Work};
+use crate::queue::{Event, JobId};
+use crate::run::Run;
+use crate::schedule::Kind;
+use crate::search::is_limitation;
+use crate::{Error, SearchReport};
 
-/// The name under which the campaign appears among the stages.
-const STAGE: &str = "fuzzing";
-/// The campaign gets this part of the steps of the other analyses. With samples it gets as many as they do.
-/// A step of the campaign takes two to three times as long as a step of a pass.
-const SHARE_WITHOUT_SAMPLES: f64 = 0.2;
-/// The steps that it gets beyond its share before a search, whose counterexamples are no test cases.
-const HEAD_START: Steps = Steps::giga(1);
-/// The steps that the campaign gets beyond its share if there are samples.
-const HEAD_START_WITH_SAMPLES: Steps = Steps::giga(3);
-/// Without samples, the campaign gets a turn before passes only until it has had these steps.
-const STEPS_BEFORE_PASSES: Steps = Steps::mega(250);
-/// The minimum number of steps for which the campaign takes a turn.
-const SHORTEST_TURN: Steps = Steps::mega(50);
-/// A stalled campaign continues for the steps of its turn divided by this number. If all other
-/// analyses have used fewer steps than the turn has, their steps are divided instead.
-const PATIENCE_PART: u32 = 2;
-/// The steps without progress after which a stalled campaign ends its last turn.
+/// A further worker starts each time that the campaign has taken so many steps. Each compiles the
+/// program, which a short campaign would not repay.
+const STEPS_PER_WORKER: Steps = Steps::mega(300);
+/// The campaign has stalled once its steps have grown by this factor since a run last covered a new
+/// block or failed a new check.
+const STALLING_FACTOR: u32 = 3;
+/// The steps without progress after which a stalled campaign ends, if no other stage has work.
 const LAST_PATIENCE: Steps = Steps::mega(300);
-/// A program without input is run only if the other analyses have not decided it in these steps.
-const DELAY_WITHOUT_INPUT: Steps = Steps::giga(2);
 /// The percentage by which the number of checks that the campaign aims at must shrink before the
 /// program is recompiled with fewer guards.
 const REFOCUS_PERCENTAGE: usize = 10;
@@ -73,88 +67,123 @@ pub struct CampaignResults {
     pub report: Option<Arc<Report>>,
 }
 
-/// The state of fuzzing within a verification run: the campaign, once started, and its results.
+/// The state of the campaign within a run.
 #[derive(Default)]
 pub(crate) struct Tests {
-    /// The campaign; `None` until its first turn, and if the program cannot be started.
-    campaign: Option<Campaign>,
-    /// The limits of the whole run, kept here until the campaign starts.
-    limits: Option<Cx>,
+    /// The channel to each worker that has started.
+    workers: Vec<Sender<Message>>,
+    /// For each possible worker, the messages that it gets at its start or at the end of its next batch.
+    unsent: Vec<Vec<Message>>,
     /// The number of checks that the campaign has aimed at since the program was last compiled.
     aimed_at: Option<usize>,
+    /// Whether the campaign alone is no reason to continue the run.
+    pub(crate) has_given_up: bool,
     results: CampaignResults,
 }
 
+impl Tests {
+    /// A campaign that has not started. One worker suffices for a program that takes no input.
+    pub(crate) fn new(takes_input: bool, cores: usize) -> Self {
+        let unsent = vec![Vec::new(); if takes_input { cores } else { 1 }];
+        Self {
+            unsent,
+            results: CampaignResults { takes_input, ..Default::default() },
+            ..Self::default()
+        }
+    }
+
+    /// Sends a worker its messages. The worker must be paused, so that their arrival does not depend on timing.
+    fn deliver(&mut self, worker: usize) {
+        for message in self.unsent[worker].drain(..) {
+            // A worker that has ended needs none.
+            _ = self.workers[worker].send(message);
+        }
+    }
+}
+
 impl<'a> Run<'a> {
-    /// Prepares the campaign. If the user has given samples, starts the campaign and runs them,
-    /// without fuzzing yet.
-    pub(crate) fn run_samples(&mut self, cx: &Cx) {
-        let Some(testing) = &self.verifier.testing else { return };
-        self.campaign.results.takes_input = testing.plan.takes_input();
-        self.campaign.limits = Some(cx.share(Steps::MAX));
-        if !testing.plan.samples.is_empty() {
-            self.take_turn(cx, None);
-        }
+    /// Whether a check lacks a test case, or the user wants coverage or the runs of the samples.
+    pub(crate) fn has_work_for_campaign(&self) -> bool {
+        let Some(testing) = &self.verifier.testing else { return false };
+        let awaits_samples =
+            !testing.plan.samples.is_empty() && self.campaign.results.report.is_none();
+        awaits_samples || testing.is_coverage_wanted || self.wants_test_cases()
     }
 
-    /// Gives the campaign its turn before passes of abstract interpretation.
-    pub(crate) fn fuzz_before_passes(&mut self, cx: &Cx) {
-        self.catch_up(cx, |others| (others / 2).min(STEPS_BEFORE_PASSES));
-    }
-
-    /// Gives the campaign its turn before a search.
-    pub(crate) fn fuzz_before_search(&mut self, cx: &Cx) {
-        self.catch_up(cx, |others| others.mul_f64(SHARE_WITHOUT_SAMPLES) + HEAD_START);
-    }
-
-    /// Spends the remaining steps of `cx` on fuzzing. Used when they are too few to set up a search
-    /// by the portfolio.
-    pub(crate) fn fuzz_in_place_of_search(&mut self, cx: &Cx) {
-        let steps = cx.left_of_share().unwrap_or(Steps::MAX);
-        self.take_turn(cx, Some(steps / PATIENCE_PART));
-    }
-
-    /// Goes on until the campaign has stalled, after all other analyses have ended.
-    pub(crate) fn fuzz_to_the_end(&mut self, cx: &Cx) {
-        let Some(testing) = &self.verifier.testing else { return };
-        if self.wants_test_cases() || testing.is_coverage_wanted && !self.is_refuted() {
-            self.take_turn(cx, Some(LAST_PATIENCE));
-        }
-    }
-
-    /// Whether the campaign will want further turns.
-    pub(crate) fn is_campaign_alive(&self) -> bool {
-        let Tests { campaign, results, .. } = &self.campaign;
-        results.takes_input && campaign.is_some() && self.wants_test_cases()
-    }
-
-    /// Whether the campaign wants further turns and still covers new code.
+    /// Whether the campaign has work and still covers new code.
     pub(crate) fn is_campaign_progressing(&self) -> bool {
-        self.campaign.campaign.as_ref().is_some_and(|it| !it.has_stalled())
-            && self.is_campaign_alive()
+        self.campaign.results.takes_input
+            && self.queue.next_job(Kind::Campaign).is_some()
+            && !self.has_campaign_stalled()
+            && self.wants_test_cases()
     }
 
-    /// Lets the campaign run until it has had its share. `share_without_samples` computes the share from the
-    /// steps of the other analyses.
-    fn catch_up(&mut self, cx: &Cx, share_without_samples: fn(Steps) -> Steps) {
-        let Some(testing) = &self.verifier.testing else { return };
-        let own = self.campaign.campaign.as_ref().map_or(Steps::ZERO, Campaign::steps);
-        let others = cx.steps().saturating_sub(own);
-        let share = if testing.plan.samples.is_empty() {
-            share_without_samples(others)
-        } else {
-            others + HEAD_START_WITH_SAMPLES
+    fn has_campaign_stalled(&self) -> bool {
+        let account = &self.queue[Kind::Campaign].account;
+        self.campaign.results.report.is_some()
+            && account.steps >= account.steps_at_reward * STALLING_FACTOR
+    }
+
+    /// Starts the next worker, if one is due.
+    pub(crate) fn start_campaign_worker(&mut self, cx: &Cx) -> Result<(), Error> {
+        let Tests { workers, unsent, results, .. } = &self.campaign;
+        let index = workers.len();
+        let may_join = results.report.is_some()
+            && index < unsent.len()
+            && self.queue.next_job(Kind::Campaign).is_some()
+            && self.queue[Kind::Campaign].account.steps >= STEPS_PER_WORKER * index as u32;
+        let Some(testing) = self.verifier.testing.clone().filter(|_| index == 0 || may_join) else {
+            return Ok(());
         };
-        let steps = share.saturating_sub(own);
-        let is_due = self.campaign.results.takes_input || others >= DELAY_WITHOUT_INPUT;
-        if is_due && steps >= SHORTEST_TURN && self.wants_test_cases() {
-            let patience = steps.min(others.max(SHORTEST_TURN)) / PATIENCE_PART;
-            self.take_turn(&cx.share(steps), Some(patience));
+        let (sender, messages) = mpsc::channel();
+        self.campaign.workers.push(sender);
+        self.campaign.deliver(index);
+        let id = self.queue.add_job(Kind::Campaign);
+        // The samples that have run are reported even if a later one is cut off.
+        self.queue[id].has_partial_results = index == 0;
+        self.queue.start(cx, id, move |job| {
+            worker::fuzz(job, &testing.plan, index, &messages);
+            Ok(Default::default())
+        })
+    }
+
+    pub(crate) fn commit_campaign(&mut self, job: JobId, event: Event) -> Result<(), Error> {
+        let Event::Tested(batch) = event else { return event.into_result() };
+        let Batch { findings, discoveries, report } = *batch;
+        // From now on, running ahead is worth more than a finding that is cut off in its minimisation.
+        self.queue[job].has_partial_results = self.queue.cores == 1;
+        if discoveries.is_progress {
+            self.queue[Kind::Campaign].account.reward();
         }
+        let discoveries = Arc::new(discoveries);
+        for (worker, unsent) in self.campaign.unsent.iter_mut().enumerate() {
+            if worker != job.index {
+                unsent.push(Message::Discoveries(Arc::clone(&discoveries)));
+            }
+        }
+        findings.into_iter().for_each(|finding| self.accept(finding));
+        if let Some(report) = report {
+            self.campaign.results.report = Some(report.into());
+            self.verifier.observer.tested(&self.campaign.results);
+        }
+        self.refocus();
+        self.campaign.deliver(job.index);
+
+        let has_stalled = self.has_campaign_stalled();
+        let convergence = if has_stalled { Convergence::Diverging } else { Convergence::Unknown };
+        let entry = &mut self.queue[Kind::Campaign];
+        entry.account.expect(convergence);
+        self.campaign.has_given_up =
+            has_stalled && entry.account.fruitless_steps() >= LAST_PATIENCE;
+        // Later stages wait for a stage without time slices.
+        entry.account.has_ended |= self.campaign.has_given_up && entry.stage.time_slice.is_none();
+        self.outlook.is_coverage_growing = self.campaign.results.takes_input && !has_stalled;
+        self.update_outlook();
+        Ok(())
     }
 
     fn wants_test_cases(&self) -> bool {
-        !self.is_refuted() && self.decisions.checks.iter().any(|check| self.lacks_test_case(check))
+        self.decisions.checks.iter().any(|check| self.lacks_test_case(check))
     }
 
     /// Whether the campaign should still aim at `check`. That holds if the check is unknown, or if
@@ -172,55 +201,11 @@ impl<'a> Run<'a> {
         }
     }
 
-    /// Starts the campaign if necessary. If `patience` is given, then fuzzes until `cx` ends or the
-    /// campaign has stalled and made no progress for that many steps.
-    fn take_turn(&mut self, cx: &Cx, patience: Option<Steps>) {
-        let Some(testing) = self.verifier.testing.as_ref().filter(|_| cx.check().is_ok()) else {
-            return;
-        };
-        let observer = &self.verifier.observer;
-        observer.begins(Activity::Search);
-        let (start, mut watch) = (thread_time(), Stopwatch::start());
-        if let Some(limits) = self.campaign.limits.take() {
-            match Campaign::new(&limits, &testing.plan) {
-                Ok(campaign) => self.campaign.campaign = Some(campaign),
-                Err(ending) => {
-                    let report = Report { obstacle: Some((ending, 0)), ..Report::default() };
-                    self.campaign.results.report = Some(report.into());
-                    observer.tested(&self.campaign.results);
-                }
-            }
-        }
-        let Some(mut campaign) = self.campaign.campaign.take() else { return };
-        let mut findings = campaign.take_findings();
-        loop {
-            if let Some(patience) = patience.filter(|_| findings.is_empty()) {
-                self.refocus(&mut campaign);
-                campaign.fuzz(cx, patience);
-                findings = campaign.take_findings();
-            }
-            let steps = std::mem::replace(&mut watch, Stopwatch::start()).elapsed();
-            observer.worked(&Work { stage: STAGE, pass: None, steps, ends_pass: false });
-            let is_over = findings.is_empty() || patience.is_none();
-            findings.drain(..).for_each(|finding| self.accept(finding));
-            if is_over || !self.wants_test_cases() {
-                break;
-            }
-        }
-        self.campaign.results.report = Some(campaign.report().into());
-        observer.tested(&self.campaign.results);
-        observer.charged(STAGE, thread_time() - start);
-        self.outlook.is_coverage_growing =
-            self.campaign.results.takes_input && !campaign.has_stalled();
-        self.campaign.campaign = Some(campaign);
-        self.update_outlook();
-    }
-
     /// Tells the campaign which checks are left, if they have become noticeably fewer.
-    fn refocus(&mut self, campaign: &mut Campaign) {
+    fn refocus(&mut self) {
         let checks = self.decisions.checks;
         let open = Vec::from_iter(checks.iter().filter(|check| self.lacks_test_case(check)));
-        let is_current = |known: usize| open.len() * 100 > known * (100 - REFOCUS_PERCENTAGE);
+        let is_current = |known: usize| open.len() * 100 >= known * (100 - REFOCUS_PERCENTAGE);
         if self.campaign.aimed_at.is_some_and(is_current) {
             return;
         }
@@ -242,8 +227,12 @@ impl<'a> Run<'a> {
                     _ => None,
                 },
             ));
-        let spans = open.iter().map(|check| check.span).collect();
-        campaign.focus(&|span, fault| skipped.contains(&(span, fault)), spans);
+        let focus =
+            Arc::new(Focus { skipped, open: open.iter().map(|check| check.span).collect() });
+        for unsent in &mut self.campaign.unsent {
+            unsent.retain(|message| !matches!(message, Message::Focus(_)));
+            unsent.push(Message::Focus(Arc::clone(&focus)));
+        }
     }
 
     /// Attributes the fuzzer's `finding` to a check and reports that check as violated, unless it
@@ -261,7 +250,10 @@ impl<'a> Run<'a> {
         let outcomes = &self.decisions.outcomes;
         let is_proved = |check: &Check| outcomes[&check.id].is_proof();
         let Some(check) = check_of(self.decisions.checks, &finding.failure, is_proved) else {
-            if finding.failure.kind != FailureKind::Assertion {
+            // Two workers may find the same failure before they hear of each other.
+            let key = |it: &Finding| (it.failure.span, it.failure.kind, it.severity());
+            let is_known = self.campaign.results.unlisted.iter().any(|it| key(it) == key(&finding));
+            if finding.failure.kind != FailureKind::Assertion && !is_known {
                 self.campaign.results.unlisted.push(finding);
             }
             return;
@@ -284,7 +276,7 @@ impl<'a> Run<'a> {
         let violation = Outcome::conclude(Verdict::False(run), Assurance::full(), Vec::new());
         let violation = under_assumptions(checked, violation);
         self.decisions.refuted(check, &violation);
-        let reached = [(check.id, STAGE.to_owned())].into();
+        let reached = [(check.id, self.queue[Kind::Campaign].stage.name.clone())].into();
         self.searches
             .push(SearchReport { reached, ..SearchReport::new(BTreeSet::new(), violation) });
     }

@@ -12,7 +12,7 @@ pub use self::options::Config;
 use self::scope::Scope;
 pub use self::values::*;
 use crate::error::{Error, require};
-use crate::schedule::{Schedule, Stage};
+use crate::schedule::Schedule;
 
 macro_rules! presets {
     ($($name:literal)+) => {
@@ -132,8 +132,7 @@ impl Config {
     /// Whether some stage abstracts loops, so that the program must be loaded with
     /// [`cfa::Options::loop_sites`].
     pub fn needs_loop_sites(&self) -> bool {
-        let abstracts = |stage: &Stage| stage.config.loop_abstraction;
-        Schedule::of(self).is_ok_and(|schedule| schedule.stages.iter().any(abstracts))
+        Schedule::of(self).is_ok_and(|schedule| schedule.abstracts_loops())
     }
 
     /// Whether `domain` is the only configured domain.

@@ -92,6 +92,16 @@ impl<'a> Decisions<'a> {
         self.settled.contains(&check.id)
     }
 
+    pub(crate) fn settled_count(&self) -> usize {
+        self.settled.len()
+    }
+
+    /// Notes that the stage which has run last has reached the targets of `checks`, or excluded them.
+    fn settle(&mut self, checks: &[&Check]) {
+        self.settled.extend(checks.iter().map(|check| check.id));
+        self.observer.settled(checks);
+    }
+
     /// The checks that are not settled.
     pub(crate) fn open(&self) -> impl Iterator<Item = &'a Check> {
         self.checks.iter().filter(|check| !self.is_settled(check))
@@ -117,7 +127,7 @@ impl<'a> Decisions<'a> {
     /// Records a counterexample that ends at a target of `check`. If the check stands for a
     /// limitation of the verifier, the counterexample becomes the reason why the check is unknown.
     pub(crate) fn reached(&mut self, check: &Check, violation: &Outcome) {
-        self.settled.insert(check.id);
+        self.settle(&[check]);
         let Some(reason) = limitation_reached(self.checked, check) else {
             return self.report(&[check], violation);
         };
@@ -129,7 +139,7 @@ impl<'a> Decisions<'a> {
 
     /// Records that a test case fails a check, whatever was known about the check before.
     pub(crate) fn refuted(&mut self, check: &Check, violation: &Outcome) {
-        self.settled.insert(check.id);
+        self.settle(&[check]);
         self.blocked.remove(&check.id);
         self.withheld.retain(|(other, _)| other.id != check.id);
         self.report(&[check], violation);
@@ -139,7 +149,7 @@ impl<'a> Decisions<'a> {
     /// on no remaining obstacle. If an obstacle is among `checks`, proofs that were withheld are
     /// reconsidered.
     pub(crate) fn proved(&mut self, checks: &[&Check], proof: &Outcome) {
-        self.settled.extend(checks.iter().map(|check| check.id));
+        self.settle(checks);
         self.proved_targets.extend(checks.iter().flat_map(|check| &check.targets));
         let open = self.obstacles.len();
         self.obstacles.retain(|it| checks.iter().all(|check| check.targets != it.targets));

@@ -23,6 +23,9 @@ use crate::config::Technique;
 use crate::error::require;
 use crate::{Error, Task};
 
+/// Building an engine, for each edge of its program.
+pub(crate) const ENGINE_EDGE_COST: steps::Cost = steps::Cost::new(1_500);
+
 /// Builds the engine that the configuration of `task` selects, such as BMC or CEGAR. Fails if
 /// options are incompatible.
 ///

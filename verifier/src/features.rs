@@ -8,8 +8,8 @@ use cfa::ir::{BinOp, ExprKind, HavocOrigin, Op};
 use cfa::{CheckedModule, ExprId, Program};
 use cfa_analysis::CallGraph;
 
-use crate::Until;
 use crate::config::choice;
+use crate::{Until, Verifier};
 
 choice! {
     /// A syntactic property of the code reachable from the entry function, or a property of the run.
@@ -44,6 +44,16 @@ choice! {
         ManyChecks = "many-checks",
         /// May start a thread, or a task of a kernel.
         Threads = "threads",
+        /// Has a type with an invariant.
+        TypeInvariants = "type-invariants",
+        /// Is run on test cases.
+        TestCases = "test-cases",
+        /// Is run on test cases, and may read their arguments, standard input or files.
+        TestInput = "test-input",
+        /// Is run on test cases that the user has given.
+        Samples = "samples",
+        /// The run has more than one core.
+        SpareCore = "spare-core",
     }
 }
 
@@ -54,25 +64,54 @@ pub(crate) const MANY_OPERATIONS: usize = 2000;
 /// With more edges, a program has [`Feature::ManyChecks`] even if only assertions are checked.
 const MANY_EDGES: usize = 2000;
 
-/// The features that [`run_features`] may find.
-pub(crate) const RUN_FEATURES: [Feature; 4] =
-    [Feature::Unwind, Feature::FirstViolation, Feature::ManyChecks, Feature::Threads];
+/// The estimated number of program edges per operation of the module if flattening adds shadow state.
+const EDGES_PER_OPERATION: usize = 2;
 
-/// The features of a run, which are known without a scan of the program.
-pub(crate) fn run_features(checked: &CheckedModule, until: Until) -> BTreeSet<Feature> {
+/// The features that [`run_features`] may find.
+pub(crate) const RUN_FEATURES: [Feature; 9] = [
+    Feature::Unwind,
+    Feature::FirstViolation,
+    Feature::ManyChecks,
+    Feature::Threads,
+    Feature::TypeInvariants,
+    Feature::TestCases,
+    Feature::TestInput,
+    Feature::Samples,
+    Feature::SpareCore,
+];
+
+/// The size of the program of a module, estimated without building it.
+pub(crate) fn estimated_edges(checked: &CheckedModule) -> usize {
+    let has_shadows = checked.options.faults.contains(&cfa::Fault::UnknownPointer);
+    checked.flow.size() * if has_shadows { EDGES_PER_OPERATION } else { 1 }
+}
+
+/// The features of a run, which are known without building the program.
+pub(crate) fn run_features(checked: &CheckedModule, verifier: &Verifier) -> BTreeSet<Feature> {
     let mut found = BTreeSet::new();
     if checked.options.unwinding.default.is_some() {
         found.insert(Feature::Unwind);
     }
-    if until == Until::FirstViolation {
+    if verifier.until == Until::FirstViolation {
         found.insert(Feature::FirstViolation);
     }
     if cpa_memory::analyses_threads(checked) {
         found.extend([Feature::Threads, Feature::ManyChecks]);
     }
-    let is_large = until == Until::AllDecided && checked.flow.size() > MANY_EDGES;
+    let is_large = verifier.until == Until::AllDecided && checked.flow.size() > MANY_EDGES;
     if checked.checks_run_time_errors() || is_large {
         found.insert(Feature::ManyChecks);
+    }
+    // In a program without frames, only the invariants of types are enforced.
+    let is_enforcement = |it: &cfa::Function| matches!(it.role, cfa::FunctionRole::Enforcement(_));
+    if !checked.options.has_frames && checked.module.funcs.iter().any(is_enforcement) {
+        found.insert(Feature::TypeInvariants);
+    }
+    found.extend((verifier.cores() > 1).then_some(Feature::SpareCore));
+    if let Some(testing) = &verifier.testing {
+        found.insert(Feature::TestCases);
+        found.extend(testing.plan.takes_input().then_some(Feature::TestInput));
+        found.extend((!testing.plan.samples.is_empty()).then_some(Feature::Samples));
     }
     found
 }

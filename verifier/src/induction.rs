@@ -1,24 +1,23 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The turn in which [`prove_by_induction`] gets the checks that abstract interpretation has left.
+//! The stage in which [`prove_by_induction`] gets the checks that abstract interpretation has left.
 //!
-//! It is no stage of the portfolio, since a slice lacks the proved checks, which are its assumptions.
+//! It is no engine of the search, since a slice lacks the proved checks, which are its assumptions.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use algo_bmc_sat::{FailedStep, InductionResult, prove_by_induction};
-use cfa::{Fault, FunctionRole, Op, Program};
+use cfa::{Fault, Op, Program};
 use cpa_core::{Check, CheckId, Cx, Outcome, Stop};
-use steps::Steps;
 
 use crate::decisions::under_assumptions;
+use crate::features::Feature;
+use crate::queue::{Event, JobId};
+use crate::run::Run;
 use crate::run::targets;
-use crate::schedule::Opening;
-use crate::search::Run;
+use crate::schedule::Kind;
 use crate::vacuity::goal_kind;
-use crate::{Activity, SearchReport, StageReport, Until};
-
-const NAME: &str = "induction over calls";
+use crate::{Error, SearchReport, StageReport};
 
 /// Why the type invariants have not proved some checks. A run publishes it in its facts.
 #[derive(Debug)]
@@ -43,50 +42,55 @@ impl InductionFailures {
     }
 }
 
-impl Run<'_> {
-    /// Tries to prove the open checks by induction, once in a run and if the program suits that.
-    pub(crate) fn try_induction(&mut self, cx: &Cx, opening: &Opening) {
-        if self.has_tried_induction || self.is_finished() || cx.check().is_err() {
-            return;
-        }
-        let Some(steps) = self.induction_steps(opening) else { return };
-        let program = self.program();
-        let Some(feasible) = self.reachable().map(|it| it.in_program(program)) else { return };
-        self.has_tried_induction = true;
-        self.verifier.observer.begins(Activity::Search);
-        let start = cx.elapsed();
-        let mut checks = self.searchable();
-        checks.retain(|check| check.locations(program).next().is_some());
-        let may_reach = |node| feasible.reaches(program, node);
-        let goals = targets(program, &checks);
-        let result = prove_by_induction(&mut cx.share(steps), program, &goals, &may_reach);
+impl<'a> Run<'a> {
+    /// Starts the proof of the open checks, if the program suits induction.
+    pub(crate) fn start_induction(&mut self, cx: &Cx) -> Result<(), Error> {
+        let Some(reachable) = self.reachable().filter(|_| self.suits_induction()) else {
+            return Ok(());
+        };
+        let program = Arc::clone(self.program());
+        let feasible = reachable.in_program(&program);
+        let goals = targets(&program, &self.goals_of_induction());
+        let id = self.queue.add_job(Kind::Induction);
+        self.queue[id].has_partial_results = true;
+        self.queue.start(cx, id, move |job| {
+            let may_reach = |node| feasible.reaches(&program, node);
+            let result = prove_by_induction(&mut job.cx, &program, &goals, &may_reach);
+            job.yielder.pause(Event::Induction(result));
+            Ok(Default::default())
+        })
+    }
 
-        if self.has_type_invariants() {
+    fn goals_of_induction(&self) -> Vec<&'a Check> {
+        let mut checks = self.searchable();
+        checks.retain(|check| check.locations(self.program()).next().is_some());
+        checks
+    }
+
+    pub(crate) fn commit_induction(&mut self, job: JobId, event: Event) -> Result<(), Error> {
+        let Event::Induction(result) = event else { return event.into_result() };
+        let (program, mut checks) = (self.program(), self.goals_of_induction());
+        if self.features.contains(&Feature::TypeInvariants) {
             self.facts.publish(Arc::new(InductionFailures::new(program, &checks, &result)));
         }
         checks.retain(|check| check.locations(program).all(|node| result.proved.contains(&node)));
         if checks.is_empty() {
-            return;
+            return Ok(());
         }
         let proof = under_assumptions(self.decisions.checked, Outcome::proof());
         self.decisions.proved(&checks, &proof);
-        let stage = StageReport {
-            name: NAME.into(),
-            outcome: Some(proof.clone()),
-            cpu_time: cx.elapsed().saturating_sub(start),
-            ..StageReport::default()
-        };
-        let report = SearchReport::new(result.proved, proof);
+        let stage = StageReport { outcome: Some(proof.clone()), ..self.queue[job].report.clone() };
         self.searches.push(SearchReport {
-            found_by: Some(NAME.into()),
+            found_by: Some(stage.name.clone()),
             stages: vec![stage],
-            ..report
+            ..SearchReport::new(result.proved, proof)
         });
         self.block(&BTreeSet::new());
+        Ok(())
     }
 
-    /// The budget of the proof; `None` if it is not to be tried now.
-    fn induction_steps(&self, opening: &Opening) -> Option<Steps> {
+    /// Whether the proof covers the program, and has type invariants or a small driver to work with.
+    fn suits_induction(&self) -> bool {
         let checked = self.decisions.checked;
         if checked.options.has_frames
             || checked.options.faults.contains(&Fault::UnwindingBound)
@@ -94,22 +98,10 @@ impl Run<'_> {
             || checked.module.has_threads()
             || self.decisions.checks.iter().any(|check| check.kind == goal_kind())
         {
-            return None;
+            return false;
         }
-        if self.has_type_invariants() {
-            return opening.induction_with_invariants;
-        }
-        let is_promising = self.verifier.until == Until::AllDecided
-            && self.has_read_all_passes(opening)
-            && !self.passes.is_large
-            && is_driver(self.program());
-        opening.induction.filter(|_| is_promising)
-    }
-
-    /// In a program without frames, only the invariants of types are enforced.
-    fn has_type_invariants(&self) -> bool {
-        let mut functions = self.decisions.checked.module.funcs.iter();
-        functions.any(|function| matches!(function.role, FunctionRole::Enforcement(_)))
+        self.features.contains(&Feature::TypeInvariants)
+            || !self.passes.is_large && is_driver(self.program())
     }
 }
 

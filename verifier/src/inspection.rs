@@ -13,7 +13,7 @@ use cpa_memory::debug_info::DebugInfo;
 use steps::Steps;
 
 use crate::resources::Meter;
-use crate::search::Run;
+use crate::run::Run;
 use crate::{Error, Verifier};
 
 /// The number of fuzzer runs for the self-check. Each pass is tested against `KEPT_RUNS` of these
@@ -90,8 +90,7 @@ impl Verifier {
                 break;
             }
         }
-        run.stop_resident();
-        ended.map_err(internal)?;
+        ended.and(run.shut_down(&cx)).map_err(internal)?;
         if run.completed_passes() == 0 {
             return cx.check().and(Err(Stop::GaveUp("no pass has ended".into())));
         }
@@ -103,7 +102,7 @@ impl Verifier {
         Self { invariants: false, self_check: None, observer: Arc::new(()), ..self.clone() }
     }
 
-    /// A run of only the resident stage. Returns the result of the last of `passes` that ends in time.
+    /// A run of only abstract interpretation. Returns the result of the last of `passes` that ends in time.
     pub(crate) fn interpret(
         &self,
         cx: &Cx,
@@ -114,7 +113,6 @@ impl Verifier {
         let silent = self.silent();
         let mut run = Run::new(&silent, meter, loaded, &[], &Facts::default())?;
         let ended = run.await_passes(cx, passes);
-        run.stop_resident();
-        ended.map(|()| run.facts.results().last())
+        ended.and(run.shut_down(cx)).map(|()| run.facts.results().last())
     }
 }

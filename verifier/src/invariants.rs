@@ -11,7 +11,7 @@ use cfa::{NodeId, Program};
 use cpa_core::{Cx, Invariants, Outcome, Verdict};
 use steps::Steps;
 
-use crate::search::Run;
+use crate::run::Run;
 use crate::{Config, Error, Task};
 
 /// The most work for finding invariants after a proof.
@@ -41,14 +41,14 @@ impl Run<'_> {
                     fill_gaps(program, &mut all, &inductive);
                     fill_gaps(program, &mut all, &partial);
                 }
-                Err(error) => self.log(&format!("The program is not proved again: {error}")),
+                Err(error) => self.log(format!("The program is not proved again: {error}")),
             }
         }
         if has_gaps(program, &all) {
             let share = cx.share(INVARIANT_STEPS);
             // The verdict does not depend on this pass.
             if let Err(error) = self.await_passes(&share, INVARIANT_PASS..=INVARIANT_PASS) {
-                self.log(&format!("Abstract interpretation exports no invariants: {error}"));
+                self.log(format!("Abstract interpretation exports no invariants: {error}"));
             }
             let mut results = self.facts.results::<PassResult>();
             if let Some(result) = results.find(|result| result.passes == INVARIANT_PASS) {

@@ -30,19 +30,20 @@
 //! | Module | Contents |
 //! |---|---|
 //! | [`config`] | typed options, presets, TOML files |
-//! | [`schedule`], [`features`] | portfolio schedules; the program features that select stages |
-//! | `run`, `search` | [`Verifier`]; groups of checks and their slices |
+//! | [`schedule`], [`features`] | schedules; the program features that select stages |
+//! | `verifier`, `run` | [`Verifier`]; the state and the course of one run |
+//! | `scheduler`, `queue` | the loop that gives turns to stages; their jobs, shares and cores |
 //! | `decisions` | the outcome of each check; proofs that hold only up to an unwinding bound |
 //! | `blocked`, `paths`, `undefined` | dead code that only a failing check cuts off; what may follow a location, or a call of a function without a body |
 //! | `unsequenced` | checks that an open one in another operand of their expression may hide |
-//! | `opening` | the turns in which abstract interpretation proves most checks at once, and the searches between them |
-//! | `campaign`, `attribution` | the turns of the search for test cases; the check that a failure of a test case belongs to |
-//! | `induction` | the turn that proves a sequence of calls by induction |
-//! | `threads` | the turns of the analyses of a program that starts threads |
-//! | `inspection` | its self-check, and its states at a line |
+//! | `passes` | the stage in which abstract interpretation proves most checks at once |
+//! | `campaign`, `attribution` | the stage that searches for test cases; the check that a failure of a test case belongs to |
+//! | `induction` | the stage that proves a sequence of calls by induction |
+//! | `search` | the stage that searches groups of checks, each by a portfolio of engines on a slice |
+//! | `threads` | what is different for a program that starts threads |
+//! | `inspection` | the self-check of abstract interpretation, and its states at a line |
 //! | `invariants` | the loop invariants that a proof exports |
-//! | `trials` | quick analyses for candidate invariants |
-//! | `portfolio` | time slicing of stages, one thread each |
+//! | [`trials`] | the stage that tries out candidate invariants |
 //! | [`engines`] | builds the engine that a configuration describes |
 //! | [`domains`] | the registry of abstract domains for the CPA algorithm, CEGAR and BAM |
 //! | `concretise` | reproduces counterexamples of slices and loop abstractions |
@@ -63,21 +64,22 @@ mod induction;
 mod inspection;
 mod invariants;
 mod observer;
-mod obstacles;
-mod opening;
+mod passes;
 mod paths;
-mod portfolio;
+mod queue;
 pub mod resources;
 mod results;
 mod run;
 pub mod schedule;
+mod scheduler;
 mod search;
 mod task;
 mod threads;
-mod trials;
+pub mod trials;
 mod undefined;
 mod unsequenced;
 mod vacuity;
+mod verifier;
 
 pub use algo_absint::{
     Alarm, CallStatus, Cause as AlarmCause, LineStates, Lines, Reachable, SelfCheck, Tested,
@@ -93,8 +95,8 @@ pub use observer::{Activity, Observer, QueryLog, Work};
 pub use results::{
     DeadCode, Outlook, SearchReport, StageReport, Verification, object_invariants, rankings,
 };
-pub use run::{Until, Verifier};
 pub use task::Task;
 pub use threads::shared_objects;
 pub use undefined::checks_after_calls;
 pub use vacuity::{Condition, Vacuity};
+pub use verifier::{Until, Verifier};

@@ -74,8 +74,11 @@ pub trait Observer: Send + Sync {
     /// The run turns to another activity. Called on the caller's thread.
     fn begins(&self, _activity: Activity) {}
 
-    /// A stage has taken more steps. The checks that are [decided](Self::decided) before the next call are
-    /// its results. Called on the caller's thread.
+    /// The stage that has [worked](Self::worked) last has proved or violated these checks. The outcome
+    /// of a proof may still wait for other checks. Called on the caller's thread.
+    fn settled(&self, _checks: &[&Check]) {}
+
+    /// A stage has taken more steps. Called on the caller's thread.
     fn worked(&self, _work: &Work<'_>) {}
 
     /// A stage has used this much more CPU time. Called on the caller's thread.

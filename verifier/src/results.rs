@@ -8,7 +8,7 @@ use std::time::Duration;
 use algo_absint::{Alarm, Reachable};
 use cfa::NodeId;
 use cfa_interp::PossibleViolation;
-use cpa_core::{CheckId, Convergence, Facts, Invariants, Outcome, Statistics};
+use cpa_core::{CheckId, Facts, Invariants, Outcome, Reason, Statistics, Stop, Verdict};
 
 use crate::CampaignResults;
 
@@ -50,6 +50,10 @@ pub struct Verification {
     pub searches: Vec<SearchReport>,
     /// What was found out about the program, for [`Verifier::cover`](crate::Verifier::cover).
     pub facts: Facts,
+    /// Scheduling events with the wall time since the start of the run.
+    pub log: Vec<(Duration, String)>,
+    /// The steps that count towards the step limit.
+    pub steps: steps::Steps,
     /// The CPU time of the run's own threads.
     pub cpu_time: Duration,
 }
@@ -79,7 +83,7 @@ impl Verification {
         let index = self.searches.iter().rposition(explains).unwrap_or(self.searches.len() - 1);
         let search = self.searches.remove(index);
         let found_by = finder(&search).or(search.found_by);
-        SearchReport { outcome: self.outcome, found_by, ..search }
+        SearchReport { outcome: self.outcome, found_by, log: self.log, ..search }
     }
 }
 
@@ -90,13 +94,13 @@ pub struct Outlook {
     /// Whether so many checks of so large a program are open that no search is expected to prove them.
     /// The alarm of such a check then says more than the limit that has ended its search.
     pub is_beyond_search: bool,
-    /// The passes of abstract interpretation that have ended, and how many the opening asks for.
+    /// The passes of abstract interpretation that have ended, and how many there are.
     pub passes: (usize, usize),
     /// Whether passes are left, and the latest one has still proved a fair part of the open checks.
     pub are_passes_gaining: bool,
     /// Whether the fuzzer was still covering new branches when its time ended.
     pub is_coverage_growing: bool,
-    /// The CPU time of all stages other than that of the opening.
+    /// The CPU time of the engines of all searches.
     pub search_time: Duration,
 }
 
@@ -116,7 +120,7 @@ pub struct SearchReport {
     pub invariants: Invariants,
     /// The stages that were started, in schedule order.
     pub stages: Vec<StageReport>,
-    /// Scheduling events with the wall time since the start of the run.
+    /// The [log](Verification::log) of the run, in the [decisive](Verification::into_decisive) search only.
     pub log: Vec<(Duration, String)>,
 }
 
@@ -131,10 +135,23 @@ pub struct StageReport {
     pub notes: Vec<String>,
     /// The statistics of the stage's engine.
     pub statistics: Statistics,
-    /// The engine's latest estimate of whether more time would lead to a result.
-    pub convergence: Convergence,
     /// The CPU time of all time slices of the stage.
     pub cpu_time: Duration,
+}
+
+impl StageReport {
+    /// Why the stage has ended without a verdict, if it has.
+    pub(crate) fn reason(&self) -> Option<Reason> {
+        match self.outcome.as_ref()?.verdict() {
+            Verdict::Unknown(reason) => Some(reason.clone()),
+            Verdict::True | Verdict::False(_) => None,
+        }
+    }
+
+    /// Whether the stage has no outcome of its own.
+    pub(crate) fn is_cancelled(&self) -> bool {
+        self.outcome.is_none() || self.reason() == Some(Reason::Stopped(Stop::Cancelled))
+    }
 }
 
 impl SearchReport {

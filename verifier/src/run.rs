@@ -1,189 +1,157 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The entry point: follows the schedule, and collects the results.
+//! The state of a run, its course, and how its results are collected.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
-use algo_absint::{PassResult, SelfCheck, spot_check};
-use cfa::{NodeId, Program, Slice};
+use algo_absint::{PassResult, Reachable, Wanted, spot_check};
+use cfa::{NodeId, Program};
 use cfa_passes::Loaded;
-use cpa_core::{CancelToken, Check, Counterexample, Cx, Facts, Outcome, Reason, Stop, Verdict};
-use steps::Cost;
+use cpa_core::{Check, CheckId, Cx, Facts, Outcome, Reason, Stop, Verdict};
 
-use crate::concretise::SavedRun;
-use crate::decisions::under_assumptions;
-use crate::features::{Feature, features, run_features};
+use crate::campaign::Tests;
+use crate::decisions::{Decisions, under_assumptions};
+use crate::features::{Feature, run_features};
+use crate::incremental::Expectations;
+use crate::passes::Passes;
+use crate::queue::Queue;
 use crate::resources::Meter;
-use crate::schedule::Schedule;
-use crate::search::Run;
-
+use crate::schedule::{Kind, Schedule};
+use crate::search::Search;
 use crate::{
-    Activity, Config, Error, IncrementalRun, Observer, SearchReport, Testing, Verification,
+    DeadCode, Error, Outlook, PossibleViolation, SearchReport, StageReport, Until, Verification,
+    Verifier, threads,
 };
 
-/// Slicing, for each edge of the program.
-const SLICED_EDGE_COST: Cost = Cost::new(1_500);
-
-/// When [`Verifier::verify`] returns.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
-pub enum Until {
-    /// When every check is decided or has been tried on its own.
-    #[default]
-    AllDecided,
-    /// At the first violation. Groups of checks are not bisected.
-    FirstViolation,
+/// The state of one call of [`Verifier::verify`].
+pub(crate) struct Run<'a> {
+    pub(crate) verifier: &'a Verifier,
+    pub(crate) loaded: &'a Loaded,
+    pub(crate) schedule: Schedule,
+    pub(crate) features: BTreeSet<Feature>,
+    pub(crate) queue: Queue<'a>,
+    pub(crate) meter: Arc<Meter>,
+    pub(crate) decisions: Decisions<'a>,
+    pub(crate) searches: Vec<SearchReport>,
+    /// What is known about the whole program: the results of passes.
+    pub(crate) facts: Facts,
+    /// The results that the passes are to publish in `facts`.
+    pub(crate) wanted: Wanted,
+    pub(crate) passes: Passes<'a>,
+    pub(crate) campaign: Tests,
+    pub(crate) search: Search<'a>,
+    /// The events of the run, each with the wall time since its start.
+    log: Vec<(Duration, String)>,
+    /// The proved checks that no execution gets to.
+    pub(crate) dead: BTreeMap<CheckId, DeadCode>,
+    /// The checks that cannot fail before an unsupported construct, once one is known to be reachable.
+    pub(crate) obstructed: Option<BTreeSet<CheckId>>,
+    /// The first possible violation of each check that has one.
+    pub(crate) possible: BTreeMap<CheckId, Arc<PossibleViolation>>,
+    pub(crate) outlook: Outlook,
+    /// The checks that get only a short search at the end, since the run from which this one resumes has left them open.
+    pub(crate) set_aside: BTreeSet<CheckId>,
 }
 
-/// A configured verifier. It holds no state of a run and may be shared between threads.
-#[derive(Clone)]
-pub struct Verifier {
-    /// The analyses and the limits of each run.
-    pub config: Config,
-    /// Whether a run continues after a violation, as it does by default.
-    pub until: Until,
-    /// Whether proofs export their invariants, as they do by default.
-    pub invariants: bool,
-    /// Whether a proof that lacks invariants is attempted again by analyses that have them, so that the
-    /// validator of a witness need not find them. Off by default.
-    pub inductive_invariants: bool,
-    /// Whether to find out which of the checks that a search has proved lie in dead code.
-    pub finds_dead_code: bool,
-    /// How long to wait for cancelled stages after a verdict before detaching their threads. By
-    /// default (`None`) all threads are joined; set it only in a process that is about to exit.
-    pub shutdown_grace: Option<Duration>,
-    /// Receives the progress and the intermediate results of each run.
-    pub observer: Arc<dyn Observer>,
-    /// Tests each pass of abstract interpretation over its program; see [`Verifier::prepare_self_check`].
-    pub self_check: Option<Arc<SelfCheck>>,
-    /// The functions whose effects are left out. A check in dead code that may follow a call of one
-    /// is blocked instead of unreachable, which does not change the verdict.
-    pub skipped_functions: Vec<String>,
-    /// The state for `--cache`, with which the run resumes from an earlier record or prepares a new
-    /// one. The state must have been created for the same program and checks.
-    pub incremental: Option<Arc<IncrementalRun>>,
-    /// The settings of the fuzzing campaign; `None` if the program is not run on test cases.
-    pub testing: Option<Arc<Testing>>,
-}
-
-impl Verifier {
-    /// A verifier with the default settings and no observer.
-    pub fn new(config: Config) -> Self {
-        Self {
-            config,
-            until: Until::AllDecided,
-            invariants: true,
-            inductive_invariants: false,
-            finds_dead_code: false,
-            shutdown_grace: None,
-            observer: Arc::new(()),
-            self_check: None,
-            skipped_functions: Vec::new(),
-            incremental: None,
-            testing: None,
-        }
-    }
-
-    /// Decides the `checks` of a module. Its program is built only when a search begins.
-    /// Checks that are still open when a limit is reached or
-    /// `cancel` is triggered are unknown. Limits count from this call.
-    ///
-    /// For loop abstraction, load the module as [`Config::needs_loop_sites`] says.
-    ///
-    /// # Errors
-    /// If the configuration is invalid, a thread cannot be started, or all stages panic.
-    pub fn verify(
-        &self,
-        loaded: &Loaded,
-        checks: &[Check],
-        cancel: &CancelToken,
-    ) -> Result<Verification, Error> {
-        let (cx, meter) = self.start(cancel);
-        self.verify_with(&cx, &meter, loaded, checks, &Facts::default())
-    }
-
-    /// Starts measuring a new run on the calling thread. Returns its context and the meter that
-    /// tracks its limits.
-    pub(crate) fn start(&self, cancel: &CancelToken) -> (Cx, Arc<Meter>) {
-        let meter = Meter::new(&self.config);
-        (Cx::new(Box::new(meter.attach()), cancel.clone()), meter)
-    }
-
-    /// Decides `checks` within a run that has started, given facts about the same program.
-    pub(crate) fn verify_with(
-        &self,
-        cx: &Cx,
+impl<'a> Run<'a> {
+    /// A run that has decided nothing. It shares the results that are `known` about the program.
+    pub(crate) fn new(
+        verifier: &'a Verifier,
         meter: &Arc<Meter>,
-        loaded: &Loaded,
-        checks: &[Check],
+        loaded: &'a Loaded,
+        checks: &'a [Check],
         known: &Facts,
-    ) -> Result<Verification, Error> {
-        Run::new(self, meter, loaded, checks, known)?.verify(cx)
+    ) -> Result<Self, Error> {
+        let (schedule, queue) = (verifier.schedule()?, Queue::new(verifier, meter));
+        let features = run_features(loaded.checked(), verifier);
+        // Invariants are tested even if nobody asks for them.
+        let invariants = verifier.invariants || verifier.self_check.is_some();
+        let covers_threads = threads::are_covered(loaded.checked(), &schedule);
+        Ok(Self {
+            verifier,
+            loaded,
+            schedule,
+            meter: Arc::clone(meter),
+            decisions: Decisions::new(
+                loaded.checked(),
+                checks,
+                covers_threads,
+                &*verifier.observer,
+            ),
+            searches: Vec::new(),
+            facts: known.with_targets([]),
+            wanted: Wanted { all_passes: true, invariants, ..Wanted::default() },
+            passes: Passes::default(),
+            campaign: Tests::new(features.contains(&Feature::TestInput), queue.cores),
+            search: Search::default(),
+            features,
+            queue,
+            log: Vec::new(),
+            dead: BTreeMap::new(),
+            obstructed: None,
+            possible: BTreeMap::new(),
+            outlook: Outlook::default(),
+            set_aside: BTreeSet::new(),
+        })
     }
 
-    /// Executes the program `to` on the inputs of a counterexample of `from`, which has about the same source
-    /// text. Returns the replayed execution, if it soon reaches one of the `targets`.
-    pub fn repeat(
-        &self,
-        from: &Program,
-        run: &Counterexample,
-        to: &Program,
-        targets: &BTreeSet<NodeId>,
-        cancel: &CancelToken,
-    ) -> Option<Counterexample> {
-        let (cx, _) = self.start(cancel);
-        SavedRun::of(from, run).tried_on(&cx, to, targets)
+    /// What is known about the checks, if the run resumes from an earlier one.
+    pub(crate) fn expectations(&self) -> Option<&'a Expectations> {
+        self.verifier.incremental.as_ref()?.expectations.as_ref()
     }
 
-    /// Describes which stages would run on `program`, and why the others would not.
-    ///
-    /// # Errors
-    /// If the schedule is invalid.
-    pub fn explain(&self, program: &Program, checks: &[Check]) -> Result<Vec<String>, Error> {
-        let schedule = Schedule::of(&self.config)?;
-        let targets = targets(program, &Vec::from_iter(checks));
-        let slice = self.slice(program, &targets);
-        let sliced = slice.as_ref().map_or(program, |slice| &slice.program);
-        let mut lines = schedule.explain(&self.features(sliced));
-        if let Some(opening) = &schedule.opening {
-            lines.splice(1..1, opening.explain(&run_features(&program.checked, self.until)));
-        }
-        Ok(lines)
+    /// The open checks that the run still works on.
+    pub(crate) fn pending(&self) -> impl Iterator<Item = &'a Check> {
+        self.decisions.open().filter(|check| !self.set_aside.contains(&check.id))
     }
 
-    /// The flattened program of `loaded`, built on first use. The observer is notified if
-    /// flattening takes place.
-    pub(crate) fn program_of<'l>(&self, loaded: &'l Loaded) -> &'l Arc<Program> {
-        if loaded.built_program().is_none() {
-            self.observer.begins(Activity::Flattening);
-            loaded.program();
-            self.observer.begins(Activity::Search);
-        }
-        loaded.program()
+    /// Whether a pass or a search has had a result, and no check is pending.
+    pub(crate) fn is_finished(&self) -> bool {
+        !self.searches.is_empty() && self.pending().next().is_none()
     }
 
-    /// The features of a program, and those of a run on it.
-    pub(crate) fn features(&self, program: &Program) -> BTreeSet<Feature> {
-        &features(program) | &run_features(&program.checked, self.until)
+    pub(crate) fn log(&mut self, event: impl Into<String>) {
+        self.log.push((self.meter.start.elapsed(), event.into()));
     }
 
-    /// The slice to analyse, if slicing is enabled and removes something.
-    pub(crate) fn slice(&self, program: &Program, targets: &BTreeSet<NodeId>) -> Option<Slice> {
-        // A slice does not keep what threads do to each other.
-        if !self.config.slice || cpa_memory::analyses_threads(&program.checked) {
-            return None;
-        }
-        steps::charge(SLICED_EDGE_COST, program.edges.len());
-        Some(program.slice(targets)).filter(|slice| slice.branches + slice.steps > 0)
+    /// The program, which is built now unless it has been needed before.
+    pub(crate) fn program(&self) -> &'a Arc<Program> {
+        self.verifier.program_of(self.loaded)
     }
-}
 
-impl Run<'_> {
+    /// The points and edges of the module that may be reachable according to the latest pass;
+    /// `None` before the first pass.
+    pub(crate) fn reachable(&self) -> Option<&Reachable> {
+        self.passes.latest.as_ref().map(|result| &result.reachable)
+    }
+
+    /// Whether the run is to stop at the first violation, and has one.
+    pub(crate) fn is_refuted(&self) -> bool {
+        let is_violated = |outcome: &Outcome| matches!(outcome.verdict(), Verdict::False(_));
+        self.verifier.until == Until::FirstViolation
+            && self.decisions.outcomes.values().any(is_violated)
+    }
+
     /// Follows the schedule of the configuration.
-    fn verify(mut self, cx: &Cx) -> Result<Verification, Error> {
-        let decided = self.follow_schedule(cx);
-        self.stop_resident();
-        decided?;
+    pub(crate) fn verify(mut self, cx: &Cx) -> Result<Verification, Error> {
+        for stage in self.schedule.stages.iter().filter(|stage| stage.applies(&self.features)) {
+            self.queue.add_stage(stage.clone());
+        }
+        if self.queue.get(Kind::Passes).is_some() {
+            if let Some(expectations) =
+                self.expectations().filter(|_| self.schedule.has(Kind::Search))
+            {
+                self.set_aside = expectations.open.clone();
+            }
+            self.expect_passes();
+        }
+        let followed = self.follow_schedule(cx);
+        if followed.is_ok() {
+            self.complete_invariants(cx);
+        }
+        followed.and(self.shut_down(cx))?;
+        self.explain_open_checks(cx);
         self.conclude(cx)
     }
 
@@ -192,18 +160,14 @@ impl Run<'_> {
     fn conclude(mut self, cx: &Cx) -> Result<Verification, Error> {
         let campaign = self.end_campaign()?;
         self.block_at_the_end(cx)?;
-        self.name_limit(cx);
         self.search_dead_code(cx)?;
         let outcome = self.outcome();
         if *outcome.verdict() == Verdict::True {
             self.test_interpreted_proofs()?;
         }
-        let Run { decisions, mut searches, dead, facts, passes, possible, outlook, .. } = self;
+        let Run { decisions, searches, dead, facts, passes, possible, outlook, log, .. } = self;
         let is_proved = *outcome.verdict() == Verdict::True && decisions.blocked.is_empty();
         let reachable = passes.latest.filter(|_| is_proved).map(|result| result.reachable.clone());
-        if searches.is_empty() {
-            searches.push(SearchReport::new(BTreeSet::new(), outcome.clone()));
-        }
         Ok(Verification {
             checks: decisions.outcomes,
             dead,
@@ -215,6 +179,8 @@ impl Run<'_> {
             outcome,
             searches,
             facts,
+            log,
+            steps: cx.steps(),
             cpu_time: cx.elapsed(),
         })
     }
@@ -235,31 +201,53 @@ impl Run<'_> {
         Err(Error::Contradiction(checked.location(span).to_string()))
     }
 
-    /// Runs the whole schedule: the samples, the opening if it applies, the searches, the last
-    /// fuzzing turn, and the export of invariants. The resident stage is left suspended.
-    fn follow_schedule(&mut self, cx: &Cx) -> Result<(), Error> {
-        let features = run_features(self.decisions.checked, self.verifier.until);
-        self.run_samples(cx);
-        match self.schedule.opening.clone().filter(|opening| opening.applies(&features)) {
-            Some(opening) => self.open_and_search(cx, &opening, &features)?,
-            None => self.search_to_the_end(cx, None)?,
+    /// Gives a reason to the open checks that no search has dealt with, or that were waiting for
+    /// their next search. A run without any result gets an unknown one, even if it has no check.
+    fn explain_open_checks(&mut self, cx: &Cx) {
+        if self.is_refuted() {
+            return;
         }
-        self.fuzz_to_the_end(cx);
-        self.complete_invariants(cx);
-        Ok(())
-    }
-
-    /// If a limit has cut off the run, records that limit as the reason for the checks that were
-    /// still waiting for their next search.
-    fn name_limit(&mut self, cx: &Cx) {
-        let Err(limit) = cx.check() else { return };
-        let is_waiting = |check: &&Check| {
-            *self.decisions.outcomes[&check.id].verdict()
-                == Verdict::Unknown(Reason::Stopped(Stop::ShareUsed))
+        // The passes might have proved a check on which all engines have given up.
+        let were_passes_cut_off = cx.check().is_err() && !self.are_passes_over();
+        let is_waiting = |check: &&Check| match self.decisions.outcomes[&check.id].verdict() {
+            Verdict::Unknown(Reason::Skipped | Reason::Stopped(Stop::ShareUsed)) => true,
+            Verdict::Unknown(Reason::Stopped(Stop::GaveUp(_))) => were_passes_cut_off,
+            Verdict::Unknown(_) | Verdict::True | Verdict::False(_) => false,
         };
         let waiting = Vec::from_iter(self.decisions.open().filter(is_waiting));
-        let outcome = Outcome::unknown(Reason::Stopped(limit));
-        self.decisions.report(&waiting, &under_assumptions(self.decisions.checked, outcome));
+        if waiting.is_empty() && !self.searches.is_empty() {
+            return;
+        }
+        let passes = self.queue.jobs(Kind::Passes).next().map(|job| self.queue[job].report.clone());
+        let has_search = self.queue.get(Kind::Search).is_some();
+        let gave_up = |why: &str| Reason::Stopped(Stop::GaveUp(why.into()));
+        let reason = if let Err(limit) = cx.check() {
+            Reason::Stopped(limit)
+        } else if has_search && !self.set_aside.is_empty() {
+            gave_up("a run that resumes from the cache makes only a short search")
+        } else if has_search {
+            if !self.queue[Kind::Search].account.is_spent() {
+                // The search has skipped the limitations that follow the first one.
+                return;
+            }
+            Reason::Stopped(Stop::ShareUsed)
+        } else if let Some(obstacle) = self.reachable().and_then(|it| self.unlisted_obstacle(it)) {
+            obstacle
+        } else if self.completed_passes() == algo_absint::PRECISIONS.len() {
+            gave_up("the invariants do not exclude a failure")
+        } else {
+            let reason = passes.as_ref().and_then(|report| report.reason());
+            reason.unwrap_or(gave_up("no stage of the schedule can prove a check"))
+        };
+        let outcome = under_assumptions(self.decisions.checked, Outcome::unknown(reason));
+        self.decisions.report(&waiting, &outcome);
+        if !has_search || self.searches.is_empty() {
+            let stages = Vec::from_iter(
+                passes.map(|report| StageReport { outcome: Some(outcome.clone()), ..report }),
+            );
+            self.searches
+                .push(SearchReport { stages, ..SearchReport::new(BTreeSet::new(), outcome) });
+        }
     }
 
     /// The outcome of the whole run.

@@ -1,29 +1,59 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Portfolio schedules: which analyses run on a program, in which order and for how long.
+//! Schedules: which analyses run on a program, in which order and for how long.
 //!
 //! A schedule is a TOML file; `schedules/default.toml` documents the format.
 
 use std::collections::BTreeSet;
 use std::fmt;
 
-use algo_absint::PRECISIONS;
+use itertools::Itertools;
 use serde::{Deserialize, Deserializer, de::Error as _};
 use steps::Steps;
 
 use crate::config::{OptionValue, Technique, parse};
+use crate::domains::memory;
 use crate::error::require;
 use crate::features::{Feature, RUN_FEATURES};
 use crate::{Config, Error};
 
 const DEFAULT: &str = include_str!("../schedules/default.toml");
 
-/// One analysis of a schedule.
+/// The time slice of a stage that a configuration implies. It matters only beside a campaign.
+const IMPLIED_TIME_SLICE: Steps = Steps::mega(200);
+/// The default of [`Stage::restart_after`]. It is longer if all engines decide checks one by one, since
+/// restarting such engines would only lose their work.
+const FIRST_RESTART: Steps = Steps::giga(2);
+const FIRST_INCREMENTAL_RESTART: Steps = Steps::giga(40);
+/// The default of [`Stage::patience`].
+const PATIENCE: Steps = Steps::giga(2);
+
+/// What a stage does.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Default, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub enum Kind {
+    /// The passes of abstract interpretation with the memory domain, on the whole module.
+    Passes,
+    /// The fuzzing campaign, which runs the program on test cases.
+    Campaign,
+    /// The proof by induction over a sequence of calls.
+    Induction,
+    /// Searches groups of checks with the engines of the schedule, each group on its own slice.
+    #[default]
+    Search,
+    /// Tries out candidate invariants, once the result is complete.
+    Suggestions,
+}
+
+/// One stage of a schedule, or one engine of its search stage.
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Stage {
     /// The name of the stage in results and logs.
     pub name: String,
-    preset: String,
+    /// What the stage does. An engine has the kind [`Kind::Search`], and a preset.
+    #[serde(default)]
+    pub kind: Kind,
+    preset: Option<String>,
     #[serde(default)]
     options: Vec<String>,
     /// The preset of the stage, with the stage's options applied.
@@ -40,9 +70,21 @@ pub struct Stage {
     /// The number of rounds that pass before the stage starts.
     #[serde(default)]
     pub first_round: u32,
-    /// Whether the stage gets only one regular time slice.
+    /// The number of passes of abstract interpretation that end before the stage starts.
     #[serde(default)]
-    pub once: bool,
+    pub after_passes: usize,
+    /// The steps without a result after which the stage begins to lose its share.
+    #[serde(default = "default_patience", deserialize_with = "amount")]
+    pub patience: Option<Steps>,
+    /// The steps after which the stage is ended.
+    #[serde(default, deserialize_with = "amount")]
+    pub max_steps: Option<Steps>,
+    /// For the search stage, the steps after which it first starts again with all open checks.
+    #[serde(default, deserialize_with = "amount")]
+    pub restart_after: Option<Steps>,
+    /// For the search stage, the name of the engine that first searches alone in a program on which
+    /// the others take long to start.
+    pub fallback: Option<String>,
     /// The features that a program must have or lack for the stage to run.
     #[serde(default)]
     pub when: Conditions,
@@ -76,17 +118,71 @@ fn amount<'de, D: Deserializer<'de>>(input: D) -> Result<Option<Steps>, D::Error
     parse("steps", &String::deserialize(input)?).map_err(D::Error::custom)
 }
 
+fn default_patience() -> Option<Steps> {
+    Some(PATIENCE)
+}
+
 impl Stage {
+    /// A stage that no file describes.
+    fn implied(name: &str, kind: Kind, config: Config) -> Self {
+        Self {
+            name: name.into(),
+            kind,
+            config,
+            time_slice: Some(IMPLIED_TIME_SLICE),
+            ..Self::default()
+        }
+    }
+
+    /// A single analysis that runs to completion.
+    fn engine(name: &str, config: Config) -> Self {
+        Self { name: name.into(), preset: Some(name.into()), config, ..Self::default() }
+    }
+
+    fn is_engine(&self) -> bool {
+        self.kind == Kind::Search && self.preset.is_some()
+    }
+
+    pub(crate) fn applies(&self, features: &BTreeSet<Feature>) -> bool {
+        self.unmet(features).is_none()
+    }
+
     /// A requirement of the stage that a program with `features` does not meet.
     fn unmet(&self, features: &BTreeSet<Feature>) -> Option<String> {
-        if features.contains(&Feature::Threads) && !self.suits_threads() {
+        if features.contains(&Feature::Threads) && self.is_engine() && !self.suits_threads() {
             return Some("!threads".into());
         }
         self.when.unmet(features).cloned()
     }
 
+    /// Checks that each key of the stage has an effect, and builds its configuration.
     fn resolve(&mut self) -> Result<(), Error> {
-        self.config = Config::single_analysis(&self.preset)?;
+        let is_of_run = |name: &String| {
+            RUN_FEATURES.iter().any(|feature| feature.show() == name.trim_start_matches('!'))
+        };
+        require(
+            self.is_engine() || self.when.0.iter().all(is_of_run),
+            "only an engine can depend on the features of a slice, such as loops",
+        )?;
+        require(
+            !self.is_engine() || self.after_passes == 0,
+            "after_passes belongs to the search stage, not to an engine",
+        )?;
+        require(
+            self.kind == Kind::Search && !self.is_engine()
+                || self.restart_after.is_none() && self.fallback.is_none(),
+            "restart_after and fallback belong to the search stage",
+        )?;
+        require(
+            self.is_engine() || self.preset.is_none(),
+            "a stage has either a kind or a preset",
+        )?;
+        let Some(preset) =
+            self.preset.as_deref().or((self.kind == Kind::Passes).then_some("absint"))
+        else {
+            return require(self.options.is_empty(), "only the passes and engines have options");
+        };
+        self.config = Config::single_analysis(preset)?;
         let keys = self.options.iter().map(|option| self.config.assign(option));
         for key in keys.collect::<Result<Vec<_>, _>>()? {
             require(
@@ -96,42 +192,35 @@ impl Stage {
             .map_err(|error| error.within(&key))?;
             self.config.require_effect(&key)?;
         }
-        Ok(())
+        require(
+            self.is_engine() || memory::is_selected(&self.config),
+            "the passes need the memory domain",
+        )
     }
 
     /// Abstract interpretation with the memory domain, from the pass with the index `first`.
     pub(crate) fn of_passes(first: usize) -> Result<Self, Error> {
         let config =
             Config { absint_precision: first as u32, ..Config::single_analysis("absint")? };
-        Ok(Self { name: "abstract interpretation".into(), config, ..Self::default() })
-    }
-
-    /// Whether the stage alternates with other stages.
-    pub(crate) fn takes_turns(&self) -> bool {
-        self.time_slice.is_some() && !self.once
-    }
-
-    /// The number of steps after which the stage is ended.
-    pub(crate) fn max_steps(&self) -> Steps {
-        self.time_slice.filter(|_| self.once).unwrap_or(Steps::MAX)
-    }
-
-    /// A copy of the stage that runs to completion, without time slices.
-    pub(crate) fn to_completion(&self) -> Self {
-        Self { time_slice: None, ..self.clone() }
+        Ok(Self::implied("abstract interpretation", Kind::Passes, config))
     }
 }
 
 impl fmt::Display for Stage {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{} runs", self.name)?;
+        self.max_steps.iter().try_for_each(|steps| write!(f, " for {steps} steps"))?;
         match self.time_slice {
-            Some(steps) if self.once => write!(f, "{} runs for {steps} steps", self.name),
-            Some(steps) => write!(f, "{} runs in time slices of {steps} steps", self.name),
-            None => write!(f, "{} runs to completion", self.name),
-        }?;
+            Some(steps) => write!(f, " in time slices of {steps} steps")?,
+            None if self.max_steps.is_none() => write!(f, " to completion")?,
+            None => {}
+        }
         self.probe.iter().try_for_each(|steps| write!(f, ", probe {steps} steps"))?;
         if self.first_round > 0 {
             write!(f, ", from round {}", self.first_round)?;
+        }
+        if self.after_passes > 0 {
+            write!(f, ", after pass {}", self.after_passes)?;
         }
         if !self.when.0.is_empty() {
             write!(f, ", because: {}", self.when.0.join(", "))?;
@@ -140,149 +229,20 @@ impl fmt::Display for Stage {
     }
 }
 
-/// The first phase of a schedule, in which turns of abstract interpretation alternate with searches
-/// of limited length. The opening ends early once all its passes are complete.
-#[derive(Clone, Debug, Deserialize)]
+/// The contents of a schedule file.
+#[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct Opening {
-    /// The name of the stage of abstract interpretation. This stage keeps its state from turn to
-    /// turn and from search to search.
-    pub stage: String,
-    /// The features that a program must have or lack for the opening to apply.
-    #[serde(default)]
-    pub when: Conditions,
-    /// The name of the stage that searches alone if the program is too large to set up all within a turn.
-    pub fallback: Option<String>,
-    /// The step limit of the proof by induction that follows the last pass over a small driver.
-    #[serde(default, deserialize_with = "amount")]
-    pub induction: Option<Steps>,
-    /// The same for a program with type invariants, where the proof precedes the first search.
-    #[serde(default, deserialize_with = "amount")]
-    pub induction_with_invariants: Option<Steps>,
-    /// The turns, in order.
-    pub turns: Vec<Turn>,
-    /// The turns that follow again and again, each time with twice the steps.
-    #[serde(default)]
-    pub repeated: Vec<Turn>,
+struct File {
+    stage: Vec<Stage>,
 }
 
-/// One item of an [`Opening`]: either passes of abstract interpretation or a search by all stages,
-/// with a step limit.
-#[derive(Clone, Debug, Deserialize)]
-#[serde(deny_unknown_fields)]
-pub struct Turn {
-    /// The total number of completed passes up to which abstract interpretation runs alone. `None`
-    /// makes the turn a search by all stages.
-    pub passes: Option<usize>,
-    /// The step limit of the turn. Without a limit, the passes run until they are complete.
-    #[serde(default, deserialize_with = "amount")]
-    pub steps: Option<Steps>,
-    /// The step limit on a large program. A smaller program gets a part of these steps in
-    /// proportion to its size, if that part exceeds `steps`.
-    #[serde(default, deserialize_with = "amount")]
-    pub if_large: Option<Steps>,
-    /// The features that a program must have or lack for this turn to be taken.
-    #[serde(default)]
-    pub when: Conditions,
-}
-
-impl Turn {
-    /// A copy of the turn with its steps multiplied by `factor`.
-    fn times(&self, factor: u32) -> Self {
-        let [steps, if_large] = [self.steps, self.if_large].map(|steps| Some(steps? * factor));
-        Self { steps, if_large, ..self.clone() }
-    }
-}
-
-impl Opening {
-    fn validate(&self, stages: &[Stage]) -> Result<(), Error> {
-        let named = Vec::from_iter(stages.iter().filter(|stage| stage.name == self.stage));
-        require(
-            matches!(named[..], [Stage { config, once: false, .. }]
-                if config.algorithm == Technique::AbstractInterpretation && !config.loop_abstraction),
-            "it must name one stage, which has the preset absint and does not run only once",
-        )?;
-        let turns = self.all_turns().flat_map(|turn| &turn.when.0);
-        let is_of_run = |name: &String| {
-            RUN_FEATURES.iter().any(|feature| feature.show() == name.trim_start_matches('!'))
-        };
-        require(
-            self.when.0.iter().chain(turns).all(is_of_run),
-            "it can depend only on the features unwind, first-violation and many-checks",
-        )?;
-        let has_end = |turn: &Turn| turn.steps.is_some() || turn.passes.is_some();
-        require(self.all_turns().all(has_end), "a search must have a number of steps")?;
-        let completes = |turn: &Turn| turn.passes == Some(self.passes()) && turn.when.0.is_empty();
-        require(
-            self.repeated.is_empty() || self.repeated.iter().any(completes),
-            "a repeated turn without conditions must ask for the last pass",
-        )?;
-        let is_other_stage =
-            |name: &String| *name != self.stage && stages.iter().any(|stage| stage.name == *name);
-        require(self.fallback.iter().all(is_other_stage), "its fallback must name another stage")?;
-        require(
-            (1..=PRECISIONS.len()).contains(&self.passes()),
-            "its turns must ask for a pass, and for no more than there are",
-        )
-    }
-
-    pub(crate) fn applies(&self, features: &BTreeSet<Feature>) -> bool {
-        self.when.unmet(features).is_none()
-    }
-
-    fn all_turns(&self) -> impl Iterator<Item = &Turn> {
-        self.turns.iter().chain(&self.repeated)
-    }
-
-    /// The turns for a program with these features, with all repetitions.
-    pub(crate) fn turns(&self, features: &BTreeSet<Feature>) -> impl Iterator<Item = Turn> {
-        let factors = std::iter::successors(Some(1u32), |factor| factor.checked_mul(2));
-        let repeated =
-            factors.flat_map(|factor| self.repeated.iter().map(move |it| it.times(factor)));
-        let all = self.turns.iter().cloned().chain(repeated);
-        all.filter(move |turn| turn.when.unmet(features).is_none())
-    }
-
-    /// The most passes that a turn asks for.
-    pub(crate) fn passes(&self) -> usize {
-        self.all_turns().filter_map(|turn| turn.passes).max().unwrap_or(0)
-    }
-
-    /// A line for each turn, or why there is none.
-    pub(crate) fn explain(&self, features: &BTreeSet<Feature>) -> Vec<String> {
-        if let Some(unmet) = self.when.unmet(features) {
-            return vec![format!("There is no opening: it requires {unmet}")];
-        }
-        let mut lines = Vec::new();
-        for (title, turns) in [("Opening", &self.turns), ("Repeated and doubled", &self.repeated)] {
-            for turn in turns.iter().filter(|turn| turn.when.unmet(features).is_none()) {
-                let mut line = match turn.passes {
-                    Some(passes) => format!("{title}: {} up to pass {passes}", self.stage),
-                    None => format!("{title}: all stages"),
-                };
-                if let Some(steps) = turn.steps {
-                    line += &format!(", for at most {steps} steps");
-                }
-                if let Some(steps) = turn.if_large {
-                    line += &format!(", or {steps} on a large program");
-                }
-                lines.push(line);
-            }
-        }
-        lines
-    }
-}
-
-/// A non-empty list of stages, which may follow an opening.
-#[derive(Clone, Debug, Deserialize)]
-#[serde(deny_unknown_fields)]
+/// The stages of a run, and the engines of its search stage.
+#[derive(Clone, Debug)]
 pub struct Schedule {
-    /// The turns of abstract interpretation and short searches that precede the final search, if
-    /// any.
-    pub opening: Option<Opening>,
-    /// The stages, in the order in which they get a core.
-    #[serde(rename = "stage")]
+    /// The stages. Of several with the same kind, a run takes the first that applies.
     pub stages: Vec<Stage>,
+    /// The engines, in the order of their probes.
+    pub engines: Vec<Stage>,
 }
 
 impl Schedule {
@@ -293,8 +253,8 @@ impl Schedule {
     pub fn of(config: &Config) -> Result<Self, Error> {
         let mut schedule = Self::named_by(config)?;
         if config.execution_seed != Config::default().execution_seed {
-            for stage in &mut schedule.stages {
-                stage.config.execution_seed = config.execution_seed;
+            for engine in &mut schedule.engines {
+                engine.config.execution_seed = config.execution_seed;
             }
         }
         Ok(schedule)
@@ -309,53 +269,106 @@ impl Schedule {
                 text.and_then(|text| Self::parse(&text)).map_err(|error| error.within(path))
             }
             (_, Some(name)) => Err(Error::unknown("schedule", name, ["default"])),
-            (None, None) => {
-                let (name, config) = ("analysis".into(), config.clone());
-                Ok(Self { opening: None, stages: vec![Stage { name, config, ..Stage::default() }] })
+            (None, None) if memory::is_selected(config) => {
+                Ok(Self::new(vec![Stage::implied("analysis", Kind::Passes, config.clone())]))
             }
+            (None, None) => Ok(Self::new(vec![Stage::engine("analysis", config.clone())])),
         }
+    }
+
+    /// Tells the engines from the other stages. Engines imply a search stage.
+    fn new(all: Vec<Stage>) -> Self {
+        let (engines, mut stages): (Vec<_>, Vec<_>) = all.into_iter().partition(Stage::is_engine);
+        if !engines.is_empty() && stages.iter().all(|stage| stage.kind != Kind::Search) {
+            stages.push(Stage::implied("search", Kind::Search, Config::default()));
+        }
+        let is_incremental = |engine: &Stage| {
+            matches!(
+                engine.config.algorithm,
+                Technique::AbstractInterpretation | Technique::BmcSat | Technique::Execution
+            )
+        };
+        let restart = if engines.iter().all(is_incremental) {
+            FIRST_INCREMENTAL_RESTART
+        } else {
+            FIRST_RESTART
+        };
+        for search in stages.iter_mut().filter(|stage| stage.kind == Kind::Search) {
+            search.restart_after.get_or_insert(restart);
+        }
+        Self { stages, engines }
     }
 
     /// The restart algorithm (Stieglmaier, 2014, section 2.3.4): `PRESET[:STEPS], ...` in sequence.
     fn sequential(presets: &str) -> Result<Self, Error> {
-        let stage = |part: &str| {
+        let engine = |part: &str| {
             let (name, limit) = part.trim().split_once(':').unwrap_or((part.trim(), "0"));
-            let time_slice: Option<Steps> = parse(name, limit)?;
-            let (config, once) = (Config::single_analysis(name)?, time_slice.is_some());
-            Ok(Stage { name: name.into(), config, time_slice, once, ..Stage::default() })
+            Ok(Stage {
+                max_steps: parse(name, limit)?,
+                ..Stage::engine(name, Config::single_analysis(name)?)
+            })
         };
-        Ok(Self {
-            opening: None,
-            stages: presets.split(',').map(stage).collect::<Result<_, Error>>()?,
-        })
+        Ok(Self::new(presets.split(',').map(engine).collect::<Result<_, Error>>()?))
     }
 
     fn parse(text: &str) -> Result<Self, Error> {
-        let mut schedule: Self = toml::from_str(text)?;
-        require(!schedule.stages.is_empty(), "there is no stage")?;
-        for stage in &mut schedule.stages {
+        let File { stage: mut stages } = toml::from_str(text)?;
+        require(!stages.is_empty(), "there is no stage")?;
+        for stage in &mut stages {
             stage.resolve().map_err(|error| error.within(format!("stage {}", stage.name)))?;
         }
-        if let Some(opening) = &schedule.opening {
-            opening.validate(&schedule.stages).map_err(|error| error.within("opening"))?;
-        }
+        let schedule = Self::new(stages);
+        require(
+            !schedule.has(Kind::Search) || !schedule.engines.is_empty(),
+            "the search has no engine; give a stage a preset",
+        )?;
+        let is_engine = |name: &String| schedule.engines.iter().any(|engine| engine.name == *name);
+        let mut fallbacks = schedule.stages.iter().filter_map(|stage| stage.fallback.as_ref());
+        require(fallbacks.all(is_engine), "the fallback must be the name of an engine")?;
         Ok(schedule)
     }
 
-    /// The stages for a program with these features.
-    pub(crate) fn applicable(&self, features: &BTreeSet<Feature>) -> Vec<Stage> {
-        self.stages.iter().filter(|stage| stage.unmet(features).is_none()).cloned().collect()
+    /// Whether the schedule has a stage of this kind, for some programs.
+    pub fn has(&self, kind: Kind) -> bool {
+        self.stages.iter().any(|stage| stage.kind == kind)
     }
 
-    /// The features, then a line for each stage: how it runs, or why it does not.
-    pub(crate) fn explain(&self, features: &BTreeSet<Feature>) -> Vec<String> {
-        let names = features.iter().map(Feature::show).collect::<Vec<_>>().join(", ");
+    /// Adds the default schedule's stages of a `kind` that the user asks for, unless this schedule has
+    /// its own.
+    pub(crate) fn provide(&mut self, kind: Kind) -> Result<(), Error> {
+        if !self.has(kind) {
+            self.stages
+                .extend(Self::parse(DEFAULT)?.stages.into_iter().filter(|it| it.kind == kind));
+        }
+        Ok(())
+    }
+
+    /// Whether some engine abstracts loops.
+    pub(crate) fn abstracts_loops(&self) -> bool {
+        self.engines.iter().any(|engine| engine.config.loop_abstraction)
+    }
+
+    /// The features, then a line for each stage and engine: how it runs, or why it does not. The stages
+    /// depend on the features `of_run`, and the engines on those `of_slice`.
+    pub(crate) fn explain(
+        &self,
+        of_run: &BTreeSet<Feature>,
+        of_slice: &BTreeSet<Feature>,
+    ) -> Vec<String> {
+        let names = of_run.union(of_slice).map(Feature::show).join(", ");
         let mut lines =
             vec![format!("Features: {}", if names.is_empty() { "none" } else { &names })];
-        lines.extend(self.stages.iter().map(|stage| match stage.unmet(features) {
+        let describe = |stage: &Stage, features| match stage.unmet(features) {
             Some(unmet) => format!("Stage {} does not run: it requires {unmet}", stage.name),
             None => format!("Stage {stage}"),
-        }));
+        };
+        for first in self.stages.iter().unique_by(|stage| stage.kind) {
+            let chosen = self.stages.iter().find(|it| it.kind == first.kind && it.applies(of_run));
+            lines.push(describe(chosen.unwrap_or(first), of_run));
+            if chosen.is_some_and(|stage| stage.kind == Kind::Search) {
+                lines.extend(self.engines.iter().map(|it| format!("  {}", describe(it, of_slice))));
+            }
+        }
         lines
     }
 }
@@ -370,14 +383,20 @@ mod tests {
     fn every_preset_has_a_stage_for_every_program() {
         for (name, _) in crate::config::PRESETS {
             let schedule = Schedule::of(&Config::preset(name).unwrap()).unwrap();
-            assert!(schedule.stages.iter().any(|stage| stage.when.0.is_empty()), "{name}");
+            let always_runs = |stages: &[Stage]| stages.iter().any(|stage| stage.when.0.is_empty());
+            assert!(always_runs(&schedule.stages), "{name}");
+            assert_eq!(always_runs(&schedule.engines), schedule.has(Kind::Search), "{name}");
         }
     }
 
     #[test]
     fn restart_runs_presets_in_sequence() {
-        let lines = Schedule::sequential("value:100s, bmc").unwrap().explain(&BTreeSet::new());
-        assert_eq!(lines[1..], ["Stage value runs for 100G steps", "Stage bmc runs to completion"]);
+        let lines =
+            Schedule::sequential("value:100s, bmc").unwrap().explain(&[].into(), &[].into());
+        assert_eq!(
+            lines[2..],
+            ["  Stage value runs for 100G steps", "  Stage bmc runs to completion"]
+        );
         assert!(matches!(Schedule::sequential("bmc:soon"), Err(Error::InvalidValue { .. })));
     }
 
@@ -387,19 +406,18 @@ mod tests {
         let schedule = Schedule::parse(&["'!loops'", "'loops'", ""].map(stage).concat()).unwrap();
         let expected = [
             "Features: loops",
-            "Stage a does not run: it requires !loops",
-            "Stage a runs in time slices of 2G steps, probe 1G steps, because: loops",
-            "Stage a runs in time slices of 2G steps, probe 1G steps",
+            "Stage search runs in time slices of 200M steps",
+            "  Stage a does not run: it requires !loops",
+            "  Stage a runs in time slices of 2G steps, probe 1G steps, because: loops",
+            "  Stage a runs in time slices of 2G steps, probe 1G steps",
         ];
-        assert_eq!(schedule.explain(&[Feature::Loops].into()), expected);
+        assert_eq!(schedule.explain(&[].into(), &[Feature::Loops].into()), expected);
     }
 
     #[test]
     fn errors_name_their_cause() {
-        let opening = |preset: &str, turn: &str| {
-            format!("opening = {{ stage = 'a', turns = [{{ {turn} }}] }}\n")
-                + &STAGE.replace("value", preset)
-        };
+        let stage =
+            |kind: &str, key: &str| format!("{STAGE}[[stage]]\nname = 'b'\nkind = '{kind}'\n{key}");
         for (text, expected) in [
             ("stage = []".to_owned(), "there is no stage"),
             (format!("{STAGE}when = ['lops']"), "invalid value 'lops'"),
@@ -409,14 +427,14 @@ mod tests {
             (format!("{STAGE}slices = 1"), "line 4"),
             (STAGE.replace("value", "valve"), "stage a: there is no preset 'valve'"),
             (STAGE.replace("value", "default"), "single analysis"),
-            (opening("value", "passes = 1"), "the preset absint"),
-            (opening("absint", ""), "a number of steps"),
-            (opening("absint", "passes = 1, when = ['loops']"), "only on the features"),
-            (opening("absint", "steps = '1G'"), "must ask for a pass"),
-            (
-                opening("absint", "passes = 1").replacen("turns", "fallback = 'b', turns", 1),
-                "fallback",
-            ),
+            (stage("passes", "preset = 'value'"), "either a kind or a preset"),
+            (stage("passes", "options = ['absint.domain=octagon']"), "the memory domain"),
+            (stage("campaign", "options = ['a=b']"), "only the passes and engines"),
+            (stage("campaign", "when = ['loops']"), "only an engine"),
+            (stage("campaign", "restart_after = '1G'"), "belong to the search stage"),
+            (stage("search", "fallback = 'b'"), "the name of an engine"),
+            (format!("{STAGE}after_passes = 1"), "not to an engine"),
+            (STAGE.replace("preset = 'value'", ""), "has no engine"),
         ] {
             let error = Schedule::parse(&text).unwrap_err().to_string();
             assert!(error.contains(expected), "{error}");

@@ -1,450 +1,404 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Decides checks in groups, each by a portfolio on a slice of the program.
+//! The search stage: decides [groups] of checks, each by a [portfolio] of engines on a slice.
 //!
-//! All checks are first searched jointly, and the search goes on after a violation. The rest of a
-//! group whose search is inconclusive in its share of the steps is bisected (compare Apel, Beyer,
-//! Mordan, Mutilin, Stahlbauer, 2016). Leaks start in a group of their own, and limitations get one
-//! as soon as a search is inconclusive, as do the checks with a possible violation.
-//!
-//! The shares are those of an *epoch*, and not of a limit. If a search has used up its share, a longer
-//! epoch follows for the checks that are still open.
+//! A search is suspended while other stages run, and loses the checks that they settle meanwhile. All
+//! amounts in this module are steps of the search stage alone.
 
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+mod groups;
+mod obstacles;
+mod portfolio;
+mod possible;
+mod problem;
+mod worker;
+
 use std::sync::Arc;
 
-use algo_absint::{Reachable, Wanted};
-use cfa::{Program, Slice};
-use cfa_passes::Loaded;
-use cpa_core::{Check, CheckId, CheckKind, Convergence, Cx, Facts, Outcome, Reason, Stop, Verdict};
-use itertools::Itertools;
+use cfa::{Fault, Program};
+use cpa_core::{Check, CheckKind, Cx, Outcome, Reason, Stop, Verdict};
 use steps::Steps;
 
-use crate::campaign::Tests;
+use self::groups::{Bisection, Division, Group};
+use self::portfolio::{Ending, Portfolio};
+use self::problem::Problem;
 use crate::config::Technique;
-use crate::decisions::{Decisions, under_assumptions};
-use crate::features::Feature;
-use crate::incremental::Expectations;
-use crate::opening::Passes;
-use crate::portfolio::{Ending, Fallback, Portfolio, Problem, Runner};
-use crate::resources::{Meter, trim_heap};
-use crate::run::targets;
-use crate::schedule::{Opening, Schedule, Stage};
-use crate::{
-    Activity, DeadCode, Error, Outlook, PossibleViolation, SearchReport, Until, Verifier, threads,
-};
+use crate::features::{Feature, estimated_edges};
+use crate::queue::{Event, JobId};
+use crate::resources::trim_heap;
+use crate::run::{Run, targets};
+use crate::schedule::{Kind, Stage};
+use crate::{Activity, Error, Until};
 
-/// The steps of the first epoch. Each later epoch is `EPOCH_FACTOR` times as long as the previous
-/// one.
-const FIRST_EPOCH: Steps = Steps::giga(2);
-const EPOCH_FACTOR: u32 = 4;
-/// The steps of the first epoch if all stages decide checks one by one. The epoch is long, since
-/// restarting such stages would only lose their work.
-const FIRST_INCREMENTAL_EPOCH: Steps = Steps::giga(40);
-/// The fewest steps for the search of one of several groups.
-const MIN_SHARE: Steps = Steps::mega(250);
+/// Each bisection has so many times the steps of the one before.
+const RESTART_FACTOR: u32 = 4;
+/// The steps for the checks that the cached run, from which this run resumes, has left open.
+const SET_ASIDE_STEPS: Steps = Steps::giga(1);
+/// While the campaign makes progress, a costly set-up waits until the run has taken so many times its steps.
+const SET_UP_FACTOR: u32 = 4;
 
-/// Checks that are searched jointly.
-#[derive(Default)]
-struct Group<'c> {
-    checks: Vec<&'c Check>,
-    /// The steps that a search of this group has used without a result.
-    spent: Steps,
+/// The work that it takes to slice a program and to start all engines on it.
+struct SetUp {
+    /// The number of edges up to which the cost is ignored.
+    small_program: usize,
+    steps_per_edge: Steps,
 }
 
-impl<'c> Group<'c> {
-    fn new(checks: Vec<&'c Check>) -> Self {
-        Self { checks, spent: Steps::ZERO }
-    }
-
-    /// Partitions `checks` into two groups, with those for which `is_later` holds in the second. An
-    /// empty group is omitted.
-    fn split(checks: &[&'c Check], is_later: impl Fn(&Check) -> bool) -> VecDeque<Self> {
-        let (later, first): (Vec<_>, Vec<_>) = checks.iter().partition(|check| is_later(check));
-        [first, later].into_iter().filter(|checks| !checks.is_empty()).map(Self::new).collect()
-    }
-}
+/// The cost for few open checks, whose slice may be small.
+const SET_UP_FOR_FEW: SetUp = SetUp { small_program: 100_000, steps_per_edge: Steps::new(30_000) };
+/// The number of open checks above which their slice is assumed to be most of the program.
+const MANY_CHECKS: usize = 500;
+const SET_UP_FOR_MANY: SetUp = SetUp { small_program: 40_000, steps_per_edge: Steps::new(100_000) };
 
 pub(crate) fn is_limitation(check: &Check) -> bool {
     check.kind.limitation().is_some()
 }
 
-fn is_leak(check: &Check) -> bool {
-    matches!(check.kind, CheckKind::Fault(fault) if fault.is_leak())
+/// On what, and by which engines, a group is searched.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Method {
+    Sliced,
+    Unsliced,
+    /// Only the fallback engines search the complete program, which is too large to set up the others.
+    Fallback,
 }
 
-/// The state of one call of [`Verifier::verify`].
-pub(crate) struct Run<'a> {
-    pub(crate) verifier: &'a Verifier,
-    pub(crate) loaded: &'a Loaded,
-    pub(crate) schedule: Schedule,
-    pub(crate) meter: Arc<Meter>,
-    pub(crate) decisions: Decisions<'a>,
-    pub(crate) searches: Vec<SearchReport>,
-    /// What is known about the whole program: the results of passes.
-    pub(crate) facts: Facts,
-    /// The results that the resident stage is to publish in `facts`.
-    pub(crate) wanted: Wanted,
-    pub(crate) passes: Passes<'a>,
-    /// The resident stage, while no portfolio has it.
-    pub(crate) resident: Option<Runner>,
-    pub(crate) fallback: Fallback,
-    pub(crate) campaign: Tests,
-    /// Whether a search of the current epoch has lacked steps.
-    pub(crate) wants_more_steps: bool,
-    /// Whether the proof by induction has had its turn.
-    pub(crate) has_tried_induction: bool,
-    /// The proved checks that no execution gets to.
-    pub(crate) dead: BTreeMap<CheckId, DeadCode>,
-    /// The checks that cannot fail before an unsupported construct, once one is known to be reachable.
-    pub(crate) obstructed: Option<BTreeSet<CheckId>>,
-    /// The first possible violation of each check that has one.
-    pub(crate) possible: BTreeMap<CheckId, Arc<PossibleViolation>>,
-    pub(crate) outlook: Outlook,
-    /// The checks that get only a short search at the end, since the run from which this one resumes has left them open.
-    pub(crate) set_aside: BTreeSet<CheckId>,
+/// The search of one group, which may take several portfolios.
+struct Attempt<'a> {
+    group: Group<'a>,
+    method: Method,
+    /// The steps of the stage at which the search ends.
+    deadline: Steps,
+}
+
+/// The state of the search stage.
+#[derive(Default)]
+pub(crate) struct Search<'a> {
+    bisection: Bisection<'a>,
+    /// The program of the bisection, without the guards that were proved at its start. `None` before
+    /// the first bisection.
+    program: Option<Arc<Program>>,
+    /// The steps for the bisection, and the steps of the stage at which they are used up.
+    budget: Steps,
+    restart_at: Steps,
+    /// Whether the bisection may outlast its budget, since the next one would repeat the same search.
+    is_open_ended: bool,
+    /// Whether a search of the bisection has run out of steps.
+    lacks_steps: bool,
+    /// Whether the passes were still running at the start of the bisection.
+    precedes_last_pass: bool,
+    has_tried_fallback: bool,
+    has_searched_set_aside: bool,
+    attempt: Option<Attempt<'a>>,
+    portfolio: Option<Portfolio>,
+}
+
+impl Search<'_> {
+    pub(crate) fn is_running(&self) -> bool {
+        self.portfolio.is_some()
+    }
 }
 
 impl<'a> Run<'a> {
-    /// A run that has decided nothing. It shares the results that are `known` about the program.
-    pub(crate) fn new(
-        verifier: &'a Verifier,
-        meter: &Arc<Meter>,
-        loaded: &'a Loaded,
-        checks: &'a [Check],
-        known: &Facts,
-    ) -> Result<Self, Error> {
-        let schedule = Schedule::of(&verifier.config)?;
-        let covers_threads = threads::are_covered(loaded.checked(), &schedule);
-        Ok(Self {
-            verifier,
-            loaded,
-            schedule,
-            meter: Arc::clone(meter),
-            decisions: Decisions::new(
-                loaded.checked(),
-                checks,
-                covers_threads,
-                &*verifier.observer,
-            ),
-            searches: Vec::new(),
-            facts: known.with_targets([]),
-            wanted: Wanted { all_passes: true, invariants: verifier.invariants, lines: None },
-            passes: Passes::default(),
-            resident: None,
-            fallback: Fallback::default(),
-            campaign: Tests::default(),
-            wants_more_steps: false,
-            has_tried_induction: false,
-            dead: BTreeMap::new(),
-            obstructed: None,
-            possible: BTreeMap::new(),
-            outlook: Outlook::default(),
-            set_aside: BTreeSet::new(),
-        })
+    pub(crate) fn has_work_for_search(&self, cx: &Cx) -> bool {
+        if self.search.attempt.is_some() || !self.search.bisection.is_empty() {
+            return true;
+        }
+        if !self.wants_bisection()
+            && (self.set_aside.is_empty() || self.search.has_searched_set_aside)
+        {
+            return false;
+        }
+        // The campaign needs no program, so none is built only to be measured.
+        let set_up = || self.set_up_steps(estimated_edges(self.decisions.checked));
+        !self.is_campaign_progressing() || cx.steps() >= set_up() * SET_UP_FACTOR
     }
 
-    /// What is known about the checks, if the run resumes from an earlier one.
-    pub(crate) fn expectations(&self) -> Option<&'a Expectations> {
-        self.verifier.incremental.as_ref()?.expectations.as_ref()
+    /// Whether a new bisection may decide a pending check that the earlier ones have not.
+    fn wants_bisection(&self) -> bool {
+        let Search { program, lacks_steps, precedes_last_pass, .. } = &self.search;
+        let has_new_invariants = *precedes_last_pass && self.are_passes_over();
+        !self.is_finished() && (program.is_none() || *lacks_steps || has_new_invariants)
     }
 
-    /// The open checks that the run still works on.
-    pub(crate) fn pending(&self) -> Vec<&'a Check> {
-        self.decisions.open().filter(|check| !self.set_aside.contains(&check.id)).collect()
+    /// The estimated steps for starting all engines on a program with so many `edges`; zero if they are
+    /// negligible, or if the schedule has no fallback.
+    fn set_up_steps(&self, edges: usize) -> Steps {
+        let is_bounded = self.decisions.checked.options.unwinding.default.is_some();
+        let has_many = !is_bounded && self.pending().nth(MANY_CHECKS).is_some();
+        let set_up = if has_many { SET_UP_FOR_MANY } else { SET_UP_FOR_FEW };
+        let has_fallback = self.queue[Kind::Search].stage.fallback.is_some();
+        if edges <= set_up.small_program || self.has_threads() || !has_fallback {
+            return Steps::ZERO;
+        }
+        set_up.steps_per_edge * edges as u32
     }
 
-    /// The pending checks that are given to a search. During the opening, the checks for unchecked
+    fn search_steps(&self) -> Steps {
+        self.queue[Kind::Search].account.steps
+    }
+
+    /// Starts a search unless one is running. Returns the engine whose turn it is, if there is one.
+    pub(crate) fn prepare_search_turn(&mut self, cx: &Cx) -> Result<Option<JobId>, Error> {
+        if self.search.attempt.is_none() && self.search.bisection.is_empty() {
+            self.start_bisection();
+        }
+        if self.search.attempt.is_none() {
+            let (now, search) = (self.search_steps(), &mut self.search);
+            let left = if search.is_open_ended {
+                Steps::MAX
+            } else {
+                search.restart_at.saturating_sub(now)
+            };
+            let group = search.bisection.next(left, |check| !self.decisions.is_settled(check));
+            search.attempt = group.map(|group| Attempt {
+                deadline: now + group.share,
+                group,
+                method: Method::Sliced,
+            });
+        }
+        if !self.search.is_running() {
+            self.start_portfolio(cx)?;
+        }
+        let Some(attempt) = &self.search.attempt else { return Ok(None) };
+        let share = cx.share(attempt.deadline.saturating_sub(self.search_steps()));
+        self.with_portfolio(|portfolio, run| portfolio.next_engine(run, &share))
+    }
+
+    /// Begins to search all pending checks, with more steps than before.
+    fn start_bisection(&mut self) {
+        let stage = &self.queue[Kind::Search].stage;
+        let mut checks = self.searchable();
+        let mut budget =
+            (self.search.budget * RESTART_FACTOR).max(stage.restart_after.unwrap_or(Steps::MAX));
+        let is_for_set_aside = !self.wants_bisection();
+        if is_for_set_aside {
+            // An edit anywhere may have made one of these checks fail.
+            self.search.has_searched_set_aside = true;
+            (checks, budget) = (self.decisions.open().collect(), SET_ASIDE_STEPS);
+        }
+        let (now, set_up) = (self.search_steps(), self.set_up_steps(self.program().edges.len()));
+        if budget < set_up && (is_for_set_aside || !self.search.has_tried_fallback) {
+            self.search.has_tried_fallback = true;
+            let deadline = now + if is_for_set_aside { budget } else { set_up };
+            self.search.attempt =
+                Some(Attempt { group: Group::new(checks), method: Method::Fallback, deadline });
+            return;
+        }
+        let division = match self.verifier.until {
+            _ if self.has_threads() => Division::Never,
+            Until::FirstViolation => Division::ByKind,
+            Until::AllDecided => Division::ToSingleChecks,
+        };
+        let (bisection, budget) = (Bisection::new(&checks, division), budget.max(set_up));
+        self.search = Search {
+            is_open_ended: bisection.is_indivisible()
+                && checks.len() == self.pending().count()
+                && !is_for_set_aside,
+            bisection,
+            program: Some(self.residual_program()),
+            budget,
+            restart_at: now + budget,
+            lacks_steps: false,
+            precedes_last_pass: self.has_work_for_passes(),
+            ..std::mem::take(&mut self.search)
+        };
+    }
+
+    /// The pending checks that are given to a search. While the passes run, the checks for unchecked
     /// output are left out: their guards fail whenever they are reached, so a search would settle
     /// these checks before the passes can prove them.
     pub(crate) fn searchable(&self) -> Vec<&'a Check> {
-        let is_for_passes = |check: &Check| {
-            self.passes.awaited > 0 && check.kind == CheckKind::Fault(cfa::Fault::UncheckedOutput)
+        let are_passes_over = self.are_passes_over();
+        let is_for_passes = |check: &Check| check.kind == CheckKind::Fault(Fault::UncheckedOutput);
+        self.pending().filter(|check| are_passes_over || !is_for_passes(check)).collect()
+    }
+
+    /// The program without the guards that the passes have proved.
+    fn residual_program(&self) -> Arc<Program> {
+        let program = self.program();
+        let Some(reachable) = self.reachable().filter(|_| !self.has_threads()) else {
+            return Arc::clone(program);
         };
-        self.pending().into_iter().filter(|check| !is_for_passes(check)).collect()
+        let feasible = reachable.in_program(program);
+        Arc::new(program.without_proved_guards(|edge| feasible.contains(edge)))
     }
 
-    /// The program, which is built now unless it has been needed before.
-    pub(crate) fn program(&self) -> &'a Arc<Program> {
-        self.verifier.program_of(self.loaded)
-    }
-
-    /// The points and edges of the module that may be reachable according to the latest pass of the
-    /// opening; `None` before the first pass.
-    pub(crate) fn reachable(&self) -> Option<&Reachable> {
-        self.passes.latest.as_ref().map(|result| &result.reachable)
-    }
-
-    /// Whether the run is to stop at the first violation, and has one.
-    pub(crate) fn is_refuted(&self) -> bool {
-        let is_violated = |outcome: &Outcome| matches!(outcome.verdict(), Verdict::False(_));
-        self.verifier.until == Until::FirstViolation
-            && self.decisions.outcomes.values().any(is_violated)
-    }
-
-    /// Searches the pending checks in ever longer epochs, until more steps are of no use.
-    pub(crate) fn search_to_the_end(
-        &mut self,
-        cx: &Cx,
-        opening: Option<&Opening>,
-    ) -> Result<(), Error> {
-        let is_incremental = |stage: &Stage| {
-            matches!(
-                stage.config.algorithm,
-                Technique::AbstractInterpretation | Technique::BmcSat | Technique::Execution
-            )
-        };
-        let mut steps = if self.schedule.stages.iter().all(is_incremental) {
-            FIRST_INCREMENTAL_EPOCH
-        } else {
-            FIRST_EPOCH
-        };
-        loop {
-            self.fuzz_before_search(cx);
-            // Only a search that takes place may ask for the size of the program, which builds it.
-            let may_fall_back = opening.is_some() && !self.is_finished() && cx.check().is_ok();
-            let is_last = self.is_one_group()
-                && !self.is_campaign_alive()
-                && !(may_fall_back && self.is_too_large(steps));
-            let share = cx.share(steps);
-            let epoch = if is_last { cx } else { &share };
-            self.wants_more_steps = false;
-            match opening {
-                Some(opening) => self.search_pending(epoch, opening)?,
-                None => self.decide(epoch, self.program(), &self.pending())?,
-            }
-            let is_cut_short = self.wants_more_steps || epoch.check().is_err();
-            if is_last || !is_cut_short || self.is_finished() || cx.check().is_err() {
-                return Ok(());
-            }
-            steps = steps * EPOCH_FACTOR;
+    /// Slices the program for the current attempt and selects its engines. Ends the attempt if no search
+    /// can decide any of its checks.
+    fn start_portfolio(&mut self, cx: &Cx) -> Result<(), Error> {
+        let Some(mut attempt) = self.search.attempt.take() else { return Ok(()) };
+        let checks = &mut attempt.group.checks;
+        checks.retain(|check| !self.decisions.is_settled(check));
+        if attempt.method != Method::Fallback {
+            self.drop_obstructed(&cx.share(attempt.group.share), checks)?;
         }
-    }
-
-    /// Whether one joint search of the pending checks gets all steps.
-    fn is_one_group(&self) -> bool {
-        let pending = self.pending();
-        match self.verifier.until {
-            // Each search would try the same schedules again.
-            _ if self.has_threads() => true,
-            Until::AllDecided => pending.len() <= 1,
-            Until::FirstViolation => pending.into_iter().map(is_leak).all_equal(),
+        if checks.is_empty() && !self.searches.is_empty() {
+            return Ok(());
         }
-    }
-
-    /// Gives each check an outcome, unless the run is to stop at the first violation.
-    pub(crate) fn decide(
-        &mut self,
-        cx: &Cx,
-        program: &Arc<Program>,
-        checks: &[&Check],
-    ) -> Result<(), Error> {
-        if checks.is_empty() {
-            // An unsupported construct may still hide an error.
-            return self.search(cx, program, &mut Vec::new()).map(drop);
-        }
-        let may_split = !self.has_threads();
-        let decides_all = self.verifier.until == Until::AllDecided && may_split;
-        let mut open = Group::split(checks, |check| may_split && is_leak(check));
-        while let Some(Group { mut checks, spent }) = open.pop_front() {
-            // A pass may have ended during the search of another group.
-            checks.retain(|check| !self.decisions.is_settled(check));
-            if checks.is_empty() {
-                continue;
-            }
-            let size = checks.len();
-            // No steps are kept for a group that has already failed with as many as it would get.
-            let left = cx.left_of_share().unwrap_or(Steps::MAX);
-            let fair = left / (open.len() as u32 + 1);
-            let waiting = open.iter().filter(|group| group.spent < fair).count();
-            let shares = waiting as u32 + 1 + u32::from(decides_all && size > 1);
-            let steps = (left / shares).max(MIN_SHARE);
-            if steps <= spent && !open.is_empty() {
-                continue;
-            }
-            let outcome = match cx.check() {
-                Err(stop) => Outcome::unknown(Reason::Stopped(stop)),
-                Ok(()) if shares > 1 => self.search(&cx.share(steps), program, &mut checks)?,
-                Ok(()) => self.search(cx, program, &mut checks)?,
-            };
-            if self.is_refuted() {
-                break;
-            }
-            if checks.is_empty() {
-                continue;
-            }
-            let Verdict::Unknown(reason) = outcome.verdict() else {
-                // Checks without targets are left, which an unsupported construct may affect.
-                open.push_front(Group::new(checks));
-                continue;
-            };
-            let is_possible = |check: &Check| self.possible.contains_key(&check.id);
-            if may_split
-                && cx.check().is_ok()
-                && !checks.iter().map(|check| is_limitation(check)).all_equal()
-            {
-                open.extend(Group::split(&checks, is_limitation));
-            } else if let Reason::Unsupported { .. } = reason {
-                // It affects every part of the group.
-            } else if cx.check().is_err() {
-                // An earlier reason says more than the limit.
-                checks.retain(|check| {
-                    let earlier = self.decisions.outcomes[&check.id].verdict();
-                    matches!(earlier, Verdict::Unknown(Reason::Skipped | Reason::Stopped(_)))
-                });
-            } else if decides_all && !checks.iter().map(|check| is_possible(check)).all_equal() {
-                // They cannot be proved, and would keep the others from a joint proof.
-                open.extend(Group::split(&checks, is_possible));
-            } else if decides_all && size > 1 {
-                let halves = checks.chunks(checks.len().div_ceil(2));
-                open.extend(halves.map(|half| Group::new(half.to_vec())));
-            } else if *reason == Reason::Stopped(Stop::ShareUsed) && shares > 1 {
-                open.push_back(Group { checks: checks.clone(), spent: steps });
-            }
-            self.decisions.report(&checks, &outcome);
-        }
-        Ok(())
-    }
-
-    /// Searches `checks` jointly, on a slice first, and removes the settled ones from the vector.
-    /// If the returned outcome is unknown, it applies to the checks that remain.
-    fn search(
-        &mut self,
-        cx: &Cx,
-        program: &Arc<Program>,
-        checks: &mut Vec<&Check>,
-    ) -> Result<Outcome, Error> {
+        let residual = self.search.program.clone().filter(|_| attempt.method != Method::Fallback);
+        let program = &residual.unwrap_or_else(|| Arc::clone(self.program()));
+        self.verifier.observer.begins(Activity::Slicing);
         // Loop abstraction works on the unsliced program.
-        let slices_help = self.schedule.stages.iter().all(|stage| !stage.config.loop_abstraction);
-        let mut may_slice = slices_help;
-        loop {
-            if let Some(outcome) = self.drop_obstructed(cx, checks)?
-                && checks.is_empty()
-            {
-                return Ok(outcome);
-            }
-            self.verifier.observer.begins(Activity::Slicing);
-            let slice = if may_slice {
-                self.verifier.slice(program, &targets(program, checks))
-            } else {
-                None
-            };
-            match self.attempt(cx, program, slice.as_ref(), checks)? {
-                (outcome, Ending::Finished) => return Ok(outcome),
-                (_, Ending::SmallerSlice) => {
-                    self.log("The open checks have a smaller slice; restarting");
-                    may_slice = slices_help;
-                }
-                (_, Ending::Obstructed) => self.log("An unsupported construct is reachable"),
-                (_, Ending::Spurious) => {
-                    self.log("Counterexample not reproduced; restarting unsliced");
-                    may_slice = false;
-                }
-            }
+        let mut slice = None;
+        if attempt.method == Method::Sliced && !self.schedule.abstracts_loops() {
+            slice = self.verifier.slice(program, &targets(program, checks));
         }
-    }
-
-    /// Runs the portfolio on a slice or on the program itself, and removes the settled `checks`.
-    fn attempt(
-        &mut self,
-        cx: &Cx,
-        program: &Arc<Program>,
-        slice: Option<&Slice>,
-        checks: &mut Vec<&Check>,
-    ) -> Result<(Outcome, Ending), Error> {
-        let analysed = slice.map_or(program, |slice| &slice.program);
-        let problem = Problem::new(
-            self.loaded,
-            &self.decisions,
-            program,
-            analysed,
-            checks,
-            self.verifier.until,
-        );
+        let analysed = slice.as_ref().map_or(program, |slice| &slice.program);
+        let until = self.verifier.until;
+        let problem = Problem::new(self.loaded, &self.decisions, program, analysed, checks, until);
         let mut features = self.verifier.features(analysed);
         if !self.has_threads() {
             features.remove(&Feature::Threads);
         }
-        let stages = self.schedule.applicable(&features);
         if self.decisions.open().count() <= 2 * checks.len() {
             self.passes.is_large = features.contains(&Feature::Large);
             self.update_outlook();
         }
+        let fallback = self.queue[Kind::Search].stage.fallback.as_ref();
+        let is_selected = |engine: &&Stage| match attempt.method {
+            Method::Sliced | Method::Unsliced => engine.applies(&features),
+            Method::Fallback => fallback == Some(&engine.name),
+        };
+        let engines = self.schedule.engines.iter().filter(is_selected).cloned().collect();
         self.verifier.observer.begins(Activity::Search);
         // Earlier searches have left free memory in the arenas of their threads.
         trim_heap();
-        let mut portfolio = Portfolio::new(self, problem, stages);
-        if let Some(Slice { branches, steps, .. }) = slice {
-            portfolio
-                .log(format!("The slice leaves out {branches} branches and {steps} other steps"));
+        self.search.portfolio = Some(Portfolio::new(self, problem, slice, engines));
+        self.search.attempt = Some(attempt);
+        Ok(())
+    }
+
+    /// Lends the portfolio of the running search and the rest of the run to `work`.
+    fn with_portfolio<T>(&mut self, work: impl FnOnce(&mut Portfolio, &mut Self) -> T) -> T {
+        let mut portfolio = self.search.portfolio.take().expect("a search is running");
+        let result = work(&mut portfolio, self);
+        self.search.portfolio = Some(portfolio);
+        result
+    }
+
+    pub(crate) fn commit_search(&mut self, job: JobId, event: Event) {
+        self.with_portfolio(|portfolio, run| portfolio.commit(run, job, event));
+    }
+
+    /// Takes the checks that another stage, the `finder`, has settled out of the running search.
+    pub(crate) fn withdraw_settled_checks(&mut self, finder: Kind) {
+        if !self.search.is_running() {
+            return;
         }
-        let (mut report, ending) = portfolio.run(cx)?;
-        self.wants_more_steps |= ending == Ending::Finished && cx.check().is_err();
+        self.with_portfolio(|portfolio, run| portfolio.withdraw_settled_checks(run, finder));
+        if finder == Kind::Passes && !self.has_threads() {
+            // The next bisection has a program with fewer guards.
+            self.search.is_open_ended = false;
+            let attempt = self.search.attempt.as_mut().filter(|it| it.method != Method::Fallback);
+            attempt
+                .into_iter()
+                .for_each(|it| it.deadline = it.deadline.min(self.search.restart_at));
+        }
+    }
+
+    /// Ends the running search if it has a result, has to start again, or has used up its share.
+    pub(crate) fn review_search(&mut self, cx: &Cx) -> Result<(), Error> {
+        let Some(Attempt { method, deadline, .. }) = self.search.attempt else { return Ok(()) };
+        let has_ended = self.with_portfolio(|portfolio, run| {
+            portfolio.collect_possible(run, cx);
+            if method != Method::Fallback {
+                portfolio.consider_slicing(run);
+            }
+            portfolio.ending.is_some()
+        });
+        let stage = &self.queue[Kind::Search];
+        let is_confirming = stage.jobs.iter().any(|job| job.is_alive() && job.status.is_confirming);
+        let is_stuck = method == Method::Fallback
+            && self.are_passes_over()
+            && stage.jobs.iter().all(|job| job.account.is_diverging());
+        let is_spent = stage.account.has_ended || stage.account.steps >= deadline && !is_confirming;
+        if has_ended || self.queue.next_job(Kind::Search).is_none() {
+            self.end_search(cx, None)
+        } else if (is_spent || is_stuck) && cx.check().is_ok() {
+            self.end_search(cx, Some(Stop::ShareUsed))
+        } else {
+            Ok(())
+        }
+    }
+
+    /// Ends the running search, if there is one, and decides what is searched next. `limit` is what has
+    /// cut the search off.
+    pub(crate) fn end_search(&mut self, cx: &Cx, limit: Option<Stop>) -> Result<(), Error> {
+        self.stop_jobs(cx, &Vec::from_iter(self.queue.jobs(Kind::Search)), limit.as_ref())?;
+        let Some(portfolio) = self.search.portfolio.take() else { return Ok(()) };
+        let mut attempt = self.search.attempt.take().expect("a portfolio belongs to an attempt");
+        self.note_search_effort();
+        let is_last = self.search.is_open_ended && cx.left_of_share().is_none();
+        let (report, ending) = portfolio.finish(self, cx, limit.clone(), is_last)?;
+        let checks = &mut attempt.group.checks;
         checks.retain(|check| !self.decisions.is_settled(check));
         if self.verifier.until == Until::FirstViolation && !report.reached.is_empty() {
             // One limitation suffices to explain an unknown verdict.
             checks.retain(|check| !is_limitation(check));
         }
-        if let Some(slice) = slice {
-            report.invariants = report.invariants.about(|node, var| slice.agrees(node, var));
-        }
-        report.outcome = under_assumptions(&program.checked, report.outcome);
         let outcome = report.outcome.clone();
-        self.add_search(report);
-        Ok((outcome, ending))
-    }
-
-    /// Searches the open checks with the fallback stage, on the program as it is.
-    pub(crate) fn search_with_fallback(&mut self, cx: &Cx, stage: Stage) -> Result<(), Error> {
-        let (program, mut open) = (self.program(), self.searchable());
-        let problem = Problem::new(
-            self.loaded,
-            &self.decisions,
-            program,
-            program,
-            &open,
-            self.verifier.until,
-        );
-        self.verifier.observer.begins(Activity::Search);
-        let (mut report, _) = Portfolio::of_fallback(self, problem, stage).run(cx)?;
-        report.outcome = under_assumptions(&program.checked, report.outcome);
-        open.retain(|check| !self.decisions.is_settled(check));
-        if let Verdict::Unknown(_) = report.outcome.verdict()
-            && !self.is_refuted()
-        {
-            self.decisions.report(&open, &report.outcome);
+        self.searches.push(report);
+        self.update_outlook();
+        let (event, method) = match ending {
+            Ending::SmallerSlice => {
+                ("The open checks have a smaller slice; restarting", Method::Sliced)
+            }
+            Ending::Obstructed => ("An unsupported construct is reachable", attempt.method),
+            Ending::Spurious => {
+                ("Counterexample not reproduced; restarting unsliced", Method::Unsliced)
+            }
+            Ending::Finished => {
+                self.search.lacks_steps |= limit.is_some();
+                self.regroup(cx, attempt, &outcome);
+                return Ok(());
+            }
+        };
+        if !attempt.group.checks.is_empty() {
+            self.log(event);
+            self.search.attempt = Some(Attempt { method, ..attempt });
         }
-        self.add_search(report);
         Ok(())
     }
 
-    /// Records a search that has ended.
-    fn add_search(&mut self, report: SearchReport) {
-        let resident = self.schedule.opening.as_ref().map(|opening| &opening.stage);
-        for searched in report.stages.iter().filter(|stage| Some(&stage.name) != resident) {
-            self.outlook.search_time += searched.cpu_time;
-            let is_fuzzer = |stage: &Stage| {
-                stage.name == searched.name && stage.config.algorithm == Technique::Execution
-            };
-            if self.schedule.stages.iter().any(is_fuzzer) {
-                self.outlook.is_coverage_growing = searched.convergence == Convergence::Converging
-                    && searched.outcome.as_ref().is_none_or(|outcome| {
-                        matches!(
-                            outcome.verdict(),
-                            Verdict::Unknown(Reason::Stopped(
-                                Stop::Timeout | Stop::StepLimit | Stop::ShareUsed | Stop::Cancelled
-                            ))
-                        )
-                    });
-            }
+    /// Reports the `outcome` of an `attempt` for the checks that it has left open, and queues them again.
+    fn regroup(&mut self, cx: &Cx, attempt: Attempt<'a>, outcome: &Outcome) {
+        let mut checks = attempt.group.checks.clone();
+        let is_over = cx.check().is_err()
+            || attempt.method == Method::Fallback
+            || !self.search.is_open_ended && self.search_steps() >= self.search.restart_at;
+        if is_over {
+            (self.search.bisection, self.search.lacks_steps) = (Bisection::default(), true);
         }
-        self.searches.push(report);
-        self.update_outlook();
+        if self.is_refuted() || checks.is_empty() {
+            return;
+        }
+        let Verdict::Unknown(reason) = outcome.verdict() else {
+            if !is_over {
+                // Checks without targets are left, which an unsupported construct may affect.
+                self.search.bisection.push_front(checks);
+            }
+            return;
+        };
+        if !is_over {
+            let may_be_violated = |check: &Check| self.possible.contains_key(&check.id);
+            self.search.bisection.divide(attempt.group, reason, may_be_violated);
+        } else if !matches!(reason, Reason::Unsupported { .. }) {
+            // An earlier reason says more than the limit.
+            checks.retain(|check| {
+                let earlier = self.decisions.outcomes[&check.id].verdict();
+                matches!(earlier, Verdict::Unknown(Reason::Skipped | Reason::Stopped(_)))
+            });
+        }
+        self.decisions.report(&checks, outcome);
     }
 
-    /// Adds an event to the latest search, if there is one.
-    pub(crate) fn log(&mut self, text: &str) {
-        if let Some(search) = self.searches.last_mut() {
-            search.log.push((self.meter.start.elapsed(), text.into()));
+    /// Adds to the outlook what the engines of a search that has ended have spent and achieved.
+    fn note_search_effort(&mut self) {
+        for job in &self.queue[Kind::Search].jobs {
+            self.outlook.search_time += job.report.cpu_time;
+            if job.stage.config.algorithm == Technique::Execution {
+                self.outlook.is_coverage_growing =
+                    job.account.is_converging() && job.dropped.is_some();
+            }
         }
     }
 }

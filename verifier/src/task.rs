@@ -65,7 +65,7 @@ impl ModuleTask {
         AbstractInterpreter::new(
             analyser,
             self.config.absint_precision as usize,
-            self.wanted.clone(),
+            Wanted { skipped: self.config.absint_without_passes.clone(), ..self.wanted.clone() },
         )
     }
 }

@@ -13,8 +13,8 @@ use cpa_memory::SharedObject;
 
 use crate::config::Technique;
 use crate::domains::memory;
+use crate::run::Run;
 use crate::schedule::{Schedule, Stage};
-use crate::search::Run;
 
 /// The assumption about the order of evaluation that every proof about threads makes.
 pub(crate) const ORDER: &str =
@@ -38,7 +38,8 @@ pub fn shared_objects(facts: &Facts, is_race_free: bool) -> Vec<SharedObject> {
 
 /// Whether `checked` starts threads, and a stage of `schedule` covers them.
 pub(crate) fn are_covered(checked: &CheckedModule, schedule: &Schedule) -> bool {
-    cpa_memory::analyses_threads(checked) && schedule.stages.iter().any(Stage::covers_threads)
+    cpa_memory::analyses_threads(checked)
+        && schedule.stages.iter().chain(&schedule.engines).any(Stage::covers_threads)
 }
 
 /// Whether `check` is the mark at the start of a thread.

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Quick analyses of an edited program, for trying out candidate invariants. They give no verdict.
+//! The stage that tries out candidate invariants, and its quick analyses of an edited program. They give
+//! no verdict.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -8,11 +9,14 @@ use algo_absint::{Analyser, MODES, PRECISE, Reachable};
 use algo_campaign::{Campaign, Plan};
 use algo_exec::FuzzerOptions;
 use cfa::{CheckedModule, Program, Span};
-use cpa_core::{CancelToken, Stop};
+use cfa_passes::Loaded;
+use cpa_core::{CancelToken, Cx, Facts, Stop};
 use cpa_memory::MemoryDomain;
 use steps::Steps;
 
-use crate::Verifier;
+use crate::run::Run;
+use crate::schedule::Kind;
+use crate::{Error, Verifier};
 
 /// The most work for fuzzing, and the work without progress after which a campaign ends.
 const FUZZING_STEPS: Steps = Steps::giga(1);
@@ -28,55 +32,78 @@ const SMALL_MODULE: usize = 600;
 const MODES_STEPS: Steps = Steps::mega(150);
 
 impl Verifier {
-    /// The points that abstract interpretation does not soon exclude. Requires a module without
-    /// threads.
+    /// Runs `trials` as the schedule's stage for suggestions, after a run on `loaded`. Returns the limit
+    /// that has cut the trials off, if any.
     ///
     /// # Errors
-    /// If a limit is reached, or a pass gives up.
-    pub fn reachable_points(
+    /// If the schedule is invalid, a thread cannot be started, or `trials` panics.
+    pub fn suggest(
         &self,
-        checked: &Arc<CheckedModule>,
+        loaded: &Loaded,
         cancel: &CancelToken,
-    ) -> Result<Reachable, Stop> {
-        let (cx, _meter) = self.start(cancel);
-        let mut analyser = Analyser::with_domain(MemoryDomain::of(checked));
-        analyser.refine(&cx, PRECISE)?;
-        if checked.flow.size() <= SMALL_MODULE {
-            // If this pass does not end, the proofs of the first one stay.
-            analyser.refine(&cx.share(MODES_STEPS), MODES).or_else(|_| cx.check())?;
+        trials: impl FnOnce(&Cx) + Send + 'static,
+    ) -> Result<Option<Stop>, Error> {
+        let (cx, meter) = self.start(cancel);
+        let mut run = Run::new(self, &meter, loaded, &[], &Facts::default())?;
+        if self.config.schedule.is_none() {
+            run.schedule.provide(Kind::Suggestions)?;
         }
-        Ok(analyser.reachable())
-    }
-
-    /// The operations that a short campaign reaches in the concrete world.
-    pub fn covered_by_test_cases(&self, plan: &Plan, cancel: &CancelToken) -> BTreeSet<Span> {
-        let (cx, _meter) = self.start(cancel);
-        let Ok(mut campaign) = Campaign::new(&cx, plan) else { return BTreeSet::new() };
-        let cx = cx.share(FUZZING_STEPS);
-        campaign.fuzz(&cx, PATIENCE);
-        while !campaign.take_findings().is_empty() {
-            campaign.fuzz(&cx, PATIENCE);
-        }
-        let coverage = campaign.report().coverage.into_iter();
-        coverage.filter(|&(_, is_covered)| is_covered).map(|(span, _)| span).collect()
-    }
-
-    /// The operations that the fuzzer for harnesses soon reaches.
-    pub fn covered_by_fuzzer(
-        &self,
-        program: &Arc<Program>,
-        cancel: &CancelToken,
-    ) -> BTreeSet<Span> {
-        let (cx, _meter) = self.start(cancel);
-        let options = FuzzerOptions {
-            max_runs: MAX_RUNS,
-            max_length: RUN_LENGTH,
-            ..FuzzerOptions::default()
+        let mut stages = run.schedule.stages.iter().filter(|stage| stage.applies(&run.features));
+        let Some(stage) = stages.find(|stage| stage.kind == Kind::Suggestions) else {
+            return Ok(None);
         };
-        // Replaying the runs needs a part of any step limit.
-        let half_of_limit = self.config.steps.unwrap_or(Steps::MAX) / 2;
-        let budget = cx.share(FUZZING_STEPS.min(half_of_limit));
-        let runs = algo_exec::sample_runs(&budget, Arc::clone(program), options, REPLAYED_RUNS);
-        algo_exec::covered_spans(&cx, program, &runs)
+        if let Err(limit) = cx.check() {
+            return Ok(Some(limit));
+        }
+        run.queue.add_stage(stage.clone());
+        let id = run.queue.add_job(Kind::Suggestions);
+        run.queue.start(&cx, id, |job| {
+            trials(&job.cx);
+            Ok(Default::default())
+        })?;
+        let ended = run.run_stages(&cx, |run| run.queue.waiting());
+        let is_cut_off = run.queue[id].is_alive();
+        // No result depends on how the trials end, so their thread is not waited for.
+        run.stop_jobs(&cx, &[id], None)?;
+        ended.map(|()| if is_cut_off { cx.check().err() } else { run.queue[id].dropped.clone() })
     }
+}
+
+/// The points that abstract interpretation does not soon exclude. Requires a module without threads.
+///
+/// # Errors
+/// If a limit is reached, or a pass gives up.
+pub fn reachable_points(cx: &Cx, checked: &Arc<CheckedModule>) -> Result<Reachable, Stop> {
+    let mut analyser = Analyser::with_domain(MemoryDomain::of(checked));
+    analyser.refine(cx, PRECISE)?;
+    if checked.flow.size() <= SMALL_MODULE {
+        // If this pass does not end, the proofs of the first one stay.
+        analyser.refine(&cx.share(MODES_STEPS), MODES).or_else(|_| cx.check())?;
+    }
+    Ok(analyser.reachable())
+}
+
+/// The operations that a short campaign reaches in the concrete world.
+pub fn covered_by_test_cases(cx: &Cx, plan: &Plan) -> BTreeSet<Span> {
+    let Ok(mut campaign) = Campaign::new(cx, plan) else { return BTreeSet::new() };
+    let cx = cx.share(FUZZING_STEPS);
+    while campaign.take_discoveries().is_progress && cx.check().is_ok() {
+        campaign.take_findings();
+        campaign.fuzz(&cx.share(PATIENCE));
+    }
+    let coverage = campaign.report().coverage.into_iter();
+    coverage.filter(|&(_, is_covered)| is_covered).map(|(span, _)| span).collect()
+}
+
+/// The operations that the fuzzer for harnesses soon reaches.
+pub fn covered_by_fuzzer(cx: &Cx, program: &Arc<Program>) -> BTreeSet<Span> {
+    let options =
+        FuzzerOptions { max_runs: MAX_RUNS, max_length: RUN_LENGTH, ..FuzzerOptions::default() };
+    let runs = algo_exec::sample_runs(
+        &cx.share(FUZZING_STEPS),
+        Arc::clone(program),
+        options,
+        REPLAYED_RUNS,
+    );
+    algo_exec::covered_spans(cx, program, &runs)
 }

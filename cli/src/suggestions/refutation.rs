@@ -10,6 +10,7 @@ use cfa::Span;
 use cpa_core::Facts;
 use itertools::Itertools;
 use steps::Steps;
+use verifier::trials::{covered_by_fuzzer, covered_by_test_cases};
 use verifier::{Config, Verifier};
 
 use super::Trials;
@@ -57,18 +58,12 @@ impl Trials<'_> {
                 testing.plan.executable = executable.into();
                 let corpus = self.ledger.campaign.report.iter().flat_map(|it| it.corpus.clone());
                 testing.plan.earlier_corpus.extend(corpus);
-                seen.record(
-                    &variant,
-                    &self.verifier.covered_by_test_cases(&testing.plan, self.cancel),
-                );
+                seen.record(&variant, &covered_by_test_cases(self.cx, &testing.plan));
             }
         }
         let probes = probes(candidates, |index| !seen.refuted.contains(&index));
         let variant = Variant::load(self.session, &probes, false)?;
-        seen.record(
-            &variant,
-            &self.verifier.covered_by_fuzzer(variant.loaded.program(), self.cancel),
-        );
+        seen.record(&variant, &covered_by_fuzzer(self.cx, variant.loaded.program()));
         Ok(seen)
     }
 
@@ -81,11 +76,13 @@ impl Trials<'_> {
         let goals =
             candidates.iter().map(|it| format!("__CPROVER_cover(!({}));", it.code())).join(" ");
         let variant = Variant::load(self.session, &[(candidates[0].site, goals)], false)?;
-        let Config { steps, memory, .. } = self.verifier.config;
-        let steps = Some(steps.unwrap_or(Steps::MAX).min(SOLVER_STEPS));
+        let (steps, memory) = (Some(SOLVER_STEPS), self.session.config.memory);
         let config = Config { steps, memory, ..Config::preset("bmc-sat")? };
-        let mut outcomes =
-            Verifier::new(config).cover(&variant.loaded, &Facts::default(), self.cancel)?;
+        let mut outcomes = Verifier::new(config).cover(
+            &variant.loaded,
+            &Facts::default(),
+            self.cx.cancel_token(),
+        )?;
         outcomes.retain(|&(span, _)| variant.original_start(span).is_none());
         let refuted = candidates.iter().zip(outcomes).filter(|(_, (_, it))| it.is_violation());
         Ok(refuted.map(|(candidate, _)| candidate.clone()).collect())

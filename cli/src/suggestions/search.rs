@@ -116,14 +116,14 @@ impl<'a> Search<'a> {
 
     /// Analyses the program with `candidates` as assumptions.
     fn assume(&self, candidates: &[Candidate]) -> Result<Group, Failure> {
-        let Trials { session, verifier, cancel, .. } = self.trials;
+        let Trials { session, cx, .. } = self.trials;
         let assumption = |it: &Candidate| format!("__CPROVER_assume({});", it.code());
         let sites = candidates.chunk_by(|a, b| a.site == b.site);
         let insertions = sites.map(|all| (all[0].site, all.iter().map(assumption).join(" ")));
         let variant = Variant::load(session, &Vec::from_iter(insertions), false)?;
         let checked = variant.loaded.checked();
         let reachable =
-            verifier.reachable_points(checked, cancel).map_err(|stop| stop.to_string())?;
+            verifier::trials::reachable_points(cx, checked).map_err(|stop| stop.to_string())?;
 
         let (mut alarms, mut is_safe) = (BTreeSet::new(), true);
         for Check { span, kind, targets, .. } in Check::all(checked, &session.input.property) {

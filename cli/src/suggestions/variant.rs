@@ -12,6 +12,9 @@ use crate::Failure;
 use crate::entry::Entry;
 use crate::session::Session;
 
+/// Parsing and lowering a variant, for each operation of its module.
+const LOADED_OPERATION_COST: steps::Cost = steps::Cost::new(20_000);
+
 pub(super) struct Variant {
     pub(super) loaded: Loaded,
     pub(super) executable: Option<Executable>,
@@ -46,6 +49,7 @@ impl Variant {
                 Entry::new(input, parsed, args)?.load(Kept::Reachable, is_tested, |_| true)
             })?;
         let (loaded, executable) = lowered.expect("loading was told to proceed");
+        steps::charge(LOADED_OPERATION_COST, loaded.checked().flow.size());
         Ok(Self { loaded, executable, edits })
     }
 

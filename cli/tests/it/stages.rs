@@ -1,7 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Portfolio schedules: time slices and memory pressure.
+//! Schedules: time slices, step limits, cores and memory pressure.
 
+use std::collections::BTreeMap;
 use std::process::Command;
+
+use serde_json::Value;
+use steps::Steps;
 
 use crate::folder::Folder;
 
@@ -87,4 +91,66 @@ fn the_portfolio_and_bdds_fit_into_two_gigabytes_of_address_space() {
             "{output:?}"
         );
     }
+}
+
+/// A program with a check for the passes, a bug for the campaign, and an assertion that stays open.
+const MIXED: &str = "#include <assert.h>
+    #include <stdio.h>
+    #include <string.h>
+    int table[8];
+    int main(void) {
+      char line[32];
+      if (!fgets(line, sizeof line, stdin)) return 0;
+      unsigned n = (unsigned char)line[0] * 65536u + getchar(), length = 0;
+      for (int i = 0; i < 8; i++) table[i] = i;
+      if (strncmp(line, \"get \", 4) == 0) return table[line[4] & 15];
+      for (; n > 1; length++) n = n % 2 ? 3 * n + 1 : n / 2;
+      assert(length != 50000);
+    }";
+
+/// The checks and the statistics about steps of a run on `p.c`.
+fn checks_and_steps(folder: &Folder, arguments: &[&str]) -> (Value, BTreeMap<String, String>) {
+    let mut command = Command::new(env!("CARGO_BIN_EXE_cpa-verify"));
+    command.args(["--json", "--stats", "p.c"]).args(arguments).current_dir(&**folder);
+    let mut result: Value = serde_json::from_slice(&command.output().unwrap().stdout).unwrap();
+    let text = |value: &Value| value.as_str().unwrap().to_owned();
+    let lines = result["statistics"].as_array().unwrap().iter();
+    let mut statistics =
+        BTreeMap::from_iter(lines.map(|it| (text(&it["label"]), text(&it["value"]))));
+    statistics.retain(|key, value| {
+        value.contains("steps") || key.contains("test cases") || key.contains("steps")
+    });
+    (result["checks"].take(), statistics)
+}
+
+#[test]
+fn a_copy_of_the_default_schedule_gives_the_same_run_on_several_cores() {
+    let folder = Folder::with_program(MIXED);
+    folder.file("copy.toml", include_str!("../../../verifier/schedules/default.toml"));
+    folder.file("input", "hello\n");
+    let common = ["--cores", "3", "--steplimit", "1G", "--sample", "p < input"];
+    let (checks, steps) = checks_and_steps(&folder, &common);
+    assert!(steps["Engine fuzzing"].ends_with(", 1 check decided"), "{steps:#?}");
+    let with_copy = [&common[..], &["--option", "analysis.schedule=copy.toml"]].concat();
+    assert_eq!(checks_and_steps(&folder, &with_copy), (checks, steps));
+}
+
+#[test]
+fn a_long_sample_delays_no_proof_and_keeps_the_step_limit() {
+    let text = "int table[8];
+        int main(int argc, char **argv) { for (unsigned i = 0;; i++) table[i % 8] = 9 / argc; }";
+    let arguments = ["--cores", "1", "--steplimit", "300M", "--sample", "p"];
+    let (checks, steps) = checks_and_steps(&Folder::with_program(text), &arguments);
+    assert!(checks.as_array().unwrap().iter().any(|check| check["status"] == "proved"), "{checks}");
+    let total: Steps = steps["Total steps of the analysis"].parse().unwrap();
+    assert!(total < Steps::mega(330), "{steps:#?}");
+}
+
+#[test]
+fn the_preset_absint_has_the_proofs_of_its_passes_despite_an_unsupported_call() {
+    let text = "void unknown(void (*)(void)); void callback(void) {} int table[8];
+        int main(void) { for (int i = 0; i < 8; i++) table[i] = i; unknown(callback); }";
+    let (checks, _) = checks_and_steps(&Folder::with_program(text), &["--preset", "absint"]);
+    let has = |status| checks.as_array().unwrap().iter().any(|check| check["status"] == status);
+    assert!(has("proved") && has("unknown"), "{checks}");
 }

@@ -15,7 +15,7 @@
 //! `output` directive with the reason, so that a timeout cannot pass a test.
 //! The portfolio gives `UNKNOWN` only when all its engines have ended. If that is slow, a test of a model names one engine:
 //! `--preset bmc-sat` would prove or refute a bounded program if the model were wrong. A test of the soundness of an engine must run that engine.
-//! A program whose `--cc` is not installed is skipped, except on a build server.
+//! A program whose compiler is not installed is skipped, except on a build server.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -35,11 +35,16 @@ fn main() -> ExitCode {
     libtest_mimic::run(&Arguments::from_args(), trials.collect()).exit_code()
 }
 
-/// Whether a program is verified with `--cc NAME`, and that compiler is not installed.
+/// Whether a program is verified with `--cc NAME` or for a bare-metal `--target`, and the compiler is not
+/// installed.
 fn lacks_compiler(path: &Path) -> bool {
     let text = fs::read_to_string(path).unwrap_or_default();
-    let runs = text.lines().filter(|line| line.starts_with("// run:"));
-    let mut names = runs.filter_map(|run| run.split_once("--cc ")?.1.split(' ').next());
+    let compiler = |run: &str| {
+        let value = |option| run.split_once(option)?.1.split(' ').next();
+        let target = value("--target ").filter(|target| ["arm-none-eabi", "avr"].contains(target));
+        value("--cc ").map(String::from).or(target.map(|target| format!("{target}-gcc")))
+    };
+    let mut names = text.lines().filter(|line| line.starts_with("// run:")).filter_map(compiler);
     names.any(|name| Command::new(name).arg("--version").output().is_err())
 }
 

@@ -4,6 +4,8 @@
 //! Mutants run on code without the guards that are proved. One that is kept, or that fails a check, runs
 //! again with all guards, so no finding rests on a proof.
 
+mod exchange;
+
 use std::cell::RefCell;
 use std::collections::VecDeque;
 use std::path::Path;
@@ -22,6 +24,8 @@ use rustc_hash::{FxHashMap, FxHashSet};
 use steps::{Deadline, Steps, Stopwatch};
 use test_case::{Bytes, Part, TestCase};
 
+pub use self::exchange::Discoveries;
+use self::exchange::KeptRun;
 use crate::Plan;
 use crate::checksums::MismatchFinder;
 use crate::comparisons::{Recorder, Replacement};
@@ -154,21 +158,28 @@ pub struct Campaign {
     failure_steps: Steps,
     /// The part of `steps` that went to running mutants again with a higher instruction limit.
     retry_steps: Steps,
-    /// The value of `steps` when a new block was last covered.
-    steps_at_progress: Steps,
-    has_progressed: bool,
+    /// What this worker has found since it last told the others.
+    discoveries: Discoveries,
+    /// The runs and the solver queries of each other worker, by its number.
+    efforts_of_others: FxHashMap<u64, (u64, u64)>,
+    number: u64,
 }
 
 fn new_process(cx: &Cx, code: Arc<Code>, options: Options) -> Result<Process, Ending> {
     let (mut process, allowance) = (Process::new(code, options)?, cx.allowance_probe());
-    process.stop_when(move || allowance() == Steps::ZERO);
+    process.stop_when(move || {
+        // A long run is charged as it goes, so that it pauses at the end of a time slice.
+        steps::charge(INSTRUCTION_COST, cfa_vm::POLL_INTERVAL as usize);
+        allowance() == Steps::ZERO
+    });
     Ok(process)
 }
 
 /// Runs a test case, and charges its work.
 fn run(process: &mut Process, case: &Rc<TestCase>, max_work: u64) -> Ending {
+    let watch = Stopwatch::start();
     let ending = process.run(case, max_work);
-    charge(process, case);
+    charge(process, case, watch);
     ending
 }
 
@@ -180,10 +191,11 @@ fn run_traced(process: &mut Process, case: &Rc<TestCase>, tracer: Rc<RefCell<dyn
     steps::charge(INSTRUCTION_COST, (TRACING_SLOWDOWN * process.work()) as usize);
 }
 
-/// Charges the work of the latest run.
-fn charge(process: &Process, case: &TestCase) {
+/// Charges the work of the latest run, less what the run has been charged since the start of `watch`.
+fn charge(process: &Process, case: &TestCase, watch: Stopwatch) {
     let overhead = RUN_WORK + (process.machine().counts().len() / 16 + case.input.len() / 8) as u64;
-    steps::charge(INSTRUCTION_COST, (process.work() + overhead) as usize);
+    let steps = INSTRUCTION_COST.of((process.work() + overhead) as usize);
+    steps::advance(steps.saturating_sub(watch.elapsed()));
 }
 
 impl Campaign {
@@ -193,27 +205,50 @@ impl Campaign {
     /// If the program cannot be started.
     pub fn new(cx: &Cx, plan: &Plan) -> Result<Self, Ending> {
         let watch = Stopwatch::start();
+        let mut campaign = Self::worker(cx, plan, 0)?;
+        campaign.earlier_corpus.extend(plan.earlier_corpus.iter().cloned());
+        for (position, sample) in plan.samples.iter().enumerate().take_while(|_| cx.check().is_ok())
+        {
+            campaign.examine(Rc::new(sample.clone()), SAMPLE_WORK, Origin::Sample(position));
+        }
+        // The search starts from nothing too, under the name that the samples use.
+        let name = plan.samples.first().map(|sample| sample.arguments[..1].to_vec());
+        let empty = TestCase {
+            arguments: name.unwrap_or(TestCase::default().arguments),
+            ..TestCase::default()
+        };
+        campaign.examine(Rc::new(empty), FIRST_WORK, Origin::Start);
+        campaign.steps = watch.elapsed();
+        Ok(campaign)
+    }
+
+    /// Compiles the program for a further worker of a campaign, whose test cases it is to
+    /// [adopt](Self::adopt). Each worker needs a `number` of its own; that of [`Campaign::new`] is 0.
+    ///
+    /// # Errors
+    /// If the program cannot be started.
+    pub fn worker(cx: &Cx, plan: &Plan, number: u64) -> Result<Self, Ending> {
         let code = Arc::new(Code::new(Arc::clone(&plan.executable), &|_, _| false));
         let (guidance, mut complete) =
             (Guidance::new(&code), new_process(cx, Arc::clone(&code), plan.options)?);
         complete.observe(true);
         let mut prober = Prober::default();
         prober.fails_allocations = plan.options.may_allocation_fail;
-        let mut campaign = Self {
+        Ok(Self {
             limits: cx.share(Steps::MAX),
             options: plan.options,
             read_entry: plan.read_entry,
             takes_input: plan.takes_input(),
             focused: new_process(cx, code, plan.options)?,
             corpus: Corpus::new(complete.machine().counts().len()),
-            earlier_corpus: plan.earlier_corpus.iter().cloned().collect(),
+            earlier_corpus: VecDeque::new(),
             importance: guidance.importance(),
             guidance,
             dictionary: Dictionary::new(&plan.dictionary, complete.machine().literals()),
             complete,
             prober,
             explorer: Explorer::default(),
-            random: Pcg64Mcg::seed_from_u64(0),
+            random: Pcg64Mcg::seed_from_u64(number),
             failed: FxHashMap::default(),
             findings: Vec::new(),
             samples: Vec::new(),
@@ -228,23 +263,10 @@ impl Campaign {
             repair_steps: Steps::ZERO,
             failure_steps: Steps::ZERO,
             retry_steps: Steps::ZERO,
-            steps_at_progress: Steps::ZERO,
-            has_progressed: false,
-        };
-        for (position, sample) in plan.samples.iter().enumerate().take_while(|_| cx.check().is_ok())
-        {
-            campaign.examine(Rc::new(sample.clone()), SAMPLE_WORK, Origin::Sample(position));
-        }
-        // The search starts from nothing too, under the name that the samples use.
-        let name = plan.samples.first().map(|sample| sample.arguments[..1].to_vec());
-        let empty = TestCase {
-            arguments: name.unwrap_or(TestCase::default().arguments),
-            ..TestCase::default()
-        };
-        campaign.examine(Rc::new(empty), FIRST_WORK, Origin::Start);
-        campaign.steps = watch.elapsed();
-        campaign.steps_at_progress = campaign.steps;
-        Ok(campaign)
+            discoveries: Discoveries::default(),
+            efforts_of_others: FxHashMap::default(),
+            number,
+        })
     }
 
     /// Recompiles the program for mutants without the guards for which `is_skipped` returns true,
@@ -257,34 +279,15 @@ impl Campaign {
         self.guidance.set_open(open);
     }
 
-    /// Fuzzes until there is a finding, until `cx` ends, or until the campaign has stalled and has
-    /// made no progress for `patience` steps.
-    pub fn fuzz(&mut self, cx: &Cx, patience: Steps) {
-        let start = self.steps;
-        while cx.check().is_ok()
-            && !(self.has_stalled() && self.steps >= self.steps_at_progress.max(start) + patience)
-        {
+    /// Fuzzes until there is a finding, or until `cx` ends. Returns whether anything is left to try.
+    pub fn fuzz(&mut self, cx: &Cx) -> bool {
+        let mut has_work = true;
+        while has_work && self.findings.is_empty() && cx.check().is_ok() {
             let watch = Stopwatch::start();
-            let has_work = self.take_turn();
+            has_work = self.take_turn();
             self.steps += watch.elapsed();
-            if std::mem::take(&mut self.has_progressed) {
-                self.steps_at_progress = self.steps;
-            }
-            if !has_work || !self.findings.is_empty() {
-                return;
-            }
         }
-    }
-
-    /// Whether two thirds of the campaign's steps have passed since a run last covered a new block
-    /// or failed a new check.
-    pub fn has_stalled(&self) -> bool {
-        self.steps >= self.steps_at_progress * 3
-    }
-
-    /// The steps that the campaign has used so far.
-    pub fn steps(&self) -> Steps {
-        self.steps
+        has_work
     }
 
     /// Removes and returns the findings since the last call. A check gets a second finding if the
@@ -310,8 +313,9 @@ impl Campaign {
             tokens: self.dictionary.tokens.iter().cloned().collect(),
             obstacle: obstacle
                 .map(|((what, span), &runs)| (Ending::Unsupported(what.clone(), *span), runs)),
-            runs: self.runs,
-            queries: self.explorer.queries,
+            runs: self.runs + self.efforts_of_others.values().map(|&(runs, _)| runs).sum::<u64>(),
+            queries: self.explorer.queries
+                + self.efforts_of_others.values().map(|&(_, queries)| queries).sum::<u64>(),
             blocks: (is_covered.iter().filter(|&&is_covered| is_covered).count(), is_covered.len()),
         }
     }
@@ -436,8 +440,11 @@ impl Campaign {
     fn take_snapshot(&mut self, id: SeedId) {
         let seed = &self.corpus[id];
         if let Some(calls) = seed.calls_before_contents.filter(|_| !seed.has_short_start) {
+            let watch = Stopwatch::start();
             let has_snapshot = self.focused.prepare(&seed.case, calls, seed.work);
-            steps::charge(INSTRUCTION_COST, self.focused.work() as usize);
+            steps::advance(
+                INSTRUCTION_COST.of(self.focused.work() as usize).saturating_sub(watch.elapsed()),
+            );
             self.corpus[id].has_short_start = !has_snapshot;
         }
     }
@@ -494,7 +501,9 @@ impl Campaign {
             }
             probes.extend(found);
         }
-        seed.probes.extend(probes);
+        if !seed.is_adopted {
+            seed.probes.extend(probes);
+        }
         for &checksum in &recorder.checksums {
             if !checksum.has_failed(self.focused.machine().counts())
                 && checksum.is_stored_in(&seed.case, &seed.contents)
@@ -590,11 +599,12 @@ impl Campaign {
     fn examine(&mut self, case: Rc<TestCase>, max_work: u64, origin: Origin) {
         let has_working_directory = matches!(origin, Origin::Sample(_));
         let real_files = self.read_entry.map(|read| RealFiles { read, has_working_directory });
+        let watch = Stopwatch::start();
         let (ending, case) = self.complete.run_with_real_files(&case, max_work, real_files);
-        charge(&self.complete, &case);
+        charge(&self.complete, &case, watch);
         self.runs += 1;
         let (machine, observations) = (self.complete.machine(), self.complete.observations());
-        self.has_progressed |= self.guidance.cover(machine.counts());
+        self.discoveries.is_progress |= self.guidance.cover(machine.counts());
         let is_sample = matches!(origin, Origin::Sample(_));
         let ends_well = !matches!(ending, Ending::Failed | Ending::Exhausted(..));
         if is_sample {
@@ -608,31 +618,28 @@ impl Campaign {
             let failing_calls =
                 self.prober.failing_calls(observations).map(|(_, call)| call.clone()).collect();
             let is_contents = |part: &&Part| matches!(part, Part::Input | Part::File(_));
-            let seed = Seed {
-                case: Rc::clone(&case),
+            let compared_work =
+                if let Origin::Mutant { work } = origin { work } else { machine.work() };
+            let kept = KeptRun {
+                case: TestCase::clone(&case),
                 work,
+                cost: cost(compared_work, case.size()),
+                counts: machine.counts().into(),
                 is_sample,
-                has_arguments_of_sample: self.sample_arguments.contains(&case.arguments),
-                checksums: Vec::new(),
                 contents: observations.inputs.iter().filter(is_contents).cloned().collect(),
                 calls_before_contents: self.complete.calls_before_contents(),
                 missing_paths: observations.missing_paths.clone(),
                 listed_directories: observations.listed_directories.clone(),
+            };
+            let seed = Seed {
                 probes: variants.into_iter().map(Probe::Case).collect(),
                 failing_calls: if is_sample { Vec::new() } else { failing_calls },
-                has_short_start: false,
-                replacements: None,
                 is_explored: !self.takes_input,
-                spent: 0,
+                is_adopted: false,
+                ..self.adopted_seed(&kept)
             };
-            let compared_work =
-                if let Origin::Mutant { work } = origin { work } else { machine.work() };
-            self.corpus.add(
-                seed,
-                cost(compared_work, case.size()),
-                machine.counts(),
-                &self.importance,
-            );
+            self.corpus.add(seed, kept.cost, &kept.counts, &self.importance);
+            self.discoveries.kept.push(kept);
         }
         let failed_call = observations.failed_call;
         for (position, failure) in failures.iter().enumerate() {
@@ -684,7 +691,7 @@ impl Campaign {
         });
         finding.unset_variables = self.variables_that_matter(&finding, work);
         self.failed.insert(key, finding.case.failure.is_some());
-        self.has_progressed = true;
+        self.discoveries.is_progress = true;
         self.findings.push(finding);
     }
 

@@ -58,6 +58,8 @@ pub(crate) struct Seed {
     pub(crate) checksums: Vec<Checksum>,
     /// Whether concolic execution has explored the path of the seed.
     pub(crate) is_explored: bool,
+    /// Whether another worker has found the seed, and tries its targeted changes.
+    pub(crate) is_adopted: bool,
     /// The total work of the runs of the seed's mutants, in instructions.
     pub(crate) spent: u64,
 }

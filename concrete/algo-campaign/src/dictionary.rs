@@ -46,6 +46,14 @@ impl Dictionary {
         dictionary
     }
 
+    /// Adds what the runs of `other` have shown. The literals are the same for all workers.
+    pub(crate) fn merge(&mut self, other: &Self) {
+        self.tokens.extend(other.tokens.iter().cloned());
+        self.options.extend(other.options.iter().cloned());
+        self.variables.extend(other.variables.iter().cloned());
+        self.sizes.extend(&other.sizes);
+    }
+
     pub(crate) fn add_token(&mut self, token: &[u8]) {
         if (2..=MAX_LENGTH).contains(&token.len()) && self.tokens.len() < MAX_ITEMS {
             self.tokens.insert(token.into());

@@ -17,14 +17,14 @@
 //! let plan = Plan::new(cfa_c::load_executable(text, concrete_libc::provides)?.into(), Default::default());
 //! let cx = cpa_core::Cx::unlimited();
 //! let mut campaign = Campaign::new(&cx, &plan).unwrap();
-//! campaign.fuzz(&cx.share(steps::Steps::mega(200)), steps::Steps::MAX);
+//! campaign.fuzz(&cx.share(steps::Steps::mega(200)));
 //! assert_eq!(campaign.take_findings()[0].case.commands(&[]), ["./program --name aaaa < /dev/null"]);
 //! # Ok::<(), cfa_c::LoadError>(())
 //! ```
 //!
 //! | Modules | Contents |
 //! |---|---|
-//! | `campaign` | the main loop, and what it does with each run |
+//! | `campaign` | the main loop, and what it does with each run; how workers share their results |
 //! | `corpus`, `guidance` | the test cases that are kept and their schedule; the distance to open checks |
 //! | `comparisons`, `probes` | changes that the comparisons and the requests of a run suggest |
 //! | `checksums` | repairs the checksums that a mutation has broken |
@@ -51,7 +51,7 @@ use cfa_passes::Executable;
 use concrete_libc::Options;
 use test_case::{Bytes, Entry, TestCase};
 
-pub use campaign::Campaign;
+pub use campaign::{Campaign, Discoveries};
 pub use report::{Finding, Report, SampleRun, Severity};
 
 /// What a campaign starts from.

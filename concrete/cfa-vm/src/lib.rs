@@ -52,6 +52,6 @@ pub use failure::{Failure, FailureKind, Resource, Stop};
 pub use instruction::{
     Arguments, Binary, Counter, Global, Instruction, Interval, Pc, Place, Register, Relation, Width,
 };
-pub use machine::{Checkpoint, Library, Machine};
+pub use machine::{Checkpoint, Library, Machine, POLL_INTERVAL};
 pub use memory::{Address, Contents, InvalidAccess, Kind, Memory};
 pub use tracer::{Event, InputId, Step, Tracer};

@@ -26,7 +26,7 @@ const MAX_LOCAL_SIZE: u64 = 8 << 20;
 /// The most calls that a failure lists.
 const MAX_CALLERS: usize = 16;
 /// The number of instructions between two checks of whether the execution should stop.
-const POLL_INTERVAL: u64 = 1 << 22;
+pub const POLL_INTERVAL: u64 = 1 << 22;
 /// Copying so many bytes counts as much as an instruction.
 const BYTES_PER_INSTRUCTION: u64 = 24;
 

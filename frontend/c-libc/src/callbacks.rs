@@ -81,7 +81,7 @@ pub(crate) fn refuse_call(out: &mut impl Caller, mut call: Construct, values: &[
 }
 
 /// Gives unmodelled contents to the writable objects that the arguments of an unsupported call point
-/// into. An analysis may suppose that the call has no other effect.
+/// into. The call may have other effects too.
 fn overwrite_arguments(out: &mut impl Caller, values: &[Val]) {
     for value in values {
         let Val::Int(to, Type::Pointer(target)) = value else { continue };

@@ -35,8 +35,8 @@ struct Terminator {
 
 impl cadical::Callbacks for Terminator {
     fn terminate(&mut self) -> bool {
-        steps::charge(SAT_DECISIONS_COST, 1);
-        steps::charge(SAT_DECISIONS_SCALED_COST, self.scale);
+        steps::charge_in_callback(SAT_DECISIONS_COST, 1);
+        steps::charge_in_callback(SAT_DECISIONS_SCALED_COST, self.scale);
         (self.condition)()
     }
 
@@ -45,8 +45,8 @@ impl cadical::Callbacks for Terminator {
     }
 
     fn learn(&mut self, clause: &[Literal]) {
-        steps::charge(SAT_CONFLICT_COST, self.scale);
-        steps::charge(SAT_LEARNED_LITERAL_COST, clause.len());
+        steps::charge_in_callback(SAT_CONFLICT_COST, self.scale);
+        steps::charge_in_callback(SAT_LEARNED_LITERAL_COST, clause.len());
     }
 }
 

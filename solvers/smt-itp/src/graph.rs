@@ -49,10 +49,14 @@ impl Adjacency {
     }
 }
 
+/// Building the graph of a block and its formula, for each node.
+const BLOCK_NODE_COST: steps::Cost = steps::Cost::new(300);
+
 impl Graph {
     pub(crate) fn new(terms: &mut Terms, dag: &BlockDag) -> Self {
         let nodes = dag.nodes as usize;
         assert!(nodes > 0, "a block has an entry");
+        steps::charge(BLOCK_NODE_COST, nodes);
         let all = || dag.edges.iter().enumerate();
         for (_, edge) in all() {
             assert!(

@@ -21,6 +21,9 @@ const Z3_RESOURCE_COST: Cost = Cost::new(230);
 /// A unit of Z3's resource count in a query about floating-point numbers. Z3 5.3 counts little
 /// of the work of bit-blasting floating-point circuits.
 const Z3_FLOAT_RESOURCE_COST: Cost = Cost::new(1_500);
+/// A unit of Z3's resource count in a query with products of integers. Its simplex method then pivots on
+/// large rationals, whose size Z3 5.3 does not count.
+const Z3_NONLINEAR_RESOURCE_COST: Cost = Cost::new(700);
 
 /// Maximum number of Ackermann constraints per formula.
 const MAX_PAIRS: usize = 50_000;
@@ -235,8 +238,13 @@ impl AssertionStack {
         // SAFETY: the solver and the assumptions are alive.
         let check =
             || unsafe { Z3_solver_check_assumptions(c, solver, asts.len() as u32, asts.as_ptr()) };
-        let unit =
-            if self.translator.has_floats() { Z3_FLOAT_RESOURCE_COST } else { Z3_RESOURCE_COST };
+        let unit = if self.translator.has_floats() {
+            Z3_FLOAT_RESOURCE_COST
+        } else if self.translator.is_nonlinear {
+            Z3_NONLINEAR_RESOURCE_COST
+        } else {
+            Z3_RESOURCE_COST
+        };
         match context.metered(&self.resources, unit, limits, check)? {
             // SAFETY: the solver is alive.
             Z3_L_TRUE => unsafe { context.own(Z3_solver_get_model(c, solver)) }.map(Answer::Sat),

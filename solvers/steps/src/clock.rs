@@ -23,7 +23,21 @@ pub fn charge(cost: Cost, count: usize) {
 /// Advances the clock of this thread, as by the work that another thread has done for it.
 #[inline]
 pub fn advance(steps: Steps) {
-    CLOCK.with(|clock| clock.set(clock.get() + steps));
+    let now = CLOCK.get() + steps;
+    CLOCK.set(now);
+    crate::alarm::poll(now);
+}
+
+/// Like [`charge`], but an [alarm](crate::set_alarm) that is due waits for the next charge. For a
+/// function that foreign code calls, since the handler of an alarm may unwind.
+#[inline]
+pub fn charge_in_callback(cost: Cost, count: usize) {
+    CLOCK.set(CLOCK.get() + cost.of(count));
+}
+
+/// The reading of this thread's clock.
+pub(crate) fn now() -> Steps {
+    CLOCK.get()
 }
 
 /// Measures the work of the thread that has started it.

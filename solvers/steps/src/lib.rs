@@ -21,10 +21,12 @@
 //! Work that happens only in some runs must not be charged: for example, filling a cache that several
 //! threads share.
 
+mod alarm;
 mod amount;
 mod clock;
 mod cost;
 
+pub use alarm::{clear_alarm, set_alarm};
 pub use amount::{ParseStepsError, Steps};
-pub use clock::{Deadline, Stopwatch, advance, charge};
+pub use clock::{Deadline, Stopwatch, advance, charge, charge_in_callback};
 pub use cost::Cost;

@@ -72,7 +72,7 @@ options! {
     "limits.time.wall" in Run,
     time_wall: Option<Duration> = "0";
     /// Limit on the work of the analysis; 0 means no limit. Unlike a time limit, it gives the same results
-    /// on every machine. 1G steps take about a second.
+    /// on every machine, for the same `analysis.cores`. 1G steps take about a second.
     "limits.steps" in Run,
     steps: Option<Steps> = "0";
     /// Limit on the resident memory of the process; 0 means no limit. Unless it is set,
@@ -83,7 +83,8 @@ options! {
     /// `verifier/schedules/default.toml`. With `none`, the other options describe one analysis.
     "analysis.schedule" in Schedule,
     schedule: Option<String> = "none";
-    /// How many stages run in parallel; 0 means one per core. k-induction alone uses up to two.
+    /// How many stages run in parallel, and how many workers the campaign has; 0 means one per core.
+    /// k-induction alone uses up to two.
     "analysis.cores" in Run,
     cores: u32 = "0";
     /// Presets to run in sequence until one has a verdict, each with an optional limit of steps, as
@@ -137,6 +138,9 @@ options! {
     /// The layers of the memory domain that are switched off. Proofs stay valid, but there are fewer.
     "absint.withoutLayers" in MemoryPasses,
     absint_without_layers: Vec<Layers> = "";
+    /// The passes that are skipped. Proofs stay valid, but there are fewer.
+    "absint.withoutPasses" in MemoryPasses,
+    absint_without_passes: Vec<algo_absint::Precision> = "";
     /// The domain of the technique ABSINT.
     "absint.domain" in AbstractInterpretation,
     absint_domain: Domain = "memory";

@@ -3,7 +3,7 @@
 
 use std::sync::Arc;
 
-use algo_absint::{AbstractInterpreter, Analyser};
+use algo_absint::{AbstractInterpreter, Analyser, PRECISIONS, Precision};
 use algo_pointsto::PointsTo;
 use cpa_core::Engine;
 use cpa_core::domain::Domain;
@@ -59,4 +59,11 @@ crate::config::value!(
     Layers::all().iter_names().map(|(name, _)| name.to_lowercase()).join(", "),
     |text: &str| Layers::from_name(&text.to_uppercase()),
     |layers: &Layers| layers.iter_names().map(|(name, _)| name.to_lowercase()).join(",")
+);
+
+crate::config::value!(
+    Precision,
+    PRECISIONS.iter().map(|pass| pass.name).join(", "),
+    |text: &str| PRECISIONS.into_iter().find(|pass| pass.name == text),
+    |pass: &Precision| pass.name.to_owned()
 );

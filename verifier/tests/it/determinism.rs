@@ -61,7 +61,7 @@ fn only_the_end_of_a_run_depends_on_its_limit_and_nothing_on_its_cores() {
     assert_eq!(whole, events(&[("limits.steps", "1.2G"), ("analysis.cores", "4")]));
 
     let mut cut_off = events(&[("limits.steps", "300M"), ("limits.time.cpu", "1h")]);
-    // The last quantum may have been cut short, and the resident stage is then cancelled.
+    // The last quantum may have been cut short, and its stage is then cancelled.
     cut_off.truncate(cut_off.len() - 2);
     assert!(cut_off.len() > 10 && whole.starts_with(&cut_off), "{cut_off:#?}\n{whole:#?}");
 }

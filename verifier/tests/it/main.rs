@@ -13,9 +13,9 @@ mod memory;
 mod memory_abstraction;
 mod octagon;
 mod on_demand;
-mod opening;
 mod predicate;
 mod random_programs;
+mod scheduler;
 mod sign;
 mod tiny;
 

@@ -1,5 +1,5 @@
 // expect: UNKNOWN
-// run: --64 --preset absint --steplimit 100M --explain-unknown
+// run: --64 --preset absint --steplimit 3G --explain-unknown
 // output: none was found to close a line
 // no-output: would close
 // `index < 8` would close the line, but one input in 2^32 refutes it.

@@ -1,5 +1,5 @@
 // expect: UNKNOWN
-// run: --64 --preset absint --steplimit 100M --explain-unknown
+// run: --64 --preset absint --steplimit 3G --explain-unknown
 // output: `square < 2` here would close 2 lines (11, 12)
 // output: 2 open
 // A square is 0 or 1 modulo 4, which abstract interpretation does not know.

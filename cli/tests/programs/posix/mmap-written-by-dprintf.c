@@ -1,5 +1,5 @@
 // expect: UNKNOWN
-// run: --steplimit 300M
+// run: --steplimit 1G
 // output: may also write to
 #include <assert.h>
 #include <fcntl.h>

@@ -1,6 +1,6 @@
 // expect: UNKNOWN
 // run: --preset absint --verbose
-// output: unknown [out-of-bounds-read] `table[index]`
+// output: blocked [out-of-bounds-read] `table[index]`: called-by-name.c:12:3: not supported
 // output: unknown [out-of-bounds-read] `table[position]`
 // Nothing is known about `__run`, so it may call both functions.
 void __run(void);

@@ -31,6 +31,8 @@ pub(crate) struct Translator {
     templates: FxHashMap<(Operation, u32), (Vec<Dynamic>, Dynamic)>,
     sorts: RefCell<FxHashMap<Sort, (Z3_sort, Dynamic)>>,
     store: Option<StoreId>,
+    /// Whether a product of two integer terms has been translated.
+    pub(crate) is_nonlinear: bool,
     pub(crate) context: Context,
 }
 
@@ -50,6 +52,7 @@ impl Translator {
             templates: FxHashMap::default(),
             sorts: RefCell::default(),
             store: None,
+            is_nonlinear: false,
             context: Context::new()?,
         })
     }
@@ -62,6 +65,7 @@ impl Translator {
             for s in terms.post_order(&[t], |s| self.memo.contains_key(&s)) {
                 let ast = catching(|| self.node(terms, s))?;
                 self.memo.insert(s, ast);
+                self.is_nonlinear |= matches!(terms.get(s), Term::IntMul(..));
             }
         }
         Ok(&self.memo[&t])

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Collects the possible violations that engines publish: executions that fail a check if unmodelled
-//! values are as they need them. They settle nothing, so the stages go on.
+//! values are as they need them. They settle nothing, so the engines go on.
 
 use std::sync::Arc;
 
@@ -10,14 +10,15 @@ use steps::Steps;
 
 use super::{Portfolio, Problem};
 use crate::concretise::Concretisation;
+use crate::run::Run;
 use crate::search::is_limitation;
 
 /// The fixed step budget for reproducing the possible violations of a slice on the whole program. A
-/// fraction of the steps of the stages is added.
+/// fraction of the steps of the engines is added.
 const FREE_STEPS: Steps = Steps::giga(1);
 const SHARE_DIVISOR: u32 = 8;
 
-/// The progress of a portfolio in collecting the possible violations that its stages publish.
+/// The progress of a portfolio in collecting the possible violations that its engines publish.
 #[derive(Default)]
 pub(super) struct Collected {
     /// The number of published possible violations that the portfolio has examined.
@@ -25,14 +26,14 @@ pub(super) struct Collected {
     steps: Steps,
 }
 
-impl Portfolio<'_, '_> {
+impl Portfolio {
     /// Reproduces newly published possible violations on the unsliced program, within a step
     /// budget, and reports the first one for each open check.
-    pub(super) fn collect_possible(&mut self, cx: &Cx) {
+    pub(super) fn collect_possible(&mut self, run: &mut Run<'_>, cx: &Cx) {
         let problem = self.problem.clone();
         let Problem { checks, facts, .. } = &problem;
         for found in facts.results::<PossibleViolation>().skip(self.collected.count) {
-            if self.collected.steps > FREE_STEPS + self.steps() / SHARE_DIVISOR {
+            if self.collected.steps > FREE_STEPS + self.steps / SHARE_DIVISOR {
                 return;
             }
             self.collected.count += 1;
@@ -42,8 +43,8 @@ impl Portfolio<'_, '_> {
                 continue;
             };
             if is_limitation(check)
-                || self.run.decisions.is_settled(check)
-                || self.run.possible.contains_key(&check.id)
+                || run.decisions.is_settled(check)
+                || run.possible.contains_key(&check.id)
             {
                 continue;
             }
@@ -58,9 +59,9 @@ impl Portfolio<'_, '_> {
                 possible.map(Arc::new)
             };
             if let Some(possible) = possible {
-                self.log(format!("A possible violation reaches {}", original.place(target)));
-                self.run.verifier.observer.possibly_violated(check, &possible);
-                self.run.possible.insert(check.id, possible);
+                run.log(format!("A possible violation reaches {}", original.place(target)));
+                run.verifier.observer.possibly_violated(check, &possible);
+                run.possible.insert(check.id, possible);
             }
         }
     }

@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The opening of a schedule: one stage of abstract interpretation serves a whole run.
+//! The stages of a schedule: one job of abstract interpretation serves a whole run.
 
 use std::sync::{Arc, Mutex};
 
 use cfa::{Category, Options, Property};
 use cfa_c::Loaded;
-use cpa_core::{CancelToken, Check, Verdict};
+use cpa_core::{CancelToken, Check, Stop, Verdict};
+use steps::Steps;
 use verifier::{Observer, Until, Verification, Verifier};
 
 use crate::{HEADER, config, load_with};
@@ -36,13 +37,14 @@ fn run(text: &str, schedule: &str) -> (Verification, Vec<usize>) {
     (result.unwrap(), passes.0.lock().unwrap().clone())
 }
 
-/// The path of a schedule with these turns, whose only stage is abstract interpretation.
-fn schedule(name: &str, turns: &str) -> String {
-    let path = format!("{}/opening-{name}.toml", env!("CARGO_TARGET_TMPDIR"));
-    let text = format!(
-        "opening = {{ stage = 'passes', turns = [{turns}] }}
-        stage = [{{ name = 'passes', preset = 'absint' }}]"
-    );
+/// The path of a schedule in which the passes and a search that never ends take very short turns.
+fn schedule(name: &str) -> String {
+    let path = format!("{}/scheduler-{name}.toml", env!("CARGO_TARGET_TMPDIR"));
+    let text = "stage = [
+        { name = 'passes', kind = 'passes', time_slice = '1k' },
+        { name = 'search', time_slice = '1k', restart_after = '1k', max_steps = '50M' },
+        { name = 'fuzzer', preset = 'execution', time_slice = '1k' },
+    ]";
     std::fs::write(&path, text).unwrap();
     path
 }
@@ -58,7 +60,7 @@ const BITS: &str = "int main(void) {
 const SQUARES: &str = "int main(void) {
     int sum = 0;
     for (int i = 0; i < 5; i++) sum += i * i;
-    return 100 / (sum - 29);
+    return 100 / (sum - 29 + __VERIFIER_nondet_uint() % 4);
 }";
 
 #[test]
@@ -78,8 +80,7 @@ fn the_stage_goes_on_to_the_pass_with_the_invariants() {
 
 #[test]
 fn no_pass_is_repeated_by_turns_or_searches() {
-    let turns = "{ passes = 1 }, { steps = '1k' }, { passes = 3 }";
-    let (result, passes) = run(BITS, &schedule("turns", turns));
+    let (result, passes) = run(BITS, &schedule("turns"));
     assert_eq!(passes, [1, 2, 3, 4, 5, 6, 7]);
     assert!(result.checks.values().any(|outcome| *outcome.verdict() == Verdict::True));
     assert!(matches!(result.outcome.verdict(), Verdict::Unknown(_)));
@@ -95,26 +96,36 @@ fn no_pass_is_repeated_by_the_search_for_dead_code_after_a_violation() {
 
 #[test]
 fn a_pass_that_ends_within_a_search_proves_its_checks() {
-    let (result, passes) = run(SQUARES, &schedule("search", "{ passes = 1 }"));
+    let (result, passes) = run(SQUARES, &schedule("search"));
     assert!(passes.len() > 1, "{passes:?}");
     assert_eq!(*result.outcome.verdict(), Verdict::True);
     assert_eq!(result.into_decisive().found_by.as_deref(), Some("passes"));
 }
 
 #[test]
-fn repeated_turns_grow_until_the_passes_have_ended() {
-    let turns = "{ passes = 1 }], repeated = [{ passes = 7, steps = '1k' }";
-    assert_eq!(run(BITS, &schedule("repeated", turns)).1, [1, 2, 3, 4, 5, 6, 7]);
+fn a_stage_that_checks_no_budget_is_interrupted_and_ended() {
+    let loaded = crate::load_module("int main(void) {}", &Options::default());
+    let verifier = Verifier::new(config("default", &[("limits.steps", "500M")]));
+    let taken = Arc::new(Mutex::new(Steps::ZERO));
+    let counter = Arc::clone(&taken);
+    let limit = verifier.suggest(&loaded, &CancelToken::new(), move |_| {
+        loop {
+            *counter.lock().unwrap() += Steps::mega(1);
+            steps::advance(Steps::mega(1));
+        }
+    });
+    assert_eq!(limit.unwrap(), Some(Stop::StepLimit));
+    assert!((Steps::mega(500)..Steps::mega(550)).contains(&taken.lock().unwrap()));
 }
 
 #[test]
 fn the_fallback_gets_the_turn_if_a_search_cannot_be_set_up() {
-    let path = format!("{}/opening-fallback.toml", env!("CARGO_TARGET_TMPDIR"));
-    let text = "stage = [{ name = 'passes', preset = 'absint' }, { name = 'fuzzer', preset = 'execution' }]
-        [opening]
-        stage = 'passes'
-        fallback = 'fuzzer'
-        turns = [{ steps = '2G' }, { passes = 1 }]";
+    let path = format!("{}/scheduler-fallback.toml", env!("CARGO_TARGET_TMPDIR"));
+    let text = "stage = [
+        { name = 'search', fallback = 'fuzzer', restart_after = '2G' },
+        { name = 'passes', preset = 'absint' },
+        { name = 'fuzzer', preset = 'execution' },
+    ]";
     std::fs::write(&path, text).unwrap();
     let property = Property::of(&Category::DEFAULT);
     let options = Options { faults: property.faults.clone(), ..Options::default() };

@@ -3,8 +3,13 @@
 //!
 //! After the probes, steps are distributed by stride scheduling (Waldspurger and Weihl, 1995): the
 //! stage that has completed the fewest rounds runs next. Its steps in a round are the time slice of
-//! the schedule, scaled by the [`Convergence`] that its engine reports.
+//! the schedule, scaled by the [`Convergence`] that the stage reports. The engines of a search divide
+//! the steps of the search stage by the same rule.
+//!
+//! A stage that earns nothing loses its share. Say that it has a patience of 1G steps, and last decided a
+//! check after 2G. It keeps its share for 3G more steps, has half of it after 6G, and a third after 9G.
 
+use std::cmp::Ordering;
 use std::fmt;
 
 use cpa_core::Convergence;
@@ -25,17 +30,21 @@ const MAX_PROLONGATION: Steps = Steps::giga(1);
 
 /// The scheduler's bookkeeping for one stage: the steps that the stage is entitled to and has used.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Account {
+pub(crate) struct Account {
     /// Whether the first time slice of the stage precedes all rounds.
     has_probe: bool,
     time_slice: Option<Steps>,
+    patience: Option<Steps>,
+    max_steps: Option<Steps>,
     /// Whether the stage is not to run again.
-    pub(super) has_ended: bool,
+    pub(crate) has_ended: bool,
     convergence: Convergence,
     /// The time slices started, including the probe.
-    pub(super) slices: u32,
+    pub(crate) slices: u32,
     /// The steps that the stage has used so far.
-    pub(super) steps: Steps,
+    pub(crate) steps: Steps,
+    /// The value of `steps` when the stage last earned something.
+    pub(crate) steps_at_reward: Steps,
     /// The rest of the stage's current time slice; zero between two slices.
     left_of_slice: Steps,
     /// The rest of the stage's probe, which counts towards no round.
@@ -45,21 +54,32 @@ pub(super) struct Account {
 }
 
 impl Account {
-    /// The accounts of stages that have not started.
-    pub(super) fn of(stages: &[Stage]) -> Vec<Self> {
-        // A stage that runs to completion usually ends the run, so later ones are not probed.
-        let sliced = stages.iter().take_while(|stage| stage.time_slice.is_some()).count();
-        let account = |(index, stage): (usize, &Stage)| {
-            let probe = if index < sliced { stage.probe } else { None };
-            Self {
-                has_probe: probe.is_some() && stage.first_round == 0,
-                time_slice: stage.time_slice,
-                left_of_probe: probe.unwrap_or_default(),
-                rounds: stage.first_round.into(),
-                ..Self::default()
-            }
-        };
-        stages.iter().enumerate().map(account).collect()
+    /// The account of a stage that has not started.
+    pub(crate) fn new(stage: &Stage) -> Self {
+        Self {
+            has_probe: stage.probe.is_some() && stage.first_round == 0,
+            time_slice: stage.time_slice,
+            patience: stage.patience,
+            max_steps: stage.max_steps,
+            left_of_probe: stage.probe.unwrap_or_default(),
+            rounds: stage.first_round.into(),
+            ..Self::default()
+        }
+    }
+
+    /// The accounts of the engines of a search.
+    pub(crate) fn of_engines(engines: &[Stage]) -> Vec<Self> {
+        let mut accounts = Vec::from_iter(engines.iter().map(Self::new));
+        // An engine that runs to completion usually ends the run, so later ones are not probed.
+        for account in accounts.iter_mut().skip_while(|account| account.time_slice.is_some()) {
+            (account.has_probe, account.left_of_probe) = (false, Steps::ZERO);
+        }
+        accounts
+    }
+
+    /// Orders accounts so that the one which is furthest behind its share is the least.
+    pub(super) fn compare(&self, other: &Self) -> Ordering {
+        self.rounds.total_cmp(&other.rounds)
     }
 
     /// Converts `steps` to the number of rounds that they cost this stage, given its time slice and
@@ -73,23 +93,46 @@ impl Account {
         self.time_slice.map_or(0.0, |slice| steps.count() as f64 / (slice.count() as f64 * factor))
     }
 
-    /// Records a quantum. If the convergence has improved, past work is charged again at the new rate.
-    pub(super) fn charge(&mut self, steps: Steps, convergence: Convergence) {
-        if std::mem::replace(&mut self.convergence, convergence) != convergence {
+    /// Sets the convergence. If it has improved, past work is charged again at the new rate.
+    pub(crate) fn expect(&mut self, convergence: Convergence) {
+        let before = self.rounds_for(self.steps);
+        self.convergence = convergence;
+        if self.rounds_for(self.steps) < before {
             self.rounds = self.rounds.min(self.rounds_for(self.steps));
         }
-        self.rounds += self.rounds_for(steps.saturating_sub(self.left_of_probe));
+    }
+
+    /// Notes that the stage has earned something, so that it has its full share again.
+    pub(crate) fn reward(&mut self) {
+        self.steps_at_reward = self.steps;
+    }
+
+    /// The steps since the stage last earned something.
+    pub(crate) fn fruitless_steps(&self) -> Steps {
+        self.steps.saturating_sub(self.steps_at_reward)
+    }
+
+    /// Whether the stage has had all the steps that it may take.
+    pub(crate) fn is_spent(&self) -> bool {
+        self.max_steps.is_some_and(|most| self.steps >= most)
+    }
+
+    /// Records steps that the stage has taken.
+    pub(crate) fn charge(&mut self, steps: Steps) {
+        let tolerated = self.patience.unwrap_or(Steps::MAX) + self.steps_at_reward;
+        let penalty = self.fruitless_steps().count() as f64 / tolerated.count() as f64;
+        self.rounds += penalty.max(1.0) * self.rounds_for(steps.saturating_sub(self.left_of_probe));
         self.steps += steps;
         self.left_of_probe = self.left_of_probe.saturating_sub(steps);
         self.left_of_slice = self.left_of_slice.saturating_sub(steps);
     }
 
     /// Whether the stage has started a time slice and not used it up.
-    pub(super) fn is_in_slice(&self) -> bool {
+    pub(crate) fn is_in_slice(&self) -> bool {
         !self.left_of_slice.is_zero()
     }
 
-    pub(super) fn start_slice(&mut self) {
+    pub(crate) fn start_slice(&mut self) {
         self.left_of_slice = self.next_slice();
         self.slices += 1;
     }
@@ -104,23 +147,28 @@ impl Account {
 
     /// The length of the stage's next quantum. The length does not depend on the other stages, so
     /// the quantum can run before its turn.
-    pub(super) fn next_quantum(&self) -> Steps {
+    pub(crate) fn next_quantum(&self) -> Steps {
         let slice = if self.is_in_slice() { self.left_of_slice } else { self.next_slice() };
-        slice.min(MAX_QUANTUM)
+        let left = self.max_steps.unwrap_or(Steps::MAX).saturating_sub(self.steps);
+        slice.min(left).min(MAX_QUANTUM)
     }
 
     /// Lets the stage go on after a violation, since more tend to follow.
-    pub(super) fn prolong_slice(&mut self) {
+    pub(crate) fn prolong_slice(&mut self) {
         let more = (self.steps * PROLONGATION_FACTOR).min(MAX_PROLONGATION);
         self.left_of_slice = self.left_of_slice.max(more);
     }
 
-    pub(super) fn end(&mut self) {
+    pub(crate) fn end(&mut self) {
         self.has_ended = true;
         self.left_of_slice = Steps::ZERO;
     }
 
-    fn is_converging(&self) -> bool {
+    pub(crate) fn is_diverging(&self) -> bool {
+        self.convergence == Convergence::Diverging
+    }
+
+    pub(crate) fn is_converging(&self) -> bool {
         self.convergence == Convergence::Converging
     }
 }
@@ -137,18 +185,15 @@ impl fmt::Display for Account {
 }
 
 /// Among the stages that have not ended and are `eligible`, the one with the fewest rounds.
-pub(super) fn furthest_behind(
-    accounts: &[Account],
-    eligible: impl Fn(usize) -> bool,
-) -> Option<usize> {
+fn furthest_behind(accounts: &[Account], eligible: impl Fn(usize) -> bool) -> Option<usize> {
     let live = (0..accounts.len()).filter(|&index| !accounts[index].has_ended && eligible(index));
-    live.min_by(|&one, &other| accounts[one].rounds.total_cmp(&accounts[other].rounds))
+    live.min_by(|&one, &other| accounts[one].compare(&accounts[other]))
 }
 
 /// The index of the stage to run next; `None` if all have ended. A started time slice is finished
 /// first. While probes remain, they share the steps with converging stages, which get two thirds;
 /// afterwards the stage with the fewest rounds runs.
-pub(super) fn next(accounts: &[Account]) -> Option<usize> {
+pub(crate) fn next(accounts: &[Account]) -> Option<usize> {
     if let Some(current) = accounts.iter().position(Account::is_in_slice) {
         return Some(current);
     }
@@ -189,7 +234,7 @@ mod tests {
         let index = next(accounts).unwrap();
         let account = &mut accounts[index];
         account.start_slice();
-        account.charge(account.next_quantum(), account.convergence);
+        account.charge(account.next_quantum());
         index
     }
 
@@ -208,6 +253,22 @@ mod tests {
         let mut accounts = accounts(&[Convergence::Unknown; 5]);
         accounts[1].convergence = Convergence::Converging;
         assert_eq!([(); 8].map(|()| run_slice(&mut accounts)), [0, 1, 1, 2, 1, 1, 3, 1]);
+    }
+
+    #[test]
+    fn a_stage_that_earns_nothing_loses_its_share_until_it_earns_again() {
+        let mut accounts = accounts(&[Convergence::Unknown; 2]);
+        accounts.iter_mut().for_each(|account| account.patience = Some(SLICE));
+        let slices_of_second = |accounts: &mut [Account], slices: usize| {
+            let run = |_: &usize| {
+                accounts[0].reward();
+                run_slice(accounts) == 1
+            };
+            (0..slices).filter(run).count()
+        };
+        assert!(slices_of_second(&mut accounts, 1000) < 50);
+        accounts[1].reward();
+        assert!(slices_of_second(&mut accounts, 100) > 25);
     }
 
     #[test]

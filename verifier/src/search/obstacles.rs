@@ -15,7 +15,8 @@ use cpa_core::{Check, CheckId, Cx, Outcome};
 use steps::Steps;
 
 use crate::Error;
-use crate::search::{Run, is_limitation};
+use crate::run::Run;
+use crate::search::is_limitation;
 
 /// The step budget of the analysis that finds the checks which may fail before any unsupported
 /// construct.
@@ -49,14 +50,13 @@ impl Run<'_> {
 
     /// If an unsupported construct is known to be reachable, removes from `checks` the limitations
     /// and the checks that can fail only after such a construct, since no search could show them
-    /// violated. Reports them as unknown and returns that outcome; `None` if no such construct is
-    /// known.
+    /// violated. Reports them as unknown.
     pub(crate) fn drop_obstructed(
         &mut self,
         cx: &Cx,
         checks: &mut Vec<&Check>,
-    ) -> Result<Option<Outcome>, Error> {
-        let Some(obstacle) = self.decisions.obstacle.clone() else { return Ok(None) };
+    ) -> Result<(), Error> {
+        let Some(obstacle) = self.decisions.obstacle.clone() else { return Ok(()) };
         let mut dropped = Vec::from_iter(checks.extract_if(.., |check| is_limitation(check)));
         if !checks.is_empty() && self.obstructed.is_none() {
             self.obstructed = Some(self.find_obstructed(cx)?);
@@ -64,8 +64,7 @@ impl Run<'_> {
         if let Some(obstructed) = &self.obstructed {
             dropped.extend(checks.extract_if(.., |check| obstructed.contains(&check.id)));
         }
-        let outcome = Outcome::unknown(obstacle);
-        self.decisions.report(&dropped, &outcome);
-        Ok(Some(outcome))
+        self.decisions.report(&dropped, &Outcome::unknown(obstacle));
+        Ok(())
     }
 }

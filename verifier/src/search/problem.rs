@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! What the stages of a portfolio search, and the confirmation of what they find.
+//! What the engines of a portfolio search, and the confirmation of what they find.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -20,24 +20,20 @@ use crate::{Error, Until};
 const CONCRETISATION_STEPS: Steps = Steps::mega(1500);
 
 #[derive(Clone)]
-pub(crate) struct Problem {
+pub(super) struct Problem {
     /// The module, and the complete program, which has all guards, also the proved ones.
     pub(super) loaded: Loaded,
     /// The targets of the complete program that were proved unreachable before this search.
     proved: Arc<BTreeSet<NodeId>>,
-    /// The program before slicing; see [`Problem::original`]. `None` stands for the complete
-    /// program, which need not be built yet.
-    original: Option<Arc<Program>>,
-    /// The program or slice that the stages analyse; see [`Problem::program`]. `None` stands for
-    /// the complete program, which need not be built yet.
-    program: Option<Arc<Program>>,
+    original: Arc<Program>,
+    program: Arc<Program>,
     pub(super) checks: Arc<[Check]>,
     pub(super) facts: Facts,
     until: Until,
 }
 
 impl Problem {
-    pub(crate) fn new(
+    pub(super) fn new(
         loaded: &Loaded,
         decisions: &Decisions<'_>,
         original: &Arc<Program>,
@@ -49,35 +45,22 @@ impl Problem {
         Self {
             loaded: loaded.clone(),
             proved: Arc::new(proved.collect()),
-            original: Some(Arc::clone(original)),
-            program: Some(Arc::clone(program)),
+            original: Arc::clone(original),
+            program: Arc::clone(program),
             checks: checks.iter().copied().cloned().collect(),
             facts: Facts::new(targets(original, checks)),
             until,
         }
     }
 
-    /// The whole module with the targets of `facts`, for a stage that finds no violations.
-    pub(super) fn whole(loaded: &Loaded, facts: Facts) -> Self {
-        Self {
-            loaded: loaded.clone(),
-            proved: Arc::default(),
-            original: None,
-            program: None,
-            checks: Arc::default(),
-            facts,
-            until: Until::AllDecided,
-        }
-    }
-
     /// The program before slicing.
     pub(super) fn original(&self) -> &Arc<Program> {
-        self.original.as_ref().unwrap_or_else(|| self.loaded.program())
+        &self.original
     }
 
     /// The program to analyse: the original, or a slice with the same locations and edges.
     pub(super) fn program(&self) -> &Arc<Program> {
-        self.program.as_ref().unwrap_or_else(|| self.loaded.program())
+        &self.program
     }
 
     /// A copy of the problem with separate facts, for one stage.
@@ -114,15 +97,7 @@ impl Problem {
         let searched = self.checks.iter().flat_map(|check| check.locations(complete));
         let mut targets = BTreeSet::clone(&self.proved);
         targets.extend(searched.filter(|&target| self.facts.is_unreachable(target)));
-        // Of several uses of a pointer whose object is unknown, only the first need stay open. The guard
-        // of a reservation fails whenever it is reached.
-        for guard in &complete.guards {
-            if let Some(target) = guard.target
-                && (guard.fault == cfa::Fault::UnknownPointer || guard.fault.is_reservation())
-            {
-                targets.remove(&target);
-            }
-        }
+        self.reachable_despite_proofs().for_each(|target| _ = targets.remove(&target));
         if targets.is_empty() {
             return Ok(());
         }
@@ -133,8 +108,25 @@ impl Problem {
         }
     }
 
+    /// The targets that an execution may reach although the passes have proved their checks. Of several
+    /// uses of a pointer whose object is unknown, only the first need stay open. The guard of a
+    /// reservation fails whenever it is reached.
+    fn reachable_despite_proofs(&self) -> impl Iterator<Item = NodeId> {
+        let guards = self.loaded.program().guards.iter();
+        let exempt =
+            guards.filter(|it| it.fault == cfa::Fault::UnknownPointer || it.fault.is_reservation());
+        exempt.filter_map(|guard| guard.target)
+    }
+
+    /// The error to report if an execution that reaches `target` contradicts a proof.
+    pub(super) fn contradiction_at(&self, target: NodeId) -> Option<Error> {
+        let is_excluded = self.facts.is_unreachable(target)
+            && self.reachable_despite_proofs().all(|exempt| exempt != target);
+        is_excluded.then(|| self.contradiction(target))
+    }
+
     /// The error for an execution that reaches a proved target.
-    pub(super) fn contradiction(&self, target: NodeId) -> Error {
+    fn contradiction(&self, target: NodeId) -> Error {
         Error::Contradiction(self.loaded.program().place(target).to_string())
     }
 

@@ -1,0 +1,18 @@
+// expect: UNKNOWN
+// run: --checks assertions --preset absint
+// run: --checks assertions -DLARGE
+// output: not supported: inline assembly
+// No edge leads to the label, so the program has no check. A large program has a stage of passes.
+extern void reach_error(void);
+#define TIMES_16(x) x x x x x x x x x x x x x x x x
+unsigned state;
+
+int main(void) {
+#ifdef LARGE
+  TIMES_16(TIMES_16(TIMES_16(state = state * 3 + 1;)))
+#endif
+  __asm__ goto("jmp %l0" :::: enabled);
+  return 0;
+enabled:
+  reach_error();
+}

@@ -1,0 +1,101 @@
+// SPDX-License-Identifier: Apache-2.0
+//! How the workers of one campaign share what they find.
+//!
+//! A kept test case travels with its coverage, so no worker runs it again. All workers mutate it at
+//! random, but only its finder tries the targeted changes and the solver, whose results would be the same.
+
+use std::collections::VecDeque;
+use std::rc::Rc;
+
+use rustc_hash::FxHashMap;
+use test_case::{Bytes, EntryKind, Part, TestCase};
+
+use super::{Campaign, Symptom};
+use crate::corpus::{Novelty, Seed};
+use crate::dictionary::Dictionary;
+
+/// A test case that a worker has added to its corpus. The fields mean the same as those of a [`Seed`].
+pub(super) struct KeptRun {
+    pub(super) case: TestCase,
+    pub(super) work: u64,
+    pub(super) is_sample: bool,
+    pub(super) contents: Vec<Part>,
+    pub(super) calls_before_contents: Option<u64>,
+    pub(super) missing_paths: Vec<(Bytes, EntryKind)>,
+    pub(super) listed_directories: Vec<Bytes>,
+    /// The [cost](crate::corpus::cost) of the run.
+    pub(super) cost: u32,
+    /// How often the run has entered each block.
+    pub(super) counts: Box<[u8]>,
+}
+
+/// What one worker of a campaign tells the others.
+#[derive(Default)]
+pub struct Discoveries {
+    /// Whether a run has covered a new block or failed a new check.
+    pub is_progress: bool,
+    pub(super) kept: Vec<KeptRun>,
+    /// The number of the worker. The remaining fields describe all its work so far.
+    worker: u64,
+    is_covered: Vec<bool>,
+    dictionary: Dictionary,
+    failed: FxHashMap<Symptom, bool>,
+    runs: u64,
+    queries: u64,
+}
+
+impl Campaign {
+    /// Removes and returns what this worker has found since the last call.
+    pub fn take_discoveries(&mut self) -> Discoveries {
+        self.discoveries.dictionary.merge(&self.dictionary);
+        Discoveries {
+            worker: self.number,
+            is_covered: self.guidance.is_covered.clone(),
+            failed: self.failed.clone(),
+            runs: self.runs,
+            queries: self.explorer.queries,
+            ..std::mem::take(&mut self.discoveries)
+        }
+    }
+
+    /// Takes over the `discoveries` of another worker with the same plan.
+    pub fn adopt(&mut self, discoveries: &Discoveries) {
+        let Discoveries { kept, worker, is_covered, dictionary, failed, runs, queries, .. } =
+            discoveries;
+        for run in kept {
+            if self.corpus.observe(&run.counts, run.cost) > Novelty::None || run.is_sample {
+                self.corpus.add(self.adopted_seed(run), run.cost, &run.counts, &self.importance);
+            }
+        }
+        for (own, other) in self.guidance.is_covered.iter_mut().zip(is_covered) {
+            *own |= other;
+        }
+        for (&symptom, &needs_failing_call) in failed {
+            *self.failed.entry(symptom).or_insert(true) &= needs_failing_call;
+        }
+        self.dictionary.merge(dictionary);
+        self.efforts_of_others.insert(*worker, (*runs, *queries));
+    }
+
+    /// The seed for a `run` that gets only random mutations.
+    pub(super) fn adopted_seed(&self, run: &KeptRun) -> Seed {
+        Seed {
+            case: Rc::new(run.case.clone()),
+            work: run.work,
+            is_sample: run.is_sample,
+            has_arguments_of_sample: self.sample_arguments.contains(&run.case.arguments),
+            checksums: Vec::new(),
+            contents: run.contents.clone(),
+            calls_before_contents: run.calls_before_contents,
+            missing_paths: run.missing_paths.clone(),
+            listed_directories: run.listed_directories.clone(),
+            probes: VecDeque::new(),
+            failing_calls: Vec::new(),
+            has_short_start: false,
+            replacements: None,
+            is_explored: true,
+            is_adopted: true,
+            spent: 0,
+        }
+    }
+}

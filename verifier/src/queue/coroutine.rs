@@ -1,0 +1,439 @@
+// SPDX-License-Identifier: Apache-2.0
+//! A job as a coroutine: a thread that runs for a *quantum* of steps, and then waits for the next.
+//!
+//! The scheduler holds the [`Coroutine`], and the thread the [`Yielder`]. The thread pauses at the first
+//! check of its budget after the end of the quantum, or earlier if it has an [`Event`] to report. If the
+//! job checks no budget for long, as within a join of large states, an [alarm](steps::set_alarm) pauses it.
+
+use std::cell::Cell;
+use std::collections::BTreeSet;
+use std::io;
+use std::panic::{self, AssertUnwindSafe};
+use std::rc::Rc;
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::Relaxed};
+use std::sync::mpsc::{self, Receiver, RecvTimeoutError, Sender};
+use std::sync::{Arc, OnceLock};
+use std::thread::{Builder, JoinHandle};
+use std::time::Duration;
+
+use algo_bmc_sat::InductionResult;
+use cfa::NodeId;
+use cpa_core::{
+    Budget, CancelToken, Convergence, Counterexample, Cx, Engine, Invariants, Outcome, Progress,
+    Stop, Verdict, Workers,
+};
+use smt::solver::ThreadClock;
+use steps::{Cost, Steps, Stopwatch};
+
+use crate::campaign::Batch;
+use crate::resources::{Meter, RunBudget, stack_size, thread_time};
+use crate::{Error, StageReport};
+
+/// A check of the budget of a job.
+const BUDGET_CHECK_COST: Cost = Cost::new(22);
+/// The steps beyond its quantum within which a job must check its budget, or else is interrupted.
+const SLACK: Steps = Steps::mega(20);
+/// The maximum number of helper threads of a job. Each thread costs an arena of the allocator.
+const MAX_WORKERS: usize = 16;
+
+/// A solver that cannot pause may keep other jobs waiting for this multiple of the steps of its
+/// own job, and for at least `MIN_OVERRUN`. The work that the solver repeats after a pause is
+/// thus a bounded fraction.
+const OVERRUN_FACTOR: u32 = 2;
+const MIN_OVERRUN: Steps = Steps::mega(100);
+/// The minimum number of remaining steps that a job's budget reports to its engine, so that the
+/// engine does not give up by itself. Only the scheduler ends a job, at the end of a quantum.
+const MIN_ALLOWANCE: Steps = Steps::mega(10);
+
+/// The report of a job that has ended, and the invariants of its proof.
+pub(crate) type JobResult = Result<(StageReport, Invariants), Error>;
+
+/// Why a job pauses.
+pub(crate) enum Event {
+    /// The job has nothing to report but its steps and its facts.
+    Progress,
+    /// A confirmed violation, after which the job goes on.
+    Violation {
+        outcome: Outcome,
+        /// The targets that are no longer of interest.
+        dropped: BTreeSet<NodeId>,
+    },
+    /// A counterexample of the slice could not be reproduced on the original program.
+    Spurious,
+    /// The job has published the result of a pass of abstract interpretation.
+    PassResult {
+        /// Whether the pass was not cut off.
+        is_complete: bool,
+    },
+    /// A worker of the campaign has run a batch of test cases.
+    Tested(Box<Batch>),
+    /// The proof by induction has ended.
+    Induction(InductionResult),
+    /// The last event: the report, and the invariants of a proof. A violation in it is confirmed
+    /// and leaves no target of interest.
+    Ended(JobResult),
+}
+
+impl Event {
+    /// Fails if the event is the end of a job by an error.
+    pub(crate) fn into_result(self) -> Result<(), Error> {
+        if let Event::Ended(Err(error)) = self { Err(error) } else { Ok(()) }
+    }
+
+    /// The confirmed counterexample that the event reports, if any.
+    pub(crate) fn violation(&self) -> Option<&Counterexample> {
+        let outcome = match self {
+            Event::Violation { outcome, .. } => outcome,
+            Event::Ended(Ok((report, _))) => report.outcome.as_ref()?,
+            Event::Progress
+            | Event::Spurious
+            | Event::PassResult { .. }
+            | Event::Tested(_)
+            | Event::Induction(_)
+            | Event::Ended(Err(_)) => {
+                return None;
+            }
+        };
+        match outcome.verdict() {
+            Verdict::False(run) => Some(run),
+            Verdict::True | Verdict::Unknown(_) => None,
+        }
+    }
+}
+
+/// What the engine of a job has last said about itself.
+#[derive(Clone, Copy, Default)]
+pub(crate) struct JobStatus {
+    pub(crate) convergence: Convergence,
+    /// Whether the engine can drop a violated target and continue without a restart; see
+    /// [`cpa_core::Engine::is_incremental`].
+    pub(crate) is_incremental: bool,
+    /// The pass of abstract interpretation that the engine is working on.
+    pub(crate) pass: Option<&'static str>,
+    /// Whether the engine has found a counterexample, and is reproducing it on the whole program.
+    pub(crate) is_confirming: bool,
+}
+
+/// What a job has done in one quantum.
+pub(crate) struct Quantum {
+    pub(crate) steps: Steps,
+    pub(crate) status: JobStatus,
+    pub(crate) event: Event,
+}
+
+/// The data that both the scheduler and the job may access at any time. No result depends on the
+/// timing of these accesses.
+#[derive(Default)]
+struct Shared {
+    cancel: CancelToken,
+    /// Whether the thread occupies a core.
+    is_busy: AtomicBool,
+    clock: OnceLock<Option<ThreadClock>>,
+    /// The CPU time of the job's thread at its latest pause, in nanoseconds. The value is saved
+    /// because the thread's clock cannot be read after the thread ends.
+    own_nanos: AtomicU64,
+    /// The CPU time that helper threads have used for the job, in nanoseconds.
+    helper_nanos: AtomicU64,
+}
+
+/// What bounds the steps of a job.
+pub(super) struct JobLimits {
+    pub(super) meter: Arc<Meter>,
+    /// The maximum number of steps that the job will be granted.
+    pub(super) max_steps: Steps,
+    /// Whether other jobs wait for the end of each quantum.
+    pub(super) takes_turns: bool,
+}
+
+/// What the work of a job receives.
+pub(crate) struct JobContext {
+    /// The context whose checks end the quanta.
+    pub(crate) cx: Cx,
+    pub(crate) yielder: Rc<Yielder>,
+    /// A place for the engine. It is freed after the last event, so that a verdict need not wait.
+    pub(crate) engine: Option<Box<dyn Engine>>,
+    meter: Arc<Meter>,
+}
+
+impl JobContext {
+    /// The threads with which the job may use so many `cores`; `None` for one core.
+    pub(crate) fn helpers(&self, cores: usize) -> Option<Workers> {
+        let (meter, shared) = (Arc::clone(&self.meter), Arc::clone(&self.yielder.shared));
+        let budget = move || -> Box<dyn Budget> {
+            let job = Arc::clone(&shared);
+            Box::new(HelperBudget { _run: meter.attach(), job, start: thread_time() })
+        };
+        let count = cores.min(MAX_WORKERS);
+        (count > 1).then(|| Workers {
+            count,
+            stack_size: stack_size(count + 1),
+            budget: Arc::new(budget),
+        })
+    }
+}
+
+/// The payload with which a cancelled job unwinds if it does not check its budget.
+struct Abandoned;
+
+/// The body of a job's thread.
+fn run(yielder: Rc<Yielder>, limits: JobLimits, work: impl FnOnce(&mut JobContext) -> JobResult) {
+    let JobLimits { meter, max_steps, takes_turns } = limits;
+    let budget = JobBudget {
+        _run: meter.attach(),
+        yielder: Rc::clone(&yielder),
+        watch: Stopwatch::start(),
+        max_steps,
+        takes_turns,
+    };
+    let cx = Cx::new(Box::new(budget), yielder.shared.cancel.clone());
+    yielder.await_grant();
+    let mut job = JobContext { cx, yielder, engine: None, meter };
+    let result = match panic::catch_unwind(AssertUnwindSafe(|| work(&mut job))) {
+        Ok(result) => result,
+        Err(payload) if payload.is::<Abandoned>() => Ok(Default::default()),
+        Err(_) => Err(Error::Panic),
+    };
+    steps::clear_alarm();
+    job.yielder.send(Event::Ended(result));
+    // An engine that has panicked may do so again.
+    let _ = panic::catch_unwind(AssertUnwindSafe(|| drop(job)));
+}
+
+/// The scheduler's handle on the thread of a job.
+pub(super) struct Coroutine {
+    handle: JoinHandle<()>,
+    shared: Arc<Shared>,
+    /// The channel that grants quanta to the job; `None` once the job is cancelled.
+    grants: Option<Sender<Steps>>,
+    quanta: Receiver<Quantum>,
+    /// Whether the job has been granted a quantum whose result has not been received yet.
+    has_grant: bool,
+    /// The CPU time that has been [taken](Self::take_cpu_time).
+    taken: Duration,
+}
+
+impl Coroutine {
+    /// Starts a thread that waits for its first grant of steps and then calls `work`.
+    pub(super) fn spawn(
+        builder: Builder,
+        limits: JobLimits,
+        work: impl FnOnce(&mut JobContext) -> JobResult + Send + 'static,
+    ) -> io::Result<Self> {
+        let (grant_sender, grants) = mpsc::channel();
+        let (quantum_sender, quanta) = mpsc::channel();
+        let shared = Arc::new(Shared::default());
+        let theirs = Arc::clone(&shared);
+        let handle = builder.spawn(move || {
+            theirs.clock.get_or_init(ThreadClock::of_this_thread);
+            let yielder = Yielder {
+                shared: theirs,
+                grants,
+                quanta: quantum_sender,
+                watch: Cell::new(Stopwatch::start()),
+                granted: Cell::default(),
+                status: Cell::default(),
+            };
+            run(Rc::new(yielder), limits, work);
+        })?;
+        let grants = Some(grant_sender);
+        Ok(Self { handle, shared, grants, quanta, has_grant: false, taken: Duration::ZERO })
+    }
+
+    /// Lets the job run its next quantum, unless it has been granted that quantum already.
+    pub(super) fn grant(&mut self, steps: Steps) {
+        if let Some(grants) = &self.grants
+            && !self.has_grant
+        {
+            self.has_grant = true;
+            self.shared.is_busy.store(true, Relaxed);
+            // If the thread has gone, `receive` reports that.
+            _ = grants.send(steps);
+        }
+    }
+
+    pub(super) fn has_grant(&self) -> bool {
+        self.has_grant
+    }
+
+    pub(super) fn is_busy(&self) -> bool {
+        self.shared.is_busy.load(Relaxed)
+    }
+
+    /// Waits at most `wait` for the job to finish its quantum, and returns what the job
+    /// reports; `None` on a timeout.
+    pub(super) fn receive(&mut self, wait: Duration) -> Option<Quantum> {
+        let quantum = match self.quanta.recv_timeout(wait) {
+            Ok(quantum) => quantum,
+            Err(RecvTimeoutError::Timeout) => return None,
+            Err(RecvTimeoutError::Disconnected) => Quantum {
+                steps: Steps::ZERO,
+                status: JobStatus::default(),
+                event: Event::Ended(Err(Error::Panic)),
+            },
+        };
+        self.has_grant = false;
+        Some(quantum)
+    }
+
+    /// Lets the job run to its end without further grants. Each check of its budget fails.
+    pub(super) fn cancel(&mut self) {
+        self.shared.cancel.cancel();
+        self.grants = None;
+    }
+
+    /// Cancels the job, and returns its thread, which frees the memory of the engine.
+    pub(super) fn retire(mut self) -> JoinHandle<()> {
+        self.cancel();
+        self.handle
+    }
+
+    /// The CPU time of the job since the last call.
+    pub(super) fn take_cpu_time(&mut self) -> Duration {
+        let Shared { clock, own_nanos, helper_nanos, .. } = &*self.shared;
+        let now = clock.get().and_then(|clock| clock.as_ref()?.now());
+        let own = now.unwrap_or(Duration::from_nanos(own_nanos.load(Relaxed)));
+        let total = own + Duration::from_nanos(helper_nanos.load(Relaxed));
+        let new = total.saturating_sub(self.taken);
+        self.taken += new;
+        new
+    }
+}
+
+/// The handle through which a job pauses and reports to the scheduler.
+pub(crate) struct Yielder {
+    shared: Arc<Shared>,
+    grants: Receiver<Steps>,
+    quanta: Sender<Quantum>,
+    /// Measures the steps since the start of the current quantum.
+    watch: Cell<Stopwatch>,
+    /// The length of the current quantum; `None` once the scheduler has cancelled the job.
+    granted: Cell<Option<Steps>>,
+    status: Cell<JobStatus>,
+}
+
+impl Yielder {
+    /// Changes the status that the next quanta report.
+    pub(crate) fn update(&self, change: impl FnOnce(&mut JobStatus)) {
+        let mut status = self.status.get();
+        change(&mut status);
+        self.status.set(status);
+    }
+
+    /// Does `work` to confirm a counterexample. The other engines of the search wait for its end.
+    pub(crate) fn confirming<T>(&self, work: impl FnOnce() -> T) -> T {
+        self.update(|status| status.is_confirming = true);
+        let result = work();
+        self.update(|status| status.is_confirming = false);
+        result
+    }
+
+    /// Passes the `progress` of an engine on to the scheduler. Each pass has quanta of its own.
+    pub(crate) fn note(self: &Rc<Self>, progress: &Progress) {
+        if let Progress::Convergence(convergence) = *progress {
+            self.update(|status| status.convergence = convergence);
+        } else if let Progress::Interpreting { pass } = *progress {
+            if self.status.get().pass.is_some() {
+                self.pause(Event::Progress);
+            }
+            self.update(|status| status.pass = Some(pass));
+        } else if let Progress::Interpreted { .. } = progress {
+            self.pause(Event::PassResult { is_complete: !self.shared.cancel.is_cancelled() });
+        }
+    }
+
+    /// Ends the quantum with an event, and waits for the next quantum.
+    pub(crate) fn pause(self: &Rc<Self>, event: Event) {
+        self.send(event);
+        self.await_grant();
+    }
+
+    /// Pauses a job that has overrun its quantum. If the job is cancelled meanwhile and still checks no
+    /// budget, it is ended by unwinding.
+    fn interrupt(self: Rc<Self>) {
+        self.pause(Event::Progress);
+        if self.granted.get().is_none() {
+            steps::set_alarm(SLACK, || {
+                if !std::thread::panicking() {
+                    panic::resume_unwind(Box::new(Abandoned));
+                }
+            });
+        }
+    }
+
+    fn send(&self, event: Event) {
+        let steps = self.watch.replace(Stopwatch::start()).elapsed();
+        self.shared.own_nanos.store(thread_time().as_nanos() as u64, Relaxed);
+        self.shared.is_busy.store(false, Relaxed);
+        // The scheduler does not wait for every cancelled job.
+        _ = self.quanta.send(Quantum { steps, status: self.status.get(), event });
+    }
+
+    fn await_grant(self: &Rc<Self>) {
+        if let Ok(steps) = self.grants.recv() {
+            self.granted.set(Some(steps));
+            let yielder = Rc::clone(self);
+            steps::set_alarm(steps + SLACK, move || yielder.interrupt());
+        } else {
+            self.shared.cancel.cancel();
+            self.granted.set(None);
+            steps::clear_alarm();
+        }
+    }
+}
+
+/// The budget of a job. It never fails: the scheduler watches all limits, and cancels the job.
+struct JobBudget {
+    /// Charges the CPU time of this thread to the run.
+    _run: RunBudget,
+    yielder: Rc<Yielder>,
+    watch: Stopwatch,
+    max_steps: Steps,
+    takes_turns: bool,
+}
+
+impl Budget for JobBudget {
+    fn check(&self) -> Result<(), Stop> {
+        // So even a loop that charges nothing else comes to the end of its quantum.
+        // A solver may be the caller.
+        steps::charge_in_callback(BUDGET_CHECK_COST, 1);
+        match self.yielder.granted.get() {
+            Some(steps) if self.yielder.watch.get().elapsed() >= steps => {
+                self.yielder.pause(Event::Progress)
+            }
+            Some(_) => {}
+            // The job now learns that it is cancelled, and may take its time to report.
+            None => steps::clear_alarm(),
+        }
+        Ok(())
+    }
+
+    fn allowance(&self) -> Steps {
+        let used = self.watch.elapsed();
+        let left = self.max_steps.saturating_sub(used).max(MIN_ALLOWANCE);
+        if self.takes_turns { left.min(MIN_OVERRUN.max(used * OVERRUN_FACTOR)) } else { left }
+    }
+
+    fn elapsed(&self) -> Duration {
+        thread_time()
+    }
+}
+
+/// Charges the CPU time of a further thread to its job and to the run.
+struct HelperBudget {
+    _run: RunBudget,
+    job: Arc<Shared>,
+    start: Duration,
+}
+
+impl Budget for HelperBudget {
+    fn check(&self) -> Result<(), Stop> {
+        Ok(())
+    }
+}
+
+impl Drop for HelperBudget {
+    fn drop(&mut self) {
+        let time = thread_time().saturating_sub(self.start);
+        self.job.helper_nanos.fetch_add(time.as_nanos() as u64, Relaxed);
+    }
+}
