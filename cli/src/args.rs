@@ -180,8 +180,8 @@ pub(crate) struct Args {
     /// Memory limit, such as 4GB; 0 for none. By default 80 % of the available memory.
     #[arg(long, value_name = "SIZE", help_heading = "Analysis and limits")]
     pub(crate) memlimit: Option<String>,
-    /// The number of files that are read, and of portfolio stages that run, in parallel; one per core by
-    /// default.
+    /// The number of files that are read, and of analyses and fuzzing workers that run, in parallel; one per
+    /// core by default.
     #[arg(long, value_name = "N", help_heading = "Analysis and limits")]
     pub(crate) cores: Option<u32>,
     /// End the run at the first violated check, as with --spec.

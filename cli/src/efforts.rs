@@ -72,6 +72,11 @@ impl Efforts {
         passes.next_back().filter(|effort| !effort.has_pass_ended)?.pass
     }
 
+    /// The CPU time of all stages other than abstract interpretation.
+    pub(crate) fn time_beside_passes(&self) -> Duration {
+        self.all.iter().filter(|effort| effort.pass.is_none()).map(|effort| effort.cpu_time).sum()
+    }
+
     /// The steps of all stages.
     pub(crate) fn steps(&self) -> Steps {
         self.all.iter().map(|effort| effort.steps).sum()

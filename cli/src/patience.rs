@@ -33,6 +33,9 @@ pub(crate) struct Standing {
     open_checks: usize,
     violations: usize,
     awaits_main_passes: bool,
+    /// The part of `time` by which other stages have delayed the first pass over the whole program;
+    /// zero once that pass has ended.
+    delay: Duration,
 }
 
 impl Standing {
@@ -44,6 +47,7 @@ impl Standing {
             open_checks: ledger.open_checks,
             violations: ledger.violations,
             awaits_main_passes: ended < wanted.min(MAIN_PASSES),
+            delay: if ended <= 1 { ledger.efforts.time_beside_passes() } else { Duration::ZERO },
         }
     }
 }
@@ -97,7 +101,8 @@ impl Patience {
         }
         // A proof may be withdrawn.
         before.open_checks = before.open_checks.max(now.open_checks);
-        if now.open_checks == 0 || now.awaits_main_passes && now.time < self.time_for_main_passes {
+        let waiting_time = self.time_for_main_passes + now.delay.min(self.time_for_main_passes);
+        if now.open_checks == 0 || now.awaits_main_passes && now.time < waiting_time {
             return false;
         }
         now.time >= before.time + PATIENCE
@@ -115,7 +120,13 @@ mod tests {
 
     fn at(seconds: u64, open_checks: usize) -> Standing {
         let time = Duration::from_secs(seconds);
-        Standing { time, open_checks, violations: 0, awaits_main_passes: false }
+        Standing {
+            time,
+            open_checks,
+            violations: 0,
+            awaits_main_passes: false,
+            delay: Duration::ZERO,
+        }
     }
 
     fn patience() -> Patience {
@@ -141,5 +152,7 @@ mod tests {
         let waiting = |seconds| Standing { awaits_main_passes: true, ..at(seconds, 1000) };
         assert!(!patience().is_exhausted_at(waiting(49)));
         assert!(patience().is_exhausted_at(waiting(50)));
+        let delay = Duration::from_secs(20);
+        assert!(!patience().is_exhausted_at(Standing { delay, ..waiting(69) }));
     }
 }

@@ -168,7 +168,8 @@ impl Session {
                 String::new()
             }
             _ if args.explain_schedule => {
-                let verifier = Verifier { until: self.until(), ..self.verifier() };
+                let testing = self.testing().map(Arc::new);
+                let verifier = Verifier { until: self.until(), testing, ..self.verifier() };
                 verifier
                     .explain(loaded.program(), &Check::all(loaded.checked(), &input.property))?
                     .join("\n")

@@ -308,6 +308,10 @@ impl<'a> Run<'a> {
     /// # Errors
     /// If a sample contradicts a proof that rests on no unchecked operation.
     pub(crate) fn end_campaign(&mut self) -> Result<CampaignResults, Error> {
+        for worker in self.queue.jobs(Kind::Campaign) {
+            self.outlook.search_time += self.queue[worker].report.cpu_time;
+        }
+        self.update_outlook();
         let mut results = std::mem::take(&mut self.campaign).results;
         let checks = self.decisions.checks;
         let is_unchecked =

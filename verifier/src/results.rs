@@ -100,7 +100,7 @@ pub struct Outlook {
     pub are_passes_gaining: bool,
     /// Whether the fuzzer was still covering new branches when its time ended.
     pub is_coverage_growing: bool,
-    /// The CPU time of the engines of all searches.
+    /// The CPU time of the campaign, and of the engines of all searches.
     pub search_time: Duration,
 }
 

@@ -177,6 +177,10 @@ impl Stage {
             self.is_engine() || self.preset.is_none(),
             "a stage has either a kind or a preset",
         )?;
+        require(
+            self.kind != Kind::Passes || self.after_passes == 0,
+            "the passes cannot wait for a pass",
+        )?;
         let Some(preset) =
             self.preset.as_deref().or((self.kind == Kind::Passes).then_some("absint"))
         else {
@@ -218,6 +222,9 @@ impl fmt::Display for Stage {
         self.probe.iter().try_for_each(|steps| write!(f, ", probe {steps} steps"))?;
         if self.first_round > 0 {
             write!(f, ", from round {}", self.first_round)?;
+        }
+        if self.kind == Kind::Suggestions {
+            write!(f, ", on request and after the result")?;
         }
         if self.after_passes > 0 {
             write!(f, ", after pass {}", self.after_passes)?;
@@ -364,7 +371,9 @@ impl Schedule {
         };
         for first in self.stages.iter().unique_by(|stage| stage.kind) {
             let chosen = self.stages.iter().find(|it| it.kind == first.kind && it.applies(of_run));
-            lines.push(describe(chosen.unwrap_or(first), of_run));
+            // The last variant has the weakest conditions.
+            let last = self.stages.iter().rfind(|stage| stage.kind == first.kind);
+            lines.extend(chosen.or(last).map(|stage| describe(stage, of_run)));
             if chosen.is_some_and(|stage| stage.kind == Kind::Search) {
                 lines.extend(self.engines.iter().map(|it| format!("  {}", describe(it, of_slice))));
             }

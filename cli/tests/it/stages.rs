@@ -154,3 +154,16 @@ fn the_preset_absint_has_the_proofs_of_its_passes_despite_an_unsupported_call() 
     let has = |status| checks.as_array().unwrap().iter().any(|check| check["status"] == status);
     assert!(has("proved") && has("unknown"), "{checks}");
 }
+
+#[test]
+fn the_samples_have_the_first_turn() {
+    let text = "int main(int argc, char **argv) { return 9 / (argc - 1); }";
+    let folder = Folder::with_program(text);
+    let (_, steps) = checks_and_steps(&folder, &["--sample", "p", "--stop-on-fail"]);
+    assert!(
+        steps.contains_key("Engine fuzzing") && !steps.contains_key("Pass modular"),
+        "{steps:#?}"
+    );
+    let explanation = folder.run(&["--sample", "p"], &["--explain-schedule"]).stdout;
+    assert!(String::from_utf8(explanation).unwrap().contains("Stage fuzzing runs"));
+}
