@@ -7,6 +7,9 @@ use cfa_vm::{Address, Contents, FailureKind, Kind, Machine, Stop};
 use crate::library::Libc;
 use crate::requirements::Import;
 
+/// The work of finding and accessing a variable of the library, such as `optind`, in instructions.
+const VARIABLE_WORK: u64 = 50;
+
 /// A value of `errno`.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) struct Errno(pub(crate) i32);
@@ -175,6 +178,7 @@ impl Call<'_> {
 
     /// The value of a variable of the library with `size` bytes, if the program declares it.
     pub(crate) fn variable(&mut self, name: &str, size: u64) -> Result<Option<u64>, Stop> {
+        self.machine.charge(VARIABLE_WORK);
         let storage = self.machine.code().executable().symbols.library_variables.get(name).copied();
         storage.map(|storage| self.machine.read_variable(storage, size)).transpose()
     }
@@ -182,6 +186,7 @@ impl Call<'_> {
     /// Stores `value` in the library variable `name` of `size` bytes, if the program declares that
     /// variable.
     pub(crate) fn set_variable(&mut self, name: &str, size: u64, value: u64) -> Result<(), Stop> {
+        self.machine.charge(VARIABLE_WORK);
         let storage = self.machine.code().executable().symbols.library_variables.get(name).copied();
         storage.map_or(Ok(()), |storage| self.machine.write_variable(storage, size, value))
     }
