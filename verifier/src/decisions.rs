@@ -92,6 +92,11 @@ impl<'a> Decisions<'a> {
         self.settled.contains(&check.id)
     }
 
+    /// Whether all proofs allow for `construct`, although the module marks it as unsupported.
+    pub(crate) fn covers(&self, construct: &cfa::Construct) -> bool {
+        self.covers_threads && *construct == cfa::Construct::Spawn
+    }
+
     pub(crate) fn settled_count(&self) -> usize {
         self.settled.len()
     }

@@ -213,8 +213,7 @@ impl Run<'_> {
             return None;
         }
         let (construct, _, span) = checked.unsupported.iter().find(|(construct, point, _)| {
-            reachable.reaches(*point)
-                && !(self.decisions.covers_threads && *construct == cfa::Construct::Spawn)
+            reachable.reaches(*point) && !self.decisions.covers(construct)
         })?;
         Some(Reason::Unsupported {
             construct: construct.clone(),

@@ -65,8 +65,6 @@ impl<'a> Run<'a> {
     ) -> Result<Self, Error> {
         let (schedule, queue) = (verifier.schedule()?, Queue::new(verifier, meter));
         let features = run_features(loaded.checked(), verifier);
-        // Invariants are tested even if nobody asks for them.
-        let invariants = verifier.invariants || verifier.self_check.is_some();
         let covers_threads = threads::are_covered(loaded.checked(), &schedule);
         Ok(Self {
             verifier,
@@ -81,7 +79,11 @@ impl<'a> Run<'a> {
             ),
             searches: Vec::new(),
             facts: known.with_targets([]),
-            wanted: Wanted { all_passes: true, invariants, ..Wanted::default() },
+            wanted: Wanted {
+                all_passes: true,
+                invariants: verifier.invariants,
+                ..Wanted::default()
+            },
             passes: Passes::default(),
             campaign: Tests::new(features.contains(&Feature::TestInput), queue.cores),
             search: Search::default(),

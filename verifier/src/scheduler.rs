@@ -64,12 +64,13 @@ impl Run<'_> {
         if self.is_repeating_passes() {
             return vec![Kind::Passes];
         }
+        let passes_have_work = self.has_work_for_passes();
         let mut ready = self.queue.waiting();
         ready.retain(|&stage| {
-            let may_start = !self.has_work_for_passes()
+            let may_start = !passes_have_work
                 || self.completed_passes() >= self.queue[stage].stage.after_passes;
             match stage {
-                Kind::Passes => self.has_work_for_passes(),
+                Kind::Passes => passes_have_work,
                 Kind::Campaign => may_start && self.has_work_for_campaign(),
                 Kind::Induction => may_start && !self.is_finished(),
                 Kind::Search => may_start && self.has_work_for_search(cx),

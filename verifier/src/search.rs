@@ -21,7 +21,7 @@ use self::groups::{Bisection, Division, Group};
 use self::portfolio::{Ending, Portfolio};
 use self::problem::Problem;
 use crate::config::Technique;
-use crate::features::{Feature, estimated_edges};
+use crate::features::{Feature, estimated_edges, features};
 use crate::queue::{Event, JobId};
 use crate::resources::trim_heap;
 use crate::run::{Run, targets};
@@ -132,6 +132,12 @@ impl<'a> Run<'a> {
         set_up.steps_per_edge * edges as u32
     }
 
+    /// The steps of the engines of the running search.
+    fn portfolio_steps(&self) -> Steps {
+        self.queue[Kind::Search].jobs.iter().map(|job| job.account.steps).sum()
+    }
+
+    /// The steps of the search stage, over all its searches.
     fn search_steps(&self) -> Steps {
         self.queue[Kind::Search].account.steps
     }
@@ -245,7 +251,7 @@ impl<'a> Run<'a> {
         let analysed = slice.as_ref().map_or(program, |slice| &slice.program);
         let until = self.verifier.until;
         let problem = Problem::new(self.loaded, &self.decisions, program, analysed, checks, until);
-        let mut features = self.verifier.features(analysed);
+        let mut features = &features(analysed) | &self.features;
         if !self.has_threads() {
             features.remove(&Feature::Threads);
         }
@@ -288,10 +294,11 @@ impl<'a> Run<'a> {
         if finder == Kind::Passes && !self.has_threads() {
             // The next bisection has a program with fewer guards.
             self.search.is_open_ended = false;
-            let attempt = self.search.attempt.as_mut().filter(|it| it.method != Method::Fallback);
-            attempt
-                .into_iter()
-                .for_each(|it| it.deadline = it.deadline.min(self.search.restart_at));
+            if let Some(attempt) = &mut self.search.attempt
+                && attempt.method != Method::Fallback
+            {
+                attempt.deadline = attempt.deadline.min(self.search.restart_at);
+            }
         }
     }
 

@@ -38,7 +38,6 @@ pub struct Task {
     /// Cores for the invariant generator of k-induction, or for the modular pass of abstract interpretation.
     pub(crate) spare_core: Option<SpareCore>,
     pub(crate) self_check: Option<Arc<SelfCheck>>,
-    pub(crate) wanted: Wanted,
     pub(crate) incremental: Option<Arc<IncrementalRun>>,
 }
 
@@ -62,18 +61,20 @@ impl ModuleTask {
         analyser: Analyser<D>,
     ) -> AbstractInterpreter {
         let analyser = analyser.checked_by(self.self_check.as_ref());
-        AbstractInterpreter::new(
-            analyser,
-            self.config.absint_precision as usize,
-            Wanted { skipped: self.config.absint_without_passes.clone(), ..self.wanted.clone() },
-        )
+        let wanted = Wanted {
+            // Invariants are tested even if nobody asks for them.
+            invariants: self.wanted.invariants || self.self_check.is_some(),
+            skipped: self.config.absint_without_passes.clone(),
+            ..self.wanted.clone()
+        };
+        AbstractInterpreter::new(analyser, self.config.absint_precision as usize, wanted)
     }
 }
 
 impl Task {
     /// A task without an observer.
     pub fn new(program: Arc<Program>, targets: BTreeSet<NodeId>, config: Config) -> Self {
-        let (notes, spare_core, self_check, wanted, incremental) = Default::default();
+        let (notes, spare_core, self_check, incremental) = Default::default();
         let observer = Arc::new(());
         Self {
             program,
@@ -84,7 +85,6 @@ impl Task {
             notes,
             spare_core,
             self_check,
-            wanted,
             incremental,
         }
     }
@@ -107,7 +107,7 @@ impl Task {
             config: self.config.clone(),
             workers: self.spare_core.as_ref().map(|core| core.workers.clone()),
             self_check: self.self_check.clone(),
-            wanted: self.wanted.clone(),
+            wanted: Wanted::default(),
             incremental: self.incremental.clone(),
         }
     }

@@ -12,7 +12,7 @@ use cpa_core::{CancelToken, Check, Counterexample, Cx, Facts};
 use steps::Cost;
 
 use crate::concretise::SavedRun;
-use crate::features::{Feature, features, run_features};
+use crate::features::{features, run_features};
 use crate::resources::Meter;
 use crate::run::{Run, targets};
 use crate::schedule::{Kind, Schedule};
@@ -139,7 +139,8 @@ impl Verifier {
         let targets = targets(program, &Vec::from_iter(checks));
         let slice = self.slice(program, &targets);
         let sliced = slice.as_ref().map_or(program, |slice| &slice.program);
-        Ok(self.schedule()?.explain(&run_features(&program.checked, self), &self.features(sliced)))
+        let of_run = run_features(&program.checked, self);
+        Ok(self.schedule()?.explain(&of_run, &(&features(sliced) | &of_run)))
     }
 
     /// The number of jobs that may run at the same time.
@@ -168,11 +169,6 @@ impl Verifier {
             self.observer.begins(Activity::Search);
         }
         loaded.program()
-    }
-
-    /// The features of a program, and those of a run on it.
-    pub(crate) fn features(&self, program: &Program) -> BTreeSet<Feature> {
-        &features(program) | &run_features(&program.checked, self)
     }
 
     /// The slice to analyse, if slicing is enabled and removes something.

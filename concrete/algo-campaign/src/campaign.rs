@@ -191,11 +191,15 @@ fn run_traced(process: &mut Process, case: &Rc<TestCase>, tracer: Rc<RefCell<dyn
     steps::charge(INSTRUCTION_COST, (TRACING_SLOWDOWN * process.work()) as usize);
 }
 
-/// Charges the work of the latest run, less what the run has been charged since the start of `watch`.
+/// Charges the work of the latest run, which has started with `watch`.
 fn charge(process: &Process, case: &TestCase, watch: Stopwatch) {
     let overhead = RUN_WORK + (process.machine().counts().len() / 16 + case.input.len() / 8) as u64;
-    let steps = INSTRUCTION_COST.of((process.work() + overhead) as usize);
-    steps::advance(steps.saturating_sub(watch.elapsed()));
+    charge_rest(process.work() + overhead, watch);
+}
+
+/// Charges so many `instructions`, less what has been charged since the start of `watch`.
+fn charge_rest(instructions: u64, watch: Stopwatch) {
+    steps::advance(INSTRUCTION_COST.of(instructions as usize).saturating_sub(watch.elapsed()));
 }
 
 impl Campaign {
@@ -442,9 +446,7 @@ impl Campaign {
         if let Some(calls) = seed.calls_before_contents.filter(|_| !seed.has_short_start) {
             let watch = Stopwatch::start();
             let has_snapshot = self.focused.prepare(&seed.case, calls, seed.work);
-            steps::advance(
-                INSTRUCTION_COST.of(self.focused.work() as usize).saturating_sub(watch.elapsed()),
-            );
+            charge_rest(self.focused.work(), watch);
             self.corpus[id].has_short_start = !has_snapshot;
         }
     }

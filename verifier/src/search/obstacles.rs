@@ -34,7 +34,7 @@ impl Run<'_> {
         let never = Op::Assume { cond: module.exprs.truth_const(false), truth: true };
         for edge in &mut module.graph.edges {
             if let Op::Unsupported { construct } = &edge.op
-                && !(self.decisions.covers_threads && *construct == cfa::Construct::Spawn)
+                && !self.decisions.covers(construct)
             {
                 edge.op = never.clone();
             }

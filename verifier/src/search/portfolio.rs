@@ -60,13 +60,11 @@ pub(super) struct Portfolio {
     slice: Option<Slice>,
     /// Whether there is only one engine, which runs to its end and reports whatever stops it.
     is_single: bool,
-    /// The sum of the engines' steps.
-    pub(super) steps: Steps,
     errors: Vec<Error>,
     /// The number of targets that were no longer open when proofs were last collected.
     closed: usize,
     pub(super) collected: Collected,
-    /// The value of `steps` at which the program is sliced for the open checks.
+    /// The steps of the engines at which the program is sliced for the open checks.
     slice_at: Option<Steps>,
     /// Why the portfolio ends; set as soon as no engine is to continue.
     pub(super) ending: Option<Ending>,
@@ -95,7 +93,6 @@ impl Portfolio {
         Self {
             slice,
             is_single,
-            steps: Steps::ZERO,
             errors: Vec::new(),
             closed: 0,
             collected: Collected::default(),
@@ -132,7 +129,6 @@ impl Portfolio {
 
     /// Takes over the `event` of an engine, and tells the engine what the others have found.
     pub(super) fn commit(&mut self, run: &mut Run<'_>, id: JobId, event: Event) {
-        self.steps = run.queue[Kind::Search].jobs.iter().map(|job| job.account.steps).sum();
         let awaits_obstacle = run.decisions.obstacle.is_none() && !self.is_single;
         // The engine may not know yet that the target is closed.
         let reached = event.violation().map(|found| found.end(self.problem.original()));
@@ -283,12 +279,15 @@ impl Portfolio {
                 run.queue[id].account.has_ended = false;
             }
         }
-        self.slice_at = Some(self.steps + self.steps.max(SLICING_DELAY));
+        let steps = run.portfolio_steps();
+        self.slice_at = Some(steps + steps.max(SLICING_DELAY));
     }
 
     /// Ends a search that makes no progress if the open checks have a much smaller slice.
     pub(super) fn consider_slicing(&mut self, run: &Run<'_>) {
-        if self.slice_at.take_if(|at| *at <= self.steps).is_none() || self.ending.is_some() {
+        if self.slice_at.take_if(|at| *at <= run.portfolio_steps()).is_none()
+            || self.ending.is_some()
+        {
             return;
         }
         let size = |program: &Program| {

@@ -33,7 +33,7 @@ impl Portfolio {
         let problem = self.problem.clone();
         let Problem { checks, facts, .. } = &problem;
         for found in facts.results::<PossibleViolation>().skip(self.collected.count) {
-            if self.collected.steps > FREE_STEPS + self.steps / SHARE_DIVISOR {
+            if self.collected.steps > FREE_STEPS + run.portfolio_steps() / SHARE_DIVISOR {
                 return;
             }
             self.collected.count += 1;

@@ -67,8 +67,6 @@ impl Worker {
         task.self_check = verifier.self_check.clone();
         task.incremental = verifier.incremental.clone();
         task.lowered = self.problem.loaded.lowered().cloned();
-        // Invariants are tested even if nobody asks for them.
-        task.wanted.invariants = verifier.self_check.is_some();
         task.spare_core = self.spare_core(job);
         let JobContext { cx, yielder, engine, .. } = job;
         let engine = engine.insert(self.build(&mut task)?);
