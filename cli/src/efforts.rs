@@ -62,14 +62,10 @@ impl Efforts {
         }
     }
 
-    /// The name of the latest pass, if it has not ended and no pass over the whole program has. The
-    /// first pass does not count as one, since it analyses each function apart.
+    /// The name of the latest pass, if it has not ended.
     pub(crate) fn unfinished_pass(&self) -> Option<&'static str> {
-        let mut passes = self.all.iter().filter(|effort| effort.pass.is_some());
-        if passes.clone().skip(1).any(|effort| effort.has_pass_ended) {
-            return None;
-        }
-        passes.next_back().filter(|effort| !effort.has_pass_ended)?.pass
+        let latest = self.all.iter().rfind(|effort| effort.pass.is_some())?;
+        latest.pass.filter(|_| !latest.has_pass_ended)
     }
 
     /// The CPU time of all stages other than abstract interpretation.

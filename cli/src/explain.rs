@@ -62,10 +62,17 @@ pub(crate) fn advise(results: &Results<'_>, limit: Option<&Stop>, summary: &mut 
             "the run ended since nothing has improved for a while; --timelimit 10min asks for more";
         summary.notes.push(note.into());
     } else {
-        summary.notes.extend(more_time(&ledger.outlook));
+        summary.notes.extend(more_time(&ledger.outlook, limit));
     }
     let has_stopped_on_purpose = args.stop_on_fail && ledger.violations > 0;
-    if let Some(pass) = ledger.efforts.unfinished_pass().filter(|_| !has_stopped_on_purpose) {
+    let failure = ledger.outlook.failure_of_passes.as_ref();
+    if let Some(failure) = failure {
+        summary.unfinished = Some(format!("abstract interpretation has ended early: {failure}"));
+    } else if let Some(pass) = ledger.efforts.unfinished_pass()
+        // The first pass analyses each function apart, and the second is over the whole program.
+        && ledger.outlook.passes.0 <= 1
+        && !has_stopped_on_purpose
+    {
         summary.unfinished = Some(format!(
             "abstract interpretation did not end (pass '{pass}'), so open lines may be unexamined"
         ));
@@ -80,17 +87,24 @@ pub(crate) fn advise(results: &Results<'_>, limit: Option<&Stop>, summary: &mut 
         "give the search for bugs some valid inputs to start from, with --corpus DIR."
     } else if lacks_samples {
         "give the search for bugs an ordinary command to start from: --sample 'program ARGUMENTS'."
-    } else if summary.unfinished.is_some() {
-        "give it more time with --timelimit, or verify a part with --function NAME."
-    } else {
+    } else if summary.unfinished.is_none() || failure.is_some() {
         return;
+    } else if limit == Some(&Stop::StepLimit) {
+        "give it more steps with --steplimit, or verify a part with --function NAME."
+    } else {
+        "give it more time with --timelimit, or verify a part with --function NAME."
     };
     summary.suggestion = Some(suggestion.into());
 }
 
 /// The note on a longer time limit, where the open checks do not name the limit themselves. There is one
 /// only if something was cut short that was making progress.
-fn more_time(outlook: &Outlook) -> Option<String> {
+fn more_time(outlook: &Outlook, limit: Option<&Stop>) -> Option<String> {
+    let more = if limit == Some(&Stop::StepLimit) {
+        "a larger --steplimit"
+    } else {
+        "a longer --timelimit"
+    };
     let (ended, wanted) = outlook.passes;
     let mut gains = Vec::new();
     if outlook.are_passes_gaining {
@@ -100,7 +114,7 @@ fn more_time(outlook: &Outlook) -> Option<String> {
         gains.push("the fuzzer was still reaching new code".into());
     }
     (outlook.is_beyond_search && !gains.is_empty())
-        .then(|| format!("a longer --timelimit may decide more: {}", gains.join(", and ")))
+        .then(|| format!("{more} may decide more: {}", gains.join(", and ")))
 }
 
 fn advice(reason: &Reason) -> &'static [&'static str] {

@@ -29,7 +29,7 @@ pub enum CheckKind {
     Label(Arc<str>),
     /// A run-time error.
     Fault(Fault),
-    /// Reaching the described construct, which cannot be checked for run-time errors.
+    /// Reaching the described construct, whose effects are unknown.
     Unsupported(cfa::Construct),
 }
 
@@ -124,10 +124,9 @@ impl Check {
                 Vec::from_iter(guard.test),
             );
         }
-        if checked.checks_run_time_errors() {
-            for &(ref construct, point, span) in &checked.unsupported {
-                add(CheckKind::Unsupported(construct.clone()), span, Some(point), vec![point]);
-            }
+        // Even if only assertions are checked: such a construct may lead to one that is not listed.
+        for &(ref construct, point, span) in &checked.unsupported {
+            add(CheckKind::Unsupported(construct.clone()), span, Some(point), vec![point]);
         }
         let check = |(id, ((file, start, end, kind), [targets, tests])): (_, (_, [_; 2]))| Check {
             id: CheckId(id),

@@ -25,7 +25,7 @@ pub enum Stop {
     #[error("the step limit was reached")]
     StepLimit,
     /// A [share](Cx::share) is used up, while the run may go on.
-    #[error("the search has used up its share of the steps")]
+    #[error("the analysis has used up its share of the steps")]
     ShareUsed,
     /// The memory budget is used up.
     #[error("the memory limit was reached")]

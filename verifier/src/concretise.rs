@@ -112,7 +112,7 @@ fn inputs(run: &Counterexample) -> impl Iterator<Item = (EdgeId, i128)> {
 }
 
 /// The inputs of a counterexample, to be tried on a later version of its program.
-#[derive(Serialize, Deserialize)]
+#[derive(Clone, Serialize, Deserialize)]
 pub(crate) struct SavedRun {
     values: BTreeMap<Name, VecDeque<i128>>,
     memory: BTreeMap<u64, u8>,

@@ -34,6 +34,8 @@ choice! {
         Guards = "guards",
         /// Has so many operations that few analyses finish.
         Large = "large",
+        /// Is so large that a pass of abstract interpretation may take seconds.
+        LargeProgram = "large-program",
         /// Is written for a bounded model checker: it has `--unwind`, or contracts are checked.
         Bounded = "bounded",
         /// Has `--unwind`, a bound for all its loops.
@@ -61,6 +63,9 @@ choice! {
 const INLINING_FACTOR: u64 = 32;
 /// The reachable operations from which a program has [`Feature::Large`].
 pub(crate) const MANY_OPERATIONS: usize = 2000;
+/// The edges from which a run has [`Feature::LargeProgram`]. The models of the C library alone may
+/// have a few thousand.
+const EDGES_OF_LARGE_PROGRAM: usize = 8000;
 /// With more edges, a program has [`Feature::ManyChecks`] even if only assertions are checked.
 const MANY_EDGES: usize = 2000;
 
@@ -68,7 +73,8 @@ const MANY_EDGES: usize = 2000;
 const EDGES_PER_OPERATION: usize = 2;
 
 /// The features that [`run_features`] may find.
-pub(crate) const RUN_FEATURES: [Feature; 9] = [
+pub(crate) const RUN_FEATURES: [Feature; 10] = [
+    Feature::LargeProgram,
     Feature::Unwind,
     Feature::FirstViolation,
     Feature::ManyChecks,
@@ -89,6 +95,9 @@ pub(crate) fn estimated_edges(checked: &CheckedModule) -> usize {
 /// The features of a run, which are known without building the program.
 pub(crate) fn run_features(checked: &CheckedModule, verifier: &Verifier) -> BTreeSet<Feature> {
     let mut found = BTreeSet::new();
+    if estimated_edges(checked) >= EDGES_OF_LARGE_PROGRAM {
+        found.insert(Feature::LargeProgram);
+    }
     if checked.options.unwinding.default.is_some() {
         found.insert(Feature::Unwind);
     }

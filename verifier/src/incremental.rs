@@ -9,7 +9,7 @@
 //! after the edit of a function in which the analysis had lost what an open check needs.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use std::time::Duration;
 
 use algo_absint::{FixpointStore, PassResult, SavedFixpoint};
@@ -113,15 +113,8 @@ pub(crate) struct Expectations {
     /// The number of passes that the recorded run completed. The resumed run repeats them before
     /// any search.
     pub(crate) passes: usize,
-    /// The inputs of the earlier violations that no stage has tried yet.
-    violations: Mutex<Vec<SavedRun>>,
-}
-
-impl Expectations {
-    /// Removes and returns the inputs of one earlier violation that no stage has tried yet.
-    pub(crate) fn next_violation(&self) -> Option<SavedRun> {
-        self.violations.lock().ok()?.pop()
-    }
+    /// The inputs of the earlier violations.
+    pub(crate) violations: Vec<SavedRun>,
 }
 
 /// The state with which a run resumes from an earlier record, or prepares a record for later runs.
@@ -188,7 +181,7 @@ impl IncrementalRun {
                 expectations.ignored.extend(&check.targets);
             }
         }
-        expectations.violations = Mutex::new(earlier.violations);
+        expectations.violations = earlier.violations;
         let mut note = "the analysis has resumed from the cached run".to_owned();
         if !expectations.open.is_empty() {
             note += ", and has made only a short search for the checks that were open then; a \

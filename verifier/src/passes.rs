@@ -11,7 +11,7 @@ use std::sync::Arc;
 use algo_absint::{Extent, PRECISIONS, PassResult, Reachable};
 use cfa::{Fault, PointId};
 use cpa_core::domain::Domain;
-use cpa_core::{Check, CheckId, CheckKind, Convergence, Cx, Invariants, Outcome, Reason};
+use cpa_core::{Check, CheckId, CheckKind, Convergence, Cx, Invariants, Outcome, Stop};
 use cpa_memory::MemoryDomain;
 use steps::Steps;
 
@@ -126,10 +126,18 @@ impl Run<'_> {
         match event.into_result() {
             Err(error) if self.passes.decide_checks && self.schedule.has(Kind::Search) => {
                 self.log(format!("Stage {} failed: {error}", self.queue[job].stage.name));
+                self.note_failure_of_passes(Stop::Internal(error.to_string()));
                 Ok(())
             }
             result => result,
         }
+    }
+
+    /// Tells the observer that the run goes on without further passes.
+    pub(crate) fn note_failure_of_passes(&mut self, failure: Stop) {
+        self.outlook.failure_of_passes = Some(failure);
+        self.outlook.are_passes_gaining = false;
+        self.update_outlook();
     }
 
     /// Tells the queue what to expect of the current pass.
@@ -160,11 +168,8 @@ impl Run<'_> {
         }
         let reachable = &result.reachable;
         let reaches = |point: &PointId| reachable.reaches(*point);
-        let is_obstructed = self.unlisted_obstacle(reachable).is_some();
-        let (open, proved): (Vec<&Check>, Vec<&Check>) = self
-            .decisions
-            .open()
-            .partition(|check| is_obstructed || check.targets.iter().any(reaches));
+        let (open, proved): (Vec<&Check>, Vec<&Check>) =
+            self.decisions.open().partition(|check| check.targets.iter().any(reaches));
         self.outlook.passes.0 = result.passes;
         // The first pass sees no whole program, so what it proves says nothing about the others.
         self.outlook.are_passes_gaining = result.passes < self.outlook.passes.1
@@ -174,9 +179,7 @@ impl Run<'_> {
             let all = [&self.passes.proved[..], &proved].concat();
             self.note_independent(&result, &all);
         }
-        if !is_obstructed {
-            self.report_proofs(&proved);
-        }
+        self.report_proofs(&proved);
         self.passes.proved.extend(proved);
 
         self.note_dead(reachable);
@@ -203,22 +206,6 @@ impl Run<'_> {
         self.passes.latest = Some(result);
         self.update_outlook();
         self.block(&BTreeSet::new());
-    }
-
-    /// An unsupported construct that may be `reachable` and is no check itself, as in a run that checks
-    /// only assertions. It may lead to an assertion that is not listed, so no proof counts.
-    pub(crate) fn unlisted_obstacle(&self, reachable: &Reachable) -> Option<Reason> {
-        let checked = self.decisions.checked;
-        if checked.checks_run_time_errors() {
-            return None;
-        }
-        let (construct, _, span) = checked.unsupported.iter().find(|(construct, point, _)| {
-            reachable.reaches(*point) && !self.decisions.covers(construct)
-        })?;
-        Some(Reason::Unsupported {
-            construct: construct.clone(),
-            place: checked.location(*span).to_string(),
-        })
     }
 
     /// Notes the proved checks that no execution gets to.

@@ -98,6 +98,8 @@ pub struct Outlook {
     pub passes: (usize, usize),
     /// Whether passes are left, and the latest one has still proved a fair part of the open checks.
     pub are_passes_gaining: bool,
+    /// Why the passes have ended early while the run went on: too little memory, or an internal error.
+    pub failure_of_passes: Option<cpa_core::Stop>,
     /// Whether the fuzzer was still covering new branches when its time ended.
     pub is_coverage_growing: bool,
     /// The CPU time of the campaign, and of the engines of all searches.

@@ -233,8 +233,6 @@ impl<'a> Run<'a> {
                 return;
             }
             Reason::Stopped(Stop::ShareUsed)
-        } else if let Some(obstacle) = self.reachable().and_then(|it| self.unlisted_obstacle(it)) {
-            obstacle
         } else if self.completed_passes() == algo_absint::PRECISIONS.len() {
             gave_up("the invariants do not exclude a failure")
         } else {

@@ -80,7 +80,7 @@ pub struct Stage {
     #[serde(default, deserialize_with = "amount")]
     pub max_steps: Option<Steps>,
     /// For the search stage, the steps after which it first starts again with all open checks.
-    #[serde(default, deserialize_with = "amount")]
+    #[serde(default, deserialize_with = "given_amount")]
     pub restart_after: Option<Steps>,
     /// For the search stage, the name of the engine that first searches alone in a program on which
     /// the others take long to start.
@@ -116,6 +116,11 @@ impl Conditions {
 
 fn amount<'de, D: Deserializer<'de>>(input: D) -> Result<Option<Steps>, D::Error> {
     parse("steps", &String::deserialize(input)?).map_err(D::Error::custom)
+}
+
+/// Reads an amount whose absence selects a default, so that "no bound" is the greatest amount.
+fn given_amount<'de, D: Deserializer<'de>>(input: D) -> Result<Option<Steps>, D::Error> {
+    Ok(Some(amount(input)?.unwrap_or(Steps::MAX)))
 }
 
 fn default_patience() -> Option<Steps> {
@@ -324,6 +329,12 @@ impl Schedule {
         for stage in &mut stages {
             stage.resolve().map_err(|error| error.within(format!("stage {}", stage.name)))?;
         }
+        for (one, other) in stages.iter().tuple_combinations() {
+            // Only one stage of each kind runs.
+            let are_variants = one.kind == other.kind && !one.is_engine() && !other.is_engine();
+            require(one.name != other.name || are_variants, "another stage has the same name")
+                .map_err(|error| error.within(format!("stage {}", one.name)))?;
+        }
         let schedule = Self::new(stages);
         require(
             !schedule.has(Kind::Search) || !schedule.engines.is_empty(),
@@ -411,16 +422,26 @@ mod tests {
 
     #[test]
     fn conditions_select_stages() {
-        let stage = |when| format!("{STAGE}probe = '1G'\ntime_slice = '2G'\nwhen = [{when}]\n");
-        let schedule = Schedule::parse(&["'!loops'", "'loops'", ""].map(stage).concat()).unwrap();
+        let stage = |(name, when)| {
+            let head = STAGE.replace("'a'", name);
+            format!("{head}probe = '1G'\ntime_slice = '2G'\nwhen = [{when}]\n")
+        };
+        let stages = [("'a'", "'!loops'"), ("'b'", "'loops'"), ("'c'", "")];
+        let schedule = Schedule::parse(&stages.map(stage).concat()).unwrap();
         let expected = [
             "Features: loops",
             "Stage search runs in time slices of 200M steps",
             "  Stage a does not run: it requires !loops",
-            "  Stage a runs in time slices of 2G steps, probe 1G steps, because: loops",
-            "  Stage a runs in time slices of 2G steps, probe 1G steps",
+            "  Stage b runs in time slices of 2G steps, probe 1G steps, because: loops",
+            "  Stage c runs in time slices of 2G steps, probe 1G steps",
         ];
         assert_eq!(schedule.explain(&[].into(), &[Feature::Loops].into()), expected);
+    }
+
+    #[test]
+    fn a_search_without_a_bound_never_restarts() {
+        let text = format!("{STAGE}[[stage]]\nname = 'search'\nrestart_after = '0'");
+        assert_eq!(Schedule::parse(&text).unwrap().stages[0].restart_after, Some(Steps::MAX));
     }
 
     #[test]
@@ -429,6 +450,7 @@ mod tests {
             |kind: &str, key: &str| format!("{STAGE}[[stage]]\nname = 'b'\nkind = '{kind}'\n{key}");
         for (text, expected) in [
             ("stage = []".to_owned(), "there is no stage"),
+            (STAGE.repeat(2), "stage a: another stage has the same name"),
             (format!("{STAGE}when = ['lops']"), "invalid value 'lops'"),
             (format!("{STAGE}probe = 'soon'"), "invalid value 'soon'"),
             (format!("{STAGE}options = ['cpa.shape.holes=true']"), "has no effect"),

@@ -108,6 +108,9 @@ impl Run<'_> {
                     self.queue[largest].stage.name
                 ));
                 self.stop_jobs(cx, &[largest], Some(&Stop::MemoryOut))?;
+                if largest.stage == Kind::Passes && self.passes.decide_checks {
+                    self.note_failure_of_passes(Stop::MemoryOut);
+                }
             }
             Turn::CutOff => {}
         }

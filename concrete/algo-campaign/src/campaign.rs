@@ -29,7 +29,7 @@ use self::exchange::KeptRun;
 use crate::Plan;
 use crate::checksums::MismatchFinder;
 use crate::comparisons::{Recorder, Replacement};
-use crate::corpus::{Corpus, Novelty, Probe, Seed, SeedId, cost};
+use crate::corpus::{Corpus, Novelty, Probe, Requests, Seed, SeedId, cost};
 use crate::dictionary::Dictionary;
 use crate::guidance::Guidance;
 use crate::minimisation::{Verdict, minimise};
@@ -418,7 +418,7 @@ impl Campaign {
         if !self.takes_input {
             return false;
         }
-        let has_contents = self.corpus[id].calls_before_contents.is_some();
+        let has_contents = self.corpus[id].requests.calls_before_contents.is_some();
         let is_setting_due = self.setting_steps * SETTING_SHARE < self.steps;
         if is_setting_due && let Some(call) = self.corpus[id].failing_calls.pop() {
             let watch = Stopwatch::start();
@@ -443,7 +443,7 @@ impl Campaign {
     /// skip the start-up of the program.
     fn take_snapshot(&mut self, id: SeedId) {
         let seed = &self.corpus[id];
-        if let Some(calls) = seed.calls_before_contents.filter(|_| !seed.has_short_start) {
+        if let Some(calls) = seed.requests.calls_before_contents.filter(|_| !seed.has_short_start) {
             let watch = Stopwatch::start();
             let has_snapshot = self.focused.prepare(&seed.case, calls, seed.work);
             charge_rest(self.focused.work(), watch);
@@ -479,7 +479,7 @@ impl Campaign {
         let mut probes = Vec::new();
         // Random changes seldom make an input that fills a large buffer.
         let capacity = recorder.sizes.iter().filter(|&&size| self.dictionary.add_size(size)).max();
-        if let (Some(capacity), Some(part)) = (capacity, seed.contents.first())
+        if let (Some(capacity), Some(part)) = (capacity, seed.requests.contents.first())
             && self.growths < MAX_GROWTHS
         {
             self.growths += 1;
@@ -508,7 +508,7 @@ impl Campaign {
         }
         for &checksum in &recorder.checksums {
             if !checksum.has_failed(self.focused.machine().counts())
-                && checksum.is_stored_in(&seed.case, &seed.contents)
+                && checksum.is_stored_in(&seed.case, &seed.requests.contents)
             {
                 seed.checksums.push(checksum);
             }
@@ -544,7 +544,7 @@ impl Campaign {
         let finder = Rc::new(RefCell::new(MismatchFinder::new(failed)));
         // A traced run of the other process would discard its snapshot.
         run_traced(&mut self.complete, mutant, finder.clone());
-        let repairs = finder.borrow().repairs(mutant, &seed.contents);
+        let repairs = finder.borrow().repairs(mutant, &seed.requests.contents);
         Some(repairs.into_iter().next()?.apply(mutant))
     }
 
@@ -628,10 +628,12 @@ impl Campaign {
                 cost: cost(compared_work, case.size()),
                 counts: machine.counts().into(),
                 is_sample,
-                contents: observations.inputs.iter().filter(is_contents).cloned().collect(),
-                calls_before_contents: self.complete.calls_before_contents(),
-                missing_paths: observations.missing_paths.clone(),
-                listed_directories: observations.listed_directories.clone(),
+                requests: Requests {
+                    contents: observations.inputs.iter().filter(is_contents).cloned().collect(),
+                    calls_before_contents: self.complete.calls_before_contents(),
+                    missing_paths: observations.missing_paths.clone(),
+                    listed_directories: observations.listed_directories.clone(),
+                },
             };
             let seed = Seed {
                 probes: variants.into_iter().map(Probe::Case).collect(),

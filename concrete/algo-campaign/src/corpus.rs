@@ -33,6 +33,16 @@ const PROBED_SAMPLE_WEIGHT: f32 = 100.0;
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) struct SeedId(usize);
 
+/// What a run has asked of its test case.
+#[derive(Clone)]
+pub(crate) struct Requests {
+    /// The parts of the test case that the run has read: standard input and files.
+    pub(crate) contents: Vec<Part>,
+    pub(crate) calls_before_contents: Option<u64>,
+    pub(crate) missing_paths: Vec<(Bytes, EntryKind)>,
+    pub(crate) listed_directories: Vec<Bytes>,
+}
+
 /// A test case in the corpus, with what its run has asked for.
 pub(crate) struct Seed {
     pub(crate) case: Rc<TestCase>,
@@ -40,16 +50,12 @@ pub(crate) struct Seed {
     pub(crate) work: u64,
     pub(crate) is_sample: bool,
     pub(crate) has_arguments_of_sample: bool,
-    /// The parts of the test case that the seed's run has read: standard input and files.
-    pub(crate) contents: Vec<Part>,
-    pub(crate) calls_before_contents: Option<u64>,
+    pub(crate) requests: Requests,
     /// Whether the run does so little before it first reads its input that a snapshot is of no use.
     pub(crate) has_short_start: bool,
     /// The library calls of the seed's run into which a failure has yet to be injected. What
     /// follows a failure depends on the rest of the test case.
     pub(crate) failing_calls: Vec<FailingCall>,
-    pub(crate) missing_paths: Vec<(Bytes, EntryKind)>,
-    pub(crate) listed_directories: Vec<Bytes>,
     /// The changes that are tried before any random ones.
     pub(crate) probes: VecDeque<Probe>,
     /// The operands that the seed's run has compared; `None` until the seed has been traced.

@@ -38,8 +38,8 @@ impl Mutator<'_> {
     /// Changes the input or a file that the seed has read.
     pub(crate) fn mutate_contents(&mut self) -> TestCase {
         let (seed, other) = (self.seed, self.other);
-        let part = seed.contents.choose(self.random).unwrap_or(&Part::Input);
-        let related = other.case.part(other.contents.choose(self.random).unwrap_or(part));
+        let part = seed.requests.contents.choose(self.random).unwrap_or(&Part::Input);
+        let related = other.case.part(other.requests.contents.choose(self.random).unwrap_or(part));
         self.mutate_part(&seed.case, part, related.map_or(&[], |bytes| bytes))
     }
 
@@ -110,10 +110,13 @@ impl Mutator<'_> {
                 let part = Part::Variable(self.random.random_range(0..case.environment.len()));
                 case = self.mutate_part(&case, &part, borrowed.map_or(&[], |bytes| bytes));
             }
-            15..17 if let Some(directory) = self.seed.listed_directories.choose(self.random) => {
+            15..17
+                if let Some(directory) =
+                    self.seed.requests.listed_directories.choose(self.random) =>
+            {
                 self.fill_directory(&mut case, directory);
             }
-            17 if let Some((path, kind)) = self.seed.missing_paths.choose(self.random) => {
+            17 if let Some((path, kind)) = self.seed.requests.missing_paths.choose(self.random) => {
                 let kind =
                     if self.random.random_ratio(1, 4) { EntryKind::Directory } else { *kind };
                 case = with_entry(&case, path, kind);

@@ -11,6 +11,7 @@ use cpa_core::{Assurance, Cx, Engine, Invariants, Outcome, Reason, Verdict};
 use invgen::SpareCore;
 
 use super::Problem;
+use crate::concretise::SavedRun;
 use crate::config::Technique;
 use crate::engines::ENGINE_EDGE_COST;
 use crate::queue::{Event, JobContext, JobResult, Yielder};
@@ -79,8 +80,9 @@ impl Worker {
             }
             listener.note(progress);
         });
+        let mut saved = self.saved_violations();
         let outcome = loop {
-            let outcome = self.repeat_violation(cx).unwrap_or_else(|| engine.run(cx));
+            let outcome = self.repeat_violation(cx, &mut saved).unwrap_or_else(|| engine.run(cx));
             yielder.confirming(|| self.test_proofs(cx, &outcome))?;
             if let ControlFlow::Break(outcome) = self.publish(cx, yielder, outcome) {
                 break outcome;
@@ -104,14 +106,20 @@ impl Worker {
         Ok((report, invariants))
     }
 
-    /// Tries the inputs of a violation from an earlier run, if this stage executes the program.
-    /// Returns the violation that results, if any.
-    fn repeat_violation(&self, cx: &Cx) -> Option<Outcome> {
-        let incremental = self.verifier.incremental.as_ref();
-        let incremental =
-            incremental.filter(|_| self.stage.config.algorithm == Technique::Execution)?;
-        let (expectations, program) = (incremental.expectations.as_ref()?, self.program());
-        let mut saved = std::iter::from_fn(|| expectations.next_violation());
+    /// The inputs of the violations of an earlier run, if this stage executes the program.
+    fn saved_violations(&self) -> Vec<SavedRun> {
+        if self.stage.config.algorithm == Technique::Execution
+            && let Some(incremental) = &self.verifier.incremental
+            && let Some(expectations) = &incremental.expectations
+        {
+            return expectations.violations.clone();
+        }
+        Vec::new()
+    }
+
+    /// Removes and tries `saved` inputs, until one leads to a violation.
+    fn repeat_violation(&self, cx: &Cx, saved: &mut Vec<SavedRun>) -> Option<Outcome> {
+        let (program, mut saved) = (self.program(), std::iter::from_fn(|| saved.pop()));
         let run = saved.find_map(|run| run.tried_on(cx, program, &self.problem.facts.open()))?;
         Some(Outcome::conclude(Verdict::False(run), Assurance::full(), program.assumptions.clone()))
     }

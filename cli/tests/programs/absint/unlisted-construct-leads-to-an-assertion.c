@@ -1,8 +1,8 @@
 // expect: UNKNOWN
 // run: --checks assertions --preset absint
 // run: --checks assertions -DLARGE
-// output: not supported: inline assembly
-// No edge leads to the label, so the program has no check. A large program has a stage of passes.
+// output: .c:14:3: unknown [unsupported]
+// No edge leads to the label, so the assertion is not listed. A large program has a stage of passes.
 extern void reach_error(void);
 #define TIMES_16(x) x x x x x x x x x x x x x x x x
 unsigned state;

@@ -8,10 +8,10 @@ use std::collections::VecDeque;
 use std::rc::Rc;
 
 use rustc_hash::FxHashMap;
-use test_case::{Bytes, EntryKind, Part, TestCase};
+use test_case::TestCase;
 
 use super::{Campaign, Symptom};
-use crate::corpus::{Novelty, Seed};
+use crate::corpus::{Novelty, Requests, Seed};
 use crate::dictionary::Dictionary;
 
 /// A test case that a worker has added to its corpus. The fields mean the same as those of a [`Seed`].
@@ -19,10 +19,7 @@ pub(super) struct KeptRun {
     pub(super) case: TestCase,
     pub(super) work: u64,
     pub(super) is_sample: bool,
-    pub(super) contents: Vec<Part>,
-    pub(super) calls_before_contents: Option<u64>,
-    pub(super) missing_paths: Vec<(Bytes, EntryKind)>,
-    pub(super) listed_directories: Vec<Bytes>,
+    pub(super) requests: Requests,
     /// The [cost](crate::corpus::cost) of the run.
     pub(super) cost: u32,
     /// How often the run has entered each block.
@@ -85,10 +82,7 @@ impl Campaign {
             is_sample: run.is_sample,
             has_arguments_of_sample: self.sample_arguments.contains(&run.case.arguments),
             checksums: Vec::new(),
-            contents: run.contents.clone(),
-            calls_before_contents: run.calls_before_contents,
-            missing_paths: run.missing_paths.clone(),
-            listed_directories: run.listed_directories.clone(),
+            requests: run.requests.clone(),
             probes: VecDeque::new(),
             failing_calls: Vec::new(),
             has_short_start: false,
