@@ -104,16 +104,11 @@ impl<D: Interpretable> Analyser<D> {
     }
 
     /// Makes `self_check` test the invariants of each pass before the results are
-    /// used, provided that the self-check was made for this program. A pass that fails the test
-    /// ends with [`Stop::Internal`].
+    /// used. The self-check must be [for](SelfCheck::is_for) the same module. A pass that fails
+    /// the test ends with [`Stop::Internal`].
     #[must_use]
     pub fn checked_by(self, self_check: Option<&Arc<SelfCheck>>) -> Self {
-        Self {
-            self_check: self_check
-                .filter(|check| check.is_for(self.functions.cfg.checked()))
-                .cloned(),
-            ..self
-        }
+        Self { self_check: self_check.cloned(), ..self }
     }
 
     /// Lets a self-check also compare each pass with its concrete runs.

@@ -116,7 +116,7 @@ impl SelfCheck {
     }
 
     /// Whether the concrete runs of this self-check are runs of the module `checked`.
-    pub(crate) fn is_for(&self, checked: &Arc<CheckedModule>) -> bool {
+    pub fn is_for(&self, checked: &Arc<CheckedModule>) -> bool {
         Arc::ptr_eq(&self.program.checked, checked)
     }
 

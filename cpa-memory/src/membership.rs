@@ -5,6 +5,8 @@
 //! the anchors have. The fields of those objects are then compared with their flags and invariants. A
 //! symbol that the equations leave open may take any value, so a mismatch is certain, and a match is not.
 
+mod folded;
+
 use cfa::{IntTy, ObjectId};
 use cfa_replay::{
     Concrete, Concretisation, Creator, Execution, Instance, Mismatch, Pointing, require,
@@ -20,7 +22,7 @@ use mem_values::templates::{Bound, Compared, Relation};
 use numeric::Interval;
 
 use crate::MemoryDomain;
-use crate::shapes::Shapes;
+use crate::shapes::OwningRange;
 use crate::state::{Cell, Frame, Object, ObjectIndex, State, Value};
 
 /// The maximum number of elements of a concrete array that the self-check compares with the
@@ -28,6 +30,8 @@ use crate::state::{Cell, Frame, Object, ObjectIndex, State, Value};
 const MAX_ELEMENTS: usize = 8;
 /// The most bytes that are searched for the end of a string.
 const MAX_STRING: i128 = 256;
+/// The most bytes at each end of a prefix that are tested for initialisation.
+const MAX_PREFIX_BYTES: usize = 32;
 
 /// A form that is congruent to a number modulo `2^bits`.
 #[derive(Clone, Copy)]
@@ -72,12 +76,12 @@ impl Concretisation for MemoryDomain {
         membership.cells()?;
         membership.terminators()?;
         membership.segments()?;
-        // The fields describe neither the ranges nor the pointers of folded objects.
-        if self.heap.has_fields() && state.shapes == Shapes::default() {
-            membership.fields()
-        } else {
-            Ok(())
+        membership.prefixes()?;
+        if self.heap.has_fields() {
+            membership.fields()?;
+            membership.folded_objects()?;
         }
+        Ok(())
     }
 
     fn size(&self, state: &State) -> usize {
@@ -243,6 +247,24 @@ impl Membership<'_> {
         Ok(())
     }
 
+    /// Tests that the bytes at both ends of each prefix are initialised.
+    fn prefixes(&self) -> Result<(), Mismatch> {
+        for block in self.state.prefixes.iter().map(|prefix| prefix.block()) {
+            let Some((instance, start)) = self.address(block.object, &block.offset) else {
+                continue;
+            };
+            let offsets = start..start + self.numbers.bounds(&block.length).low;
+            let first = offsets.clone().take(MAX_PREFIX_BYTES);
+            for offset in first.chain(offsets.rev().take(MAX_PREFIX_BYTES)) {
+                let byte = self.execution.load(instance, offset, 1);
+                require(byte.is_none_or(|byte| byte.is_initialised), || {
+                    format!("the byte at offset {offset} of a prefix is uninitialised")
+                })?;
+            }
+        }
+        Ok(())
+    }
+
     fn is_zero_at(&self, instance: Instance, offset: i128) -> bool {
         self.execution.load(instance, offset, 1).is_some_and(|byte| byte.number == 0)
     }
@@ -254,7 +276,8 @@ impl Membership<'_> {
     }
 
     fn value(&mut self, value: Value, concrete: Concrete) -> Result<(), Mismatch> {
-        let Concrete { number, pointing } = concrete;
+        let Concrete { number, pointing, is_initialised } = concrete;
+        require(is_initialised || !value.is_initialised, || "is uninitialised".into())?;
         let Some(index) = value.object else {
             let equation = Equation { form: value.form, number, bits: value.ty.bits };
             return require(self.equate(equation), || format!("is {number}"));
@@ -368,7 +391,7 @@ impl Membership<'_> {
             if object.scope == cfa::Scope::Global
                 && self.heap.class(Class::declared(id)).kind == Kind::Declared
             {
-                self.fields_of(self.execution.declared(id), Class::declared(id))
+                self.fields_of(self.execution.declared(id), Class::declared(id), &[])
                     .map_err(|why| format!("in `{}`, {why}", object.name))?;
             }
         }
@@ -380,18 +403,28 @@ impl Membership<'_> {
                 && !(object.is_private() && self.heap.class(class).is_vector)
                 && !(object.flags.contains(Flags::SUPERSEDED) && self.heap.class(class).is_renewed)
             {
-                self.fields_of(instance, class).map_err(|why| format!("in an object, {why}"))?;
+                self.fields_of(instance, class, &[])
+                    .map_err(|why| format!("in an object, {why}"))?;
             }
         }
         Ok(())
     }
 
-    fn fields_of(&self, instance: Instance, class: Class) -> Result<(), Mismatch> {
+    /// Tests the fields of an object, except for those under the owning `members` of a folded one.
+    fn fields_of(
+        &self,
+        instance: Instance,
+        class: Class,
+        members: &[Place],
+    ) -> Result<(), Mismatch> {
         for &field in &self.heap.class(class).fields {
             let (Some(values), place) = (self.values_of(field), self.heap.field(field).place)
             else {
                 continue;
             };
+            if members.iter().any(|member| member.overlaps(place)) {
+                continue;
+            }
             // The flags of `argv` leave out its last element.
             let word = if self.heap.class(class).is_vector { self.heap.word.bits / 8 } else { 0 };
             let end = self.execution.size(instance) - i128::from(word);
@@ -404,7 +437,9 @@ impl Membership<'_> {
                         .map_err(|why| format!("the field at offset {offset} {why}"))?;
                 }
             }
-            self.relations_of(Some(instance), field)?;
+            if members.is_empty() {
+                self.relations_of(Some(instance), field)?;
+            }
         }
         let (status, unit) =
             (self.heap.known_status(class), &self.heap.flags[self.state.unit.index()]);
@@ -506,7 +541,7 @@ impl Membership<'_> {
 
     /// The values that a field may have, unless the state says nothing about it.
     fn values_of(&self, field: FieldId) -> Option<Values> {
-        let (heap, unit) = (self.heap, self.state.unit.index());
+        let heap = self.heap;
         let place = heap.field(field).place;
         let may_cover = |cell: &Cell| {
             let object = self.state.object(cell.object);
@@ -516,16 +551,31 @@ impl Membership<'_> {
                 && heap.sets.has_class(object.targets, place.class)
                 && own.is_none_or(|own| own.overlaps(place))
         };
-        // The callers keep the dirty cells in the fields that a unit does not use.
-        if heap.flags[unit].used.get(field).is_empty() || self.state.cells.iter().any(may_cover) {
+        let may_hide = |range: &OwningRange| {
+            let holder = self.state.object(range.holder);
+            let own = range.as_member().zip(holder.before.as_constant()).map(|(offset, before)| {
+                Place::scalar(place.class, (before + offset) as i64, heap.word_bytes() as i64)
+            });
+            heap.sets.has_class(holder.targets, place.class)
+                && own.is_none_or(|own| own.overlaps(place))
+        };
+        if self.state.cells.iter().any(may_cover) || self.state.shapes.ranges.iter().any(may_hide) {
             return None;
         }
-        let flags = self.state.changes.get(field, &heap.flags[unit].entry);
-        Some(Values { flags, hull: heap.field(field).hull })
+        Some(Values { flags: self.flags_of(field)?, hull: heap.field(field).hull })
+    }
+
+    /// The flags of a field, if the unit uses it. The callers keep their dirty cells in other fields.
+    fn flags_of(&self, field: FieldId) -> Option<Flags> {
+        let unit = &self.heap.flags[self.state.unit.index()];
+        (!unit.used.get(field).is_empty()).then(|| self.state.changes.get(field, &unit.entry))
     }
 
     fn among(&self, values: &Values, concrete: Concrete, place: Place) -> Result<(), Mismatch> {
         let (Values { flags, hull }, number) = (*values, concrete.number);
+        if self.heap.tables.checks_initialisation && !flags.contains(Flags::UNINITIALISED) {
+            require(concrete.is_initialised, || "is uninitialised".into())?;
+        }
         if flags.intersects(Flags::UNDEFINED | Flags::WILD) {
             return Ok(());
         }

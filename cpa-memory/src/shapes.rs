@@ -28,7 +28,7 @@ use mem_values::flags::Flags;
 use mem_values::hull::Values;
 use mem_values::targets::{Class, TargetSet};
 
-use self::lengths::Length;
+pub(crate) use self::lengths::Length;
 use crate::cells::{Block, Location};
 use crate::fields::Write;
 use crate::state::{ObjectIndex, State};
@@ -47,7 +47,7 @@ pub(crate) struct OwningPointers {
     /// The starts of the classes of the objects.
     pub(crate) targets: TargetSet,
     pub(crate) may_be_null: bool,
-    length: Option<Length>,
+    pub(crate) length: Option<Length>,
 }
 
 impl OwningPointers {
@@ -113,18 +113,18 @@ impl OwningRange {
 
 /// A kind of folded object. The fields of its class describe all its bytes but the `members`.
 #[derive(Clone, PartialEq, Debug)]
-struct Node {
-    class: Class,
+pub(crate) struct Node {
+    pub(crate) class: Class,
     /// The pointers by which the object owns others, in ascending order.
-    members: Vec<Member>,
+    pub(crate) members: Vec<Member>,
     /// Whether the object has a zero byte.
-    is_string: bool,
+    pub(crate) is_string: bool,
 }
 
 #[derive(Clone, Copy, PartialEq, Debug)]
-struct Member {
-    offset: i128,
-    pointers: OwningPointers,
+pub(crate) struct Member {
+    pub(crate) offset: i128,
+    pub(crate) pointers: OwningPointers,
 }
 
 /// What a state says about its folded objects.
@@ -160,7 +160,7 @@ impl Shapes {
     }
 
     /// The kinds of folded objects to which a pointer with `targets` may point.
-    fn nodes_of(&self, heap: &Heap, targets: TargetSet) -> impl Iterator<Item = &Node> {
+    pub(crate) fn nodes_of(&self, heap: &Heap, targets: TargetSet) -> impl Iterator<Item = &Node> {
         self.nodes.iter().filter(move |node| heap.sets.has_class(targets, node.class))
     }
 }

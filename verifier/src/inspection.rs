@@ -46,7 +46,8 @@ impl Verifier {
             ..FuzzerOptions::default()
         };
         let runs = algo_exec::sample_runs(
-            &cx.share(FUZZING_STEPS),
+            // Under a small step limit, the runs must leave steps for their own preparation.
+            &cx.share(FUZZING_STEPS.min(cx.allowance() / 2)),
             Arc::clone(program),
             options,
             KEPT_RUNS,

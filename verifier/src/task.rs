@@ -60,7 +60,8 @@ impl ModuleTask {
         &self,
         analyser: Analyser<D>,
     ) -> AbstractInterpreter {
-        let analyser = analyser.checked_by(self.self_check.as_ref());
+        let self_check = self.self_check.as_ref().filter(|check| check.is_for(&self.checked));
+        let analyser = analyser.checked_by(self_check);
         let wanted = Wanted {
             // Invariants are tested even if nobody asks for them.
             invariants: self.wanted.invariants || self.self_check.is_some(),

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use std::sync::atomic::Ordering;
 
 use cfa::objects::Check;
-use cfa::{CheckedModule, FuncId, NodeId, ObjectOp, Op};
+use cfa::{CheckedModule, Fault, FuncId, NodeId, ObjectOp, Op};
 use cfa_replay::{Advance, Concretisation, Execution, Mismatch};
 use cpa_core::domain::{Cfg, Interpretable};
 use cpa_core::{Cx, Invariants, Stop};
@@ -126,7 +126,7 @@ impl SelfCheck {
             let mut execution = Execution::new(&self.program, &self.leaving, inputs);
             comparison
                 .follow(&mut execution)
-                .map_err(|why| self.fail(claims, execution.node(), &why))?;
+                .map_err(|(node, why)| self.fail(claims, node, &why))?;
         }
         self.states.fetch_add(comparison.compared, Ordering::Relaxed);
         self.test_induction(cx, claims)
@@ -134,20 +134,35 @@ impl SelfCheck {
 }
 
 impl<D: Interpretable + Concretisation> Comparison<'_, D> {
-    fn follow(&mut self, execution: &mut Execution<'_>) -> Result<(), Mismatch> {
+    /// Runs `execution`. Fails with the first location at which it contradicts the pass.
+    fn follow(&mut self, execution: &mut Execution<'_>) -> Result<(), (NodeId, Mismatch)> {
         for _ in 0..STEPS_PER_RUN {
-            if !self.claims.findings.reached.contains(execution.node().index()) {
-                return Err("a run reaches code that is taken to be dead".into());
+            let node = execution.node();
+            let here = |why| (node, why);
+            let (comparison, advance) = (self.compare(execution), execution.step());
+            // A load whose value is checked at once may already assume that the check holds.
+            if !matches!(advance, Advance::Failed(_, Some(Fault::UninitializedRead))) {
+                comparison.map_err(here)?;
             }
-            if self.is_due(execution.node()) {
-                self.compare_states(execution)?;
-                self.compare_invariants(execution)?;
-            }
-            match execution.step() {
+            match advance {
                 Advance::Completed(_) | Advance::Entered => {}
-                Advance::Failed(edge, _) => return self.require_alarm(edge),
+                Advance::Failed(edge, fault) => {
+                    return self.require_alarm(edge, fault).map_err(here);
+                }
                 Advance::Ended => break,
             }
+        }
+        Ok(())
+    }
+
+    /// Compares the current state of `execution` with the claims about its location.
+    fn compare(&mut self, execution: &Execution<'_>) -> Result<(), Mismatch> {
+        if !self.claims.findings.reached.contains(execution.node().index()) {
+            return Err("a run reaches code that is taken to be dead".into());
+        }
+        if self.is_due(execution.node()) {
+            self.compare_states(execution)?;
+            self.compare_invariants(execution)?;
         }
         Ok(())
     }
@@ -205,11 +220,15 @@ impl<D: Interpretable + Concretisation> Comparison<'_, D> {
 
     /// Fails if the pass has proved all guards of `edge`, at which a concrete run has failed. Edges
     /// without guards, and operations that `is_decisive` rejects, are accepted.
-    fn require_alarm(&self, edge: usize) -> Result<(), Mismatch> {
+    fn require_alarm(&self, edge: usize, fault: Option<Fault>) -> Result<(), Mismatch> {
         let op = &self.check.program.checked.module.graph.edges[edge].op;
         let obligations = self.claims.findings.obligations.iter();
-        let alarms =
+        let mut alarms =
             Vec::from_iter(obligations.filter(|(obligation, _)| obligation.edge.index() == edge));
+        // An alarm about memory that is not freed does not cover memory that is lost.
+        if let Some(leak) = fault.filter(|fault| fault.is_leak()) {
+            alarms.retain(|(obligation, _)| obligation.fault == leak);
+        }
         if is_decisive(op) && !alarms.is_empty() && alarms.iter().all(|(_, alarm)| alarm.is_none())
         {
             return Err("a run fails a check that is proved".into());
@@ -222,7 +241,10 @@ impl<D: Interpretable + Concretisation> Comparison<'_, D> {
 pub(super) fn is_decisive(op: &Op) -> bool {
     match op.as_object() {
         Some(ObjectOp::Check(Check::Guard { fault, .. })) => !fault.is_reservation(),
-        Some(ObjectOp::Check(check)) => matches!(check, Check::Access { .. } | Check::Freeable(_)),
+        Some(ObjectOp::Check(check)) => matches!(
+            check,
+            Check::Access { .. } | Check::Freeable(_) | Check::Initialised(_) | Check::NoLeaks(_)
+        ),
         _ => matches!(op, Op::Load { .. } | Op::Store { .. } | Op::Free { .. }),
     }
 }

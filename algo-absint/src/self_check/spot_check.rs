@@ -30,7 +30,7 @@ pub fn spot_check(checked: &CheckedModule, proved: &BTreeSet<PointId>) -> Option
     let max_edges = MIN_EDGES + checked.flow.size();
     for run in 0..RUNS {
         let mut execution =
-            Execution::of_module(module, &leaving, BYTES_PER_EDGE * max_edges as u64);
+            Execution::of_module(checked, &leaving, BYTES_PER_EDGE * max_edges as u64);
         let mut inputs = 0;
         for _ in 0..max_edges {
             let point = PointId::from(execution.node());

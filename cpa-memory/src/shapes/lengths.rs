@@ -19,10 +19,10 @@ use crate::state::{Cell, ObjectIndex, State};
 /// `ty` that lies `distance` bytes after the pointer.
 #[derive(Clone, Copy, PartialEq, Debug)]
 pub(crate) struct Length {
-    distance: i128,
-    ty: IntTy,
-    unit: i128,
-    extra: i128,
+    pub(crate) distance: i128,
+    pub(crate) ty: IntTy,
+    pub(crate) unit: i128,
+    pub(crate) extra: i128,
 }
 
 impl Length {

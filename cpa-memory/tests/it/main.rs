@@ -6,6 +6,7 @@ mod modular;
 mod ownership;
 mod proofs;
 mod saved;
+mod self_check;
 mod threads;
 
 use std::collections::BTreeSet;

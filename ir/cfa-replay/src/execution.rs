@@ -4,10 +4,15 @@
 use std::collections::BTreeMap;
 
 use cfa::builder::Adjacency;
-use cfa::{EdgeId, Fault, IntTy, Module, NodeId, ObjectId, ObjectOp, Op, Program, VarId};
+use cfa::objects::Check;
+use cfa::{
+    CheckedModule, EdgeId, Fault, Faults, HavocOrigin, IntTy, NodeId, ObjectId, ObjectOp, Op,
+    Program, Roots, VarId,
+};
 
 use crate::machine::{Machine, Stop};
-use crate::objects::{Provenance, Range, Value};
+use crate::objects::{Kind, Provenance, Range, Value};
+use crate::open_inputs::Source;
 
 /// The inputs of a run of a program. Those that are missing are 0.
 #[derive(Clone, Default, Debug)]
@@ -50,6 +55,8 @@ pub struct Concrete {
     pub number: i128,
     /// The value's provenance.
     pub pointing: Pointing,
+    /// Whether all bits are initialised; always true unless the module is checked for that.
+    pub is_initialised: bool,
 }
 
 /// What [`Execution::step`] has done. Edges are given by their indices in the module.
@@ -69,6 +76,8 @@ pub enum Advance {
 /// compare it with abstract states. Inputs are plain numbers and never point to objects.
 pub struct Execution<'p> {
     machine: Machine<'p>,
+    /// The faults for which the module is checked.
+    faults: &'p Faults,
     leaving: &'p Adjacency,
     node: NodeId,
     /// The creator of each object instance, indexed by instance.
@@ -80,30 +89,32 @@ impl<'p> Execution<'p> {
     /// `leaving` has the edges that leave each node of the module.
     pub fn new(program: &'p Program, leaving: &'p Adjacency, inputs: &'p RunInputs) -> Self {
         let graph = &program.checked.module.graph;
-        Self::start(Machine::new(program, graph, &inputs.values, &inputs.memory), leaving)
+        let machine = Machine::new(program, graph, &inputs.values, &inputs.memory);
+        Self::start(&program.checked, machine, leaving)
     }
 
     /// An execution of a module whose inputs are 0 unless they are [chosen](Self::choose_input). It ends
     /// before its copies and fills would write more than `max_bytes`.
-    pub fn of_module(module: &'p Module, leaving: &'p Adjacency, max_bytes: u64) -> Self {
+    pub fn of_module(checked: &'p CheckedModule, leaving: &'p Adjacency, max_bytes: u64) -> Self {
         static NO_CONTENTS: BTreeMap<u64, u8> = BTreeMap::new();
+        let module = &checked.module;
         let mut machine = Machine::without_inputs(module, &module.graph, &NO_CONTENTS);
         machine.bytes_left = max_bytes;
-        Self::start(machine, leaving)
+        Self::start(checked, machine, leaving)
     }
 
-    fn start(mut machine: Machine<'p>, leaving: &'p Adjacency) -> Self {
-        let module = machine.module;
+    fn start(checked: &'p CheckedModule, mut machine: Machine<'p>, leaving: &'p Adjacency) -> Self {
+        let (module, faults) = (machine.module, &checked.options.faults);
         machine.objects.input_provenance = Provenance::None;
         machine.chooses_addresses = true;
         let declared = (0..module.objects.len()).map(ObjectId::new);
         let creators = declared.map(Creator::Declaration).collect();
-        Self { machine, leaving, node: module.start, creators }
+        Self { machine, faults, leaving, node: module.start, creators }
     }
 
     /// Sets the variable of the havoc that was just completed to a number of its type.
     pub fn choose_input(&mut self, var: VarId, number: i128) {
-        self.machine.set(var, Value::number(number));
+        self.machine.set(var, Value { number, ..self.machine.get(var) });
     }
 
     /// The current location.
@@ -151,7 +162,47 @@ impl<'p> Execution<'p> {
         if let Some(creator) = creator {
             self.creators.resize(machine.objects.all.len(), creator);
         }
+        if self.faults.contains(&Fault::UninitializedRead) {
+            self.track_initialisation(at)?;
+        }
+        if let Some(&ObjectOp::Check(Check::NoLeaks(roots))) = edge.op.as_object() {
+            for (fault, roots) in [(Fault::MemoryLeak, roots), (Fault::UnfreedMemory, Roots::None)]
+            {
+                if self.faults.contains(&fault) && self.machine.has_leak(roots) {
+                    return Err(Stop::Fault(fault));
+                }
+            }
+        }
         Ok(next)
+    }
+
+    /// Marks what the edge `at`, which has just been executed, leaves uninitialised, or decides its
+    /// check of initialisation. The machine propagates the marks bit by bit.
+    fn track_initialisation(&mut self, at: usize) -> Result<(), Stop> {
+        let machine = &mut self.machine;
+        let (op, is_startup) = (&machine.module.graph.edges[at].op, machine.startup.contains(&at));
+        match (op, op.as_object()) {
+            (&Op::Havoc { var, origin: HavocOrigin::Uninitialised | HavocOrigin::Padding }, _) => {
+                let ty = machine.module.vars[var.index()].ty;
+                let padding = if is_startup { 0 } else { ty.wrap(-1) };
+                machine.set(var, Value { padding, ..machine.get(var) });
+            }
+            (Op::Alloc { .. }, _) if !is_startup => {
+                let newest = machine.objects.get_mut(machine.objects.all.len() - 1);
+                newest.is_poisoned =
+                    newest.unwritten == Source::Uninitialised && newest.kind != Kind::Stream;
+            }
+            (_, Some(&ObjectOp::StorageLive(id))) => {
+                machine.objects.get_mut(machine.stack.instance(id)).is_poisoned = true;
+            }
+            (_, Some(&ObjectOp::Check(Check::Initialised(value))))
+                if machine.eval(value)?.padding != 0 =>
+            {
+                return Err(Stop::Fault(Fault::UninitializedRead));
+            }
+            _ => {}
+        }
+        Ok(())
     }
 
     fn concrete(&self, value: Value) -> Concrete {
@@ -162,7 +213,8 @@ impl<'p> Execution<'p> {
             (Provenance::ByAddress, _) => Pointing::ByAddress,
             _ => Pointing::Nowhere,
         };
-        Concrete { number: value.number, pointing }
+        let is_initialised = value.padding == 0 || !self.faults.contains(&Fault::UninitializedRead);
+        Concrete { number: value.number, pointing, is_initialised }
     }
 
     /// The value of a variable; of a local one in the latest activation of its function.
@@ -173,6 +225,11 @@ impl<'p> Execution<'p> {
     /// The latest instance of a declared object.
     pub fn declared(&self, object: ObjectId) -> Instance {
         Instance(self.machine.stack.instance(object))
+    }
+
+    /// The live objects on the heap, without streams.
+    pub fn allocated(&self) -> impl Iterator<Item = Instance> {
+        self.machine.allocated().map(Instance)
     }
 
     /// What has created an object.

@@ -8,13 +8,14 @@
 //! |---|---|
 //! | `machine`, `evaluation`, `stack`, `objects` | the interpreter |
 //! | `confirmation` | [`confirm`] repeats the run of a counterexample |
-//! | `execution`, `concretisation` | an [`Execution`] is compared with abstract states step by step |
+//! | `execution`, `leaks`, `concretisation` | an [`Execution`] is compared with abstract states step by step |
 //! | [`threads`], `open_inputs` | a stack for each thread; inputs that are chosen only as far as they matter |
 
 mod concretisation;
 mod confirmation;
 mod evaluation;
 mod execution;
+mod leaks;
 mod machine;
 mod objects;
 mod open_inputs;

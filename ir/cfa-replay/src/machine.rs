@@ -69,7 +69,7 @@ pub(crate) struct Machine<'p> {
     pub(crate) steps: u64,
     /// How many more bytes all copies and fills together may write one by one.
     pub(crate) bytes_left: u64,
-    startup: FxHashSet<usize>,
+    pub(crate) startup: FxHashSet<usize>,
     /// Where the objects end whose addresses the machine has chosen.
     pub(crate) placed_end: u64,
     /// The local objects whose lifetimes have ended since this was last cleared, if inputs are open.
@@ -566,6 +566,7 @@ impl<'p> Machine<'p> {
                 };
                 require(is_inside, Fault::PointerLeavesObject)
             }
+            // Only an `Execution` keeps track of these.
             Check::Initialised(_) | Check::NoLeaks(_) => Ok(()),
         }
     }

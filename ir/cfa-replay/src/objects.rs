@@ -35,7 +35,8 @@ pub(crate) enum Provenance {
 pub(crate) struct Value {
     pub(crate) number: i128,
     pub(crate) provenance: Provenance,
-    /// The mask of the bits that are computed from unspecified padding.
+    /// The mask of the bits that are computed from unspecified padding or, in an
+    /// [`Execution`](crate::Execution), from anything uninitialised.
     pub(crate) padding: i128,
 }
 
@@ -93,6 +94,8 @@ pub(crate) struct Object {
     pub(crate) table: Option<std::sync::Arc<cfa::Table>>,
     /// Whether the object's unwritten bytes are 0.
     pub(crate) is_zeroed: bool,
+    /// Whether the object's unwritten bytes are marked as indeterminate, unless it is zeroed.
+    pub(crate) is_poisoned: bool,
     /// Where the unwritten bytes come from, if the object is not zeroed and inputs are open.
     pub(crate) unwritten: Source,
     /// Whether only the C library declares the object.
@@ -162,6 +165,7 @@ impl<'c> Objects<'c> {
             is_constant: false,
             table: None,
             is_zeroed: false,
+            is_poisoned: false,
             unwritten: Source::Uninitialised,
             is_librarys: false,
             chunks: BTreeMap::new(),
@@ -252,9 +256,11 @@ impl<'c> Objects<'c> {
 
     pub(crate) fn read(&self, range: Range, index: u64) -> Byte {
         self.defined(range, index).unwrap_or_else(|| {
-            match self.initial.get(&(self.all[range.object].listed_at + range.offset + index)) {
-                Some(&number) => Byte { number, padding: 0, provenance: self.input_provenance },
-                None => Byte::default(),
+            let object = &self.all[range.object];
+            let padding = if object.is_poisoned { u8::MAX } else { 0 };
+            match self.initial.get(&(object.listed_at + range.offset + index)) {
+                Some(&number) => Byte { number, padding, provenance: self.input_provenance },
+                None => Byte { padding, ..Byte::default() },
             }
         })
     }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Runs `--self-check` on random programs with the shapes of real code: nested loops with several
 //! exits, dead variables, recursion, callbacks, library calls that write, heap structures, unions and `alloca`.
-//! A third of the programs have threads.
+//! A third of the programs have threads, and another third is also checked for initialisation and leaks.
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -34,6 +34,9 @@ pub(crate) fn run(root: &Path, count: &str, options: &[&str]) -> Result<String, 
         let mut command = Command::new(&verifier);
         command.args(["--64", "--self-check", "--preset", "absint", "--function", "entry"]);
         command.args(has_threads.then_some("--no-malloc-may-fail"));
+        if seed % 3 == 1 {
+            command.args(["--checks", "default,uninitialized,leaks"]);
+        }
         // Otherwise programs of this size would never be analysed in forks.
         command.args(["--option", "absint.groupSteps=1"]);
         command.args(["--stop-on-fail", "--cores", "1", "--timelimit", time_limit]).arg(&file);

@@ -1,0 +1,58 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Which objects on the heap an execution has lost.
+//!
+//! The search for pointers is conservative: temporaries count as roots, and so does a single byte of a
+//! pointer. An object that it does not find is therefore leaked under any stricter definition too.
+
+use cfa::Roots;
+
+use crate::machine::Machine;
+use crate::objects::{Kind, Provenance, Range, Value};
+
+impl Machine<'_> {
+    /// The live objects on the heap.
+    pub(crate) fn allocated(&self) -> impl Iterator<Item = usize> {
+        let all = &self.objects.all;
+        (0..all.len()).filter(|&object| all[object].is_live && all[object].kind == Kind::Heap)
+    }
+
+    /// Whether a live object on the heap is certainly unreachable from `roots`.
+    pub(crate) fn has_leak(&self, roots: Roots) -> bool {
+        let reachable = cfa::reachable(self.root_objects(roots), |object| self.pointees(object));
+        self.allocated().any(|object| !reachable.contains(&object))
+    }
+
+    /// The objects that are among `roots`, or to which a variable among them points.
+    fn root_objects(&self, roots: Roots) -> Vec<usize> {
+        let mut variables = self.stack.globals.clone();
+        let mut objects = Vec::from_iter(0..self.objects.all.len());
+        objects.retain(|&object| self.objects.all[object].kind != Kind::Heap);
+        match roots {
+            Roots::None => return Vec::new(),
+            Roots::Static => objects.retain(|object| !self.stack.objects.contains(object)),
+            Roots::StaticAndStack => {
+                variables.extend(self.stack.frames.iter().flat_map(|frame| &frame.locals));
+            }
+        }
+        objects.extend(variables.into_iter().filter_map(|value| self.pointee(value)));
+        objects
+    }
+
+    fn pointee(&self, value: Value) -> Option<usize> {
+        self.objects.locate(value).map(|(object, _)| object)
+    }
+
+    /// The objects to which the contents of `object` may point.
+    fn pointees(&self, object: usize) -> Vec<usize> {
+        let word = self.module.machine.size_type();
+        let mut found = Vec::new();
+        for (offset, byte) in self.objects.all[object].written_bytes() {
+            if let Provenance::Object(target) = byte.provenance {
+                found.push(target as usize);
+            } else if byte.provenance == Provenance::ByAddress {
+                found.extend(self.pointee(self.objects.load(Range { object, offset }, word)));
+            }
+        }
+        found
+    }
+}
