@@ -4,6 +4,8 @@
 //! The driver is appended to one source file before that is preprocessed, so it is verified exactly
 //! as the file that `--write-harness` writes.
 
+mod adequacy;
+
 use std::path::{Path, PathBuf};
 use std::thread;
 
@@ -19,6 +21,7 @@ use report::source::SourceMap;
 use report::violation::Violation;
 use verifier::resources::stack_size;
 
+pub(crate) use self::adequacy::shortfall;
 use crate::args::{Args, InputArgs, Preprocess};
 use crate::entry::{HARNESS_FILE, include_path, require_new_file};
 use crate::{Failure, output};
@@ -166,7 +169,7 @@ fn seems_to_define_entry(source: &Source) -> bool {
 pub(crate) fn warnings(driver: &Driver) -> Vec<String> {
     let mut lines = reasons(&driver.left_out);
     if !lines.is_empty() {
-        let (called, all) = (driver.called, driver.called + driver.left_out.len());
+        let (called, all) = (driver.called.len(), driver.called.len() + driver.left_out.len());
         lines.push(format!("the driver calls only {called} of {all} public functions"));
     }
     lines

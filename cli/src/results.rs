@@ -31,7 +31,7 @@ use crate::limits::Limits;
 use crate::monitor::Observed;
 use crate::output::write;
 use crate::validate::{self, Validator, Validity};
-use crate::{Failure, VERSION};
+use crate::{Failure, VERSION, library};
 
 /// The inputs and outcomes of a finished verification, from which the summary and the output files
 /// are made.
@@ -74,6 +74,17 @@ impl Results<'_> {
             summary.assumptions = outcome.assumptions().to_vec();
         }
         match outcome.verdict() {
+            Verdict::True
+                if let Some(driver) = &self.input.driver
+                    && let Some(reason) = library::shortfall(driver, self.ledger, &summary) =>
+            {
+                summary.reason = Some(reason);
+                summary.suggestion = Some(
+                    "write the driver to a file with --write-harness FILE.c, add the missing \
+                     settings and calls, and verify that file."
+                        .into(),
+                );
+            }
             Verdict::True => {
                 summary.verdict = VerdictLine::True;
                 summary.warnings.extend(self.unchecked());

@@ -448,7 +448,9 @@ impl Session {
         }
         verifier.until = self.until();
         let shows_proofs = args.json || args.report.is_some() || args.verbose;
-        verifier.finds_dead_code = shows_proofs && verifier.until == Until::AllDecided;
+        // Under a guessed driver, the verdict depends on how much code is dead.
+        verifier.finds_dead_code =
+            shows_proofs && verifier.until == Until::AllDecided || input.driver.is_some();
         let mut verification = verifier.verify(loaded, &checks, &self.cancel)?;
         let Some(ledger) = self.close_ledger(Some(&mut verification)) else { return Ok(None) };
         let reply = self.conclude(&ledger, Some(verification.into_decisive()))?;

@@ -114,7 +114,8 @@ fn open_lines_are_grouped_and_counted_in_every_format() {
     assert!(complete.contains("\n  near ") && !complete.contains(": proved ["), "{complete}");
 
     let result = run(&["--json", "--explain-unknown"]).parse::<Value>().unwrap();
-    let lines = json!({"checked": 40, "proved": 24, "violated": 0, "open": 16, "reviewed": 0});
+    let lines =
+        json!({"checked": 40, "proved": 24, "dead": 0, "violated": 0, "open": 16, "reviewed": 0});
     assert_eq!(result["lines"], lines);
     assert_eq!(
         column(&result["files"][0]["functions"], "function"),

@@ -22,7 +22,7 @@
 //!
 //! | Modules | Role |
 //! |---|---|
-//! | `interface`, `conditions` | the public functions; what must hold before a call |
+//! | `interface`, `extent`, `conditions` | the public functions; the code behind them; what must hold before a call |
 //! | `effects`, `status`, `words` | what a body does; how it reports failure; what a name suggests |
 //! | `handles`, `calls`, `arguments`, `callbacks` | the types of objects; what is passed for each parameter |
 //! | `protocol`, `description` | constructors, operations and destructors; the same in words |
@@ -35,6 +35,7 @@ mod calls;
 mod conditions;
 mod description;
 mod effects;
+mod extent;
 mod handles;
 mod interface;
 mod protocol;
@@ -43,6 +44,8 @@ mod statements;
 mod status;
 mod words;
 mod writer;
+
+use std::collections::{BTreeMap, BTreeSet};
 
 pub use replay::Event;
 
@@ -81,8 +84,10 @@ pub struct Driver {
     pub headers: Vec<String>,
     /// Phrases that tell the user the protocol and the arguments.
     pub assumptions: Vec<String>,
-    /// The number of public functions that the driver calls.
-    pub called: usize,
+    /// The public functions that the driver calls.
+    pub called: BTreeSet<String>,
+    /// The number of lines with code of each public function, and of each function that one may call.
+    pub code: BTreeMap<String, usize>,
     /// The public functions that the driver does not call.
     pub left_out: Vec<LeftOut>,
     program: statements::Program,
@@ -109,11 +114,14 @@ impl Driver {
             return Err(left_out);
         }
         let max_length = max_length.unwrap_or(DEFAULT_MAX_LENGTH);
+        let called = BTreeSet::from_iter(protocol.calls().map(|it| it.function.name.to_owned()));
+        let public = called.iter().chain(left_out.iter().map(|it| &it.function));
         Ok(Self {
             unit: interface.host,
             headers: interface.missing_headers.clone(),
             assumptions: description::of(&protocol, max_length),
-            called: interface.functions.len() - protocol.left_out.len(),
+            code: extent::of(trees, public.map(String::as_str).collect()),
+            called,
             left_out,
             program: writer::write(&units[interface.host], &protocol, max_length),
         })

@@ -83,6 +83,7 @@ impl Output {
 #[derive(Serialize, Deserialize, Clone, Copy, Default)]
 pub(crate) struct Lines {
     pub(crate) proved: u64,
+    pub(crate) dead: u64,
     pub(crate) violated: u64,
     pub(crate) open: u64,
     pub(crate) reviewed: u64,

@@ -20,15 +20,16 @@ const MAX_ASSUMPTIONS: usize = 20;
 /// The most lines with obsolete findings that are printed.
 const MAX_OBSOLETE: usize = 12;
 
-pub(crate) const HEADINGS: [&str; 7] =
-    ["Proof", "Result", "proved", "violated", "open", "assumed", "time"];
+pub(crate) const HEADINGS: [&str; 8] =
+    ["Proof", "Result", "proved", "dead", "violated", "open", "assumed", "time"];
 
-pub(crate) fn cells(outcome: &Outcome<'_>) -> [String; 7] {
-    let Lines { proved, violated, open, .. } = outcome.lines();
+pub(crate) fn cells(outcome: &Outcome<'_>) -> [String; 8] {
+    let Lines { proved, dead, violated, open, .. } = outcome.lines();
     [
         outcome.proof.name.clone(),
         outcome.verdict().name().into(),
         proved.to_string(),
+        dead.to_string(),
         violated.to_string(),
         open.to_string(),
         outcome.assumptions().count().to_string(),

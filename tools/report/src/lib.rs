@@ -52,7 +52,7 @@ pub mod needs;
 mod objects;
 pub mod observer;
 pub mod path;
-mod review;
+pub mod review;
 pub mod reviewed;
 pub mod runs;
 pub mod sanitizers;

@@ -12,21 +12,24 @@ use serde::Serialize;
 
 use crate::checks::{Cause, CheckResult};
 use crate::source::Excerpt;
+use crate::summary::Summary;
 
 /// Numbers of source lines. A line may be both violated and open.
 #[derive(Clone, Copy, PartialEq, Eq, Default, Debug, Serialize)]
-pub(crate) struct LineCounts {
+pub struct LineCounts {
     /// The lines with a check.
-    pub(crate) checked: usize,
-    /// The lines whose checks are all proved or unreachable.
-    pub(crate) proved: usize,
+    pub checked: usize,
+    /// The lines whose checks all hold, and that are not dead.
+    pub proved: usize,
+    /// The lines whose checks hold only because no execution gets to them.
+    pub dead: usize,
     /// The lines with a violated check.
-    pub(crate) violated: usize,
+    pub violated: usize,
     /// The lines with an unknown, bounded or blocked check that no `cpa-reviewed` comment accepts.
-    pub(crate) open: usize,
+    pub open: usize,
     /// The lines with unknown, bounded or blocked checks that are all accepted by `cpa-reviewed`
     /// comments.
-    pub(crate) reviewed: usize,
+    pub reviewed: usize,
 }
 
 impl LineCounts {
@@ -37,10 +40,11 @@ impl LineCounts {
             let violated = line.iter().any(|check| check.violation().is_some());
             let open = line.iter().any(|check| check.needs_review());
             let reviewed = !open && line.iter().any(|check| check.accepted_because.is_some());
-            let proved = !violated && !open && !reviewed;
-            let [proved, violated, open, reviewed] =
-                [proved, violated, open, reviewed].map(usize::from);
-            Self { checked: 1, proved, violated, open, reviewed }
+            let dead = line.iter().all(|check| check.status.is_dead());
+            let proved = !dead && !violated && !open && !reviewed;
+            let [proved, dead, violated, open, reviewed] =
+                [proved, dead, violated, open, reviewed].map(usize::from);
+            Self { checked: 1, proved, dead, violated, open, reviewed }
         };
         checks.chunk_by(|a, b| is_same_line(a, b)).map(count).sum()
     }
@@ -56,6 +60,7 @@ impl Sum for LineCounts {
         counts.fold(Self::default(), |a, b| Self {
             checked: a.checked + b.checked,
             proved: a.proved + b.proved,
+            dead: a.dead + b.dead,
             violated: a.violated + b.violated,
             open: a.open + b.open,
             reviewed: a.reviewed + b.reviewed,
@@ -137,6 +142,15 @@ impl<'a> Review<'a> {
     /// The counts of the whole program.
     pub(crate) fn total(&self) -> LineCounts {
         self.files.iter().map(|file| file.lines).sum()
+    }
+}
+
+impl Summary {
+    /// The numbers of lines of each function with a check. Functions with the same name count as one.
+    pub fn lines_by_function(&self) -> BTreeMap<&str, LineCounts> {
+        let functions = Review::new(&self.checks).files.into_iter().flat_map(|file| file.functions);
+        let by_name = functions.filter_map(|it| Some((it.function?, it.lines))).into_group_map();
+        by_name.into_iter().map(|(name, counts)| (name, counts.into_iter().sum())).collect()
     }
 }
 

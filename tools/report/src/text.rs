@@ -243,12 +243,13 @@ impl Summary {
         let Some(width) = rows.keys().map(|(_, name)| name.len().max(6)).max() else {
             return Vec::new();
         };
-        let occurs = |name| self.checks.iter().any(|check| check.status.name() == name);
+        let occurs = |name| self.checks.iter().any(|check| check.status.label() == name);
         let mut columns = Status::NAMES.to_vec();
-        columns.retain(|&name| !matches!(name, "bounded" | "blocked") || occurs(name));
+        columns.insert(1, Status::Dead.label());
+        columns.retain(|&name| !matches!(name, "dead" | "bounded" | "blocked") || occurs(name));
         let row = |name: &str, checks: &[&CheckResult]| {
             let mut cells = columns.iter().map(|&status| {
-                let number = checks.iter().filter(|check| check.status.name() == status).count();
+                let number = checks.iter().filter(|check| check.status.label() == status).count();
                 format!("{number:0$}", status.len())
             });
             format!("{name:width$}  {}", cells.join("  "))

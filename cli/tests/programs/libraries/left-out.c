@@ -1,4 +1,5 @@
-// expect: TRUE
+// expect: UNKNOWN
+// output: no check fails, but the guessed driver misses
 // output: left out row_log: it takes variable arguments
 // output: left out row_at: it uses 'i' as an offset without testing it
 // output: left out row_seek: it stores 'position' without testing it

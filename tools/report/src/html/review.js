@@ -11,10 +11,12 @@ const linesOf = (checks) => [...groupBy(checks, (check) => check.line).values()]
 function countLines(checks) {
   const lines = linesOf(checks);
   const having = (test) => lines.filter((line) => line.some(test)).length;
+  const live = having((check) => !["dead", "unreachable"].includes(check.status));
   return {
     violated: having((check) => check.status === "violated"),
     unknown: having((check) => check.cause),
-    proved: lines.length - having((check) => severity(check) <= 1),
+    proved: live - having((check) => severity(check) <= 1),
+    dead: lines.length - live,
   };
 }
 
@@ -58,7 +60,7 @@ function drawFunctions(file, checks) {
 function drawFiles() {
   const head = make("div", "row head");
   head.append(make("span", "name", "Lines"));
-  for (const [status, title] of [["violated", "violated"], ["unknown", "open"], ["proved", "proved"]]) {
+  for (const [status, title] of [["violated", "violated"], ["unknown", "open"], ["proved", "proved"], ["dead", "dead"]]) {
     head.append(make("span", "count " + status, title));
   }
   head.append(make("span", "meter"));

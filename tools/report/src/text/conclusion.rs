@@ -110,7 +110,10 @@ impl Summary {
             }
             return Some(step + ".");
         }
-        let first = review.groups.first()?;
+        let Some(first) = review.groups.first() else {
+            // Reviewed lines need no further step.
+            return self.suggestion.clone().filter(|_| review.total().reviewed == 0);
+        };
         if review.total().open <= FEW_OPEN_LINES {
             return Some(first.cause.next_step.into());
         }
@@ -128,17 +131,19 @@ impl Summary {
     }
 }
 
-/// The line with the numbers of proved, violated and open lines; `None` if no line has a check.
+/// The line with the numbers of proved, dead, violated and open lines; `None` if no line has a check.
 fn totals(counts: LineCounts) -> Option<String> {
-    let LineCounts { checked, proved, violated, open, reviewed } = counts;
+    let LineCounts { checked, proved, dead, violated, open, reviewed } = counts;
     let percent = (100 * proved).checked_div(checked)?;
     let mut text = format!("Lines with checks: {proved} of {checked} proved ({percent} %)");
-    for (number, status) in [(violated, "violated"), (open, "open"), (reviewed, "reviewed")] {
+    for (number, status) in
+        [(dead, "dead"), (violated, "violated"), (open, "open"), (reviewed, "reviewed")]
+    {
         if number > 0 {
             text += &format!(", {number} {status}");
         }
     }
-    let counted_twice = proved + violated + open + reviewed - checked;
+    let counted_twice = proved + dead + violated + open + reviewed - checked;
     if counted_twice > 0 {
         text += &format!(" ({counted_twice} of them also violated)");
     }

@@ -69,11 +69,12 @@ impl Review<'_> {
         let width = rows.iter().map(|(name, _)| name.len()).fold(title.len(), usize::max);
         let last = |text: String| if total.reviewed > 0 { text } else { String::new() };
         let heading = last("  reviewed".into());
-        let mut lines = vec![format!("{title:width$}  checked  proved  violated    open{heading}")];
-        for (name, LineCounts { checked, proved, violated, open, reviewed }) in rows {
+        let mut lines =
+            vec![format!("{title:width$}  checked  proved    dead  violated    open{heading}")];
+        for (name, LineCounts { checked, proved, dead, violated, open, reviewed }) in rows {
             let reviewed = last(format!("  {reviewed:8}"));
             lines.push(format!(
-                "{name:width$}  {checked:7}  {proved:6}  {violated:8}  {open:6}{reviewed}"
+                "{name:width$}  {checked:7}  {proved:6}  {dead:6}  {violated:8}  {open:6}{reviewed}"
             ));
         }
         lines.push(String::new());
