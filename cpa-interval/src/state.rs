@@ -8,8 +8,13 @@ use std::sync::Arc;
 
 use cfa::{CmpOp, ExprId, Exprs, FuncId, Program, Scope, VarId};
 use numeric::{FloatInterval, Interval, ValueInterval};
+use steps::Cost;
 
 use crate::affine::{NoiseSymbol, Sort, Zonotope};
+
+/// Copying a block of so many variables of a state. The cost of a transfer covers a smaller state.
+const BLOCK_COPY_COST: Cost = Cost::new(20_000);
+const VARIABLES_PER_BLOCK: usize = 1024;
 
 /// The inputs that a value depends on, as a bit set of their positions on the path. It only guides
 /// bisection.
@@ -40,7 +45,7 @@ impl Value {
 }
 
 /// An abstract state of the interval analysis.
-#[derive(Clone, PartialEq, Debug, Default)]
+#[derive(PartialEq, Debug, Default)]
 pub struct IntervalState {
     pub(crate) vars: Vec<Value>,
     /// Disjoint cells by address, with their widths in bits. Other bytes are unconstrained.
@@ -53,6 +58,18 @@ pub struct IntervalState {
     pub(crate) numbers: u32,
     /// The affine forms of the values. `None` if the program has no floating-point variables.
     pub(crate) zonotope: Option<Arc<Zonotope>>,
+}
+
+impl Clone for IntervalState {
+    fn clone(&self) -> Self {
+        steps::charge(BLOCK_COPY_COST, self.vars.len() / VARIABLES_PER_BLOCK);
+        Self {
+            vars: self.vars.clone(),
+            memory: Arc::clone(&self.memory),
+            zonotope: self.zonotope.clone(),
+            ..*self
+        }
+    }
 }
 
 impl IntervalState {
