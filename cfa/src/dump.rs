@@ -364,6 +364,7 @@ impl Printer<'_> {
                 self.display_call("disjoint", &[pointers[0], bytes[0], pointers[1], bytes[1]])
             }
             Check::Freeable(pointer) => self.display_call("freeable", &[pointer]),
+            Check::Passable(pointer) => self.display_call("passable", &[pointer]),
             Check::Stream(pointer) => self.display_call("is_stream", &[pointer]),
             Check::SameObject(pointers) => self.display_call("same_object", &pointers),
             Check::NoWrap(pointer) => self.display_call("does_not_wrap", &[pointer]),

@@ -160,6 +160,9 @@ pub enum Check {
     Freeable(ExprId),
     /// A pointer points to a stream.
     Stream(ExprId),
+    /// A pointer may be given to code that is not analysed: if it has an object, that object is live
+    /// (C17 6.2.4p2). A pointer outside its object is a [`Fault::UncheckedCall`].
+    Passable(ExprId),
     /// Two pointers have the same object, or are both null (C17 6.5.6p9, 6.5.8p5).
     SameObject([ExprId; 2]),
     /// A pointer is so close to its object that its address wraps around in no placement.
@@ -239,6 +242,7 @@ impl Check {
             Self::Guard { cond: value, .. }
             | Self::Freeable(value)
             | Self::Stream(value)
+            | Self::Passable(value)
             | Self::NoWrap(value)
             | Self::InBounds(value)
             | Self::Initialised(value) => smallvec![value],

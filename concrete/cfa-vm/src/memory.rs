@@ -112,6 +112,16 @@ pub struct InvalidAccess {
     pub(crate) window: Option<usize>,
 }
 
+impl InvalidAccess {
+    /// Counts a read beyond the object of `pointer` as a write, for a function that reads the
+    /// object in order to update it.
+    pub fn count_as_update_of(&mut self, pointer: Address) {
+        if self.fault == Fault::OutOfBoundsRead && window_of(self.address) == window_of(pointer) {
+            self.fault = Fault::OutOfBoundsWrite;
+        }
+    }
+}
+
 /// A state to which memory can go back.
 #[derive(Clone, Copy, Default)]
 pub(crate) struct MemoryCheckpoint {

@@ -47,7 +47,9 @@ impl Import {
             return run(call);
         }
         let mut checker = Checker { call, parameters };
-        let Some(violation) = checker.first_violation(&self.requirements) else { return run(call) };
+        let Some(violation) = checker.first_violation(&self.requirements) else {
+            return run(call).map_err(|error| self.as_specified(error, call.arguments));
+        };
         if let Violation::Condition(text) = violation
             && !is_tolerant
         {
@@ -60,7 +62,24 @@ impl Import {
         if !has_failed && call.machine.span() == span {
             violation.record_as_survived(call);
         }
-        result
+        result.map_err(|error| self.as_specified(error, call.arguments))
+    }
+
+    /// Gives an `error` the fault that the entry has for it: an object that is too small to be
+    /// updated is an invalid write, even if the function begins by reading it.
+    #[cold]
+    fn as_specified(&self, mut error: Error, arguments: &[u64]) -> Error {
+        for requirement in &self.requirements {
+            if let Error::Stop(Stop::Access(access)) = &mut error
+                && let Requirement::Accessible { place, is_written: true } = requirement
+                && let Operand::Argument(parameter) = place.pointer.operand
+                && let Some(&pointer) = arguments.get(parameter.0)
+                && place.extent == Extent::Object
+            {
+                access.count_as_update_of(pointer);
+            }
+        }
+        error
     }
 }
 

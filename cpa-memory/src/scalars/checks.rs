@@ -437,6 +437,10 @@ impl State {
                     alarms.raise(Fault::Precondition, Cause::SeveralObjects, Known::Nothing);
                 }
             }
+            Check::Passable(pointer) => {
+                let pointer = self.evaluate(heap, pointer)?;
+                self.check_passable(heap, pointer, alarms);
+            }
             Check::SameObject([left, right]) => {
                 let pointers = [self.evaluate(heap, left)?, self.evaluate(heap, right)?];
                 self.check_relation(heap, pointers, alarms, next)?;
@@ -459,6 +463,27 @@ impl State {
         }
         next.push(self);
         Ok(())
+    }
+
+    /// Raises alarms if `pointer` may be dangling, or may lie outside its object.
+    fn check_passable(&mut self, heap: &mut Heap, pointer: Value, alarms: &mut dyn Alarms) {
+        let (object, Value { form: offset, .. }) = self.as_pointer(heap, pointer);
+        self.note_access(heap, object);
+        let Object { flags, targets, .. } = *self.object(object);
+        if flags.intersects(Flags::WILD) {
+            for fault in [Fault::UseAfterFree, Fault::UseAfterScope, Fault::UncheckedCall] {
+                alarms.raise(fault, Cause::UnknownObject, self.loss(object));
+            }
+            return;
+        }
+        if flags.contains(Flags::DANGLING) {
+            for fault in [Fault::UseAfterFree, Fault::UseAfterScope] {
+                alarms.raise(fault, Cause::Lifetime, self.loss(object));
+            }
+        }
+        if !targets.is_empty() && !self.is_inside(heap, object, &offset, &Form::ZERO) {
+            alarms.raise(Fault::UncheckedCall, Cause::Range, Known::Nothing);
+        }
     }
 
     fn guard(

@@ -151,10 +151,25 @@ impl Solver<'_> {
                 let slot = self.evaluate(path, id)?;
                 self.check_pointer(path, check, &self.pointer(path, slot));
             }
+            Check::Passable(id) => {
+                let slot = self.evaluate(path, id)?;
+                self.check_passable(path, &self.pointer(path, slot));
+            }
             Check::Initialised(value) => self.check_initialised(path, value)?,
             Check::NoLeaks(_) => {}
         }
         Ok(())
+    }
+
+    /// Raises alarms if `pointer` may be dangling, or may lie outside its object.
+    fn check_passable(&mut self, path: &Path, pointer: &Value) {
+        if pointer.flags.contains(Flags::DANGLING) {
+            let faults = [Fault::UseAfterFree, Fault::UseAfterScope];
+            self.raise_about(path, pointer, &faults, Cause::Lifetime);
+        }
+        if pointer.may_have_object() && pointer.before.min(pointer.room) < 0 {
+            self.raise_about(path, pointer, &[Fault::UncheckedCall], Cause::Range);
+        }
     }
 
     fn check_pointer(&mut self, path: &Path, check: Check, pointer: &Value) {

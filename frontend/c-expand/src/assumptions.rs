@@ -60,6 +60,8 @@ pub enum Assumption {
     UncheckedAttribute(&'static str),
     /// Functions without a body make no invalid access through their arguments, and free none.
     ValidArguments,
+    /// The functions of installed libraries that have no entry free none of their arguments.
+    NoRelease,
     /// Inline assembly does only what it declares.
     Assembly,
     /// A called pointer from the environment denotes a function without a body.
@@ -119,6 +121,7 @@ impl fmt::Display for Assumption {
                 "a function without a body makes no invalid access through its arguments and \
                  frees none",
             ),
+            Self::NoRelease => f.write_str("a library call whose arguments cannot be checked frees none of them"),
             Self::Assembly => f.write_str(
                 "inline assembly continues with the next statement, makes no invalid access, and \
                  changes only its outputs and, if it clobbers memory, what its operands reach",

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use c_expand::{Emitter, Val};
 use c_sema::types::{FunctionType, Type};
 use c_spec::Specifications;
-use c_syntax::ast::{Ast, ExprRef};
+use c_syntax::ast::{Ast, Expr, ExprRef};
 use cfa::objects::{Check, Query};
 use cfa::{AllocKind, ExprId, Fault, FuncId, HavocOrigin, IntTy, Operands, Scope, VarId};
 
@@ -39,6 +39,24 @@ pub struct Call<'c> {
     pub model: Option<Arc<str>>,
     /// The specification entries of the user and of the C library.
     pub specifications: Rc<Specifications>,
+}
+
+impl Call<'_> {
+    /// The type that the argument at `position` points to before any casts, if it is a pointer.
+    pub(crate) fn pointee_before_casts(
+        &self,
+        out: &mut impl Caller,
+        position: usize,
+    ) -> Option<Type> {
+        let mut argument = *self.args.get(position)?;
+        while let Expr::Cast(_, operand) = self.ast.expr(argument) {
+            argument = *operand;
+        }
+        match out.type_of(argument).decayed() {
+            Type::Pointer(pointee) => Some((*pointee).clone()),
+            _ => None,
+        }
+    }
 }
 
 /// The services of the C front end that are needed to expand one [`Call`] of a library function to
@@ -159,6 +177,10 @@ pub trait Caller: Emitter + Sized {
     /// Appends a check operation, such as the validity of an access, if the user has selected that
     /// kind of check.
     fn check(&mut self, check: Check);
+    /// Lets the checks of accesses at `pointer` belong to the call, even if the argument is `&x`.
+    fn report_at_call(&mut self, pointer: ExprId);
+    /// Stores `pointer` where it keeps its object from counting as leaked.
+    fn add_leak_root(&mut self, pointer: ExprId);
     /// Emits a query about `pointer`, such as its offset or the size of its object, and returns the
     /// answer as a `size_t`.
     fn query(&mut self, query: Query, pointer: ExprId) -> ExprId;

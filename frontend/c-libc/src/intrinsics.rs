@@ -26,6 +26,7 @@
 //! | `__is_whole_object(start, size)` | whether a range is exactly one object |
 //! | `__is_writable(start, size)` | whether a range lies within a live, writable object |
 //! | `__check_read(start, size)`, `__check_write(..)` | checks a range |
+//! | `__inspect(value, ..)` | checks that the values are initialised; they are evaluated only if that is checked |
 //! | `__overwrite(start, size, "what")` | checks a range, and gives it unmodelled contents |
 //! | `__change_object(start)` | gives an object unmodelled contents if it is live, even if it is read-only |
 //! | `__unknown_pointer("what")` | a pointer whose accesses stay open; like `__interfering` if accesses are not checked |
@@ -150,6 +151,13 @@ pub fn intrinsic(out: &mut impl Caller, call: &Call<'_>) -> Option<Val> {
         "__check_read" | "__check_write" => {
             let [pointer, bytes] = words(out)?;
             out.check(Check::Access { pointer, bytes, write: call.name == "__check_write" });
+        }
+        "__inspect" if !out.options().faults.contains(&Fault::UninitializedRead) => {}
+        "__inspect" => {
+            for value in out.values(&[]) {
+                let (value, _) = out.integer(value);
+                out.check(Check::Initialised(value));
+            }
         }
         "__overwrite" => {
             let what = String::from_utf8(literal_format(call.ast, *call.args.get(2)?)?).ok()?;

@@ -123,6 +123,7 @@ pub use streams::{CHANGE_MAPPINGS, USE_BUFFERS, change_mappings, use_buffers};
 pub use stubs::{Stubs, reading_functions};
 pub use threads::{hides_races, starts_threads};
 pub use undefined::{Treatment, describe_undefined_functions, may_name_program, may_write};
+pub use undefined::{check_unspecified_call, may_keep};
 
 /// Expands a call of a function that computes on its operands and whose expansion depends on their
 /// types: the overflow, bit and vector builtins, `<math.h>` and `div`. Returns `None` for other

@@ -151,7 +151,10 @@ pub fn inspects_string(model: &str) -> bool {
         names(
             "strlen strnlen strcmp strncmp strcasecmp strncasecmp strcpy strncpy strlcpy strcat strncat
              strlcat strchr strchrnul strrchr strspn strcspn strpbrk strstr strdup strndup strtok
-             strtok_r strsep __skip_blanks_char __number_char",
+             strtok_r strsep __skip_blanks_char __number_char
+             memcmp memchr memrchr rawmemchr wcslen wcsnlen wcscpy wcsncpy wcscat wcsncat wcscmp
+             wcsncmp wcschr wcsrchr wcsspn wcscspn wcspbrk wcsstr wcstok wmemcmp wmemchr mbstowcs
+             wcstombs mbtowc __skip_blanks_wchar_t __number_wchar_t",
         )
     });
     NAMES.contains(model)
@@ -186,6 +189,9 @@ pub(crate) const READ_ENVIRONMENT: &str = "__read_environment";
 
 /// The model that waits until no other thread holds the lock of a stream.
 pub(crate) const WAIT_FOR_STREAM: &str = "__wait_for_stream";
+
+/// The model that checks, without a data race, that a lock or the like is initialised.
+pub(crate) const INSPECT_LOCK: &str = "__inspect_lock";
 
 /// The model of a wait that no thread ends.
 pub(crate) const SLEEP_FOREVER: &str = "__sleep_forever";

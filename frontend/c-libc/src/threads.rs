@@ -52,7 +52,10 @@ pub(crate) fn models() -> impl Iterator<Item = &'static str> {
 
 /// The names of the models that the lowering and the passes call.
 pub(crate) fn primitives() -> impl Iterator<Item = &'static str> {
-    Primitive::ALL.into_iter().map(|(_, name)| name).chain([names::SLEEP_FOREVER])
+    Primitive::ALL
+        .into_iter()
+        .map(|(_, name)| name)
+        .chain([names::SLEEP_FOREVER, names::INSPECT_LOCK])
 }
 
 /// Lowers a call of `pthread_create` or `thrd_create` to their model `func`; `None` for other

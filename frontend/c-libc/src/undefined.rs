@@ -7,11 +7,12 @@ use std::sync::Arc;
 use c_expand::{Assumption, Val};
 use c_sema::types::Type;
 use c_syntax::ast::Expr;
-use cfa::{Construct, Fault, HavocOrigin, Operands, Options, UndefinedFunctions};
+use cfa::objects::{Check, Query};
+use cfa::{CmpOp, Construct, Fault, HavocOrigin, Options, UndefinedFunctions};
 
 use crate::callbacks::refuse_call;
 use crate::caller::{clobber_errno, fail};
-use crate::entries::is_namesake;
+use crate::entries::{has_pointers, is_namesake};
 use crate::{Call, Caller, may_be_written, names};
 
 /// The most functions that an assumption lists.
@@ -27,8 +28,11 @@ pub enum Treatment {
     Harmless,
     /// The function belongs to the C library, and is assumed to change only `errno`.
     SkippedInLibrary,
-    /// The call behaves as the user's option for undefined functions says.
+    /// The call behaves as the user's option for undefined functions says, and its values are inputs.
     Assumed(UndefinedFunctions),
+    /// The function belongs to an installed library. It has the effects that the option says, but
+    /// the real function chooses the values, so no counterexample may depend on them.
+    Installed(UndefinedFunctions),
 }
 
 impl Treatment {
@@ -42,7 +46,7 @@ impl Treatment {
     ) -> Self {
         let treatment = Self::of(out, call, values);
         if !matches!(treatment, Self::Refused | Self::Harmless) {
-            check_skipped_call(out, call, values, has_memory_checks);
+            check_unspecified_call(out, call, values, has_memory_checks);
         }
         if treatment != Self::Harmless {
             out.call_model("__descriptors_any", Vec::new());
@@ -60,7 +64,7 @@ impl Treatment {
                 };
                 refuse_call(out, construct, values);
             }
-            Self::SkippedInLibrary | Self::Assumed(_) => clobber_errno(out),
+            Self::SkippedInLibrary | Self::Assumed(_) | Self::Installed(_) => clobber_errno(out),
             Self::Harmless => {}
         }
         treatment
@@ -85,7 +89,16 @@ impl Treatment {
                 Self::Refused
             }
             _ if in_library => Self::SkippedInLibrary,
+            _ if is_installed(out) => Self::Installed(meaning),
             _ => Self::Assumed(meaning),
+        }
+    }
+
+    /// The option that says which effects the call has, if it applies.
+    pub fn assumed_effects(self) -> Option<UndefinedFunctions> {
+        match self {
+            Self::Assumed(meaning) | Self::Installed(meaning) => Some(meaning),
+            Self::Refused | Self::Harmless | Self::SkippedInLibrary => None,
         }
     }
 
@@ -102,7 +115,7 @@ impl Treatment {
             _ if ty.is_multiword() => return out.unmodelled(&what, &ty),
             Self::Assumed(_) if is_scalar => HavocOrigin::Nondet { function },
             Self::Assumed(_) => HavocOrigin::Output { function },
-            Self::Refused | Self::Harmless | Self::SkippedInLibrary => {
+            Self::Refused | Self::Harmless | Self::SkippedInLibrary | Self::Installed(_) => {
                 HavocOrigin::Unmodelled { what: what.into() }
             }
         };
@@ -130,6 +143,13 @@ pub fn may_name_program(name: &str, options: &Options) -> bool {
 fn is_in_library(out: &impl Caller, call: &Call<'_>) -> bool {
     names::is_function(call.name) && !is_namesake(call)
         || out.machine().has_glibc() && is_in_standard_header(out)
+}
+
+/// Whether the called function belongs to an installed library, and so is no stub of a harness. In
+/// the competition, each function without a body is a stub.
+fn is_installed(out: &impl Caller) -> bool {
+    out.options().undefined_functions != UndefinedFunctions::Competition
+        && out.system_header().is_some()
 }
 
 /// Whether a header of the C library declares the called function.
@@ -164,32 +184,93 @@ pub fn may_write(out: &mut impl Caller, call: &Call<'_>, values: &[Val]) -> bool
     })
 }
 
-/// Accounts for the arguments of an undefined function whose call is not refused. If their use
-/// cannot be checked, emits a failing `UncheckedCall` guard or reports the assumption that they are
-/// used validly.
-fn check_skipped_call(
+/// Checks the arguments of a function that has no body, model or entry. Each pointer must be live
+/// and within its object. What a library does with a pointer is an `UncheckedCall`, whereas a stub
+/// is assumed to use it validly.
+pub fn check_unspecified_call(
     out: &mut impl Caller,
     call: &Call<'_>,
     values: &[Val],
     has_memory_checks: bool,
 ) {
-    let in_library = is_in_library(out, call);
+    let in_c_library = is_in_library(out, call);
     // The extensions of other C libraries, such as `itoa`, have no entries.
-    if !in_library && is_in_standard_header(out) {
+    if !in_c_library && is_in_standard_header(out) {
         return fail(out, Fault::UncheckedCall);
     }
-    let mut params = call.declared.iter().flat_map(|declared| &declared.params);
-    let has_pointer = in_library && params.any(|ty| matches!(ty, Type::Pointer(_)))
-        || values.iter().any(|value| {
-            value.pointee().is_some()
-                || matches!(value, Val::Aggregate(_, Type::Record(_)) | Val::Int(_, Type::VaList))
-        });
-    if has_memory_checks && has_pointer {
-        if in_library {
-            let always = out.exprs().truth_const(true);
-            out.guard(Fault::UncheckedCall, always, Operands::None);
-        } else {
-            out.rely_on(Assumption::ValidArguments);
+    if !has_memory_checks {
+        return;
+    }
+    if out.options().undefined_functions != UndefinedFunctions::Competition {
+        for value in values {
+            if let Val::Int(pointer, Type::Pointer(pointee)) = value
+                && !matches!(**pointee, Type::Function(_))
+                && out.exprs().as_const(*pointer).is_none()
+                && !matches!(out.exprs().as_address(*pointer), Some((_, 0)))
+            {
+                out.check(Check::Passable(*pointer));
+            }
+        }
+    }
+    let gets_pointer = values.iter().any(|value| match value {
+        Val::Aggregate(_, ty @ Type::Record(_)) => has_pointers(ty, out.records()),
+        _ => matches!(value, Val::Int(_, Type::Pointer(_) | Type::VaList)),
+    });
+    if in_c_library || is_installed(out) {
+        let mut params = call.declared.iter().flat_map(|declared| &declared.params);
+        if gets_pointer || params.any(|ty| matches!(ty, Type::Pointer(_))) {
+            fail(out, Fault::UncheckedCall);
+        }
+        if gets_pointer && !in_c_library {
+            out.rely_on(Assumption::NoRelease);
+        }
+    } else if gets_pointer {
+        out.rely_on(Assumption::ValidArguments);
+    }
+}
+
+/// Lets the callee keep what `value`, its argument at `position`, leads to on the heap.
+///
+/// An unmodelled pointer becomes a root. It may be the address of any object or of none, so neither
+/// a proof nor a counterexample for leaks can rely on what the callee does.
+pub fn may_keep<C: Caller>(out: &mut C, call: &Call<'_>, position: usize, value: &Val) {
+    if !out.is_checked(Fault::MemoryLeak) && !out.is_checked(Fault::UnfreedMemory) {
+        return;
+    }
+    let keep = |out: &mut C| {
+        let what = format!("whether '{}' keeps a pointer that it is given", call.name);
+        let kept = out.unmodelled(&what, &Type::Int(out.machine().size_type()));
+        let (kept, _) = out.integer(kept);
+        out.add_leak_root(kept);
+    };
+    let word = out.machine().size_type();
+    let pointer = match *value {
+        Val::Int(_, Type::VaList) => return keep(out),
+        Val::Aggregate(_, ref ty) if has_pointers(ty, out.records()) => return keep(out),
+        Val::Int(value, Type::Pointer(_) | Type::Int(_))
+            if out.exprs().ty(value).bits >= word.bits && out.exprs().as_const(value).is_none() =>
+        {
+            out.exprs().cast(value, word)
+        }
+        _ => return,
+    };
+    match call.pointee_before_casts(out, position) {
+        Some(Type::Function(_)) => {}
+        Some(pointee) if has_pointers(&pointee, out.records()) => out.when(pointer, keep),
+        _ if out.exprs().as_address(pointer).is_some() => {}
+        pointee => {
+            let mut is_allocated = out.query(Query::DynamicSize, pointer);
+            // An object without bytes has no dynamic size either.
+            if pointee.is_some() {
+                let is_unknown = out.query(Query::IsUnknown, pointer);
+                let is_known = out.exprs().not(is_unknown);
+                let size = out.query(Query::Size, pointer);
+                let exprs = out.exprs();
+                let is_dynamic = exprs.cmp(CmpOp::Eq, size, is_allocated);
+                let has_object = exprs.and(pointer, is_known);
+                is_allocated = exprs.and(has_object, is_dynamic);
+            }
+            out.when(is_allocated, keep);
         }
     }
 }

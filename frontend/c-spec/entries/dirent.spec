@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # <dirent.h>, <ftw.h>, <fts.h>, <fnmatch.h>, <glob.h>, <wordexp.h> and <regex.h>.
 
+struct re_pattern_buffer: inspects buffer
 struct dirent: d_name string
 struct dirent64: d_name string
 struct FTW: base 0..; level 0..
@@ -35,7 +36,7 @@ fts_open(paths, options, compare): reads strings paths; calls later compare?(any
     returns null or new handle FTS; changes descriptors
 fts_read(tree): uses handle FTS tree; returns any; changes descriptors; may write *tree
 fts_children(tree, options): uses handle FTS tree; returns any; may write *tree
-fts_set(tree, entry, instruction): uses handle FTS tree; updates *entry
+fts_set(tree, entry, instruction): uses handle FTS tree; updates *entry; inspects nothing of entry
 fts_close(tree): frees handle FTS tree; returns -1..0; changes descriptors
 
 # Patterns. GLOB_APPEND is 32 and GLOB_ALTDIRFUNC is 512.
@@ -43,13 +44,17 @@ fnmatch(pattern, text, flags): reads string pattern; reads string text
 glob(pattern, flags, on_error, found): reads string pattern; calls on_error?(static string, any);
     writes *found; returns -1..4;
     when (flags & 512) != 0 { unsupported "a search through directory functions of the program" };
-    when (flags & 32) != 0 { unchecked "the paths of an earlier call" }; glibc
-globfree(found): updates *found; unchecked "the paths of an earlier call"
+    when (flags & 32) != 0 { unchecked "the paths of an earlier call" };
+    inspects gl_offs of found if (flags & 8) != 0;
+    inspects gl_pathc, gl_pathv of found if (flags & 32) != 0; glibc
+globfree(found): updates *found; unchecked "the paths of an earlier call";
+    inspects gl_pathv of found
 glob_pattern_p(pattern, quote): reads string pattern; returns 0..1
 wordexp(text, words, flags): reads string text; writes *words; sets environ; changes environment;
     # WRDE_APPEND or WRDE_REUSE
     when (flags & 10) != 0 { unchecked "the words of an earlier call" }; glibc
-wordfree(words): updates *words; unchecked "the words of an earlier call"
+wordfree(words): updates *words; unchecked "the words of an earlier call";
+    inspects we_wordv of words
 
 # Regular expressions. REG_STARTEND is 4. With REG_NOSUB, the matches are ignored.
 regcomp(regex, pattern, flags): reads string pattern; writes *regex
@@ -60,13 +65,14 @@ regexec(regex, text, count, matches, flags): reads *regex;
     when matches != 0 { reads string text; may write matches[count] };
     otherwise { reads string text }; glibc
 regerror(error, regex, text, size): may read *regex?; writes string text[size]? if size > 0;
-    returns 1..
+    returns 1..; inspects nothing of regex
 regfree(regex): updates *regex; unchecked "whether the pattern is compiled"
 re_set_syntax(syntax): sets re_syntax_options
 re_compile_pattern(pattern, length, regex): reads pattern[length]?; updates *regex;
     returns null or static string;
     when regex->buffer != 0 || regex->fastmap != 0 || regex->translate != 0 {
-        unsupported "a pattern that takes over memory of the program" }
+        unsupported "a pattern that takes over memory of the program" };
+    inspects buffer, allocated, fastmap, translate of regex
 re_compile_fastmap(regex): updates *regex; writes regex->fastmap[256];
     unchecked "whether the pattern is compiled"
 re_match(regex, text, length, start, registers): updates *regex; reads text[length]?; returns -2..;

@@ -1,6 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
 # <fcntl.h>, <sys/file.h>, <sys/ioctl.h>, <devctl.h>, <sys/select.h> and <poll.h>.
 
+struct flock: inspects l_type, l_whence, l_start, l_len
+struct flock64: inspects l_type, l_whence, l_start, l_len
+
 open(path, flags, ... mode): reads string path; returns -1..; changes descriptors
 openat(directory, path, flags, ... mode): reads string path; returns -1..; changes descriptors
 openat2(directory, path, how, size): reads string path; reads how[size bytes]; returns -1..;
@@ -33,13 +36,14 @@ fcntl(file, command, ... argument):
     when command == 9 { returns any };
     # F_GETLK, F_GETLK64, F_OFD_GETLK
     when command == 5 || command == 12 || command == 36 {
-        may write argument[32 bytes]; returns -1..0 };
+        may write argument[32 bytes]; inspects all of argument; returns -1..0 };
     # F_SETLK and the same variants
     when command == 6 || command == 13 || command == 37 {
-        may read argument[32 bytes]; returns -1..0 };
+        may read argument[32 bytes]; inspects all of argument; returns -1..0 };
     # F_SETLKW and the same variants
     when command == 7 || command == 14 || command == 38 {
-        may read argument[32 bytes]; returns -1..0; may block; synchronises };
+        may read argument[32 bytes]; inspects all of argument; returns -1..0; may block;
+        synchronises };
     otherwise { unsupported "a command of 'fcntl' that has no specification" };
     glibc
 
@@ -81,17 +85,23 @@ posix_devctl(file, command, data, size, information): unsupported "a command for
 select(count, readable, writable, exceptional, timeout): updates *timeout? if 0; returns -1..;
     when count <= 1024 { may write *readable?; may write *writable?; may write *exceptional?;
         when timeout == 0 { may block } };
-    otherwise { unsupported "a set of more than FD_SETSIZE descriptors" }
+    otherwise { unsupported "a set of more than FD_SETSIZE descriptors" };
+    inspects [(count + 7) / 8 bytes] of readable; inspects [(count + 7) / 8 bytes] of writable;
+    inspects [(count + 7) / 8 bytes] of exceptional
 pselect(count, readable, writable, exceptional, timeout, mask): reads *timeout?; reads *mask?;
     returns -1..; changes signals;
     when count <= 1024 { may write *readable?; may write *writable?; may write *exceptional? };
-    otherwise { unsupported "a set of more than FD_SETSIZE descriptors" }
+    otherwise { unsupported "a set of more than FD_SETSIZE descriptors" };
+    inspects [(count + 7) / 8 bytes] of readable; inspects [(count + 7) / 8 bytes] of writable;
+    inspects [(count + 7) / 8 bytes] of exceptional
 __fdelt_chk, __fdelt_warn(file): requires file >= 0 && file < 1024;
     returns 0..31; keeps errno
+# The events of a negative descriptor are ignored.
 poll(files, count, timeout): updates files[count]?; returns -1..count;
-    when timeout < 0 { may block }
+    when timeout < 0 { may block }; inspects fd of files; may inspect events of files
 ppoll(files, count, timeout, mask): updates files[count]?; reads *timeout?; reads *mask?;
-    returns -1..count; changes signals; when timeout == 0 { may block }
+    returns -1..count; changes signals; when timeout == 0 { may block }; inspects fd of files;
+    may inspect events of files
 
 alias open64 = open
 alias openat64 = openat

@@ -1,6 +1,10 @@
 # SPDX-License-Identifier: Apache-2.0
 # <sys/mman.h>, <sys/ipc.h>, <sys/msg.h>, <sys/sem.h>, <sys/shm.h>, <mqueue.h> and <aio.h>.
 
+struct msqid_ds: inspects uid, gid, mode, msg_qbytes
+struct shmid_ds: inspects uid, gid, mode
+struct aiocb: inspects aio_fildes
+
 # Mappings. MAP_FIXED is 16.
 mmap(address, size, protection, flags, file, offset): returns any;
     when (flags & 16) != 0 { unsupported "a mapping at a fixed address" }
@@ -58,7 +62,8 @@ mq_open(name, flags, ...): reads string name; returns -1..; changes descriptors;
     when (flags & 64) != 0 { unchecked "the attributes of a new queue" }; glibc
 mq_close(queue): returns -1..0; changes descriptors
 mq_getattr(queue, attributes): writes *attributes; returns -1..0
-mq_setattr(queue, attributes, old): reads *attributes; writes *old?; returns -1..0
+mq_setattr(queue, attributes, old): reads *attributes; writes *old?; returns -1..0;
+    inspects mq_flags of attributes
 mq_send(queue, message, size, priority): reads message[size]; returns -1..0; may block
 mq_timedsend(queue, message, size, priority, deadline): reads message[size]; reads *deadline;
     returns -1..0
@@ -69,7 +74,8 @@ mq_timedreceive(queue, message, size, priority, deadline): writes message[size];
 mq_notify(queue, event): reads *event?; returns -1..0;
     when event != 0 && event->sigev_notify == 2 { keeps event->sival_ptr;
         calls concurrently event->_function(any) };
-    when event != 0 { keeps event->sival_ptr }; glibc
+    when event != 0 { keeps event->sival_ptr }; inspects sigev_notify of event;
+    inspects sigev_signo of event if event->sigev_notify == 0; glibc
 
 # Asynchronous transfers access their buffers at any time, not only during calls of the library.
 aio_read, aio_write(request): calls concurrently request->_function?(any);

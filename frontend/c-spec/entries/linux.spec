@@ -9,7 +9,8 @@ pidfd_getpid(file): returns -1..
 eventfd, timerfd_create(argument, flags): returns -1..; changes descriptors
 epoll_ctl(poller, operation, file, event): returns -1..0;
     # EPOLL_CTL_DEL ignores the event.
-    when operation != 2 { reads *event; keeps event->ptr }
+    when operation != 2 { reads *event; keeps event->ptr }; may inspect data of event;
+    inspects events of event
 epoll_wait(poller, events, count, timeout): writes events[count]; returns -1 or 0..count;
     when timeout < 0 { may block }
 epoll_pwait(poller, events, count, timeout, mask): writes events[count]; reads *mask?;

@@ -79,7 +79,7 @@ iconv_open(to, from): reads string to; reads string from; returns -1 or new hand
 iconv_close(converter): returns -1..0; when converter != -1 { frees handle iconv_t converter }
 iconv(converter, input, input_left, output, output_left): uses handle iconv_t converter;
     reads *input?; reads *output?;
-    when input != 0 && *input != 0 {
+    when input != 0 && *input != 0 { reads *input_left; reads *output_left;
         reads (*input)[*input_left]?; may write (*output)[*output_left]?;
         stores into (*input) in *input; stores 0..*input_left in *input_left;
         stores into (*output) in *output; stores 0..*output_left in *output_left };

@@ -1,6 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
 # <sys/wait.h>, <sys/resource.h>, <ulimit.h>, <sys/utsname.h>, <sched.h>, <spawn.h> and <dlfcn.h>.
 
+struct sched_param: inspects sched_priority
+struct posix_spawnattr_t: inspects __flags
+struct posix_spawn_file_actions_t: inspects __actions
 struct utsname: sysname string; nodename string; release string; version string; machine string
 
 wait(status): writes *status?; returns -1 or 1..; may block

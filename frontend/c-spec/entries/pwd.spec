@@ -52,15 +52,18 @@ setgroups(count, groups): reads groups[count]?; returns -1..0
 # Logins. The arrays of a record need not have terminators.
 getutxent, getutent(): returns null or static object; changes descriptors; lends logins;
     invalidates logins
-getutxid, getutxline, getutid, getutline(wanted): reads *wanted; returns null or static object;
-    changes descriptors; lends logins; invalidates logins
+getutxline, getutline(wanted): reads *wanted; returns null or static object; changes descriptors;
+    lends logins; invalidates logins; inspects nothing of wanted; reads string wanted->ut_line[32]
+getutxid, getutid(wanted): reads *wanted; returns null or static object;
+    changes descriptors; lends logins; invalidates logins; inspects ut_type of wanted;
+    may inspect ut_id of wanted if wanted->ut_type > 4
 pututxline, pututline(record): reads *record; returns null or record or static object;
     changes descriptors; lends logins; invalidates logins
 setutxent, setutent(): changes descriptors
 endutxent, endutent(): changes descriptors; invalidates logins
 utmpxname, utmpname(path): reads string path; returns -1..0; changes descriptors
 updwtmpx, updwtmp(path, record): reads string path; reads *record
-login(record): reads *record
+login(record): reads *record; may inspect all of record
 logout(line): reads string line; returns 0..1
 logwtmp(line, name, host): reads string line; reads string name; reads string host
 
@@ -76,4 +79,4 @@ addmntent(stream, entry): uses stream stream; reads *entry; reads string entry->
     reads string entry->mnt_dir; reads string entry->mnt_type; reads string entry->mnt_opts;
     returns 0..1; changes streams
 hasmntopt(entry, option): reads *entry; reads string entry->mnt_opts; reads string option;
-    returns null or into entry->mnt_opts
+    returns null or into entry->mnt_opts; inspects mnt_opts of entry

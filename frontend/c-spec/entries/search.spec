@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 # <search.h> and <ndbm.h>.
 
+struct hsearch_data: inspects table
+
 # Trees. The keys belong to the program, and only its functions access them.
 tsearch(key, root, compare): keeps key; updates *root?; calls compare(key, any); returns any;
     when root != 0 && *root != 0 { unchecked "the nodes of a tree" }
@@ -14,9 +16,10 @@ tdestroy(root, release): calls release(any); unchecked "the nodes of a tree"
 
 # Arrays
 lfind(key, base, count, size, compare): reads *count; may read base[*count * size]?;
-    calls compare(key, into base); returns null or into base
+    calls compare(key, into base); returns null or into base; inspects nothing of base
 lsearch(key, base, count, size, compare): may read key[size]; updates *count;
-    may write base[(*count + 1) * size]; calls compare(key, into base); returns into base
+    may write base[(*count + 1) * size]; calls compare(key, into base); returns into base;
+    inspects nothing of key
 
 # Hash tables
 hcreate(count):

@@ -1,6 +1,10 @@
 # SPDX-License-Identifier: Apache-2.0
 # <signal.h>, <setjmp.h> and <ucontext.h>.
 
+# Linux has 64 signals, and `sigemptyset` clears no more than their bits.
+struct __sigset_t: inspects [8 bytes]
+struct sigaction: inspects sa_handler, sa_mask, sa_flags
+
 # Handlers
 signal(number, handler): calls concurrently handler?(number); returns any; changes signals; glibc
 sysv_signal, __sysv_signal, bsd_signal, ssignal, sigset(number, handler):
@@ -14,6 +18,7 @@ sigignore, sighold, sigrelse(number): returns -1..0; changes signals
 # SS_DISABLE is 2.
 sigaltstack(stack, old): reads *stack?; writes *old?; returns -1..0;
     when stack != 0 && (stack->ss_flags & 2) == 0 { keeps writable stack->ss_sp[stack->ss_size] };
+    inspects ss_flags of stack; inspects ss_sp, ss_size of stack if (stack->ss_flags & 2) == 0;
     glibc
 
 # Sending
@@ -49,7 +54,8 @@ sigtimedwait(set, information, timeout): reads *set; writes *information?; reads
 
 # Names. SIG2STR_MAX is defined by the implementation.
 psignal(number, prefix): reads string prefix?
-psiginfo(information, prefix): reads *information; reads string prefix?
+psiginfo(information, prefix): reads *information; reads string prefix?;
+    inspects si_signo, si_code of information; may inspect all of information
 sig2str(number, name): may write name[32]; returns -1..0
 str2sig(name, number): reads string name; writes *number; returns -1..0
 __libc_current_sigrtmin, __libc_current_sigrtmax(): returns 31..127; keeps errno

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # <sys/socket.h>, <arpa/inet.h>, <netdb.h>, <net/if.h>, <ifaddrs.h> and <endian.h>. AF_INET is 2.
 
+struct addrinfo: inspects ai_flags, ai_family, ai_socktype, ai_protocol
 struct hostent: h_name static string; h_aliases static strings
 struct netent: n_name static string; n_aliases static strings
 struct protoent: p_name static string; p_aliases static strings
@@ -10,7 +11,7 @@ struct servent: s_name static string; s_aliases static strings; s_proto static s
 socket(domain, type, protocol): returns -1..; changes descriptors
 socketpair(domain, type, protocol, ends): writes ends[2]; returns -1..0; changes descriptors
 bind, connect(socket, address, length): reads address[length bytes]?; returns -1..0;
-    changes descriptors
+    changes descriptors; inspects socket address of address
 listen, shutdown(socket, argument): returns -1..0; changes descriptors
 accept(socket, address, length): returns -1..; changes descriptors;
     when address != 0 { updates *length; may write address[*length bytes] }
@@ -34,19 +35,27 @@ recvmsg(socket, message, flags): reads *message; reads message->msg_iov[message-
     may write message->msg_name?[message->msg_namelen];
     writes message->msg_control?[message->msg_controllen]; stores any in message->msg_namelen;
     stores any in message->msg_controllen; stores any in message->msg_flags; returns -1..;
-    changes descriptors
+    changes descriptors; inspects msg_name, msg_iov, msg_iovlen, msg_controllen of message;
+    inspects msg_namelen of message if message->msg_name != 0;
+    inspects msg_control of message if message->msg_controllen != 0
 send(socket, buffer, size, flags): reads buffer[size]?; returns -1..size
 sendto(socket, buffer, size, flags, address, length): reads buffer[size]?;
-    reads address?[length bytes]; returns -1..size
+    reads address?[length bytes]; returns -1..size; inspects socket address of address
 sendmsg(socket, message, flags): reads *message; reads message->msg_iov[message->msg_iovlen]?;
     reads each message->msg_iov[message->msg_iovlen].iov_base[.iov_len];
     reads message->msg_name?[message->msg_namelen]?;
-    reads message->msg_control[message->msg_controllen]?; returns -1..
+    reads message->msg_control[message->msg_controllen]?; returns -1..;
+    inspects msg_name, msg_iov, msg_iovlen, msg_controllen of message;
+    inspects msg_namelen of message if message->msg_name != 0;
+    inspects msg_control of message if message->msg_controllen != 0;
+    inspects socket address of message->msg_name
 sendmmsg(socket, messages, count, flags): unsupported "a vector of messages"
 recvmmsg(socket, messages, count, flags, timeout): unsupported "a vector of messages"
 __cmsg_nxthdr(message, header): reads *message; reads *header;
     may read message->msg_control[message->msg_controllen];
-    returns null or into message->msg_control; keeps errno
+    returns null or into message->msg_control; keeps errno;
+    inspects msg_control, msg_controllen of message; inspects cmsg_len of header;
+    inspects nothing of message->msg_control
 
 # Byte order and addresses
 htonl, htons, ntohl, ntohs, be16toh, be32toh, be64toh, htobe16, htobe32, htobe64, htole16, htole32,
@@ -67,7 +76,8 @@ getaddrinfo(host, service, hints, list): reads string host?; reads string servic
 freeaddrinfo(list): frees list?
 getnameinfo(address, length, host, host_size, service, service_size, flags):
     reads address[length bytes]; writes string host?[host_size] if result == 0 && host_size > 0;
-    writes string service?[service_size] if result == 0 && service_size > 0
+    writes string service?[service_size] if result == 0 && service_size > 0;
+    inspects socket address of address
 getaddrinfo_a(mode, requests, count, event): calls concurrently event->_function?(any);
     unsupported "an asynchronous request"
 gai_strerror, hstrerror(error): returns static string

@@ -24,9 +24,13 @@ gnu_dev_makedev(major, minor): keeps errno
 # Without times, these use the current time.
 utime(path, times): reads string path; reads *times?; returns -1..0
 utimes, lutimes(path, times): reads string path; reads times?[2]; returns -1..0
-futimens, futimes(file, times): reads times?[2]; returns -1..0
+futimes(file, times): reads times?[2]; returns -1..0
 futimesat(directory, path, times): reads string path?; reads times?[2]; returns -1..0
-utimensat(directory, path, times, flags): reads string path; reads times?[2]; returns -1..0
+# With UTIME_NOW or UTIME_OMIT, the seconds are ignored.
+futimens(file, times): reads times?[2]; returns -1..0; inspects tv_nsec of times;
+    may inspect tv_sec of times
+utimensat(directory, path, times, flags): reads string path; reads times?[2]; returns -1..0;
+    inspects tv_nsec of times; may inspect tv_sec of times
 
 # With a size of 0, these return the size that is needed.
 getxattr, lgetxattr(path, name, value, size): reads string path; reads string name;

@@ -12,7 +12,8 @@ popen(command, mode): reads string command; reads string mode; returns null or n
     changes descriptors
 fmemopen(buffer, size, mode): reads string mode; may read buffer?[size]; returns null or new stream;
     when *mode == 114 && strlen(mode) == 1 { keeps readable buffer?[size] };
-    otherwise { may write buffer?[size]; keeps writable buffer?[size] }
+    otherwise { may write buffer?[size]; keeps writable buffer?[size] };
+    may inspect all of buffer if *mode != 119
 open_memstream, open_wmemstream(text, size): keeps writable *text; keeps writable *size;
     returns null or new stream
 fopencookie(cookie, mode, functions): reads string mode; keeps cookie;
@@ -43,7 +44,8 @@ fseek, fseeko(stream, offset, whence): uses stream stream; returns -1..0; change
 ftell, ftello(stream): uses stream stream; returns -1..
 rewind(stream): uses stream stream; changes streams
 fgetpos(stream, position): uses stream stream; writes *position
-fsetpos(stream, position): uses stream stream; reads *position; changes streams
+fsetpos(stream, position): uses stream stream; reads *position; changes streams;
+    inspects __pos of position
 
 # Input
 fgetc, getc, __uflow(stream): uses stream stream; returns -1..255; changes streams
@@ -56,9 +58,11 @@ gets(line): unsupported "a read of a line of any length"
 fread(buffer, size, count, stream): uses stream stream; writes buffer[size * count]?;
     returns 0..count; changes streams
 getline(line, size, stream): uses stream stream; updates *line; updates *size;
-    unsupported "a buffer that the library may reallocate"; glibc
+    unsupported "a buffer that the library may reallocate"; inspects all of size if *line != 0;
+    glibc
 getdelim(line, size, delimiter, stream): uses stream stream; updates *line; updates *size;
-    unsupported "a buffer that the library may reallocate"; glibc
+    unsupported "a buffer that the library may reallocate"; inspects all of size if *line != 0;
+    glibc
 scanf(format, ...): scans format; returns -1..; changes streams
 fscanf(stream, format, ...): uses stream stream; scans format; returns -1..; changes streams
 sscanf(text, format, ...): reads string text; scans format; returns -1..

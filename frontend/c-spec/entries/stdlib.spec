@@ -57,7 +57,7 @@ putenv(assignment): reads string assignment; keeps readable string assignment; s
 clearenv(): sets environ; changes environment
 system(command): reads string command?
 getsubopt(options, tokens, value): reads string (*options); may write (*options)[strlen(*options)];
-    reads strings tokens; stores into (*options) in *options;
+    reads *options; reads strings tokens; stores into (*options) in *options;
     stores null or into (*options) in *value if strlen(*options) > 0; returns -1..
 getloadavg(loads, count): writes loads[count]?; returns -1..3
 
@@ -102,11 +102,12 @@ arc4random_uniform(bound): when bound > 0 { returns 0..bound - 1 }; otherwise { 
 arc4random_buf(buffer, size): writes buffer[size]?
 
 # Searching and sorting
-qsort(base, count, size, compare): updates base[count * size]; calls compare(into base, into base)
+qsort(base, count, size, compare): updates base[count * size]; calls compare(into base, into base);
+    inspects nothing of base
 qsort_r(base, count, size, compare, argument): updates base[count * size];
-    calls compare(into base, into base, argument)
+    calls compare(into base, into base, argument); inspects nothing of base
 bsearch(key, base, count, size, compare): reads key[0]; may read base[count * size];
-    calls compare(key, into base); returns null or into base
+    calls compare(key, into base); returns null or into base; inspects nothing of base
 
 # Multibyte characters
 __ctype_get_mb_cur_max(): returns 1..16; keeps errno

@@ -3,10 +3,11 @@
 
 # Memory
 memcpy(to, from, size): reads from[size]; writes to[size]; requires disjoint(to[size], from[size]);
-    returns to; keeps errno
+    returns to; keeps errno; inspects nothing of from
 mempcpy(to, from, size): reads from[size]; writes to[size]; requires disjoint(to[size], from[size]);
-    returns into to; keeps errno
-memmove(to, from, size): reads from[size]; writes to[size]; returns to; keeps errno
+    returns into to; keeps errno; inspects nothing of from
+memmove(to, from, size): reads from[size]; writes to[size]; returns to; keeps errno;
+    inspects nothing of from
 memccpy(to, from, byte, size): may read from[size]; may write to[size]; returns null or into to;
     keeps errno
 memset(to, byte, size): writes to[size]; returns to; keeps errno
@@ -17,7 +18,7 @@ rawmemchr(bytes, byte): unsupported "a search without a bound"
 memmem(bytes, size, wanted, length): reads bytes[size]; reads wanted[length];
     returns null or into bytes; keeps errno
 memfrob(bytes, size): updates bytes[size]; returns bytes; keeps errno
-bcopy(from, to, size): reads from[size]?; writes to[size]?; keeps errno
+bcopy(from, to, size): reads from[size]?; writes to[size]?; keeps errno; inspects nothing of from
 bcmp(left, right, size): reads left[size]?; reads right[size]?; keeps errno
 bzero, explicit_bzero(to, size): writes to[size]?; keeps errno
 ffs(value): returns 0..32; keeps errno
@@ -81,7 +82,7 @@ strtok(text, delimiters): reads string delimiters;
 strtok_r(text, delimiters, rest): reads string delimiters; keeps errno;
     when text != 0 { reads string text; may write text[strlen(text)];
         stores null or into text in *rest; returns null or into text };
-    otherwise { reads string (*rest); may write (*rest)[strlen(*rest)];
+    otherwise { reads *rest; reads string (*rest); may write (*rest)[strlen(*rest)];
         stores null or into (*rest) in *rest; returns null or into (*rest) }
 strsep(rest, delimiters): reads *rest; reads string delimiters; keeps errno;
     when *rest != 0 { reads string (*rest); may write (*rest)[strlen(*rest)];

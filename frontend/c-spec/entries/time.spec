@@ -21,8 +21,10 @@ gettimeofday(now, zone): writes *now?; writes zone?[8 bytes]; returns -1..0
 settimeofday(now, zone): reads *now?; reads *zone?; returns -1..0
 ftime(now): writes *now; returns -1..0
 adjtime(change, remaining): reads *change?; writes *remaining? if 0; returns -1..0
-adjtimex, ntp_adjtime(state): updates *state if 0; returns -1..
-clock_adjtime(clock, state): updates *state if 0; returns -1..
+adjtimex, ntp_adjtime(state): updates *state if 0; returns -1..; inspects modes of state;
+    may inspect all of state if state->modes != 0
+clock_adjtime(clock, state): updates *state if 0; returns -1..; inspects modes of state;
+    may inspect all of state if state->modes != 0
 
 # The remaining time is written only after an interruption.
 nanosleep(duration, remaining): reads *duration; writes *remaining? if 0; returns -1..0;
@@ -37,10 +39,15 @@ gmtime, localtime(time): reads *time; returns null or static object; sets tzname
     sets daylight
 gmtime_r, localtime_r(time, parts): reads *time; writes *parts; returns null or parts; sets tzname;
     sets timezone; sets daylight
-mktime, timegm, timelocal(parts): updates *parts; sets tzname; sets timezone; sets daylight
+mktime, timelocal(parts): updates *parts; sets tzname; sets timezone; sets daylight;
+    inspects tm_sec, tm_min, tm_hour, tm_mday, tm_mon, tm_year, tm_isdst of parts
+timegm(parts): updates *parts; sets tzname; sets timezone; sets daylight;
+    inspects tm_sec, tm_min, tm_hour, tm_mday, tm_mon, tm_year of parts
 dysize(year): returns 365..366; keeps errno
-asctime(parts): reads *parts; returns null or static string
-asctime_r(parts, text): reads *parts; writes string text[26]; returns null or text
+asctime(parts): reads *parts; returns null or static string;
+    inspects tm_sec, tm_min, tm_hour, tm_mday, tm_mon, tm_year, tm_wday of parts
+asctime_r(parts, text): reads *parts; writes string text[26]; returns null or text;
+    inspects tm_sec, tm_min, tm_hour, tm_mday, tm_mon, tm_year, tm_wday of parts
 ctime(time): reads *time; returns null or static string; sets tzname; sets timezone; sets daylight;
     invalidates tm
 ctime_r(time, text): reads *time; writes string text[26]; returns null or text; sets tzname;
@@ -48,17 +55,19 @@ ctime_r(time, text): reads *time; writes string text[26]; returns null or text; 
 # `%Z` prints the name of the zone.
 strftime(text, size, format, parts): writes string text[size]? if result > 0; reads string format;
     reads *parts; may read string parts->tm_zone?; sets tzname; sets timezone; sets daylight;
-    when size > 0 { returns 0..size - 1 }; otherwise { returns any }
+    when size > 0 { returns 0..size - 1 }; otherwise { returns any };
+    inspects conversions(format) of parts
 strftime_l(text, size, format, parts, locale): writes string text[size]? if result > 0;
     reads string format; reads *parts; may read string parts->tm_zone?; uses handle locale_t locale;
     sets tzname; sets timezone; sets daylight;
-    when size > 0 { returns 0..size - 1 }; otherwise { returns any }
+    when size > 0 { returns 0..size - 1 }; otherwise { returns any };
+    inspects conversions(format) of parts
 # Only the members that the format names are set.
 strptime(text, format, parts): reads string text; reads string format; updates *parts if 0;
-    returns null or into text; sets tzname; sets timezone; sets daylight
+    returns null or into text; sets tzname; sets timezone; sets daylight; may inspect all of parts
 strptime_l(text, format, parts, locale): reads string text; reads string format;
     updates *parts if 0; uses handle locale_t locale; returns null or into text; sets tzname;
-    sets timezone; sets daylight
+    sets timezone; sets daylight; may inspect all of parts
 getdate(text): reads string text; returns null or static object; sets getdate_err; sets tzname;
     sets timezone; sets daylight
 getdate_r(text, parts): reads string text; writes *parts if result == 0; returns 0..8; sets tzname;
@@ -70,7 +79,8 @@ setitimer(which, value, old): reads *value?; writes *old?; returns -1..0
 timer_create(clock, event, timer): reads *event?; writes *timer; returns -1..0;
     when event != 0 && event->sigev_notify == 2 { keeps event->sival_ptr;
         calls concurrently event->_function(any) };
-    when event != 0 { keeps event->sival_ptr }; glibc
+    when event != 0 { keeps event->sival_ptr }; inspects sigev_notify of event;
+    inspects sigev_signo of event if event->sigev_notify == 0; glibc
 timer_delete(timer): returns -1..0
 timer_getoverrun(timer): returns -1..
 timer_gettime(timer, value): writes *value; returns -1..0

@@ -24,7 +24,8 @@ copy_file_range(from, from_offset, to, to_offset, size, flags): updates *from_of
 lseek(file, offset, whence):
 getentropy(buffer, size): writes buffer[size]?; returns -1..0
 getrandom(buffer, size, flags): writes buffer[size]?; returns -1..size
-swab(from, to, size): may read from[size]; may write to[size]; keeps errno
+swab(from, to, size): may read from[size]; may write to[size]; keeps errno;
+    inspects nothing of from
 
 # Descriptors
 close(file): returns -1..0; changes descriptors

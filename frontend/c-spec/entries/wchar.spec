@@ -1,12 +1,16 @@
 # SPDX-License-Identifier: Apache-2.0
 # <wchar.h>, <wctype.h> and <uchar.h>. Sizes count wide characters. MB_LEN_MAX is 16.
 
+struct __mbstate_t: inspects __count
+
 # Copying
 wmemcpy(to, from, count): reads from[count]?; writes to[count]?;
-    requires disjoint(to[count], from[count]); returns to; keeps errno
+    requires disjoint(to[count], from[count]); returns to; keeps errno; inspects nothing of from
 wmempcpy(to, from, count): reads from[count]?; writes to[count]?;
-    requires disjoint(to[count], from[count]); returns into to; keeps errno
-wmemmove(to, from, count): reads from[count]?; writes to[count]?; returns to; keeps errno
+    requires disjoint(to[count], from[count]); returns into to; keeps errno;
+    inspects nothing of from
+wmemmove(to, from, count): reads from[count]?; writes to[count]?; returns to; keeps errno;
+    inspects nothing of from
 wmemset(to, character, count): writes to[count]?; returns to; keeps errno
 wcscpy(to, from): reads string from; writes string to[strlen(from) + 1];
     requires disjoint(to[strlen(from) + 1], from[strlen(from) + 1]); returns to; keeps errno
@@ -42,7 +46,8 @@ wcsxfrm_l(to, from, count, locale): reads string from; writes string to[count]? 
 # Comparing and searching
 wcslen(text): reads string text; returns strlen(text)..strlen(text); keeps errno
 wcsnlen(text, count): reads string text[count]; returns 0..count; keeps errno
-wmemcmp(left, right, count): reads left[count]?; reads right[count]?; keeps errno
+wmemcmp(left, right, count): reads left[count]?; reads right[count]?; keeps errno;
+    may inspect all of left; may inspect all of right
 wmemchr(text, character, count): may read text[count]?; returns null or into text; keeps errno
 wcscmp, wcscasecmp(left, right): reads string left; reads string right; keeps errno
 wcsncmp, wcsncasecmp(left, right, count): may read string left[count]; may read string right[count];
@@ -61,7 +66,7 @@ wcspbrk, wcsstr, wcswcs(text, wanted): reads string text; reads string wanted;
 wcstok(text, delimiters, rest): reads string delimiters;
     when text != 0 { reads string text; may write text[strlen(text)];
         stores null or into text in *rest; returns null or into text };
-    when *rest != 0 { reads string (*rest); may write (*rest)[strlen(*rest)];
+    when *rest != 0 { reads *rest; reads string (*rest); may write (*rest)[strlen(*rest)];
         stores null or into (*rest) in *rest; returns null or into (*rest) };
     otherwise { reads *rest; returns null }
 wcwidth(character): returns -1..
@@ -77,7 +82,8 @@ wcstol_l, wcstoll_l, wcstoul_l, wcstoull_l(text, end, base, locale): reads strin
     stores into text in *end? if base == 0 || base >= 2 && base <= 36; uses handle locale_t locale
 wcsftime(text, count, format, parts): writes string text[count]? if result > 0; reads string format;
     reads *parts; may read string parts->tm_zone?; sets tzname; sets timezone; sets daylight;
-    when count > 0 { returns 0..count - 1 }; otherwise { returns any }
+    when count > 0 { returns 0..count - 1 }; otherwise { returns any };
+    inspects conversions(format) of parts
 
 # Conversions. A result of type `size_t` may be one of the codes -1, -2 and -3.
 btowc(byte):

@@ -3,9 +3,10 @@
 
 use crate::lexer::Parser;
 use crate::{Case, Clause, Error, Expr, Keeping, Operand, Resource, State, Timing, Value};
+use crate::{Inspection, Parts};
 
 const CLAUSES: &str = "a clause (reads, writes, updates, may read, may write, returns, stores, \
-    uses, frees, keeps, lends, invalidates, calls, prints, scans, requires, sets, changes, \
+    inspects, uses, frees, keeps, lends, invalidates, calls, prints, scans, requires, sets, changes, \
     may block, sleeps, never returns, exits, when, unchecked, unsupported, or an implicit effect)";
 
 const STATES: [(&str, State); 7] = [
@@ -76,7 +77,12 @@ impl Parser<'_> {
             "may" if self.eat("read") => Clause::MayRead(self.place()?),
             "may" if self.eat("write") => Clause::MayWrite(self.place()?),
             "may" if self.eat("block") => Clause::MayBlock,
-            "may" => return Err(self.expected("'read', 'write' or 'block'")),
+            "may" if self.eat("exit") => Clause::MayExit,
+            "may" if self.eat("inspect") => {
+                Clause::Inspects(Inspection { is_certain: false, ..self.inspection()? })
+            }
+            "may" => return Err(self.expected("'read', 'write', 'inspect', 'block' or 'exit'")),
+            "inspects" => Clause::Inspects(self.inspection()?),
             "reads" => Clause::Reads(self.place()?),
             "writes" => Clause::Writes(self.place()?, self.condition()?),
             "updates" => Clause::Updates(self.place()?, self.condition()?),
@@ -105,7 +111,10 @@ impl Parser<'_> {
                 let start = self.next;
                 Clause::Requires(self.expression_without_result()?, self.text_from(start))
             }
-            "sets" => Clause::Sets(self.word("the name of a variable")?.to_owned()),
+            "sets" => {
+                let variable = self.word("the name of a variable")?.to_owned();
+                Clause::Sets(variable, if self.eat("to") { self.values()? } else { Vec::new() })
+            }
             "changes" => Clause::Changes(self.state()?),
             "never" => {
                 self.expect("returns")?;
@@ -120,6 +129,43 @@ impl Parser<'_> {
                 return Err(self.expected(CLAUSES));
             }
         })
+    }
+
+    fn inspection(&mut self) -> Result<Inspection, Error> {
+        let parts = self.parts()?;
+        self.expect("of")?;
+        let operand = self.pointer()?.operand;
+        let condition = if self.eat("if") { Some(self.expression_without_result()?) } else { None };
+        Ok(Inspection { parts, operand, condition, is_certain: true })
+    }
+
+    pub(crate) fn parts(&mut self) -> Result<Parts, Error> {
+        if self.eat("nothing") {
+            return Ok(Parts::Nothing);
+        }
+        if self.eat("all") {
+            return Ok(Parts::All);
+        }
+        if self.eat("[") {
+            let size = self.expression_without_result()?;
+            self.expect("bytes")?;
+            self.expect("]")?;
+            return Ok(Parts::Prefix(size));
+        }
+        let first = self.word("the name of a member")?;
+        if first == "socket" && self.eat("address") {
+            return Ok(Parts::SocketAddress);
+        }
+        if first == "conversions" && self.eat("(") {
+            let format = self.parameter()?;
+            self.expect(")")?;
+            return Ok(Parts::Conversions(format));
+        }
+        let mut members = vec![first.to_owned()];
+        while self.eat(",") {
+            members.push(self.word("the name of a member")?.to_owned());
+        }
+        Ok(Parts::Members(members))
     }
 
     fn store(&mut self) -> Result<Clause, Error> {

@@ -242,6 +242,37 @@ pub enum Keeping {
     Cookie(Operand),
 }
 
+/// The parts of a place on which a call depends, so that they must be initialised.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub enum Parts {
+    /// `nothing`: the contents are only copied or overwritten.
+    Nothing,
+    /// `all`: what the entry of the structure lists, or else everything but padding.
+    All,
+    /// `NAME, ..`: these members, in each element of the place.
+    Members(Vec<String>),
+    /// `[SIZE bytes]`: the first `SIZE` bytes.
+    Prefix(Expr),
+    /// `socket address`: the family, and the members that an address of that family has.
+    SocketAddress,
+    /// `conversions(format)`: the members of a `struct tm` that a format of `strftime` prints.
+    Conversions(Parameter),
+}
+
+/// `inspects PARTS of p if CONDITION`, or `may inspect ..`.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct Inspection {
+    /// What must be initialised.
+    pub parts: Parts,
+    /// The pointer to a place that another clause describes.
+    pub operand: Operand,
+    /// The condition on the arguments under which the parts are inspected.
+    pub condition: Option<Expr>,
+    /// Whether every call depends on the parts. Otherwise an uninitialised part is no violation,
+    /// but leaves the check open.
+    pub is_certain: bool,
+}
+
 /// When a callback runs.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Timing {
@@ -288,6 +319,9 @@ pub enum Clause {
     /// `may write PLACE`: writes at most the place, so a smaller object need not be an error.
     /// Nothing is promised about the contents.
     MayWrite(Place),
+    /// `inspects PARTS of p`: what must be initialised in the place of `p`. Without such a clause,
+    /// that is all of a place that is read or updated.
+    Inspects(Inspection),
     /// `reads strings ...`: the variable arguments are strings that the call reads, up to a null
     /// pointer.
     ReadsVariableStrings,
@@ -333,8 +367,9 @@ pub enum Clause {
     Requires(Expr, String),
     /// `requires disjoint(PLACE, PLACE)`: the precondition that the places do not overlap.
     Disjoint(Place, Place),
-    /// `sets NAME`: the call may change the library's global variable `NAME`.
-    Sets(String),
+    /// `sets NAME`: the call may change the library's global variable `NAME`. With
+    /// `to VALUE or VALUE`, the variable gets one of these alternatives; otherwise there are none.
+    Sets(String, Vec<Value>),
     /// `changes STATE`: the call may change state of the process that models track.
     Changes(State),
     /// `keeps errno`: the call leaves `errno` unchanged.
@@ -349,6 +384,8 @@ pub enum Clause {
     NeverReturns,
     /// `exits`: ends the process after running exit handlers.
     Exits,
+    /// `may exit`: some calls do so.
+    MayExit,
     /// `when CONDITION { .. }`, any number of times, and then `otherwise { .. }`.
     When {
         /// The cases, of which the first whose condition holds applies.
@@ -379,6 +416,10 @@ pub struct Structure {
     pub name: String,
     /// The members about which something is known.
     pub members: Vec<(String, Member)>,
+    /// `inspects PARTS`: what must be initialised when the library reads the structure.
+    pub inspected: Option<Parts>,
+    /// `volatile`: whether the members may change in calls that are not given the structure.
+    pub is_volatile: bool,
     /// Whether the entry holds only for glibc on Linux.
     pub needs_glibc: bool,
     /// Where the entry starts.

@@ -140,15 +140,18 @@ impl Parser<'_> {
     fn structure(&mut self) -> Result<Structure, Error> {
         let name = self.word("the name of a structure")?.to_owned();
         self.expect(":")?;
-        let mut members = Vec::new();
+        let (mut members, mut inspected, mut is_volatile) = (Vec::new(), None, false);
         while !self.is_at_end_of_list() {
-            let member = self.word("the name of a member")?.to_owned();
-            let fact =
-                if self.eat("string") { Member::Terminated } else { Member::OneOf(self.values()?) };
-            members.push((member, fact));
+            match self.word("the name of a member")? {
+                "inspects" => inspected = Some(self.parts()?),
+                "volatile" => is_volatile = true,
+                member if self.eat("string") => members.push((member.into(), Member::Terminated)),
+                member => members.push((member.into(), Member::OneOf(self.values()?))),
+            }
             self.separator()?;
         }
-        Ok(Structure { name, members, needs_glibc: self.eat("glibc"), position: self.position(0) })
+        let (needs_glibc, position) = (self.eat("glibc"), self.position(0));
+        Ok(Structure { name, members, inspected, is_volatile, needs_glibc, position })
     }
 }
 

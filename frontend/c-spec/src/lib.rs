@@ -5,7 +5,8 @@
 //! requires of its arguments.
 //!
 //! [`library`] is the built-in table of the C library, and [`Specifications`] adds a user's entries
-//! to it. `docs/specifications.md` explains the form. This crate knows nothing of C's types: they
+//! to it. [`installed`] has the entries of other libraries.
+//! `docs/specifications.md` explains the form. This crate knows nothing of C's types: they
 //! come from a program's declarations when `c-libc` expands an entry at a call.
 //!
 //! ```
@@ -23,13 +24,14 @@ mod clauses;
 mod entry;
 mod expressions;
 mod implicit;
+pub mod installed;
 mod items;
 mod lexer;
 pub mod library;
 mod specifications;
 
-pub use entry::Operand;
 pub use entry::{Alias, Arguments, Case, Clause, Entry, Expr, Extent, Keeping, Member, Operator};
+pub use entry::{Inspection, Operand, Parts};
 pub use entry::{Parameter, Place, Pointer, Resource, State, Storage, Structure, Timing, Value};
 pub use implicit::{Implicit, StandardStream};
 pub use items::{Item, parse};

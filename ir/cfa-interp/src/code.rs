@@ -8,7 +8,7 @@
 use cfa::Program;
 use cfa::Step;
 use cfa::ids::{EdgeId, FuncId, NodeId, RegionId, VarId};
-use cfa::ir::{FloatFn, FloatOp, FloatTy, IntTy, Roots, Scope};
+use cfa::ir::{AllocKind, FloatFn, FloatOp, FloatTy, IntTy, Roots, Scope};
 use rustc_hash::FxHashMap;
 
 use crate::TooLarge;
@@ -164,8 +164,8 @@ pub(crate) enum Instr {
     ShadowStore(RegTy, Reg, Reg, RegionId),
     ShadowZero(Reg, Reg, RegionId),
     /// Allocates an object. The fields are the target register, the register with the size, and
-    /// whether the object is on the heap.
-    Alloc(Reg, Reg, bool),
+    /// the kind of the object.
+    Alloc(Reg, Reg, AllocKind),
     /// Sets the register to the address of a heap object that is unreachable from the roots, or
     /// to 0. The last field is the function that executes the instruction.
     FindLeak(Reg, Roots, FuncId),

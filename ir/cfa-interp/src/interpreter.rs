@@ -9,7 +9,7 @@ use std::rc::Rc;
 use cfa::Step;
 use cfa::floats;
 use cfa::ids::{EdgeId, NodeId, VarId};
-use cfa::ir::{CmpOp, IntTy};
+use cfa::ir::{AllocKind, CmpOp, IntTy};
 use steps::Cost;
 
 use self::operations::{compare, is_signed, load, store};
@@ -358,11 +358,11 @@ impl Interpreter {
         &mut self,
         pc: usize,
         size: u64,
-        on_heap: bool,
+        kind: AllocKind,
         inputs: &mut dyn Inputs,
     ) -> Result<u64, Pause> {
         let wanted = inputs.address(self.request(pc), size);
-        match self.memory.alloc(size, on_heap, wanted) {
+        match self.memory.alloc(size, kind, wanted) {
             Ok(Ok(addr)) => {
                 inputs.allocated(self.request(pc), addr);
                 Ok(addr)
@@ -389,7 +389,7 @@ impl Interpreter {
                 text.push(inputs.character(self.request(pc)).unwrap_or(0));
             }
             text.push(0);
-            let addr = self.alloc(pc, text.len() as u64, false, inputs)?;
+            let addr = self.alloc(pc, text.len() as u64, AllocKind::Static, inputs)?;
             let characters = text
                 .into_iter()
                 .map(u64::from)
@@ -616,8 +616,8 @@ impl Interpreter {
                     steps::charge(INSTRUCTION_COST, work);
                     *fuel = fuel.saturating_sub(work as u64);
                 }
-                Instr::Alloc(d, size, on_heap) => {
-                    reg!(d) = or_end!(self.alloc(at, reg!(size), on_heap, inputs));
+                Instr::Alloc(d, size, kind) => {
+                    reg!(d) = or_end!(self.alloc(at, reg!(size), kind, inputs));
                 }
                 Instr::Arguments(pointer, a, size) => {
                     or_end!(self.arguments(at, pointer, (reg!(a), reg!(size)), inputs));

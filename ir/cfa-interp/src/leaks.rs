@@ -90,8 +90,9 @@ impl Interpreter {
                 pointers.extend(self.memory.words(addr, size, code.pointer_bits));
             }
             for pointer in pointers.drain(..) {
+                // The models keep the program's pointers in storage of the library.
                 if let Some((&addr, object)) = allocated.range(..=pointer).next_back()
-                    && object.on_heap
+                    && (object.kind == AllocKind::Heap || object.kind.is_supplied())
                     && pointer - addr <= object.size
                     && marked.insert(addr)
                 {
@@ -99,8 +100,9 @@ impl Interpreter {
                 }
             }
         }
-        let leaked =
-            allocated.iter().find(|(addr, object)| object.on_heap && !marked.contains(addr));
+        let leaked = allocated
+            .iter()
+            .find(|(addr, object)| object.kind == AllocKind::Heap && !marked.contains(addr));
         leaked.map_or(0, |(&addr, _)| addr)
     }
 }

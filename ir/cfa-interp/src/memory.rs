@@ -4,6 +4,7 @@
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
+use cfa::AllocKind;
 use rustc_hash::FxHashMap;
 use steps::Cost;
 use thiserror::Error;
@@ -79,7 +80,7 @@ pub(crate) struct OutOfMemory;
 #[derive(Clone)]
 pub(crate) struct Allocation {
     pub(crate) size: u64,
-    pub(crate) on_heap: bool,
+    pub(crate) kind: AllocKind,
 }
 
 /// All objects and their contents.
@@ -283,7 +284,7 @@ impl Memory {
     pub(crate) fn alloc(
         &mut self,
         size: u64,
-        on_heap: bool,
+        kind: AllocKind,
         wanted: Option<u64>,
     ) -> Result<Result<u64, AccessError>, OutOfMemory> {
         let addr = wanted.unwrap_or(self.next);
@@ -309,7 +310,7 @@ impl Memory {
             self.own_end = end;
         }
         self.storage_live(addr, size)?;
-        self.allocated.insert(addr, Allocation { size, on_heap });
+        self.allocated.insert(addr, Allocation { size, kind });
         self.next = self.next.max((end + GAP).next_multiple_of(16));
         Ok(Ok(addr))
     }

@@ -542,6 +542,12 @@ impl<'p> Machine<'p> {
                 require(are_disjoint, Fault::OverlappingCopy)
             }
             Check::Freeable(pointer) => self.freeable(pointer).map(drop),
+            Check::Passable(pointer) => match self.locate(pointer)? {
+                Some((object, _)) if !self.objects.all[object].is_live => {
+                    self.range(pointer, 0, false).map(drop)
+                }
+                _ => Ok(()),
+            },
             Check::Stream(pointer) => {
                 let found = self.locate(pointer)?;
                 let is_stream = found.is_none_or(|it| self.objects.all[it.0].kind == Kind::Stream);

@@ -339,6 +339,9 @@ impl<'a> Explainer<'a> {
             ) => {
                 format!("the pointer is at offset {offset} of {object}")
             }
+            (Fault::UseAfterFree | Fault::UseAfterScope, object) if bytes == 0 => {
+                format!("the call is given a pointer to {}", object?)
+            }
             (_, object) => {
                 format!("access to {} at offset {offset} of {}", count(bytes, "byte"), object?)
             }

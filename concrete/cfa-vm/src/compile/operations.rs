@@ -220,6 +220,8 @@ impl Compiler<'_> {
             Check::SameObject(_) | Check::InBounds(_) => {}
             // A pointer that is far enough away to wrap around has lost its object here.
             Check::NoWrap(_) => {}
+            // A run ends at a call of code that is missing.
+            Check::Passable(_) => {}
             // The library tests its arguments itself.
             Check::Disjoint { .. } | Check::Freeable(_) | Check::Stream(_) => {}
             // These need shadow state, which an execution does not keep.

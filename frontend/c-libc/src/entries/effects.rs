@@ -13,7 +13,7 @@ use super::values::Subject;
 use super::writes::Written;
 use crate::callbacks::call_through;
 use crate::caller::clobber_errno;
-use crate::{Caller, Usage, names};
+use crate::{Caller, Usage, may_end_process, may_keep, names};
 
 /// The models that know the handlers and the mask of signals.
 const SIGNAL_MODELS: [&str; 4] = ["signal", "sigaction", "sigprocmask", "raise"];
@@ -36,6 +36,9 @@ impl<'e, C: Caller> Expansion<'e, '_, C> {
         if clauses.contains(&&Clause::Exits) || clauses.contains(&&Clause::NeverReturns) {
             self.out.end_process(if clauses.contains(&&Clause::Exits) { "exit" } else { "_Exit" });
             return Some(self.any_result());
+        }
+        if clauses.contains(&&Clause::MayExit) {
+            may_end_process(self.out, self.name);
         }
         self.lends.clear();
         self.invalidate(clauses)?;
@@ -88,8 +91,27 @@ impl<'e, C: Caller> Expansion<'e, '_, C> {
                 this.new_object(1, AllocKind::Heap);
             })?;
         }
+        for clause in clauses {
+            if let Clause::Sets(variable, values) = clause {
+                self.set_variable(variable, values, clauses)?;
+            }
+        }
         self.change_state(clauses);
         Some(result)
+    }
+
+    /// Gives a variable of the library one of the `values`, or any value if there are none.
+    fn set_variable(&mut self, name: &str, values: &[Value], clauses: &[&Clause]) -> Option<()> {
+        let mut value = None;
+        if !values.is_empty()
+            && let Some(Val::Int(_, ty)) = self.out.read_global(name)
+        {
+            let what = &format!("value that '{}' gives '{name}'", self.name);
+            let subject = Subject { what, storage: name, clauses, depth: 0, is_followed: true };
+            value = Some(self.value(values, &ty, subject)?);
+        }
+        self.out.write_global(name, value);
+        Some(())
     }
 
     /// Tells the models of the clocks that time has passed.
@@ -255,7 +277,6 @@ impl<'e, C: Caller> Expansion<'e, '_, C> {
         let is_accounted_for = names::is_side_effect_free(name) && !self.is_users();
         for clause in clauses {
             match clause {
-                Clause::Sets(variable) => self.out.write_global(variable, None),
                 Clause::Changes(State::Descriptors) if !is_accounted_for => {
                     self.out.call_model("__descriptors_any", Vec::new());
                 }
@@ -280,8 +301,16 @@ impl<'e, C: Caller> Expansion<'e, '_, C> {
                         format!("whether a transfer on the channel of '{name}' waits forever");
                     self.over_approximate(&what);
                 }
-                Clause::Keeps(_) if self.checks_leaks() => {
-                    self.over_approximate(&format!("how long '{name}' keeps a pointer"));
+                Clause::Keeps(keeping) => {
+                    let operand = match keeping {
+                        Keeping::Readable(place) | Keeping::Writable(place) => {
+                            &place.pointer.operand
+                        }
+                        Keeping::Cookie(operand) => operand,
+                    };
+                    if let Some(argument) = self.arguments.get(operand.parameter().0) {
+                        may_keep(self.out, self.call, operand.parameter().0, argument);
+                    }
                 }
                 _ => {}
             }

@@ -9,6 +9,7 @@
 //! |---|---|
 //! | `operands` | arguments, expressions and places, as they are before the call |
 //! | `requirements` | the checks |
+//! | `inspection` | the checks that what a call reads is initialised |
 //! | `effects` | the order of the effects, callbacks, and the state of the library |
 //! | `implicit` | hidden state, standard streams, locks and waits |
 //! | `values` | results and stored values |
@@ -19,6 +20,7 @@
 mod effects;
 mod handles;
 mod implicit;
+mod inspection;
 mod operands;
 mod promises;
 mod requirements;
@@ -118,7 +120,8 @@ pub fn expand_entry(out: &mut impl Caller, call: &Call<'_>, values: &[Val]) -> O
         }
         name => name,
     };
-    let entry = entry_for(&call.specifications, name, out.options().undefined_functions)?;
+    let entry = entry_for(&call.specifications, name, out.options().undefined_functions)
+        .or_else(|| c_spec::installed::entry(out.system_header()?, name))?;
     // An alias gets here only with too few arguments.
     if is_namesake(call) || alias_for(&call.specifications, call.name).is_some() {
         return None;
@@ -329,6 +332,7 @@ impl<'e, 'c, C: Caller> Expansion<'e, 'c, C> {
         for clause in clauses {
             self.require(clause)?;
         }
+        self.require_initialised(clauses)?;
         if self.extent == Extent::Checks {
             return Some(Val::Void);
         }

@@ -56,7 +56,7 @@ pub(super) fn place_of(clause: &Clause) -> Option<&Place> {
 }
 
 /// The offset in bytes and the type of a member, which may lie in a nested structure or union.
-fn member_of(records: &[Record], ty: &Type, name: &str) -> Option<(u64, Type)> {
+pub(super) fn member_of(records: &[Record], ty: &Type, name: &str) -> Option<(u64, Type)> {
     let &Type::Record(index) = ty else { return None };
     records[index].layout?;
     // Headers hide the members that a strict standard lacks behind two underscores.

@@ -128,6 +128,10 @@ impl<C: Caller> Expansion<'_, '_, C> {
                 let is_accessed = self.out.exprs().and(address.is_present, bytes);
                 self.when(is_accessed, |this| {
                     let pointer = address.start;
+                    // Only the function itself can find this fault in a test case.
+                    if place.extent == Extent::Object && this.extent != super::Extent::Declaration {
+                        this.out.report_at_call(pointer);
+                    }
                     if let Operand::Argument(at) = operand
                         && let Some(&arg) = this.call.args.get(at.0)
                     {
@@ -191,6 +195,7 @@ impl<C: Caller> Expansion<'_, '_, C> {
                 let is_valid = this.test_access(address, bytes, false);
                 let invalid = this.out.enter_if(is_valid);
                 let loaded = this.load(address, &Type::Int(character));
+                this.may_inspect_value(loaded)?;
                 let (read, zero) =
                     ((this.out.current(), loaded), this.out.exprs().constant(character, 0));
                 Some(this.out.join(read, (invalid, zero), &Type::Int(character)))
@@ -210,6 +215,7 @@ impl<C: Caller> Expansion<'_, '_, C> {
             this.repeat(None, |this, index| {
                 let address = this.out.exprs().offset(start, index, stride as i64);
                 let text = this.load(address, &element);
+                this.out.check(Check::Initialised(text));
                 this.out.when(text, |out| check_string(out, text, 8, None));
                 Some(text)
             })

@@ -23,6 +23,8 @@ pub(super) struct Written<'e> {
     shape: Shape<'e>,
     /// The condition under which a written string is terminated, and written members are in range.
     pub(super) condition: Option<&'e Expr>,
+    /// Whether the call requires the memory to be initialised, so that it stays so in any case.
+    was_initialised: bool,
 }
 
 enum Shape<'e> {
@@ -45,6 +47,10 @@ struct Objects<'o> {
     starts: &'o [ExprId],
     /// The condition under which the entries for structures hold and all bytes are initialised.
     holds: ExprId,
+    /// Whether all bytes are initialised even if `holds` is false.
+    was_initialised: bool,
+    /// Whether the arrays in the objects are initialised to their ends.
+    has_full_arrays: bool,
     subject: Subject<'o>,
 }
 
@@ -68,7 +74,11 @@ impl<'e, C: Caller> Expansion<'e, '_, C> {
             }
             Clause::MayWrite(place) => {
                 let shape = Shape::Elements(self.range(place)?);
-                return Some(Some(Written { shape, condition: Some(&NEVER) }));
+                return Some(Some(Written {
+                    shape,
+                    condition: Some(&NEVER),
+                    was_initialised: false,
+                }));
             }
             _ => return Some(None),
         };
@@ -83,7 +93,12 @@ impl<'e, C: Caller> Expansion<'e, '_, C> {
                 Shape::Elements(self.range(place)?)
             }
         };
-        Some(Some(Written { shape, condition }))
+        let was_initialised = match (clause, &shape) {
+            (Clause::Updates(..), _) => self.inspects_all(place),
+            (_, Shape::Object(address)) => self.is_also_read(address),
+            _ => false,
+        };
+        Some(Some(Written { shape, condition, was_initialised }))
     }
 
     /// Havocs `place`. If `holds`, the evaluated condition of the write, is true, a string is
@@ -101,7 +116,13 @@ impl<'e, C: Caller> Expansion<'e, '_, C> {
                         depth: 0,
                         is_followed: true,
                     };
-                    this.write_part(Objects { starts: &[*start], holds, subject }, 0, pointee, None)
+                    let was_initialised = place.was_initialised;
+                    // What the library writes of such a structure, it also accepts.
+                    let has_full_arrays = was_initialised || this.inspected_in(pointee).is_some();
+                    let starts = &[*start];
+                    let objects =
+                        Objects { starts, holds, was_initialised, has_full_arrays, subject };
+                    this.write_part(objects, 0, pointee, None)
                 })
             }
             Shape::Elements(range) | Shape::String(range) => {
@@ -109,7 +130,11 @@ impl<'e, C: Caller> Expansion<'e, '_, C> {
                 let is_written = self.out.exprs().and(address.is_present, *bytes);
                 self.when(is_written, |this| {
                     this.forget_roots(element, what);
-                    this.overwrite(address.start, *bytes, element, what)?;
+                    if place.was_initialised {
+                        this.fill(address.start, *bytes, element, what, false)?;
+                    } else {
+                        this.overwrite(address.start, *bytes, element, what)?;
+                    }
                     if let (Shape::String(_), &Type::Int(character)) = (&place.shape, element) {
                         this.store_terminator(&[address.start], *count, character, holds, what);
                     }
@@ -202,7 +227,9 @@ impl<'e, C: Caller> Expansion<'e, '_, C> {
     ) -> Option<()> {
         let subject = Subject { depth: subject.depth + 1, is_followed: true, ..subject };
         let holds = self.out.exprs().truth_const(true);
-        self.write_part(Objects { starts, holds, subject }, 0, ty, None)
+        let objects =
+            Objects { starts, holds, was_initialised: false, has_full_arrays: true, subject };
+        self.write_part(objects, 0, ty, None)
     }
 
     /// Havocs the part of type `ty` at the byte `offset` in each of `objects`. `fact` is what the
@@ -290,9 +317,7 @@ impl<'e, C: Caller> Expansion<'e, '_, C> {
             }
             return Some(());
         }
-        // An array may hold less than it has room for, unless it is the library's own.
-        let is_partial =
-            self.out.is_checked(Fault::UninitializedRead) && objects.subject.depth == 0;
+        let is_partial = self.out.is_checked(Fault::UninitializedRead) && !objects.has_full_arrays;
         for &start in objects.starts {
             let (to, size) =
                 (self.out.exprs().displace(start, offset.into()), self.out.size(size.into()));
@@ -302,7 +327,11 @@ impl<'e, C: Caller> Expansion<'e, '_, C> {
     }
 
     fn store_in(&mut self, objects: Objects<'_>, offset: u64, value: ExprId, ty: &Type) {
-        let value = self.initialised_if(objects.holds, value, ty, objects.subject.what);
+        let value = if objects.was_initialised {
+            self.in_variable(value, ty)
+        } else {
+            self.initialised_if(objects.holds, value, ty, objects.subject.what)
+        };
         for &start in objects.starts {
             let addr = self.out.exprs().displace(start, offset.into());
             self.out.emit(Op::Store { addr, value, region: RegionId::SHARED });

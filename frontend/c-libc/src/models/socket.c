@@ -63,6 +63,8 @@ void __store_address(char *address, uint32_t *size, unsigned known) {
   if (known > 4 && (length == known || !*__descriptors_changed())) length = known;
   else if (known > 4) __over_approximate("which descriptors are open");
   for (uint32_t i = 0; i < length && i < room; i++) address[i] = __VERIFIER_nondet_char();
+  // The family says how much of the address the program may use.
+  if (known > 4 && room >= 2 && !*__descriptors_changed()) *(unsigned short *)address = known == 16 ? 2 : 10;
   *size = length;
 }
 

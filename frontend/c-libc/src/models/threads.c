@@ -362,6 +362,12 @@ void __begin_use(const void *object) {
   *(const volatile unsigned *)object;
 }
 
+// Each function that initialises a lock, a condition or the like writes its first word.
+void __inspect_lock(const unsigned *lock) {
+  __thread_await(lock, 0);
+  __inspect(*lock);
+}
+
 // A spurious wake-up comes at once; the thread may still take any time to get the mutex back.
 int pthread_cond_wait(int *condition, int *mutex) {
   __begin_use(condition);

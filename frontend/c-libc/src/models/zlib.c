@@ -38,7 +38,11 @@ void __zlib_release(struct z_stream_s *stream, void *block) {
 
 // The state of an open stream of one direction, or null. All its blocks must still be live.
 void **__zlib_state(struct z_stream_s *stream, _Bool compresses) {
-  if (!stream || !stream->zalloc || !stream->zfree || !stream->state) return 0;
+  if (!stream) return 0;
+  __inspect(stream->zalloc);
+  if (!stream->zalloc || !stream->zfree) return 0;
+  __inspect(stream->state);
+  if (!stream->state) return 0;
   __over_approximate("the state of a zlib stream");
   void **state = (void **)stream->state;
   if (state[10] != stream || ((size_t *)state)[11] != compresses) return 0;
@@ -99,6 +103,7 @@ int __zlib_end(struct z_stream_s *stream, _Bool compresses) {
 
 // Gives a stream the default for each function of its allocator that it lacks.
 void __zlib_complete_allocator(struct z_stream_s *stream) {
+  __inspect(stream->zalloc, stream->zfree);
   if (!stream->zalloc) {
     stream->zalloc = (char *)__zlib_malloc;
     stream->opaque = 0;
@@ -149,7 +154,9 @@ int __zlib_begin(struct z_stream_s *stream, const char *version, int size, _Bool
 // Reads any of some bytes.
 void __zlib_read(const char *bytes, unsigned count) {
   unsigned position = __unmodelled_uint();
-  if (position < count && bytes[position]) __over_approximate("the input of zlib");
+  if (position >= count) return;
+  __inspect(bytes[position]);
+  if (bytes[position]) __over_approximate("the input of zlib");
 }
 
 // Allocates the window of a stream that decompresses, which happens when that is first needed.
@@ -169,6 +176,7 @@ int __zlib_process(struct z_stream_s *stream, _Bool compresses) {
   void **state = __zlib_state(stream, compresses);
   if (!state) return -2;
   __zlib_complain(stream);
+  __inspect(stream->next_in, stream->avail_in, stream->next_out, stream->avail_out);
   if (!stream->next_out || (!stream->next_in && stream->avail_in)) return -2;
   unsigned taken = __unmodelled_uint(), given = __unmodelled_uint();
   __VERIFIER_assume(taken <= stream->avail_in && given <= stream->avail_out);
@@ -258,6 +266,7 @@ int inflateBack(struct z_stream_s *stream, unsigned (*input)(void *, const char 
   size_t size = ((size_t *)state)[13];
   const char *next = stream->next_in;
   unsigned available = next ? stream->avail_in : 0;
+  __inspect(next, available);
   stream->msg = 0;
   do {
     __zlib_use(stream, state, 0);

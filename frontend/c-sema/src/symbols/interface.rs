@@ -162,12 +162,17 @@ fn unused_inline_bodies(ast: &Ast<'_>, unit: &Unit<'_>) -> Vec<Range> {
     unused.filter_map(|(_, entry)| entry.inline?.body).collect()
 }
 
+/// The folders whose headers are those of installed libraries, even if `-I` names one of their
+/// subfolders, as the options from `pkg-config` do.
+const SYSTEM_FOLDERS: [&str; 3] = ["/usr/include/", "/usr/local/include/", "/usr/lib/"];
+
 /// The path in the last line marker before an offset, if the marker has the flag 3 of system headers
-/// (The C Preprocessor, "Preprocessor Output").
+/// (The C Preprocessor, "Preprocessor Output"), or the path lies in a folder of the system.
 pub fn system_header_at(text: &str, at: u32) -> Option<&str> {
     let marker = text.get(..at as usize)?.lines().rev().find(|line| line.starts_with("# "));
     let (path, flags) = marker?.split_once('"')?.1.rsplit_once('"')?;
-    flags.contains('3').then_some(path)
+    let is_in_system_folder = SYSTEM_FOLDERS.iter().any(|folder| path.starts_with(folder));
+    (flags.contains('3') || is_in_system_folder).then_some(path)
 }
 
 #[cfg(test)]

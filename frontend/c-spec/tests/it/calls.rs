@@ -6,25 +6,26 @@ use std::process::Command;
 
 use c_spec::{Entry, library};
 
-use crate::generator::{Defaults, generate};
+use crate::generator::{Defaults, Monitor, generate};
 use crate::headers::{PROTOTYPES, all_includes};
-use crate::{assert_none, entry_in};
+use crate::table::entry_of;
+use crate::{assert_none, entry_in, memcheck};
 
 /// A sample call of a real library function, whose behaviour is compared with the function's entry.
-struct Sample<'a> {
-    name: &'a str,
-    entry: &'a Entry,
+pub(crate) struct Sample<'a> {
+    pub(crate) name: &'a str,
+    pub(crate) entry: &'a Entry,
     /// Statements that change the default arguments.
-    setup: String,
+    pub(crate) setup: String,
 }
 
 /// The contents of `samples.txt`.
-struct Samples {
-    defaults: Defaults,
-    calls: Vec<Sample<'static>>,
+pub(crate) struct Samples {
+    pub(crate) defaults: Defaults,
+    pub(crate) calls: Vec<Sample<'static>>,
 }
 
-fn samples() -> Samples {
+pub(crate) fn samples() -> Samples {
     let mut samples = Samples { defaults: Defaults::new(), calls: Vec::new() };
     let text = include_str!("samples.txt").replace("\n    ", " ").leak();
     for line in text.lines().filter(|line| !line.is_empty() && !line.starts_with('#')) {
@@ -37,53 +38,63 @@ fn samples() -> Samples {
         }
         for name in names.split_whitespace() {
             let target = library::alias(name).map_or(name, |alias| &alias.target);
-            let entry = library::entry(target).unwrap_or_else(|| panic!("{name} has no entry"));
+            let entry = entry_of(target).unwrap_or_else(|| panic!("{name} has no entry"));
             samples.calls.push(Sample { name, entry, setup: setup.to_owned() });
         }
     }
     samples
 }
 
-/// Compiles and runs the sample `calls` against the system's C library. Returns one message for
-/// each way in which a call contradicts its entry.
-fn contradictions(calls: &[Sample<'_>], defaults: &Defaults) -> Vec<String> {
-    let mut program = all_includes() + include_str!("runtime.c");
+/// Compiles and runs the sample `calls` against the system's libraries. Returns one message for
+/// each way in which the `monitor` sees a call contradict its entry.
+pub(crate) fn contradictions(
+    calls: &[Sample<'_>],
+    defaults: &Defaults,
+    monitor: Monitor,
+) -> Vec<String> {
+    let (runtime, runner, link_options, command) = match monitor {
+        // Only the sanitizer's allocator and its wrappers of library functions are needed, so the
+        // generated code is not instrumented.
+        Monitor::Pages => ("", "try_sample", "-fsanitize=address", "./calls"),
+        Monitor::Memcheck => {
+            (include_str!("memcheck.c"), "try_under_memcheck", "", memcheck::COMMAND)
+        }
+    };
+    let mut program = all_includes() + include_str!("runtime.c") + runtime;
     let mut list = String::new();
     for (number, Sample { name, entry, setup }) in calls.iter().enumerate() {
         let prototype = PROTOTYPES.get(*name).unwrap_or_else(|| panic!("{name} is not declared"));
-        let body = generate(name, entry, prototype, defaults, setup);
+        let body = generate(name, entry, prototype, defaults, setup, monitor);
         program += &format!("static void sample_{number}(int unused, ...) {{\n{body}}}\n");
-        list += &format!("  try_sample(\"{name}\", sample_{number});\n");
+        list += &format!("  {runner}(\"{name}\", sample_{number});\n");
     }
     program += &format!("int main(void) {{\n{list}}}\n");
 
     let folder = tempfile::tempdir().unwrap();
     std::fs::write(folder.path().join("calls.c"), program).unwrap();
-    // Only the sanitizer's allocator and its wrappers of library functions are needed, so the
-    // generated code is not instrumented.
-    for arguments in [
-        "-D_GNU_SOURCE -w -fno-builtin -c calls.c",
-        "-no-pie -fsanitize=address calls.o -o calls -lm",
-    ] {
-        let mut gcc = Command::new("gcc");
-        let output = gcc.args(arguments.split(' ')).current_dir(&folder).output().unwrap();
+    let run = |command: &str| {
+        let output = Command::new("sh")
+            .args(["-c", command])
+            .current_dir(&folder)
+            .env_clear()
+            .envs(std::env::var_os("PATH").map(|path| ("PATH", path)))
+            .env("ASAN_OPTIONS", "detect_leaks=0:handle_segv=0:symbolize=0")
+            .env("TZ", "EST5EDT,M3.2.0,M11.1.0")
+            .env("TERM", "xterm")
+            .output()
+            .unwrap();
         assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
-    }
-    let output = Command::new(folder.path().join("calls"))
-        .current_dir(&folder)
-        .env_clear()
-        .env("ASAN_OPTIONS", "detect_leaks=0:handle_segv=0:symbolize=0")
-        .env("TZ", "EST5EDT,M3.2.0,M11.1.0")
-        .output()
-        .unwrap();
-    assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
-    String::from_utf8_lossy(&output.stdout).lines().map(str::to_owned).collect()
+        output.stdout
+    };
+    run("gcc -D_GNU_SOURCE -w -fno-builtin -c calls.c");
+    run(&format!("gcc -no-pie {link_options} calls.o -o calls -lm -lz -lncurses"));
+    String::from_utf8_lossy(&run(command)).lines().map(str::to_owned).collect()
 }
 
 #[test]
 fn functions_behave_as_their_entries_say() {
     let Samples { defaults, calls } = samples();
-    assert_none(&contradictions(&calls, &defaults));
+    assert_none(&contradictions(&calls, &defaults, Monitor::Pages));
 }
 
 #[test]
@@ -112,7 +123,7 @@ fn wrong_entries_are_noticed() {
         let setup = if name == "log" { "x = -1" } else { "" };
         Sample { name, entry, setup: setup.to_owned() }
     });
-    let found = contradictions(&calls, &samples().defaults);
+    let found = contradictions(&calls, &samples().defaults, Monitor::Pages);
     for (text, expected) in wrong {
         assert!(found.iter().any(|line| line.starts_with(expected)), "{text}\n{found:#?}");
     }

@@ -1,12 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Each entry agrees with the prototype and the attributes in glibc's headers.
 
-use std::collections::BTreeSet;
-
 use c_spec::{Clause, Entry, Expr, Extent, Keeping, Operand, Parameter, Resource, Value, library};
 
 use crate::headers::{Attribute, Kind, PROTOTYPES, Prototype};
-use crate::table::{Access, access_of, pointer_of, results};
+use crate::table::{Access, access_of, entry_of, is_exception, pointer_of, results};
 use crate::{assert_none, entry_in};
 
 /// A way in which an entry departs from a declaration.
@@ -202,14 +200,12 @@ impl Comparison<'_> {
 
 #[test]
 fn entries_agree_with_the_headers() {
-    let lines = include_str!("exceptions.txt").lines().filter(|line| !line.starts_with('#'));
-    let exceptions: BTreeSet<&str> = lines.flat_map(str::split_whitespace).collect();
     let (mut complaints, mut compared) = (Vec::new(), 0);
     for (name, prototype) in PROTOTYPES.iter() {
-        let Some(entry) = library::entry(name) else { continue };
+        let Some(entry) = entry_of(name) else { continue };
         compared += 1;
         for Difference { key, explanation } in compare(name, entry, prototype) {
-            if !exceptions.contains(key.as_str()) {
+            if !is_exception(&key) {
                 complaints.push(format!("{key}: {explanation}"));
             }
         }

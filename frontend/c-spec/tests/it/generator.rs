@@ -13,6 +13,15 @@ use crate::table::{Access, access_of, results};
 /// Statements that set an argument, by the kind and name of its parameter, such as `text path`.
 pub(crate) type Defaults = BTreeMap<String, &'static str>;
 
+/// What observes a call.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Monitor {
+    /// Inaccessible pages around the places, and checks of the results.
+    Pages,
+    /// Valgrind's Memcheck, which sees what the call inspects and keeps.
+    Memcheck,
+}
+
 /// Generates C code that calls the function `name` and checks at run time that the call obeys
 /// `entry`. The code is the body of a variadic function whose last named parameter is `unused`.
 /// `setup` has statements that change the default arguments.
@@ -22,6 +31,7 @@ pub(crate) fn generate(
     prototype: &Prototype,
     defaults: &Defaults,
     setup: &str,
+    monitor: Monitor,
 ) -> String {
     let mut generator = Generator {
         entry,
@@ -33,6 +43,11 @@ pub(crate) fn generate(
     };
     generator.clauses(&entry.clauses, "1");
     generator.check_process();
+    let definitions = if monitor == Monitor::Memcheck {
+        generator.define_inputs(&entry.clauses, "1")
+    } else {
+        Vec::new()
+    };
 
     let mut lines = Vec::from_iter(
         (0..entry.parameters.len())
@@ -46,24 +61,40 @@ pub(crate) fn generate(
     lines.extend_from_slice(&generator.buffers);
     let (direct, nested): (Vec<_>, Vec<_>) =
         places.iter().partition(|(_, operand)| matches!(operand, Operand::Argument(_)));
+    let relocate = if monitor == Monitor::Memcheck { "move_to_heap" } else { "confine" };
     for (number, operand) in nested.into_iter().chain(direct) {
+        // The library may keep more in a handle than its type shows.
+        let is_used =
+            |clause: &Clause| matches!(clause, Clause::Uses(_, it) if it.operand == *operand);
+        if entry.clauses.iter().any(is_used) {
+            continue;
+        }
         let (pointer, holder) = (generator.lvalue(operand), entry.name_of(operand.parameter()));
-        lines.push(format!("if ({holder}) {pointer} = confine(&place_{number}, {pointer});"));
+        lines.push(format!("if ({holder}) {pointer} = {relocate}(&place_{number}, {pointer});"));
     }
 
     let call = format!("({name})({})", entry.parameters.join(", "));
     let call = if prototype.result.text == "void" { format!("({call}, 0)") } else { call };
-    lines.push("unsigned descriptors_before = open_descriptors();".to_owned());
-    lines.push("long zone_before = time_zone();".to_owned());
-    lines.push(format!("errno = 0; __auto_type result = {call}; int errno_after = errno;"));
-    lines.extend(places.iter().map(|(number, _)| format!("check_guard(&place_{number});")));
-    lines.extend(generator.after);
+    match monitor {
+        Monitor::Pages => {
+            lines.push("unsigned descriptors_before = open_descriptors();".to_owned());
+            lines.push("long zone_before = time_zone();".to_owned());
+            lines.push(format!("errno = 0; __auto_type result = {call}; int errno_after = errno;"));
+            lines.extend(places.iter().map(|(number, _)| format!("check_guard(&place_{number});")));
+            lines.extend(generator.after);
+        }
+        Monitor::Memcheck => {
+            lines.extend(places.iter().map(|(number, _)| format!("undefine(&place_{number});")));
+            lines.extend(definitions);
+            lines.push(format!("OBSERVE({call});"));
+        }
+    }
     lines.iter().map(|line| format!("  {line}\n")).collect()
 }
 
-struct Generator<'a> {
-    entry: &'a Entry,
-    prototype: &'a Prototype,
+pub(crate) struct Generator<'a> {
+    pub(crate) entry: &'a Entry,
+    pub(crate) prototype: &'a Prototype,
     /// The pointer operands whose memory the generated code monitors; element `n` has the C
     /// variable `place_n`.
     places: Vec<Operand>,
@@ -92,7 +123,7 @@ impl Generator<'_> {
         format!("{text} {name} = {initial};{default};")
     }
 
-    fn lvalue(&self, operand: &Operand) -> String {
+    pub(crate) fn lvalue(&self, operand: &Operand) -> String {
         let name = self.entry.name_of(operand.parameter());
         match operand {
             Operand::Argument(_) => name.to_owned(),
@@ -112,7 +143,7 @@ impl Generator<'_> {
         format!("({} ? {} : 0)", self.lvalue(&holder), self.lvalue(operand))
     }
 
-    fn place(&mut self, operand: &Operand) -> String {
+    pub(crate) fn place(&mut self, operand: &Operand) -> String {
         let number = self.places.iter().position(|known| known == operand).unwrap_or_else(|| {
             self.places.push(operand.clone());
             self.places.len() - 1
@@ -128,7 +159,7 @@ impl Generator<'_> {
         variable
     }
 
-    fn expression(&mut self, expression: &Expr) -> String {
+    pub(crate) fn expression(&mut self, expression: &Expr) -> String {
         match expression {
             Expr::Integer(number) => format!("(integer){number}"),
             Expr::Result => "(integer)result".to_owned(),
@@ -275,6 +306,10 @@ impl Generator<'_> {
                 let claim = format!("is_block({stream}, 0)");
                 self.expect(applies, &claim, "frees its stream");
             }
+            Clause::Sets(variable, values) if !values.is_empty() => {
+                let claim = self.is_one_of(variable, values);
+                self.expect(applies, &claim, "gives a variable another value");
+            }
             Clause::KeepsErrno => self.expect(applies, "errno_after == 0", "changes errno"),
             _ => {}
         }
@@ -357,7 +392,7 @@ impl Generator<'_> {
         if !clauses.contains(&&Clause::Changes(State::Descriptors)) {
             self.expect("1", "open_descriptors() == descriptors_before", "changes the descriptors");
         }
-        if !clauses.contains(&&Clause::Sets("tzname".to_owned())) {
+        if !clauses.contains(&&Clause::Sets("tzname".to_owned(), Vec::new())) {
             self.expect("1", "time_zone() == zone_before", "sets the time zone");
         }
         let is_failure = |value: &&Value| {

@@ -21,6 +21,9 @@ const EXTENSIONS: &str = "alloca err error execinfo fts getopt gnu/libc-version 
     sys/reboot sys/sendfile sys/signalfd sys/statfs sys/swap sys/sysinfo sys/sysmacros sys/timeb
     sys/timerfd sys/timex sys/xattr ttyent ucontext ulimit utime utmp";
 
+/// The headers of the other libraries that have entries.
+pub(crate) const INSTALLED: &str = "zlib curses";
+
 /// The directives that include some headers, given without `.h`.
 pub(crate) fn includes(headers: &str) -> String {
     headers.split_whitespace().map(|header| format!("#include <{header}.h>\n")).collect()
@@ -28,7 +31,8 @@ pub(crate) fn includes(headers: &str) -> String {
 
 /// The directives that include every header. `basename` remains the function of <string.h>.
 pub(crate) fn all_includes() -> String {
-    format!("#include <string.h>\n{}#undef basename\n{}", includes(POSIX), includes(EXTENSIONS))
+    let [posix, extensions, installed] = [POSIX, EXTENSIONS, INSTALLED].map(includes);
+    format!("#include <string.h>\n{posix}#undef basename\n{extensions}{installed}")
 }
 
 /// The functions of all headers, with the extensions and the fortified variants.
@@ -206,10 +210,12 @@ impl Reader {
         if tokens.contains(&"(") {
             return Type { text: "void *".to_owned(), kind: Kind::Function };
         }
-        // The names of parameters are reserved ones.
+        // Drop the name of the parameter, if it has one.
         if let [.., before, last] = tokens[..] {
             let is_type = self.typedefs.contains_key(last) && before == "const";
-            if last.starts_with('_') && before != "struct" && !is_type {
+            let is_keyword =
+                matches!(last, "*" | "char" | "short" | "int" | "long" | "unsigned" | "double");
+            if !is_keyword && !matches!(before, "struct" | "enum" | "union") && !is_type {
                 tokens.pop();
             }
         }

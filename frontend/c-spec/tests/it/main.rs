@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Tests of the built-in table against the headers of glibc, and by calling glibc and musl.
+//! Tests of the built-in table against the headers of its libraries, and by calling them.
 
 mod calls;
 mod coverage;
 mod declarations;
 mod generator;
 mod headers;
+mod memcheck;
 mod sequences;
 mod table;
 

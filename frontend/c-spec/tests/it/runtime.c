@@ -91,7 +91,7 @@ static bool is_vector(char **strings) {
   return strings && !*strings;
 }
 
-static bool is_block(const void *pointer, integer size) {
+static inline bool is_block(const void *pointer, integer size) {
   return __sanitizer_get_ownership(pointer) && __sanitizer_get_allocated_size(pointer) >= size;
 }
 
@@ -135,6 +135,21 @@ static int sample_terminal(void) {
   int file = posix_openpt(O_RDWR | O_NOCTTY);
   may_fail = file < 0;
   return file;
+}
+
+// Fills in an address on the loopback interface, and returns its length.
+static int loopback_address(void *address, int family) {
+  if (family == AF_INET6) {
+    *(struct sockaddr_in6 *)address = (struct sockaddr_in6){AF_INET6, .sin6_addr = in6addr_loopback};
+    return sizeof(struct sockaddr_in6);
+  }
+  *(struct sockaddr_in *)address = (struct sockaddr_in){AF_INET, .sin_addr = {htonl(INADDR_LOOPBACK)}};
+  return sizeof(struct sockaddr_in);
+}
+
+static int datagram_socket(int family) {
+  may_fail = true;
+  return socket(family, SOCK_DGRAM, 0);
 }
 
 // Running

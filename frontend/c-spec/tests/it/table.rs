@@ -1,7 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
 //! What the clauses of an entry say about pointers, in one form for all kinds of clauses.
 
-use c_spec::{Clause, Entry, Expr, Extent, Keeping, Place, Pointer, Value};
+use c_spec::{Clause, Entry, Expr, Extent, Keeping, Place, Pointer, Value, installed, library};
+
+use crate::headers::INSTALLED;
+
+/// The built-in entry of a function of any library.
+pub(crate) fn entry_of(name: &str) -> Option<&'static Entry> {
+    let mut headers = INSTALLED.split(' ').map(|header| format!("{header}.h"));
+    library::entry(name).or_else(|| headers.find_map(|header| installed::entry(&header, name)))
+}
+
+/// Whether `exceptions.txt` lists a difference between an entry and its function.
+pub(crate) fn is_exception(key: &str) -> bool {
+    let lines = include_str!("exceptions.txt").lines().filter(|line| !line.starts_with('#'));
+    lines.flat_map(str::split_whitespace).any(|listed| listed == key)
+}
 
 /// An access to a place, during the call or later.
 pub(crate) struct Access {

@@ -495,6 +495,11 @@ impl<'a> Lower<'a> {
         }
         self.call_site(name, range);
         if self.links.is_noreturn(name) {
+            if self.is_only_declared(name) && !names::NORETURN.contains(name) {
+                let has_memory_checks = self.checks.has_memory();
+                let (mut out, description) = self.library_call(call);
+                c_libc::check_unspecified_call(&mut out, &description, &values, has_memory_checks);
+            }
             if let Some(promises) = promises {
                 self.check_arguments(call, &promises, &values);
             }

@@ -73,6 +73,18 @@ impl<'a> Caller for Construct<'_, 'a, Call<'_, 'a>> {
         c_sema::symbols::system_header_at(&self.lower.sources[span.file as usize].text, span.start)
     }
 
+    fn report_at_call(&mut self, pointer: ExprId) {
+        let call = self.lower.span(self.range);
+        let within_call = (call.file, call.start)..(call.file, call.end);
+        if let Some(lvalues) = self.lower.annotations.lvalues.get_mut(&pointer) {
+            lvalues.retain(|start, _| !within_call.contains(start));
+        }
+    }
+
+    fn add_leak_root(&mut self, pointer: ExprId) {
+        self.lower.add_leak_root("(kept)", pointer, self.range);
+    }
+
     fn is_named(&self, ty: &Type, name: &str) -> bool {
         self.lower.model.names_record(name, ty)
     }

@@ -29,7 +29,7 @@ impl<'a> Lower<'a> {
         self.memory.note_type(&value);
         self.note_access(at, &value);
         self.check_read(at, &value);
-        value
+        self.volatile_member(at, &value).unwrap_or(value)
     }
 
     fn evaluate(&mut self, at: ExprRef) -> Val {

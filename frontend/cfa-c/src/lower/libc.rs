@@ -2,6 +2,7 @@
 //! Calls of the C library: dispatch to the models, `setjmp`, the tables of `<ctype.h>`, and the end
 //! of `main`.
 
+use std::cell::OnceCell;
 use std::rc::Rc;
 
 use c_libc::Usage;
@@ -38,6 +39,8 @@ pub(super) struct Libc {
     /// The addresses of the static buffers in which specified functions return results, by name and
     /// (size, alignment).
     pub(super) static_objects: FxHashMap<(String, (u64, u64)), ExprId>,
+    /// The structures that their entries call `volatile`, once they are needed.
+    pub(super) volatile_structures: OnceCell<Vec<Type>>,
     /// The temporaries of models that point into the library's own state.
     state_pointers: FxHashSet<VarId>,
     /// The variables of [`Lower::implementation_choice`].
@@ -53,6 +56,7 @@ impl Libc {
             program: c_libc::ProgramFacts::new(asts, &specifications),
             specifications,
             static_objects: FxHashMap::default(),
+            volatile_structures: OnceCell::new(),
             state_pointers: FxHashSet::default(),
             choices: FxHashMap::default(),
         }
@@ -405,13 +409,18 @@ impl<'a> Lower<'a> {
     fn hand_over_result(&mut self, range: Range) {
         let parts = self.signatures[self.cx.func.index()].ret_parts.clone().unwrap_or_default();
         for part in self.cx.ret_var.into_iter().chain(parts.iter().map(|slot| slot.var)) {
-            let ty = self.vars[part.index()].ty;
-            let var = self.new_var("(result)", ty, VarScope::Global, false);
-            self.vars[var.index()].role = cfa::Role::LeakRoot;
-            let ops = vec![Op::Assign { var, value: self.exprs.constant(ty, 0) }];
-            self.inits.push(Init { ops, rank: Rank::Explicit, span: self.span(range) });
-            let value = self.exprs.var(part, ty);
-            self.emit(Op::Assign { var, value }, range);
+            let value = self.exprs.var(part, self.vars[part.index()].ty);
+            self.add_leak_root("(result)", value, range);
         }
+    }
+
+    /// Stores `value` in a new global variable, whose only purpose is to keep an object reachable.
+    pub(super) fn add_leak_root(&mut self, name: &str, value: ExprId, range: Range) {
+        let ty = self.exprs.ty(value);
+        let var = self.new_var(name, ty, VarScope::Global, false);
+        self.vars[var.index()].role = cfa::Role::LeakRoot;
+        let ops = vec![Op::Assign { var, value: self.exprs.constant(ty, 0) }];
+        self.inits.push(Init { ops, rank: Rank::Explicit, span: self.span(range) });
+        self.emit(Op::Assign { var, value }, range);
     }
 }

@@ -301,7 +301,7 @@ impl<'a> Lower<'a> {
     }
 
     /// Whether the declarations of a callee say that it does not write through a parameter.
-    fn only_reads(&self, call: &Call<'_, 'a>, parameter: Parameter) -> bool {
+    pub(super) fn only_reads(&self, call: &Call<'_, 'a>, parameter: Parameter) -> bool {
         let unit = self.unit();
         let constant =
             unit.at_file_scope(call.name).map_or(&[][..], |id| unit.read_only_parameters(id));

@@ -4,6 +4,7 @@
 
 use std::sync::Arc;
 
+use c_libc::Treatment;
 use c_sema::pointees::{Access, PointeeBuilder};
 use cfa::ir::{Body, Function, Linkage};
 use cfa::{Construct, EdgeId, ExprId, FuncId, HavocOrigin, IntTy, Op, Scope, VarId};
@@ -22,24 +23,30 @@ use super::{Binding, Lower, Signature, Val};
 
 /// Code whose effects are over-approximated: a function without a body, or inline assembly.
 enum OpaqueCode {
+    /// A function that the program declares, and whose outputs are inputs of the program.
     Function(Arc<str>),
+    /// A function of an installed library, whose outputs are not modelled.
+    Installed(Arc<str>),
     Assembly,
 }
 
 impl OpaqueCode {
     fn name(&self) -> &str {
         match self {
-            Self::Function(name) => name,
+            Self::Function(name) | Self::Installed(name) => name,
             Self::Assembly => "asm",
         }
     }
 
     fn stub(&self, func: FuncId, arguments: Vec<Argument>) -> Stub {
         let name = self.name();
-        let input = HavocOrigin::Output { function: name.into() };
         let what = format!("memory that '{name}' may change").into();
-        let callee = matches!(self, Self::Function(_)).then(|| name.into());
         let unmodelled = HavocOrigin::Unmodelled { what };
+        let input = match self {
+            Self::Function(_) | Self::Assembly => HavocOrigin::Output { function: name.into() },
+            Self::Installed(_) => unmodelled.clone(),
+        };
+        let callee = (!matches!(self, Self::Assembly)).then(|| name.into());
         Stub { func, arguments, input, unmodelled, callee, modelled_callbacks: Vec::new() }
     }
 }
@@ -51,6 +58,7 @@ impl<'a> Lower<'a> {
     pub(super) fn assume_effects(
         &mut self,
         call: &Call<'_, 'a>,
+        treatment: Treatment,
         values: &[Val],
         limits: &[Writable],
     ) {
@@ -82,7 +90,12 @@ impl<'a> Lower<'a> {
             arguments.extend(found);
         }
         let escapes = Vec::from_iter(arguments.iter().map(|argument| argument.escape));
-        let stub = self.call_stub(OpaqueCode::Function(name.into()), arguments, range);
+        let callee = if let Treatment::Installed(_) = treatment {
+            OpaqueCode::Installed(name.into())
+        } else {
+            OpaqueCode::Function(name.into())
+        };
+        let stub = self.call_stub(callee, arguments, range);
         self.write_undefined_variables(name, range);
         // Even without arguments, it may use a function or a `jmp_buf` that an earlier call was given.
         let has_setjmp = c_libc::names::SETJMP.iter().any(|name| self.externals.contains_key(name));

@@ -5,10 +5,11 @@
 use std::rc::Rc;
 
 use c_libc::alias_for;
-use cfa::{ExprId, Op, RegionId, Roots, Scope};
+use c_sema::model::Tag;
+use cfa::{ExprId, HavocOrigin, Op, RegionId, Roots, Scope};
 
-use crate::ast::Range;
-use crate::types::FunctionType;
+use crate::ast::{Expr, ExprRef, Range};
+use crate::types::{FunctionType, Type};
 
 use super::call::Call;
 use super::{Init, Lower, Rank, Val};
@@ -75,6 +76,45 @@ impl<'a> Lower<'a> {
         let result = c_libc::expand_entry(&mut out, &description, values)?;
         self.forget_lists(values, call.range);
         Some(result)
+    }
+
+    /// An unmodelled value in place of the one that was `loaded`, if the expression `at` is a member
+    /// of a structure that its entry calls `volatile`.
+    pub(super) fn volatile_member(&mut self, at: ExprRef, loaded: &Val) -> Option<Val> {
+        let (&Expr::Member { object, field, .. }, Val::Int(_, ty)) = (self.ast().expr(at), loaded)
+        else {
+            return None;
+        };
+        let structures = self.libc.volatile_structures.get_or_init(|| self.volatile_structures());
+        if structures.is_empty() || self.execution.is_some() || !self.is_evaluated() {
+            return None;
+        }
+        let is_volatile = match self.unit().type_of(object).decayed() {
+            Type::Pointer(structure) => structures.contains(&structure),
+            structure => structures.contains(&structure),
+        };
+        if !is_volatile || matches!(self.unit().type_of(at), Type::Array(..)) {
+            return None;
+        }
+        let what = format!("value that a library gives the member '{field}'").into();
+        Some(self.havoc(HavocOrigin::Unmodelled { what }, ty, self.expr_range(at)))
+    }
+
+    /// The types of the structures that their entries call `volatile`.
+    fn volatile_structures(&self) -> Vec<Type> {
+        let specifications = &self.libc.specifications;
+        let mut types = Vec::new();
+        for name in specifications.structure_names() {
+            if specifications.structure(name).is_some_and(|structure| structure.is_volatile) {
+                types.extend(self.model.typedefs(name).cloned());
+                for tag in self.model.tags(name) {
+                    if let Tag::Record(index) = *tag {
+                        types.push(Type::Record(index));
+                    }
+                }
+            }
+        }
+        types
     }
 
     /// The address of a zero-initialised static object, shared by all requests with the same `name`

@@ -3,6 +3,7 @@
 
 use c_libc::{Treatment, names};
 use c_sema::promises::Promises;
+use c_spec::{Clause, Parameter};
 use cfa::ir::{HavocOrigin, Op};
 use cfa::{Construct, UndefinedFunctions};
 use cfa_passes::{Effects, OpaqueCall};
@@ -32,7 +33,7 @@ impl<'a> Lower<'a> {
     }
 
     /// A call of a function that has neither a body nor a model. Unless it has an entry or belongs to
-    /// the C library, its result is an input.
+    /// a library, its result is an input.
     pub(super) fn undefined(&mut self, call: &Call<'_, 'a>, values: &[Val]) -> Val {
         if let Some(result) = self.call_entry(call, values) {
             return result;
@@ -48,31 +49,35 @@ impl<'a> Lower<'a> {
         }
         let (mut out, description) = self.library_call(call);
         let treatment = Treatment::begin(&mut out, &description, values, has_memory_checks);
-        let promises = match treatment {
-            Treatment::Assumed(UndefinedFunctions::Havoc | UndefinedFunctions::Skip)
-                if self.is_evaluated() =>
-            {
-                self.promises_without_body(call, values)
-            }
-            _ => Promises::default(),
+        let effects = treatment.assumed_effects();
+        let follows_declarations =
+            matches!(effects, Some(UndefinedFunctions::Havoc | UndefinedFunctions::Skip));
+        let promises = if follows_declarations && self.is_evaluated() {
+            self.promises_without_body(call, values)
+        } else {
+            Promises::default()
         };
         self.check_arguments(call, &promises, values);
-        if let Treatment::Assumed(UndefinedFunctions::Havoc | UndefinedFunctions::Skip) = treatment
-        {
+        if follows_declarations {
             self.may_take_ownership(call, &promises, values);
+        }
+        if let Treatment::Installed(_) = treatment {
+            self.may_use_earlier_arguments(call, values);
         }
         if promises.returns_twice {
             self.unsupported(format!("call of '{name}', which returns twice"), range);
         }
         match treatment {
             // Even a pure function may call back.
-            Treatment::Assumed(_) if promises.is_pure && self.taken_functions().is_empty() => {}
-            Treatment::Assumed(UndefinedFunctions::Havoc) => {
+            _ if promises.is_pure && self.taken_functions().is_empty() => {}
+            Treatment::Assumed(UndefinedFunctions::Havoc)
+            | Treatment::Installed(UndefinedFunctions::Havoc) => {
+                self.may_keep_arguments(call, &promises, values);
                 if c_libc::may_write(&mut self.library_call(call).0, &description, values) {
                     self.rely_on(Assumption::NoRetention, range);
                 }
                 let limits = self.limit_writes(call, &promises, values);
-                self.assume_effects(call, values, &limits);
+                self.assume_effects(call, treatment, values, &limits);
                 c_libc::call_back(&mut self.library_call(call).0, values);
                 self.may_end_process(name, range);
             }
@@ -81,7 +86,7 @@ impl<'a> Lower<'a> {
             | Treatment::Assumed(UndefinedFunctions::Competition) => {}
             _ => self.note_opaque_call(values, Effects::Skipped, range),
         }
-        if let Treatment::Assumed(_) = treatment {
+        if effects.is_some() {
             self.undefined.insert(name.to_owned());
         }
         if !names::is_function(name)
@@ -99,6 +104,50 @@ impl<'a> Lower<'a> {
             .unwrap_or_else(|| treatment.result(&mut self.library_call(call).0, &description));
         self.promised(call, &promises, values).finish(&result);
         result
+    }
+
+    /// Lets a function without a body keep its arguments, other than the resources whose lifetimes
+    /// its declarations describe.
+    fn may_keep_arguments(&mut self, call: &Call<'_, 'a>, promises: &Promises, values: &[Val]) {
+        let (mut out, description) = self.library_call(call);
+        for (position, value) in values.iter().enumerate() {
+            let is_resource = promises.clauses.iter().any(|clause| match clause {
+                Clause::Uses(_, pointer) | Clause::Frees(_, pointer, _) => {
+                    pointer.operand.parameter() == Parameter(position)
+                }
+                _ => false,
+            });
+            if !is_resource && !promises.is_pure {
+                c_libc::may_keep(&mut out, &description, position, value);
+            }
+        }
+    }
+
+    /// Blocks counterexamples at a call of an installed library that has been given writable memory
+    /// before. Proofs assume that the library has not kept the address, but it may have.
+    fn may_use_earlier_arguments(&mut self, call: &Call<'_, 'a>, values: &[Val]) {
+        if !self.is_evaluated() {
+            return;
+        }
+        let var = self.state_of("(memory is lent)", vec![cfa::IntTy::INT], call.range)[0];
+        let is_lent = self.exprs.var(var, cfa::IntTy::INT);
+        self.when(is_lent, call.range, |lower| {
+            let what = format!("whether '{}' writes to the arguments of earlier calls", call.name);
+            c_libc::over_approximate(&mut lower.library_call(call).0, &what);
+        });
+        let is_writable = |(position, value): (usize, &Val)| match value {
+            Val::Int(pointer, Type::Pointer(pointee)) => {
+                let may_lead_further = matches!(**pointee, Type::Record(_) | Type::Pointer(_));
+                self.exprs.as_const(*pointer).is_none()
+                    && !self.model.is_opaque(pointee)
+                    && (may_lead_further || !self.only_reads(call, Parameter(position)))
+            }
+            _ => matches!(value, Val::Aggregate(_, Type::Record(_))),
+        };
+        if values.iter().enumerate().any(is_writable) {
+            let value = self.exprs.constant(cfa::IntTy::INT, 1);
+            self.emit(Op::Assign { var, value }, call.range);
+        }
     }
 
     /// Emits an unsupported call. It may end the process, and at any time call the functions that it

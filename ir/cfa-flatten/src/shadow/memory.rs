@@ -58,6 +58,7 @@ impl Instrumenter {
             Check::Disjoint { pointers, bytes } => self.guard_overlap(at, pointers, bytes),
             Check::Freeable(pointer) => self.guard_free(at, pointer),
             Check::Stream(pointer) => self.guard_stream(at, pointer),
+            Check::Passable(pointer) => self.guard_argument(at, pointer),
             Check::SameObject(pointers) => self.guard_relation(at, pointers),
             Check::NoWrap(pointer) => self.guard_wraparound(at, pointer),
             Check::InBounds(pointer) => self.guard_arithmetic(at, pointer),
@@ -176,6 +177,25 @@ impl Instrumenter {
             let read_only = self.has_tag(access, Tag::ReadOnly);
             let cond = self.module.exprs.or(constant, read_only);
             self.fail_if(access, cond, Fault::WriteToConstant);
+        }
+    }
+
+    /// Adds the guards for a `pointer` that is given to code which is not analysed.
+    fn guard_argument(&mut self, at: usize, pointer: ExprId) {
+        if self.pointer(pointer).objects().next().is_none() {
+            return;
+        }
+        let zero = self.module.word(0);
+        let access = self.access(at, self.span(at), pointer, zero);
+        self.fail_if_dead(&access, &RELEASABLE, Tag::Freed, Fault::UseAfterFree);
+        self.fail_if_dead(&access, &[Tag::Stack], Tag::OutOfScope, Fault::UseAfterScope);
+
+        let (offset, size) = (self.offset(pointer), self.metadata(pointer, Field::Size));
+        if offset != zero {
+            let has_object = self.has_object(pointer);
+            let is_beyond = self.module.exprs.cmp(CmpOp::Lt, size, offset);
+            let cond = self.module.exprs.and(has_object, is_beyond);
+            self.guard_if_possible(at, Fault::UncheckedCall, cond, Operands::None);
         }
     }
 

@@ -36,7 +36,13 @@ impl Instrumenter {
 
     /// Inserts a guard for `fault` before the edge `at`, unless the fault's condition `cond` is
     /// constantly false.
-    fn guard_if_possible(&mut self, at: usize, fault: Fault, cond: ExprId, operands: Operands) {
+    pub(super) fn guard_if_possible(
+        &mut self,
+        at: usize,
+        fault: Fault,
+        cond: ExprId,
+        operands: Operands,
+    ) {
         if self.module.exprs.as_const(cond) != Some(0) {
             self.guard(at, self.span(at), fault, cond, operands);
         }

@@ -122,7 +122,7 @@ impl Compiler<'_> {
             unreachable!("only called for allocations")
         };
         let size = self.value(*size)?;
-        self.emit(Instr::Alloc(self.registers.var(*var), size, *kind == AllocKind::Heap));
+        self.emit(Instr::Alloc(self.registers.var(*var), size, *kind));
         if *kind == AllocKind::Arguments {
             let pointer = RegTy::of(self.program.var(*var).ty);
             self.emit(Instr::Arguments(pointer, self.registers.var(*var), size));
