@@ -1,9 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Confirms a counterexample by executing it: the program and its harness are compiled with the
-//! target's C compiler and run, for another processor under qemu-user. A run-time error counts only if a sanitizer reports its kind.
+//! target's C compiler and run, for another processor under qemu-user. A run-time error counts only if a sanitizer reports its kind
+//! at its place.
 //!
 //! A possible violation is settled in the same way. The harness gives it its inputs, but the unmodelled
 //! values come from the real library, so the run may fail elsewhere: its place must agree too.
+
+mod place;
+mod toolchain;
 
 use std::fs;
 use std::os::unix::fs::PermissionsExt;
@@ -12,10 +16,10 @@ use std::process::{Command, ExitStatus, Stdio};
 use std::thread;
 use std::time::{Duration, Instant};
 
-use c_build::{Unit, first_error, is_clang, is_installed};
+use c_build::{Unit, first_error, is_installed};
 use c_sema::substitution::Decisions;
 use cfa::ir::Linkage;
-use cfa::{Architecture, Fault, MachineModel, NodeId, Program, Property};
+use cfa::{Architecture, Fault, MachineModel, NodeId, Program};
 use cpa_core::interleaving::Interleaving;
 use cpa_core::{Check, CheckKind, Counterexample, Verdict};
 use report::harness::{EXHAUSTED, Harness, LABEL_REACHED, Purpose, REACHED, ZERO_LOCALS};
@@ -23,6 +27,8 @@ use report::{baton, sanitizers};
 use rustix::process::{Pid, Resource, Rlimit, prlimit};
 use verifier::PossibleViolation;
 
+pub(crate) use self::place::ExpectedPlace;
+pub(crate) use self::toolchain::Toolchain;
 use crate::input::Input;
 use crate::results::Results;
 
@@ -36,20 +42,37 @@ const HANG: Duration = Duration::from_secs(2);
 const FIRST_LOOK: Duration = Duration::from_millis(50);
 /// The largest file that the compiler or the compiled program may write, in bytes.
 const MAX_FILE_SIZE: u64 = 256 << 20;
+/// How the name of each [`WorkDir`] begins.
+const WORK_DIR_PREFIX: &str = "cpa-verify-confirm-";
 /// A minimal runtime for bare-metal targets, and for hosts without a 32-bit C library.
 const FREESTANDING: &str = include_str!("freestanding.c");
 
-/// Reproduces `counterexample` by compiling and running the program with the test `harness`.
+/// Reproduces `counterexample`, which fails a check at `place`, by compiling and running the
+/// program with the test `harness`.
 /// Returns a description of the observed failure, or an error that says why none was observed.
 pub(crate) fn confirm(
     program: &Program,
     input: &Input,
     substituted: &Decisions,
     counterexample: &Counterexample,
+    place: &ExpectedPlace<'_>,
     harness: &Harness,
 ) -> Result<String, String> {
-    execute(program, input, substituted, counterexample, harness, Purpose::Reproduce)?
-        .failure(harness)
+    let is_reported = |messages: &str| {
+        harness
+            .fault
+            .is_some_and(|fault| sanitizers::report(fault, &place.reports(messages)).is_ok())
+    };
+    let run = execute(program, input, substituted, counterexample, harness, &is_reported)?;
+    if harness.fault.is_none() || is_hang(harness) {
+        return run.failure(harness);
+    }
+    if !is_reported(&run.messages)
+        && let Some(why) = place.mismatch(&run.messages)
+    {
+        return Err(why + &caveat(harness));
+    }
+    NativeRun { messages: place.reports(&run.messages), ..run }.failure(harness)
 }
 
 /// Tries to turn a possible violation of `check` into a real one, by running the compiled program
@@ -69,7 +92,8 @@ pub(crate) fn settle(
         return Err("the library of the target does not run on this machine".into());
     }
     let harness = report::harness::harness(program, property, &possible.run, Purpose::Settle);
-    let mut run = execute(program, input, substituted, &possible.run, &harness, Purpose::Settle)?;
+    let has_whole_report = |messages: &str| messages.contains("\nSUMMARY: ");
+    let mut run = execute(program, input, substituted, &possible.run, &harness, &has_whole_report)?;
     run.messages.truncate(sanitizers::first_report(&run.messages).len());
     let observed = run.failure(&harness)?;
     if harness.fault.is_none() && run.messages.contains(sanitizers::UNDEFINED) {
@@ -114,14 +138,14 @@ struct NativeRun {
     how: String,
 }
 
-/// Compiles and runs the program with the harness.
+/// Compiles and runs the program with the harness, until its standard error `is_enough`.
 fn execute(
     program: &Program,
     input: &Input,
     substituted: &Decisions,
     counterexample: &Counterexample,
     harness: &Harness,
-    purpose: Purpose,
+    is_enough: &dyn Fn(&str) -> bool,
 ) -> Result<NativeRun, String> {
     if let Some(obstacle) = report::external::obstacle(program, counterexample) {
         return Err(obstacle);
@@ -130,7 +154,7 @@ fn execute(
     let executable = folder.path().join("run");
     let build = |gated| {
         let end = counterexample.end(program);
-        let sources = sources(program, substituted, &input.property, end, gated, harness, &folder)?;
+        let sources = sources(program, substituted, input, end, gated, harness, &folder)?;
         compile(&input.units, program.machine, harness, &sources, &folder, &executable)
     };
     // A substitution moves the text that the gates are known by, and one for a bit-field does not compile.
@@ -151,15 +175,24 @@ fn execute(
     }
     command.current_dir(&folder.0);
     command.args((0..harness.arguments).map(|_| "")).env("MALLOC_PERTURB_", "255");
-    let symbolize = u8::from(purpose == Purpose::Settle);
     command
-        .env("ASAN_OPTIONS", format!("symbolize={symbolize}"))
-        .env("TSAN_OPTIONS", "halt_on_error=1:report_thread_leaks=0:detect_deadlocks=0")
+        .env_remove("ASAN_OPTIONS")
+        .env_remove("MSAN_OPTIONS")
+        .env("TSAN_OPTIONS", "report_thread_leaks=0:detect_deadlocks=0")
         .env_remove("UBSAN_OPTIONS")
         .env_remove("LSAN_OPTIONS");
     let limit = if is_hang(harness) { HANG } else { LIMIT };
-    let (status, messages) = run(command, &folder, limit)?;
+    let (status, messages) = run_until(command, Stdio::null(), &folder, limit, is_enough)?;
     Ok(NativeRun { status, messages, how })
+}
+
+/// The end of a sentence that says why a run of the harness may differ from its counterexample.
+fn caveat(harness: &Harness) -> String {
+    harness.caveats.first().map(|caveat| format!("; {caveat}")).unwrap_or_default()
+}
+
+fn toolchain(units: &[Unit], harness: &Harness) -> Result<Toolchain, String> {
+    Toolchain::new(&units[0], harness.fault.and_then(sanitizers::clang_only))
 }
 
 fn is_hang(harness: &Harness) -> bool {
@@ -171,8 +204,6 @@ impl NativeRun {
     /// what the run did instead.
     fn failure(&self, harness: &Harness) -> Result<String, String> {
         let Self { status, messages, how } = self;
-        let caveat =
-            || harness.caveats.first().map(|caveat| format!("; {caveat}")).unwrap_or_default();
         let ending = match status.map(|status| status.code()) {
             Some(Some(REACHED)) if harness.fault.is_none() => {
                 return Ok(format!("the program reaches the error ({how})"));
@@ -193,7 +224,7 @@ impl NativeRun {
             }
             None => format!("the compiled program {ending}"),
         };
-        Err(why + &caveat())
+        Err(why + &caveat(harness))
     }
 }
 
@@ -247,7 +278,7 @@ impl WorkDir {
     pub(crate) fn new() -> Result<Self, String> {
         let private = fs::Permissions::from_mode(0o700);
         let folder =
-            tempfile::Builder::new().prefix("cpa-verify-confirm-").permissions(private).tempdir();
+            tempfile::Builder::new().prefix(WORK_DIR_PREFIX).permissions(private).tempdir();
         folder.map(WorkDir).map_err(|error| format!("cannot create a temporary directory: {error}"))
     }
 
@@ -269,7 +300,7 @@ impl WorkDir {
 fn sources(
     program: &Program,
     substituted: &Decisions,
-    property: &Property,
+    input: &Input,
     end: NodeId,
     gated: Option<&Interleaving>,
     harness: &Harness,
@@ -277,7 +308,8 @@ fn sources(
 ) -> Result<Vec<PathBuf>, String> {
     let at =
         |name: &str| program.labels.iter().any(|(label, node)| &**label == name && *node == end);
-    let label = property.labels.iter().find(|name| at(name));
+    let toolchain = toolchain(&input.units, harness)?;
+    let label = input.property.labels.iter().find(|name| at(name));
     let printed = substituted
         .print(&program.checked.sources, &program.options)
         .map_err(|error| error.to_string())?;
@@ -289,7 +321,7 @@ fn sources(
         if let Some(label) = label {
             text = with_visible_label(&text, label);
         }
-        let mut text = format!("#line 1 {name:?}\n{}", text.trim_start_matches('\u{feff}'));
+        let mut text = toolchain.source(&name, &text);
         let entry = program.func(program.main);
         if entry.linkage == Linkage::Internal && entry.span.file as usize == number {
             text += &format!("\n__asm__(\".globl {}\");\n", entry.name);
@@ -340,17 +372,8 @@ fn compile(
             "sanitizers do not run under qemu-user, so only assertions can be confirmed".into()
         );
     }
-    let mut compiler = units[0].compiler.executable()?;
-    if let Some(flag) = harness.fault.and_then(sanitizers::clang_only)
-        && !is_clang(compiler)
-    {
-        if !is_installed("clang") {
-            return Err(format!(
-                "no sanitizer of {compiler} covers this kind; it needs clang {flag}"
-            ));
-        }
-        compiler = "clang";
-    }
+    let toolchain = toolchain(units, harness)?;
+    let compiler = toolchain.compiler.as_str();
     let zeros = (harness.fault != Some(Fault::UninitializedRead)).then_some(ZERO_LOCALS);
     // Not all compilers can zero-initialise automatic variables.
     let attempt = |extra: &[&str], files: &[PathBuf]| {

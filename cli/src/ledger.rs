@@ -488,15 +488,34 @@ impl Ledger {
         let (program, mut lines) = (self.loaded.program(), BTreeMap::<_, bool>::new());
         let sources = SourceMap::new(&program.checked);
         let feasible = self.reachable.as_ref().map(|reachable| reachable.in_program(program));
+        let mut functions = BTreeMap::<_, bool>::new();
         for edge in program.edge_ids() {
             let span = program.edge(edge).span;
-            if program.is_users(span) && sources.function_at(span).is_some() {
+            if program.is_users(span)
+                && let Some(func) = sources.function_at(span)
+            {
                 let at = program.location(span);
-                *lines.entry((at.file, at.line)).or_default() |=
+                let may_be_reached =
                     feasible.as_ref().is_none_or(|feasible| feasible.contains(edge));
+                *lines.entry((at.file, at.line)).or_default() |= may_be_reached;
+                *functions.entry(func).or_default() |= may_be_reached;
             }
         }
-        let covered = |((file, line), may_be_reached)| CoveredLine { file, line, may_be_reached };
+        let mut names = BTreeMap::<_, Vec<String>>::new();
+        for (func, may_be_reached) in functions {
+            let function = program.checked.func(func);
+            if let Some(span) =
+                report::lcov::name_span(&program.checked, &function.name, function.span)
+            {
+                let at = program.location(span);
+                *lines.entry((at.file.clone(), at.line)).or_default() |= may_be_reached;
+                names.entry((at.file, at.line)).or_default().push(function.name.to_string());
+            }
+        }
+        let covered = |(place, may_be_reached): ((String, u32), bool)| {
+            let functions = names.remove(&place).unwrap_or_default();
+            CoveredLine { file: place.0, line: place.1, may_be_reached, functions }
+        };
         lines.into_iter().map(covered).collect()
     }
 

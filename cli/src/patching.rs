@@ -16,7 +16,7 @@ use std::thread;
 use std::time::Duration;
 
 use cfa::encoding::encode;
-use cfa::{Category, Program, Source};
+use cfa::{Program, Source};
 use cfa_c::LoadError;
 use clap::Parser;
 use cli_docs::SelfDescription;
@@ -44,7 +44,7 @@ use crate::{Failure, limits};
 /// (invariants from k-induction) over-approximate the loop, as does m (memory), for pointers and arrays;
 /// c (constant extrapolation) and p (phase
 /// extrapolation) are exact. If an emitted program passes the selected checks, so does the
-/// original; without --checks or --spec, these are only the assertions. Files without
+/// original; without --checks or --spec, these are the defaults of cpa-verify. Files without
 /// `main` are a library, whose functions may be called with any arguments. Exit codes: 0, 1
 /// for invalid arguments or input, 2 if no abstraction leads to a proof or the time limit is
 /// reached before the output is complete.
@@ -302,35 +302,8 @@ impl<'a> Job<'a> {
             Err(format!("--loops {missing}: no loop statement begins there"))?;
         }
         print(&format!("Target: {}", self.program.machine.properties().join(", ")))?;
-        let checks = match args.input.spec {
-            Some(_) => self.input.property.name().to_string(),
-            None => {
-                Vec::from_iter(self.input.categories.iter().map(ToString::to_string)).join(", ")
-            }
-        };
-        print(&format!("Abstractions are valid for these checks only: {checks}"))?;
-        // Summaries do not rely on the front end's model of undefined functions, unless asked to.
-        let skip = self.input.options.undefined_functions == cfa::UndefinedFunctions::Skip;
-        let is_about_undefined = |text: &str| {
-            self.program.checked.undefined.iter().any(|name| text.starts_with(&format!("'{name}'")))
-        };
-        for assumption in
-            self.program.assumptions.iter().filter(|text| skip || !is_about_undefined(text))
-        {
-            print(&format!("Assumed: {assumption}"))?;
-        }
-        if !skip && !self.program.checked.undefined.is_empty() {
-            print(
-                "Assumed: a function without a body starts no thread and installs no handler, unless \
-                 it is given the address of a function",
-            )?;
-        }
-        if self.loops.has_missing_code() {
-            print("Assumed: missing code gives no function such as memcpy a state of its own")?;
-        }
-        if args.trust_invariants {
-            print("Assumed: the invariants that cpa-loopabs has proved (--trust-invariants)")?;
-        }
+        print(&format!("Abstractions are valid for these checks only: {}", self.checks()))?;
+        self.assumptions().iter().try_for_each(|line| print(line))?;
         self.input.notes().iter().try_for_each(|note| print(&format!("Note: {note}")))?;
         if !args.quiet {
             for report in &reports {
@@ -357,12 +330,8 @@ impl<'a> Job<'a> {
         if args.annotate.is_some() && wanted != [Strategy::Memory] {
             Err("--annotate: only strategy m has contracts".to_owned())?;
         }
-        let mut selection = args.input.clone();
-        if selection.checks.is_empty() {
-            selection.checks.push([Category::Assertions].into());
-        }
         let mut input =
-            Input::read(&args.programs, &selection, &config, input::Purpose::Rewriting, None)?;
+            Input::read(&args.programs, &args.input, &config, input::Purpose::Rewriting, None)?;
         if input.options.firmware != Default::default() {
             Err("loops that devices or handlers affect cannot be abstracted; use cpa-verify"
                 .to_owned())?;
@@ -398,6 +367,60 @@ impl<'a> Job<'a> {
         Ok(Self { args, input, config, clock, wanted, program, originals, loops })
     }
 
+    /// The names of the checks that the abstractions preserve.
+    fn checks(&self) -> String {
+        match self.args.input.spec {
+            Some(_) => self.input.property.name().to_string(),
+            None => {
+                Vec::from_iter(self.input.categories.iter().map(ToString::to_string)).join(", ")
+            }
+        }
+    }
+
+    /// What all abstractions of the program rely on, each as a line that begins with "Assumed".
+    fn assumptions(&self) -> Vec<String> {
+        let undefined = &self.program.checked.undefined;
+        let mut texts = Vec::from_iter(self.program.assumptions.iter().map(|text| &**text));
+        // Summaries do not rely on the front end's model of undefined functions, unless asked to.
+        let skips = self.input.options.undefined_functions == cfa::UndefinedFunctions::Skip;
+        if !skips && !undefined.is_empty() {
+            texts.retain(|text| {
+                !undefined.iter().any(|name| text.starts_with(&format!("'{name}'")))
+            });
+            texts.push(
+                "a function without a body starts no thread and installs no handler, unless it is \
+                 given the address of a function",
+            );
+        }
+        if self.loops.has_missing_code() {
+            texts.push("missing code gives no function such as memcpy a state of its own");
+        }
+        if self.args.trust_invariants {
+            texts.push("the invariants that cpa-loopabs has proved (--trust-invariants)");
+        }
+        texts.iter().map(|text| format!("Assumed: {text}")).collect()
+    }
+
+    /// The paragraphs in which an emitted file says what it preserves.
+    fn description(&self) -> Vec<String> {
+        if self.args.annotate.is_some() {
+            return vec![
+                "cpa-loopabs has added contracts to this file, and has changed no code.".to_owned(),
+                format!("They are guesses for a proof of these checks: {}.", self.checks()),
+            ];
+        }
+        let mut paragraphs = vec![
+            "cpa-loopabs has abstracted the loops of this file.".to_owned(),
+            format!("Preserved checks: {}.", self.checks()),
+            "If this program passes all of them, so does the original, with the same macros and \
+             headers. Nothing follows for other checks or for termination, and a violation here \
+             need not be one of the original."
+                .to_owned(),
+        ];
+        paragraphs.extend(self.assumptions());
+        paragraphs
+    }
+
     fn is_wanted(&self, report: &Report) -> bool {
         if self.args.loops.is_empty() {
             return report.repeats;
@@ -413,10 +436,12 @@ impl<'a> Job<'a> {
         chosen: &BTreeMap<usize, Strategy>,
         to: Destination<'_>,
     ) -> Result<Emitted, String> {
+        let description = self.description();
         let emitter = Emitter::new(&self.program, loops, file, |site| {
             chosen.get(&site).copied().unwrap_or(Strategy::Base)
         })
-        .checked_by(&self.input.property);
+        .checked_by(&self.input.property)
+        .described_by(&description);
         let unit = Unit {
             source: &self.program.checked.sources[file],
             original: &self.originals[file],

@@ -22,7 +22,7 @@ use report::{graphml, harness};
 use verifier::{Config, SearchReport};
 
 use crate::args::{Args, WitnessFormat};
-use crate::confirm::{build_notes, confirm, settle};
+use crate::confirm::{ExpectedPlace, build_notes, confirm, settle};
 use crate::entry::{Caller, FuzzInput};
 use crate::explain::explain;
 use crate::input::Input;
@@ -267,10 +267,13 @@ impl Results<'_> {
             self.confirm_test_cases(summary);
         }
         let violations = summary.checks.iter_mut().filter_map(|check| match &mut check.status {
-            Status::Violated(violation) => Some((violation, self.ledger.counterexample(check.id)?)),
+            Status::Violated(violation) => {
+                let operation = self.ledger.checks.iter().find(|it| it.id == check.id)?.span;
+                Some((violation, operation, self.ledger.counterexample(check.id)?))
+            }
             _ => None,
         });
-        for (number, (violation, run)) in (1..).zip(violations) {
+        for (number, (violation, operation, run)) in (1..).zip(violations) {
             let (program, is_replayed) = (self.program(), self.is_replayed(run));
             let purpose = if is_replayed { Purpose::Reproduce } else { Purpose::Settle };
             let mut harness = harness::harness(program, property, run, purpose);
@@ -281,8 +284,10 @@ impl Results<'_> {
                 None => {}
             }
             if args.confirm && is_replayed {
+                let place = ExpectedPlace::new(self.checked, harness.fault, operation)
+                    .with_allocation(self.checked, violation);
                 violation.confirmation = Some(match self.limits.has_time(Duration::ZERO) {
-                    true => confirm(program, self.input, self.substituted, run, &harness),
+                    true => confirm(program, self.input, self.substituted, run, &place, &harness),
                     false => Err(Stop::Timeout.to_string()),
                 });
             }

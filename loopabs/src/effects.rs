@@ -279,13 +279,10 @@ impl<'p> Facts<'p> {
             };
             return Some(Asynchronous { cause, is_signal: false });
         }
-        self.taken_functions().next()?;
+        if cfa_analysis::taken_functions(&self.program.checked.module).is_empty() {
+            return None;
+        }
         installer.map(|(name, ..)| Asynchronous { cause: format!("'{name}'"), is_signal: true })
-    }
-
-    /// The names of the functions whose addresses are taken. Only these are objects, of size 0.
-    pub(crate) fn taken_functions(&self) -> impl Iterator<Item = &'p str> {
-        self.program.objects.iter().filter(|object| object.size == 0).map(|object| &*object.name)
     }
 
     /// Marks calls of the C library as having unknown effects if code outside the CFA may observe

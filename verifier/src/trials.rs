@@ -91,7 +91,7 @@ pub fn covered_by_test_cases(cx: &Cx, plan: &Plan) -> BTreeSet<Span> {
         campaign.take_findings();
         campaign.fuzz(&cx.share(PATIENCE));
     }
-    let coverage = campaign.report().coverage.into_iter();
+    let coverage = campaign.report().coverage.into_iter().flat_map(|function| function.operations);
     coverage.filter(|&(_, is_covered)| is_covered).map(|(span, _)| span).collect()
 }
 

@@ -21,6 +21,7 @@ mod licences;
 mod linking;
 mod manifests;
 mod random_tests;
+mod readers;
 mod results;
 mod sources;
 mod system;
@@ -44,6 +45,9 @@ const USAGE: &str = "usage: cargo xtask tidy           check the rules of docs/A
                                   and collect the results on one page
        cargo xtask random-tests [FACTOR]
                                   run the random tests at full length, or FACTOR times as long
+       cargo xtask readers [--bin-dir DIR] [abstractions|contracts|coverage]...
+                                  install CBMC, ESBMC, Frama-C and lcov, and give them
+                                  the files that our tools write
        cargo xtask fuzz-link VERIFIER N [FIRST]
                                   compare symbol resolution with gcc and ld on N random
                                   programs of several files; VERIFIER is a cpa-verify binary
@@ -110,6 +114,12 @@ fn main() -> ExitCode {
         ["random-tests"] => random_tests::run(&root(), 1),
         ["random-tests", factor] => {
             number(factor).and_then(|factor| random_tests::run(&root(), factor))
+        }
+        ["readers", "--bin-dir", dir, ref parts @ ..] => {
+            readers::run(&root(), Path::new(dir), parts)
+        }
+        ["readers", ref parts @ ..] => {
+            execute::built(&root(), "", false).and_then(|dir| readers::run(&root(), &dir, parts))
         }
         ["tidy"] => tidy(&root()),
         ["dist"] => dist::build(&root()),

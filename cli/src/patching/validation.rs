@@ -12,12 +12,6 @@ use loopabs::{Emitter, same_tokens};
 
 use crate::input::Input;
 
-/// A warning about `__VERIFIER_nondet_memory`: CBMC would prove the emitted program as if its loops
-/// wrote no memory.
-const NONDET_MEMORY_NOTE: &str = "it calls __VERIFIER_nondet_memory, which CBMC 6.6 silently skips; \
-    give CBMC a second file with `void __VERIFIER_nondet_memory(void *p, __CPROVER_size_t n) \
-    { __CPROVER_havoc_object(p); }`";
-
 /// Where an emitted text will be compiled.
 #[derive(Clone, Copy)]
 pub(super) enum Destination<'a> {
@@ -67,11 +61,7 @@ impl Unit<'_> {
                 line.split_once("error: ").map_or(&*line, |(_, rest)| rest).to_owned()
             })
         };
-        let mut notes =
-            Vec::from_iter(emitter.assumptions().iter().map(|it| format!("Assumed: {it}")));
-        if emitter.uses_nondet_memory() {
-            notes.push(NONDET_MEMORY_NOTE.to_owned());
-        }
+        let mut notes = emitter.notes();
         if !emitter.keeps_loops()
             && let Err(error) = compiler(Mode::CheckSyntax, &preprocessed)
         {
@@ -83,7 +73,7 @@ impl Unit<'_> {
             }
         }
         if self.source.text == self.original {
-            return Ok(Emitted { text: preprocessed.clone(), preprocessed, notes });
+            return Ok(Emitted { text: emitter.preprocessed_with_header(), preprocessed, notes });
         }
         let is_valid = |text: &String| {
             let Ok(read) = compiler(Mode::Preprocess, text) else { return false };
@@ -100,7 +90,7 @@ impl Unit<'_> {
             Some(text) => text,
             None if matches!(to, Destination::File(_)) && is_valid(&preprocessed) => {
                 notes.push(format!("written in preprocessed form, because {obstacle}"));
-                preprocessed.clone()
+                emitter.preprocessed_with_header()
             }
             None => return Err(obstacle.to_owned()),
         };

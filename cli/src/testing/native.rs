@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Runs a test case on a build of the program with AddressSanitizer and UndefinedBehaviorSanitizer.
+//! Runs a test case on a build of the program with AddressSanitizer and UndefinedBehaviorSanitizer,
+//! or with the sanitizer of clang that its fault needs.
 //!
 //! The build has no harness and uses the real C library. A test case may name any path, so Landlock confines the
 //! process: it can change only its temporary folder, and has no TCP connections.
@@ -7,14 +8,14 @@
 use std::ffi::{OsStr, OsString};
 use std::fs::File;
 use std::os::unix::ffi::OsStrExt;
-use std::os::unix::process::{CommandExt, ExitStatusExt};
+use std::os::unix::process::CommandExt;
 use std::path::{Path, PathBuf};
 use std::process::{Command, ExitStatus};
 use std::time::Duration;
 
 use algo_campaign::Finding;
 use c_build::first_error;
-use cfa::{CheckedModule, Fault, Span};
+use cfa::{CheckedModule, Fault};
 use cfa_vm::{Failure, FailureKind};
 use concrete_libc::FailureShim;
 use landlock::{
@@ -24,7 +25,7 @@ use landlock::{
 use report::sanitizers;
 use test_case::{EntryKind, INPUT_FILE, TestCase, WORKING_DIRECTORY};
 
-use crate::confirm::{LIMIT, WorkDir, run, run_until};
+use crate::confirm::{ExpectedPlace, LIMIT, Toolchain, WorkDir, run, run_until};
 use crate::entry::{Caller, MARKER};
 use crate::results::Results;
 
@@ -34,14 +35,20 @@ const RUNTIME: &str = include_str!("runtime.c");
 /// The compiler flags of a sanitizer build. Without optimisation and builtins, the program makes
 /// exactly the calls in its source. Older sanitizer runtimes collide with position-independent
 /// executables under wide address randomisation.
-const FLAGS: &str = "-w -O0 -g -fno-builtin -fno-pie \
-    -fsanitize=address,undefined,float-cast-overflow,pointer-compare,pointer-subtract";
+const FLAGS: &str = "-w -O0 -g -fno-builtin -fno-pie";
+/// The sanitizers that both gcc and clang have.
+const SANITIZERS: &str =
+    "-fsanitize=address,undefined,float-cast-overflow,pointer-compare,pointer-subtract";
 /// The compiler flag that fills automatic variables with the same pattern as the interpreter. Not
 /// all compilers have this flag.
 const FILL_VARIABLES: &str = "-ftrivial-auto-var-init=pattern";
 /// The linker flags of a sanitizer build. Undefined symbols are allowed, since a test case calls
 /// only functions that the simulated C library has.
 const LINKER_FLAGS: &str = "-no-pie -lm -Wl,--unresolved-symbols=ignore-all";
+/// Makes AddressSanitizer check pairs of pointers. It also reports some valid pairs, so it must go on.
+const DETECT_PAIRS: &[u8] = b"ASAN_OPTIONS=detect_invalid_pointer_pairs=2:halt_on_error=0";
+/// Makes AddressSanitizer report where the program aborts.
+const REPORT_ABORT: &[u8] = b"ASAN_OPTIONS=handle_abort=2";
 /// The wall-time limit of a native run. The interpreter has taken at most about as long for the
 /// same test case.
 const RUN_LIMIT: Duration = Duration::from_secs(5);
@@ -54,30 +61,53 @@ const READABLE: [&str; 8] =
 /// and runs them to reproduce failing test cases.
 pub(super) struct SanitizerBuild {
     folder: WorkDir,
-    compiler: String,
+    toolchain: Toolchain,
+    /// The options that select the sanitizers.
+    sanitizers: Vec<&'static str>,
     objects: Vec<PathBuf>,
 }
 
+/// The fault of a finding; `None` for an assertion.
+fn fault_of(finding: &Finding) -> Option<Fault> {
+    match finding.failure.kind {
+        FailureKind::Fault(fault) => Some(fault),
+        FailureKind::Assertion => None,
+    }
+}
+
+/// The option for the sanitizer of clang that a finding needs, if the usual ones do not report it.
+pub(super) fn special_sanitizer(finding: &Finding) -> Option<&'static str> {
+    fault_of(finding).and_then(sanitizers::clang_only)
+}
+
 impl SanitizerBuild {
-    /// Compiles the preprocessed units, with the user's substitutions.
-    pub(super) fn new(results: &Results<'_>) -> Result<Self, String> {
+    /// Compiles the preprocessed units, with the user's substitutions and a [`special_sanitizer`].
+    pub(super) fn new(
+        results: &Results<'_>,
+        special: Option<&'static str>,
+    ) -> Result<Self, String> {
         let Results { checked, input, substituted, caller, .. } = *results;
         if std::env::consts::ARCH != "x86_64" {
             return Err("this machine does not run programs for x86-64".into());
         }
-        let compiler = input.units[0].compiler.executable()?.to_owned();
-        let mut build = Self { folder: WorkDir::new()?, compiler, objects: Vec::new() };
+        let toolchain = Toolchain::new(&input.units[0], special)?;
+        let sanitizers = match special {
+            Some(sanitizers::MEMORY) => vec![sanitizers::MEMORY, sanitizers::RECOVER_MEMORY],
+            Some(special) => vec![SANITIZERS, special],
+            None => vec![SANITIZERS],
+        };
+        let mut build =
+            Self { folder: WorkDir::new()?, toolchain, sanitizers, objects: Vec::new() };
         let printed = substituted
             .print(&checked.sources, &checked.options)
             .map_err(|error| error.to_string())?;
         for (source, unit) in printed.iter().zip(&input.units) {
-            let text =
-                source.text.split(MARKER).next().unwrap_or_default().trim_start_matches('\u{feff}');
+            let text = source.text.split(MARKER).next().unwrap_or_default();
             let mut flags = unit.compiler.flags();
             flags.extend(unit.compiler.wrapv.then(|| "-fwrapv".into()));
             // The project's own driver of a fuzz target gives way to the driver of the runtime.
             flags.extend((caller == Caller::Fuzzer).then(|| "-Dmain=__cpa_unused_main".into()));
-            build.add(&format!("#line 1 {:?}\n{text}", source.name), flags)?;
+            build.add(&build.toolchain.source(&source.name, text), flags)?;
         }
         build.add(
             RUNTIME,
@@ -90,20 +120,24 @@ impl SanitizerBuild {
         let source = self.folder.file(&format!("unit{}.c", self.objects.len()), text)?;
         let object = source.with_extension("o");
         let mut arguments = Vec::from_iter(flags.into_iter().map(OsString::from));
-        arguments.extend(["-c".into(), source.into(), FILL_VARIABLES.into()]);
-        self.invoke(&arguments, &object)
-            .or_else(|_| self.invoke(&arguments[..arguments.len() - 1], &object))?;
+        arguments.extend(["-c".into(), source.into()]);
+        // For MemorySanitizer, a filled variable would be initialised.
+        let may_fill = !self.sanitizers.contains(&sanitizers::MEMORY);
+        let with_filling = [&arguments[..], &[FILL_VARIABLES.into()]].concat();
+        if !may_fill || self.invoke(&with_filling, &object).is_err() {
+            self.invoke(&arguments, &object)?;
+        }
         self.objects.push(object);
         Ok(())
     }
 
     fn invoke(&self, arguments: &[OsString], output: &Path) -> Result<(), String> {
-        let mut command = Command::new(&self.compiler);
-        command.args(FLAGS.split(' ')).arg("-o").arg(output).args(arguments);
+        let mut command = Command::new(&self.toolchain.compiler);
+        command.args(FLAGS.split(' ')).args(&self.sanitizers).arg("-o").arg(output).args(arguments);
         let (status, messages) = run(command, &self.folder, LIMIT)?;
         match status {
             Some(status) if status.success() => Ok(()),
-            _ => Err(format!("{}: {}", self.compiler, first_error(&messages))),
+            _ => Err(format!("{}: {}", self.toolchain.compiler, first_error(&messages))),
         }
     }
 
@@ -135,58 +169,53 @@ impl SanitizerBuild {
         checked: &CheckedModule,
         finding: &Finding,
     ) -> Result<String, String> {
-        let Failure { kind, span, is_survived, .. } = finding.failure;
-        let report = |messages: &str| {
-            let FailureKind::Fault(fault) = kind else { return Err(None) };
-            let messages = without_other_places(messages, checked, span);
-            // The run has had no such fault before, so whatever stops it is this one.
+        let Failure { span, is_survived, .. } = finding.failure;
+        let fault = fault_of(finding);
+        let place = ExpectedPlace::new(checked, fault, span);
+        let observed = |messages: &str| {
+            let messages = place.reports(messages);
             let stop =
                 sanitizers::reports(&messages).find(|text| text.starts_with("AddressSanitizer"));
-            stop.filter(|_| !is_survived).map_or_else(|| sanitizers::report(fault, &messages), Ok)
+            let report = match (fault, stop) {
+                (None, stop) => {
+                    return stop
+                        .filter(|text| text == sanitizers::ABORT)
+                        .map(|_| "aborts".to_owned());
+                }
+                // What an invalid access hits, and so the name of its report, depends on the layout.
+                (Some(_), Some(stop)) if !is_survived => stop,
+                (Some(fault), _) => sanitizers::report(fault, &messages).ok()?,
+            };
+            Some(format!("triggers {report}"))
         };
         let mut case = finding.case.clone();
-        // AddressSanitizer ends the run at the first such pair, wherever that is.
-        let is_pair =
-            |failure: &Failure| failure.kind == FailureKind::Fault(Fault::UnrelatedPointers);
-        if is_pair(&finding.failure) && !finding.earlier_failure.as_ref().is_some_and(is_pair) {
-            case.environment.push(b"ASAN_OPTIONS=detect_invalid_pointer_pairs=2"[..].into());
+        match fault {
+            Some(Fault::UnrelatedPointers) => case.environment.push(DETECT_PAIRS.into()),
+            Some(_) => {}
+            None => case.environment.push(REPORT_ABORT.into()),
         }
         let (status, messages) =
-            run_confined(&self.link(&case)?, &case, &|messages| report(messages).is_ok())?;
-        let how = format!("{} with sanitizers", self.compiler);
-        let ending = match status.map(|status| (status.code(), status.signal())) {
-            Some((_, Some(libc::SIGABRT))) if kind == FailureKind::Assertion => {
-                return Ok(format!("the program aborts ({how})"));
-            }
-            Some((Some(code), _)) => format!("ends with exit code {code}"),
-            Some((None, _)) => "ends by a signal".into(),
+            run_confined(&self.link(&case)?, &case, &|messages| observed(messages).is_some())?;
+        if let Some(failure) = observed(&messages) {
+            return Ok(format!(
+                "the program {failure} ({} with sanitizers)",
+                self.toolchain.compiler
+            ));
+        }
+        let ending = match status.map(|status| status.code()) {
+            Some(Some(code)) => format!("ends with exit code {code}"),
+            Some(None) => "ends by a signal".into(),
             None => format!("runs longer than {} s", RUN_LIMIT.as_secs()),
         };
-        match report(&messages) {
-            Ok(report) => Ok(format!("the program triggers {report} ({how})")),
-            Err(Some(other)) => Err(format!("the report is of another kind: {other}")),
-            Err(None) if finding.earlier_failure.is_some() => Err(format!(
-                "no sanitizer reports it, and the compiled program {ending}; it follows other \
-                 undefined behaviour, which the compiler may treat differently"
-            )),
-            Err(None) => Err(format!("no sanitizer reports it, and the compiled program {ending}")),
+        let mut why = place.mismatch(&messages).unwrap_or_else(|| {
+            format!("no sanitizer reports it, and the compiled program {ending}")
+        });
+        if finding.earlier_failure.is_some() {
+            why +=
+                "; it follows other undefined behaviour, which the compiler may treat differently";
         }
+        Err(why)
     }
-}
-
-/// Removes from a run's standard error `messages` the UBSan reports that lie outside the source
-/// lines of `operation`.
-fn without_other_places(messages: &str, checked: &CheckedModule, operation: Span) -> String {
-    let [first, last] =
-        [operation, Span { start: operation.end, ..operation }].map(|span| checked.location(span));
-    let is_own = |&(file, line): &(&str, u32)| {
-        Path::new(file).file_name() == Path::new(&first.file).file_name()
-            && (first.line..=last.line).contains(&line)
-    };
-    let is_kept = |line: &&str| {
-        !line.contains(sanitizers::UNDEFINED) || sanitizers::places(line).iter().any(is_own)
-    };
-    Vec::from_iter(messages.lines().filter(is_kept)).join("\n")
 }
 
 /// Runs an executable on a test case in a new folder, until its standard error `is_enough`. Returns its status (`None` on timeout) and its standard error.

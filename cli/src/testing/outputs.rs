@@ -13,12 +13,12 @@ use cfa_vm::Resource;
 use concrete_libc::{Ending, FailureShim};
 use cpa_core::Stop;
 use report::checks::Status;
+use report::lcov::{FileCoverage, name_span};
 use report::runs::{Runs, SampleResult};
-use report::source::SourceMap;
 use report::summary::Summary;
 use test_case::dictionary;
 
-use super::native::SanitizerBuild;
+use super::native::{SanitizerBuild, special_sanitizer};
 use super::{Samples, findings};
 use crate::Failure;
 use crate::entry::{Caller, HARNESS_FILE};
@@ -45,7 +45,7 @@ impl Results<'_> {
         let runs = Runs {
             count: report.runs,
             samples: self.sample_results(samples, report, summary),
-            lines: self.lines(report),
+            files: self.coverage(report),
         };
         let tests = &self.args.tests;
         if let Some(path) = &tests.lcov {
@@ -146,18 +146,31 @@ impl Results<'_> {
         results
     }
 
-    /// The lines of the user's functions at which an operation starts, and whether a run has reached each.
-    fn lines(&self, report: &Report) -> BTreeMap<String, BTreeMap<u32, bool>> {
-        let (sources, mut lines) =
-            (SourceMap::new(self.checked), BTreeMap::<_, BTreeMap<_, _>>::new());
-        for &(span, is_reached) in &report.coverage {
-            if self.checked.is_users(span) && sources.function_at(span).is_some() {
+    /// The coverage of the user's functions. A line has code if an operation starts there, or if it
+    /// has the name of the function.
+    fn coverage(&self, report: &Report) -> BTreeMap<String, FileCoverage> {
+        let mut files = BTreeMap::<String, FileCoverage>::new();
+        for function in report.coverage.iter().filter(|it| self.checked.is_users(it.definition)) {
+            let name = name_span(self.checked, &function.name, function.definition);
+            if let Some(at) = name.map(|span| self.checked.location(span)) {
+                let (file, count) =
+                    (files.entry(at.file).or_default(), usize::from(function.is_entered));
+                *file.functions.entry((at.line, function.name.to_string())).or_default() |= count;
+                *file.lines.entry(at.line).or_default() |= count;
+            }
+            // For lcov, the lines before the name belong to the previous function.
+            let is_after_name = |span: Span| span.start > name.unwrap_or(function.definition).start;
+            for &(span, is_reached) in
+                function.operations.iter().filter(|(span, _)| is_after_name(*span))
+            {
                 let at = self.checked.location(span);
-                *lines.entry(at.file).or_default().entry(at.line).or_default() |= is_reached;
+                // A static variable is initialised even if its function is never called.
+                let count = usize::from(is_reached && function.is_entered);
+                *files.entry(at.file).or_default().lines.entry(at.line).or_default() |= count;
             }
         }
-        lines.retain(|file, _| file != HARNESS_FILE);
-        lines
+        files.remove(HARNESS_FILE);
+        files
     }
 
     /// Warns of each test case that fails a proved check, or that fails where no check is listed.
@@ -212,7 +225,7 @@ impl Results<'_> {
 
     /// Runs the test case of each violation on a build with sanitizers.
     pub(crate) fn confirm_test_cases(&self, summary: &mut Summary) {
-        let (mut build, start) = (None, Instant::now());
+        let (mut builds, start) = (BTreeMap::new(), Instant::now());
         for check in &mut summary.checks {
             let (Some(finding), Status::Violated(violation)) =
                 (self.ledger.campaign.findings.get(&check.id), &mut check.status)
@@ -221,7 +234,10 @@ impl Results<'_> {
             };
             violation.confirmation = Some(
                 if self.limits.has_time(Duration::ZERO) && start.elapsed() < CONFIRMATION_TIME {
-                    let build = build.get_or_insert_with(|| SanitizerBuild::new(self));
+                    let sanitizer = special_sanitizer(finding);
+                    let build = builds
+                        .entry(sanitizer)
+                        .or_insert_with(|| SanitizerBuild::new(self, sanitizer));
                     build
                         .as_ref()
                         .map_err(String::clone)

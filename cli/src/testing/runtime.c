@@ -8,7 +8,7 @@
 /* With handle_segv=2, the program's own signal handler cannot hide a crash. */
 const char *__asan_default_options(void) {
   return "detect_stack_use_after_return=1:detect_leaks=0:allocator_may_return_null=1:"
-         "max_allocation_size_mb=16384:handle_segv=2:handle_sigill=1:symbolize=0";
+         "max_allocation_size_mb=16384:handle_segv=2:handle_sigill=1";
 }
 
 /* Landlock does not restrict changes of the attributes of a file, so these functions do nothing. */
@@ -30,7 +30,7 @@ WITHOUT_EFFECT(futimens)
 WITHOUT_EFFECT(utimensat)
 
 /* The functions of the sanitizer and of the system, whose calls do not count as those of the program. */
-void *__interceptor_malloc(size_t size);
+void *__interceptor_calloc(size_t count, size_t size);
 FILE *__interceptor_fopen(const char *name, const char *mode);
 long syscall(long number, ...);
 
@@ -57,7 +57,8 @@ __attribute__((weak)) int LLVMFuzzerRunDriver(int *argc, char ***argv, fuzz_targ
   size_t size = syscall(SYS_lseek, 0, 0L, SEEK_END);
   /* AddressSanitizer lets a program use one byte of an empty block, so the data lie at the end of a longer one. */
   size_t padding = size == 0 ? 8 : 0;
-  unsigned char *block = __interceptor_malloc(padding + size);
+  /* MemorySanitizer does not see that the system call initialises the block. */
+  unsigned char *block = __interceptor_calloc(padding + size, 1);
   if (syscall(SYS_pread64, 0, block + padding, size, 0L) != size) abort();
   target(block + padding, size);
   exit(0);

@@ -342,3 +342,59 @@ fn a_possible_violation_has_its_needs_in_each_format() {
     assert!(result["kind"] == "review" && result["codeFlows"].is_array(), "{result}");
     assert_eq!(result["properties"]["needs"][0]["location"]["line"], 2);
 }
+
+/// The options for a confirmation by a test case, and for one by a harness.
+const ROUTES: [&str; 2] = ["--sample=program", "--no-test-cases"];
+
+#[test]
+fn a_report_about_another_line_confirms_nothing() {
+    // The first access lands in the second array, where no sanitizer notices it.
+    let text = "#include <stdlib.h>
+        int main(void) {
+          char *volatile first = malloc(8), *volatile second = malloc(8);
+          if (!first || !second) return 1;
+          if (first[32] != 1)
+            second[8] = 1;
+        }";
+    for route in ROUTES {
+        let lines = verify(text, &["--checks", "memory", route]);
+        assert!(lines.contains("another place: program.c:6"), "{lines}");
+    }
+}
+
+#[test]
+fn a_false_report_of_a_pointer_pair_is_passed_over() {
+    let text = "int main(void) {
+          char large[4096], small[4], *start = large, *end = large + sizeof large, *other = small;
+          int is_ordered = start < end;
+          return is_ordered +
+            (other < start);
+        }";
+    for route in ROUTES {
+        let lines = verify(text, &["--checks", "default", route]);
+        assert!(lines.contains("\nConfirmed: "), "{lines}");
+    }
+}
+
+#[test]
+fn the_sanitizers_of_clang_confirm_what_gcc_has_preprocessed() {
+    let folder = Folder::with_program("int main(void) { return 0; }");
+    let probe = "clang -fsanitize=memory p.c && ./a.out && command -v llvm-symbolizer";
+    let output = Command::new("sh").args(["-c", probe]).current_dir(folder.join("")).output();
+    if !output.unwrap().status.success() {
+        return eprintln!("skipped: the sanitizers of clang do not run here");
+    }
+    for (check, body) in [
+        ("uninitialized", "int mode; if (getchar() == 1) mode = 1; if (mode) error(0, 0, \"on\");"),
+        ("unsigned-overflow", "unsigned count = getchar() == 1; return count - 1 == 0;"),
+    ] {
+        let text = format!(
+            "#define _GNU_SOURCE\n#include <error.h>\n#include <math.h>\n#include <stdio.h>\n\
+             int main(void) {{ {body} }}"
+        );
+        for route in ROUTES {
+            let lines = verify(&text, &["--checks", check, route]);
+            assert!(lines.contains("\nConfirmed: "), "{lines}");
+        }
+    }
+}

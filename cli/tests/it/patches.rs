@@ -76,7 +76,7 @@ fn patches_apply_to_the_file_of_the_user_and_keep_its_formatting() {
     );
     let declared = "extern unsigned int __VERIFIER_nondet_uint(void);\nextern void abort(void);\n";
     assert!(
-        patched.starts_with("_Static_assert(")
+        patched.contains(" */\n_Static_assert(")
             && patched.ends_with(&format!("{declared}{expected}")),
         "{patched}"
     );
@@ -302,20 +302,76 @@ fn memory_abstraction_emits_the_guesses_about_members_and_pointers() {
     }
 }
 
-/// Tests that `cpa-loopabs` warns with `--sv-comp`, and only then, that CBMC 6.6.0 skips calls of
-/// `__VERIFIER_nondet_memory` (findings/cbmc-skips-nondet-memory.sh).
-#[test]
-fn a_note_says_how_to_give_nondet_memory_to_cbmc() {
-    let folder = Folder::new("nondet-memory");
-    let source = "int a[99]; int main(void) { for (int i = 0; i < 99; i++) a[i] = 1; }";
+/// The file that `cpa-loopabs` writes for `source`.
+fn emitted_with(source: &str, options: &[&str]) -> String {
+    let folder = Folder::new(&format!("emitted-{:?}", std::thread::current().id()));
     let (program, out) = (folder.file("p.c", source), folder.0.join("out.c"));
-    let has_note = |dialect: &[&str]| {
-        let common = [text(&program), "--strategies", "m", "--emit-program", text(&out)];
-        let printed = loopabs(&[&common, dialect].concat()).stdout;
-        String::from_utf8(printed).unwrap().contains("which CBMC 6.6 silently skips")
+    let output = loopabs(&[&[text(&program), "--emit-program", text(&out)], options].concat());
+    fs::read_to_string(out).unwrap_or_else(|_| panic!("{output:?}"))
+}
+
+/// The compiler stands for a verifier that knows no function which havocs memory
+/// (findings/cbmc-skips-nondet-memory.sh).
+#[test]
+fn a_havoc_of_memory_is_plain_c_or_does_not_compile() {
+    let folder = Folder::new("havoc");
+    let source =
+        "char a[99]; int main(void) { for (int i = 0; i < 99; i++) a[i] = 1; return a[5]; }";
+    let inputs = "int __VERIFIER_nondet_int(void) { return 98; }
+        unsigned char __VERIFIER_nondet_uchar(void) { return 42; }";
+    let run = |options: &[&str]| {
+        folder.file("p.c", &(emitted_with(source, options) + inputs));
+        Command::new("sh")
+            .args(["-c", "cc p.c && ./a.out"])
+            .current_dir(&folder.0)
+            .output()
+            .unwrap()
     };
-    assert!(has_note(&["--sv-comp"]));
-    assert!(!has_note(&[]));
+    assert_eq!(run(&["--strategies", "m", "--sv-comp"]).status.code(), Some(42));
+    let refusal = run(&["--strategies", "m"]);
+    assert!(!refusal.status.success());
+    assert!(String::from_utf8_lossy(&refusal.stderr).contains("la_needs_cbmc"), "{refusal:?}");
+}
+
+#[test]
+fn the_default_checks_are_kept_and_named_in_the_file() {
+    let source = "int main(void) { int a[3]; for (int i = 0; i < 4; i++) a[i] = i; }";
+    let kept = emitted_with(source, &["--strategies", "h,m"]);
+    assert!(kept.contains("Preserved checks: assertions, memory, overflow,"), "{kept}");
+    assert!(kept.contains("a[i] = i"), "{kept}");
+    let dropped = emitted_with(source, &["--strategies", "h,m", "--checks", "assertions"]);
+    assert!(dropped.contains("Preserved checks: assertions.\n"), "{dropped}");
+    assert!(!dropped.contains("a[i] = i"), "{dropped}");
+}
+
+#[test]
+fn the_havoc_of_a_pointer_to_words_passes_the_default_checks() {
+    let source = "int a[99]; int main(void) { for (int *p = a; p < a + 99; p++) *p = 1; }";
+    let [emitted, printed] = with_memory_abstraction(source);
+    assert!(printed.contains(": m at") && printed.contains("result: TRUE"), "{emitted}{printed}");
+}
+
+/// `cargo xtask readers` proves such contracts with CBMC and Frama-C.
+#[test]
+fn contracts_have_what_their_provers_need() {
+    let source = "struct S { int n, a[4]; } s; int calls;
+        static int twice(int x) { x *= 2; return x; }
+        static void set(int *p) { *p = twice(calls++); }
+        static void step(struct S *t) { set(&t->a[t->n]); }
+        static void alias(void) { int *p = &calls; *p = 0; }
+        void run(char *p, int n) { do { step(&s); alias(); p[n] = 0; } while (--n); }";
+    let acsl = emitted_with(source, &["--annotate", "acsl", "--strategies", "m"]);
+    for expected in [
+        "p[-0x7fffffffffffffff .. 0x7fffffffffffffff]",
+        "/*@ assigns \\nothing; */\nstatic int twice(int x);",
+        "/*@ assigns calls, *p; */\nstatic void set(int *p);",
+        "/*@ assigns calls, (*t).a[..]; */",
+        "WP needs a clause `assigns` for 'alias'",
+    ] {
+        assert!(acsl.contains(expected), "{expected} in {acsl}");
+    }
+    let cbmc = emitted_with(source, &["--annotate", "cbmc", "--strategies", "m"]);
+    assert!(cbmc.contains("--dfcc"), "{cbmc}");
 }
 
 #[test]
@@ -353,10 +409,14 @@ fn a_replacement_that_does_not_compile_is_dropped() {
 
 #[test]
 fn the_data_model_is_guarded() {
-    let [printed, _, verdict] =
+    let [printed, emitted, verdict] =
         emit_and_verify(include_str!("../programs/loops/long-model.c"), "c", "--32");
     assert!(printed.contains("Target: i386, ILP32"), "{printed}");
-    assert!(verdict.contains("out.c:1:1") && verdict.contains("static assertion"), "{verdict}");
+    let line = 1 + emitted.lines().position(|line| line.starts_with("_Static_assert")).unwrap();
+    assert!(
+        verdict.contains(&format!("out.c:{line}:1")) && verdict.contains("static assertion"),
+        "{verdict}"
+    );
 }
 
 #[test]
@@ -429,7 +489,7 @@ fn strategies_of(source: &str, options: &[&str]) -> String {
 fn the_loops_of_a_library_are_abstracted_for_any_client() {
     let divides =
         "unsigned f(unsigned n) { unsigned x = 0; for (; n != 9; n++) x += 7 / n; return x; }";
-    assert!(strategies_of(divides, &[]).starts_with("h n"));
+    assert!(strategies_of(divides, &["--checks", "assertions"]).starts_with("h n"));
     // Havoc abstraction would drop the check, although no function of the file calls this one.
     assert!(strategies_of(divides, &["--checks", "division"]).starts_with("n"));
     // A client may pass another array.

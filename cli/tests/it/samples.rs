@@ -222,7 +222,36 @@ fn open_lines_that_no_run_reaches_are_named() {
         serde_json::json!([{"file": "p.c", "line": 10}])
     );
     let coverage = folder.read("lines.info");
-    assert!(coverage.contains("SF:p.c\n") && coverage.contains("DA:9,1\nDA:10,0\n"), "{coverage}");
+    let file = format!("SF:{}\n", folder.join("p.c").canonicalize().unwrap().display());
+    assert!(coverage.contains(&file) && coverage.contains("DA:9,1\nDA:10,0\n"), "{coverage}");
+}
+
+/// `cargo xtask readers` merges such a tracefile with one from gcov.
+#[test]
+fn the_tracefile_has_the_functions_and_the_lines_that_are_cut_off() {
+    let folder = Folder::with_program(
+        r#"#include <stdlib.h>
+        int state;
+        static void
+        late(void) {
+          state = 1;
+        }
+        int main(int argc, char **argv) {
+          if (argc > 1) {
+            system("true");
+            state = 2;
+          }
+          exit(0);
+          late();
+        }"#,
+    );
+    result(&folder, &["--lcov", "lines.info"]);
+    let coverage = folder.read("lines.info");
+    for entry in
+        ["FN:4,late", "FNDA:0,late", "FNDA:1,main", "DA:5,0", "DA:10,0", "DA:12,1", "DA:13,0"]
+    {
+        assert!(coverage.lines().any(|line| line == entry), "{entry} in {coverage}");
+    }
 }
 
 #[test]

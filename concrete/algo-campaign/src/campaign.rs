@@ -307,7 +307,7 @@ impl Campaign {
         let is_covered = &self.guidance.is_covered;
         Report {
             samples: self.samples.clone(),
-            coverage: self.guidance.coverage(),
+            coverage: self.guidance.coverage(self.complete.machine().code()),
             corpus: self
                 .corpus
                 .owners()

@@ -8,9 +8,11 @@
 use std::collections::VecDeque;
 use std::rc::Rc;
 
-use cfa::Span;
+use cfa::{FuncId, Span};
 use cfa_vm::{Block, Code, Counter};
 use rustc_hash::FxHashSet;
+
+use crate::report::FunctionCoverage;
 
 /// The base importance of every basic block. `HAS_OPEN_CHECK` is added for an open check in the
 /// block.
@@ -97,14 +99,28 @@ impl Guidance {
         distances.into_iter().zip(&self.has_open_check).map(importance).collect()
     }
 
-    /// All operations, each with whether a run has reached it.
-    pub(crate) fn coverage(&self) -> Vec<(Span, bool)> {
-        let blocks = self.blocks.iter().zip(&self.is_covered);
-        let mut coverage = Vec::from_iter(blocks.flat_map(|(block, &is_covered)| {
-            block.spans.iter().map(move |&span| (span, is_covered))
-        }));
-        coverage.sort_unstable_by_key(|&(span, is_covered)| (span, !is_covered));
-        coverage.dedup_by_key(|&mut (span, _)| span);
+    /// What the runs have reached of each function of `code`.
+    pub(crate) fn coverage(&self, code: &Code) -> Vec<FunctionCoverage> {
+        let mut all = Vec::from_iter(code.cut_off_spans().into_iter().map(|span| (span, false)));
+        for (block, &is_covered) in self.blocks.iter().zip(&self.is_covered) {
+            all.extend(block.spans.iter().map(|&span| (span, is_covered)));
+        }
+        all.sort_unstable_by_key(|&(span, is_covered)| (span, !is_covered));
+        all.dedup_by_key(|&mut (span, _)| span);
+
+        let mut coverage = Vec::new();
+        for (index, function) in code.executable().module.funcs.iter().enumerate() {
+            let Some(entry) = code.entry_counter(FuncId::new(index)) else { continue };
+            let Span { file, start, end } = function.span;
+            let position =
+                |offset| all.partition_point(|(it, _)| (it.file, it.start) < (file, offset));
+            coverage.push(FunctionCoverage {
+                name: function.name.clone(),
+                definition: function.span,
+                is_entered: self.is_covered[entry.index()],
+                operations: all[position(start)..position(end)].to_vec(),
+            });
+        }
         coverage
     }
 }

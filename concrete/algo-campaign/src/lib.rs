@@ -52,7 +52,7 @@ use concrete_libc::Options;
 use test_case::{Bytes, Entry, TestCase};
 
 pub use campaign::{Campaign, Discoveries};
-pub use report::{Finding, Report, SampleRun, Severity};
+pub use report::{Finding, FunctionCoverage, Report, SampleRun, Severity};
 
 /// What a campaign starts from.
 #[derive(Clone)]

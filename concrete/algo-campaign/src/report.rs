@@ -56,13 +56,26 @@ pub struct SampleRun {
     pub output: Bytes,
 }
 
+/// What the runs have reached of one function.
+#[derive(Clone, Debug)]
+pub struct FunctionCoverage {
+    /// The name of the function.
+    pub name: std::sync::Arc<str>,
+    /// The text of the function.
+    pub definition: Span,
+    /// Whether a run has called the function.
+    pub is_entered: bool,
+    /// The operations in that text, each with whether a run has entered its basic block.
+    pub operations: Vec<(Span, bool)>,
+}
+
 /// What a campaign has done so far.
 #[derive(Clone, Debug, Default)]
 pub struct Report {
     /// The result of each sample that has been run, in the order of the samples.
     pub samples: Vec<SampleRun>,
-    /// The operations of the program, each with whether a run has reached it.
-    pub coverage: Vec<(Span, bool)>,
+    /// What the runs have reached of each function that the program may call.
+    pub coverage: Vec<FunctionCoverage>,
     /// The test cases that together cover all that has been covered without a failing call.
     pub corpus: Vec<TestCase>,
     /// The strings that the program has compared its input with.

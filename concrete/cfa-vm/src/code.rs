@@ -21,6 +21,8 @@ pub struct Code {
     pub(crate) instructions: Vec<Instruction>,
     /// The source span of each instruction.
     pub(crate) spans: Vec<Span>,
+    /// The locations whose operations cannot be executed.
+    pub(crate) obstacles: Vec<cfa::NodeId>,
     /// The compiled form of each function of the module; `None` for a function without a body.
     pub(crate) functions: Vec<Option<Function>>,
     pub(crate) arguments: Vec<Register>,
@@ -130,6 +132,30 @@ impl Code {
 
     pub(crate) fn function(&self, function: FuncId) -> &Function {
         self.functions[function.index()].as_ref().expect("only functions with a body are entered")
+    }
+
+    /// The counter of the first block of a function; `None` if the function has no body.
+    pub fn entry_counter(&self, function: FuncId) -> Option<Counter> {
+        self.functions[function.index()].as_ref().map(|function| function.counter)
+    }
+
+    /// The spans of the operations that are in no block, because no path leads to them, or each
+    /// path has an operation that cannot be executed.
+    pub fn cut_off_spans(&self) -> Vec<Span> {
+        let cfa::Module { graph, funcs, .. } = &self.executable.module;
+        let (leaving, mut is_compiled) = (graph.leaving(), vec![false; graph.len()]);
+        for obstacle in &self.obstacles {
+            is_compiled[obstacle.index()] = true;
+        }
+        let mut pending = Vec::from_iter(funcs.iter().filter_map(|func| Some(func.body?.entry)));
+        while let Some(node) = pending.pop() {
+            if !std::mem::replace(&mut is_compiled[node.index()], true) {
+                let edges = leaving.of(node.index());
+                pending.extend(edges.iter().map(|&at| graph.edges[at as usize].dst));
+            }
+        }
+        let operations = graph.edges.iter().filter(|edge| edge.op != cfa::Op::Skip);
+        operations.filter(|edge| !is_compiled[edge.src.index()]).map(|edge| edge.span).collect()
     }
 
     /// Computes the basic blocks of the program, indexed by coverage counter.

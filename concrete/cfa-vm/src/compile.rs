@@ -103,6 +103,7 @@ impl Code {
                 switches: Vec::new(),
                 guards: FxHashMap::default(),
                 unsupported: FxHashMap::default(),
+                obstacles: Vec::new(),
                 imports: Vec::new(),
                 globals: FxHashMap::default(),
                 addresses: place_declared(module),

@@ -322,7 +322,7 @@ fn external_functions(module: &Module) -> impl Iterator<Item = FuncId> {
 
 /// The functions whose addresses are taken. The module has an object of size 0 with the name of
 /// each such function.
-fn taken_functions(module: &Module) -> Vec<FuncId> {
+pub fn taken_functions(module: &Module) -> Vec<FuncId> {
     let objects = module.objects.iter().filter(|object| object.size == 0);
     let names = FxHashSet::from_iter(objects.map(|object| &object.name));
     let functions = (0..module.funcs.len()).map(FuncId::new);
@@ -353,6 +353,13 @@ pub fn copied_addresses(
         });
     }
     found
+}
+
+/// The objects whose addresses occur in an expression. An object may be listed several times.
+pub fn objects_in(module: &Module, expr: ExprId) -> Vec<ObjectId> {
+    let mut objects = Vec::new();
+    for_each_object(module, expr, &mut FxHashSet::default(), &mut |object| objects.push(object));
+    objects
 }
 
 /// Visits the objects whose addresses occur in an expression, outside the parts that were `seen`.

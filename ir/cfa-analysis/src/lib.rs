@@ -31,5 +31,8 @@ pub mod stack_slots;
 
 pub use blocks::{Block, BlockKind, Blocks, Partitioning};
 pub use call_graph::CallGraph;
-pub use interference::{Damage, Interference, copied_addresses, entry_points, starts_foreign_code};
+pub use interference::{
+    Damage, Interference, copied_addresses, entry_points, objects_in, starts_foreign_code,
+    taken_functions,
+};
 pub use mod_ref::{Effects, ModRef};

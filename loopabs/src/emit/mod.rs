@@ -5,6 +5,7 @@
 //! the original. An edit of the file as the user wrote it is only a candidate: it is valid if the
 //! preprocessor turns it into the tokens of the reference form ([`same_tokens`]).
 
+mod header;
 mod lines;
 pub(crate) mod memory;
 mod obligations;
@@ -72,6 +73,8 @@ pub struct Emitter<'a> {
     /// The calls of that function, around the opaque calls of all replaced loops.
     counted: Vec<Wrapper>,
     violation: Option<Violation>,
+    /// The first paragraphs of the comment with which a written file begins.
+    description: &'a [String],
 }
 
 impl<'a> Emitter<'a> {
@@ -114,12 +117,18 @@ impl<'a> Emitter<'a> {
             counter,
             counted,
             violation,
+            description: &[],
         }
     }
 
     /// Makes a failed proof obligation violate `property`. By default it is a failed assertion.
     pub fn checked_by(self, property: &Property) -> Self {
         Self { violation: Violation::of(property), ..self }
+    }
+
+    /// Lets a written file begin with these paragraphs, which say what it preserves.
+    pub fn described_by(self, description: &'a [String]) -> Self {
+        Self { description, ..self }
     }
 
     /// The preprocessed text that the program was loaded from, with the loops replaced by their
@@ -152,7 +161,13 @@ impl<'a> Emitter<'a> {
         if !self.keeps_loops() {
             layout.validate()?;
         }
-        Ok(self.printed(&layout))
+        Ok(self.printed(&layout, ""))
+    }
+
+    /// The reference form with the comment and the directives that other verifiers need. It is
+    /// valid if [`Self::preprocessed`] succeeds.
+    pub fn preprocessed_with_header(&self) -> String {
+        self.printed(&self.reference(), &self.header())
     }
 
     /// Candidates for the text `original`, the file before preprocessing, with the loops replaced:
@@ -169,7 +184,7 @@ impl<'a> Emitter<'a> {
                     Layout { text: original, loops, name: self.name, pins: Pins::None };
                 let print = |pins| {
                     layout.pins = pins;
-                    self.printed(&layout)
+                    self.printed(&layout, &self.header())
                 };
                 [Pins::None, Pins::Surroundings, Pins::Bodies, Pins::Clauses].map(print).into()
             }
@@ -183,16 +198,32 @@ impl<'a> Emitter<'a> {
         pieces.any(|piece| matches!(piece, Piece::Header))
     }
 
-    /// What the emitted code assumes about the program and about the other verifier.
-    pub fn assumptions(&self) -> BTreeSet<&'static str> {
-        let own = self.plan.iter().flat_map(|(_, template)| &template.assumptions).copied();
-        own.chain((!self.counted.is_empty()).then_some(COUNTING_ASSUMPTION)).collect()
+    /// What the emitted code assumes about the program, and what it needs from the other verifier.
+    pub fn notes(&self) -> Vec<String> {
+        let templates = || self.plan.iter().map(|(_, template)| template);
+        let mut assumptions =
+            BTreeSet::from_iter(templates().flat_map(|it| &it.assumptions).copied());
+        if !self.counted.is_empty() {
+            assumptions.insert(COUNTING_ASSUMPTION);
+        }
+        let mut notes = Vec::from_iter(assumptions.iter().map(|text| format!("Assumed: {text}")));
+        let advice = BTreeSet::from_iter(templates().flat_map(|it| &it.advice));
+        notes.extend(advice.into_iter().map(|text| format!("Note: {text}")));
+        notes
     }
 
-    /// Whether the emitted code calls `__VERIFIER_nondet_memory`.
-    pub fn uses_nondet_memory(&self) -> bool {
-        let mut prototypes = self.plan.iter().flat_map(|(_, template)| &template.prototypes);
-        prototypes.any(|prototype| prototype.contains("__VERIFIER_nondet_memory("))
+    /// The comment and the directives with which a written file begins.
+    fn header(&self) -> String {
+        let directives = self.plan.iter().flat_map(|(_, template)| &template.directives);
+        let mut text = header::comment(&[self.description, &self.notes()].concat());
+        text.extend(BTreeSet::from_iter(directives.copied()));
+        text
+    }
+
+    /// The contracts of called functions. They follow the program, where all its names are declared.
+    fn appendix(&self) -> String {
+        let contracts = self.plan.iter().flat_map(|(_, template)| &template.callee_contracts);
+        BTreeSet::from_iter(contracts).into_iter().flat_map(|text| ["\n", text.as_str()]).collect()
     }
 
     fn wrappers(&self) -> impl Iterator<Item = &Wrapper> {
@@ -212,11 +243,12 @@ impl<'a> Emitter<'a> {
         }
     }
 
-    fn printed(&self, layout: &Layout<'_>) -> String {
+    fn printed(&self, layout: &Layout<'_>, header: &str) -> String {
         let (notice, end) = (lines::leading_notice(layout.text), layout.text.len());
         let code = layout.edited(&(0..end), &Vec::from_iter(&self.counted));
         let pin = layout.pin(Pins::Surroundings, notice.len());
-        [notice, &self.prelude(), pin.trim_start(), &code[notice.len()..]].concat()
+        [notice, header, &self.prelude(), pin.trim_start(), &code[notice.len()..], &self.appendix()]
+            .concat()
     }
 
     /// The `original` file, in which only the lines that contain replaced loops are taken from the
@@ -254,7 +286,8 @@ impl<'a> Emitter<'a> {
         let starts: Vec<usize> =
             [0].into_iter().chain(line_ends).chain([original.text.len()]).collect();
         let notice = lines::leading_notice(original.text);
-        let (mut text, mut done) = (notice.to_owned() + &self.prelude(), notice.len());
+        let (mut text, mut done) =
+            ([notice, &self.header(), &self.prelude()].concat(), notice.len());
         let pin = |line: usize| {
             if pin_lines { format!("\n#line {line} {:?}\n", self.name) } else { String::new() }
         };
@@ -271,7 +304,7 @@ impl<'a> Emitter<'a> {
             text.extend(edited.split_inclusive('\n').filter(|line| !line.starts_with("# ")));
             text += &pin(last);
         }
-        Some(text + &original.text[done..])
+        Some(text + &original.text[done..] + &self.appendix())
     }
 
     /// Finds the loop at `span` in `original`, the file before preprocessing, by its line and the

@@ -11,6 +11,9 @@ use cfa::{Program, Property, Span};
 /// The function of the C library that reports a failed assertion.
 const ASSERT_FAIL: &str = "__assert_fail";
 
+/// A statement that fails the checks of memory accesses.
+const NULL_WRITE: &str = "*(volatile char *)0 = 0;";
+
 /// The kind of C statement by which emitted code reports a failed proof obligation. It is chosen to
 /// violate the property for which the emitted program will be verified.
 #[derive(Clone, Debug)]
@@ -53,11 +56,12 @@ impl Violation {
         };
         for name in names {
             let failure = match self {
-                Self::Assertion => {
-                    format!("{ASSERT_FAIL}(\"proof obligation of a loop\", \"\", 0, \"{name}\");")
-                }
+                Self::Assertion => format!(
+                    "{{\n    {ASSERT_FAIL}(\"proof obligation of a loop\", \"\", 0, \"{name}\");\n    \
+                     {NULL_WRITE} /* For a verifier that does not know that function. */\n  }}"
+                ),
                 Self::Call(name) => format!("{name}();"),
-                Self::NullWrite => "*(volatile char *)0 = 0;".to_owned(),
+                Self::NullWrite => NULL_WRITE.to_owned(),
                 Self::Overflow => "{ int greatest = (int)(~0u >> 1); greatest++; }".to_owned(),
             };
             text += &format!("static void {name}(_Bool holds) {{\n  if (!holds) {failure}\n}}\n");

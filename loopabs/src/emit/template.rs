@@ -49,6 +49,12 @@ pub(crate) struct Template {
     pub(super) skips_calls_in: Vec<Span>,
     /// What the code assumes about the program and about the other verifier.
     pub(super) assumptions: BTreeSet<&'static str>,
+    /// What the user must know to run the other verifier.
+    pub(super) advice: Vec<String>,
+    /// The directives without which another verifier could misread the code.
+    pub(super) directives: Vec<&'static str>,
+    /// Declarations with contracts for the functions that the loop calls.
+    pub(super) callee_contracts: Vec<String>,
 }
 
 impl Template {
@@ -95,6 +101,12 @@ impl<'a> Printer<'a> {
 
     pub(crate) fn declare(&mut self, prototype: String) {
         self.template.prototypes.insert(prototype);
+    }
+
+    /// Adds `directives` to the header of the file, with the `advice` that explains them.
+    pub(crate) fn add_directives(&mut self, directives: &'static str, advice: &str) {
+        self.template.directives.push(directives);
+        self.template.advice.push(advice.to_owned());
     }
 
     pub(crate) fn wrap(&mut self, wrapper: Wrapper) {

@@ -65,8 +65,7 @@ pub fn serve(verifier: &Path, arguments: Vec<String>) -> Result<(), String> {
     let (connection, _threads) = Connection::stdio();
     let connection = Arc::new(connection);
     let params = connection.initialize(serde_json::json!(capabilities()));
-    let params: InitializeParams = serde_json::from_value(params.map_err(|it| it.to_string())?)
-        .map_err(|error| format!("the request 'initialize' is malformed: {error}"))?;
+    let params = initialize_params(params.map_err(|it| it.to_string())?)?;
     let (queue, inputs) = mpsc::channel();
     let directory = root(&params).or_else(|| std::env::current_dir().ok()).unwrap_or_default();
     let verifier =
@@ -82,6 +81,16 @@ pub fn serve(verifier: &Path, arguments: Vec<String>) -> Result<(), String> {
         }
     }
     Ok(())
+}
+
+/// Parses the request `initialize`, without the capabilities that the server never reads. An editor
+/// may announce values of its own there, such as kinds of folding range, which `lsp-types` rejects.
+fn initialize_params(mut params: serde_json::Value) -> Result<InitializeParams, String> {
+    if let Some(serde_json::Value::Object(capabilities)) = params.get_mut("capabilities") {
+        capabilities.retain(|name, _| name == "window");
+    }
+    serde_json::from_value(params)
+        .map_err(|error| format!("the request 'initialize' is malformed: {error}"))
 }
 
 fn capabilities() -> ServerCapabilities {
@@ -122,4 +131,16 @@ fn forward(connection: &Connection, queue: &mpsc::Sender<Input>) -> Result<(), S
 /// Whether a file is a translation unit, as opposed to a header.
 fn is_source(file: &Path) -> bool {
     file.extension().is_some_and(|extension| extension == "c" || extension == "i")
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn an_editor_may_have_its_own_kinds_of_folding_range() {
+        let params = super::initialize_params(serde_json::json!({"capabilities": {
+            "textDocument": {"foldingRange": {"foldingRangeKind": {"valueSet": ["proof"]}}},
+            "window": {"workDoneProgress": true},
+        }}));
+        assert_eq!(params.unwrap().capabilities.window.unwrap().work_done_progress, Some(true));
+    }
 }

@@ -6,14 +6,13 @@
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
-use crate::outcome::Outcome;
+use report::lcov::FileCoverage;
 
-/// For each line with code in a file, the number of proofs that may reach it.
-pub(crate) type Counts = BTreeMap<u32, usize>;
+use crate::outcome::Outcome;
 
 /// The line coverage of a project: for each source file and line, the number of proofs that may
 /// reach the line. Proofs without a result are ignored.
-pub(crate) fn by_file(outcomes: &[Outcome<'_>]) -> BTreeMap<PathBuf, Counts> {
+pub(crate) fn by_file(outcomes: &[Outcome<'_>]) -> BTreeMap<PathBuf, FileCoverage> {
     let outputs =
         || outcomes.iter().filter_map(|it| Some((&it.proof.directory, it.output.as_ref().ok()?)));
     let mut resolved = BTreeMap::new();
@@ -22,12 +21,15 @@ pub(crate) fn by_file(outcomes: &[Outcome<'_>]) -> BTreeMap<PathBuf, Counts> {
         let entry = resolved.entry(directory.join(file));
         entry.or_insert_with_key(|path| path.canonicalize().ok()).clone()
     };
-    let mut files = BTreeMap::<PathBuf, Counts>::new();
+    let mut files = BTreeMap::<PathBuf, FileCoverage>::new();
     for (directory, output) in outputs() {
         for line in &output.coverage {
             let Some(path) = resolve(directory, &line.file) else { continue };
-            *files.entry(path).or_default().entry(line.line).or_default() +=
-                usize::from(line.may_be_reached);
+            let (file, count) = (files.entry(path).or_default(), usize::from(line.may_be_reached));
+            *file.lines.entry(line.line).or_default() += count;
+            for name in &line.functions {
+                *file.functions.entry((line.line, name.clone())).or_default() += count;
+            }
         }
     }
     for (directory, output) in outputs() {
@@ -36,7 +38,7 @@ pub(crate) fn by_file(outcomes: &[Outcome<'_>]) -> BTreeMap<PathBuf, Counts> {
             let (Some(&first), Some(&last)) = (body.lines.first(), body.lines.last()) else {
                 continue;
             };
-            let counts = files.entry(path).or_default();
+            let counts = &mut files.entry(path).or_default().lines;
             // A proof that reaches the function knows better which of its lines have code.
             if counts.range(first..=last).next().is_none() {
                 counts.extend(body.lines.iter().map(|&line| (line, 0)));
@@ -47,12 +49,6 @@ pub(crate) fn by_file(outcomes: &[Outcome<'_>]) -> BTreeMap<PathBuf, Counts> {
 }
 
 /// The lcov tracefile for the line counts of `files`.
-pub(crate) fn lcov(files: &BTreeMap<PathBuf, Counts>) -> String {
-    let record = |(path, counts): (&PathBuf, &Counts)| {
-        let lines =
-            String::from_iter(counts.iter().map(|(line, count)| format!("DA:{line},{count}\n")));
-        let hits = counts.values().filter(|&&count| count > 0).count();
-        format!("SF:{}\n{lines}LF:{}\nLH:{hits}\nend_of_record\n", path.display(), counts.len())
-    };
-    files.iter().map(record).collect()
+pub(crate) fn lcov(files: &BTreeMap<PathBuf, FileCoverage>) -> String {
+    files.iter().map(|(path, file)| file.record(path)).collect()
 }

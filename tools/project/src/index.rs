@@ -6,9 +6,9 @@ use std::path::PathBuf;
 
 use itertools::Itertools;
 use quick_xml::escape::escape;
+use report::lcov::FileCoverage;
 
 use crate::acceptance::Acceptance;
-use crate::coverage::Counts;
 use crate::outcome::{Outcome, Verdict};
 use crate::reports::{HEADINGS, MAX_WRITTEN_FINDINGS, caveats, cells, messages, warnings};
 
@@ -76,9 +76,9 @@ fn summary(outcomes: &[Outcome<'_>]) -> String {
 }
 
 /// The lines that no proof reaches, as in `3-9, 14`. A range may include lines without code.
-fn unreached(counts: &Counts) -> String {
+fn unreached(file: &FileCoverage) -> String {
     let mut ranges = Vec::new();
-    for (is_unreached, run) in &counts.iter().chunk_by(|&(_, &count)| count == 0) {
+    for (is_unreached, run) in &file.lines.iter().chunk_by(|&(_, &count)| count == 0) {
         match run.map(|(line, _)| line).minmax().into_option().filter(|_| is_unreached) {
             Some((first, last)) if first == last => ranges.push(first.to_string()),
             Some((first, last)) => ranges.push(format!("{first}-{last}")),
@@ -91,22 +91,22 @@ fn unreached(counts: &Counts) -> String {
     ranges.join(", ")
 }
 
-fn row_of_file((path, counts): (&PathBuf, &Counts)) -> String {
+fn row_of_file((path, file): (&PathBuf, &FileCoverage)) -> String {
     let root = std::env::current_dir().unwrap_or_default();
     let name = path.strip_prefix(root).unwrap_or(path).to_string_lossy();
-    let (all, reached) = (counts.len(), counts.values().filter(|&&count| count > 0).count());
+    let (all, reached) = (file.lines.len(), file.reached_lines());
     let share = format!(
         "{} % <meter value=\"{reached}\" max=\"{all}\"></meter>",
         100 * reached / all.max(1)
     );
-    format!("<tr><td>{}<td>{all}<td>{reached}<td>{share}<td>{}\n", escape(name), unreached(counts))
+    format!("<tr><td>{}<td>{all}<td>{reached}<td>{share}<td>{}\n", escape(name), unreached(file))
 }
 
 /// The text of `index.html`.
 pub(crate) fn page(
     outcomes: &[Outcome<'_>],
     acceptance: &Acceptance,
-    coverage: &BTreeMap<PathBuf, Counts>,
+    coverage: &BTreeMap<PathBuf, FileCoverage>,
 ) -> String {
     let proofs = outcomes.iter().map(|outcome| row_of_proof(outcome, acceptance)).collect();
     let files = coverage.iter().map(row_of_file).collect();

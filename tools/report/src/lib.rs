@@ -18,6 +18,7 @@
 //! - [`violation`], `objects`, `final_state`: the explanation of a counterexample.
 //! - [`runs`]: the commands that reproduce violations, and the lines that runs have reached.
 //! - [`coverage`]: the results of coverage goals.
+//! - [`lcov`]: line coverage as a tracefile.
 //! - [`source`]: from preprocessed text back to the user's lines.
 //! - [`inputs`], [`counterexample`], [`path`]: test vectors and sliced error traces.
 //! - [`shrinking`]: fewer calls and smaller inputs in the counterexample of a driver.
@@ -47,6 +48,7 @@ pub mod identity;
 pub mod inputs;
 pub mod instrument;
 mod json;
+pub mod lcov;
 pub mod lint;
 pub mod needs;
 mod objects;

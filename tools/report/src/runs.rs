@@ -8,6 +8,7 @@ use serde::Serialize;
 use serde_json::{Value, json};
 
 use crate::checks::CheckResult;
+use crate::lcov::FileCoverage;
 use crate::objects::count;
 
 /// The rank of a violation in the output. Earlier variants are listed first.
@@ -92,29 +93,20 @@ pub struct Runs {
     pub count: u64,
     /// The runs of the samples, in their order.
     pub samples: Vec<SampleResult>,
-    /// For each file, its lines with code, and whether a run has reached each.
-    pub lines: BTreeMap<String, BTreeMap<u32, bool>>,
+    /// The coverage of each file. What a run has reached has the count 1.
+    pub files: BTreeMap<String, FileCoverage>,
 }
 
 impl Runs {
-    /// The line coverage as a tracefile of lcov. A line that was reached has the count 1.
+    /// The coverage as a tracefile of lcov.
     pub fn lcov(&self) -> String {
-        let mut text = String::new();
-        for (file, lines) in &self.lines {
-            text += &format!("TN:\nSF:{file}\n");
-            for (line, &is_reached) in lines {
-                text += &format!("DA:{line},{}\n", u8::from(is_reached));
-            }
-            let reached = lines.values().filter(|&&is_reached| is_reached).count();
-            text += &format!("LF:{}\nLH:{reached}\nend_of_record\n", lines.len());
-        }
-        text
+        self.files.iter().map(|(name, file)| file.record(name.as_ref())).collect()
     }
 
     /// The numbers of the lines that were reached, and of all lines.
     pub fn reached_and_all(&self) -> (usize, usize) {
-        let all = self.lines.values().flat_map(BTreeMap::values);
-        (all.clone().filter(|&&is_reached| is_reached).count(), all.count())
+        let reached = self.files.values().map(FileCoverage::reached_lines).sum();
+        (reached, self.files.values().map(|file| file.lines.len()).sum())
     }
 
     /// The lines with an open check that no run has reached.
@@ -123,7 +115,7 @@ impl Runs {
         let places = open.map(|check| (&*check.source.location.file, check.source.location.line));
         places
             .filter(|&(file, line)| {
-                self.lines.get(file).and_then(|it| it.get(&line)) == Some(&false)
+                self.files.get(file).and_then(|it| it.lines.get(&line)) == Some(&0)
             })
             .collect()
     }

@@ -6,10 +6,19 @@ use cfa::Fault;
 /// What separates the place from the text in a report of UBSan.
 pub const UNDEFINED: &str = ": runtime error: ";
 
+/// The report of a call of `abort`, with the run-time option `handle_abort`.
+pub const ABORT: &str = "AddressSanitizer: ABRT";
+
+/// The option for MemorySanitizer, which cannot be combined with AddressSanitizer.
+pub const MEMORY: &str = "-fsanitize=memory";
+
+/// The option with which MemorySanitizer goes on after a report, which may be about another read.
+pub const RECOVER_MEMORY: &str = "-fsanitize-recover=memory";
+
 /// The sanitizer that only Clang has, if the fault needs one.
 pub fn clang_only(fault: Fault) -> Option<&'static str> {
     match fault {
-        Fault::UninitializedRead => Some("-fsanitize=memory"),
+        Fault::UninitializedRead => Some(MEMORY),
         Fault::UnsignedOverflow => Some("-fsanitize=unsigned-integer-overflow"),
         Fault::LossyConversion => Some("-fsanitize=implicit-conversion"),
         _ => None,
@@ -19,6 +28,7 @@ pub fn clang_only(fault: Fault) -> Option<&'static str> {
 /// The compiler options that make a fault observable.
 pub(crate) fn flags(fault: Fault) -> Vec<&'static str> {
     match clang_only(fault) {
+        Some(MEMORY) => vec!["-g", MEMORY, RECOVER_MEMORY],
         Some(flag) => vec!["-g", flag],
         None if fault == Fault::DataRace => vec!["-g", "-fsanitize=thread"],
         None if fault == Fault::UnrelatedPointers => {
@@ -32,13 +42,16 @@ pub(crate) fn flags(fault: Fault) -> Vec<&'static str> {
 /// C functions that set the run-time options of the sanitizers.
 pub(crate) fn options(fault: Fault) -> String {
     let leaks = u8::from(fault.is_leak());
+    // AddressSanitizer also reports some valid pairs of pointers.
+    let halts = u8::from(fault != Fault::UnrelatedPointers);
     format!(
         r#"const char *__asan_default_options(void) {{
   return "detect_stack_use_after_return=1:allocator_may_return_null=1:detect_leaks={leaks}:"
-         "malloc_fill_byte=0:max_malloc_fill_size=1048576:detect_invalid_pointer_pairs=2";
+         "malloc_fill_byte=0:max_malloc_fill_size=1048576:detect_invalid_pointer_pairs=2:"
+         "halt_on_error={halts}";
 }}
 /* Stale pointers in dead frames would hide leaks. */
-const char *__lsan_default_options(void) {{ return "use_stacks=0:use_registers=0"; }}
+const char *__lsan_default_options(void) {{ return "use_stacks=0:use_registers=0:fast_unwind_on_malloc=0"; }}
 
 "#
     )
@@ -139,9 +152,26 @@ pub fn report(fault: Fault, messages: &str) -> Result<String, Option<String>> {
     matching.map(|(text, place)| text + &place).ok_or_else(|| reports(messages).next())
 }
 
-/// Cuts the standard error `messages` off after the first line with a UBSan report. Without such a
-/// line, returns all of `messages`.
+/// Divides the standard error `messages` before each report. The first part has no report.
+pub fn split(messages: &str) -> Vec<&str> {
+    let (mut parts, mut start, mut end) = (Vec::new(), 0, 0);
+    for line in messages.split_inclusive('\n') {
+        let is_headline = line.contains("Sanitizer: ")
+            && (line.contains("ERROR: ") || line.contains("WARNING: "));
+        if is_headline || line.contains(UNDEFINED) {
+            parts.push(&messages[start..end]);
+            start = end;
+        }
+        end += line.len();
+    }
+    parts.push(&messages[start..]);
+    parts
+}
+
+/// Cuts the standard error `messages` off after the first report.
 pub fn first_report(messages: &str) -> &str {
+    let messages =
+        &messages[..split(messages).iter().take(2).map(|part| part.len()).sum::<usize>()];
     let Some(start) = messages.find(UNDEFINED) else { return messages };
     let end = messages[start..].find('\n').map_or(messages.len(), |length| start + length);
     &messages[..end]
@@ -156,13 +186,24 @@ pub fn places(report: &str) -> Vec<(&str, u32)> {
             head.rsplit_once(':').and_then(|(file, it)| Some((file, it.parse().ok()?)));
         with_column.or_else(|| Some((head, last.parse().ok()?)))
     }
-    let is_frame = |line: &&str| line.trim_start().starts_with('#') && line.contains(" 0x");
+    let is_frame = |line: &&str| {
+        let number = line.trim_start().strip_prefix('#');
+        number.is_some_and(|number| number.starts_with(|first: char| first.is_ascii_digit()))
+    };
     if let Some((text, _)) = report.lines().find_map(|line| line.split_once(UNDEFINED)) {
         return Vec::from_iter(place(text));
     }
     let frames = report.lines().skip_while(|line| !is_frame(line)).take_while(is_frame);
-    // A frame is "#1 0x401196 in main dir/a.c:7:3".
-    frames.filter_map(|frame| place(frame.split_once(" in ")?.1.split_once(' ')?.1)).collect()
+    frames.filter_map(|frame| place(source_of(frame)?)).collect()
+}
+
+/// The part "dir/a.c:7" of a frame, which is "#1 0x401196 in main dir/a.c:7", or for
+/// ThreadSanitizer "#1 main dir/a.c:7 (run+0x1196)".
+fn source_of(frame: &str) -> Option<&str> {
+    let (_, rest) = frame.trim_start().split_once(' ')?;
+    let named =
+        if rest.starts_with("0x") { rest.split_once(" in ")?.1 } else { rest.split_once(" (")?.0 };
+    Some(named.split_once(' ')?.1)
 }
 
 #[cfg(test)]

@@ -117,6 +117,9 @@ pub struct CoveredLine {
     pub line: u32,
     /// False only if no execution reaches the line.
     pub may_be_reached: bool,
+    /// The functions whose definitions have their names on this line.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub functions: Vec<String>,
 }
 
 /// A contract that is used in a run.

@@ -22,6 +22,8 @@ pub const MAX_CALLERS: usize = 3;
 
 /// The role of an enclosing call among the [related places](Violation::related).
 pub const CALLER_ROLE: &str = "in this call";
+/// The role of the allocation of an object among the [related places](Violation::related).
+pub const ALLOCATION_ROLE: &str = "allocated here";
 
 /// The number of places where a handler has run that are pointed out.
 const MAX_INTERRUPTIONS: usize = 2;
@@ -372,7 +374,7 @@ impl<'a> Explainer<'a> {
                 "a read-only mapping or string of the library"
             }
             Origin::Allocated(kind, span) => {
-                self.related.push((span, "allocated here".into()));
+                self.related.push((span, ALLOCATION_ROLE.into()));
                 if kind == AllocKind::Heap { "a heap object" } else { "a stack object" }
             }
         };

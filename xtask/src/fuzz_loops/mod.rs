@@ -29,8 +29,8 @@ const MEMORY_ROTATION_PERIOD: usize = 7;
 /// The number of programs whose abstractions are also given to CBMC.
 const CBMC_SAMPLE: u64 = 100;
 
-/// The functions of SV-COMP that CBMC 6.6 lacks. Without its standard checks, it would silently
-/// skip their calls.
+/// The functions of SV-COMP that CBMC 6.6 lacks. The emitted definition of the second has a loop,
+/// which the bound would cut off.
 const CBMC_PRELUDE: &str = "void reach_error(void) { __CPROVER_assert(0, \"reached\"); }
 void __VERIFIER_nondet_memory(void *start, __CPROVER_size_t size) { __CPROVER_havoc_object(start); }
 ";
@@ -134,8 +134,13 @@ impl Fuzzer {
             if let Some(cbmc) = cbmc {
                 // Without unwinding assertions only the call of `reach_error` can fail.
                 self.write("error.c", CBMC_PRELUDE)?;
-                let arguments =
-                    ["--no-standard-checks", "--no-unwinding-assertions", "--unwind", "8"];
+                let arguments = [
+                    "--no-standard-checks",
+                    "--no-unwinding-assertions",
+                    "--unwind",
+                    "8",
+                    "-DLA_HAS_NONDET_MEMORY",
+                ];
                 let result = self.execute(
                     cbmc,
                     &[&arguments[..], &["emitted.c", "other.c", "error.c"]].concat(),
@@ -163,8 +168,10 @@ impl Fuzzer {
 
     /// The strategies for the current program: of those that apply, the least tested ones.
     fn least_tested(&mut self) -> Result<Vec<&'static str>, String> {
-        let (_, report) =
-            self.execute(self.binaries.join("cpa-loopabs"), &["--64", "program.c"])?;
+        let (_, report) = self.execute(
+            self.binaries.join("cpa-loopabs"),
+            &["--64", "--checks=assertions", "program.c"],
+        )?;
         if !report.contains(" strategies: ") {
             self.fail("report", &report)?;
         }
@@ -222,6 +229,7 @@ impl Fuzzer {
         let arguments = [
             input,
             "--64",
+            "--checks=assertions",
             "--timelimit",
             "500ms",
             "--strategies",

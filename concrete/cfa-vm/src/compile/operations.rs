@@ -19,6 +19,7 @@ impl Compiler<'_> {
             Ok(()) => true,
             Err(construct) => {
                 self.unsupported(&construct);
+                self.code.obstacles.push(edge.src);
                 false
             }
         }

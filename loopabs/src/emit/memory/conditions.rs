@@ -116,10 +116,7 @@ impl<'a> Conditions<'a> {
                 }
                 (format!("{now} == {value}"), vec![var, self.guesser.leader?])
             }
-            Fact::InBounds(var) => (
-                format!("{} <= {}", self.number(&self.named(var)?), self.object_size(var)?),
-                vec![var],
-            ),
+            Fact::InBounds(var) => (self.in_bounds(var)?, vec![var]),
             Fact::Readable(pointer, index) => {
                 (self.readable(pointer, index)?, index.into_iter().chain([pointer]).collect())
             }
@@ -235,6 +232,13 @@ impl<'a> Conditions<'a> {
         if relation == "<=" && left.is_empty() && constant <= 0 && is_unsigned {
             return None;
         }
+        if self.names.dialect == Dialect::Acsl {
+            match self.count_in_elements(&mut left, &mut right) {
+                // The sum of the other terms is a whole number of elements, so this rounds up.
+                Some(stride) => constant = (constant + stride - 1).div_euclid(stride),
+                None => self.subtract_pointers(&mut left, &mut right),
+            }
+        }
         if relation == "<=" && constant == 1 {
             (relation, constant) = ("<", 0);
         }
@@ -271,9 +275,13 @@ impl<'a> Conditions<'a> {
     /// How far an induction variable has moved in its direction, as a unary expression.
     fn distance(&self, var: VarId) -> Option<String> {
         let (named, first) = (self.named(var)?, self.first(var)?);
-        let now = self.number(&named);
-        let first = self.number(&Named { text: first, ..named.clone() });
-        let (high, low) = if self.invariant.steps[&var] > 0 { (now, first) } else { (first, now) };
+        let first = Named { text: first, ..named.clone() };
+        let (high, low) =
+            if self.invariant.steps[&var] > 0 { (&named, &first) } else { (&first, &named) };
+        if let Some(difference) = self.pointer_difference(high, low) {
+            return Some(difference.text);
+        }
+        let (high, low) = (self.number(high), self.number(low));
         let cast = match named.ty.integer() {
             _ if low == "0" => return Some(high),
             Some(ty) if ty.signed && ty.bits == 64 => self.cast(COUNT.c_name()),
@@ -329,6 +337,74 @@ impl<'a> Conditions<'a> {
             }
             Dialect::Acsl => Some(format!("\\block_length({first})")),
             Dialect::Competition => None,
+        }
+    }
+
+    /// The condition that a pointer points into its object, or to its end.
+    fn in_bounds(&self, var: VarId) -> Option<String> {
+        let pointer = self.named(var)?;
+        if self.names.dialect == Dialect::Acsl && self.names.stride(&pointer).is_some() {
+            let (now, first) = (&pointer.text, self.first(var)?);
+            return Some(format!(
+                "\\valid_read({now}) || \\valid_read({now} - 1) || {now} == {first}"
+            ));
+        }
+        Some(format!("{} <= {}", self.number(&pointer), self.object_size(var)?))
+    }
+
+    /// In ACSL, the distance in bytes between two pointers of one type, as a unary expression. WP
+    /// proves little about their `\offset`.
+    fn pointer_difference(&self, high: &Named, low: &Named) -> Option<Named> {
+        if self.names.dialect != Dialect::Acsl || high.ty != low.ty {
+            return None;
+        }
+        let text = match self.names.stride(high)? {
+            1 => format!("({} - {})", high.text, low.text),
+            stride => format!("({stride} * ({} - {}))", high.text, low.text),
+        };
+        Some(Named { text, ty: Type::Int(COUNT), guard: None })
+    }
+
+    /// If each side of a comparison in ACSL has one pointer, turns it into pointer arithmetic, as in
+    /// `p <= &a[0] + n`, and returns the size of an element. WP 25 cannot subtract `&a[0]` from `p`.
+    fn count_in_elements(
+        &self,
+        left: &mut [(i128, Named)],
+        right: &mut [(i128, Named)],
+    ) -> Option<i128> {
+        left.sort_by_key(|(_, term)| !term.is_pointer());
+        right.sort_by_key(|(_, term)| !term.is_pointer());
+        let ([(1, one), left_rest @ ..], [(1, other), right_rest @ ..]) = (left, right) else {
+            return None;
+        };
+        let stride = i128::from(self.names.stride(one)?);
+        let is_index = |(factor, term): &(i128, Named)| !term.is_pointer() && factor % stride == 0;
+        if one.ty != other.ty || !left_rest.iter().chain(right_rest.iter()).all(is_index) {
+            return None;
+        }
+        for (factor, _) in left_rest.iter_mut().chain(right_rest.iter_mut()) {
+            *factor /= stride;
+        }
+        // Like integers, the pointers are now printed as they are.
+        one.ty = Type::Int(COUNT);
+        other.ty = Type::Int(COUNT);
+        Some(stride)
+    }
+
+    /// Replaces each pair of pointers on the two sides of a comparison in ACSL by their difference.
+    fn subtract_pointers(&self, left: &mut [(i128, Named)], right: &mut Vec<(i128, Named)>) {
+        for (factor, high) in left {
+            let partners = right.iter().enumerate().filter(|(_, (other, _))| *other == *factor);
+            let differences = partners.filter_map(|(at, (_, low))| {
+                // Pointers into different objects have no difference, so a first value is preferred.
+                let is_same = low.text == self.names.first(high).text
+                    || high.text == self.names.first(low).text;
+                Some((is_same, at, self.pointer_difference(high, low)?))
+            });
+            if let Some((_, at, difference)) = differences.max_by_key(|(is_same, ..)| *is_same) {
+                right.remove(at);
+                *high = difference;
+            }
         }
     }
 

@@ -4,13 +4,13 @@
 //! The loop stays as it is, and the other verifier checks all clauses.
 
 use c_sema::types::Type;
-use cfa::Scope;
+use cfa::{MachineModel, Scope, SiteKind};
 
-use super::Dialect;
 use super::code::Code;
 use super::conditions::Conjunct;
 use super::frame::{Base, Extent, Values};
-use super::names::{Named, Names};
+use super::names::{Names, operand};
+use super::{Dialect, callees};
 use crate::emit::{Piece, Template};
 use crate::modified::out_of_scope;
 
@@ -46,13 +46,22 @@ pub(super) fn print(
     invariants.extend(conjuncts.iter().map(|conjunct| conjunct.text.clone()));
 
     let targets = targets.join(", ");
-    let pieces = if names.dialect == Dialect::Acsl {
+    let mut template = Template::default();
+    template.pieces = if names.dialect == Dialect::Acsl {
+        callees::add_contracts(names.unit, &code.exprs, &mut template);
         let mut text = "/*@ ".to_owned();
         text.extend(invariants.iter().map(|holds| format!("loop invariant {holds};\n    ")));
         let targets = if targets.is_empty() { "\\nothing" } else { &targets };
         text += &format!("loop assigns {targets}; */\n");
         vec![Piece::Text(text), Piece::Header, Piece::Rest]
     } else {
+        if site.statement.kind == SiteKind::DoWhile {
+            let location = site.program.location(site.statement.span);
+            template.advice.push(format!(
+                "goto-instrument applies the contract of the `do` loop at {location} only with `--dfcc {}`",
+                site.program.options.entry
+            ));
+        }
         if invariants.is_empty() {
             invariants.push("1".to_owned());
         }
@@ -62,7 +71,7 @@ pub(super) fn print(
         );
         vec![Piece::Header, Piece::Text(text), Piece::Rest]
     };
-    Ok(Template { pieces, ..Template::default() })
+    Ok(template)
 }
 
 /// The condition that the pointer whose first value is `own` is in an object of that or of `values`.
@@ -72,7 +81,6 @@ fn objects(names: &Names<'_>, own: &Base, values: &Values) -> Option<String> {
     for base in [own].into_iter().chain(values.offsets.keys().filter(|base| *base != own)) {
         let other = names.base(base)?.text;
         cases.push(if names.dialect == Dialect::Acsl {
-            let other = if names.object(base).is_some() { format!("&({other})[0]") } else { other };
             format!("\\base_addr({pointer}) == \\base_addr({other})")
         } else {
             format!("__CPROVER_same_object({pointer}, {other})")
@@ -84,31 +92,44 @@ fn objects(names: &Names<'_>, own: &Base, values: &Values) -> Option<String> {
 /// A target of the clause `assigns`.
 fn assigned(names: &Names<'_>, base: &Base, extent: Extent) -> Option<String> {
     let is_acsl = names.dialect == Dialect::Acsl;
-    let (start, end) = extent.bounds();
+    let ((start, end), machine) = (extent.bounds(), names.unit.machine());
     if extent == Extent::Whole {
         if !is_acsl {
             return Some(format!("__CPROVER_object_whole({})", names.source(base)?.text));
         }
         let pointer = names.base(base)?;
         return Some(match (names.object(base), names.stride(&pointer)) {
-            (Some(object), _) => all_elements(&object),
-            (None, Some(_)) => format!("{}[..]", pointer.operand()),
-            (None, None) => format!("((char *){})[..]", pointer.text),
+            (Some(object), _) => all_elements(&object.text, &object.ty, machine),
+            (None, Some(_)) => pointer.operand() + &any_index(&pointer.ty, machine),
+            (None, None) => {
+                format!("((char *){}){}", pointer.text, any_index(&pointer.ty, machine))
+            }
         });
     }
     let size = end - start;
     Some(match names.typed(base, start, size) {
-        Some(lvalue) if is_acsl || !matches!(lvalue.ty, Type::Array(..)) => all_elements(&lvalue),
+        Some(lvalue) if is_acsl || !matches!(lvalue.ty, Type::Array(..)) => {
+            all_elements(&lvalue.text, &lvalue.ty, machine)
+        }
         _ if is_acsl => format!("((char *){})[{start} .. {}]", names.base(base)?.text, end - 1),
         _ => format!("__CPROVER_object_upto({}, {size})", names.address(base, start, size)?.text),
     })
 }
 
 /// An lvalue, or in ACSL the set of its elements if it is an array.
-fn all_elements(lvalue: &Named) -> String {
-    let (Type::Array(element, _) | Type::Vla(element, _)) = &lvalue.ty else {
-        return lvalue.text.clone();
+fn all_elements(lvalue: &str, ty: &Type, machine: MachineModel) -> String {
+    let (Type::Array(element, _) | Type::Vla(element, _)) = ty else {
+        return lvalue.to_owned();
     };
-    let text = format!("{}[..]", lvalue.operand());
-    all_elements(&Named { text, ty: (**element).clone(), guard: None })
+    all_elements(&(operand(lvalue) + &any_index(ty, machine)), element, machine)
+}
+
+/// The subscript of ACSL for all elements that an array or a pointer of the type `ty` can reach.
+pub(super) fn any_index(ty: &Type, machine: MachineModel) -> String {
+    if let Type::Array(_, Some(_)) = ty {
+        return "[..]".to_owned();
+    }
+    // WP needs bounds. A range never leaves its object, so those of `ptrdiff_t` will do.
+    let greatest = (1u64 << (machine.size_type().bits - 1)) - 1;
+    format!("[-{greatest:#x} .. {greatest:#x}]")
 }

@@ -182,16 +182,9 @@ impl<'p> Footprint<'p> {
             _ => {
                 self.places.insert(Place::Pointee);
                 // An address may also occur in a choice, without being copied.
-                self.add_objects_in(address);
-            }
-        }
-    }
-
-    fn add_objects_in(&mut self, expr: ExprId) {
-        let exprs = &self.module.exprs;
-        for part in cfa::reachable([expr], |expr| exprs.operands(expr)) {
-            if let ExprKind::Pointer(PointerExpr::Address(object, _)) = exprs.get(part).kind {
-                self.add_object(object);
+                for object in cfa_analysis::objects_in(self.module, address) {
+                    self.add_object(object);
+                }
             }
         }
     }
@@ -241,8 +234,10 @@ impl<'p> Footprint<'p> {
 /// The functions that may be installed as signal handlers.
 fn possible_handlers(facts: &Facts<'_>, functions: &Functions<'_>) -> Vec<FuncId> {
     let module = &facts.program.checked.module;
-    let (named, taken) =
-        (named_handlers(module, functions), BTreeSet::from_iter(facts.taken_functions()));
+    let (named, taken) = (
+        named_handlers(module, functions),
+        BTreeSet::from_iter(cfa_analysis::taken_functions(module)),
+    );
     let may_be_handler = |id: &FuncId| {
         let function = &module.funcs[id.index()];
         if let Some(named) = &named {
@@ -250,7 +245,7 @@ fn possible_handlers(facts: &Facts<'_>, functions: &Functions<'_>) -> Vec<FuncId
         }
         // The parameters are those of `sa_handler` or `sa_sigaction`, or none as in old code.
         let first = function.params.first().map(|param| module.vars[param.index()].ty);
-        taken.contains(&*function.name)
+        taken.contains(id)
             && matches!(function.params.len(), 0 | 1 | 3)
             && first.is_none_or(|ty| ty.bits <= module.machine.int_bits)
     };

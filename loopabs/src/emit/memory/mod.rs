@@ -13,7 +13,9 @@
 //! | `guesses` | the invariant |
 //! | `names`, `conditions` | C for places and for guesses |
 //! | `replacement`, `contract` | one arbitrary iteration in place of the loop; or an annotation |
+//! | `callees` | the frames of called functions, for ACSL |
 
+mod callees;
 mod code;
 mod conditions;
 mod contract;

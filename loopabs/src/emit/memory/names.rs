@@ -24,11 +24,15 @@ pub(super) struct Named {
     pub(super) guard: Option<String>,
 }
 
+/// A unary expression as the operand of a postfix operator.
+pub(super) fn operand(text: &str) -> String {
+    if text.starts_with(['*', '&', '(']) { format!("({text})") } else { text.to_owned() }
+}
+
 impl Named {
     /// The expression as the operand of a postfix operator.
     pub(super) fn operand(&self) -> String {
-        let text = &self.text;
-        if text.starts_with(['*', '&', '(']) { format!("({text})") } else { text.clone() }
+        operand(&self.text)
     }
 
     pub(super) fn is_pointer(&self) -> bool {
@@ -173,7 +177,12 @@ impl<'a> Names<'a> {
     /// The expression that has the value of a base at the entry of the loop.
     pub(super) fn source(&self, base: &Base) -> Option<Named> {
         if let Some(object) = self.object(base) {
-            return Some(object.address());
+            let mut address = object.address();
+            // ACSL does not convert an array to a pointer.
+            if self.dialect == Dialect::Acsl && matches!(object.ty, Type::Array(..)) {
+                address.text = format!("&{}[0]", object.text);
+            }
+            return Some(address);
         }
         match base {
             Base::Value(var) => self.variable(*var).filter(Named::is_pointer),

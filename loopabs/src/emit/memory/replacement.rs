@@ -14,7 +14,7 @@ use super::frame::{Base, Extent, Target, Values};
 use super::names::{Named, Names};
 use super::stores::{Store, Stores, spelling};
 use super::{Dialect, GuessId, Guesses, SIZE};
-use crate::emit::{OPAQUE_CALLS, Piece, Printer, Template, check_function, clauses_at};
+use crate::emit::{OPAQUE_CALLS, Piece, Printer, Template, check_function, clauses_at, header};
 
 /// The result types, names and parameters of the functions that the code may call.
 const BUILTINS: [(&str, &str, &str); 7] = [
@@ -30,6 +30,12 @@ const BUILTINS: [(&str, &str, &str); 7] = [
 /// What a havoc of bytes relies on, since a pointer may be among them.
 const POINTERS_ASSUMPTION: &str = "the other verifier follows or reports each write through a \
     havocked pointer; CBMC 6.6 can miss a write that is guarded by a comparison of that pointer";
+
+const ONLY_FOR_CBMC_ADVICE: &str = "the file calls built-in functions of CBMC, so only CBMC and \
+    cpa-verify compile it; --sv-comp writes C for any verifier";
+
+const NONDET_MEMORY_ADVICE: &str = "the file defines __VERIFIER_nondet_memory by a loop over the \
+    bytes, which a bounded model checker must unwind completely";
 
 pub(super) fn print<'a>(
     code: &'a Code<'a>,
@@ -180,12 +186,15 @@ impl Replacement<'_> {
         let any = self.out.nondet(ScalarType::Int(offset_type))?;
         if let Some(stride) = names.stride(&pointer).filter(|_| stays) {
             let unless = pointer.guard.as_ref().map_or(String::new(), |it| format!("!{it} || "));
+            let mut elements = any;
             if stride > 1 {
+                // The distance in bytes must not overflow.
+                elements += &format!(" / {stride}");
                 let moved = format!("{} - {}", names.offset(text), names.offset(&first));
                 let ty = offset_type.c_name();
                 self.obligations.push(format!("{unless}({ty})({moved}) % {stride} == 0"));
             }
-            self.havoc(pointer.guard.as_ref(), &format!("{text} = {first} + {any}"))?;
+            self.havoc(pointer.guard.as_ref(), &format!("{text} = {first} + {elements}"))?;
             if names.dialect == Dialect::Cbmc && matches!(own, Base::Loaded(..)) {
                 // In memory a pointer is a number, which a huge distance would take to another object.
                 self.havocs.push(format!(
@@ -393,6 +402,14 @@ impl Replacement<'_> {
         }
         for (result, name, parameters) in BUILTINS.iter().filter(|it| text.contains(it.1)) {
             self.out.declare(format!("extern {result} {name}({parameters});\n"));
+        }
+        if text.contains("__CPROVER_") {
+            self.out.add_directives(header::ONLY_FOR_CBMC, ONLY_FOR_CBMC_ADVICE);
+        }
+        if text.contains("__VERIFIER_nondet_memory") {
+            // The definition calls the function that yields any byte.
+            self.out.nondet(ScalarType::Int(IntTy { bits: 8, signed: false }))?;
+            self.out.add_directives(header::NONDET_MEMORY, NONDET_MEMORY_ADVICE);
         }
         let assume = &self.assume;
         self.out.declare("extern void abort(void);\n".to_owned());
