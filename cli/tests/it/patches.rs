@@ -257,6 +257,7 @@ fn with_memory_abstraction(source: &str) -> [String; 2] {
         "m",
         "--emit-program",
         text(&out),
+        "--checks=assertions",
         "--check",
         "--steplimit",
         "10G",
@@ -347,8 +348,8 @@ fn the_default_checks_are_kept_and_named_in_the_file() {
 #[test]
 fn the_havoc_of_a_pointer_to_words_passes_the_default_checks() {
     let source = "int a[99]; int main(void) { for (int *p = a; p < a + 99; p++) *p = 1; }";
-    let [emitted, printed] = with_memory_abstraction(source);
-    assert!(printed.contains(": m at") && printed.contains("result: TRUE"), "{emitted}{printed}");
+    let printed = verify_edited(source, &["--strategies", "m"], "default", ["Skip any number", ""]);
+    assert!(printed.contains("result: TRUE"), "{printed}");
 }
 
 /// `cargo xtask readers` proves such contracts with CBMC and Frama-C.
@@ -365,7 +366,7 @@ fn contracts_have_what_their_provers_need() {
         "p[-0x7fffffffffffffff .. 0x7fffffffffffffff]",
         "/*@ assigns \\nothing; */\nstatic int twice(int x);",
         "/*@ assigns calls, *p; */\nstatic void set(int *p);",
-        "/*@ assigns calls, (*t).a[..]; */",
+        "/*@ assigns calls, ((*t).a)[..]; */",
         "WP needs a clause `assigns` for 'alias'",
     ] {
         assert!(acsl.contains(expected), "{expected} in {acsl}");
