@@ -176,7 +176,7 @@ faults! {
     WriteToConstant: Memory, "write-to-constant", 758, "write to read-only memory";
     InvalidFree: Memory, "invalid-free", 763, "invalid free";
     DoubleFree: Memory, "double-free", 415, "double free";
-    ArrayLength: Memory, "array-length", 131, "invalid length of a variable-length array";
+    ArrayLength: Memory, "array-length", 131, "invalid length of an array on the stack";
     OverlappingCopy: Memory, "overlapping-copy", 475, "copy between overlapping objects";
     Precondition: Memory, "precondition", 628, "invalid argument of a library function";
     ForbiddenNull: Memory, "forbidden-null", 476, "null pointer that the declaration of a function forbids";

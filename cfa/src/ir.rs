@@ -145,7 +145,8 @@ pub enum Roots {
     None,
     /// Objects with static storage duration.
     Static,
-    /// Objects with static storage duration, and the locals of all active functions.
+    /// Objects with static storage duration, the locals of all active blocks, and the operands that
+    /// unfinished expressions have evaluated.
     StaticAndStack,
 }
 

@@ -85,7 +85,7 @@ pub use ir::{
 };
 pub use libc::{
     Choice, VERSIONS, is_dynamic_linking, is_long_jump, maps_memory, plain_name, returns_twice,
-    sends_bytes,
+    sends_bytes, shares_memory,
 };
 pub use location::Location;
 pub use loops::{Loop, Loops};

@@ -129,6 +129,11 @@ pub fn maps_memory(name: &str) -> bool {
     matches!(plain_name(name), "mmap" | "mmap64" | "mprotect" | "pkey_mprotect" | "shmat")
 }
 
+/// Whether a function of the library provides memory that other processes may change at any time.
+pub fn shares_memory(name: &str) -> bool {
+    matches!(plain_name(name), "shmat" | "shm_open")
+}
+
 /// Whether a function of the library sends the bytes of a buffer to where the program may read them again.
 pub fn sends_bytes(name: &str) -> bool {
     let name = plain_name(name);

@@ -4,7 +4,7 @@
 //! An allocation gives its anchor the obligation [`must_be_freed`](crate::state::Object::must_be_freed),
 //! and `free` through that anchor meets it. An [owning range](crate::shapes) has the obligations of the
 //! objects that it summarises. A state that drops an obligation sets [`Flags::LEAKED`] for good. So
-//! where an execution ends, it remains to show that the objects with an obligation are reachable.
+//! at a check for leaks, it remains to show that the objects with an obligation are reachable.
 
 use cfa::{EdgeId, Fault, Role, Roots, Scope, VarId};
 use cpa_core::domain::{Cause, Env, Known, Loss, Origin};
@@ -29,6 +29,17 @@ fn add_leak(heap: &mut Heap, changes: &mut Changes, targets: TargetSet) {
         heap.note_cause(status, Flags::LEAKED, allocation_of(heap, targets));
         changes.add(status, Flags::LEAKED);
     }
+}
+
+/// Whether `edge` certainly lies in the block of the local `class`. That is not asked of an
+/// allocation on the stack, since states record the end of its lifetime.
+fn is_in_block(heap: &Heap, class: Class, edge: EdgeId) -> bool {
+    let Some(object) = heap.class(class).declared() else { return true };
+    let place = heap.ir.edge(edge).span;
+    let block = heap.module().objects[object.index()].visible;
+    block.is_some_and(|block| {
+        block.file == place.file && (block.start..block.end).contains(&place.start)
+    })
 }
 
 impl State {
@@ -73,7 +84,7 @@ impl State {
         }
     }
 
-    /// Raises the alarms for the objects that may be live at the end of an execution, and that may
+    /// Raises the alarms for the objects that may be live at a check for leaks, and that may
     /// not be reachable from `roots`.
     pub(crate) fn check_leaks(&self, heap: &mut Heap, roots: Roots, env: &mut Env<'_>) {
         if !heap.tables.checks_leaks || !heap.has_fields() {
@@ -127,26 +138,31 @@ impl State {
 
     /// The objects that are among `roots`, or to which a variable among them points.
     fn root_objects(&self, heap: &Heap, roots: Roots, calls: &[EdgeId]) -> Vec<ObjectIndex> {
+        let positions = || std::iter::once(&heap.edge).chain(calls.iter().rev());
         let is_root = |&index: &ObjectIndex| {
             let Some(class) = heap.sets.only_class(self.object(index).targets) else {
                 return false;
             };
             match roots {
                 Roots::None => false,
-                _ if heap.is_local(class) => roots == Roots::StaticAndStack,
+                _ if heap.is_local(class) => {
+                    roots == Roots::StaticAndStack
+                        && positions().any(|&edge| is_in_block(heap, class, edge))
+                }
                 _ => heap.class(class).kind == Kind::Declared,
             }
         };
         let mut objects = Vec::from_iter(self.indices().filter(is_root));
         if roots == Roots::StaticAndStack {
-            let positions = std::iter::once(&heap.edge).chain(calls.iter().rev());
-            for (frame, &edge) in self.frames[1..].iter().rev().zip(positions) {
+            for (frame, &edge) in self.frames[1..].iter().rev().zip(positions()) {
                 let span = heap.ir.edge(edge).span;
                 let in_scope = heap.ir.names_at(span.file, span.start);
                 let is_in_scope = |var: &VarId| {
                     in_scope.contains_key(var) && heap.ir.var(*var).scope != Scope::Global
                 };
-                let variables = frame.iter().filter(|(var, _)| is_in_scope(var));
+                let pending = heap.tables.pending_values.at(edge);
+                let variables =
+                    frame.iter().filter(|(var, _)| is_in_scope(var) || pending.contains(var));
                 objects.extend(variables.filter_map(|(_, value)| self.held_object(value)));
             }
         }

@@ -498,6 +498,10 @@ impl State {
     ) -> Result<Value, Infeasible> {
         if flags.contains(Flags::NUMBER) {
             heap.expose(hull.fragments);
+            if flags.contains(Flags::VALUE) {
+                // The number may be one of these pointers with some bytes overwritten.
+                heap.expose(hull.targets);
+            }
         }
         if !flags.contains(Flags::VALUE) {
             hull = Hull::EMPTY;

@@ -8,6 +8,7 @@
 mod branches;
 mod expressions;
 mod operations;
+mod placement;
 
 use std::sync::Arc;
 
@@ -48,6 +49,7 @@ struct Compiler<'a> {
     leaving: Adjacency,
     /// The number of edges that enter each node.
     in_degrees: Vec<u32>,
+    address_variables: placement::AddressVariables,
     /// For each expression, a Bloom filter of the variables that it reads.
     variable_filters: Vec<u64>,
     imports: FxHashMap<FuncId, LibraryFunction>,
@@ -92,6 +94,7 @@ impl Code {
             is_skipped,
             leaving: module.graph.leaving(),
             in_degrees,
+            address_variables: placement::AddressVariables::new(module),
             variable_filters: variable_filters(module),
             imports: FxHashMap::default(),
             code: Code {

@@ -428,6 +428,7 @@ impl State {
         let (offset, bytes) = (self.numbers.folded(&offset), i64::from(ty.bits.div_ceil(8)));
         let location = Location { object, offset, bytes };
         self.announce_use(heap, location);
+        self.forget_if_shared(heap, object);
         if self.object(object).pending.is_none() && self.may_have_relations(heap, object) {
             self.places(heap, object, &offset, bytes).into_iter().for_each(|it| heap.note_name(it));
             self.unpack(heap, location)?;

@@ -62,6 +62,14 @@ impl State {
         }
     }
 
+    /// Forgets the contents of `object` if it is anonymous and may be memory that other processes change.
+    pub(crate) fn forget_if_shared(&mut self, heap: &Heap, object: ObjectIndex) {
+        if heap.tables.has_shared_memory && self.is_anonymous(heap, object) {
+            self.cells.retain(|cell| cell.object != object);
+            self.object_mut(object).terminator = None;
+        }
+    }
+
     /// Lets each anonymous object be one whose scope has just ended.
     pub(crate) fn end_anonymous_scopes(&mut self, heap: &mut Heap) {
         for object in &mut self.objects {

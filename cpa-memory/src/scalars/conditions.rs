@@ -202,7 +202,10 @@ impl State {
             (Some(object), None) => {
                 let flags = self.pointer_flags(&left);
                 match right.as_constant().map(|number| heap.signed_word().wrap(number)) {
-                    Some(0) => !flags.intersects(Flags::NO_OBJECT),
+                    Some(0) => {
+                        !flags.intersects(Flags::NO_OBJECT)
+                            && !self.may_be_moved_to_null(heap, &left)
+                    }
                     Some(number) => {
                         number.abs() < MARGIN
                             && (self.object(object).flags - Flags::DANGLING).is_empty()
@@ -245,7 +248,10 @@ impl State {
             if self.compare(heap, op, left, right) == Some(false) {
                 return Err(Infeasible);
             }
+            let has_object = !self.pointer_flags(&pointer).intersects(Flags::NO_OBJECT);
             return match (op, number.as_constant()) {
+                // It may have been moved to the address 0, which says nothing about its anchor.
+                (CmpOp::Eq, Some(0)) if has_object => Ok(()),
                 (CmpOp::Eq, Some(0)) => self.assume_null(pointer),
                 (CmpOp::Ne, Some(0)) => {
                     self.assume_not_null(pointer)?;

@@ -12,7 +12,7 @@
 //!
 //! Such a move has any offset as its result. Short moves are taken not to add up to 2^(w-1).
 
-use cfa::CmpOp;
+use cfa::{CmpOp, MARGIN};
 use mem_numbers::form::Form;
 use mem_unknowns::Heap;
 use mem_values::flags::Flags;
@@ -89,6 +89,17 @@ impl State {
         let is_ordered = (!pointers[0].ty.signed || heap.word.bits == 64)
             && pointers.iter().all(|pointer| self.is_near(heap, pointer));
         if is_ordered { self.distance(heap, pointers, objects) } else { None }
+    }
+
+    /// Whether `pointer` may have the address 0 although it has an object, as after
+    /// `p -= (uintptr_t)p`. Only a program that knows an address can move a pointer by it.
+    pub(super) fn may_be_moved_to_null(&self, heap: &mut Heap, pointer: &Value) -> bool {
+        let Some(object) = pointer.object else { return false };
+        !self.starts_within(object, &pointer.form.shifted(MARGIN - 1))
+            && self
+                .classes_of(heap, object)
+                .into_iter()
+                .any(|class| !heap.has_fields() || heap.is_exposed(class))
     }
 
     /// Whether `pointer` is so close to its object that adding one large offset cannot wrap around

@@ -145,6 +145,12 @@ impl Solver<'_> {
         ty: IntTy,
     ) -> Result<Slot, Infeasible> {
         let term = Term::unary(Operator::Load(address.offset, ty), address.base);
+        if self.tables.has_shared_memory
+            && path.state[address.base].as_pointer(self.memory.word).is_wild()
+        {
+            // Another process may have changed the value since the last access.
+            path.state.facts.retain(|fact| fact.term != term);
+        }
         let slot = path.state.find(term).unwrap_or_else(|| {
             let place = Place { offsets: Offsets::constant(address.offset.into()), ty };
             let value = self.fetch(path, &path.state[address.base], place);

@@ -181,7 +181,7 @@ impl Solver<'_> {
         let mut value = state[slot];
         if truth {
             value.exclude_zero();
-        } else if value.flags.contains(Flags::ZERO) {
+        } else if value.may_be_zero() {
             // An indeterminate value stays so, whatever a test has seen.
             value = Value { flags: value.flags & Value::INDETERMINATE.flags, ..Value::NULL };
         } else {

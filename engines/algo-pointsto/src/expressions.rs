@@ -86,7 +86,7 @@ impl Solver<'_> {
         self.share(state, slot);
         self.memory.expose_value(&state[slot]);
         let mut number = Value::any_number(ty);
-        if !state[slot].flags.contains(Flags::ZERO) {
+        if !state[slot].may_be_zero() {
             number.exclude_zero();
         }
         self.remember(state, Term::unary(Operator::Bits(ty), slot), number)

@@ -68,6 +68,9 @@ struct Field {
     written: Value,
     /// The values in this place from all overlapping stores; `None` until the field is read.
     loaded: Option<Loaded>,
+    /// Whether a store may overwrite only some bytes of a value. What is left of a pointer is a
+    /// number that may still be an address in its object, so all targets in the field are exposed.
+    is_torn: bool,
     /// The fields that share bytes with this one, including itself.
     overlapping: SmallVec<[FieldId; 4]>,
     /// The accesses that have the current value of `loaded`.
@@ -203,6 +206,7 @@ impl<'m> Memory<'m> {
             place,
             written: Value::NONE,
             loaded: None,
+            is_torn: false,
             overlapping,
             subscribers: Vec::new(),
             growths: 0,
@@ -345,10 +349,28 @@ impl<'m> Memory<'m> {
             let whole = if has_same_width { value.reinterpreted(ty) } else { Value::NONE };
             whole.join(&Value::any_number(ty), &mut self.sets)
         };
+        if !is_nested {
+            self.tear(target);
+        }
         self.extend_loaded(target, &seen.derived_from(&value));
     }
 
+    /// Notes that a store may overwrite a part of a value in `field`, which has been read.
+    fn tear(&mut self, field: FieldId) {
+        let data = &mut self.fields[field.index()];
+        if !data.is_torn
+            && let Some(loaded) = data.loaded
+        {
+            data.is_torn = true;
+            self.expose_value(&loaded.stored);
+            self.expose_value(&loaded.initial);
+        }
+    }
+
     fn extend_loaded(&mut self, field: FieldId, value: &Value) {
+        if self.fields[field.index()].is_torn {
+            self.expose_value(value);
+        }
         let data = &mut self.fields[field.index()];
         let Some(loaded) = &mut data.loaded else { return };
         let joined = loaded.stored.join(value, &mut self.sets);

@@ -224,13 +224,14 @@ impl Value {
         (self.is_number() && self.numbers.low == self.numbers.high).then_some(self.numbers.low)
     }
 
+    /// Whether the value may be 0. So may a pointer far before its object, as after `p -= (uintptr_t)p`.
+    pub(crate) fn may_be_zero(&self) -> bool {
+        self.flags.contains(Flags::ZERO) || !self.is_wild() && i128::from(self.before) <= -MARGIN
+    }
+
     /// Whether the value is not 0; `None` if both are possible.
     pub(crate) fn truth(&self) -> Option<bool> {
-        if self.flags.contains(Flags::ZERO) {
-            self.as_constant().map(|_| false)
-        } else {
-            Some(true)
-        }
+        if self.may_be_zero() { self.as_constant().map(|_| false) } else { Some(true) }
     }
 
     /// Removes the numbers outside `range`.

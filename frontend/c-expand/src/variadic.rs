@@ -76,6 +76,22 @@ pub fn variable_arguments(out: &mut impl Emitter, values: Vec<Val>) -> ExprId {
     addr
 }
 
+/// Overwrites the arguments that may be addresses in the `array` of a finished call, so that they
+/// keep no object reachable. `values` are those from which [`variable_arguments`] has made it.
+pub fn clear_addresses(out: &mut impl Emitter, array: ExprId, values: &[Val]) {
+    let word = out.machine().size_type();
+    for (position, value) in (0..).zip(values) {
+        if let Val::Int(expr, Type::Pointer(_) | Type::Int(_)) = *value
+            && out.exprs().ty(expr).bits == word.bits
+            && !out.exprs().is_constant(expr)
+        {
+            let cell = out.exprs().displace(array, position * STEP + STEP / 2);
+            let null = out.exprs().constant(word, 0);
+            store_at(out, &Place::Memory(cell), null);
+        }
+    }
+}
+
 /// The tag and value of an argument after the default promotions.
 fn variable_argument(out: &mut impl Emitter, value: Val) -> (i128, ExprId) {
     let machine = out.machine();

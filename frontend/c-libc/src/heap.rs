@@ -5,7 +5,8 @@ use c_expand::Val;
 use c_sema::types::Type;
 use cfa::objects::{Check, CopyShape, Query};
 use cfa::{
-    AllocKind, Allocation, BinOp, Choice, CmpOp, ExprId, ObjectOp, Op, RegionId, plain_name,
+    AllocKind, Allocation, BinOp, Choice, CmpOp, ExprId, Fault, ObjectOp, Op, Operands, RegionId,
+    plain_name,
 };
 
 use crate::caller::clobber_errno;
@@ -47,7 +48,12 @@ pub fn allocation<C: Caller>(out: &mut C, call: &Call<'_>) -> Option<Val> {
             out.emit(Op::Free { addr: first });
             return Some(Val::Void);
         }
-        "alloca" => out.allocate(size, AllocKind::Stack, None),
+        "alloca" => {
+            // `alloca` cannot fail, so it has the limit of a variable-length array: `PTRDIFF_MAX`.
+            let is_too_large = out.exprs().outside(size, 0, machine.size_type().max() / 2);
+            out.guard(Fault::ArrayLength, is_too_large, Operands::Value(size));
+            out.allocate(size, AllocKind::Stack, None)
+        }
         "calloc" => fallible(out, Some(first), size, |out| {
             let size = out.exprs().binary(BinOp::Mul, first, size);
             let size = out.bounded(size);

@@ -18,6 +18,7 @@
 //! - [`memory`]: points-to sets, regions, and dependence on the placement of objects.
 //! - [`Interference`]: the storage that code outside the graph cannot change.
 //! - [`stack_slots`]: the allocations on the stack that each end of a lifetime concerns.
+//! - [`PendingValues`]: the temporaries that keep objects reachable.
 //! - [`outline`]: names for the parts of a program that survive an edit.
 //! - [`Blocks`]: the functions and loops that block-abstraction memoization summarises.
 
@@ -27,6 +28,7 @@ mod interference;
 pub mod memory;
 mod mod_ref;
 pub mod outline;
+mod pending_values;
 pub mod stack_slots;
 
 pub use blocks::{Block, BlockKind, Blocks, Partitioning};
@@ -36,3 +38,4 @@ pub use interference::{
     taken_functions,
 };
 pub use mod_ref::{Effects, ModRef};
+pub use pending_values::PendingValues;

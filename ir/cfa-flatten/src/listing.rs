@@ -23,8 +23,6 @@ pub struct Listing {
     pub unsupported: Vec<(Construct, PointId, Span)>,
     /// The reachable call sites, labels and marks, with their nodes.
     pub sites: Sites,
-    /// The assumptions on which the checks rest, as text for the report.
-    pub assumptions: Vec<String>,
 }
 
 /// The points of the unsupported constructs, by what identifies each when the program is built.
@@ -82,8 +80,7 @@ pub(crate) fn list(
     sites.calls.retain(|&(_, node, _)| flow.point(node).is_some());
     sites.labels.retain(|&(_, node)| flow.point(node).is_some());
     sites.marks.retain(|&(_, node, _)| flow.point(node).is_some());
-    let assumptions = instrumenter.assumptions.clone();
-    (Listing { flow: flow.finish(), guards, unsupported, sites, assumptions }, points)
+    (Listing { flow: flow.finish(), guards, unsupported, sites }, points)
 }
 
 impl Lister<'_> {

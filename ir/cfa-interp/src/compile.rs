@@ -558,7 +558,7 @@ impl<'p> Compiler<'p> {
             // In the order of the code.
             pauses: self.pauses,
             places: self.places,
-            roots: RootTable::new(self.program, &self.registers),
+            roots: RootTable::new(self.program, &self.registers, self.recursive.iter().copied()),
             registers: self.registers,
             global_objects: globals().map(|object| (object.addr, object.size)).collect(),
             constant_objects: globals()

@@ -13,6 +13,8 @@ pub(crate) struct RootTable {
     registers: Vec<(Role, Reg)>,
     /// The function of each edge.
     functions: Vec<FuncId>,
+    /// The functions whose registers are saved at each call of them.
+    recursive: FxHashSet<FuncId>,
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -27,7 +29,11 @@ enum Role {
 }
 
 impl RootTable {
-    pub(crate) fn new(program: &Program, registers: &Registers) -> Self {
+    pub(crate) fn new(
+        program: &Program,
+        registers: &Registers,
+        recursive: impl Iterator<Item = FuncId>,
+    ) -> Self {
         if program.heap_counter.is_none() {
             return Self::default();
         }
@@ -43,31 +49,57 @@ impl RootTable {
         Self {
             registers: variables.chain(stack).filter_map(register).collect(),
             functions: program.edges.iter().map(|edge| program.node(edge.src).func).collect(),
+            recursive: recursive.collect(),
         }
     }
 }
 
 impl Interpreter {
+    /// The roles and contents of the roots in the outer activations of recursive functions. `stack`
+    /// has the active functions, outermost first.
+    fn saved_roots(&self, stack: &[FuncId]) -> Vec<(Role, u64)> {
+        let table = &self.code.roots;
+        let mut active = FxHashSet::from_iter([stack[0]]);
+        let (mut roots, mut saved) = (Vec::new(), &self.saved[..]);
+        for &callee in stack[1..].iter().filter(|callee| table.recursive.contains(callee)) {
+            let frame = self.code.registers.frames[callee.index()];
+            let (contents, rest) = saved.split_at(frame.end - frame.start);
+            saved = rest;
+            if active.insert(callee) {
+                // The outermost call has saved what a finished activation left behind.
+                continue;
+            }
+            for &(role, reg) in &table.registers {
+                if (frame.start..frame.end).contains(&(reg as usize)) {
+                    roots.push((role, contents[reg as usize - frame.start]));
+                }
+            }
+        }
+        roots
+    }
+
     /// The address of the first heap object that is unreachable from `roots`, or 0.
     pub(crate) fn find_leak(&self, roots: Roots, current: FuncId) -> u64 {
         let (code, allocated) = (&self.code, &self.memory.allocated);
         let (mut active, mut objects, mut pointers) =
-            (FxHashSet::default(), Vec::new(), Vec::new());
+            (FxHashSet::<FuncId>::default(), Vec::new(), Vec::<u64>::new());
         // A pointer to a stack object keeps nothing alive: the object is a root while its frame is.
         let mut stack_objects: Vec<u64> = Vec::new();
         if roots != Roots::None {
             objects.extend(&code.global_objects);
         }
+        let registers = code.roots.registers.iter();
+        let mut contents =
+            Vec::from_iter(registers.map(|&(role, reg)| (role, self.content(reg) as u64)));
         if roots == Roots::StaticAndStack {
-            let calls = self.active_calls();
-            active.extend(calls.iter().map(|call| code.roots.functions[call.index()]));
-            active.insert(current);
+            let callers =
+                self.active_calls().into_iter().map(|call| code.roots.functions[call.index()]);
+            let stack = Vec::from_iter(callers.chain([current]));
+            contents.extend(self.saved_roots(&stack));
+            active.extend(stack);
             objects.extend(active.iter().flat_map(|func| &code.local_objects[func.index()]));
-            pointers.extend(&self.saved);
-            stack_objects.extend(&self.saved);
         }
-        for &(role, reg) in &code.roots.registers {
-            let content = self.content(reg) as u64;
+        for (role, content) in contents {
             let is_root = match role {
                 Role::Variable(Scope::Global) | Role::Arguments => roots != Roots::None,
                 Role::Variable(Scope::Local(func)) | Role::StackObject(func) => {

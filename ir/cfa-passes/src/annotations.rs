@@ -83,6 +83,7 @@ impl Annotations {
             isolated: self.isolated,
             externals_in_memory: self.externals_in_memory,
             scanned: leaks.iter().any(|fault| options.faults.contains(fault)),
+            checks_lifetimes: options.faults.contains(&Fault::UseAfterScope),
         }
     }
 

@@ -21,6 +21,7 @@ mod byte_order;
 mod callbacks;
 mod copies;
 mod definite_assignment;
+mod endless_cycles;
 mod executable;
 mod firmware;
 mod floats;

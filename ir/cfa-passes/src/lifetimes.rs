@@ -10,8 +10,8 @@ use std::collections::BTreeMap;
 use cfa::cursor::Builder;
 use cfa::ir::ShortList;
 use cfa::{
-    AllocKind, ExprId, FuncId, Module, ObjectId, ObjectOp, Op, Options, RegionId, Scope, Span,
-    VarId,
+    AllocKind, ExprId, Fault, FuncId, Module, ObjectId, ObjectOp, Op, Options, RegionId, Scope,
+    Span, VarId,
 };
 use cfa_analysis::memory::Survey;
 use cfa_analysis::stack_slots::StackSlots;
@@ -33,6 +33,7 @@ pub(crate) fn escaping_objects(
     let Survey { mut module, partition, .. } = survey(module, annotations, options)?;
     // The analysis of threads takes each declared local to belong to one thread, whatever is checked.
     if !module.has_threads()
+        && !options.faults.contains(&Fault::UseAfterScope)
         && !cfa_flatten::shadow::needs_instrumentation(&module, &partition, options)
     {
         return Ok(Vec::new());

@@ -65,6 +65,7 @@ impl Lowered {
                 prechecked: annotations.prechecked,
                 valid: results.valid_accesses,
                 tracks_lifetimes: results.tracks_lifetimes,
+                leak_checks_in_cycles: results.leak_checks_in_cycles,
             },
             details: Details {
                 sites,
@@ -90,7 +91,6 @@ impl Lowered {
         };
         let mut assumptions = self.assumptions;
         assumptions.extend(placement.iter().map(|(what, &at)| format!("{what} ({})", place(at))));
-        assumptions.extend(listing.assumptions);
         if results.orders.exits_come_first {
             assumptions.push(
                 "an operand that ends the process is evaluated before those to its right; gcc \

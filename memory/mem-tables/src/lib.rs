@@ -28,10 +28,10 @@ use cfa::objects::Check;
 use cfa::{
     AllocKind, CheckedModule, CmpOp, Construct, EdgeId, ExprId, ExprKind, Fault, FuncId,
     FunctionRole, HavocOrigin, Module, NodeId, ObjectId, ObjectOp, Op, PointerExpr, Scope, VarId,
-    maps_memory, sends_bytes,
+    maps_memory, sends_bytes, shares_memory,
 };
 use cfa_analysis::stack_slots::StackSlots;
-use cfa_analysis::{CallGraph, Interference};
+use cfa_analysis::{CallGraph, Interference, PendingValues};
 use fixedbitset::FixedBitSet;
 use itertools::Itertools;
 use mem_values::initialisers::{InitialContents, initial_contents};
@@ -136,6 +136,8 @@ pub struct Tables {
     pub placements: FxHashSet<VarId>,
     /// Whether the program may execute the contents of an object.
     pub may_execute_data: bool,
+    /// Whether a pointer without a known object may point to memory that other processes change.
+    pub has_shared_memory: bool,
     /// Whether an execution ends at a copy between overlapping strings.
     pub checks_overlap: bool,
     /// Whether an execution ends at an access outside of its object.
@@ -146,8 +148,10 @@ pub struct Tables {
     pub checked_loads: FixedBitSet,
     /// `None` unless the domain tracks the frames of contracts.
     pub frames: Option<FrameTables>,
-    /// Whether the domain decides the checks for leaks, which must all lie at the ends of executions.
+    /// Whether the domain decides the checks for leaks.
     pub checks_leaks: bool,
+    /// The temporaries that are roots for those checks.
+    pub pending_values: PendingValues,
     /// Whether bytes may leave the program at edges that are not among the `outputs`.
     pub has_unchecked_output: bool,
     /// The edges that check a buffer whose bytes leave the program.
@@ -337,11 +341,17 @@ impl Tables {
                 .filter_map(|&at| Some((module.func_of(at), Interrupt::at(module, at)?)))
                 .collect(),
             may_execute_data: checked.calls.iter().any(|(name, ..)| maps_memory(name)),
+            has_shared_memory: checked.calls.iter().any(|(name, ..)| shares_memory(name)),
             checks_overlap: checked.options.faults.contains(&Fault::OverlappingCopy),
             checks_initialisation: checked.options.faults.contains(&Fault::UninitializedRead)
                 && !module.has_threads(),
             checked_loads: checked_loads(module, &edges),
             checks_leaks: checks_leaks(checked),
+            pending_values: if checks_leaks(checked) {
+                PendingValues::new(module)
+            } else {
+                PendingValues::default()
+            },
             checks_bounds,
             has_unchecked_output: !checks_bounds
                 && checked.calls.iter().any(|(name, ..)| sends_bytes(name)),
@@ -619,16 +629,16 @@ fn restored_globals(
     restored
 }
 
-/// Whether a program without threads and handlers is checked for leaks, and only where its
-/// executions end.
+/// Whether a program without threads and handlers is checked for leaks, and only by operations of
+/// its module.
 fn checks_leaks(checked: &CheckedModule) -> bool {
     let mut guards = checked.guards.iter().filter(|guard| guard.fault.is_leak()).peekable();
-    let is_at_end = |guard: &cfa::ListedGuard| {
+    let is_operation = |guard: &cfa::ListedGuard| {
         matches!(checked.edge(guard.edge).op.as_object(), Some(ObjectOp::Check(Check::NoLeaks(_))))
     };
     let has_handlers = checked.module.funcs.iter().any(|it| it.role == FunctionRole::Dispatcher);
     !checked.module.has_threads()
         && !has_handlers
         && guards.peek().is_some()
-        && guards.all(is_at_end)
+        && guards.all(is_operation)
 }

@@ -1,5 +1,7 @@
-// expect: TRUE
-// output: Assumed: no address reuse
+// expect: UNKNOWN
+// run: --steplimit 200M
+// output: bits of an address
+// The new object may have the address of the old one.
 #include <assert.h>
 #include <stdint.h>
 #include <stdlib.h>

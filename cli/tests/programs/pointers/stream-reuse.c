@@ -1,5 +1,7 @@
-// expect: TRUE
-// output: no address reuse
+// expect: UNKNOWN
+// run: --steplimit 200M
+// output: bits of an address
+// The new object may have the address of the old one.
 void reach_error(void);
 #include <stdio.h>
 int main(void) {

@@ -73,6 +73,7 @@ impl Compiler<'_> {
                 }
             }
             ExprKind::Cmp(op, left, right) if self.as_interval(condition).is_none() => {
+                self.require_real_distance(condition);
                 let (op, left, right) = op.holding(left, right, truth);
                 let relation = Relation::new(op, exprs.ty(left).signed);
                 let (left, right) = (self.value(left), self.value(right));

@@ -49,15 +49,6 @@ impl Compiler<'_> {
         }
     }
 
-    /// Whether an expression converts a pointer to an integer.
-    fn is_exposed_address(&self, expr: ExprId) -> bool {
-        match self.module.exprs.get(expr).kind {
-            ExprKind::Cast(operand) => self.is_exposed_address(operand),
-            ExprKind::Pointer(PointerExpr::Expose(_)) => true,
-            _ => false,
-        }
-    }
-
     pub(super) fn is_global(&self, var: VarId) -> bool {
         self.module.vars[var.index()].scope == Scope::Global
     }
@@ -115,12 +106,7 @@ impl Compiler<'_> {
     }
 
     fn compute(&mut self, expr: ExprId, result: Register) {
-        if let ExprKind::Binary(BinOp::Sub, left, right) = self.module.exprs.get(expr).kind
-            && (self.is_exposed_address(left) || self.is_exposed_address(right))
-        {
-            let (left, right) = (self.value(left), self.value(right));
-            self.emit(Instruction::RequireRealDistance { left, right });
-        }
+        self.require_real_distance(expr);
         if let Some(constant) = self.constant(expr) {
             return self.add_constant(result, Register::ZERO, constant, Width::FULL);
         }

@@ -95,6 +95,9 @@ impl<'a> Lower<'a> {
             let own = self.signatures[func.index()].ret.clone();
             FunctionType::unprototyped(if uses_result { Type::int(self.machine) } else { own })
         });
+        for (&argument, parameter) in call.args.iter().zip(&ty.params) {
+            self.note_copy(argument, parameter);
+        }
         let mut values = self.values(call, &ty.params);
         let is_tolerated = self.options.links_as_goto_cc;
         let callee = self.signatures[func.index()].function_type();

@@ -36,6 +36,9 @@ impl Lower<'_> {
         let Some((var, ty)) = self.target(left) else {
             return self.assign_to(op, left, right, range);
         };
+        if op.is_none() && self.is_unread(range) {
+            self.note_copy_to_variable(right, var, &ty);
+        }
         // The right operand comes first even in `x op= f()`: the call cannot occur between the read
         // and the write of `x` (C11 6.5.16.2).
         let value = self.value(right);
@@ -110,9 +113,9 @@ impl Lower<'_> {
         self.mark_use(left, Use::Write);
         let mut target = self.lvalue(left);
         self.note_assignment(left, &target);
-        if op.is_none() && matches!(target.ty, Type::Int(ty) if ty.bits == 8) {
-            // Object representations may be copied byte by byte (C17 6.2.6.1p4).
-            self.mark_unread(right);
+        // A model checks the value of an assignment where it branches on it.
+        if op.is_none() && (self.is_unread(range) || self.file >= self.library) {
+            self.note_copy(right, &target.ty);
         }
         let address = match &target.place {
             Place::Memory(addr) => Val::Int(*addr, Type::Pointer(Type::Void.into())),

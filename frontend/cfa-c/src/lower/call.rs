@@ -367,11 +367,13 @@ impl<'a> Lower<'a> {
                 }
             }
         }
+        let mut argument_array = None;
         if signature.arguments.is_some() {
             let array = c_expand::variadic::variable_arguments(&mut self.emitter(range), others);
             let object = self.exprs.as_address(array).map(|(object, _)| object);
             self.annotations.sequencing.argument_arrays.extend(object);
             passed.push(array);
+            argument_array = Some(array);
         }
         let large =
             signature.ret_address.map(|_| self.temporary_object("(value)", &signature.ret, range));
@@ -395,6 +397,12 @@ impl<'a> Lower<'a> {
             self.mark(Mark::Satisfied, range);
         }
         self.forget_lists(&lists, range);
+        if self.checks.has(Fault::MemoryLeak)
+            && let Some(array) = argument_array
+        {
+            let others = &lists[signature.params.len()..];
+            c_expand::variadic::clear_addresses(&mut self.emitter(range), array, others);
+        }
         if let Some(place) = large {
             return Val::Aggregate(place, signature.ret);
         }
@@ -413,6 +421,11 @@ impl<'a> Lower<'a> {
     /// A call of a function without a body.
     pub(super) fn call_external(&mut self, call: &Call<'_, 'a>) -> Val {
         let result = self.call_without_hooks(call);
+        if cfa::shares_memory(call.name) && !self.checks.has_memory() && self.execution.is_none() {
+            // Only the open checks of its accesses keep a search from relying on such memory.
+            let construct = Construct::from("memory that is shared with other processes");
+            self.unsupported(construct.interfering(), call.range);
+        }
         if !self.machine.has_glibc() {
             let (mut out, description) = self.library_call(call);
             c_libc::run_hooks(&mut out, &description);

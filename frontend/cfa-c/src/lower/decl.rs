@@ -279,6 +279,7 @@ impl<'a> Lower<'a> {
         match (binding, init) {
             (_, None) => {}
             (Binding::Var(var, ty), Some(init)) => {
+                self.note_copy_to_variable(init, var, &ty);
                 let value = self.initial_value(init, &ty);
                 self.store(var, value, range);
             }

@@ -53,7 +53,10 @@ impl<'a> Lower<'a> {
             };
             vars.push(slots);
         }
-        let reads = ty.variadic && self.preanalysis.reads_variadic_arguments((self.file, range.0));
+        // Even an argument that is never read keeps its object reachable during the call.
+        let has_roots = self.checks.has(cfa::Fault::MemoryLeak) && self.file < self.library;
+        let reads = ty.variadic
+            && (has_roots || self.preanalysis.reads_variadic_arguments((self.file, range.0)));
         let size_type = self.machine.size_type();
         let arguments = reads.then(|| {
             self.new_var(&format!("{name}::(arguments)"), size_type, VarScope::Local(func), true)

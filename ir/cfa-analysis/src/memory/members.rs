@@ -59,7 +59,8 @@ pub(super) fn members(input: &Input<'_>, found: &mut PointsTo<'_>) -> FxHashMap<
             class.sizes.insert(input.module.exprs.as_const(*size));
             // The C library frees objects of its own, such as streams.
             class.freed |= edge.span.file as usize >= input.module.library;
-            class.on_heap |= *kind == AllocKind::Heap;
+            class.on_heap |=
+                matches!(kind, AllocKind::Heap | AllocKind::Library | AllocKind::ReadOnly);
             class.on_stack |= matches!(kind, AllocKind::Stack | AllocKind::VariableLength);
         } else if let Op::Free { addr } = edge.op
             && let Some(class) = found.pointed(addr)

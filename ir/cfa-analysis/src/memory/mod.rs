@@ -17,6 +17,7 @@ mod provenance;
 mod punning;
 mod reach;
 mod regions;
+mod reuse;
 mod survey;
 mod taint;
 mod worklist;
@@ -54,6 +55,8 @@ pub struct Environment {
     pub externals_in_memory: bool,
     /// Whether leak checks scan memory, so that no store is dead.
     pub scanned: bool,
+    /// Whether the uses of objects after the ends of their lifetimes are checked.
+    pub checks_lifetimes: bool,
 }
 
 /// A pointer that is given to code outside the program.

@@ -20,6 +20,7 @@ use super::bases::Bases;
 use super::members::{Members, members};
 use super::points_to::PointsTo;
 use super::punning;
+use super::reuse::{Reuse, Storage};
 
 const ORDER: Observation = Observation::Unmodelled("order of addresses of different objects");
 const DISTANCE: Observation = Observation::Unmodelled("distance of different objects");
@@ -77,7 +78,7 @@ pub enum Assumption {
     /// No object lies at an address that the program gives as a number and compares pointers with,
     /// such as a sentinel `(void *)0xdeadbeef`.
     NoSentinel,
-    /// Addresses are not reused.
+    /// Addresses are not reused. That is assumed only where no shadow state has the ends of lifetimes.
     NoReuse,
     /// Objects are not adjacent.
     NotAdjacent,
@@ -111,6 +112,9 @@ pub struct Dependences {
     pub torn: FxHashSet<VarId>,
     /// The tests for equality of two pointers that may point into different literals.
     pub literal_comparisons: BTreeSet<ExprId>,
+    /// The tests for equality of two addresses of which one may have outlived its object, so that
+    /// the object of the other may lie in the same place.
+    pub stale_comparisons: BTreeSet<ExprId>,
     /// The addresses that have passed through an integer and may lie outside their objects. It is
     /// empty unless the program can learn where objects lie, and so aim at another object.
     pub straying: FxHashSet<ExprId>,
@@ -121,17 +125,19 @@ pub struct Dependences {
 impl Dependences {
     /// Whether some dependences on the placement can be found only at run time, with shadow state.
     pub fn needs_shadows(&self) -> bool {
-        !self.punned.is_empty() || !self.torn.is_empty()
+        !self.punned.is_empty() || !self.torn.is_empty() || !self.stale_comparisons.is_empty()
     }
 
     /// Copies the findings about `original` that later passes handle (punned variables and
-    /// comparisons of literals) to `image`, the expression that replaces it.
+    /// comparisons) to `image`, the expression that replaces it.
     pub fn extend_to(&mut self, original: ExprId, image: ExprId) {
         if let Some(vars) = self.punned.get(&original) {
             self.punned.insert(image, vars.clone());
         }
-        if self.literal_comparisons.contains(&original) {
-            self.literal_comparisons.insert(image);
+        for comparisons in [&mut self.literal_comparisons, &mut self.stale_comparisons] {
+            if comparisons.contains(&original) {
+                comparisons.insert(image);
+            }
         }
     }
 }
@@ -143,11 +149,14 @@ pub(super) fn dependences(
     found: &mut PointsTo<'_>,
     bases: &Bases<'_>,
 ) -> Dependences {
-    let exact_comparison = punning::exact_comparison(input, found);
+    let reuse = Reuse::default();
+    let follows_reuse = |id| reuse.may_precede(input, Storage::Heap, id);
+    let exact_comparison = punning::exact_comparison(input, found, follows_reuse);
     let mut finder = DependenceFinder {
         input,
         members: members(input, found),
         found,
+        reuse,
         by_copy: None,
         exact_comparison,
         punned_operands: Vec::new(),
@@ -175,6 +184,7 @@ struct DependenceFinder<'s, 'i, 'p> {
     input: &'s Input<'i>,
     found: &'s mut PointsTo<'p>,
     members: FxHashMap<usize, Members>,
+    reuse: Reuse,
     /// The more precise points-to analysis of [`PointsTo::by_copy`], computed on first use. The
     /// inner `None` means that the program has no calls that would make it more precise.
     by_copy: Option<Option<PointsTo<'s>>>,
@@ -378,7 +388,10 @@ impl DependenceFinder<'_, '_, '_> {
             class.and_then(|class| self.members.get(&class)).is_some_and(|class| class.several)
                 && self.input.module.exprs.ty(left).bits == self.input.pointer_bits
                 && self.input.module.exprs.is_total(id);
-        if relative && exposed && class.is_some_and(|class| self.members[&class].moves) {
+        // If lifetimes are checked, a local whose address outlives it is a new object in each call.
+        let may_move = !self.input.environment.checks_lifetimes;
+        if relative && exposed && may_move && class.is_some_and(|class| self.members[&class].moves)
+        {
             self.assume(Assumption::NoReuse);
         }
         if relative
@@ -437,6 +450,8 @@ impl DependenceFinder<'_, '_, '_> {
                     // Converted to integers, the addresses of different objects have a defined
                     // order.
                     let exposed = self.found.value(left).exposed && self.found.value(right).exposed;
+                    let is_realistic =
+                        self.has_realistic_order(left) && self.has_realistic_order(right);
                     let how = match (self.found.pointed(left), self.found.pointed(right)) {
                         (Some(a), Some(b))
                             if a == b
@@ -444,7 +459,7 @@ impl DependenceFinder<'_, '_, '_> {
                         {
                             FRAME
                         }
-                        (Some(_), Some(_)) if exposed => Observation::Bits(1),
+                        (Some(_), Some(_)) if exposed && is_realistic => Observation::Bits(1),
                         (Some(_), Some(_)) => ORDER,
                         _ => BITS,
                     };
@@ -524,9 +539,7 @@ impl DependenceFinder<'_, '_, '_> {
             return self.observe_either(id, left, right, FRAME);
         }
         // `(uintptr_t)&a + 8` is `(uintptr_t)&b` in some placement.
-        let mut has_left_object =
-            |address| self.found.value(address).displaced && self.may_be_outside(address);
-        if has_left_object(left) || has_left_object(right) {
+        if self.has_left_object(left) || self.has_left_object(right) {
             return self.observe_relation(id, left, right, Observation::Bits(1));
         }
         if [a, b]
@@ -543,22 +556,54 @@ impl DependenceFinder<'_, '_, '_> {
             else {
                 continue;
             };
-            // The value of a pointer to a dead local is indeterminate; only an integer keeps it.
-            let reused =
-                (one.freed && other.on_heap) || (value.exposed && one.on_stack && other.on_stack);
+            let shares_heap = one.freed && other.on_heap;
+            let shares_stack = one.on_stack && other.on_stack;
             let may_be_end = value.at.is_some_and(|at| {
                 at.modulus() != 0
                     || (at.residue() > 0
                         && one.sizes.iter().any(|size| size.is_none_or(|n| at.contains(n))))
             });
-            if reused {
-                self.assume(Assumption::NoReuse);
+            if shares_heap {
+                self.note_reuse(id, Storage::Heap, value.exposed);
+            }
+            if shares_stack {
+                self.note_reuse(id, Storage::Stack, value.exposed);
             }
             if may_be_end && other_value.at.is_some_and(|at| at.contains(0)) {
                 self.assume(Assumption::NotAdjacent);
             }
         }
         None
+    }
+
+    /// Notes that the test for equality `id` compares two addresses in `storage`, of which one may
+    /// have outlived its object. `is_integer` says whether the program has converted that one.
+    ///
+    /// A pointer to a dead object is indeterminate (C17 6.2.4p2), so its comparison is worth shadow
+    /// state only if lifetimes are checked anyway. The analyses of threads have no such state.
+    fn note_reuse(&mut self, id: ExprId, storage: Storage, is_integer: bool) {
+        if !self.reuse.may_precede(self.input, storage, id) {
+            return;
+        }
+        let is_on_heap = storage == Storage::Heap;
+        let is_tracked = self.input.environment.checks_lifetimes || is_integer && is_on_heap;
+        if is_tracked && !self.input.module.has_threads() {
+            self.result.stale_comparisons.insert(id);
+        } else if is_integer || is_on_heap {
+            self.assume(Assumption::NoReuse);
+        }
+    }
+
+    /// Whether `address` is an integer that arithmetic may have taken out of its object.
+    fn has_left_object(&mut self, address: ExprId) -> bool {
+        self.found.value(address).displaced && self.may_be_outside(address)
+    }
+
+    /// Whether a real process can order `address` among other objects as the reference placement
+    /// does. That placement has no stack, and its objects lie further apart than real ones.
+    fn has_realistic_order(&mut self, address: ExprId) -> bool {
+        let members = self.found.pointed(address).and_then(|class| self.members.get(&class));
+        !members.is_some_and(|members| members.on_stack) && !self.has_left_object(address)
     }
 
     /// The dependence of `id`, a test for equality of `address` and `number`, on the placement. An

@@ -217,6 +217,13 @@ impl Provenance {
         }
     }
 
+    /// Covers the expressions and variables that have been added to the reachable `edges` of `module`.
+    /// They must not change where any pointer may point.
+    pub fn note_new_expressions(&mut self, module: &Module, edges: &[usize]) {
+        self.addresses = addresses(module, edges);
+        self.vars.resize(module.vars.len(), Pointer::default());
+    }
+
     /// The abstract objects of a module, without any pointers.
     fn with_objects(module: &Module, edges: &[usize], startup: &FxHashSet<usize>) -> Self {
         let mut this = Self { addresses: addresses(module, edges), ..Self::default() };

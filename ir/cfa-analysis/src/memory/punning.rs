@@ -46,8 +46,13 @@ pub(super) fn may_be_torn(input: &Input<'_>, found: &mut PointsTo<'_>, addr: Exp
 }
 
 /// The model of `memcmp`, if each call compares addresses as a whole or not at all. Whether it finds a
-/// difference is then the same in every placement.
-pub(super) fn exact_comparison(input: &Input<'_>, found: &mut PointsTo<'_>) -> Option<FuncId> {
+/// difference is then the same in every placement, unless an address may have been used again.
+/// `follows_reuse` says whether that may precede the evaluation of an expression.
+pub(super) fn exact_comparison(
+    input: &Input<'_>,
+    found: &mut PointsTo<'_>,
+    follows_reuse: impl Fn(ExprId) -> bool,
+) -> Option<FuncId> {
     let module = input.module;
     let mut funcs = (0..module.funcs.len()).map(FuncId::new);
     let memcmp =
@@ -62,7 +67,8 @@ pub(super) fn exact_comparison(input: &Input<'_>, found: &mut PointsTo<'_>) -> O
         let classes = operands[..2].iter().filter_map(|pointer| pointer.class);
         let mut fields = classes.flat_map(|class| found.classes.get(class).fields.values());
         let has_addresses = fields.any(|field| field.content.class.is_some());
-        if has_addresses && !operands.iter().all(|value| value.at.is_none_or(|at| at.leq(words))) {
+        let are_whole = operands.iter().all(|value| value.at.is_none_or(|at| at.leq(words)));
+        if has_addresses && (!are_whole || args.iter().all(|&arg| follows_reuse(arg))) {
             return None;
         }
     }

@@ -1,21 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Leak checks. A leaked object stays leaked, so it suffices to look where executions end and in
-//! loops and recursions that have no exit. A counter of live objects lets any analysis prove that
+//! loops and recursions that may not end. A counter of live objects lets any analysis prove that
 //! there are none, or that variables point to all of them.
 
 use std::collections::BTreeSet;
 
 use cfa::objects::Check;
 use cfa::{
-    AllocKind, BinOp, CmpOp, Construct, ExprId, Fault, FuncId, HavocOrigin, NodeId, Op, Operands,
-    Roots, Scope, VarId,
+    AllocKind, BinOp, CmpOp, EdgeId, ExprId, Fault, FuncId, HavocOrigin, NodeId, Op, Operands,
+    RegionId, Roots, Scope, Span, VarId,
 };
-use cfa_analysis::CallGraph;
-use cfa_analysis::memory::Tag;
+use cfa_analysis::PendingValues;
+use cfa_analysis::memory::{Provenance, Tag};
+use cfa_analysis::stack_slots::{StackSlots, slot_of};
 use rustc_hash::FxHashSet;
 
-use super::Instrumenter;
 use super::state::{Field, TAG};
+use super::{Instrumenter, Local};
 
 /// The maximum number of pointer variables for which the leak check counts the heap objects that
 /// they keep reachable. With more variables, none are counted.
@@ -47,12 +48,14 @@ impl Instrumenter {
         }
         let counter = self.count_live_objects();
         let callers = super::lifetimes::callers(&self.module, &self.edges);
-        let mut sites = self.endless_loops();
-        sites.extend(self.endless_recursions(&callers));
-        sites.extend(self.edges.iter().filter_map(|&edge| match self.check(edge)? {
-            Check::NoLeaks(roots) => Some(Site { edge, roots, continues: false }),
-            _ => None,
-        }));
+        let mut sites =
+            Vec::from_iter(self.edges.iter().filter_map(|&edge| match self.check(edge)? {
+                Check::NoLeaks(roots) => {
+                    let continues = self.annotations.leak_checks_in_cycles.contains(&edge);
+                    Some(Site { edge, roots, continues })
+                }
+                _ => None,
+            }));
         let with_stack = sites.iter().filter(|site| site.roots == Roots::StaticAndStack);
         let active = callers.reachable(with_stack.map(|site| self.module.func_of(site.edge)));
         for edge in self.calls_after_main(&active) {
@@ -60,13 +63,19 @@ impl Instrumenter {
             sites.push(Site { edge, roots: Roots::Static, continues: true });
         }
         let roots = self.root_variables(&active);
+        self.clear_stack_slots(&active);
+        let pending = PendingValues::new(&self.module);
         for at in self.edges.clone() {
             if matches!(self.op(at), Op::Call { callee, .. } if active.contains(&callee)) {
+                for op in self.hold_pending_values(at, &pending) {
+                    self.before(at, op);
+                }
                 self.publish_locals(at, &roots);
             }
         }
         for site in sites {
             let mut ops = self.forget_out_of_scope(site.edge);
+            ops.extend(self.hold_pending_values(site.edge, &pending));
             if self.has(Fault::MemoryLeak) {
                 let held = self.count_held(&site, &roots, &mut ops);
                 let live = self.module.read(counter);
@@ -131,15 +140,10 @@ impl Instrumenter {
                 continue;
             }
             if let Scope::Local(func) = scope {
-                let function = &self.module.funcs[func.index()];
                 if !active.contains(&func) {
                     continue;
                 }
-                if !function.params.contains(&var) {
-                    let entry = function.body.expect("it has variables").entry;
-                    let value = self.module.exprs.constant(ty, 0);
-                    self.at_nodes.entry(entry).or_default().push(Op::Assign { var, value });
-                }
+                self.clear_on_entry(func, var);
             }
             if ty == word {
                 roots.push(Root { var, mirror: None });
@@ -160,6 +164,51 @@ impl Instrumenter {
             root.mirror = Some(var);
         }
         roots
+    }
+
+    /// The assignment of 0 to `var`.
+    fn clearing(&mut self, var: VarId) -> Op {
+        Op::Assign { var, value: self.module.exprs.constant(self.module.vars[var.index()].ty, 0) }
+    }
+
+    /// Sets the local `var` to 0 whenever `func` is entered, unless it is a parameter.
+    fn clear_on_entry(&mut self, func: FuncId, var: VarId) {
+        let function = &self.module.funcs[func.index()];
+        if !function.params.contains(&var) {
+            let entry = function.body.expect("it has variables").entry;
+            let op = self.clearing(var);
+            self.at_nodes.entry(entry).or_default().push(op);
+        }
+    }
+
+    /// Lets the `active` functions forget what their earlier calls have allocated on the stack.
+    fn clear_stack_slots(&mut self, active: &BTreeSet<FuncId>) {
+        for (slot, allocations) in StackSlots::new(&self.module).iter() {
+            let func = self.module.func_of(allocations[0].index());
+            if active.contains(&func) {
+                self.clear_on_entry(func, slot);
+            }
+        }
+    }
+
+    /// The operations that copy the pointers which are pending at the edge `at` to new variables.
+    /// Unlike temporaries, those are roots. They are cleared after the edge.
+    fn hold_pending_values(&mut self, at: usize, pending: &PendingValues) -> Vec<Op> {
+        let (func, mut ops) = (self.module.func_of(at), Vec::new());
+        for &temporary in pending.at(EdgeId::new(at)) {
+            if !self.may_hold_heap_object(temporary) {
+                continue;
+            }
+            let ty = self.module.vars[temporary.index()].ty;
+            let root = self.module.ghost("pending", ty, Scope::Local(func));
+            self.module.vars[root.index()].temporary = false;
+            self.clear_on_entry(func, root);
+            self.clear_on_entry(func, temporary);
+            ops.push(Op::Assign { var: root, value: self.module.read(temporary) });
+            let release = self.clearing(root);
+            self.after(at, release);
+        }
+        ops
     }
 
     /// The base of the heap object that a variable points into or to the end of, or else 0.
@@ -229,16 +278,41 @@ impl Instrumenter {
         count
     }
 
-    /// The operations that clear the pointer variables of the blocks which do not contain the edge
-    /// `at`, since such variables are not roots of the leak check.
+    /// The operations that remove the pointers from the local objects of `func` for which
+    /// `has_ended` holds. An allocated object is a root only while its slot has its address.
+    fn forget_objects(&mut self, func: FuncId, has_ended: impl Fn(&Local) -> bool) -> Vec<Op> {
+        let locals = self.annotations.scopes.locals.iter();
+        let ended = locals.filter(|(_, local)| local.func == func && has_ended(local));
+        let mut ops = Vec::new();
+        for addr in Vec::from_iter(ended.map(|(&address, _)| address)) {
+            if let Some(slot) = slot_of(&self.module, addr) {
+                ops.push(self.clearing(slot));
+            } else if let Some((object, _)) = self.module.exprs.as_address(addr) {
+                let size = self.module.word(self.module.objects[object.index()].size.into());
+                let Provenance { regions, members, .. } = &self.provenance;
+                for (index, (contents, members)) in regions.iter().zip(members).enumerate() {
+                    if members.contains(Provenance::declared(object))
+                        && !contents.targets.is_disjoint(self.provenance.tagged(Tag::Heap))
+                    {
+                        ops.push(Op::Zero { addr, size, region: RegionId::new(index) });
+                    }
+                }
+            }
+        }
+        ops
+    }
+
+    /// The operations that clear the pointers in the locals of the blocks which do not contain the
+    /// edge `at`, since such locals are not roots of the leak check.
     fn forget_out_of_scope(&mut self, at: usize) -> Vec<Op> {
-        let (place, scope, mut ops) =
-            (self.span(at), Scope::Local(self.module.func_of(at)), Vec::new());
+        let (place, func) = (self.span(at), self.module.func_of(at));
+        let is_apart = |block: Span| block.end <= place.start || place.end <= block.start;
+        let has_ended = |local: &Local| !local.in_expression && local.block.is_some_and(is_apart);
+        let mut ops = self.forget_objects(func, has_ended);
         for &(var, block) in &self.annotations.scopes.block_variables {
             let data = &self.module.vars[var.index()];
-            let is_apart = block.end <= place.start || place.end <= block.start;
-            if is_apart
-                && data.scope == scope
+            if is_apart(block)
+                && data.scope == Scope::Local(func)
                 && !data.temporary
                 && self.provenance.vars[var.index()].objects().next().is_some()
             {
@@ -271,74 +345,7 @@ impl Instrumenter {
         ]
     }
 
-    /// The sites for leak checks in endless loops: one in each cycle from which the function cannot
-    /// return. Other cycles are assumed to end.
-    fn endless_loops(&mut self) -> Vec<Site> {
-        let graph = &self.module.graph;
-        let successor = |node: usize, at: usize| {
-            Some(graph.edges[*self.leaving.of(node).get(at)? as usize].dst.index())
-        };
-        let component = cfa::components(graph.len(), successor);
-        let returning = self.returning_nodes(|_| true);
-        let (mut seen, mut endless) = (FxHashSet::default(), Vec::new());
-        for &at in &self.edges {
-            let edge = &graph.edges[at];
-            let cycle = component[edge.src.index()];
-            if cycle == component[edge.dst.index()]
-                && seen.insert(cycle)
-                && !returning.contains(&edge.src)
-            {
-                endless.push(Site { edge: at, roots: Roots::StaticAndStack, continues: true });
-            }
-        }
-        if seen.len() > endless.len() && self.has(Fault::MemoryLeak) {
-            self.assumptions.push("after a leak, loops that have an exit can terminate".into());
-        }
-        endless
-    }
-
-    /// The sites for leak checks in endless recursions: the entry of each recursive function that
-    /// cannot return. Other recursions are assumed to end.
-    fn endless_recursions(&mut self, callers: &CallGraph) -> Vec<Site> {
-        let recursive_callee = |at: usize| match self.op(at) {
-            Op::Call { callee, .. } if callers.same_component(callee, self.module.func_of(at)) => {
-                Some(callee)
-            }
-            _ => None,
-        };
-        let mut endless = BTreeSet::from_iter(self.edges.iter().copied());
-        endless.retain(|&at| recursive_callee(at).is_some());
-        let recursive_calls = endless.len();
-        while !endless.is_empty() {
-            let is_invalid_call =
-                |at| matches!(self.op(at), Op::Unsupported { construct: Construct::InvalidCallee });
-            let returning =
-                self.returning_nodes(|at| !endless.contains(&at) && !is_invalid_call(at));
-            let before = endless.len();
-            endless.retain(|&at| {
-                let body =
-                    recursive_callee(at).and_then(|callee| self.module.funcs[callee.index()].body);
-                body.is_some_and(|body| !returning.contains(&body.entry))
-            });
-            if endless.len() == before {
-                break;
-            }
-        }
-        // At the call, an object may be held by an argument alone, which is no root.
-        let first_edge = |&at: &usize| {
-            let entry = self.module.funcs[recursive_callee(at)?.index()].body?.entry;
-            Some(*self.leaving.of(entry.index()).first()? as usize)
-        };
-        let first_edges = BTreeSet::from_iter(endless.iter().filter_map(first_edge));
-        if recursive_calls > endless.len() && self.has(Fault::MemoryLeak) {
-            self.assumptions
-                .push("after a leak, recursions that have a base case can terminate".into());
-        }
-        let site = |edge| Site { edge, roots: Roots::StaticAndStack, continues: true };
-        first_edges.into_iter().map(site).collect()
-    }
-
-    /// Clears the local variables of `main` before the edge `call`, which runs exit handlers. A check
+    /// Clears the locals of `main` before the edge `call`, which runs exit handlers. A check
     /// within a handler would otherwise take them for roots.
     fn end_frame_before(&mut self, call: usize) {
         let scope = Scope::Local(self.module.func_of(call));
@@ -349,11 +356,8 @@ impl Instrumenter {
                 self.before(call, Op::Assign { var, value });
             }
         }
-        let assumption = "an exit handler that does not return loses no object that a local of 'main' \
-                          has pointed to, if that local is an array or has its address taken";
-        if self.has(Fault::MemoryLeak) && !self.assumptions.iter().any(|known| known == assumption)
-        {
-            self.assumptions.push(assumption.into());
+        for op in self.forget_objects(self.module.func_of(call), |_| true) {
+            self.before(call, op);
         }
     }
 
@@ -369,18 +373,5 @@ impl Instrumenter {
                 && matches!(self.op(at), Op::Call { callee, .. } if active.contains(&callee))
         });
         calls.copied().collect()
-    }
-
-    /// The nodes from which a function can return along the edges that are passable.
-    fn returning_nodes(&self, is_passable: impl Fn(usize) -> bool) -> FxHashSet<NodeId> {
-        let graph = &self.module.graph;
-        let mut predecessors = vec![Vec::new(); graph.len()];
-        for (at, edge) in graph.edges.iter().enumerate() {
-            if is_passable(at) {
-                predecessors[edge.dst.index()].push(edge.src);
-            }
-        }
-        let returns = self.annotations.scopes.returns.iter().copied();
-        cfa::reachable(returns, |node| predecessors[node.index()].iter().copied())
     }
 }

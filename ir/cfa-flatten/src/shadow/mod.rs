@@ -4,7 +4,8 @@
 //! The shadow state of pointers is added on demand (`state`). Each [`Check`] and each access becomes
 //! conditions on that state (`memory`, `pointers`, `definedness`, `leaks`), which `guards` turns
 //! into branches. A new check is a variant of [`Check`] and a function here; no engine knows it.
-//! Shadow state also tells the bytes of addresses from the integers beside them (`address_bits`).
+//! Shadow state also tells the bytes of addresses from the integers beside them (`address_bits`),
+//! and which addresses may have been used again (`reuse`).
 
 mod address_bits;
 mod definedness;
@@ -12,6 +13,7 @@ mod leaks;
 mod lifetimes;
 mod memory;
 mod pointers;
+mod reuse;
 mod scopes;
 mod state;
 
@@ -45,6 +47,8 @@ pub struct Annotations {
     pub valid: FxHashSet<usize>,
     /// Whether the ends of the lifetimes of locals are marked.
     pub tracks_lifetimes: bool,
+    /// The edges that check for leaks in a loop or a recursion, and not at the end of the process.
+    pub leak_checks_in_cycles: FxHashSet<usize>,
 }
 
 /// A module with shadow state and guards.
@@ -100,8 +104,6 @@ pub(crate) struct Instrumenter {
     /// Whether the updates of the shadow state are yet to be collected.
     lacks_updates: bool,
     heap_counter: Option<VarId>,
-    /// The assumptions on which the checks rest, as text for the report.
-    pub(crate) assumptions: Vec<String>,
 }
 
 /// Whether an operation is expanded with the help of shadow state.
@@ -166,7 +168,6 @@ impl Instrumenter {
             escaping: Vec::new(),
             lacks_updates: is_needed,
             heap_counter: None,
-            assumptions: Vec::new(),
         };
         if is_needed {
             pass.state_guards(options);
@@ -179,6 +180,7 @@ impl Instrumenter {
         if self.annotations.tracks_lifetimes {
             self.escaping = self.find_escaping_locals();
         }
+        self.reuse_addresses();
         // Guards come first: they read the shadow state before an operation updates it.
         self.havoc_address_bits(options.unwinding.default.is_some());
         self.guard_accesses();

@@ -86,6 +86,8 @@ pub(crate) struct Results {
     escaping_locals: Vec<ObjectId>,
     /// [`Property::TerminationChecks`]: the loops and recursions, with their ranking functions.
     pub(crate) cycles: Cycles,
+    /// [`Property::LeakChecksInCycles`]: their edges.
+    pub(crate) leak_checks_in_cycles: FxHashSet<usize>,
     /// [`Property::ExpandedCopies`]: the copies and fills as they were before.
     pub(crate) block_ops: Vec<(usize, Edge)>,
     /// [`Property::ExpandedCopies`]: the first edge that the expansion has added.

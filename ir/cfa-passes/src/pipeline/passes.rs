@@ -10,9 +10,9 @@ use super::Property::*;
 use super::{Pass, PassResult, Results, State};
 use crate::firmware::Host;
 use crate::{
-    arguments, assertions, byte_order, callbacks, copies, definite_assignment, floats, frames,
-    fuzz_input, lifetimes, linker_symbols, literals, long_jumps, orders, overflows, placement,
-    poisoning, regions, sections, stubs, tail_recursion, threads, unmapping,
+    arguments, assertions, byte_order, callbacks, copies, definite_assignment, endless_cycles,
+    floats, frames, fuzz_input, lifetimes, linker_symbols, literals, long_jumps, orders, overflows,
+    placement, poisoning, regions, sections, stubs, tail_recursion, threads, unmapping,
 };
 
 /// Defines a `Pass` that runs the given function and is named after it.
@@ -53,6 +53,7 @@ pub(super) const PASSES: &[Pass] = &[
     pass!(races).needs(&[DynamicLocals, BlockOperations]).gives(&[RaceChecks]),
     pass!(unmapping).needs(&[DynamicLocals, BlockOperations]).gives(&[UnmappingGuards]),
     pass!(frame_ends).needs(&[AllControlFlow, DynamicLocals]).gives(&[FrameEnds]),
+    pass!(endless_cycles).needs(&[AllControlFlow, BlockOperations]).gives(&[LeakChecksInCycles]),
     // Find what pointers point to, and complete the code that depends on it.
     pass!(copies).needs(&[BlockOperations]).gives(&[ExpandedCopies]).destroys(&[BlockOperations]),
     pass!(points_to)
@@ -66,6 +67,7 @@ pub(super) const PASSES: &[Pass] = &[
             DynamicLocals,
             UnmappingGuards,
             FrameEnds,
+            LeakChecksInCycles,
             AtomicSections,
             ExpandedCopies,
         ])
@@ -265,6 +267,17 @@ fn unmapping(State { module, annotations, options, .. }: &mut State<'_>) -> Pass
 
 fn frame_ends(State { module, annotations, .. }: &mut State<'_>) -> PassResult {
     lifetimes::end_frames(module, &annotations.scopes);
+    Ok(())
+}
+
+fn endless_cycles(
+    State { module, annotations, options, results, .. }: &mut State<'_>,
+) -> PassResult {
+    if options.faults.contains(&Fault::MemoryLeak) {
+        let added = endless_cycles::check_leaks(module, annotations, options)?;
+        results.leak_checks_in_cycles = added.edges;
+        results.assumptions.extend(added.assumption);
+    }
     Ok(())
 }
 

@@ -64,6 +64,8 @@ pub(super) enum Property {
     UnmappingGuards,
     /// Operations end the objects that a function has allocated on the stack, before it returns.
     FrameEnds,
+    /// The loops and recursions that may never end check for leaks.
+    LeakChecksInCycles,
     /// Atomic sections are calls of thread primitives.
     AtomicSections,
     /// Each access that may race has a guard.

@@ -6,10 +6,9 @@
 //! code. An assumption that is not listed here is always printed.
 
 /// The first words of each standing assumption.
-const STANDING: [&str; 20] = [
+const STANDING: [&str; 19] = [
     // Addresses.
     "all objects of an execution, also the freed ones, fit into the address space",
-    "no address reuse: ",
     "a pointer past the end of an object never equals ",
     // The compiler.
     "an operand that ends the process is evaluated before ",

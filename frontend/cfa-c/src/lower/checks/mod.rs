@@ -3,6 +3,7 @@
 //! those that concern objects.
 
 mod arithmetic;
+mod byte_copies;
 mod counts;
 mod lifetimes;
 mod pointers;
@@ -41,6 +42,8 @@ pub(super) struct Checks {
     pub(super) last_label: u32,
     /// The expressions whose values are discarded or only copied.
     unread: FxHashSet<Span>,
+    /// The variables to which an uninitialised byte may have been copied without a check.
+    byte_copies: FxHashSet<VarId>,
 }
 
 impl Checks {
@@ -158,7 +161,7 @@ impl Lower<'_> {
             )
             && let Ident(_) | Index(..) | Member { .. } | Call(..) | Expr::Unary(Unary::Deref, _) =
                 self.ast().expr(at)
-            && !self.checks.unread.contains(&self.span(self.expr_range(at)))
+            && !self.is_unread(self.expr_range(at))
         {
             let range = self.expr_range(at);
             for word in self.words(value.clone(), range) {
