@@ -204,6 +204,7 @@ impl Tables {
                     // The null pointer at the end of `argv` is implied.
                     if matches!(earlier.next(), Some(Op::Alloc { kind: AllocKind::Arguments, .. }))
                         && module.exprs.as_const(value) == Some(0)
+                        && module.startup_edges().contains(&at)
                     {
                         redundant.insert(at);
                     }

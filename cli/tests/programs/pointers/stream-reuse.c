@@ -1,6 +1,6 @@
 // expect: UNKNOWN
-// run: --steplimit 200M
-// output: bits of an address
+// run: --preset bmc-sat
+// output: cannot be executed
 // The new object may have the address of the old one.
 void reach_error(void);
 #include <stdio.h>

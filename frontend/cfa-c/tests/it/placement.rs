@@ -54,6 +54,7 @@ fn order_of_different_objects() {
     check(
         &[
             "x = a < b",
+            "x = (U)p + 1000 < (U)q",
             "x = &a[n] <= &b[1]",
             "if (p < q) x = 1",
             "while (p > r) x++",
