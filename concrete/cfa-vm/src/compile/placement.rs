@@ -56,6 +56,14 @@ impl AddressVariables {
     }
 }
 
+/// The operand of the outer casts of `expr`. A truncated address would not name its object.
+fn without_casts(exprs: &Exprs, mut expr: ExprId) -> ExprId {
+    while let ExprKind::Cast(operand) = exprs.get(expr).kind {
+        expr = operand;
+    }
+    expr
+}
+
 impl Compiler<'_> {
     /// If `expr` subtracts or orders addresses as integers, emits the test that they do not belong
     /// to different locals.
@@ -66,7 +74,8 @@ impl Compiler<'_> {
             && [left, right].iter().all(|&it| exprs.as_const(it).is_none())
             && [left, right].iter().any(|&it| self.address_variables.is_address(exprs, it))
         {
-            let (left, right) = (self.value(left), self.value(right));
+            let addresses = [left, right].map(|it| without_casts(exprs, it));
+            let [left, right] = addresses.map(|it| self.value(it));
             self.emit(Instruction::RequireRealDistance { left, right });
         }
     }
