@@ -111,10 +111,18 @@ impl State {
             let mut pending = other.objects.iter().filter(|object| object.pending.is_some());
             pending.any(|object| heap.sets.has_class(object.targets, class))
         };
+        // A prefix may say that a field is initialised, although its flags do not.
+        let has_prefix = |class| {
+            let mut objects = other.prefixes.iter().map(|prefix| other.object(prefix.object));
+            objects.any(|object| heap.sets.has_class(object.targets, class))
+        };
         let has_flags = |field: FieldId| {
-            self.changes.set.get(field).contains(other.changes.set.get(field))
-                || has_cell(heap.field(field).place.class)
-                || has_pending_object(heap.field(field).place.class)
+            let class = heap.field(field).place.class;
+            let lacking = other.changes.set.get(field) - self.changes.set.get(field);
+            lacking.is_empty()
+                || lacking == Flags::UNINITIALISED && has_prefix(class)
+                || has_cell(class)
+                || has_pending_object(class)
         };
         (!heap.has_fields() || (0..heap.fields.len() as u32).map(FieldId).all(has_flags))
             && self.frames.iter().zip(&other.frames).all(includes)
