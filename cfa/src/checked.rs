@@ -208,10 +208,8 @@ impl CheckedModule {
     /// or the program does not allocate.
     fn excluded_failures(&self) -> Option<&'static str> {
         let is_allocator = |name: &str| {
-            matches!(
-                crate::plain_name(name),
-                "malloc" | "calloc" | "realloc" | "aligned_alloc" | "memalign"
-            ) && self.find_func(name).is_none_or(|func| self.func(func).body.is_none())
+            self.module.has_behaviour(name, crate::Behaviour::Allocates)
+                && self.find_func(name).is_none_or(|func| self.func(func).body.is_none())
         };
         let text = match self.options.allocation {
             Allocation::NeverFails => "allocation never fails",

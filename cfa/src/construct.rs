@@ -4,7 +4,7 @@
 use std::fmt;
 use std::sync::Arc;
 
-use crate::libc::{is_dynamic_linking, is_long_jump, plain_name, returns_twice};
+use crate::{Behaviour, Behaviours};
 
 /// The construct of an [`Unsupported`](crate::Op::Unsupported) edge. It displays as a noun phrase.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
@@ -20,7 +20,7 @@ pub enum Construct {
     },
     /// A call of the named function of the C library, which has no model. It executes code of the
     /// program only through function pointers.
-    UnmodelledCall(Arc<str>),
+    UnmodelledCall(Arc<str>, Behaviours),
     /// The last case of a call through a pointer, in which it equals no function of a suitable
     /// type. Only undefined behaviour or a pointer from the environment leads there.
     InvalidCallee,
@@ -74,10 +74,10 @@ impl Construct {
     /// may change everything.
     pub fn is_call(&self) -> bool {
         match self {
-            Self::UndefinedCall(name)
-            | Self::UnmodelledCall(name)
-            | Self::Callback { function: name, .. } => !returns_twice(name),
-            Self::InvalidCallee | Self::Spawn => true,
+            Self::UnmodelledCall(..) => !self.has_behaviour(Behaviour::ReturnsTwice),
+            Self::UndefinedCall(_) | Self::Callback { .. } | Self::InvalidCallee | Self::Spawn => {
+                true
+            }
             Self::Interfering(construct) | Self::Explained(construct, _) => construct.is_call(),
             Self::Asynchronous(_) | Self::Other(_) => false,
         }
@@ -90,7 +90,7 @@ impl Construct {
         match self.innermost() {
             Self::UndefinedCall(name) => !name.starts_with("__builtin_"),
             Self::InvalidCallee => true,
-            Self::UnmodelledCall(name) => is_dynamic_linking(name),
+            Self::UnmodelledCall(..) => self.has_behaviour(Behaviour::LinksCode),
             // Apart from its callback, that function is assumed to keep to its arguments.
             Self::Callback { .. } => false,
             Self::Spawn
@@ -104,7 +104,7 @@ impl Construct {
     /// Whether the construct is a call that may close a standard stream.
     pub fn may_close_streams(&self) -> bool {
         match self.innermost() {
-            Self::UnmodelledCall(name) if plain_name(name) == "fcloseall" => true,
+            Self::UnmodelledCall(..) if self.has_behaviour(Behaviour::ClosesAllStreams) => true,
             // Like any function without a body, the code behind such a pointer frees nothing.
             Self::InvalidCallee => false,
             _ => self.is_foreign(),
@@ -114,8 +114,12 @@ impl Construct {
     /// Whether the construct is a call that may go on at an earlier call of `setjmp` instead of
     /// returning.
     pub fn may_jump(&self) -> bool {
-        self.is_foreign()
-            || matches!(self.innermost(), Self::UnmodelledCall(name) if is_long_jump(name))
+        self.is_foreign() || self.has_behaviour(Behaviour::Jumps)
+    }
+
+    /// Whether the construct is a call of a library function with `behaviour`.
+    fn has_behaviour(&self, behaviour: Behaviour) -> bool {
+        matches!(self.innermost(), Self::UnmodelledCall(_, known) if known.contains(behaviour))
     }
 }
 
@@ -126,7 +130,7 @@ impl fmt::Display for Construct {
             Self::Callback { function, callback } => {
                 write!(f, "call of '{function}', which has no body and may call '{callback}'")
             }
-            Self::UnmodelledCall(name) => {
+            Self::UnmodelledCall(name, _) => {
                 write!(f, "call of '{name}' of the C library, which is not modelled")
             }
             Self::InvalidCallee => {

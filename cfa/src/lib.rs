@@ -14,7 +14,7 @@
 //!
 //! - IR: [`ir`], [`ids`], [`exprs`], `program`, `step`, `table`; [`verify`] checks its invariants.
 //! - The module of a program: [`objects`], [`addresses`], `checked`, `flow`, `derivation`.
-//! - Semantics: [`mod@eval`], `machine_model`, `libc`, [`assertions`], [`checks`], [`property`],
+//! - Semantics: [`mod@eval`], `machine_model`, `libc`, `behaviours`, [`assertions`], [`checks`], [`property`],
 //!   [`firmware`], [`threads`].
 //! - Analyses: [`loops`], [`liveness`], [`postdominators`], `reachability`, `scc`, `relevance`.
 //! - Transformations: [`builder`], [`cursor`], `rewrite`, `slice`, `path_program`, `summarized`.
@@ -22,6 +22,7 @@
 
 pub mod addresses;
 pub mod assertions;
+mod behaviours;
 pub mod builder;
 pub mod cexpr;
 mod checked;
@@ -67,6 +68,7 @@ pub mod termination;
 pub mod threads;
 pub mod verify;
 
+pub use behaviours::{Behaviour, Behaviours};
 pub use checked::{CheckedModule, ListedGuard, Subject, UnsequencedEdges};
 pub use checks::{Category, Fault, Faults, Guard, Operands};
 pub use construct::Construct;
@@ -83,10 +85,7 @@ pub use ir::{
     HavocOrigin, IntTy, Linkage, Node, Object, Op, Region, Roots, Scope, Span, UNUSUAL_INPUT, UnOp,
     Var,
 };
-pub use libc::{
-    Choice, VERSIONS, is_dynamic_linking, is_long_jump, maps_memory, plain_name, returns_twice,
-    sends_bytes, shares_memory,
-};
+pub use libc::{Choice, VERSIONS, plain_name};
 pub use location::Location;
 pub use loops::{Loop, Loops};
 pub use machine_model::{

@@ -335,6 +335,8 @@ pub struct Module {
     pub members: crate::Members,
     /// The alignment in bytes that an allocation guarantees, by edge, unless it is `malloc`'s.
     pub alignments: FxHashMap<usize, u64>,
+    /// What the library's functions do, by the names under which the module has or calls them.
+    pub behaviours: FxHashMap<Arc<str>, crate::Behaviours>,
     /// The objects `*stdin`, `*stdout` and `*stderr`.
     pub standard_streams: Vec<ObjectId>,
     /// The function whose allocations are streams.

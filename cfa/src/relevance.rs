@@ -65,5 +65,5 @@ fn may_call(construct: &Construct, indirect: bool) -> bool {
     // The C library calls the program only through pointers.
     indirect
         || construct.may_interfere()
-        || !matches!(construct.innermost(), Construct::UnmodelledCall(_))
+        || !matches!(construct.innermost(), Construct::UnmodelledCall(..))
 }

@@ -203,15 +203,6 @@ pub fn is_checked(fault: Fault) -> bool {
     )
 }
 
-/// Whether POSIX does not require a function to be thread-safe (POSIX.1-2017, section 2.9.1), and glibc
-/// keeps unprotected state for it.
-pub fn is_thread_unsafe(function: &str) -> bool {
-    const NAMES: &str = "asctime ctime drand48 getgrent getgrgid getgrnam gethostbyname getlogin getopt \
-        getopt_long getpwent getpwnam getpwuid gmtime lcong48 localeconv localtime lrand48 mblen mbtowc \
-        mrand48 putenv seed48 setenv setlocale srand48 strtok tmpnam ttyname unsetenv wctomb";
-    NAMES.split_whitespace().any(|name| name == crate::plain_name(function))
-}
-
 impl Module {
     /// Whether the program may start a thread with the models of the library.
     pub fn has_threads(&self) -> bool {

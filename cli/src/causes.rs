@@ -181,12 +181,12 @@ pub(crate) fn of_alarm(alarm: AlarmCause) -> Option<&'static Cause> {
 fn of_construct(construct: &Construct) -> &'static Cause {
     match construct {
         // The function has an entry, which says why it cannot be modelled.
-        Construct::Explained(call, _) if matches!(**call, Construct::UnmodelledCall(_)) => {
+        Construct::Explained(call, _) if matches!(**call, Construct::UnmodelledCall(..)) => {
             &UNSUPPORTED
         }
-        Construct::UndefinedCall(_) | Construct::Callback { .. } | Construct::UnmodelledCall(_) => {
-            &UNDEFINED_FUNCTION
-        }
+        Construct::UndefinedCall(_)
+        | Construct::Callback { .. }
+        | Construct::UnmodelledCall(..) => &UNDEFINED_FUNCTION,
         Construct::Interfering(construct) | Construct::Explained(construct, _) => {
             of_construct(construct)
         }

@@ -93,23 +93,6 @@ pub enum Ending {
     Deadlock,
 }
 
-/// The functions at which a test harness controls the schedule.
-pub const GATED_FUNCTIONS: [&str; 13] = [
-    "pthread_create",
-    "pthread_join",
-    "pthread_mutex_lock",
-    "pthread_mutex_trylock",
-    "pthread_mutex_unlock",
-    "pthread_cond_wait",
-    "pthread_cond_signal",
-    "pthread_cond_broadcast",
-    "pthread_rwlock_rdlock",
-    "pthread_rwlock_wrlock",
-    "pthread_rwlock_unlock",
-    "sem_wait",
-    "sem_post",
-];
-
 /// An execution with threads that violates a check.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Interleaving {
@@ -122,7 +105,7 @@ pub struct Interleaving {
 }
 
 /// What a thread does from one *gate* to the next. A native run can pause a thread only at a gate: where it starts,
-/// before and after a call of one of the [`GATED_FUNCTIONS`], in the middle of `pthread_cond_wait`, and at a
+/// before and after a call of a [gated](cfa::Behaviour::Gated) function, in the middle of `pthread_cond_wait`, and at a
 /// [`TextGate`].
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Turn {

@@ -291,7 +291,7 @@ impl Transfer<'_, '_> {
         let pointer = state.allocate(heap, class, size, flags);
         let object = pointer.object.expect("it has been allocated");
         state.note_age(heap, object);
-        state.object_mut(object).must_be_freed = may_leak && heap.class(class).kind != Kind::Stream;
+        state.object_mut(object).must_be_freed = may_leak;
         pointer.initialised(heap)
     }
 
@@ -442,6 +442,9 @@ impl Transfer<'_, '_> {
                 let pointer = state.evaluate(heap, pointer)?;
                 let (object, _) = state.as_pointer(heap, pointer);
                 state.release(heap, object, Release::Allocated);
+                if !state.has_class(heap, object, |class| class.kind == Kind::Heap) {
+                    state.object_mut(object).must_be_freed = false;
+                }
             }
             ObjectOp::When(cond, ref inner) => {
                 let mut selected = state.clone();

@@ -8,6 +8,7 @@
 use std::cell::OnceCell;
 use std::collections::{BTreeMap, BTreeSet};
 
+use c_libc::Fact;
 use cfa::{
     EdgeId, FuncId, HavocOrigin, LoopGraph, NodeId, Op, Program, Scope, Span, UndefinedFunctions,
     VarId,
@@ -16,24 +17,6 @@ use cfa_analysis::ModRef;
 
 use crate::emit::File;
 use crate::loops::{Obligations, Purpose};
-
-/// Functions of the C library and the compiler that end the execution.
-pub(crate) const TERMINATORS: [&str; 8] = [
-    "abort",
-    "exit",
-    "_exit",
-    "_Exit",
-    "quick_exit",
-    "__assert_fail",
-    "__builtin_trap",
-    "__builtin_unreachable",
-];
-
-/// The models that install a signal handler. Other functions that do are unsupported.
-const INSTALLERS: [&str; 2] = ["signal", "sigaction"];
-
-/// The functions that start a process which may share memory with this one.
-const FORKS: [&str; 6] = ["fork", "vfork", "_Fork", "forkpty", "daemon", "clone"];
 
 /// The entry function that the front end gives to files without one.
 const LIBRARY_ENTRY: &str = "__cpa_library";
@@ -199,7 +182,7 @@ impl<'p> Facts<'p> {
                 program.calls.iter().filter(|(_, node, _)| !self.targets.contains(node))
             {
                 let noreturn =
-                    program.node(*node).leaving.is_empty() && !TERMINATORS.contains(&&**name);
+                    program.node(*node).leaving.is_empty() && !Fact::EndsProcess.holds_for(name);
                 if let Some(kind) = self.overridable.get(&**name) {
                     self.unknown.insert(
                         *node,
@@ -257,8 +240,9 @@ impl<'p> Facts<'p> {
             matches!(construct.innermost(), cfa::Construct::Callback { function, .. } | cfa::Construct::UndefinedCall(function)
         if &*entry.name == LIBRARY_ENTRY && !c_libc::names::is_function(function))
         };
-        let forks = program.calls.iter().any(|(name, ..)| FORKS.contains(&&**name));
-        let installer = program.calls.iter().find(|(name, ..)| INSTALLERS.contains(&&**name));
+        let forks = program.calls.iter().any(|(name, ..)| Fact::Forks.holds_for(name));
+        let installer =
+            program.calls.iter().find(|(name, ..)| Fact::InstallsHandler.holds_for(name));
         // The front end reports at the entry function that it runs no signal handlers and no tasks.
         let is_about_signals =
             |span| span == entry.span && installer.is_some() && !program.checked.module.has_kernel;
@@ -294,7 +278,7 @@ impl<'p> Facts<'p> {
             program.funcs.iter().filter(|func| func.body.is_some() && program.is_users(func.span));
         let own: BTreeSet<&str> = own.map(|func| &*func.name).collect();
         let allocator =
-            ["malloc", "calloc", "realloc", "free"].into_iter().find(|name| own.contains(name));
+            Fact::ReplaceableAllocator.functions().iter().find(|&name| own.contains(name));
         let Some(observer) = allocator
             .map(|name| format!("the program's own '{name}'"))
             .or(self.missing_code.clone())

@@ -17,6 +17,7 @@ mod fuzz_loops;
 mod fuzz_threads;
 mod generate;
 mod graph;
+mod library_names;
 mod licences;
 mod linking;
 mod manifests;
@@ -180,6 +181,7 @@ fn tidy(root: &Path) -> Result<String, String> {
     findings.extend(sources::check(&files));
     findings.extend(test_targets::check(root, &files)?);
     findings.extend(exports::check(&files));
+    findings.extend(library_names::check(root, &files)?);
     findings.extend(licences::check(&licences::packages(root)?));
     if findings.is_empty() {
         return Ok(format!(

@@ -62,6 +62,11 @@ impl Source {
         let (folder, _) = self.path.split_once("/src/")?;
         folder.rsplit('/').next()
     }
+
+    /// Whether the whole file belongs to tests.
+    pub(crate) fn is_test(&self) -> bool {
+        self.path.split(['/', '.']).any(|part| matches!(part, "tests" | "api_tests"))
+    }
 }
 
 /// Reads all Rust files of the repository.
@@ -113,8 +118,7 @@ fn header(file: &Source) -> Option<Finding> {
 
 fn forbidden_io(file: &Source) -> Vec<Finding> {
     let Some(owner) = file.owner() else { return Vec::new() };
-    let is_test = file.path.split(['/', '.']).any(|part| matches!(part, "tests" | "api_tests"));
-    if IO_CRATES.contains(&owner) || is_test {
+    if IO_CRATES.contains(&owner) || file.is_test() {
         return Vec::new();
     }
     let mut findings = Vec::new();

@@ -10,6 +10,8 @@ use test_case::EntryKind;
 use crate::call::{Call, Errno, MINUS_ONE, Outcome, error, unsupported};
 use crate::file_system::{Node, NodeId, NodeKind, Path};
 use crate::library::{Definition, Libc, function};
+use crate::limits;
+use crate::locks::{Lock, lock_range};
 
 /// The flags of `open` on x86-64.
 pub(crate) mod flags {
@@ -30,7 +32,6 @@ pub(crate) mod flags {
 /// The byte offset of `c_cflag` in `struct termios`. That member holds the baud rate.
 const CONTROL_FLAGS: u64 = 8;
 const SPEED_BITS: u64 = 0o10_017;
-const MAX_DESCRIPTORS: usize = 1024;
 /// The largest file that a process may write, in bytes.
 const MAX_FILE_SIZE: usize = 64 << 20;
 pub(crate) const PAGE_SIZE: u64 = 4096;
@@ -58,33 +59,45 @@ pub(crate) const FUNCTIONS: &[Definition] = &[
     function("writev", writev),
     function("lseek", |call| call.libc.seek(call.int(0), call.argument(1) as i64, call.int(2))),
     function("ftruncate", ftruncate),
-    function("dup", |call| duplicate(call, 0)),
-    function("dup2 dup3", |call| {
-        let (file, target) = (call.libc.descriptors.index_of(call.int(0))?, call.int(1));
-        call.libc.descriptors.bind(target, file)?;
-        Ok(target as u64)
+    function("dup", |call| duplicate(call, 0, false)),
+    function("dup2", |call| duplicate_to(call, false)),
+    function("dup3", |call| {
+        if call.int(0) == call.int(1) || call.int(2) & !flags::CLOSE_ON_EXEC != 0 {
+            return error(EINVAL);
+        }
+        duplicate_to(call, call.int(2) != 0)
     }),
     function("fcntl", fcntl),
     function("isatty", not_a_terminal).null_on_error(),
     function("ttyname", not_a_terminal).null_on_error(),
-    function(
-        "ioctl tcgetattr tcsetattr tcgetpgrp tcsetpgrp tcflush tcdrain tcflow",
-        not_a_terminal,
-    ),
+    function("ioctl", ioctl),
+    function("tcgetattr tcsetattr tcgetpgrp tcsetpgrp tcflush tcdrain tcflow", not_a_terminal),
     function("cfgetispeed cfgetospeed", |call| {
         Ok(call.load(call.argument(0) + CONTROL_FLAGS, 4)? & SPEED_BITS)
     }),
+    // Each write reaches its file at once.
     function("sync", |_| Ok(0)),
-    function("fsync fdatasync flock lockf fchown posix_fadvise", |call| {
-        Ok(call.libc.descriptors.file(call.int(0)).map(|_| 0)?)
+    function("fsync fdatasync", |call| {
+        let node = call.libc.descriptors.file(call.int(0))?.node;
+        // The standard output may be a real file.
+        let is_device = call.int(0) > 2 && call.libc.files.node(node).kind == NodeKind::Device;
+        if is_device { error(EINVAL) } else { Ok(0) }
+    }),
+    function("posix_fadvise", |call| {
+        if call.libc.descriptors.file(call.int(0)).is_err() {
+            return Ok(EBADF as u64);
+        }
+        let is_known = (libc::POSIX_FADV_NORMAL..=libc::POSIX_FADV_NOREUSE).contains(&call.int(3));
+        Ok(if is_known && call.argument(2) as i64 >= 0 { 0 } else { EINVAL as u64 })
     }),
     function("mmap", mmap),
     function("munmap", munmap),
-    function("posix_madvise", |_| Ok(0)),
-    function("madvise", |call| match call.int(2) {
-        libc::MADV_DONTNEED => unsupported("advice that discards memory"),
-        _ => Ok(0),
+    function("posix_madvise", |call| match call.int(2) {
+        // glibc ignores this advice.
+        libc::POSIX_MADV_DONTNEED => Ok(0),
+        _ => Ok(if is_valid_advice(call)? { 0 } else { EINVAL as u64 }),
     }),
+    function("madvise", |call| if is_valid_advice(call)? { Ok(0) } else { error(EINVAL) }),
 ];
 
 /// An open file description in the sense of POSIX: a file with a position and flags. Descriptors
@@ -96,22 +109,46 @@ pub(crate) struct OpenFile {
     pub(crate) flags: i32,
     /// The path of the open file, if the file is a directory.
     pub(crate) directory: Option<Rc<Path>>,
+    pub(crate) lock: Option<Lock>,
+}
+
+/// What belongs to one open descriptor, and not to its duplicates.
+#[derive(Clone, Copy)]
+struct Slot {
+    /// The index in [`Descriptors::files`].
+    file: usize,
+    closes_on_exec: bool,
 }
 
 /// The open files of a process.
 #[derive(Clone, Default)]
 pub(crate) struct Descriptors {
     files: Vec<OpenFile>,
-    /// For each file descriptor, the index of its open file in `files`; `None` if the descriptor is
-    /// closed.
-    table: Vec<Option<usize>>,
+    /// The slot of each descriptor; `None` if the descriptor is closed.
+    table: Vec<Option<Slot>>,
+    /// The soft limit on descriptors, if the process has set one.
+    pub(crate) changed_limit: Option<u64>,
     /// The device behind standard output at the start.
     pub(crate) standard_output: Option<NodeId>,
 }
 
 impl Descriptors {
     fn index_of(&self, descriptor: i32) -> Result<usize, Errno> {
-        self.table.get(descriptor as usize).copied().flatten().ok_or(Errno(EBADF))
+        Ok(self.table.get(descriptor as usize).copied().flatten().ok_or(Errno(EBADF))?.file)
+    }
+
+    fn slot(&mut self, descriptor: i32) -> Result<&mut Slot, Errno> {
+        self.table.get_mut(descriptor as usize).and_then(Option::as_mut).ok_or(Errno(EBADF))
+    }
+
+    /// The number that each new descriptor stays below.
+    pub(crate) fn limit(&self) -> u64 {
+        self.changed_limit.unwrap_or(limits::DESCRIPTORS.soft)
+    }
+
+    /// The file of each open descriptor.
+    pub(crate) fn open_files(&self) -> impl Iterator<Item = &OpenFile> {
+        self.table.iter().flatten().map(|slot| &self.files[slot.file])
     }
 
     pub(crate) fn file(&mut self, descriptor: i32) -> Result<&mut OpenFile, Errno> {
@@ -130,23 +167,25 @@ impl Descriptors {
         flags: i32,
         directory: Option<Path>,
     ) -> Result<i32, Errno> {
-        self.files.push(OpenFile { node, position: 0, flags, directory: directory.map(Rc::new) });
-        self.bind_first_free(0, self.files.len() - 1)
+        let closes_on_exec = flags & flags::CLOSE_ON_EXEC != 0;
+        let directory = directory.map(Rc::new);
+        self.files.push(OpenFile { node, position: 0, flags, directory, lock: None });
+        self.bind_first_free(0, Slot { file: self.files.len() - 1, closes_on_exec })
     }
 
-    fn bind_first_free(&mut self, least: i32, file: usize) -> Result<i32, Errno> {
+    fn bind_first_free(&mut self, least: i32, slot: Slot) -> Result<i32, Errno> {
         let is_free = |&descriptor: &i32| self.index_of(descriptor).is_err();
-        let descriptor = (least..MAX_DESCRIPTORS as i32).find(is_free).ok_or(Errno(EMFILE))?;
-        self.bind(descriptor, file).map(|()| descriptor)
+        let descriptor = (least..self.limit() as i32).find(is_free).ok_or(Errno(EMFILE))?;
+        self.bind(descriptor, slot).map(|()| descriptor)
     }
 
-    fn bind(&mut self, descriptor: i32, file: usize) -> Result<(), Errno> {
+    fn bind(&mut self, descriptor: i32, slot: Slot) -> Result<(), Errno> {
         let descriptor = usize::try_from(descriptor)
             .ok()
-            .filter(|&it| it < MAX_DESCRIPTORS)
+            .filter(|&it| it < self.limit() as usize)
             .ok_or(Errno(EBADF))?;
         self.table.resize(self.table.len().max(descriptor + 1), None);
-        self.table[descriptor] = Some(file);
+        self.table[descriptor] = Some(slot);
         Ok(())
     }
 
@@ -158,9 +197,9 @@ impl Descriptors {
 
     /// Moves a file to another descriptor.
     pub(crate) fn renumber(&mut self, old: i32, new: i32) -> Result<(), Errno> {
-        let file = self.index_of(old)?;
+        let slot = *self.slot(old)?;
         self.close(old)?;
-        self.bind(new, file)
+        self.bind(new, slot)
     }
 }
 
@@ -200,6 +239,7 @@ impl Libc {
         let has = |flag: i32| mode & flag != 0;
         let path = self.resolve_at(directory, name, !has(flags::NO_FOLLOW))?;
         let is_written = mode & flags::ACCESS_MODE != flags::READ_ONLY;
+        let is_read = mode & flags::ACCESS_MODE != flags::WRITE_ONLY;
         let id = match self.lookup(&path) {
             Some(_) if has(flags::CREATE) && has(flags::EXCLUSIVE) => return Err(Errno(EEXIST)),
             None if has(flags::CREATE) && name.ends_with(b"/") => return Err(Errno(EISDIR)),
@@ -214,6 +254,7 @@ impl Libc {
         match node.kind {
             NodeKind::Link => return Err(Errno(ELOOP)),
             NodeKind::Directory if is_written => return Err(Errno(EISDIR)),
+            _ if is_read && node.permissions & libc::S_IRUSR == 0 => return Err(Errno(EACCES)),
             NodeKind::Directory => return self.descriptors.add(id, mode, Some(path)),
             _ if has(flags::DIRECTORY) => return Err(Errno(ENOTDIR)),
             _ if is_written && node.permissions & 0o200 == 0 => return Err(Errno(EACCES)),
@@ -244,6 +285,19 @@ impl Libc {
         })
     }
 
+    /// Ends the run unless a change of a file up to the offset `end` can be simulated.
+    fn permit_change(&self, node: NodeId, end: usize) -> Outcome<()> {
+        if end > MAX_FILE_SIZE {
+            Err(Stop::Exhausted(Resource::Memory).into())
+        } else if end as u64 > self.limits.of(libc::RLIMIT_FSIZE).soft {
+            unsupported("a file that outgrows the limit which the process has set")
+        } else if self.mappings.iter().any(|&(_, mapped)| mapped == node) {
+            unsupported("a change of a file that is mapped")
+        } else {
+            Ok(())
+        }
+    }
+
     /// Writes bytes at the position of a descriptor.
     pub(crate) fn write(&mut self, descriptor: i32, bytes: &[u8]) -> Outcome<()> {
         let &mut OpenFile { node, mut position, flags: mode, .. } =
@@ -260,14 +314,12 @@ impl Libc {
             }
             return Ok(());
         }
-        let contents = self.contents_mut(node);
         if mode & flags::APPEND != 0 {
-            position = contents.len();
+            position = self.contents(node).0.len();
         }
         let end = position + bytes.len();
-        if end > MAX_FILE_SIZE {
-            return Err(Stop::Exhausted(Resource::Memory).into());
-        }
+        self.permit_change(node, end)?;
+        let contents = self.contents_mut(node);
         contents.resize(contents.len().max(end), 0);
         contents[position..end].copy_from_slice(bytes);
         self.descriptors.file(descriptor)?.position = end;
@@ -368,17 +420,62 @@ fn ftruncate(call: &mut Call<'_>) -> Outcome {
         || call.libc.files.node(node).kind != NodeKind::File
     {
         return error(EINVAL);
-    } else if length as usize > MAX_FILE_SIZE {
-        return Err(Stop::Exhausted(Resource::Memory).into());
     }
+    call.libc.permit_change(node, length as usize)?;
     call.machine.charge(length as u64 / 16);
     call.libc.contents_mut(node).resize(length as usize, 0);
     Ok(0)
 }
 
-fn duplicate(call: &mut Call<'_>, least: i32) -> Outcome {
+/// Copies the descriptor in the first argument to the first free one from `least` on.
+fn duplicate(call: &mut Call<'_>, least: i32, closes_on_exec: bool) -> Outcome {
     let file = call.libc.descriptors.index_of(call.int(0))?;
-    Ok(call.libc.descriptors.bind_first_free(least, file)? as u64)
+    Ok(call.libc.descriptors.bind_first_free(least, Slot { file, closes_on_exec })? as u64)
+}
+
+/// Copies the descriptor in the first argument to that in the second.
+fn duplicate_to(call: &mut Call<'_>, closes_on_exec: bool) -> Outcome {
+    let (file, target) = (call.libc.descriptors.index_of(call.int(0))?, call.int(1));
+    if target != call.int(0) {
+        call.libc.descriptors.bind(target, Slot { file, closes_on_exec })?;
+    }
+    Ok(target as u64)
+}
+
+fn set_close_on_exec(call: &mut Call<'_>, closes: bool) -> Outcome {
+    call.libc.descriptors.slot(call.int(0))?.closes_on_exec = closes;
+    Ok(0)
+}
+
+/// Implements the requests of `ioctl` that apply to every file. No device here knows any other.
+fn ioctl(call: &mut Call<'_>) -> Outcome {
+    let (descriptor, address) = (call.int(0), call.argument(2));
+    let &mut OpenFile { node, position, .. } = call.libc.descriptors.file(descriptor)?;
+    match u64::from(call.argument(1) as u32) {
+        libc::FIOCLEX => set_close_on_exec(call, true),
+        libc::FIONCLEX => set_close_on_exec(call, false),
+        libc::FIONBIO => {
+            let flag = if call.load(address, 4)? == 0 { 0 } else { flags::NON_BLOCKING };
+            let file = call.libc.descriptors.file(descriptor)?;
+            file.flags = file.flags & !flags::NON_BLOCKING | flag;
+            Ok(0)
+        }
+        libc::FIONREAD if call.libc.files.node(node).kind == NodeKind::File => {
+            let rest = call.libc.contents(node).0.len().wrapping_sub(position);
+            Ok(call.store(address, 4, rest as u64).map(|()| 0)?)
+        }
+        _ => error(ENOTTY),
+    }
+}
+
+/// Whether a call of `madvise` has valid arguments. Ends the run unless the advice is only a hint.
+fn is_valid_advice(call: &Call<'_>) -> Outcome<bool> {
+    match call.int(2) {
+        libc::MADV_NORMAL..=libc::MADV_WILLNEED | libc::MADV_DONTFORK..=libc::MADV_KEEPONFORK => {
+            Ok(call.argument(0).is_multiple_of(PAGE_SIZE))
+        }
+        _ => unsupported("advice that may discard memory"),
+    }
 }
 
 fn fcntl(call: &mut Call<'_>) -> Outcome {
@@ -386,18 +483,23 @@ fn fcntl(call: &mut Call<'_>) -> Outcome {
     let (command, value) = (call.int(1), call.int(2));
     let file = call.libc.descriptors.file(call.int(0))?;
     match command {
-        libc::F_DUPFD | libc::F_DUPFD_CLOEXEC => duplicate(call, value),
+        libc::F_DUPFD | libc::F_DUPFD_CLOEXEC => {
+            if value as u64 >= call.libc.descriptors.limit() {
+                return error(EINVAL);
+            }
+            duplicate(call, value, command == libc::F_DUPFD_CLOEXEC)
+        }
         libc::F_GETFL => Ok((file.flags & (flags::ACCESS_MODE | STATUS_FLAGS)) as u64),
         libc::F_SETFL => {
             file.flags = file.flags & !STATUS_FLAGS | value & STATUS_FLAGS;
             Ok(0)
         }
-        libc::F_GETFD => Ok((file.flags & flags::CLOSE_ON_EXEC != 0).into()),
-        libc::F_SETFD => {
-            file.flags = file.flags & !flags::CLOSE_ON_EXEC | ((value & 1) * flags::CLOSE_ON_EXEC);
-            Ok(0)
+        libc::F_GETFD => Ok(call.libc.descriptors.slot(call.int(0))?.closes_on_exec.into()),
+        libc::F_SETFD => set_close_on_exec(call, value & libc::FD_CLOEXEC != 0),
+        libc::F_SETLK | libc::F_SETLKW => {
+            let kind = call.load(call.argument(2), 2)?;
+            lock_range(call, kind as i32)
         }
-        libc::F_SETLK | libc::F_SETLKW => Ok(0),
         _ => unsupported("this command of 'fcntl'"),
     }
 }
@@ -425,9 +527,15 @@ fn mmap(call: &mut Call<'_>) -> Outcome {
     if node.is_some_and(|node| call.libc.files.node(node).kind != NodeKind::File) {
         return error(libc::ENODEV);
     }
+    if node.is_some()
+        && call.libc.descriptors.file(call.int(4))?.flags & flags::ACCESS_MODE == flags::WRITE_ONLY
+    {
+        return error(EACCES);
+    }
     let size = length.checked_next_multiple_of(PAGE_SIZE).unwrap_or(MINUS_ONE);
     let to = call.machine.memory.allocate(size, PAGE_SIZE, MAPPING, Contents::Zeroed)?;
     if let Some(node) = node {
+        call.libc.mappings.push((to, node));
         let (contents, input) = call.libc.contents(node);
         let rest = contents.get(offset as usize..).unwrap_or_default();
         let bytes = &rest[..rest.len().min(size as usize)];
@@ -448,6 +556,7 @@ fn munmap(call: &mut Call<'_>) -> Outcome {
     if call.machine.memory.extent(address) != Some((address, size, MAPPING)) {
         return unsupported("'munmap' of anything but a whole mapping");
     }
+    call.libc.mappings.retain(|&(start, _)| start != address);
     call.machine.memory.release(address);
     Ok(0)
 }

@@ -29,7 +29,10 @@ pub(crate) const FUNCTIONS: &[Definition] = &[
     function("closedir", |call| close_stream(call, call.argument(0))),
     function("dirfd", |call| Ok(directory(call, call.argument(0))?.descriptor as u64)),
     function("rewinddir", |call| {
-        directory(call, call.argument(0))?.position = 0;
+        let path = Rc::clone(&directory(call, call.argument(0))?.path);
+        let names = call.names_in(&path)?;
+        let stream = directory(call, call.argument(0))?;
+        (stream.names, stream.position) = (names, 0);
         Ok(0)
     }),
     function("scandir", scandir),
@@ -66,7 +69,8 @@ impl Call<'_> {
 
 fn opendir(call: &mut Call<'_>) -> Outcome {
     let name = call.path_argument(0)?;
-    let descriptor = call.libc.open(WORKING_DIRECTORY, &name, flags::DIRECTORY, 0)?;
+    let descriptor =
+        call.libc.open(WORKING_DIRECTORY, &name, flags::DIRECTORY | flags::CLOSE_ON_EXEC, 0)?;
     open_stream(call, descriptor)
 }
 

@@ -25,23 +25,11 @@ pub(crate) const FUNCTIONS: &[Definition] = &[
         call.replace_variable(&name, None)
     }),
     function("clearenv", |call| Ok(call.set_environment(0).map(|()| 0)?)),
-    function("setlocale", |call| {
-        let is_known = call.argument(1) == 0
-            || matches!(call.string(call.argument(1))?, b"" | b"C" | b"POSIX");
-        Ok(if is_known { call.constant_string(b"C")? } else { 0 })
-    }),
+    function("setlocale", setlocale),
     function("localeconv", localeconv),
     function("nl_langinfo", |call| match host::language_item(call.int(0)) {
         Some(text) => Ok(call.constant_string(&text)?),
         None => unsupported("this item of 'nl_langinfo'"),
-    }),
-    function("gettext textdomain", |call| Ok(call.argument(0))),
-    function("dgettext dcgettext bindtextdomain bind_textdomain_codeset", |call| {
-        Ok(call.argument(1))
-    }),
-    function("ngettext", |call| Ok(call.argument(usize::from(call.argument(2) != 1)))),
-    function("dngettext dcngettext", |call| {
-        Ok(call.argument(1 + usize::from(call.argument(3) != 1)))
     }),
 ];
 
@@ -113,6 +101,20 @@ fn setenv(call: &mut Call<'_>) -> Outcome {
     let string = call.create_string("a string from the environment", &text)?;
     call.libc.assignments.push((text, string));
     call.replace_variable(&name, Some(string))
+}
+
+/// Implements `setlocale` on a system that has only the locale "C".
+fn setlocale(call: &mut Call<'_>) -> Outcome {
+    let mut name = if call.argument(1) == 0 { b"C".to_vec() } else { call.string_argument(1)? };
+    for variable in [&b"LC_ALL"[..], b"LANG"] {
+        if name.is_empty()
+            && let Some(string) = call.find_variable(variable)?
+        {
+            name = call.string(string)?[variable.len() + 1..].to_vec();
+        }
+    }
+    let is_known = matches!(&name[..], b"" | b"C" | b"POSIX");
+    Ok(if is_known { call.constant_string(b"C")? } else { 0 })
 }
 
 /// Implements `localeconv` for the locale "C". Of the 10 strings of the `struct lconv`, only the

@@ -75,12 +75,34 @@ pub(crate) struct Node {
     pub(crate) kind: NodeKind,
     data: Data,
     pub(crate) permissions: u32,
-    pub(crate) modified: i64,
+    pub(crate) accessed: Timestamp,
+    pub(crate) modified: Timestamp,
+    /// The number of paths that lead to the node.
+    pub(crate) links: u64,
+}
+
+/// A time of a file, since 1970.
+#[derive(Clone, Copy)]
+pub(crate) struct Timestamp {
+    pub(crate) seconds: i64,
+    pub(crate) nanoseconds: u64,
+}
+
+impl From<i64> for Timestamp {
+    fn from(seconds: i64) -> Self {
+        Self { seconds, nanoseconds: 0 }
+    }
 }
 
 impl Node {
     pub(crate) fn new(kind: NodeKind, contents: &[u8], permissions: u32) -> Self {
-        Self { kind, data: Data::Shared(contents.into(), None), permissions, modified: START_TIME }
+        let (data, time) = (Data::Shared(contents.into(), None), START_TIME.into());
+        Self { kind, data, permissions, accessed: time, modified: time, links: 1 }
+    }
+
+    /// Sets both times of the node.
+    pub(crate) fn touch(&mut self, time: Timestamp) {
+        (self.accessed, self.modified) = (time, time);
     }
 
     /// Standard input.
@@ -98,7 +120,15 @@ impl Node {
             EntryKind::Directory => (NodeKind::Directory, Data::Shared(Bytes::default(), None)),
             EntryKind::Link => (NodeKind::Link, Data::Shared(entry.contents.clone(), None)),
         };
-        Self { kind, data, permissions: entry.permissions, modified: entry.modified }
+        let time = entry.modified.into();
+        Self {
+            kind,
+            data,
+            permissions: entry.permissions,
+            accessed: time,
+            modified: time,
+            links: 1,
+        }
     }
 }
 
@@ -178,7 +208,8 @@ impl Libc {
         let node = match path {
             b"" | b"/home" | b"/dev" => Node::new(NodeKind::Directory, &[], 0o755),
             HOME => Node {
-                modified: self.case.directory_modified,
+                accessed: self.case.directory_modified.into(),
+                modified: self.case.directory_modified.into(),
                 ..Node::new(NodeKind::Directory, &[], 0o755)
             },
             TEMPORARY => Node::new(NodeKind::Directory, &[], 0o1777),
@@ -264,7 +295,11 @@ impl Libc {
                     path.truncate(if target.starts_with(b"/") { 0 } else { parent_length });
                     rest = [target, if is_last { b"" } else { b"/" }, &rest].concat();
                 }
-                Some((_, NodeKind::Directory)) => {}
+                Some((id, NodeKind::Directory)) => {
+                    if !rest.is_empty() && self.files.node(id).permissions & libc::S_IXUSR == 0 {
+                        return Err(Errno(EACCES));
+                    }
+                }
                 _ if is_last => {}
                 None if rest.is_empty() => {}
                 None => {
@@ -293,12 +328,25 @@ impl Libc {
         }
     }
 
+    /// Records in its directory that the entry at `path` is created or removed, if the process may do so.
+    pub(crate) fn change_entry(&mut self, path: &[u8]) -> Result<(), Errno> {
+        require_writable(path)?;
+        let end = path.iter().rposition(|&byte| byte == b'/').unwrap_or(0);
+        let parent = self.lookup(&path[..end]).ok_or(Errno(ENOENT))?;
+        if self.files.node(parent).permissions & libc::S_IWUSR == 0 {
+            return Err(Errno(EACCES));
+        }
+        self.files.node(parent).modified = self.time_of_day();
+        Ok(())
+    }
+
     /// Creates an entry. The creation mask is applied to its permissions.
     pub(crate) fn create_node(&mut self, path: Path, mut node: Node) -> Result<NodeId, Errno> {
         if self.lookup(&path).is_some() {
             return Err(Errno(EEXIST));
         }
-        require_writable(&path)?;
+        self.change_entry(&path)?;
+        node.touch(self.time_of_day());
         node.permissions &= 0o7777 & !self.files.creation_mask;
         let id = self.files.add(node);
         self.files.bind(path, Some(id));
@@ -354,6 +402,7 @@ impl Libc {
         if !matches!(self.files.node(id).data, Data::Written(_)) {
             self.files.node(id).data = Data::Written(self.contents(id).0.to_vec().into());
         }
+        self.files.node(id).modified = self.time_of_day();
         let Data::Written(bytes) = &mut self.files.node(id).data else {
             unreachable!("it has just been copied")
         };
@@ -364,5 +413,6 @@ impl Libc {
     /// has read.
     pub(crate) fn clear(&mut self, id: NodeId) {
         self.files.node(id).data = Data::Written(Rc::default());
+        self.files.node(id).modified = self.time_of_day();
     }
 }

@@ -74,6 +74,10 @@ impl Call<'_> {
                 false => Err(Stop::Exhausted(Resource::Memory).into()),
             };
         }
+        let limits = &self.libc.limits;
+        if size >= limits.of(libc::RLIMIT_AS).soft.min(limits.of(libc::RLIMIT_DATA).soft) {
+            return unsupported("an allocation beyond the limit that the process has set");
+        }
         self.machine.charge(ALLOCATION_WORK);
         Ok(self.machine.memory.allocate(size, align, Kind::Heap, contents)?)
     }

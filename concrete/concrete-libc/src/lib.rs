@@ -6,6 +6,8 @@
 //! and the time zone UTC. Its files are in memory, and it has neither a network nor other processes, so the
 //! program can change nothing real. Each access to the program's memory is checked.
 //!
+//! A function has each effect that the program can observe, or ends the run. It never just succeeds.
+//!
 //! ```
 //! use concrete_libc::{Ending, Options, Process};
 //! use test_case::TestCase;
@@ -34,9 +36,11 @@
 //! | `heap`, `strings`, `numbers`, `characters`, `math`, `sorting`, `patterns`, `zlib` | computations |
 //! | `wide_strings`, `multibyte`, `iconv` | wide characters and encodings |
 //! | `options`, `environment`, `system`, `time`, `signals`, `drivers` | the process and its surroundings |
+//! | `limits`, `locks`, `catalogues` | limits on resources; locks on files; the domains of `gettext` |
 //! | `host` | the pure functions that are taken from the C library of this machine |
 
 mod call;
+mod catalogues;
 mod characters;
 mod descriptors;
 mod directories;
@@ -49,6 +53,8 @@ mod heap;
 mod host;
 mod iconv;
 mod library;
+mod limits;
+mod locks;
 mod math;
 mod messages;
 mod multibyte;

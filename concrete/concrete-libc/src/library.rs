@@ -5,6 +5,7 @@ use std::ops::Range;
 use std::rc::Rc;
 use std::sync::LazyLock;
 
+use c_spec::Fact;
 use cfa::{Architecture, MachineModel, Op};
 use cfa_passes::Executable;
 use cfa_vm::{Address, Code, Library, LibraryFunction, Machine, Stop};
@@ -14,7 +15,7 @@ use test_case::TestCase;
 use crate::call::{Call, Errno, Error, Outcome};
 use crate::descriptors::Descriptors;
 use crate::directories::Directory;
-use crate::file_system::{FileSystem, RealFiles};
+use crate::file_system::{FileSystem, NodeId, RealFiles};
 use crate::observations::Observations;
 use crate::options::Scanner;
 use crate::patterns::Patterns;
@@ -24,9 +25,9 @@ use crate::signals::Signals;
 use crate::streams::Streams;
 use crate::zlib::Inflation;
 use crate::{
-    characters, descriptors, directories, drivers, environment, glob, heap, iconv, math, messages,
-    multibyte, numbers, options, paths, patterns, printf, process, scanf, signals, sorting,
-    streams, strings, system, time, wide_strings, zlib,
+    catalogues, characters, descriptors, directories, drivers, environment, glob, heap, iconv,
+    limits, locks, math, messages, multibyte, numbers, options, paths, patterns, printf, process,
+    scanf, signals, sorting, streams, strings, system, time, wide_strings, zlib,
 };
 
 /// The work of a call, in instructions, apart from the bytes that it moves.
@@ -121,6 +122,7 @@ const MEMBER: Definition = function(Executable::MEMBER_BOUNDS, |call| {
 
 static DEFINITIONS: LazyLock<FxHashMap<&str, &Definition>> = LazyLock::new(|| {
     let tables = [
+        catalogues::FUNCTIONS,
         characters::FUNCTIONS,
         descriptors::FUNCTIONS,
         directories::FUNCTIONS,
@@ -129,6 +131,8 @@ static DEFINITIONS: LazyLock<FxHashMap<&str, &Definition>> = LazyLock::new(|| {
         glob::FUNCTIONS,
         heap::FUNCTIONS,
         iconv::FUNCTIONS,
+        limits::FUNCTIONS,
+        locks::FUNCTIONS,
         math::FUNCTIONS,
         messages::FUNCTIONS,
         multibyte::FUNCTIONS,
@@ -168,13 +172,11 @@ pub fn provides(symbol: &str) -> bool {
 /// Whether the program may depend on any part of a test case other than the injected library
 /// failure.
 pub fn takes_input(executable: &Executable, entry: Entry) -> bool {
-    const READING: &str = "read pread fread fgetc getc getchar fgets gets getline getdelim scanf fscanf \
-        vscanf vfscanf mmap open openat fopen freopen access stat lstat opendir scandir glob getenv secure_getenv LLVMFuzzerRunDriver";
     let is_reading = |symbol: &str| {
         let is_same = |name| {
             definition(name).zip(definition(symbol)).is_some_and(|(a, b)| std::ptr::eq(a, b))
         };
-        READING.split(' ').any(is_same)
+        Fact::ReadsTestCase.functions().iter().copied().any(is_same)
     };
     let module = &executable.module;
     let main = executable.symbols.definitions.get("main").map(|main| &module.funcs[main.index()]);
@@ -234,6 +236,12 @@ pub(crate) struct Libc {
     pub(crate) members: Vec<Range<Address>>,
     pub(crate) scanner: Scanner,
     pub(crate) signals: Signals,
+    pub(crate) limits: limits::Limits,
+    pub(crate) catalogues: catalogues::Catalogues,
+    /// The argument of the latest `setlogmask` that has changed the mask.
+    pub(crate) log_mask: Option<i32>,
+    /// The live mappings of files, each with its file.
+    pub(crate) mappings: Vec<(Address, NodeId)>,
     /// Where `strtok` goes on.
     pub(crate) next_token: Address,
     pub(crate) random: numbers::Random,

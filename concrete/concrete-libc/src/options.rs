@@ -6,7 +6,7 @@ use std::ops::Range;
 
 use cfa_vm::Address;
 
-use crate::call::{Call, MINUS_ONE, Outcome};
+use crate::call::{Call, MINUS_ONE, Outcome, unsupported};
 use crate::library::{Definition, function};
 use crate::observations::CommandOption;
 
@@ -76,6 +76,9 @@ fn next_option(call: &mut Call<'_>, syntax: Syntax) -> Outcome {
     let mut scanner = call.libc.scanner.clone();
     let index =
         call.variable("optind", 4)?.map_or(scanner.index, |index| (index as i32).max(0) as u64);
+    if index > count.max(1) {
+        return unsupported("a call of 'getopt' with 'optind' beyond its arguments");
+    }
     if index == 0 || scanner.index == 0 {
         scanner = Scanner { operands: index.max(1)..index.max(1), ..Scanner::default() };
     }

@@ -7,9 +7,10 @@ use test_case::EntryKind;
 
 use crate::call::{Call, Errno, Outcome, error, unsupported};
 use crate::descriptors::{PAGE_SIZE, WORKING_DIRECTORY, flags};
-use crate::file_system::{Node, NodeId, NodeKind, Path, require_writable};
+use crate::file_system::{Node, NodeId, NodeKind, Path, Timestamp, require_writable};
 use crate::library::{Definition, function};
 use crate::system::USER_ID;
+use crate::time::SECOND;
 
 /// The work of resolving a path, in instructions.
 const LOOKUP_WORK: u64 = 250;
@@ -42,23 +43,42 @@ pub(crate) const FUNCTIONS: &[Definition] = &[
         call.libc.files.node(node).permissions = call.argument(1) as u32 & 0o7777;
         Ok(0)
     }),
-    function("chown lchown", |call| call.named_node(WORKING_DIRECTORY, 0, true).map(|_| 0)),
-    function("fchownat", |call| call.named_node(call.int(0), 1, true).map(|_| 0)),
+    function("chown", |call| {
+        let (_, node) = call.named_node(WORKING_DIRECTORY, 0, true)?;
+        call.change_owner(node, 1)
+    }),
+    function("lchown", |call| {
+        let (_, node) = call.named_node(WORKING_DIRECTORY, 0, false)?;
+        call.change_owner(node, 1)
+    }),
+    function("fchownat", |call| {
+        let follows_link = call.int(4) & libc::AT_SYMLINK_NOFOLLOW == 0;
+        let (_, node) = call.named_node(call.int(0), 1, follows_link)?;
+        call.change_owner(node, 2)
+    }),
+    function("fchown", |call| {
+        let node = call.libc.descriptors.file(call.int(0))?.node;
+        call.change_owner(node, 1)
+    }),
     function("utime", |call| {
         let (_, node) = call.named_node(WORKING_DIRECTORY, 0, true)?;
-        call.set_time(node, call.argument(1), 8)
+        call.set_times(node, call.argument(1), Resolution::Seconds)
     }),
     function("utimes", |call| {
         let (_, node) = call.named_node(WORKING_DIRECTORY, 0, true)?;
-        call.set_time(node, call.argument(1), 16)
+        call.set_times(node, call.argument(1), Resolution::Microseconds)
     }),
     function("utimensat", |call| {
         let (_, node) = call.named_node(call.int(0), 1, call.int(3) == 0)?;
-        call.set_time(node, call.argument(2), 16)
+        call.set_times(node, call.argument(2), Resolution::Nanoseconds)
     }),
-    function("futimens futimes", |call| {
+    function("futimens", |call| {
         let node = call.libc.descriptors.file(call.int(0))?.node;
-        call.set_time(node, call.argument(1), 16)
+        call.set_times(node, call.argument(1), Resolution::Nanoseconds)
+    }),
+    function("futimes", |call| {
+        let node = call.libc.descriptors.file(call.int(0))?.node;
+        call.set_times(node, call.argument(1), Resolution::Microseconds)
     }),
     function("umask", |call| {
         let mask = call.argument(0) as u32 & 0o777;
@@ -98,12 +118,8 @@ pub(crate) const FUNCTIONS: &[Definition] = &[
         call.libc.files.change_directory(path.to_vec());
         Ok(0)
     }),
-    function("mkstemp mkostemp", |call| {
-        let (name, mode) =
-            (unique_name(call)?, flags::READ_WRITE | flags::CREATE | flags::EXCLUSIVE);
-        Ok(call.libc.open(WORKING_DIRECTORY, &name, mode, 0o600)? as u64)
-    })
-    .may_fail(libc::EMFILE),
+    function("mkstemp", |call| open_temporary(call, 0)).may_fail(libc::EMFILE),
+    function("mkostemp", |call| open_temporary(call, call.int(1))).may_fail(libc::EMFILE),
     function("mktemp", |call| unique_name(call).map(|_| call.argument(0))).null_on_error(),
     function("mkdtemp", |call| {
         unique_name(call)?;
@@ -111,6 +127,14 @@ pub(crate) const FUNCTIONS: &[Definition] = &[
     })
     .null_on_error(),
 ];
+
+/// How a function is given the times of a file: as `time_t`, `struct timeval` or `struct timespec`.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Resolution {
+    Seconds,
+    Microseconds,
+    Nanoseconds,
+}
 
 impl Call<'_> {
     /// The name of a file that an argument points to.
@@ -140,34 +164,73 @@ impl Call<'_> {
         Ok((path, node))
     }
 
-    /// Sets the time of `node` to the second of the two timestamps at `times`, each of `size`
-    /// bytes. A null pointer stands for the current time.
-    fn set_time(&mut self, node: NodeId, times: Address, size: u64) -> Outcome {
-        let fraction =
-            if times != 0 && size > 8 { self.load(times + size + 8, 8)? as i64 } else { 0 };
-        if fraction != libc::UTIME_OMIT {
-            let is_now = times == 0 || fraction == libc::UTIME_NOW;
-            let seconds =
-                if is_now { test_case::START_TIME } else { self.load(times + size, 8)? as i64 };
-            self.libc.files.node(node).modified = seconds;
+    /// Gives `node` the user and the group in the arguments from `position` on. An ordinary user
+    /// cannot give a file away.
+    fn change_owner(&mut self, node: NodeId, position: usize) -> Outcome {
+        let stays = |identifier: i32| identifier == -1 || identifier as u64 == USER_ID;
+        if !stays(self.int(position)) || !stays(self.int(position + 1)) {
+            return error(EPERM);
+        }
+        let node = self.libc.files.node(node);
+        if node.kind == NodeKind::File {
+            node.permissions &= !libc::S_ISUID;
+            if node.permissions & libc::S_IXGRP != 0 {
+                node.permissions &= !libc::S_ISGID;
+            }
         }
         Ok(0)
     }
 
+    /// Sets the times of access and of modification to the two at `times`. A null pointer stands for
+    /// the current time.
+    fn set_times(&mut self, node: NodeId, times: Address, resolution: Resolution) -> Outcome {
+        if times == 0 {
+            let now = self.libc.time_of_day();
+            self.libc.files.node(node).touch(now);
+            return Ok(0);
+        }
+        let size = if resolution == Resolution::Seconds { 8 } else { 16 };
+        let accessed = self.load_time(times, resolution)?;
+        let modified = self.load_time(times + size, resolution)?;
+        let node = self.libc.files.node(node);
+        node.accessed = accessed.unwrap_or(node.accessed);
+        node.modified = modified.unwrap_or(node.modified);
+        Ok(0)
+    }
+
+    /// The time at `address`; `None` if it asks to keep the old one.
+    fn load_time(
+        &mut self,
+        address: Address,
+        resolution: Resolution,
+    ) -> Outcome<Option<Timestamp>> {
+        let nanoseconds = match resolution {
+            Resolution::Seconds => 0,
+            Resolution::Microseconds => self.load(address + 8, 8)?.saturating_mul(1000),
+            Resolution::Nanoseconds => self.load(address + 8, 8)?,
+        };
+        match nanoseconds as i64 {
+            libc::UTIME_OMIT => Ok(None),
+            libc::UTIME_NOW => Ok(Some(self.libc.time_of_day())),
+            _ if nanoseconds >= SECOND => error(EINVAL),
+            _ => Ok(Some(Timestamp { seconds: self.load(address, 8)? as i64, nanoseconds })),
+        }
+    }
+
     /// Fills a `struct stat`.
     fn describe(&mut self, id: NodeId, address: Address) -> Outcome {
-        let Node { kind, permissions, modified, .. } = *self.libc.files.node(id);
+        let Node { kind, permissions, accessed, modified, links, .. } = *self.libc.files.node(id);
         let (format, size, links) = match kind {
-            NodeKind::File => (libc::S_IFREG, self.libc.contents(id).0.len() as u64, 1),
-            NodeKind::Link => (libc::S_IFLNK, self.libc.contents(id).0.len() as u64, 1),
+            NodeKind::File => (libc::S_IFREG, self.libc.contents(id).0.len() as u64, links),
+            NodeKind::Link => (libc::S_IFLNK, self.libc.contents(id).0.len() as u64, links),
             NodeKind::Directory => (libc::S_IFDIR, PAGE_SIZE, 2),
             NodeKind::Device => (libc::S_IFCHR, 0, 1),
         };
-        let (device, inode, blocks, time) =
-            (1, inode_of(id), size.div_ceil(PAGE_SIZE) * 8, modified as u64);
+        let (device, inode, blocks) = (1, inode_of(id), size.div_ceil(PAGE_SIZE) * 8);
+        let times = [accessed, modified, modified].map(|it| [it.seconds as u64, it.nanoseconds]);
         let mode_and_user = u64::from(format | permissions) | USER_ID << 32;
         let head = [device, inode, links, mode_and_user, USER_ID, 0, size, PAGE_SIZE, blocks];
-        self.store_words(address, &[&head[..], &[time, 0, time, 0, time, 0], &[0; 3]].concat())?;
+        self.store_words(address, &[&head[..], times.as_flattened(), &[0; 3]].concat())?;
         Ok(0)
     }
 }
@@ -200,13 +263,14 @@ fn remove(
     must_be_directory: Option<bool>,
 ) -> Outcome {
     let (path, node) = call.named_node(directory, position, false)?;
-    require_writable(&path)?;
+    call.libc.change_entry(&path)?;
     match (call.libc.files.node(node).kind == NodeKind::Directory, must_be_directory) {
         (true, Some(false)) => return error(EISDIR),
         (false, Some(true)) => return error(ENOTDIR),
         (true, _) if !call.libc.list(&path).is_empty() => return error(ENOTEMPTY),
         _ => call.libc.files.bind(path, None),
     }
+    call.libc.files.node(node).links -= 1;
     Ok(0)
 }
 
@@ -224,7 +288,7 @@ fn source_and_target(call: &mut Call<'_>) -> Outcome<(Path, NodeId, Path)> {
     let name = call.path_argument(1)?;
     let target = call.libc.resolve_at(WORKING_DIRECTORY, &name, false)?;
     require_writable(&source)?;
-    require_writable(&target)?;
+    call.libc.change_entry(&target)?;
     Ok((source, node, target))
 }
 
@@ -235,6 +299,7 @@ fn link(call: &mut Call<'_>) -> Outcome {
     } else if call.libc.files.node(node).kind == NodeKind::Directory {
         return error(EPERM);
     }
+    call.libc.files.node(node).links += 1;
     call.libc.files.bind(target, Some(node));
     Ok(0)
 }
@@ -249,6 +314,12 @@ fn rename(call: &mut Call<'_>) -> Outcome {
         .is_some_and(|it| call.libc.files.node(it).kind == NodeKind::Directory)
     {
         return error(EISDIR);
+    }
+    call.libc.change_entry(&source)?;
+    match call.libc.lookup(&target) {
+        Some(replaced) if replaced == node => return Ok(0),
+        Some(replaced) => call.libc.files.node(replaced).links -= 1,
+        None => {}
     }
     call.libc.files.bind(source, None);
     call.libc.files.bind(target, Some(node));
@@ -293,6 +364,13 @@ fn getcwd(call: &mut Call<'_>) -> Outcome {
     }
     call.write_string(buffer, &path)?;
     Ok(buffer)
+}
+
+/// Creates and opens a file with a unique name, and with some `further` flags of `open`.
+fn open_temporary(call: &mut Call<'_>, further: i32) -> Outcome {
+    let name = unique_name(call)?;
+    let mode = further & !flags::ACCESS_MODE | flags::READ_WRITE | flags::CREATE | flags::EXCLUSIVE;
+    Ok(call.libc.open(WORKING_DIRECTORY, &name, mode, 0o600)? as u64)
 }
 
 /// Replaces the `XXXXXX` at the end of the first argument, and returns the new name.

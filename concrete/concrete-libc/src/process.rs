@@ -26,7 +26,7 @@ const INITIALISATION_WORK: u64 = 1 << 30;
 pub(crate) const FUNCTIONS: &[Definition] = &[
     function("exit", |call| call.exit(call.int(0))),
     function("_exit _Exit", |call| Err(Stop::Exit(call.int(0)).into())),
-    function("abort trap", |_| Err(Stop::Signal(libc::SIGABRT).into())),
+    function("trap", |_| Err(Stop::Signal(libc::SIGABRT).into())),
     function("atexit", |call| {
         call.libc.exit_handlers.push(call.argument(0));
         Ok(0)
@@ -344,7 +344,7 @@ impl Call<'_> {
     fn create_arguments(&mut self) -> Result<[u64; 3], Stop> {
         let case = Rc::clone(&self.libc.case);
         if let Some(input) = self.libc.descriptors.node_of(0) {
-            self.libc.files.node(input).modified = case.input_modified;
+            self.libc.files.node(input).touch(case.input_modified.into());
         }
         let vector = self.create_vector("the argument vector", &case.arguments, Part::Argument)?;
         let environment =

@@ -5,23 +5,32 @@ use cfa::Fault;
 use cfa_vm::{Address, Stop};
 use libc::EINVAL;
 
-use crate::call::{Call, Errno, Outcome, error, unsupported};
+use crate::call::{Call, Errno, Error, Outcome, error, unsupported};
 use crate::library::{Definition, function};
 use crate::system::PROCESS_ID;
 
 /// The sizes of `sigset_t` and of `struct sigaction`, which starts with the handler and the set.
 const SET_SIZE: u64 = 128;
 const ACTION_SIZE: u64 = 152;
+const MASK_OFFSET: u64 = 8;
 const FLAGS_OFFSET: u64 = 136;
 const DEFAULT: Address = 0;
 const IGNORE: Address = 1;
+/// `SIG_HOLD`, with which `sigset` blocks a signal.
+const HOLD: Address = 2;
+/// The signals that cannot be blocked.
+const UNBLOCKABLE: u64 = 1 << (libc::SIGKILL - 1) | 1 << (libc::SIGSTOP - 1);
 
 pub(crate) const FUNCTIONS: &[Definition] = &[
-    function("signal __sysv_signal sysv_signal bsd_signal sigset", |call| {
-        let action =
-            Action { signal: changeable_signal(call)?, handler: call.argument(1), flags: 0 };
-        Ok(call.libc.signals.replace(action).handler)
+    function("signal bsd_signal", |call| {
+        let bit = bit_of(call.int(0))?;
+        let interrupts = call.libc.signals.interrupting & bit != 0;
+        install(call, if interrupts { 0 } else { libc::SA_RESTART }, bit)
     }),
+    function("__sysv_signal sysv_signal", |call| {
+        install(call, libc::SA_RESETHAND | libc::SA_NODEFER, 0)
+    }),
+    function("sigset", sigset),
     function("sigaction", sigaction),
     function("sigemptyset", |call| {
         Ok(call.machine.memory.fill(call.argument(0), 0, SET_SIZE).map(|()| 0)?)
@@ -34,18 +43,32 @@ pub(crate) const FUNCTIONS: &[Definition] = &[
     function("sigismember", |call| {
         Ok((call.load(call.argument(0), 8)? & bit_of(call.int(1))? != 0).into())
     }),
-    function("sigprocmask pthread_sigmask", sigprocmask),
-    function("sigsetmask", |call| {
-        let mask = call.argument(0) as u32;
-        Ok(std::mem::replace(&mut call.libc.signals.blocked, mask.into()))
+    function("sigprocmask", sigprocmask),
+    function("pthread_sigmask", |call| match sigprocmask(call) {
+        Err(Error::Errno(Errno(number))) => Ok(number as u64),
+        outcome => outcome,
     }),
-    function("siginterrupt sigaltstack", |_| Ok(0)),
+    function("sigsetmask", |call| {
+        let earlier = call.libc.signals.blocked;
+        set_mask(call, (call.argument(0) as u32).into()).map(|()| earlier)
+    }),
+    function("siginterrupt", siginterrupt),
+    function("sigaltstack", sigaltstack),
+    function("abort", |call| {
+        // A handler may jump or end the process itself. One that aborts again does not run twice.
+        if call.libc.signals.action(libc::SIGABRT).handler > IGNORE {
+            raise(call, libc::SIGABRT)?;
+        }
+        Err(Stop::Signal(libc::SIGABRT).into())
+    }),
     function("raise", |call| raise(call, call.int(0))),
     function("kill", |call| match call.argument(0) {
         PROCESS_ID => raise(call, call.int(1)),
         _ => unsupported("a signal to another process"),
     }),
-    function("setjmp _setjmp", |call| setjmp(call, false)),
+    // The macro `setjmp` calls `_setjmp`.
+    function("setjmp", |call| setjmp(call, true)),
+    function("_setjmp", |call| setjmp(call, false)),
     function("sigsetjmp __sigsetjmp", |call| setjmp(call, call.int(1) != 0)),
     function("longjmp _longjmp siglongjmp __longjmp_chk", longjmp),
 ];
@@ -54,7 +77,9 @@ pub(crate) const FUNCTIONS: &[Definition] = &[
 struct Action {
     signal: i32,
     handler: Address,
-    flags: u64,
+    flags: i32,
+    /// The signals that are blocked while the handler runs.
+    mask: u64,
 }
 
 /// The signal state of the simulated process, such as the installed handlers and the mask of
@@ -63,18 +88,27 @@ struct Action {
 pub(crate) struct Signals {
     actions: Vec<Action>,
     blocked: u64,
+    /// The signals that were raised while they were blocked.
+    pending: u64,
+    /// The signals for which `signal` is not to restart system calls.
+    interrupting: u64,
+    /// The start and the size of the stack for handlers.
+    alternate_stack: Option<(Address, u64)>,
 }
 
 impl Signals {
     fn action(&self, signal: i32) -> Action {
         let found = self.actions.iter().find(|action| action.signal == signal);
-        found.copied().unwrap_or(Action { signal, handler: DEFAULT, flags: 0 })
+        found.copied().unwrap_or(Action { signal, handler: DEFAULT, flags: 0, mask: 0 })
     }
 
     /// Installs `action` for its signal and returns the previous action.
     fn replace(&mut self, action: Action) -> Action {
         let earlier = self.action(action.signal);
         self.actions.retain(|other| other.signal != action.signal);
+        if action.handler == IGNORE {
+            self.pending &= !(1 << (action.signal - 1));
+        }
         self.actions.push(action);
         earlier
     }
@@ -95,19 +129,111 @@ fn changeable_signal(call: &Call<'_>) -> Outcome<i32> {
     }
 }
 
+/// Installs the handler in the second argument, and returns the previous one.
+fn install(call: &mut Call<'_>, flags: i32, mask: u64) -> Outcome {
+    let action =
+        Action { signal: changeable_signal(call)?, handler: call.argument(1), flags, mask };
+    Ok(call.libc.signals.replace(action).handler)
+}
+
+fn sigset(call: &mut Call<'_>) -> Outcome {
+    let (bit, blocked) = (bit_of(call.int(0))?, call.libc.signals.blocked);
+    let earlier = call.libc.signals.action(call.int(0)).handler;
+    if call.argument(1) == HOLD {
+        set_mask(call, blocked | bit)?;
+    } else {
+        install(call, 0, 0)?;
+        set_mask(call, blocked & !bit)?;
+    }
+    Ok(if blocked & bit == 0 { earlier } else { HOLD })
+}
+
+fn siginterrupt(call: &mut Call<'_>) -> Outcome {
+    let (signal, interrupts) = (changeable_signal(call)?, call.int(1) != 0);
+    let signals = &mut call.libc.signals;
+    let mut action = signals.action(signal);
+    if interrupts {
+        signals.interrupting |= bit_of(signal)?;
+        action.flags &= !libc::SA_RESTART;
+    } else {
+        signals.interrupting &= !bit_of(signal)?;
+        action.flags |= libc::SA_RESTART;
+    }
+    signals.replace(action);
+    Ok(0)
+}
+
+/// Implements `sigaltstack`. A `stack_t` has three words: the start, the flags and the size.
+fn sigaltstack(call: &mut Call<'_>) -> Outcome {
+    let ([new, old], earlier) = (call.arguments(), call.libc.signals.alternate_stack);
+    if new != 0 {
+        let (start, size) = (call.load(new, 8)?, call.load(new + 16, 8)?);
+        call.libc.signals.alternate_stack = match call.load(new + 8, 4)? as i32 {
+            libc::SS_DISABLE => None,
+            0 if size < libc::MINSIGSTKSZ as u64 => return error(libc::ENOMEM),
+            0 => Some((start, size)),
+            _ => return unsupported("this flag of 'sigaltstack'"),
+        };
+    }
+    if old != 0 {
+        let disabled = [0, libc::SS_DISABLE as u64, 0];
+        call.store_words(old, &earlier.map_or(disabled, |(start, size)| [start, 0, size]))?;
+    }
+    Ok(0)
+}
+
+/// Replaces the set of blocked signals, and delivers a pending signal that this unblocks.
+fn set_mask(call: &mut Call<'_>, mask: u64) -> Outcome<()> {
+    let signals = &mut call.libc.signals;
+    signals.blocked = mask & !UNBLOCKABLE;
+    let due = signals.pending & !signals.blocked;
+    signals.pending &= !due;
+    match due.count_ones() {
+        0 => Ok(()),
+        1 => raise(call, due.trailing_zeros() as i32 + 1).map(drop),
+        _ => unsupported("several signals that arrive at once"),
+    }
+}
+
+/// Runs the handler of `action`, under the mask that the action asks for.
+fn run_handler(call: &mut Call<'_>, action: Action) -> Outcome {
+    let (signals, has) = (&mut call.libc.signals, |flag: i32| action.flags & flag != 0);
+    if has(libc::SA_SIGINFO) || has(libc::SA_ONSTACK) && signals.alternate_stack.is_some() {
+        return unsupported("a handler that takes three arguments, or has a stack of its own");
+    }
+    if has(libc::SA_RESETHAND) {
+        signals.replace(Action { handler: DEFAULT, ..action });
+    }
+    let earlier = signals.blocked;
+    signals.blocked |= action.mask;
+    if !has(libc::SA_NODEFER) {
+        signals.blocked |= bit_of(action.signal)?;
+    }
+    call.call_back(action.handler, &[action.signal as u64])?;
+    // Handlers that raise signals for each other might never come to an end.
+    let signals = &call.libc.signals;
+    let is_due = |action: &Action| (signals.pending & !earlier) >> (action.signal - 1) & 1 != 0;
+    if signals.actions.iter().any(|action| action.handler > IGNORE && is_due(action)) {
+        return unsupported("a handler that leaves a signal pending for a handler");
+    }
+    set_mask(call, earlier).map(|()| 0)
+}
+
 fn sigaction(call: &mut Call<'_>) -> Outcome {
     let [_, new, old] = call.arguments();
     bit_of(call.int(0))?;
     let earlier = call.libc.signals.action(call.int(0));
     if new != 0 {
-        let (handler, flags) = (call.load(new, 8)?, call.load(new + FLAGS_OFFSET, 4)?);
+        let (handler, flags) = (call.load(new, 8)?, call.load(new + FLAGS_OFFSET, 4)? as i32);
+        let mask = call.load(new + MASK_OFFSET, 8)? & !UNBLOCKABLE;
         let signal = changeable_signal(call)?;
-        call.libc.signals.replace(Action { signal, handler, flags });
+        call.libc.signals.replace(Action { signal, handler, flags, mask });
     }
     if old != 0 {
         call.machine.memory.fill(old, 0, ACTION_SIZE)?;
         call.store(old, 8, earlier.handler)?;
-        call.store(old + FLAGS_OFFSET, 4, earlier.flags)?;
+        call.store(old + FLAGS_OFFSET, 4, earlier.flags as u64)?;
+        call.store(old + MASK_OFFSET, 8, earlier.mask)?;
     }
     Ok(0)
 }
@@ -120,9 +246,10 @@ fn change_set(call: &mut Call<'_>, change: fn(u64, u64) -> u64) -> Outcome {
 
 fn sigprocmask(call: &mut Call<'_>) -> Outcome {
     let ([_, new, old], earlier) = (call.arguments(), call.libc.signals.blocked);
+    let mut mask = earlier;
     if new != 0 {
         let set = call.load(new, 8)?;
-        call.libc.signals.blocked = match call.int(0) {
+        mask = match call.int(0) {
             libc::SIG_BLOCK => earlier | set,
             libc::SIG_UNBLOCK => earlier & !set,
             libc::SIG_SETMASK => set,
@@ -130,6 +257,7 @@ fn sigprocmask(call: &mut Call<'_>) -> Outcome {
         };
     }
     call.store_if_wanted(old, 8, earlier)?;
+    set_mask(call, mask)?;
     Ok(0)
 }
 
@@ -138,10 +266,12 @@ fn raise(call: &mut Call<'_>, signal: i32) -> Outcome {
         return Ok(0);
     }
     let action = call.libc.signals.action(signal);
-    if call.libc.signals.blocked & bit_of(signal)? != 0
-        || action.flags & libc::SA_SIGINFO as u64 != 0
-    {
-        return unsupported("a signal that is blocked, or whose handler takes three arguments");
+    if call.libc.signals.blocked & bit_of(signal)? != 0 {
+        if signal > libc::SIGSYS {
+            return unsupported("a queue of real-time signals");
+        }
+        call.libc.signals.pending |= bit_of(signal)?;
+        return Ok(0);
     }
     match action.handler {
         IGNORE => Ok(0),
@@ -151,7 +281,7 @@ fn raise(call: &mut Call<'_>, signal: i32) -> Outcome {
             Ok(0)
         }
         DEFAULT => Err(Stop::Signal(signal).into()),
-        handler => call.call_back(handler, &[signal as u64]).map(|_| 0),
+        _ => run_handler(call, action),
     }
 }
 
@@ -170,7 +300,8 @@ fn longjmp(call: &mut Call<'_>) -> Outcome {
     let (buffer, value) = (call.argument(0), if call.int(1) == 0 { 1 } else { call.argument(1) });
     let target = [call.load(buffer, 8)?, call.load(buffer + 8, 8)?, call.load(buffer + 16, 8)?];
     if call.load(buffer + 24, 8)? != 0 {
-        call.libc.signals.blocked = call.load(buffer + 32, 8)?;
+        let mask = call.load(buffer + 32, 8)?;
+        set_mask(call, mask)?;
     }
     match call.machine.jump(target, value) {
         Some(jump) => Err(jump.into()),

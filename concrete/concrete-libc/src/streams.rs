@@ -5,7 +5,7 @@ use cfa::Fault;
 use cfa_vm::{Address, Event, Stop};
 use libc::{EBADF, EINVAL, EIO, EMFILE, ENOMEM, ENOSPC};
 
-use crate::call::{Call, Errno, Error, MINUS_ONE, Outcome, error};
+use crate::call::{Call, Errno, Error, MINUS_ONE, Outcome, error, unsupported};
 use crate::descriptors::{WORKING_DIRECTORY, flags};
 use crate::file_system::{Node, NodeKind};
 use crate::library::{Definition, function};
@@ -31,6 +31,7 @@ const FIRST_LINE_BUFFER: u64 = 120;
 pub(crate) enum Standard {
     Input,
     Output,
+    Error,
 }
 
 pub(crate) const FUNCTIONS: &[Definition] = &[
@@ -55,10 +56,26 @@ pub(crate) const FUNCTIONS: &[Definition] = &[
     function("fflush", |call| {
         if call.argument(0) == 0 { Ok(0) } else { call.stream(call.argument(0)).map(|_| 0) }
     }),
-    function(
-        "setvbuf setbuf setbuffer setlinebuf flockfile funlockfile ftrylockfile __fpending __fpurge",
-        |call| call.stream(call.argument(0)).map(|_| 0),
-    ),
+    // A stream may pass its data on at any time, and the contents of its buffer are indeterminate.
+    function("setvbuf", |call| {
+        call.stream(call.argument(0))?;
+        let is_valid = matches!(call.int(2), libc::_IOFBF | libc::_IOLBF | libc::_IONBF);
+        Ok(if is_valid { 0 } else { EOF })
+    }),
+    function("setbuf setbuffer setlinebuf __fpending", |call| {
+        call.stream(call.argument(0)).map(|_| 0)
+    }),
+    // The locks are recursive, and there is only one thread.
+    function("flockfile funlockfile ftrylockfile", |call| call.stream(call.argument(0)).map(|_| 0)),
+    function("__fpurge", |call| {
+        let stream = call.stream(call.argument(0))?;
+        stream.pushed.clear();
+        let descriptor = stream.descriptor;
+        if call.libc.descriptors.file(descriptor)?.position > 0 {
+            return unsupported("the loss of what a stream has buffered");
+        }
+        Ok(0)
+    }),
     function("__freadable", |call| Ok(call.stream(call.argument(0))?.may_read().into())),
     function("__fwritable", |call| Ok(call.stream(call.argument(0))?.may_write().into())),
     function("__freading", |call| Ok((!call.stream(call.argument(0))?.may_write()).into())),
@@ -176,7 +193,7 @@ impl Call<'_> {
         Ok(())
     }
 
-    /// The current value of `stdin` or `stdout`.
+    /// The current value of `stdin`, `stdout` or `stderr`.
     pub(crate) fn standard(&mut self, which: Standard) -> Result<Address, Stop> {
         Ok(self
             .variable(STANDARD_NAMES[which as usize], 8)?
@@ -363,6 +380,9 @@ fn mode_argument(call: &mut Call<'_>) -> Outcome<i32> {
     if text.contains(&b'+') {
         mode = mode & !flags::ACCESS_MODE | flags::READ_WRITE;
     }
+    if text.contains(&b'e') {
+        mode |= flags::CLOSE_ON_EXEC;
+    }
     Ok(if text.contains(&b'x') { mode | flags::EXCLUSIVE } else { mode })
 }
 
@@ -387,13 +407,21 @@ fn fdopen(call: &mut Call<'_>) -> Outcome {
     Ok(call.add_stream(descriptor, mode)?)
 }
 
+/// Like [`open_file`], for the file that is open as `descriptor`.
+fn open_again(call: &mut Call<'_>, descriptor: i32) -> Outcome<(i32, i32)> {
+    let (mode, node) = (mode_argument(call)?, call.libc.descriptors.file(descriptor)?.node);
+    match call.libc.files.node(node).kind {
+        NodeKind::File if mode & flags::TRUNCATE != 0 => call.libc.clear(node),
+        NodeKind::File | NodeKind::Device => {}
+        NodeKind::Directory | NodeKind::Link => return unsupported("'freopen' of a directory"),
+    }
+    Ok((call.libc.descriptors.add(node, mode, None)?, mode))
+}
+
 fn freopen(call: &mut Call<'_>) -> Outcome {
     let address = call.argument(2);
     let descriptor = call.stream(address)?.descriptor;
-    if call.argument(0) == 0 {
-        return Ok(address);
-    }
-    let opened = open_file(call);
+    let opened = if call.argument(0) == 0 { open_again(call, descriptor) } else { open_file(call) };
     let _ = call.libc.descriptors.close(descriptor);
     let (new, mode) = opened?;
     call.libc.descriptors.renumber(new, descriptor)?;

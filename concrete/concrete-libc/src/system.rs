@@ -3,25 +3,33 @@
 
 use cfa_vm::Address;
 
-use crate::call::{Call, MINUS_ONE, Outcome, error, unsupported};
+use crate::call::{Call, Outcome, error, unsupported};
 use crate::descriptors::PAGE_SIZE;
 use crate::file_system::HOME;
 use crate::library::{Definition, function};
+use crate::time::processor_time;
 
 /// The user ID and group ID of the simulated process.
 pub(crate) const USER_ID: u64 = 1000;
 pub(crate) const PROCESS_ID: u64 = 4242;
 const USER_NAME: &[u8] = b"user";
 const HOST_NAME: &[u8] = b"localhost";
+/// The most bytes that one call of `getentropy` yields.
+const MAX_ENTROPY: u64 = 256;
 
 pub(crate) const FUNCTIONS: &[Definition] = &[
     function("getuid geteuid getgid getegid", |_| Ok(USER_ID)),
     function("setuid seteuid setgid setegid", |call| {
         if u64::from(call.argument(0) as u32) == USER_ID { Ok(0) } else { error(libc::EPERM) }
     }),
-    function("getpid getpgrp getpgid getsid", |_| Ok(PROCESS_ID)),
+    function("getpid getpgrp", |_| Ok(PROCESS_ID)),
+    function("getpgid getsid", |call| match call.int(0) as u64 {
+        0 | PROCESS_ID => Ok(PROCESS_ID),
+        _ => unsupported("the group or session of another process"),
+    }),
     function("getppid", |_| Ok(PROCESS_ID - 1)),
-    function("getgroups", |_| Ok(0)),
+    // The user has no further groups.
+    function("getgroups", |call| if call.int(0) < 0 { error(libc::EINVAL) } else { Ok(0) }),
     function("wait waitpid wait3 wait4", |_| error(libc::ECHILD)),
     function("getlogin", |call| Ok(call.constant_string(USER_NAME)?)),
     function("getpwuid", |call| user(call, u64::from(call.argument(0) as u32) == USER_ID)),
@@ -34,6 +42,7 @@ pub(crate) const FUNCTIONS: &[Definition] = &[
         let exists = call.string(call.argument(0))? == USER_NAME;
         group(call, exists)
     }),
+    // Only `getpwent` and `getgrent` could tell, and they end a run.
     function("setpwent endpwent setgrent endgrent", |_| Ok(0)),
     function("gethostname", |call| {
         if call.argument(1) <= HOST_NAME.len() as u64 {
@@ -43,11 +52,10 @@ pub(crate) const FUNCTIONS: &[Definition] = &[
     }),
     function("uname", uname),
     function("getpagesize", |_| Ok(PAGE_SIZE)),
-    function("getdtablesize", |_| Ok(1024)),
     function("sysconf", |call| match call.int(0) {
         libc::_SC_PAGESIZE => Ok(PAGE_SIZE),
         libc::_SC_CLK_TCK => Ok(100),
-        libc::_SC_OPEN_MAX => Ok(1024),
+        libc::_SC_OPEN_MAX => Ok(call.libc.descriptors.limit()),
         libc::_SC_ARG_MAX => Ok(2 << 20),
         libc::_SC_LINE_MAX => Ok(2048),
         libc::_SC_NPROCESSORS_CONF | libc::_SC_NPROCESSORS_ONLN => Ok(1),
@@ -58,26 +66,33 @@ pub(crate) const FUNCTIONS: &[Definition] = &[
         libc::_PC_PATH_MAX => Ok(4096),
         _ => unsupported("this property of 'pathconf'"),
     }),
-    function("getrlimit", |call| {
-        let limit = match call.argument(0) as u32 {
-            libc::RLIMIT_STACK => 8 << 20,
-            libc::RLIMIT_NOFILE => 1024,
-            _ => MINUS_ONE,
-        };
-        Ok(call.store_words(call.argument(1), &[limit, MINUS_ONE]).map(|()| 0)?)
-    }),
-    function("setrlimit", |call| Ok(call.machine.memory.read(call.argument(1), 16).map(|_| 0)?)),
     function("getrusage", |call| {
-        Ok(call.machine.memory.fill(call.argument(1), 0, 144).map(|()| 0)?)
+        let microseconds = match call.int(0) {
+            libc::RUSAGE_SELF | libc::RUSAGE_THREAD => processor_time(call)? / 1000,
+            libc::RUSAGE_CHILDREN => 0,
+            _ => return error(libc::EINVAL),
+        };
+        call.machine.memory.fill(call.argument(1), 0, 144)?;
+        call.store_words(call.argument(1), &[microseconds / 1_000_000, microseconds % 1_000_000])?;
+        Ok(0)
     }),
     function("getrandom", |call| random_bytes(call).map(|()| call.argument(1))),
-    function("getentropy arc4random_buf", |call| random_bytes(call).map(|()| 0)),
+    function("getentropy", |call| {
+        if call.argument(1) > MAX_ENTROPY {
+            error(libc::EIO)
+        } else {
+            random_bytes(call).map(|()| 0)
+        }
+    }),
+    function("arc4random_buf", |call| random_bytes(call).map(|()| 0)),
     function("arc4random", |call| Ok(call.libc.calls.wrapping_mul(0x9e37_79b9))),
     // With one thread, no lock is ever contended.
     function("pthread_mutex_init", |call| {
         Ok(call.machine.memory.fill(call.argument(0), 0, 40).map(|()| 0)?)
     }),
-    function("pthread_mutex_destroy", |call| Ok(call.load(call.argument(0), 4).map(|_| 0)?)),
+    function("pthread_mutex_destroy", |call| {
+        Ok(if call.load(call.argument(0), 4)? == 0 { 0 } else { libc::EBUSY as u64 })
+    }),
     function("pthread_mutex_lock", |call| {
         let mutex = call.argument(0);
         if call.load(mutex, 4)? != 0 {
@@ -85,7 +100,13 @@ pub(crate) const FUNCTIONS: &[Definition] = &[
         }
         Ok(call.store(mutex, 4, 1).map(|()| 0)?)
     }),
-    function("pthread_mutex_unlock", |call| Ok(call.store(call.argument(0), 4, 0).map(|()| 0)?)),
+    function("pthread_mutex_unlock", |call| {
+        let mutex = call.argument(0);
+        if call.load(mutex, 4)? == 0 {
+            return unsupported("an unlock of a mutex that is not locked");
+        }
+        Ok(call.store(mutex, 4, 0).map(|()| 0)?)
+    }),
 ];
 
 /// The `struct passwd` of the user, or a null pointer.

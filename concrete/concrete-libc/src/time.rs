@@ -9,10 +9,12 @@ use libc::EOVERFLOW;
 use test_case::{START_TIME, TestCase};
 
 use crate::call::{Call, Errno, Outcome, error, unsupported};
+use crate::file_system::Timestamp;
 use crate::host::{self, CalendarTime};
-use crate::library::{Definition, function};
+use crate::library::{Definition, Libc, function};
 
-const SECOND: u64 = 1_000_000_000;
+/// A second, in nanoseconds.
+pub(crate) const SECOND: u64 = 1_000_000_000;
 /// The latest start time of a process, in seconds since 1970. The nanoseconds of a later time might
 /// not fit into 64 bits.
 const LATEST_START: i64 = 1 << 33;
@@ -28,32 +30,40 @@ const WORK: u64 = 100;
 
 pub(crate) const FUNCTIONS: &[Definition] = &[
     function("time", |call| {
-        let seconds = now(call) / SECOND;
+        let seconds = now(call)? / SECOND;
         Ok(call.store_if_wanted(call.argument(0), 8, seconds).map(|()| seconds)?)
     }),
-    function("gettimeofday", |call| match (call.argument(0), now(call)) {
-        (0, _) => Ok(0),
-        (address, now) => {
-            Ok(call.store_words(address, &[now / SECOND, now % SECOND / 1000]).map(|()| 0)?)
+    function("gettimeofday", |call| {
+        let ([address, zone], now) = (call.arguments(), now(call)?);
+        if address != 0 {
+            call.store_words(address, &[now / SECOND, now % SECOND / 1000])?;
         }
+        Ok(call.store_if_wanted(zone, 8, 0).map(|()| 0)?)
     }),
     function("clock_gettime", |call| {
-        let now = now(call);
+        let now = match call.int(0) {
+            libc::CLOCK_PROCESS_CPUTIME_ID | libc::CLOCK_THREAD_CPUTIME_ID => processor_time(call)?,
+            libc::CLOCK_REALTIME..=libc::CLOCK_BOOTTIME | libc::CLOCK_TAI => now(call)?,
+            _ => return unsupported("this clock"),
+        };
         Ok(call.store_words(call.argument(1), &[now / SECOND, now % SECOND]).map(|()| 0)?)
     }),
-    function("clock", |call| Ok(elapsed(call) / 1000)),
+    function("clock", |call| Ok(processor_time(call)? / 1000)),
     function("times", |call| {
-        let ticks = elapsed(call) / (SECOND / 100);
+        let ticks = processor_time(call)? / (SECOND / 100);
         if call.argument(0) != 0 {
             call.store_words(call.argument(0), &[ticks, 0, 0, 0])?;
         }
-        Ok(ticks)
+        Ok(call.libc.clock / (SECOND / 100))
     }),
     function("sleep", |call| sleep(call, u64::from(call.argument(0) as u32) * SECOND)),
     function("usleep", |call| sleep(call, u64::from(call.argument(0) as u32) * 1000)),
     function("nanosleep", |call| {
         let (seconds, nanoseconds) =
             (call.load(call.argument(0), 8)?, call.load(call.argument(0) + 8, 8)?);
+        if (seconds as i64) < 0 || nanoseconds >= SECOND {
+            return error(libc::EINVAL);
+        }
         sleep(call, seconds.saturating_mul(SECOND).saturating_add(nanoseconds))
     }),
     function("difftime", |call| {
@@ -84,18 +94,40 @@ pub(crate) const FUNCTIONS: &[Definition] = &[
     .null_on_error(),
 ];
 
-/// Advances the simulated clock by one tick, and returns the nanoseconds since the start of the
-/// process.
-fn elapsed(call: &mut Call<'_>) -> u64 {
-    call.libc.clock += TICK;
-    call.libc.clock
+/// Advances the simulated clock, and returns the nanoseconds since the start of the process.
+fn advance(call: &mut Call<'_>, nanoseconds: u64) -> Outcome {
+    call.libc.clock += nanoseconds;
+    if call.libc.alarm.is_some_and(|due| due <= call.libc.clock) {
+        return unsupported("an alarm that goes off");
+    }
+    if (call.libc.clock - call.libc.slept) / SECOND >= call.libc.limits.of(libc::RLIMIT_CPU).soft {
+        return unsupported("the end of the time that the process has allowed itself");
+    }
+    Ok(call.libc.clock)
+}
+
+/// Advances the simulated clock by one tick, and returns the nanoseconds that the process has been awake.
+pub(crate) fn processor_time(call: &mut Call<'_>) -> Outcome {
+    Ok(advance(call, TICK)? - call.libc.slept)
+}
+
+impl Libc {
+    /// The time of the simulated clock.
+    pub(crate) fn time_of_day(&self) -> Timestamp {
+        let TestCase { input_modified, directory_modified, .. } = *self.case;
+        let start = input_modified.max(directory_modified).clamp(START_TIME, LATEST_START);
+        Timestamp {
+            seconds: start + (self.clock / SECOND) as i64,
+            nanoseconds: self.clock % SECOND,
+        }
+    }
 }
 
 /// Advances the simulated clock by one tick, and returns its time in nanoseconds since 1970.
-fn now(call: &mut Call<'_>) -> u64 {
-    let TestCase { input_modified, directory_modified, .. } = *call.libc.case;
-    let start = input_modified.max(directory_modified).clamp(START_TIME, LATEST_START);
-    start as u64 * SECOND + elapsed(call)
+fn now(call: &mut Call<'_>) -> Outcome {
+    advance(call, TICK)?;
+    let Timestamp { seconds, nanoseconds } = call.libc.time_of_day();
+    Ok(seconds as u64 * SECOND + nanoseconds)
 }
 
 /// Advances the simulated clock without waiting. The total is limited, because a native run of the
@@ -105,11 +137,7 @@ fn sleep(call: &mut Call<'_>, nanoseconds: u64) -> Outcome {
     if call.libc.slept > MAX_SLEEP {
         return Err(Stop::Exhausted(Resource::Work).into());
     }
-    call.libc.clock += nanoseconds;
-    if call.libc.alarm.is_some_and(|due| due <= call.libc.clock) {
-        return unsupported("an alarm that goes off");
-    }
-    Ok(0)
+    advance(call, nanoseconds).map(|_| 0)
 }
 
 fn alarm(call: &mut Call<'_>) -> Outcome {

@@ -10,30 +10,6 @@ use cfa::assertions::AssertionFunction;
 
 use crate::unit::{Function, Unit};
 
-/// The functions that may not return, though no declaration has to say so; without `__builtin_`.
-const MAY_NOT_RETURN: [&str; 20] = [
-    "abort",
-    "exit",
-    "_exit",
-    "_Exit",
-    "quick_exit",
-    "pthread_exit",
-    "thrd_exit",
-    "raise",
-    "longjmp",
-    "_longjmp",
-    "siglongjmp",
-    "__longjmp_chk",
-    "trap",
-    "unreachable",
-    "assume",
-    "assume_abort_if_not",
-    "__cpa_assume",
-    "__CPROVER_assume",
-    "__ESBMC_assume",
-    "__VERIFIER_assume",
-];
-
 /// The built-in functions that write nothing; without `__builtin_`.
 const QUERIES: &str = "constant_p expect offsetof choose_expr types_compatible_p object_size
     memcmp memchr strlen strcmp strncmp strchr abs labs llabs fabs fabsf fabsl
@@ -76,7 +52,7 @@ fn annotations<'a>(units: &[Unit<'a>], name: &str) -> Vec<&'a Annotation> {
 
 /// Whether a function without a body may end an execution without a failed assertion.
 pub(crate) fn may_not_return(units: &[Unit<'_>], name: &str) -> bool {
-    MAY_NOT_RETURN.contains(&name.strip_prefix("__builtin_").unwrap_or(name))
+    c_sema::Fact::MayNotReturn.holds_for(name.strip_prefix("__builtin_").unwrap_or(name))
         || (AssertionFunction::named(name).is_none()
             && annotations(units, name).contains(&&Annotation::Noreturn))
 }

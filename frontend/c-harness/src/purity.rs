@@ -4,30 +4,13 @@
 use std::collections::BTreeSet;
 
 use c_sema::model::DeclarationKind;
+use c_spec::Fact;
 use c_syntax::ast::{Expr, ExprRef, Item, Range, Storage};
 use cfa::assertions::AssertionFunction;
 
 use crate::definitions;
 use crate::types::{Kind, Type};
 use crate::unit::Unit;
-
-/// The functions that write nothing, though no declaration says so.
-const BUILT_IN: [&str; 14] = [
-    "abort",
-    "__builtin_constant_p",
-    "__builtin_expect",
-    "__builtin_memcmp",
-    "__builtin_strlen",
-    "__builtin_trap",
-    "__builtin_unreachable",
-    "__CPROVER_OBJECT_SIZE",
-    "__CPROVER_POINTER_OFFSET",
-    "__CPROVER_r_ok",
-    "__CPROVER_rw_ok",
-    "__CPROVER_same_object",
-    "__CPROVER_w_ok",
-    "__ctype_b_loc",
-];
 
 /// Whether the prototype of `name` suggests that it only inspects objects: the function returns a
 /// value, is not variadic, and takes at least one pointer, and all its pointers point to `const`.
@@ -63,7 +46,7 @@ pub(crate) fn is_pure(caller: &Unit<'_>, function: &str) -> bool {
                 Unit::new(model.unit(0, &caller.program.asts[definition.unit]), caller.program);
             let Some(callees) = callees_if_pure(&unit, definition.item) else { return false };
             for callee in callees {
-                let seems_pure = BUILT_IN.contains(&callee)
+                let seems_pure = Fact::WritesNothing.holds_for(callee)
                     || AssertionFunction::named(callee).is_some()
                     || is_declared_as_query(&unit, callee);
                 open.push((callee.to_owned(), seems_pure));

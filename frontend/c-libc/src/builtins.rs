@@ -4,11 +4,11 @@
 use c_expand::{Val, places};
 use c_sema::layout::{find_member, size_align};
 use c_sema::types::{FunctionType, Type, int};
+use c_spec::Fact;
 use c_syntax::ast::{Binary, Expr};
 use cfa::Fault;
 
 use crate::caller::{or_unsupported, over_approximate};
-use crate::names::DIVISIONS;
 use crate::{Call, Caller};
 
 const INFINITY: u128 = 0x7fff_8000_0000_0000_0000;
@@ -81,7 +81,7 @@ fn vector_instruction(out: &mut impl Caller, call: &Call<'_>) -> Option<Val> {
 
 /// Expands `div` and its relatives, which return a structure with quotient and remainder.
 pub(crate) fn division(out: &mut impl Caller, call: &Call<'_>) -> Option<Val> {
-    if !DIVISIONS.contains(&call.name) || call.args.len() != 2 {
+    if !Fact::Divides.holds_for(call.name) || call.args.len() != 2 {
         return None;
     }
     let FunctionType { ret, params, .. } = call.declared.as_ref()?;

@@ -4,11 +4,14 @@
 use c_expand::Val;
 use c_sema::layout::leads_to_function;
 use c_sema::types::Type;
+use c_spec::Fact;
 use cfa::objects::Query;
 use cfa::{CmpOp, Construct, ExprId, Filling, FuncId, HavocOrigin, ObjectOp};
 
 use crate::Caller;
+use crate::aliases::target_of;
 use crate::entries::has_pointers;
+use crate::mappings::note_changed_pages;
 
 /// The address-taken functions that `pointer` may point to, each with the run-time condition that
 /// it does. If `count` is given, only functions with that many parameters are considered.
@@ -62,7 +65,7 @@ pub fn call_back(out: &mut impl Caller, values: &[Val]) {
 pub(crate) fn refuse_call(out: &mut impl Caller, mut call: Construct, values: &[Val]) {
     let mut given = values.to_vec();
     let name = match call.innermost() {
-        Construct::UnmodelledCall(name) => &**name,
+        Construct::UnmodelledCall(name, _) => &**name,
         _ => "",
     };
     // The library and the builtins take functions only from pointers of their types.
@@ -72,7 +75,10 @@ pub(crate) fn refuse_call(out: &mut impl Caller, mut call: Construct, values: &[
             _ => false,
         });
     }
-    if cfa::is_dynamic_linking(name) {
+    if Fact::ChangesPages.holds_for(target_of(name)) {
+        note_changed_pages(out, values);
+    }
+    if Fact::LinksCode.holds_for(name) {
         call = call.interfering();
     }
     out.refuse_call(call, &given);

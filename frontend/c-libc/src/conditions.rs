@@ -16,9 +16,10 @@
 //! give a stream a buffer, `ANY_EXIT_HANDLER` if code may run when the process ends, and
 //! `UNMODELLED_SYNCHRONISATION` if threads may wait for each other in ways that no model shows.
 //! `ANY_SLEEP` stands for the functions whose entries say `sleeps`. `UNUSUAL_MAPPING` holds unless each
-//! call of `mmap` evidently asks for an ordinary mapping.
+//! call of `mmap` evidently asks for an ordinary mapping. The name of a [`Fact`] stands for its functions.
 
 use c_sema::symbols::Symbols;
+use c_spec::Fact;
 use c_syntax::ast::{Ast, Expr, ExprRef, Unary};
 use cfa::assertions::AssertionFunction;
 use cfa::plain_name;
@@ -27,7 +28,7 @@ use rustc_hash::FxHashSet;
 use crate::aliases::target_of;
 use crate::format::literal_format;
 use crate::locale::is_null;
-use crate::mappings::{MAPPING, is_ordinary_mapping};
+use crate::mappings::is_ordinary_mapping;
 use crate::threads::hides_synchronisation;
 use crate::{modelled_functions, names};
 
@@ -35,9 +36,6 @@ const CONDITION: &str = "IF_USED(";
 
 /// `TIOCGWINSZ`, as the headers of Linux spell it.
 const GET_WINDOW_SIZE: &str = "0x5413";
-
-/// Functions without a model in C that leave the position of each stream as it is.
-const KEEPING_POSITIONS: [&str; 4] = ["feof", "ferror", "clearerr", "perror"];
 
 /// Whether the model of a function covers a call with these arguments. Another call is treated like
 /// that of a function without a model.
@@ -51,9 +49,6 @@ pub fn model_covers(ast: &Ast<'_>, name: &str, args: &[ExprRef]) -> bool {
     }
 }
 
-/// The functions whose second argument is a mode that may select an encoding.
-const OPENING: [&str; 4] = ["fopen", "fopen64", "freopen", "freopen64"];
-
 /// Whether a file may pass a string that contains `part` to one of some functions, as argument `at`.
 fn may_pass(ast: &Ast<'_>, functions: &[&str], at: usize, part: &[u8]) -> bool {
     !passes_only(ast, functions, |args| {
@@ -64,7 +59,7 @@ fn may_pass(ast: &Ast<'_>, functions: &[&str], at: usize, part: &[u8]) -> bool {
 
 /// Whether a translation unit may pass a non-null buffer to `setvbuf`, `setbuf` or `setbuffer`.
 fn lends_buffer(ast: &Ast<'_>) -> bool {
-    !passes_only(ast, &["setvbuf", "setbuf", "setbuffer"], |args| {
+    !passes_only(ast, Fact::SetsBuffer.functions(), |args| {
         args.get(1).is_some_and(|&buffer| is_null(ast, buffer))
     })
 }
@@ -125,9 +120,11 @@ impl<'a> Uses<'a> {
         for ast in asts {
             names.extend(assigns(ast, &["stdin", "stdout", "stderr"]).then_some("ASSIGNED_STREAM"));
             names.extend(assigns(ast, &["optind"]).then_some("ASSIGNED_OPTIND"));
-            names.extend(may_pass(ast, &OPENING, 1, b"ccs=").then_some("ENCODED_STREAM"));
+            let opening = Fact::TakesStreamMode.functions();
+            names.extend(may_pass(ast, opening, 1, b"ccs=").then_some("ENCODED_STREAM"));
             names.extend(may_pass(ast, &["getopt_long"], 2, b"W;").then_some("W_OPTION"));
-            let is_ordinary = passes_only(ast, &MAPPING, |args| is_ordinary_mapping(ast, args));
+            let mapping = Fact::CreatesMapping.functions();
+            let is_ordinary = passes_only(ast, mapping, |args| is_ordinary_mapping(ast, args));
             names.extend((!is_ordinary).then_some("UNUSUAL_MAPPING"));
             names.extend(lends_buffer(ast).then_some("OWN_BUFFER"));
             names.extend(ast.hooks.iter().any(|(_, it)| it.at_exit).then_some("ANY_EXIT_HANDLER"));
@@ -165,7 +162,10 @@ impl<'a> Uses<'a> {
             "UNMODELLED_SYNCHRONISATION" => {
                 self.functions.iter().any(|name| hides_synchronisation(name))
             }
-            _ => self.names.contains(name),
+            _ => match Fact::named(name) {
+                Some(fact) => fact.functions().iter().any(|function| self.names.contains(function)),
+                None => self.names.contains(name),
+            },
         }
     }
 
@@ -173,8 +173,8 @@ impl<'a> Uses<'a> {
         let modelled = modelled_functions();
         self.functions.iter().any(|&name| {
             !(modelled.contains(name)
-                || KEEPING_POSITIONS.contains(&name)
-                || names::NORETURN.contains(name)
+                || Fact::KeepsStreamPositions.holds_for(name)
+                || Fact::NeverReturns.holds_for(name)
                 || AssertionFunction::named(name).is_some()
                 || name.starts_with("__VERIFIER_"))
         })

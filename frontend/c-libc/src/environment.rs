@@ -8,14 +8,11 @@
 use std::collections::BTreeSet;
 
 use c_expand::Val;
+use c_spec::Fact;
 use c_syntax::ast::{Ast, Expr, ExprRef, Item};
 
 use crate::format::literal_format;
 use crate::{Call, Caller};
-
-/// The functions that read an environment variable.
-const READING: [&str; 2] = ["getenv", "secure_getenv"];
-const CHANGING: [&str; 3] = ["setenv", "unsetenv", "putenv"];
 
 /// The prefix of the generated function that reads one environment variable. The variable's name
 /// follows.
@@ -23,7 +20,7 @@ pub(crate) const PREFIX: &str = "__getenv_";
 
 /// Whether `function` reads or changes an environment variable.
 pub(crate) fn uses_environment(function: &str) -> bool {
-    READING.contains(&function) || CHANGING.contains(&function)
+    Fact::ReadsVariable.holds_for(function) || Fact::ChangesVariable.holds_for(function)
 }
 
 /// Whether a translation unit uses `environ` or the third parameter of `main`, of which the models
@@ -45,8 +42,9 @@ pub(crate) fn exposes_environment(ast: &Ast<'_>) -> bool {
 /// unless the argument is a literal of letters, digits and underscores.
 fn reader(ast: &Ast<'_>, function: &str, args: &[ExprRef]) -> Option<String> {
     let &[name] = args else { return None };
-    let name =
-        String::from_utf8(literal_format(ast, name).filter(|_| READING.contains(&function))?);
+    let name = String::from_utf8(
+        literal_format(ast, name).filter(|_| Fact::ReadsVariable.holds_for(function))?,
+    );
     let is_identifier = |name: &String| {
         !name.is_empty() && name.bytes().all(|c| c.is_ascii_alphanumeric() || c == b'_')
     };
@@ -60,9 +58,10 @@ fn reader(ast: &Ast<'_>, function: &str, args: &[ExprRef]) -> Option<String> {
 pub(crate) fn readers(asts: &[Ast<'_>]) -> Vec<String> {
     let mut names = BTreeSet::new();
     for ast in asts {
-        let mentions = ast.exprs.iter().filter(|(expr, _)| {
-            matches!(expr, Expr::Ident(name) if READING.contains(name) || CHANGING.contains(name))
-        });
+        let mentions = ast
+            .exprs
+            .iter()
+            .filter(|(expr, _)| matches!(expr, Expr::Ident(name) if uses_environment(name)));
         let calls = ast.calls_by_name().filter_map(|(name, args)| reader(ast, name, args));
         let calls = Vec::from_iter(calls);
         if mentions.count() > calls.len() {

@@ -2,11 +2,12 @@
 //! The handlers that run when the process ends (C17 7.22.4).
 
 use c_sema::types::Type;
+use c_spec::Fact;
 use cfa::{HavocOrigin, IntTy, plain_name};
 
 use crate::Caller;
 use crate::caller::only_if;
-use crate::names::{HANDLE_ABORT, NORETURN, RUN_KEY_DESTRUCTORS};
+use crate::names::{HANDLE_ABORT, RUN_KEY_DESTRUCTORS};
 use crate::streams::USE_BUFFERS;
 
 /// The models that run the handlers of `atexit` and of `at_quick_exit`.
@@ -54,7 +55,7 @@ pub fn run_exit_handlers(out: &mut impl Caller, name: &str) {
         }
         "quick_exit" => drop(out.call_model(RUNNERS[1], Vec::new())),
         "abort" => drop(out.call_model(HANDLE_ABORT, Vec::new())),
-        _ if NORETURN.contains(name) => {}
+        _ if Fact::NeverReturns.holds_for(name) => {}
         // It may end the process by either function, or by neither.
         _ => {
             if out.has_destructors() {

@@ -9,6 +9,7 @@ use crate::format_flow::Literal;
 use c_expand::Val;
 use c_expand::variadic::{self, Mismatch};
 use c_sema::types::{Type, int};
+use c_spec::Fact;
 use c_syntax::ast::{Expr, ExprRef};
 use c_syntax::strings;
 use cfa::objects::{Check, Query};
@@ -145,10 +146,7 @@ pub(crate) fn check_format(out: &mut impl Caller, call: &Call<'_>, values: &[Val
     }
     match format.pointer {
         Some(pointer) if !format.possible.is_complete => {
-            let may_be_null = matches!(
-                name,
-                "err" | "errx" | "verr" | "verrx" | "warn" | "warnx" | "vwarn" | "vwarnx"
-            );
+            let may_be_null = Fact::AcceptsNullFormat.holds_for(name);
             let is_read = if may_be_null { pointer } else { out.exprs().truth_const(true) };
             out.when(is_read, |out| {
                 let bytes = out.size(1);

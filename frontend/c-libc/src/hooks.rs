@@ -8,6 +8,7 @@
 
 use c_expand::{Assumption, Val};
 use c_sema::types::Type;
+use c_spec::Fact;
 use cfa::firmware::External;
 use cfa::{AllocKind, CmpOp, Construct, FuncId, HavocOrigin, ObjectOp};
 
@@ -44,7 +45,7 @@ pub(crate) fn stream_functions(out: &impl Caller) -> Vec<FuncId> {
 /// modelled get the caller's own arguments, or run before the call ends the process.
 fn are_modelled(call: &Call<'_>) -> bool {
     let plain = cfa::plain_name(call.name);
-    let opens = matches!(plain, "fopen" | "freopen" | "tmpfile");
+    let opens = Fact::OpensFileForStream.holds_for(plain);
     names::uses_streams(plain) && !opens
         || names::system_calls(plain).first().is_some_and(|it| it == "_sbrk") && plain != "sbrk"
 }
@@ -53,7 +54,7 @@ fn are_modelled(call: &Call<'_>) -> bool {
 /// modelled, such as a replacement for newlib's allocator.
 pub fn refuse_hooks(out: &mut impl Caller, call: &Call<'_>) {
     let own = hooks(out, call);
-    let allocator = own.iter().find(|&&func| names::ALLOCATOR.contains(&out.name_of(func)));
+    let allocator = own.iter().find(|&&func| Fact::NewlibAllocator.holds_for(out.name_of(func)));
     let Some(&first) = allocator.or(own.first().filter(|_| !are_modelled(call))) else { return };
     let what =
         format!("call of '{}', which may call the program's '{}'", call.name, out.name_of(first));

@@ -18,6 +18,7 @@
 //! | `__copy(to, from, n)`, `__fill(to, byte, n)` | the operations of the IR; the ranges must be checked |
 //! | `__fill_read_only(to, byte, n)` | the same as `__fill`, to initialise read-only storage; a test harness lifts its protection |
 //! | `__new_stream()` | a pointer to a new `FILE` |
+//! | `__key_of(stream)` | a pointer that identifies a stream, but does not keep it from leaking; null for null |
 //! | `__new_object(size, align)` | a pointer to a new object that lives until the process ends; its contents are inputs |
 //! | `__arriving_signal()` | the number of a signal from outside, which is an input |
 //! | `__new_storage(size, align)`, `__new_read_only_storage(..)` | the same for an object that lives until `__end_storage(start)` |
@@ -37,6 +38,7 @@
 
 use c_expand::Val;
 use c_sema::types::Type;
+use c_spec::Fact;
 use cfa::firmware::External;
 use cfa::objects::{Check, CopyShape, Query};
 use cfa::{
@@ -47,11 +49,6 @@ use cfa::{
 use crate::caller::{clobber_errno, fail, over_approximate};
 use crate::names::nondet_type;
 use crate::{Call, Caller, called_name, literal_format};
-
-/// The name prefixes of the functions whose models parse the base prefix of an integer, such as
-/// `0x`.
-const INTEGER_PARSERS: [&str; 9] =
-    ["strtol", "strtou", "strtoi", "strtoq", "wcstol", "wcstou", "wcstoi", "wcstoq", "sscanf"];
 
 /// Expands a call of an intrinsic in a model; `None` for other functions, and for the intrinsics that
 /// need the state of the lowering.
@@ -92,7 +89,7 @@ pub fn intrinsic(out: &mut impl Caller, call: &Call<'_>) -> Option<Val> {
             return Some(out.int_constant(is_selected.into()));
         }
         "__has_c23_numbers" => {
-            let is_c23 = out.uses_only_variants(&INTEGER_PARSERS, "__isoc23_");
+            let is_c23 = out.uses_only_variants(Fact::ParsesBasePrefix.functions(), "__isoc23_");
             return Some(out.int_constant(is_c23.into()));
         }
         "__locale_effect" => return Some(locale_effect(out, call)),
@@ -113,6 +110,10 @@ pub fn intrinsic(out: &mut impl Caller, call: &Call<'_>) -> Option<Val> {
                 ObjectOp::Fill { to, value: Filling::Byte(value), size }
             };
             out.emit(op.into());
+        }
+        "__key_of" => {
+            let [stream] = words(out)?;
+            return Some(Val::Int(key_of(out, stream), Type::Pointer(Type::Void.into())));
         }
         "__unsupported" => out.refuse(text()?),
         "__interfering" => out.refuse(Construct::Interfering(Box::new(text()?.into()))),
@@ -185,6 +186,16 @@ pub fn intrinsic(out: &mut impl Caller, call: &Call<'_>) -> Option<Val> {
         _ => return None,
     }
     Some(Val::Void)
+}
+
+/// The key under which the models record a stream. If leaks are checked, that is its negated address,
+/// which no search for pointers follows.
+fn key_of(out: &mut impl Caller, stream: ExprId) -> ExprId {
+    if !out.options().faults.contains(&Fault::MemoryLeak) {
+        return stream;
+    }
+    let (zero, address) = (out.size(0), out.query(Query::Object, stream));
+    out.exprs().binary(cfa::BinOp::Sub, zero, address)
 }
 
 /// A pointer to memory that no object describes. Only the open checks of its accesses keep a verdict

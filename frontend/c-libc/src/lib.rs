@@ -25,6 +25,7 @@
 //! | `mappings` | what the arguments of `mmap` say about the kind of mapping |
 //! | `stubs` | the models that a test harness puts in place of the system's functions |
 //! | [`names`], `results` | facts about functions and variables; how a program uses results |
+//! | `behaviours` | the facts about functions that a module records for the analyses |
 //! | `threads` | the models for a program that starts threads |
 //! | `locale` | the programs that may leave the locale "C" |
 //! | `macros` | the expansions of `errno` and of the macros of `<ctype.h>` |
@@ -44,6 +45,7 @@
 
 mod aliases;
 mod atomic;
+mod behaviours;
 mod bits;
 mod builtins;
 mod callbacks;
@@ -91,6 +93,8 @@ use c_expand::Val;
 pub use crate::format_flow::{FormatFlow, Literal, PossibleFormats};
 pub use aliases::{aliased_type, has_same_representation};
 pub use atomic::atomic;
+pub use behaviours::{behaviours_of, unmodelled_call};
+pub use c_spec::Fact;
 pub use c_syntax::usage::{Usage, usages};
 pub use callbacks::call_back;
 pub use caller::{Call, Caller, over_approximate};

@@ -2,8 +2,9 @@
 //! What references to symbols mean in a program that is linked with the C library.
 
 use c_sema::symbols::Symbols;
+use c_spec::Fact;
 
-use crate::names::{self, NORETURN};
+use crate::names;
 
 /// A view of the resolved symbols that tells whether an identifier is an unsupported alias, an
 /// undefined weak symbol or a function that does not return.
@@ -33,7 +34,8 @@ impl Links<'_> {
 
     /// Whether an external function without a body never returns.
     pub fn is_noreturn(&self, name: &str) -> bool {
-        NORETURN.contains(name) || self.0.external(name).is_some_and(|symbol| symbol.noreturn)
+        Fact::NeverReturns.holds_for(name)
+            || self.0.external(name).is_some_and(|symbol| symbol.noreturn)
     }
 
     /// Whether an identifier of a unit denotes a weak symbol that the program does not define.
@@ -53,11 +55,11 @@ impl Links<'_> {
 /// and `__VERIFIER_*`.
 fn has_meaning(name: &str) -> bool {
     cfa::assertions::AssertionFunction::named(name).is_some()
-        || NORETURN.contains(name)
+        || Fact::NeverReturns.holds_for(name)
         || name.starts_with("__VERIFIER")
 }
 
 /// Whether a name is reserved for the implementation or known as that of a library function.
 fn may_be_in_libc(name: &str) -> bool {
-    NORETURN.contains(name) || names::is_function(name) || name.starts_with('_')
+    Fact::NeverReturns.holds_for(name) || names::is_function(name) || name.starts_with('_')
 }

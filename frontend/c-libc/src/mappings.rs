@@ -5,14 +5,13 @@
 //! an ordinary program need not contain the cases for unusual mappings at all.
 
 use c_expand::Val;
+use c_sema::types::Type;
+use c_spec::Fact;
 use c_syntax::ast::{Ast, Binary, Expr, ExprRef};
 use cfa::{BinOp, Construct};
 
 use crate::preconditions::word_argument;
 use crate::{Call, Caller};
-
-/// The functions that create a mapping.
-pub(crate) const MAPPING: [&str; 2] = ["mmap", "mmap64"];
 
 const PROT_READ: u32 = 1;
 const PROT_WRITE: u32 = 2;
@@ -51,7 +50,7 @@ fn literal_flags(ast: &Ast<'_>, at: ExprRef) -> Option<u32> {
 
 /// Makes a call of `mmap` unsupported if it has `MAP_FIXED`, with which it may replace any memory.
 pub(crate) fn refuse_fixed_mapping(out: &mut impl Caller, call: &Call<'_>, values: &[Val]) {
-    if !MAPPING.contains(&call.name) {
+    if !Fact::CreatesMapping.holds_for(call.name) {
         return;
     }
     let fixed = out.size(MAP_FIXED.into());
@@ -59,6 +58,17 @@ pub(crate) fn refuse_fixed_mapping(out: &mut impl Caller, call: &Call<'_>, value
     let is_fixed = out.exprs().binary(BinOp::BitAnd, flags, fixed);
     if out.exprs().as_truth(is_fixed) != Some(false) {
         let construct = Construct::from("a mapping at a fixed address").interfering();
-        out.when(is_fixed, |out| out.refuse(construct));
+        out.when(is_fixed, |out| {
+            note_changed_pages(out, values);
+            out.refuse(construct);
+        });
+    }
+}
+
+/// Records that a call may make the pages at the first pointer among its `values` inaccessible.
+pub(crate) fn note_changed_pages(out: &mut impl Caller, values: &[Val]) {
+    let first = values.iter().find(|value| matches!(value, Val::Int(_, Type::Pointer(_))));
+    if let Some(&Val::Int(pointer, _)) = first {
+        out.note_protection(pointer);
     }
 }

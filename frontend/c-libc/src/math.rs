@@ -7,6 +7,7 @@
 use c_expand::Val;
 use c_expand::arith::in_format;
 use c_sema::types::{Type, double_format, int};
+use c_spec::Fact;
 use c_syntax::ast::{Binary, Expr};
 use cfa::{BinOp, CmpOp, ExprId, FloatFn, FloatOp, FloatTy, IntTy, MachineModel, Op};
 
@@ -14,11 +15,6 @@ use crate::caller::{any_result, clobber_errno, or_unsupported};
 use crate::{Call, Caller, Usage};
 
 const EDOM: i128 = 33;
-
-/// Functions with implementation-defined accuracy.
-const INEXACT: &str = "sin cos tan asin acos atan atan2 sinh cosh tanh asinh acosh atanh exp exp2 \
-    exp10 expm1 log log2 log10 log1p logb pow hypot cbrt erf erfc tgamma remainder drem ldexp scalbn \
-    scalbln nextafter fma";
 
 /// The model of a mathematical function.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -85,7 +81,8 @@ const CONSTANTS: [(&str, usize); 4] = [("nan", 1), ("nans", 1), ("inf", 0), ("hu
 /// The names of the modelled functions, without the prefix `__builtin_`.
 pub(crate) fn functions() -> impl Iterator<Item = String> {
     let stems = EXACT.into_iter().chain(CONSTANTS).map(|(name, _)| name);
-    let stems = stems.chain(INEXACT.split(' ')).chain(TO_INTEGER.map(|(name, ..)| name));
+    let inexact = Fact::Inexact.functions().iter().copied();
+    let stems = stems.chain(inexact).chain(TO_INTEGER.map(|(name, ..)| name));
     stems
         .flat_map(|stem| [stem.to_owned(), format!("{stem}f")])
         .chain(PREDICATES.map(|(name, _)| name.to_owned()))
@@ -120,7 +117,7 @@ fn known(name: &str, args: usize, machine: MachineModel) -> Option<Math> {
         {
             return Some(Math::ToInteger(function, format, bits));
         }
-        if INEXACT.split(' ').any(|inexact| inexact == stem) {
+        if Fact::Inexact.holds_for(stem) {
             return Some(Math::Inexact(format));
         }
         // `__isnanf` and `__finitef` of older libraries, `__builtin_isnan`, and macros that were

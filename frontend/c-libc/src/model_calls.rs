@@ -5,6 +5,7 @@ use std::rc::Rc;
 
 use c_expand::Val;
 use c_sema::types::Type;
+use c_spec::Fact;
 use c_syntax::ast::{Ast, Designator, Expr};
 use cfa::{FuncId, MachineModel};
 
@@ -43,11 +44,11 @@ impl ProgramFacts {
             exposes_environment: asts.iter().any(exposes_environment),
             changes_locale: asts.iter().any(changes_locale),
             keeps_static_results: crate::entries::keeps_static_results(asts, specifications),
-            sets_buffers: crate::selection::mentions(asts, &["setvbuf", "setbuf", "setbuffer"]),
+            sets_buffers: crate::selection::mentions(asts, Fact::SetsBuffer.functions()),
             redirects_glob: asts.iter().any(|ast| names_member(ast, "gl_opendir")),
             observations: Observations::new(asts, specifications).into(),
             has_jump_target: (asts.iter().flat_map(|ast| ast.calls_by_name()))
-                .any(|(name, _)| names::SETJMP.contains(&cfa::plain_name(name))),
+                .any(|(name, _)| Fact::SetsJump.holds_for(cfa::plain_name(name))),
         }
     }
 

@@ -7,7 +7,7 @@
 use crate::format_flow::format_of;
 use c_expand::Val;
 use c_sema::types::{Type, int};
-use c_spec::{Clause, Extent};
+use c_spec::{Clause, Extent, Fact};
 use c_syntax::ast::ExprRef;
 use cfa::objects::Check;
 use cfa::{BinOp, CmpOp, ExprId, ExprKind, Fault, Op, Operands, plain_name};
@@ -19,7 +19,7 @@ use crate::format_checks::check_format;
 use crate::members::check_room;
 use crate::names::CHARACTERS;
 use crate::selection::computes_on_arguments;
-use crate::streams::prepare_streams;
+use crate::streams::{end_closed_stream, prepare_streams};
 use crate::{Call, Caller, called_name};
 
 /// A precondition of a modelled library function. The numbers in the variants are zero-based
@@ -97,13 +97,9 @@ fn forbids_overlap(name: &str) -> bool {
 
 /// Whether the preconditions of a model imply that all its accesses are valid.
 pub fn covers_accesses(model: &str, checks_overlap: bool) -> bool {
-    match called_name(model) {
-        "memcpy" | "memmove" | "memset" | "memcmp" | "read" | "__receive" | "fread" | "fgets"
-        | "fgetws" => true,
-        // An overlapping copy may overwrite the terminator of its source.
-        "strcpy" | "stpcpy" | "strncpy" | "stpncpy" => checks_overlap,
-        _ => false,
-    }
+    let name = called_name(model);
+    Fact::ModelIsPrechecked.holds_for(name)
+        || checks_overlap && Fact::ModelIsPrecheckedIfDisjoint.holds_for(name)
 }
 
 /// Whether the preconditions of a function need the address of an argument, even of a literal.
@@ -126,6 +122,7 @@ pub fn check_preconditions(out: &mut impl Caller, call: &Call<'_>, values: &[Val
     let Some(requirements) = requirements(name) else {
         if let Some(entry) = c_spec::library::entry(target_of(name)) {
             check_entry(out, call, entry, values);
+            end_closed_stream(out, entry, values);
         }
         return;
     };
@@ -238,12 +235,10 @@ fn require(
 /// holds only for builtins: the headers of glibc still declare the parameters `nonnull`.
 fn length_that_permits_null(out: &impl Caller, call: &Call<'_>) -> Option<usize> {
     const C23: u32 = 202_311;
-    let position = match plain_name(call.name) {
-        "memcpy" | "memmove" | "memset" | "memcmp" | "memchr" | "strncpy" | "strncat"
-        | "strncmp" => 2,
-        "strndup" => 1,
-        _ => return None,
-    };
+    if !Fact::AcceptsNullIfEmpty.holds_for(plain_name(call.name)) {
+        return None;
+    }
+    let position = call.args.len().checked_sub(1)?;
     let is_builtin =
         |(name, args): (&str, &[ExprRef])| args == call.args && name.starts_with("__builtin_");
     let is_permitted =

@@ -9,6 +9,7 @@ use crate::format_flow::format_of;
 use c_expand::Val;
 use c_expand::variadic::{self, Mismatch};
 use c_sema::types::{Type, int};
+use c_spec::Fact;
 use cfa::{BinOp, CmpOp, ExprId, Fault, IntTy, MachineModel, Op};
 
 use crate::caller::{clobber_errno, only_if};
@@ -27,10 +28,6 @@ const MAX_CASES: usize = 16;
 /// A format with a greater width or precision is not interpreted: the call fails if its count exceeds
 /// `INT_MAX`.
 const MAX_FIELD: u64 = 1 << 20;
-
-/// The functions whose formats are interpreted.
-pub(crate) const PRINTING: [&str; 6] =
-    ["sprintf", "snprintf", "swprintf", "printf", "fprintf", "dprintf"];
 
 /// A directive of a format string.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -181,12 +178,6 @@ fn count_arguments(pieces: &[Directive]) -> usize {
     pieces.iter().filter(|piece| matches!(piece, Directive::Argument(_))).count()
 }
 
-/// Whether `name` is `printf`, `fprintf` or `dprintf`, which print to a stream or descriptor and
-/// not to a buffer.
-fn prints_to_stream(name: &str) -> bool {
-    matches!(name, "printf" | "fprintf" | "dprintf")
-}
-
 /// Expands a call of `printf` or a relative; `None` for other functions and formats.
 pub(crate) fn printing(out: &mut impl Caller, call: &Call<'_>) -> Option<Val> {
     print_literal(out, call).or_else(|| print_by_cases(out, call))
@@ -197,8 +188,8 @@ pub(crate) fn printing(out: &mut impl Caller, call: &Call<'_>) -> Option<Val> {
 fn print_literal(out: &mut impl Caller, call: &Call<'_>) -> Option<Val> {
     let Call { args, .. } = *call;
     let name = cfa::plain_name(call.name);
-    let at = format_of(name).filter(|_| PRINTING.contains(&name))?;
-    let (is_wide, to_stream) = (name == "swprintf", prints_to_stream(name));
+    let at = format_of(name).filter(|_| Fact::ModelInterpretsFormat.holds_for(name))?;
+    let (is_wide, to_stream) = (name == "swprintf", Fact::PrintsToFile.holds_for(name));
     if !out.is_linked(if to_stream { "__output" } else { name }) {
         return None;
     }
@@ -226,7 +217,7 @@ fn print_literal(out: &mut impl Caller, call: &Call<'_>) -> Option<Val> {
 /// the format may be. For all other formats, the C model over-approximates the output.
 fn print_by_cases(out: &mut impl Caller, call: &Call<'_>) -> Option<Val> {
     let name = cfa::plain_name(call.name);
-    if !matches!(name, "sprintf" | "snprintf" | "vsprintf" | "vsnprintf") || !out.is_linked(name) {
+    if !Fact::PrintsToBuffer.holds_for(name) || !out.is_linked(name) {
         return None;
     }
     let (at, declared) = (format_of(name)?, call.declared.as_ref()?);
@@ -317,7 +308,7 @@ fn print_pieces(
     arguments: &[Val],
 ) -> Option<Val> {
     let name = cfa::plain_name(call.name);
-    let (is_wide, to_stream) = (name == "swprintf", prints_to_stream(name));
+    let (is_wide, to_stream) = (name == "swprintf", Fact::PrintsToFile.holds_for(name));
     let (size_type, pointer) = (
         Type::Int(out.machine().size_type()),
         Type::Pointer(int(if is_wide { 32 } else { 8 }, true).into()),

@@ -3,26 +3,16 @@
 
 use c_expand::Assumption;
 use c_sema::types::Type;
+use c_spec::Fact;
 use cfa::{Architecture, CmpOp, ExprId, HavocOrigin};
 
 use crate::{Call, Caller, Usage};
 
-/// Functions of whose result C specifies only the sign.
-const COMPARISONS: [&str; 7] =
-    ["memcmp", "bcmp", "strcmp", "strncmp", "strcasecmp", "strncasecmp", "strcoll"];
-
-/// The classes of `<ctype.h>`, whose predicates return an unspecified non-zero value for true.
-const CLASSES: [&str; 12] = [
-    "alnum", "alpha", "blank", "cntrl", "digit", "graph", "lower", "print", "punct", "space",
-    "upper", "xdigit",
-];
-
 /// How much of the result of a function C specifies.
 fn specified_result(name: &str) -> Usage {
-    let class = name.strip_prefix("isw").or(name.strip_prefix("is"));
-    if class.is_some_and(|class| CLASSES.contains(&class)) {
+    if Fact::ClassifiesCharacter.holds_for(name) {
         Usage::Truth
-    } else if COMPARISONS.contains(&name) || matches!(name, "puts" | "fputs" | "fputs_unlocked") {
+    } else if Fact::Compares.holds_for(name) || Fact::ReturnsAnyOnSuccess.holds_for(name) {
         Usage::Sign
     } else {
         Usage::Value
@@ -31,7 +21,7 @@ fn specified_result(name: &str) -> Usage {
 
 /// Whether GCC has a builtin for a function that returns only the sign of glibc's result.
 fn may_return_sign(name: &str) -> bool {
-    name == "isdigit" || COMPARISONS.contains(&name)
+    name == "isdigit" || Fact::Compares.holds_for(name)
 }
 
 /// 0 if `result` is 0, and otherwise an unmodelled number that agrees with `result` as far as C
@@ -55,7 +45,7 @@ fn with_any_magnitude(out: &mut impl Caller, name: &str, result: ExprId) -> Expr
 /// an assumption. GCC's builtins for `isdigit` and the comparisons return only the sign.
 pub(crate) fn unspecified_result(out: &mut impl Caller, call: &Call<'_>, glibc: ExprId) -> ExprId {
     let name = call.name;
-    if !out.machine().has_glibc() && matches!(name, "puts" | "fputs") {
+    if !out.machine().has_glibc() && Fact::ReturnsAnyOnSuccess.holds_for(name) {
         // Success is any number that is not negative.
         let succeeds = out.exprs().outside(glibc, -1, -1);
         let origin = HavocOrigin::Unmodelled { what: format!("result of '{name}'").into() };

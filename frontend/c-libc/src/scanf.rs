@@ -8,6 +8,7 @@
 
 use c_expand::Val;
 use c_sema::types::{Type, int};
+use c_spec::Fact;
 use c_syntax::ast::{Ast, Expr, ExprRef, Unary};
 use cfa::{ExprId, Fault, IntTy, NodeId, Op, VarId};
 
@@ -22,18 +23,7 @@ pub(crate) const SCANNING: [(&str, usize); 2] = [("scanf", 0), ("fscanf", 1)];
 
 /// Whether a model reads characters from a stream, which a `scanf` format may have constrained.
 pub fn reads_characters(model: &str) -> bool {
-    matches!(
-        called_name(model),
-        "getchar"
-            | "getc"
-            | "fgetc"
-            | "fgets"
-            | "getdelim"
-            | "read"
-            | "fread"
-            | "getwchar"
-            | "fgetws"
-    )
+    Fact::ModelReadsCharacters.holds_for(called_name(model))
 }
 
 /// The value that a conversion stores.

@@ -14,7 +14,7 @@ use crate::format_flow::{TRANSLATING, message_arguments};
 use c_sema::SemanticModel;
 use c_sema::symbols::Symbols;
 use c_sema::types::{FunctionType, Type};
-use c_spec::{Clause, Entry, Specifications, State, Value};
+use c_spec::{Clause, Entry, Fact, Specifications, State, Value};
 use c_syntax::annotations::Annotation;
 use c_syntax::ast::{Ast, Expr, Item, Stmt, Storage};
 use c_syntax::tokens::tokenize;
@@ -28,8 +28,7 @@ use crate::format::literal_format;
 use crate::locale::changes_locale;
 use crate::translations::TRANSLATE;
 use crate::{
-    environment, getopt, heap, math, member_in, names, printf, scanf, signals, sscanf, streams,
-    threads,
+    environment, getopt, heap, math, member_in, names, scanf, signals, sscanf, streams, threads,
 };
 use c_syntax::usage::{Usage, usages};
 
@@ -43,12 +42,6 @@ const HIDDEN: &str = "__hidden_";
 pub(crate) const EXTENT: &str = "__extent_";
 
 static ZLIB: &str = include_str!("models/zlib.c");
-
-/// The zlib functions that zlib itself calls. If the program defines one, zlib calls that
-/// definition instead.
-const CALLED_IN_ZLIB: &str = "adler32 adler32_z crc32 crc32_z deflate deflateEnd deflateInit2_ \
-    deflateReset deflateResetKeep inflateInit2_ inflateReset inflateReset2 inflateResetKeep \
-    inflate_fast inflate_table zcalloc zcfree";
 
 static TEXTS: [&str; 28] = [
     include_str!("models/builtins.c"),
@@ -257,7 +250,7 @@ pub fn imports() -> impl Iterator<Item = &'static str> {
         called
             .filter(move |name| !known.contains_key(name))
             .chain(names::GLOBALS.map(|(name, _)| name))
-            .chain(names::SYSTEM_CALLS.split_whitespace())
+            .chain(Fact::NewlibSystemCall.functions().iter().copied())
             .collect()
     });
     IMPORTS.iter().copied()
@@ -278,13 +271,13 @@ fn is_separator(c: char) -> bool {
 /// The names of the functions that are modelled in C or expanded in place. Helpers are left out.
 pub fn modelled_functions() -> BTreeSet<String> {
     let in_c = definitions().into_keys().filter(|name| !plain_name(name).starts_with("__"));
-    let formatted = printf::PRINTING.into_iter().chain(scanf::SCANNING.map(|(name, _)| name));
+    let functions = |fact: Fact| fact.functions().iter().copied();
+    let formatted =
+        functions(Fact::ModelInterpretsFormat).chain(scanf::SCANNING.map(|(name, _)| name));
     let others = formatted.chain(tables().map(|(table, _)| table));
-    let ending = names::NORETURN
-        .iter()
-        .copied()
+    let ending = functions(Fact::NeverReturns)
         .filter(|name| !name.starts_with("__") && names::is_function(name));
-    let in_place = names::DIVISIONS.into_iter().chain(heap::FUNCTIONS.map(|(name, _)| name));
+    let in_place = functions(Fact::Divides).chain(heap::FUNCTIONS.map(|(name, _)| name));
     let in_place = in_place.chain(ending).chain(["sscanf", names::ERRNO_LOCATION]);
     let in_place = in_place.chain(TRANSLATING.map(|(name, _)| name));
     in_c.chain(others).chain(in_place).map(str::to_owned).chain(math::functions()).collect()
@@ -532,7 +525,7 @@ pub fn source(
     let specialised = Vec::from_iter(CHUNKS.iter().filter_map(|text| uses.specialise(text)));
     let mut concurrent: Vec<String> = Vec::new();
     let mut known: BTreeMap<&str, Vec<&str>> = definitions();
-    if CALLED_IN_ZLIB.split(' ').any(|name| symbols.defines(name)) {
+    if Fact::CalledInZlib.functions().iter().any(|name| symbols.defines(name)) {
         ZLIB.split("\n\n").filter_map(defined_name).for_each(|name| _ = known.remove(name));
     }
     known.extend(specialised.iter().filter_map(|text| Some((defined_name(text)?, vec![&**text]))));

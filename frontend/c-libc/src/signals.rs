@@ -3,21 +3,12 @@
 
 use std::collections::BTreeMap;
 
+use c_spec::Fact;
 use c_syntax::ast::Ast;
 use cfa::MachineModel;
 
 use crate::names;
 use crate::selection::{closure, mentions};
-
-/// The spellings of `setjmp` that may save the set of blocked signals.
-const SAVING: [&str; 3] = ["setjmp", "sigsetjmp", "__sigsetjmp"];
-
-/// The functions by which a program may wait for some time, or learn that time has passed.
-const WAITING: &str = "sleep usleep nanosleep clock_nanosleep thrd_sleep select pselect poll ppoll
-    epoll_wait epoll_pwait epoll_pwait2 sigtimedwait sigwait sigwaitinfo sem_wait sem_timedwait
-    sem_clockwait semop semtimedop pthread_cond_timedwait pthread_mutex_timedlock cnd_timedwait
-    mtx_timedlock mq_timedreceive mq_timedsend timerfd_settime system popen wait waitpid waitid wait3
-    wait4 time clock times gettimeofday clock_gettime timespec_get ftime getrusage getitimer";
 
 /// Adapts the `definitions` of the models, and the list of `needed` models, to what the program
 /// does with signals.
@@ -31,7 +22,7 @@ pub(crate) fn adapt<'t>(
     let (has_mask, sends) =
         (linked.contains_key("__blocked_signals"), linked.contains_key("raise"));
     let has_timer = linked.contains_key("__start_timer");
-    if has_mask && machine.has_glibc() && mentions(asts, &SAVING) {
+    if has_mask && machine.has_glibc() && mentions(asts, Fact::SavesSignalMask.functions()) {
         needed.extend([names::SAVE_SIGNAL_MASK, names::RESTORE_SIGNAL_MASK]);
     }
     // Only a signal that the program sends can be pending. Without one, a handler that changes the
@@ -40,7 +31,7 @@ pub(crate) fn adapt<'t>(
         let nothing = "static void __take_pending_signals(void) { return; }";
         definitions.insert("__take_pending_signals", vec![nothing]);
     }
-    if has_timer && !mentions(asts, &Vec::from_iter(WAITING.split_whitespace())) {
+    if has_timer && !mentions(asts, Fact::ObservesTime.functions()) {
         definitions.insert("__start_timer", vec!["static void __start_timer(void) { return; }"]);
     }
 }

@@ -7,8 +7,9 @@
 use c_expand::Val;
 use c_sema::layout::Record;
 use c_sema::types::{Type, int};
-use c_spec::{Clause, Resource};
+use c_spec::{Clause, Entry, Fact, Resource};
 use c_syntax::ast::Ast;
+use cfa::{Fault, ObjectOp};
 
 use crate::aliases::target_of;
 use crate::selection::{computes_on_arguments, mentions};
@@ -44,17 +45,19 @@ enum Stream {
 
 /// How a modelled function reads or writes a stream, if it does.
 fn transfer(function: &str) -> Option<(Access, Stream)> {
-    Some(match cfa::plain_name(function).trim_end_matches("_unlocked") {
-        "getchar" | "getwchar" | "scanf" => (Access::Read, Stream::Standard),
-        "getc" | "fgetc" | "getwc" | "fgetwc" | "fscanf" => (Access::Read, Stream::Argument(0)),
-        "fgets" | "fgetws" | "getline" => (Access::Read, Stream::Argument(2)),
-        "fread" | "getdelim" => (Access::Read, Stream::Argument(3)),
-        "putchar" | "puts" | "printf" => (Access::Write, Stream::Standard),
-        "fprintf" => (Access::Write, Stream::Argument(0)),
-        "putc" | "fputc" | "fputs" => (Access::Write, Stream::Argument(1)),
-        "fwrite" => (Access::Write, Stream::Argument(3)),
-        _ => return None,
-    })
+    let name = cfa::plain_name(function).trim_end_matches("_unlocked");
+    let access = if Fact::ModelReadsStream.holds_for(name) {
+        Access::Read
+    } else if Fact::ModelWritesStream.holds_for(name) {
+        Access::Write
+    } else {
+        return None;
+    };
+    let position = c_spec::library::entry(name)?.clauses.iter().find_map(|clause| match clause {
+        Clause::Uses(Resource::Stream, stream) => Some(stream.operand.parameter().0),
+        _ => None,
+    });
+    Some((access, position.map_or(Stream::Standard, Stream::Argument)))
 }
 
 /// Whether a program may have a stream whose mode denies an access.
@@ -152,6 +155,25 @@ pub(crate) fn prepare_streams(out: &mut impl Caller, call: &Call<'_>, values: &[
         out.call_model(RETURN_BUFFER, vec![stream.clone()]);
     }
     use_buffers(out, call);
+}
+
+/// Ends the lifetime of the stream that `entry` frees, if a check can tell. The model of `fclose`
+/// leaves that to its caller.
+pub(crate) fn end_closed_stream(out: &mut impl Caller, entry: &Entry, values: &[Val]) {
+    for clause in &entry.clauses {
+        if let Clause::Frees(Resource::Stream, stream, _) = clause
+            && let Some(&Val::Int(stream, Type::Pointer(_))) =
+                values.get(stream.operand.parameter().0)
+        {
+            // On a small system, a stream may be an object of the program.
+            let is_librarys =
+                out.machine().has_glibc() || crate::hooks::stream_functions(out).is_empty();
+            let checks_leaks = out.options().faults.iter().copied().any(Fault::is_leak);
+            if is_librarys && out.checks_reads() || checks_leaks {
+                out.emit(ObjectOp::Close(stream).into());
+            }
+        }
+    }
 }
 
 /// The position of the stream that a function closes.

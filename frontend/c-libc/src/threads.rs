@@ -5,7 +5,7 @@
 use c_expand::{Assumption, Val};
 use c_sema::symbols::Symbols;
 use c_sema::types::Type;
-use c_spec::Implicit;
+use c_spec::{Fact, Implicit};
 use c_syntax::ast::Ast;
 use cfa::threads::Primitive;
 use cfa::{Allocation, Choice, Construct, FuncId, Options};
@@ -39,10 +39,8 @@ pub fn starts_threads(asts: &[Ast<'_>], symbols: &Symbols<'_>, options: &Options
 /// lock, because the stream models are atomic, and for `gamma` and `lgamma`, because `signgam`
 /// exists only if the program names it.
 pub fn hides_races(function: &str) -> bool {
-    let stem = function.trim_end_matches(['f', 'l']);
     function.trim_end_matches("_chk").ends_with("_unlocked")
-        || function == "__fsetlocking"
-        || matches!(stem, "gamma" | "lgamma")
+        || Fact::ModelHidesRaces.holds_for(function)
 }
 
 /// The C definitions in `models/threads.c`, one per element.

@@ -6,6 +6,7 @@ use std::sync::Arc;
 
 use c_expand::{Assumption, Val};
 use c_sema::types::Type;
+use c_spec::Fact;
 use c_syntax::ast::Expr;
 use cfa::objects::{Check, Query};
 use cfa::{CmpOp, Construct, Fault, HavocOrigin, Options, UndefinedFunctions};
@@ -55,7 +56,7 @@ impl Treatment {
             Self::Refused => {
                 let name = call.name.into();
                 let construct = if is_in_library(out, call) {
-                    Construct::UnmodelledCall(name)
+                    crate::unmodelled_call(name)
                 } else if may_name_program(call.name, out.options()) {
                     // It may even start a thread with one of those functions.
                     Construct::UndefinedCall(name).interfering()
@@ -133,10 +134,10 @@ pub fn may_name_program(name: &str, options: &Options) -> bool {
     };
     let is_known = names::is_function(name)
         || names::belongs_to_implementation(name)
-        || names::NORETURN.contains(name)
+        || Fact::NeverReturns.holds_for(name)
         || name == names::ERRNO_LOCATION
         || cfa::assertions::AssertionFunction::named(name).is_some();
-    cfa::is_dynamic_linking(name) || is_refused && !is_known
+    Fact::LinksCode.holds_for(name) || is_refused && !is_known
 }
 
 /// Whether a function is one of glibc, of any version.

@@ -2,6 +2,7 @@
 //! The result types of the builtins of gcc and clang, which no header declares, and the values of
 //! those that constant expressions may call.
 
+use c_spec::Fact;
 use c_syntax::ast::{Binary, Expr, ExprRef};
 use cfa::{FloatTy, MachineModel};
 use itertools::Itertools;
@@ -15,22 +16,6 @@ use crate::types::{Type, int};
 
 /// The builtins that count bits, without the suffix for the type of their operand.
 const COUNTING: &str = "clz ctz clrsb ffs parity popcount";
-
-/// The builtins that return `int`, other than those that count bits.
-const RETURNING_INT: &str = "abs classify_type constant_p fpclassify isfinite isgreater \
-    isgreaterequal isinf isinf_sign isless islessequal islessgreater isnan isnormal isunordered \
-    memcmp signbit signbitf signbitl strcmp strncmp types_compatible_p";
-
-/// The builtins that return `double`, or with a suffix `float` or `long double`.
-const RETURNING_DOUBLE: &str = "ceil copysign fabs floor fmax fmin huge_val inf nan nans nearbyint \
-    pow rint round sqrt trunc";
-
-/// The builtins that return `void *`.
-const RETURNING_POINTER: &str = "alloca assume_aligned calloc frame_address malloc memchr memcpy \
-    memmove memset realloc return_address";
-
-/// The builtins that return nothing.
-const RETURNING_VOID: &str = "abort free prefetch trap unreachable va_copy va_end va_start";
 
 /// Splits the name of a bit-counting builtin into its stem and the width of its operand: `clzll`
 /// gives `("clz", Some(64))`. The width is `None` for the type-generic suffix `g`.
@@ -51,9 +36,8 @@ fn counting(name: &str, machine: MachineModel) -> Option<(&str, Option<u32>)> {
 
 /// The result type of `__builtin_NAME`, if it does not depend on the arguments.
 fn fixed_type(name: &str, machine: MachineModel) -> Option<Type> {
-    let is_real = |suffix| {
-        name.strip_suffix(suffix).is_some_and(|s| RETURNING_DOUBLE.split_whitespace().contains(s))
-    };
+    let is_real =
+        |suffix| name.strip_suffix(suffix).is_some_and(|s| Fact::BuiltinReturnsDouble.holds_for(s));
     let mut sized = ["bswap", "bitreverse", "rotateleft", "rotateright"].into_iter();
     Some(match name {
         "expect" | "expect_with_probability" | "labs" => int(machine.long_bits, true),
@@ -62,15 +46,11 @@ fn fixed_type(name: &str, machine: MachineModel) -> Option<Type> {
         "stdc_has_single_bit" => Type::Bool,
         _ if name.starts_with("stdc_") => int(machine.int_bits, false),
         _ if name.ends_with("_overflow") || name.ends_with("_overflow_p") => Type::Bool,
-        _ if RETURNING_INT.split_whitespace().contains(name)
-            || counting(name, machine).is_some() =>
-        {
+        _ if Fact::BuiltinReturnsInt.holds_for(name) || counting(name, machine).is_some() => {
             Type::int(machine)
         }
-        _ if RETURNING_POINTER.split_whitespace().contains(name) => {
-            Type::Pointer(Type::Void.into())
-        }
-        _ if RETURNING_VOID.split_whitespace().contains(name) => Type::Void,
+        _ if Fact::BuiltinReturnsPointer.holds_for(name) => Type::Pointer(Type::Void.into()),
+        _ if Fact::BuiltinReturnsNothing.holds_for(name) => Type::Void,
         _ if is_real("") => Type::double(machine),
         _ if is_real("f") => Type::of_format(FloatTy::F32, machine),
         _ if is_real("l") => Type::long_double(machine),

@@ -86,5 +86,6 @@ pub mod types;
 mod unaligned;
 pub mod undeclared;
 
+pub use c_spec::Fact;
 pub use model::{SemanticModel, UnitModel};
 pub use qualification::AddressSpace;

@@ -566,7 +566,7 @@ fn cycles_of<'a>(ast: &'a Ast<'a>, functions: &[(Range, &'a str)]) -> Vec<Range>
     // `setjmp` may return again, from anywhere in the rest of its function.
     for (expr, range) in &ast.exprs {
         if let Expr::Ident(name) = expr
-            && matches!(plain_name(name).trim_start_matches('_'), "setjmp" | "sigsetjmp")
+            && c_spec::Fact::SetsJump.holds_for(plain_name(name))
         {
             found
                 .extend(function_at(functions, range.0).map(|(function, _)| (range.0, function.1)));

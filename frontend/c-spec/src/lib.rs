@@ -8,6 +8,7 @@
 //! to it. [`installed`] has the entries of other libraries.
 //! `docs/specifications.md` explains the form. This crate knows nothing of C's types: they
 //! come from a program's declarations when `c-libc` expands an entry at a call.
+//! A [`Fact`] is a further property of some functions, such as that they return twice.
 //!
 //! ```
 //! use c_spec::{Clause, Specifications};
@@ -23,6 +24,7 @@
 mod clauses;
 mod entry;
 mod expressions;
+mod facts;
 mod implicit;
 pub mod installed;
 mod items;
@@ -33,6 +35,7 @@ mod specifications;
 pub use entry::{Alias, Arguments, Case, Clause, Entry, Expr, Extent, Keeping, Member, Operator};
 pub use entry::{Inspection, Operand, Parts};
 pub use entry::{Parameter, Place, Pointer, Resource, State, Storage, Structure, Timing, Value};
+pub use facts::Fact;
 pub use implicit::{Implicit, StandardStream};
 pub use items::{Item, parse};
 pub use lexer::{Error, Position};

@@ -8,8 +8,8 @@
 use std::collections::BTreeSet;
 
 use cfa::{
-    CheckedModule, Construct, ExprId, ExprKind, FuncId, Linkage, Module, ObjectId, ObjectOp, Op,
-    PointerExpr, Role, Scope, VarId, is_long_jump, returns_twice,
+    Behaviour, CheckedModule, Construct, ExprId, ExprKind, FuncId, Linkage, Module, ObjectId,
+    ObjectOp, Op, PointerExpr, Role, Scope, VarId,
 };
 use fixedbitset::FixedBitSet;
 use rustc_hash::FxHashSet;
@@ -205,6 +205,8 @@ impl Interference {
 
         // A function of the library that is passed on may be `free`, or `longjmp`.
         let is_undefined = |func: &FuncId| module.funcs[func.index()].body.is_none();
+        let is_long_jump = |name: &str| module.has_behaviour(name, Behaviour::Jumps);
+        let returns_twice = |name: &str| module.has_behaviour(name, Behaviour::ReturnsTwice);
         let is_jump = |(name, func): &(std::sync::Arc<str>, FuncId)| {
             callable.contains(func) && is_long_jump(name)
         };

@@ -55,6 +55,8 @@ pub struct Annotations {
     pub undefined: BTreeSet<ObjectId>,
     /// The global variable that receives each pointer whose memory is poisoned for AddressSanitizer.
     pub last_poisoned: Option<cfa::VarId>,
+    /// The global variable that receives each pointer whose pages may become inaccessible, as by `mprotect`.
+    pub last_protected: Option<cfa::VarId>,
     /// The calls of `setjmp` and `longjmp`.
     pub long_jumps: LongJumps,
     /// The scalar objects whose addresses the environment can certainly obtain.

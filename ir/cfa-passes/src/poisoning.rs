@@ -1,47 +1,94 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Memory that the program poisons for AddressSanitizer, as a pool does with its free blocks.
+//! Memory that the program makes inaccessible: it poisons bytes for AddressSanitizer, as a pool does
+//! with its free blocks, or protects pages, as by `mprotect`.
 //!
-//! Which bytes are poisoned is not modelled. So each later access to such an object stays open.
+//! Which bytes are affected is not modelled. So each later access to such an object stays open.
 
 use cfa::cursor::Builder;
 use cfa::objects::Check;
-use cfa::{Module, ObjectOp, Op, Options};
+use cfa::{ExprId, FuncId, Module, ObjectOp, Op, Options, VarId};
 use cfa_analysis::memory::Tag;
 
 use crate::survey::survey;
 use crate::{Annotations, NeedsExternalsInMemory};
 
-/// Inserts an unsupported construct before each access by the user's code that may be to a poisoned object.
+/// Inserts an unsupported construct before each access that may be to an inaccessible object.
 pub(crate) fn refuse_accesses(
     module: &mut Module,
     annotations: &Annotations,
     options: &Options,
 ) -> Result<(), NeedsExternalsInMemory> {
-    let Some(var) = annotations.last_poisoned else { return Ok(()) };
+    if annotations.last_poisoned.is_none() && annotations.last_protected.is_none() {
+        return Ok(());
+    }
     let survey = survey(module, annotations, options)?;
     let provenance = survey.provenance();
-    let poisoned = &provenance.vars[var.index()];
-    let may_be_poisoned = |pointer| {
-        let pointer = provenance.value(&survey.module, pointer);
-        poisoned.may_be(Tag::Unknown)
-            || pointer.objects().any(|object| poisoned.targets.contains(object))
+    let with_pointer = |at: usize| Some((at, accessed_pointer(&module.graph.edges[at].op)?));
+    let accesses = Vec::from_iter(survey.edges().into_iter().filter_map(with_pointer));
+    let is_users = |at: usize| !survey.module.is_model(survey.module.func_of(at));
+    let may_access = |pointer, is_affected: &dyn Fn(usize) -> bool| {
+        provenance.value(&survey.module, pointer).objects().any(is_affected)
     };
-    for at in survey.edges() {
-        let op = &module.graph.edges[at].op;
-        let pointer = match (op, op.as_object()) {
-            (&(Op::Load { addr, .. } | Op::Store { addr, .. }), _) => addr,
-            (_, Some(&ObjectOp::Check(Check::Access { pointer, .. }))) => pointer,
-            _ => continue,
-        };
-        if !module.is_model(module.func_of(at)) && may_be_poisoned(pointer) {
-            let construct = "access to memory that may be poisoned for AddressSanitizer".into();
-            let is_any_poisoned = module.read(var);
-            Builder::before(module, at, |code| {
-                code.when(is_any_poisoned, |code| code.emit(Op::Unsupported { construct }));
-            });
-        }
+
+    if let Some(var) = annotations.last_poisoned {
+        let poisoned = &provenance.vars[var.index()];
+        let affected = accesses.iter().filter(|&&(at, pointer)| {
+            is_users(at)
+                && (poisoned.may_be(Tag::Unknown)
+                    || may_access(pointer, &|object| poisoned.targets.contains(object)))
+        });
+        let what = "access to memory that may be poisoned for AddressSanitizer";
+        refuse_once_set(module, var, affected.map(|&(at, _)| at), what);
+    }
+    if let Some(var) = annotations.last_protected {
+        let protected = &provenance.vars[var.index()];
+        // In such a program a mapping is an unknown pointer, whose accesses are open in any case.
+        let may_be_anywhere = protected.may_be(Tag::Unknown) && !creates_mappings(module);
+        let tags = Vec::from_iter(protected.objects().map(|object| provenance.objects[object].tag));
+        // Objects of one kind of storage may share a page.
+        let may_share_page = |object: usize| tags.contains(&provenance.objects[object].tag);
+        let affected = accesses.iter().filter(|&&(at, pointer)| {
+            if is_users(at) {
+                may_be_anywhere || may_access(pointer, &may_share_page)
+            } else {
+                may_access(pointer, &|object| protected.targets.contains(object))
+            }
+        });
+        let what = "access to memory whose pages may have been protected or replaced";
+        refuse_once_set(module, var, affected.map(|&(at, _)| at), what);
+    }
+    Ok(())
+}
+
+/// The pointer through which `op` accesses memory, or whose access it checks.
+fn accessed_pointer(op: &Op) -> Option<ExprId> {
+    match (op, op.as_object()) {
+        (&(Op::Load { addr, .. } | Op::Store { addr, .. }), _) => Some(addr),
+        (_, Some(&ObjectOp::Check(Check::Access { pointer, .. }))) => Some(pointer),
+        _ => None,
+    }
+}
+
+/// Whether the module has the model of `mmap`.
+fn creates_mappings(module: &Module) -> bool {
+    module.funcs.iter().enumerate().any(|(index, function)| {
+        function.body.is_some()
+            && module.is_model(FuncId::new(index))
+            && module.has_behaviour(&function.name, cfa::Behaviour::MapsCode)
+    })
+}
+
+/// Makes `edges` unsupported from the moment when the global `var`, which starts as null, is set.
+fn refuse_once_set(
+    module: &mut Module,
+    var: VarId,
+    edges: impl Iterator<Item = usize>,
+    what: &str,
+) {
+    let is_set = module.read(var);
+    for at in edges {
+        Builder::before(module, at, |code| code.unsupported_if(is_set, what));
     }
     let null = module.word(0);
     Builder::at_startup(module, vec![Op::Assign { var, value: null }]);
-    Ok(())
 }

@@ -545,7 +545,8 @@ impl<'p> Runner<'p> {
         let call = access.site.and_then(|site| site.call);
         call.is_some_and(|call| match self.module.graph.edges[call].op {
             Op::Call { callee, .. } => {
-                !cfa::threads::is_thread_unsafe(&self.module.funcs[callee.index()].name)
+                let name = &self.module.funcs[callee.index()].name;
+                !self.module.has_behaviour(name, cfa::Behaviour::ThreadUnsafe)
             }
             _ => true,
         })

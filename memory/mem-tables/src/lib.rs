@@ -26,9 +26,8 @@ use std::collections::BTreeSet;
 
 use cfa::objects::Check;
 use cfa::{
-    AllocKind, CheckedModule, CmpOp, Construct, EdgeId, ExprId, ExprKind, Fault, FuncId,
+    AllocKind, Behaviour, CheckedModule, CmpOp, Construct, EdgeId, ExprId, ExprKind, Fault, FuncId,
     FunctionRole, HavocOrigin, Module, NodeId, ObjectId, ObjectOp, Op, PointerExpr, Scope, VarId,
-    maps_memory, sends_bytes, shares_memory,
 };
 use cfa_analysis::stack_slots::StackSlots;
 use cfa_analysis::{CallGraph, Interference, PendingValues};
@@ -341,8 +340,8 @@ impl Tables {
                 .iter()
                 .filter_map(|&at| Some((module.func_of(at), Interrupt::at(module, at)?)))
                 .collect(),
-            may_execute_data: checked.calls.iter().any(|(name, ..)| maps_memory(name)),
-            has_shared_memory: checked.calls.iter().any(|(name, ..)| shares_memory(name)),
+            may_execute_data: has_call_with(checked, Behaviour::MapsCode),
+            has_shared_memory: has_call_with(checked, Behaviour::SharesMemory),
             checks_overlap: checked.options.faults.contains(&Fault::OverlappingCopy),
             checks_initialisation: checked.options.faults.contains(&Fault::UninitializedRead)
                 && !module.has_threads(),
@@ -354,8 +353,7 @@ impl Tables {
                 PendingValues::default()
             },
             checks_bounds,
-            has_unchecked_output: !checks_bounds
-                && checked.calls.iter().any(|(name, ..)| sends_bytes(name)),
+            has_unchecked_output: !checks_bounds && has_call_with(checked, Behaviour::SendsBytes),
             outputs: outputs(checked, &edges),
             sizes,
             interference: Interference::new(checked),
@@ -453,8 +451,14 @@ fn changes_lifetime(op: &Op) -> bool {
     }
 }
 
+/// Whether `checked` calls a library function with `behaviour`.
+fn has_call_with(checked: &CheckedModule, behaviour: Behaviour) -> bool {
+    checked.calls.iter().any(|(name, ..)| checked.module.has_behaviour(name, behaviour))
+}
+
 /// The edges among `edges` that check a buffer which an output function such as `fwrite` reads.
 fn outputs(checked: &CheckedModule, edges: &[usize]) -> FxHashSet<EdgeId> {
+    let sends_bytes = |name: &str| checked.module.has_behaviour(name, Behaviour::SendsBytes);
     let calls = Vec::from_iter(checked.calls.iter().filter(|(name, ..)| sends_bytes(name)));
     let all = &checked.module.graph.edges;
     let stream_of = |edge: &cfa::Edge| match edge.op.as_object() {

@@ -10,9 +10,6 @@ use fixedbitset::FixedBitSet;
 
 use crate::callers;
 
-/// The models by which a program creates a thread or a task.
-const CREATIONS: [&str; 5] =
-    ["pthread_create", "thrd_create", "xTaskCreate", "xTaskCreateStatic", "osThreadNew"];
 /// The functions of a kernel's model that follow a write which enables or masks a handler.
 const CHANGES_OF_HANDLERS: [&str; 2] = ["__rtos_after_switch", "__rtos_update_locks"];
 
@@ -58,19 +55,19 @@ impl ThreadTables {
         // The state of a kernel is data like any other.
         let implements_lock = (0..module.funcs.len())
             .filter(|&func| is_synchronising[func] && !module.is_kernel(FuncId::new(func)));
-        let calling = |names: &'static [&str]| {
-            let is_named = |&callee: &FuncId| {
-                module.is_model(callee)
-                    && names.contains(&cfa::plain_name(&checked.func(callee).name))
-            };
-            let all = (0..module.funcs.len()).map(FuncId::new);
-            all.filter(move |&func| {
-                !module.is_model(func) && calls.callees(func).iter().any(is_named)
-            })
+        // The user's functions that call a model whose name is accepted.
+        let calling = |accepts: &dyn Fn(&str) -> bool| {
+            let is_accepted =
+                |&callee: &FuncId| module.is_model(callee) && accepts(&checked.func(callee).name);
+            let own =
+                (0..module.funcs.len()).map(FuncId::new).filter(|&func| !module.is_model(func));
+            Vec::from_iter(own.filter(|&func| calls.callees(func).iter().any(is_accepted)))
         };
+        let creating = calling(&|name| module.has_behaviour(name, cfa::Behaviour::CreatesThread));
+        let configuring = calling(&|name| CHANGES_OF_HANDLERS.contains(&name));
         Some(Self {
-            starts_thread: calling(&CREATIONS).map(FuncId::index).collect(),
-            configures_handlers: callers(module, calls, calling(&CHANGES_OF_HANDLERS)),
+            starts_thread: creating.into_iter().map(FuncId::index).collect(),
+            configures_handlers: callers(module, calls, configuring.into_iter()),
             checks_races: checked.options.faults.contains(&Fault::DataRace),
             has_joins: callers_of(&[Primitive::Join, Primitive::Detach])
                 .contains(module.main.index()),

@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The part of a test harness that forces a schedule on real threads.
 
+use c_libc::Fact;
 use c_syntax::ast::{Ast, Expr, Range};
 use c_syntax::edit::{self, Wrapper};
 use cfa::Span;
 use cfa::threads::AccessKind;
-use cpa_core::interleaving::{GATED_FUNCTIONS, Interleaving, TextGate};
+use cpa_core::interleaving::{Interleaving, TextGate};
 use itertools::Itertools;
 
 /// The C statement that implements a gate, where the test harness can pause a thread to enforce a
@@ -111,7 +112,7 @@ fn target_of(ast: &Ast<'_>, operation: Range) -> Option<(Range, bool)> {
     })
 }
 
-/// The C code for the test harness that wraps the [`GATED_FUNCTIONS`], so that the compiled program
+/// The C code for the test harness that wraps the gated functions, so that the compiled program
 /// runs its threads in the order of `interleaving`.
 pub(crate) fn wrappers(interleaving: &Interleaving) -> String {
     let at_calls = interleaving.turns.iter().filter(|turn| turn.gate.is_none());
@@ -120,8 +121,8 @@ pub(crate) fn wrappers(interleaving: &Interleaving) -> String {
     let mut text = template
         .replace("TURNS_AT_CALLS", &at_calls.map(|turn| turn.thread.0).join(", "))
         .replace("THREADS", &threads.to_string());
-    for name in GATED_FUNCTIONS.iter().filter(|name| !template.contains(&format!("__wrap_{name}(")))
-    {
+    let gated = Fact::Gated.functions().iter();
+    for name in gated.filter(|name| !template.contains(&format!("__wrap_{name}("))) {
         text += &format!("__CPA_GATED({name})\n");
     }
     text + "\n"

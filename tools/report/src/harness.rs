@@ -14,7 +14,6 @@ use cfa::cexpr::literal;
 
 use cfa::{Category, Fault, MAX_ARGC, Program, Property, VarId, floats};
 use cpa_core::Counterexample;
-use cpa_core::interleaving::GATED_FUNCTIONS;
 
 use crate::inputs::{Input, Origin, called, has_body, inputs, nondet_functions, type_name};
 use crate::violation::failed_guard;
@@ -91,7 +90,7 @@ pub fn harness(
     let mut simulated = BTreeSet::from_iter(fault_injection::simulated(&inputs, &wrapped));
     if let Some(interleaving) = &counterexample.interleaving {
         wrappers += &baton::wrappers(interleaving);
-        wrapped.extend(GATED_FUNCTIONS);
+        wrapped.extend(c_libc::Fact::Gated.functions());
         caveats.push("threads are switched only at calls of <pthread.h> and <semaphore.h>, and with --confirm at atomic operations".into());
     }
     wrapped.extend(has_strings.then_some("main"));

@@ -35,6 +35,7 @@ int *__errno_location(void);
 #define __new_read_only_storage __new_object
 #define __clear(start, size)
 #define __is_whole_object(start, size) 1
+#define __key_of(stream) (stream)
 #define __is_glibc() 1
 #define __locale_effect(cond) 0
 static void __touch(const volatile void *buffer, size_t size) {

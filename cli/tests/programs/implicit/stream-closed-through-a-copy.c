@@ -1,6 +1,6 @@
 // expect: TRUE
 // run: --64
-// output: has not been closed through a copy of its pointer
+// no-output: has not been closed through a copy of its pointer
 #include <stdio.h>
 int main(void) {
   FILE *out = stdout;

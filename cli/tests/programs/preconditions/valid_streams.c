@@ -7,4 +7,5 @@ int main(void) {
   fgetc(f);
   fclose(f);
   f = fopen("y", "r");
+  if (f) fclose(f);
 }

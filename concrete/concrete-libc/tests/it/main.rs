@@ -137,6 +137,28 @@ fn the_members_of_a_stream() {
 }
 
 #[test]
+fn what_a_call_sets_can_be_observed() {
+    compare("effects");
+}
+
+#[test]
+fn a_run_ends_at_an_effect_that_is_not_simulated() {
+    let declarations = "int setrlimit(int, void *), madvise(void *, long, int), creat(char *, int),
+        flock(int, int), alarm(int); long write(int, void *, long), time(void *), limit[2];";
+    for code in [
+        "setrlimit(9, limit)",
+        r#"setrlimit(1, limit); write(creat("new", 0600), "x", 1)"#,
+        "madvise(limit, 16, 9)",
+        r#"flock(creat("new", 0600), 2); flock(creat("new", 0600), 2)"#,
+        "alarm(1); while (time(0)) continue",
+    ] {
+        let text = format!("{declarations} int main(void) {{ {code}; }}");
+        let ending = load(&text).run(&case().into(), 1_000_000);
+        assert!(matches!(ending, Ending::Unsupported(..)), "{code}: {ending:?}");
+    }
+}
+
+#[test]
 fn the_bits_of_nans() {
     compare("nans");
 }

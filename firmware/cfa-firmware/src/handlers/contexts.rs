@@ -217,7 +217,8 @@ fn levels(
     }
     let signals = annotations.interrupts.signals.map(|func| {
         let mut calls = sites.calls.iter();
-        let installation = calls.find(|(name, ..)| matches!(&**name, "signal" | "sigaction"));
+        let installation =
+            calls.find(|(name, ..)| module.has_behaviour(name, cfa::Behaviour::InstallsHandler));
         let span = installation.map_or(module.funcs[module.main.index()].span, |call| call.2);
         // The program itself does not test the mask, which only serves to avoid needless nesting.
         [None, masks.of_signals].map(|mask| {

@@ -4,7 +4,6 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use c_libc::names;
 use c_sema::symbols::Binding;
 use cfa::assertions::AssertionFunction;
 use itertools::Itertools;
@@ -166,7 +165,7 @@ fn about_undefined(
             && !demand.is_from_system
             && !symbol.starts_with("nondet_")
             && !symbol.starts_with("__")
-            && !names::NORETURN.contains(symbol)
+            && !c_libc::Fact::NeverReturns.holds_for(symbol)
             && AssertionFunction::named(symbol).is_none()
     });
     let undefined = Vec::from_iter(undefined.into_iter().map(|(symbol, _)| symbol));

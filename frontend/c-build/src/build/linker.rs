@@ -124,8 +124,8 @@ impl<'a> Linker<'a> {
         let starts = members.iter().filter(|member| member.starts_a_program());
         let mut demands = BTreeMap::new();
         // The C library and the generated harness use these if the program defines them.
-        for symbol in c_libc::imports().chain(c_libc::names::INTERPOSABLE).chain([FUZZ_INITIALISER])
-        {
+        let interposable = c_libc::Fact::Interposable.functions().iter().copied();
+        for symbol in c_libc::imports().chain(interposable).chain([FUZZ_INITIALISER]) {
             demands.insert(symbol, Demand { is_from_system: true, ..Demand::default() });
         }
         for &symbol in vectors {

@@ -48,8 +48,8 @@ impl<'a> Builder<'_, 'a> {
     /// Copies a variable to static storage if what it points to would otherwise count as leaked.
     pub(crate) fn keep(&mut self, variable: &Place<'a>) -> Result<(), Unsupported> {
         if self.bounds.keeps_objects {
-            let name = self.code.fresh(&format!("kept_{}", variable.text));
-            self.code.line(format!("static {};", spell(&variable.ty, &name, variable)?));
+            let name = self.code.fresh(&format!("kept_{}", variable.stem));
+            self.code.line(format!("static {};", spell(&variable.ty.writable(), &name, variable)?));
             self.code.line(format!("{name} = {};", variable.text));
         }
         Ok(())
@@ -134,7 +134,7 @@ impl<'a> Builder<'_, 'a> {
         self.code.import("fopen", "FILE *fopen(const char *, const char *)");
         self.store(place, r#"fopen("input", "r+")"#)?;
         self.code.assume(format!("{} != 0", place.text));
-        Ok(())
+        self.keep(place)
     }
 
     /// Lets a function pointer point to a stub.

@@ -4,7 +4,7 @@
 //!
 //! ```
 //! // A replaced call of this function could run code that no contract describes.
-//! assert!(c_libc::cprover::may_run_exit_handlers("exit"));
+//! assert!(c_libc::cprover::is_foreign("run_plugins"));
 //! ```
 //!
 //! | Module | Contents |
@@ -22,7 +22,7 @@ mod predicates;
 use crate::{Call, Caller};
 use c_expand::Val;
 
-pub use crate::cprover::callees::{is_foreign, may_run_exit_handlers, may_run_signal_handlers};
+pub use crate::cprover::callees::is_foreign;
 use crate::cprover::predicates::Author;
 pub use crate::cprover::predicates::compare_structures;
 

@@ -4,7 +4,7 @@
 
 use c_expand::{Assumption, Val};
 use c_sema::types::Type;
-use c_spec::{Clause, Expr, Implicit, Keeping, Resource, State, Timing, Value};
+use c_spec::{Clause, Expr, Fact, Implicit, Keeping, Resource, State, Timing, Value};
 use cfa::{AllocKind, CmpOp, ExprId, IntTy, ObjectOp, Op};
 
 use super::Expansion;
@@ -14,13 +14,6 @@ use super::writes::Written;
 use crate::callbacks::call_through;
 use crate::caller::clobber_errno;
 use crate::{Caller, Usage, may_end_process, may_keep, names};
-
-/// The models that know the handlers and the mask of signals.
-const SIGNAL_MODELS: [&str; 4] = ["signal", "sigaction", "sigprocmask", "raise"];
-
-/// The models whose inputs depend on the state of a stream.
-const STREAM_MODELS: [&str; 7] =
-    ["getchar", "getwchar", "fgets", "fread", "getdelim", "ftell", "__scan_word"];
 
 impl<'e, C: Caller> Expansion<'e, '_, C> {
     pub(super) fn effects(&mut self, clauses: &[&'e Clause]) -> Option<Val> {
@@ -114,6 +107,11 @@ impl<'e, C: Caller> Expansion<'e, '_, C> {
         Some(())
     }
 
+    /// Whether the program has the model of a function for which `fact` holds.
+    fn links_model(&self, fact: Fact) -> bool {
+        fact.functions().iter().any(|model| self.out.is_linked(model))
+    }
+
     /// Tells the models of the clocks that time has passed.
     fn note_sleep(&mut self, nanoseconds: &Expr) -> Option<()> {
         if self.out.is_linked(names::NOTE_SLEEP) {
@@ -138,7 +136,9 @@ impl<'e, C: Caller> Expansion<'e, '_, C> {
             let op = match resource {
                 Resource::Block => Op::Free { addr: address.start },
                 Resource::Handle(_) => Op::Free { addr: this.block_of(address.start) },
-                Resource::Stream if this.checks_memory => ObjectOp::Close(address.start).into(),
+                Resource::Stream if this.checks_memory || this.checks_leaks() => {
+                    ObjectOp::Close(address.start).into()
+                }
                 Resource::Stream => return Some(()),
             };
             this.out.emit(op);
@@ -202,7 +202,7 @@ impl<'e, C: Caller> Expansion<'e, '_, C> {
                 (function, "a function that runs in a thread or as a handler")
             }
             _ => {
-                let tracks_signals = SIGNAL_MODELS.iter().any(|model| self.out.is_linked(model));
+                let tracks_signals = self.links_model(Fact::ModelTracksSignals);
                 let reason = match clause {
                     Clause::Scans(_) => "the conversions of this format",
                     Clause::Changes(State::Environment) => "a change of the environment",
@@ -281,8 +281,7 @@ impl<'e, C: Caller> Expansion<'e, '_, C> {
                     self.out.call_model("__descriptors_any", Vec::new());
                 }
                 Clause::Changes(State::Streams)
-                    if !is_accounted_for
-                        && STREAM_MODELS.iter().any(|model| self.out.is_linked(model)) =>
+                    if !is_accounted_for && self.links_model(Fact::ModelTracksStream) =>
                 {
                     self.over_approximate(&format!("state in which '{name}' leaves a stream"));
                 }
@@ -318,7 +317,7 @@ impl<'e, C: Caller> Expansion<'e, '_, C> {
         if !clauses.contains(&&Clause::KeepsErrno) {
             clobber_errno(self.out);
         }
-        if let Some(text) = names::assumption(name)
+        if let Some(text) = Fact::Assumes.text_for(name)
             && self.out.machine().has_glibc()
             && !self.is_users()
         {

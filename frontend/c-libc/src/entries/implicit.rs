@@ -6,7 +6,7 @@
 
 use c_expand::{Assumption, Val};
 use c_sema::types::{Type, int};
-use c_spec::{Clause, Implicit, Resource, Specifications, StandardStream, State};
+use c_spec::{Clause, Fact, Implicit, Resource, Specifications, StandardStream, State};
 use c_syntax::ast::{Ast, Expr};
 use cfa::objects::Check;
 use cfa::threads::Primitive;
@@ -30,28 +30,6 @@ const ENVIRONMENT: &str = "environment";
 /// The state that `setlocale` updates.
 const LOCALE: &str = "locale";
 
-/// The functions that open a channel which has no name, so that no unrelated process can use it.
-const PRIVATE_CHANNELS: [&str; 5] = ["pipe", "pipe2", "socketpair", "eventfd", "openpty"];
-
-/// The functions by which another process may get a descriptor, beside those that `change process`.
-const SHARING_DESCRIPTORS: [&str; 9] = [
-    "vfork",
-    "clone",
-    "system",
-    "popen",
-    "posix_spawn",
-    "posix_spawnp",
-    "pidfd_spawn",
-    "pidfd_spawnp",
-    "sendmsg",
-];
-
-/// The functions by which a stream may get the descriptor of a channel.
-const ATTACHING: [&str; 6] = ["fdopen", "dup", "dup2", "dup3", "mkfifo", "mkfifoat"];
-
-/// The functions that open a file by its path.
-const OPENING: [&str; 4] = ["open", "openat", "fopen", "freopen"];
-
 /// The devices that satisfy each read. The models let any read be short or fail, so a
 /// counterexample that opens such a device may need an environment that cannot occur.
 const ENDLESS_DEVICES: [&str; 3] = ["/dev/random", "/dev/urandom", "/dev/zero"];
@@ -62,11 +40,8 @@ const ENDLESS_DEVICES: [&str; 3] = ["/dev/random", "/dev/urandom", "/dev/zero"];
 pub(crate) struct Observations {
     /// The hidden states that the program may update. A read of another state cannot race.
     updated_states: FxHashSet<String>,
-    /// The standard streams that the program assigns, or closes by name.
+    /// The standard streams that the program assigns, or may close.
     changed_streams: Vec<StandardStream>,
-    /// The standard streams outside `changed_streams` that the program may close through a copy of
-    /// the pointer. A check at each implicit use would stay open in most such programs.
-    copied_streams: Vec<StandardStream>,
     /// Whether the program may hold both ends of a channel, such as a pipe.
     has_channel: bool,
     /// Whether the program may have a channel, such as a pipe, that no other process can use.
@@ -85,7 +60,7 @@ impl Observations {
         }
         let mentions = |names: &[&str]| names.iter().any(|name| identifiers.contains(name));
         let mut found = Self::default();
-        let mut shares_descriptors = mentions(&SHARING_DESCRIPTORS);
+        let mut shares_descriptors = mentions(Fact::SharesDescriptors.functions());
         let entries = identifiers.iter().filter_map(|name| specifications.entry(target_of(name)));
         for clause in entries.flat_map(|entry| entry.all_clauses()) {
             match clause {
@@ -99,18 +74,20 @@ impl Observations {
         }
         // The program may be its own peer.
         found.has_channel |=
-            mentions(&["bind", "listen"]) && mentions(&["connect", "sendto", "sendmsg"]);
-        found.has_private_channel = mentions(&PRIVATE_CHANNELS) && !shares_descriptors;
-        found.has_stream_on_channel = found.has_channel && mentions(&ATTACHING);
+            mentions(Fact::AwaitsPeers.functions()) && mentions(Fact::AddressesPeer.functions());
+        found.has_private_channel =
+            mentions(Fact::OpensPrivateChannel.functions()) && !shares_descriptors;
+        found.has_stream_on_channel =
+            found.has_channel && mentions(Fact::AttachesChannel.functions());
         for stream in StandardStream::ALL {
             let variable = stream.variable();
-            let changes = |ast| assigns(ast, &[variable]) || closes(ast, variable);
+            let changes = |ast| {
+                assigns(ast, &[variable])
+                    || closes(ast, variable)
+                    || mentions(&["fclose"]) && copies(ast, variable, specifications)
+            };
             if mentions(&[variable]) && asts.iter().any(changes) {
                 found.changed_streams.push(stream);
-            } else if mentions(&["fclose"])
-                && asts.iter().any(|ast| copies(ast, variable, specifications))
-            {
-                found.copied_streams.push(stream);
             }
         }
         found
@@ -175,14 +152,6 @@ impl<'e, C: Caller> Expansion<'e, '_, C> {
                     let what = format!("uses '{}'", stream.variable());
                     self.possibly(&what, |this| this.check_standard_stream(*stream))?;
                 }
-                Implicit::UsesStream(stream) | Implicit::MayUseStream(stream)
-                    if self.checks_memory && observed.copied_streams.contains(stream) =>
-                {
-                    self.out.rely_on(Assumption::Library(
-                        "a standard stream that a call uses without naming it has not been closed \
-                         through a copy of its pointer",
-                    ));
-                }
                 Implicit::LocksStreams => self.wait_for_streams(clauses)?,
                 Implicit::WaitsForDescriptors if observed.has_channel => self.wait_for_channel()?,
                 Implicit::WaitsForStreams if observed.has_stream_on_channel => {
@@ -202,7 +171,7 @@ impl<'e, C: Caller> Expansion<'e, '_, C> {
     /// call opens.
     fn opened_device(&self) -> Option<&'static str> {
         let function = target_of(self.name);
-        if !OPENING.contains(&function) {
+        if !Fact::OpensPath.holds_for(function) {
             return None;
         }
         let &path = self.call.args.get(usize::from(function == "openat"))?;

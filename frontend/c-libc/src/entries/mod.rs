@@ -311,7 +311,7 @@ impl<'e, 'c, C: Caller> Expansion<'e, 'c, C> {
         let call = if self.is_users() {
             Construct::UndefinedCall(name)
         } else {
-            Construct::UnmodelledCall(name)
+            crate::unmodelled_call(name)
         };
         let mut construct = Construct::Explained(call.into(), reason.into());
         if acts_later {

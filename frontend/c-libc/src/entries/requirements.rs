@@ -5,7 +5,7 @@ use c_expand::Val;
 use c_sema::types::Type;
 use c_spec::{Clause, Expr, Extent, Keeping, Operand, Place, Pointer, Resource};
 use cfa::objects::{Check, Query};
-use cfa::{ExprId, Fault, ObjectOp, Operands, Scope};
+use cfa::{ExprId, Fault, Operands, Scope};
 
 use super::Expansion;
 use super::operands::{Address, Range};
@@ -51,9 +51,8 @@ impl<C: Caller> Expansion<'_, '_, C> {
                     Some(())
                 })?;
             }
-            Clause::Uses(resource, pointer) => self.require_resource(resource, pointer, false)?,
-            Clause::Frees(resource, pointer, _) => {
-                self.require_resource(resource, pointer, true)?
+            Clause::Uses(resource, pointer) | Clause::Frees(resource, pointer, _) => {
+                self.require_resource(resource, pointer)?
             }
             Clause::Keeps(Keeping::Readable(place)) if !has_model => self.require_lasting(place)?,
             Clause::Requires(condition, _) => {
@@ -245,14 +244,9 @@ impl<C: Caller> Expansion<'_, '_, C> {
         self.out.flow_to(end);
     }
 
-    /// Emits the checks that a stream or a handle is live; `ends` says that the call releases it. A
-    /// block is only checked for null here, and fully when it is freed.
-    fn require_resource(
-        &mut self,
-        resource: &Resource,
-        pointer: &Pointer,
-        ends: bool,
-    ) -> Option<()> {
+    /// Emits the checks that a stream or a handle is live. A block is only checked for null here,
+    /// and fully when it is freed.
+    fn require_resource(&mut self, resource: &Resource, pointer: &Pointer) -> Option<()> {
         if self.is_number(resource, pointer)? {
             return Some(());
         }
@@ -270,10 +264,6 @@ impl<C: Caller> Expansion<'_, '_, C> {
                 || crate::hooks::stream_functions(this.out).is_empty()
             {
                 this.out.check(Check::Stream(pointer));
-                // The model of `fclose` leaves that to its caller.
-                if ends && this.extent == super::Extent::Checks {
-                    this.out.emit(ObjectOp::Close(pointer).into());
-                }
             }
             Some(())
         })

@@ -19,6 +19,7 @@ use c_sema::model::DeclarationId;
 use c_sema::symbols::{SymbolKey, Symbols};
 use c_sema::types::Type;
 use c_sema::{SemanticModel, UnitModel};
+use c_spec::Fact;
 use c_syntax::ast::{Ast, Binary, Expr, ExprRef, Item, Stmt, Storage, Unary};
 use cfa::{IntTy, plain_name};
 use rustc_hash::{FxHashMap, FxHashSet};
@@ -196,7 +197,8 @@ impl<'a> FormatFlow<'a> {
             }
             return;
         };
-        if let ("strcpy" | "strncpy" | "memcpy", &[target, expr, ..]) = (plain_name(name), args)
+        if Fact::CopiesText.holds_for(plain_name(name))
+            && let &[target, expr, ..] = args
             && let Some(holder) = self.holder(file, target)
         {
             add(holder, Origin::Copy(Site { file, expr }));

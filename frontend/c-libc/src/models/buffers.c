@@ -16,13 +16,13 @@ unsigned char *__pushback_character(void) {
 // others are covered since any character can be read.
 int ungetc(int c, void *stream) {
   if (c == -1) return -1;
-  IF_USED(scanf fscanf getwchar getwc fgetwc fgetws) __over_approximate("whether a conversion reads what 'ungetc' has pushed back");
+  IF_USED(ConvertsInput) __over_approximate("whether a conversion reads what 'ungetc' has pushed back");
   if (*__pushback_stream()) {
     __over_approximate("whether more than one character is pushed back");
     if (__status()) return -1;
   }
-  IF_USED(ANY_WITHOUT_MODEL fseek rewind fflush fflush_unlocked setvbuf scanf fscanf getwchar getwc fgetwc fgetws) if (__is_pushback_lost()) return (unsigned char)c;
-  *__pushback_stream() = stream;
+  IF_USED(ANY_WITHOUT_MODEL fseek rewind fflush fflush_unlocked setvbuf ConvertsInput) if (__is_pushback_lost()) return (unsigned char)c;
+  *__pushback_stream() = __key_of(stream);
   *__pushback_character() = c;
   return (unsigned char)c;
 }
@@ -35,7 +35,7 @@ _Bool __is_pushback_lost(void) {
   return 1;
 }
 
-_Bool __has_pushback(void *stream) { return *__pushback_stream() && stream == *__pushback_stream(); }
+_Bool __has_pushback(void *stream) { return *__pushback_stream() && __key_of(stream) == *__pushback_stream(); }
 
 // Reads the character that has been pushed back.
 int __take_pushback(void) {
@@ -65,7 +65,7 @@ void __use_buffers(_Bool is_closing) {
 void **__loan_to(void *stream) {
   struct loan { void *next, *stream; char *buffer; size_t size; };
   void **link = __loans();
-  for (struct loan *loan; (loan = *link) && loan->stream != stream;) link = &loan->next;
+  for (struct loan *loan; (loan = *link) && loan->stream != __key_of(stream);) link = &loan->next;
   return link;
 }
 
@@ -83,7 +83,7 @@ void __replace_buffer(void *stream, char *buffer, size_t size) {
   __return_buffer(stream);
   if (!buffer || !size) return;
   struct loan { void *next, *stream; char *buffer; size_t size; } *loan = __new_object(sizeof *loan, sizeof(void *));
-  *loan = (struct loan){*__loans(), stream, buffer, size};
+  *loan = (struct loan){*__loans(), __key_of(stream), buffer, size};
   *__loans() = loan;
 }
 

@@ -3,10 +3,18 @@
 // work on descriptors and paths. The only state of the system is which descriptors are open, and for
 // what: each call may fail, and what it yields is an input.
 
-// The result of a system call that fails. The default code is EINTR; 133 is the last one of Linux.
+// Sets `errno` for a system call that fails, and returns it. The default code is EINTR; 133 is the last one
+// of Linux, which has neither 41 nor 58. EFAULT, which is 14, needs an invalid pointer.
+int __any_error(void) {
+  int input = __VERIFIER_nondet_uchar(), error = input >= 1 && input <= 133 ? input : 4;
+  IF_USED(__errno_location) if (error == 14 || error == 41 || error == 58) __over_approximate("whether a call can fail with this 'errno'");
+  __set_errno(error);
+  return error;
+}
+
+// The result of a system call that fails.
 int __failure(void) {
-  int error = __VERIFIER_nondet_uchar();
-  __set_errno(error >= 1 && error <= 133 ? error : 4);
+  __any_error();
   return -1;
 }
 
@@ -22,9 +30,34 @@ int __status_of(int file) {
     __set_errno(9); // EBADF
     return -1;
   }
-  if (__status()) return -1;
+  __clobber_errno();
+  if (__VERIFIER_nondet_bool()) {
+    int error = __any_error();
+    IF_USED(__errno_location) __expect_error(file, error);
+    return -1;
+  }
   __expect_open(file);
   return 0;
+}
+
+// Rejects a counterexample in which an open descriptor gives EBADF, or a closed one another error.
+void __expect_error(int file, int error) {
+  if (error == 9 ? __is_open(file) : (*__closed_descriptors() & __descriptor_bit(file)) != 0)
+    __over_approximate("whether a call can fail with this 'errno'");
+}
+
+// Rejects a counterexample in which a call that needs a file or a device succeeds on a socket.
+void __expect_no_socket(int file) {
+  if (__descriptor_byte(file) > 4) __over_approximate("whether a socket behaves like a file");
+}
+
+// Rejects a counterexample in which a descriptor is a terminal in one call, and none in another.
+void __expect_terminal(int file, _Bool is_terminal) {
+  static unsigned long long terminals, others;
+  IF_USED(socket) if (is_terminal) __expect_no_socket(file);
+  if (is_terminal) terminals |= __descriptor_bit(file);
+  else others |= __descriptor_bit(file);
+  if (terminals & others) __over_approximate("whether a descriptor is a terminal only at times");
 }
 
 // Rejects a counterexample unless a descriptor is known to be open. Proofs cover the others: the
@@ -65,7 +98,8 @@ int *__high_descriptor(void) {
   return &file;
 }
 
-// The byte of a descriptor. It has the entry in its five low bits, and the state of a socket above them.
+// The byte of a descriptor. It has the entry in its five low bits, the state of a socket in the next
+// two, and the mark of messages in the highest.
 unsigned __descriptor_byte(int file) {
   if (file >= 0 && file < 1024) return __descriptor_entries()[file];
   return file == *__high_descriptor() ? __descriptor_entries()[1024] : 0;
@@ -77,11 +111,14 @@ unsigned __descriptor_entry(int file) { return __descriptor_byte(file) % 32; }
 
 // The state of a socket that the program has created: 1 if it needs a connection and has none, 2 if it
 // is for datagrams and has no peer, 3 if it listens, and otherwise 0. Proofs do not rely on it.
-unsigned __socket_state(int file) { return __descriptor_byte(file) / 32; }
+unsigned __socket_state(int file) { return __descriptor_byte(file) / 32 % 4; }
+
+// The mark of messages: 128 for a socket that transfers whole messages, such as datagrams, and otherwise 0.
+unsigned __mark_of_messages(int file) { return __descriptor_byte(file) & 128; }
 
 void __set_socket_state(int file, unsigned state) {
-  unsigned entry = __descriptor_entry(file);
-  if (entry) __descriptor_entries()[file < 1024 ? file : 1024] = entry + 32 * state;
+  unsigned entry = __descriptor_entry(file), mark = __mark_of_messages(file);
+  if (entry) __descriptor_entries()[file < 1024 ? file : 1024] = entry + 32 * state + mark;
 }
 
 // Rejects a counterexample if a descriptor is a socket without a peer.
@@ -158,6 +195,7 @@ int __descriptor(unsigned entry) {
 unsigned __entry_of_copy(int file) {
   if (__socket_state(file)) __over_approximate("whether the copy of a socket is connected");
   unsigned entry = __descriptor_entry(file);
+  IF_USED(socket) entry += __mark_of_messages(file);
   return entry ? entry : 4;
 }
 
@@ -172,6 +210,11 @@ void __expect_new_bytes(void) {
   if (*__has_peeked()) __over_approximate("whether the bytes are received that MSG_PEEK has shown");
 }
 
+// Rejects a counterexample with a datagram that is too long for the Internet protocols.
+void __expect_length(int file, size_t length) {
+  if (length > 65507 && __mark_of_messages(file) && __descriptor_entry(file) > 4) __over_approximate("whether a datagram exceeds the limit of its protocol");
+}
+
 // Stores at most `count` bytes from a descriptor. The caller has checked the buffer.
 ssize_t __receive(int file, void *buffer, size_t count) {
   __touch(buffer, count);
@@ -181,6 +224,7 @@ ssize_t __receive(int file, void *buffer, size_t count) {
   IF_USED(recv recvfrom) __expect_new_bytes();
   size_t length = __VERIFIER_nondet_size_t();
   if (length > count) length = count;
+  IF_USED(socket) __expect_length(file, length);
   for (size_t i = 0; i < length; i++) ((char *)buffer)[i] = __VERIFIER_nondet_char();
   return length;
 }
@@ -192,6 +236,8 @@ ssize_t __transmit(int file, const void *buffer, size_t count, const void *desti
   if (__descriptor_entry(file) == 1) __over_approximate("whether a descriptor is open for writing");
   if (!destination || __socket_state(file) != 2) __expect_peer(file);
   size_t length = __VERIFIER_nondet_size_t();
+  IF_USED(socket) __expect_length(file, count);
+  IF_USED(socket) if (length > 0 && length < count && __mark_of_messages(file)) __over_approximate("whether a part of a datagram is sent");
   return length > 0 && length < count ? length : count;
 }
 
@@ -254,12 +300,14 @@ ssize_t read(int file, void *buffer, size_t count) {
 }
 
 ssize_t pread(int file, void *buffer, size_t count, off_t offset) {
+  IF_USED(socket) __expect_no_socket(file);
   return offset < 0 ? __failure() : __receive(file, buffer, count);
 }
 
 ssize_t write(int file, const void *buffer, size_t count) { return __transmit(file, buffer, count, 0); }
 
 ssize_t pwrite(int file, const void *buffer, size_t count, off_t offset) {
+  IF_USED(socket) __expect_no_socket(file);
   return offset < 0 ? __failure() : __transmit(file, buffer, count, 0);
 }
 
@@ -271,6 +319,7 @@ off_t __position(void) {
 
 off_t lseek(int file, off_t offset, int whence) {
   if (__status_of(file)) return -1;
+  IF_USED(socket) __expect_no_socket(file);
   // Only the size of the file, for SEEK_END, is an input.
   if (whence != 0 && (whence != 2 || offset > 0)) __over_approximate("result of 'lseek' from the current position");
   // Positions in some files, such as /proc/self/mem, may be negative.
@@ -285,9 +334,19 @@ off_t lseek(int file, off_t offset, int whence) {
 
 int fsync(int file) { return __status_of(file); }
 
-int ftruncate(int file, off_t size) { return size < 0 ? __failure() : __status_of(file); }
+int ftruncate(int file, off_t size) {
+  if (size < 0) return __failure();
+  if (__status_of(file)) return -1;
+  IF_USED(socket) __expect_no_socket(file);
+  if (__descriptor_entry(file) == 1) __over_approximate("whether a descriptor is open for writing");
+  return 0;
+}
 
-int isatty(int file) { return __status_of(file) == 0; }
+int isatty(int file) {
+  _Bool is_terminal = __status_of(file) == 0;
+  if (file >= 0) __expect_terminal(file, is_terminal);
+  return is_terminal;
+}
 
 int access(const char *path, int mode) { return __status(); }
 
@@ -312,6 +371,7 @@ ssize_t readlink(const char *path, char *target, size_t size) {
   if (__status()) return -1;
   size_t length = __VERIFIER_nondet_size_t();
   if (length == 0 || length > size) length = size;
+  if (length > 4095) __over_approximate("whether the target of a link has PATH_MAX bytes or more");
   for (size_t i = 0; i < length; i++) {
     char c = __VERIFIER_nondet_char();
     target[i] = c ? c : 'x';
@@ -330,6 +390,29 @@ unsigned __file_mode(unsigned number) {
   return (0x1556 >> type & 1 ? type : 8) << 12 | permissions;
 }
 
+// The greatest size of a file with this mode in a counterexample. Only regular files (8), directories (4)
+// and symbolic links (10) have a size.
+int64_t __greatest_size(unsigned mode) {
+  unsigned type = mode >> 12;
+  return type == 8 ? ~0ull >> 1 : type == 4 ? 1 << 30 : type == 10 ? 4095 : 0;
+}
+
+// Gives a counterexample sizes that Linux reports. Proofs cover all others too. The blocks have 512 bytes
+// each, and the preferred size of a transfer is a power of two.
+void __limit_sizes(struct stat *status) {
+  int64_t greatest = __greatest_size(status->st_mode), transfer = status->st_blksize;
+  _Bool is_too_large = status->st_size > greatest, has_too_many_blocks = status->st_blocks >= 1ll << 54;
+  _Bool has_odd_transfer = (transfer < 512) | (transfer > 1 << 30) | (transfer & transfer - 1) != 0;
+  if (!(is_too_large | has_too_many_blocks | has_odd_transfer)) return;
+  if (__is_unusual()) {
+    __over_approximate("whether a file has sizes that Linux does not report");
+    return;
+  }
+  if (is_too_large) status->st_size = greatest;
+  if (has_too_many_blocks) status->st_blocks = 0;
+  if (has_odd_transfer) status->st_blksize = 4096;
+}
+
 // Stores the status of any file.
 int __any_stat(struct stat *status) {
   __fill_stat(status);
@@ -340,12 +423,27 @@ int __any_stat(struct stat *status) {
   if (status->st_size < 0) status->st_size = 0;
   if (status->st_blocks < 0) status->st_blocks = 0;
   if (status->st_blksize <= 0) status->st_blksize = 4096;
+  if (__is_glibc()) __limit_sizes(status);
   return 0;
 }
 
-int fstat(int file, struct stat *status) { return __status_of(file) ? -1 : __any_stat(status); }
+// A descriptor is no symbolic link (10), and no directory (4) if it is open for writing. If the program has
+// opened it, the program knows whether it is a socket (12).
+int fstat(int file, struct stat *status) {
+  if (__status_of(file)) return -1;
+  __any_stat(status);
+  unsigned type = status->st_mode >> 12, kind = __descriptor_byte(file);
+  _Bool is_socket = kind > 4, has_path = kind - 1 < 3, is_written = kind - 2 < 2;
+  if (type == 10 | (type == 12 ? has_path : is_socket) | (type == 4 & is_written)) __over_approximate("whether a descriptor belongs to a file of this type");
+  return 0;
+}
 
-int stat(const char *path, struct stat *status) { return __status() ? -1 : __any_stat(status); }
+int stat(const char *path, struct stat *status) {
+  if (__status()) return -1;
+  __any_stat(status);
+  if (status->st_mode >> 12 == 10) __over_approximate("whether 'stat' ends at a symbolic link");
+  return 0;
+}
 
 int lstat(const char *path, struct stat *status) { return __status() ? -1 : __any_stat(status); }
 
@@ -371,7 +469,7 @@ int __ready(unsigned long *set, int count) {
 
 // Linux stores the time that is left. Without a timeout it waits until a descriptor is ready.
 int select(int count, void *reading, void *writing, void *exceptional, struct timeval *timeout) {
-  IF_USED(time gettimeofday clock_gettime) uint64_t limit = timeout ? timeout->tv_sec * 1000000000ull + timeout->tv_usec * 1000ull : 0;
+  IF_USED(ModelReadsClock) uint64_t limit = timeout ? timeout->tv_sec * 1000000000ull + timeout->tv_usec * 1000ull : 0;
   if (timeout) {
     unsigned long long seconds = __VERIFIER_nondet_ulonglong();
     uint32_t microseconds = __VERIFIER_nondet_u32() % 1000000;
@@ -388,7 +486,8 @@ int select(int count, void *reading, void *writing, void *exceptional, struct ti
   ready += __ready(writing, count);
   ready += __ready(exceptional, count);
   __VERIFIER_assume(ready > 0 || timeout);
-  IF_USED(time gettimeofday clock_gettime) if (ready == 0) __note_sleep(limit);
+  if (ready == 0 && (timeout->tv_sec || timeout->tv_usec)) __over_approximate("whether 'select' times out with time left");
+  IF_USED(ModelReadsClock) if (ready == 0) __note_sleep(limit);
   return ready;
 }
 
@@ -415,6 +514,6 @@ int poll(struct pollfd *files, unsigned long count, int timeout) {
     __expect_events(files[i].fd, files[i].revents);
     if (files[i].revents) ready++;
   }
-  IF_USED(time gettimeofday clock_gettime) if (ready == 0 && timeout > 0) __note_sleep(timeout * 1000000ull);
+  IF_USED(ModelReadsClock) if (ready == 0 && timeout > 0) __note_sleep(timeout * 1000000ull);
   return ready > 0 || timeout >= 0 ? ready : __failure();
 }

@@ -10,6 +10,7 @@ int ioctl(int file, unsigned long request, ...) {
   unsigned short *window = __builtin_va_arg(arguments, void *);
   __builtin_va_end(arguments);
   if (__status_of(file)) return -1;
+  IF_USED(isatty socket) __expect_terminal(file, 1);
   window[0] = __VERIFIER_nondet_ushort(); // ws_row
   window[1] = __VERIFIER_nondet_ushort(); // ws_col
   window[2] = __VERIFIER_nondet_ushort(); // ws_xpixel
@@ -19,6 +20,7 @@ int ioctl(int file, unsigned long request, ...) {
 
 int tcgetattr(int file, struct termios *settings) {
   if (__status_of(file)) return -1;
+  IF_USED(isatty socket) __expect_terminal(file, 1);
   __fill_termios(settings);
   return 0;
 }

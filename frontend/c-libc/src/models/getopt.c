@@ -106,6 +106,11 @@ int __next_option(int count, char **vector, const char *letters, _Bool has_names
   _Bool restarts = !has_started || optind == 0;
   if (!has_started) optopt = 0;
   if (optind == 0) optind = 1;
+  // glibc tests only for equality, and reads on. What follows the vector decides whether it fails.
+  if (optind > count) {
+    __over_approximate("what follows the arguments of 'getopt' if 'optind' exceeds their number");
+    __invalid_argument();
+  }
   has_started = 1;
   optarg = 0;
   char mode = *letters, *at = restarts ? 0 : rest;

@@ -62,7 +62,7 @@ void *__map(size_t length, int protection, int flags, int file, int64_t offset) 
     if (access == 2 || (access == 1 && is_shared && is_writable)) __over_approximate("whether a descriptor permits the protection of a mapping");
     if (is_writable) start = __new_storage(size, 4096);
     else start = __new_read_only_storage(size, 4096);
-    IF_USED(write pwrite pwrite64 writev pwritev pwritev64 pwritev2 pwritev64v2 dprintf vdprintf __dprintf_chk __vdprintf_chk ftruncate ftruncate64 fallocate fallocate64 posix_fallocate posix_fallocate64 copy_file_range sendfile sendfile64 splice fdopen fileno fileno_unlocked) if (access != 1) __add_changing_mapping(start);
+    IF_USED(WritesThroughDescriptor) if (access != 1) __add_changing_mapping(start);
     IF_USED(shm_open) if (is_shared) return __unknown_pointer("a shared mapping in a program that calls 'shm_open'");
     IF_USED(UNUSUAL_MAPPING) if (__may_share_pages(is_shared && is_writable)) return __unknown_pointer("a shared mapping that writes to a file, beside another mapping of a file");
   }

@@ -2,10 +2,11 @@
 // Models of <sys/socket.h>, with the constants of Linux.
 
 // An address of AF_INET, which is 2, has 16 bytes, and one of AF_INET6, which is 10, has 28. The types
-// SOCK_DGRAM and SOCK_RAW are 2 and 3; flags lie above the fourth bit.
+// SOCK_DGRAM and SOCK_RAW are 2 and 3; flags lie above the fourth bit. Only SOCK_STREAM (1) has no messages.
 int socket(int domain, int type, int protocol) {
   if (__status()) return -1;
-  int file = __descriptor(!__is_glibc() ? 4 : domain == 2 ? 16 : domain == 10 ? 28 : 4);
+  unsigned entry = !__is_glibc() ? 4 : domain == 2 ? 16 : domain == 10 ? 28 : 4;
+  int file = __descriptor((type & 15) == 1 ? entry : entry + 128);
   __set_socket_state(file, (type & 15) == 2 || (type & 15) == 3 ? 2 : 1);
   return file;
 }
@@ -54,6 +55,16 @@ int shutdown(int file, int how) {
 
 int setsockopt(int file, int level, int name, const void *value, uint32_t size) { return __status_of_socket(file); }
 
+// In a counterexample, an address starts with the family of its socket.
+void __store_family(char *address, uint16_t family) {
+  if (*__descriptors_changed() && __is_unusual()) {
+    __over_approximate("whether an address has the family of its socket");
+    return;
+  }
+  address[0] = ((char *)&family)[0];
+  address[1] = ((char *)&family)[1];
+}
+
 // Stores the beginning of an address, and its whole size. No address is longer than 128 bytes.
 // The size is `known` if that exceeds 4.
 void __store_address(char *address, uint32_t *size, unsigned known) {
@@ -64,7 +75,7 @@ void __store_address(char *address, uint32_t *size, unsigned known) {
   else if (known > 4) __over_approximate("which descriptors are open");
   for (uint32_t i = 0; i < length && i < room; i++) address[i] = __VERIFIER_nondet_char();
   // The family says how much of the address the program may use.
-  if (known > 4 && room >= 2 && !*__descriptors_changed()) *(unsigned short *)address = known == 16 ? 2 : 10;
+  if (known > 4 && length >= 2 && room >= 2) __store_family(address, known == 16 ? 2 : 10);
   *size = length;
 }
 
@@ -74,7 +85,8 @@ int accept(int file, void *address, uint32_t *size) {
   unsigned known = __descriptor_entry(file);
   if (known && __socket_state(file) != 3) __over_approximate("whether a socket listens");
   __store_address(address, size, known);
-  return __descriptor(known > 4 ? known : 4);
+  unsigned mark = __mark_of_messages(file);
+  return __descriptor((known > 4 ? known : 4) + mark);
 }
 
 int accept4(int file, void *address, uint32_t *size, int flags) { return accept(file, address, size); }
@@ -82,12 +94,15 @@ int accept4(int file, void *address, uint32_t *size, int flags) { return accept(
 int getsockname(int file, void *address, uint32_t *size) {
   if (__status_of_socket(file)) return -1;
   __store_address(address, size, __descriptor_entry(file));
+  IF_USED(bind) if (__descriptor_entry(file)) __over_approximate("whether a socket has the address that the program has given it");
   return 0;
 }
 
 int getpeername(int file, void *address, uint32_t *size) {
-  if (getsockname(file, address, size)) return -1;
+  if (__status_of_socket(file)) return -1;
+  __store_address(address, size, __descriptor_entry(file));
   __expect_peer(file);
+  IF_USED(connect) if (__descriptor_entry(file)) __over_approximate("whether a socket has the peer that the program has given it");
   return 0;
 }
 
@@ -134,6 +149,7 @@ ssize_t recv(int file, void *buffer, size_t count, int flags) {
   IF_USED(fdopen stdin getchar scanf) __expect_new_bytes();
   if (!(flags & 0x20) || length < 0 || length < count) return length;
   size_t whole = __VERIFIER_nondet_size_t() & ~0u >> 1;
+  __expect_length(file, whole);
   return whole > count ? whole : count;
 }
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Models of <stdio.h>. Streams have no contents: what is read is an input, and any operation may fail.
-// A failure may be transient, so data can follow EOF.
+// A failure may be transient, so data can follow EOF. Static variables hold only the keys of streams.
 
 void *__allocate_stream(void) { return __new_stream(); }
 
@@ -30,7 +30,7 @@ _Bool *__stream_number_lost(void) {
 
 void __number_stream(void *stream, int file) {
   if (*__numbered_stream()) *__stream_number_lost() = 1;
-  *__numbered_stream() = stream;
+  *__numbered_stream() = __key_of(stream);
   *__stream_number() = file;
 }
 
@@ -45,7 +45,7 @@ void __close_descriptor_of(void *stream) {
     __set_descriptor_entry(1, 0);
   } else if (stream == stderr) {
     __set_descriptor_entry(2, 0);
-  } else if (stream == *__numbered_stream()) {
+  } else if (__key_of(stream) == *__numbered_stream()) {
     __set_descriptor_entry(*__stream_number(), 0);
     *__numbered_stream() = 0;
   } else if (*__stream_number_lost()) {
@@ -86,8 +86,8 @@ int fileno(void *stream) {
   if (stream == stdin) return 0;
   if (stream == stdout) return 1;
   if (stream == stderr) return 2;
-  if (stream == *__numbered_stream()) return *__stream_number();
-  IF_USED(fmemopen open_memstream open_wmemstream fopencookie) return __any_fileno();
+  if (__key_of(stream) == *__numbered_stream()) return *__stream_number();
+  IF_USED(OpensStreamWithoutFile) return __any_fileno();
   int file = (__VERIFIER_nondet_uint() + 3) & ~0u >> 1;
   unsigned index = __stream_index(stream), denied = __denied_accesses()[index];
   unsigned long long held = index < 4 ? __held_bits()[index] : 0, bit = __descriptor_bit(file);
@@ -110,7 +110,9 @@ void **__stream_at_end(void) {
 
 int fseek(void *stream, long offset, int whence) {
   if (__status()) return -1;
-  *__stream_at_end() = whence == 2 && offset <= 0 ? stream : (void *)0; // SEEK_END
+  if (whence < 0 || whence > 2 || (whence == 0 && offset < 0)) __over_approximate("whether 'fseek' accepts an invalid position");
+  void *key = __key_of(stream);
+  *__stream_at_end() = whence == 2 && offset <= 0 ? key : (void *)0; // SEEK_END
   return 0;
 }
 
@@ -121,7 +123,7 @@ void rewind(void *stream) {
 
 long ftell(void *stream) {
   if (__status()) return -1;
-  if (stream != *__stream_at_end()) __over_approximate("result of 'ftell'");
+  if (__key_of(stream) != *__stream_at_end()) __over_approximate("result of 'ftell'");
   *__stream_at_end() = 0;
   long position = __VERIFIER_nondet_long();
   return position & ~0ul >> 1;

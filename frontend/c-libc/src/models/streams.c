@@ -2,7 +2,7 @@
 // What a counterexample must respect about streams: their modes and the descriptors that they hold.
 // Proofs rely on none of it. An access is 1 for reading, 2 for writing, or 3 for both.
 
-// The latest four streams that the program has opened.
+// The keys of the latest four streams that the program has opened.
 void **__latest_streams(void) {
   static void *streams[4];
   return streams;
@@ -10,8 +10,8 @@ void **__latest_streams(void) {
 
 // The index of a stream among those, or 4 for any other.
 unsigned __stream_index(void *stream) {
-  void **latest = __latest_streams();
-  return stream == latest[0] ? 0 : stream == latest[1] ? 1 : stream == latest[2] ? 2 : stream == latest[3] ? 3 : 4;
+  void **latest = __latest_streams(), *key = __key_of(stream);
+  return key == latest[0] ? 0 : key == latest[1] ? 1 : key == latest[2] ? 2 : key == latest[3] ? 3 : 4;
 }
 
 // By index, the access that a stream denies. The last element has what any earlier stream denies.
@@ -48,7 +48,7 @@ void __note_stream(void *stream, const char *mode) {
     index = next % 4;
     next = index + 1;
   }
-  __latest_streams()[index] = stream;
+  __latest_streams()[index] = __key_of(stream);
   __denied_accesses()[4] |= __denied_accesses()[index];
   __denied_accesses()[index] = __denied_by(mode);
   __held_bits()[4] |= __held_bits()[index];
@@ -100,5 +100,5 @@ void __expect_access_through(void *stream, unsigned access) {
   if (stream == stdin) __expect_access(0, access);
   else if (stream == stdout) __expect_access(1, access);
   else if (stream == stderr) __expect_access(2, access);
-  else if (stream == *__numbered_stream()) __expect_access(*__stream_number(), access);
+  else if (__key_of(stream) == *__numbered_stream()) __expect_access(*__stream_number(), access);
 }

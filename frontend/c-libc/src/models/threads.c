@@ -539,9 +539,9 @@ int *__mutex_of_stream(void *stream) {
   static void *streams[8];
   __thread_yield();
   int index = 0;
-  while (index < 7 && streams[index] && streams[index] != stream) index++;
-  if (streams[index] && streams[index] != stream) __unsupported("the locks of more than 8 streams");
-  streams[index] = stream;
+  while (index < 7 && streams[index] && streams[index] != __key_of(stream)) index++;
+  if (streams[index] && streams[index] != __key_of(stream)) __unsupported("the locks of more than 8 streams");
+  streams[index] = __key_of(stream);
   int *mutex = __stream_mutex(index);
   *__mutex_type(mutex) = 1;
   return mutex;

@@ -36,7 +36,7 @@ impl Lower<'_> {
         let entries = handlers.filter_map(|func| Some(self.funcs[func.index()].body?.entry));
         let roots = entries.chain([start]).collect();
         let mut found = self.assumption_uses.reachable(&self.graph, &self.funcs, roots);
-        for name in c_libc::names::INTERPOSABLE {
+        for &name in c_spec::Fact::Interposable.functions() {
             if let Some(own) = self.symbols.external(name).and_then(|symbol| symbol.definition) {
                 found.insert(Assumption::Interposed(name), own.span);
             }

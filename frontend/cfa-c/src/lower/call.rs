@@ -421,7 +421,10 @@ impl<'a> Lower<'a> {
     /// A call of a function without a body.
     pub(super) fn call_external(&mut self, call: &Call<'_, 'a>) -> Val {
         let result = self.call_without_hooks(call);
-        if cfa::shares_memory(call.name) && !self.checks.has_memory() && self.execution.is_none() {
+        if Fact::SharesMemory.holds_for(call.name)
+            && !self.checks.has_memory()
+            && self.execution.is_none()
+        {
             // Only the open checks of its accesses keep a search from relying on such memory.
             let construct = Construct::from("memory that is shared with other processes");
             self.unsupported(construct.interfering(), call.range);

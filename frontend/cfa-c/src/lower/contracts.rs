@@ -22,7 +22,8 @@
 //! | `assume_contract("f", "c")`, `unsupported("what")` | an assumption; an unsupported edge |
 
 use c_expand::{Assumption, Emitter};
-use c_libc::names::{DELIVER_SIGNAL, LONGJMP, MASK_FOR_HANDLER, NORETURN};
+use c_libc::names::{DELIVER_SIGNAL, MASK_FOR_HANDLER};
+use c_spec::Fact;
 use cfa::objects::{CopyShape, Query};
 use cfa::{AllocKind, EdgeId, ExprId, Fault, HavocOrigin, ObjectOp, Op, Operands, Role, Scope};
 use cfa_passes::{BitField, Frame, FrameKind, FrameState, FrameTest, Frames, Permit};
@@ -154,18 +155,18 @@ impl<'a> Lower<'a> {
                 let callee = text(callee)?;
                 let plain = cfa::plain_name(&callee);
                 let (exits, jumps) =
-                    (c_libc::cprover::may_run_exit_handlers(plain), LONGJMP.contains(&plain));
+                    (Fact::RunsExitHandlers.holds_for(plain), Fact::LongJump.holds_for(plain));
                 let is_unknown = !exits
                     && !jumps
                     && self.links.is_noreturn(&callee)
-                    && !NORETURN.contains(callee.as_str());
+                    && !Fact::NeverReturns.holds_for(&callee);
                 if exits || is_unknown {
                     self.refuse_replaced_exit(range);
                 }
                 if jumps || is_unknown {
                     self.refuse_replaced_jump(range);
                 }
-                if c_libc::cprover::may_run_signal_handlers(plain) || is_unknown {
+                if Fact::RunsSignalHandlers.holds_for(plain) || is_unknown {
                     self.refuse_replaced_signal(range);
                 }
             }

@@ -3,6 +3,7 @@
 //! of evaluation, and the start of the program.
 
 use c_libc::names::GLOBALS;
+use c_spec::Fact;
 use cfa::ir::{Function, Linkage, Op, Span};
 use cfa::{Compiler, Construct, ExprId, FuncId, plain_name};
 use cfa_passes::{Executable, LinkedSymbols, Storage};
@@ -16,21 +17,6 @@ use super::checks::Use;
 use super::lvalue::{Lvalue, Place};
 use super::{Binding, Lower, Rank, Val};
 
-/// The functions of the library whose names are ordinary words, which standard C leaves to programs. Each has its
-/// parameters: `p` for a pointer, and `n` for a number.
-const ORDINARY_NAMES: [(&str, &str); 11] = [
-    ("random sync getlogin", ""),
-    ("alarm close dup sleep umask", "n"),
-    ("basename dirname times unlink wait warn warnx", "p"),
-    ("kill", "nn"),
-    ("err errx", "np"),
-    ("access bzero creat index inflate mkdir open rindex truncate", "pn"),
-    ("link stat symlink", "pp"),
-    ("error", "nnp"),
-    ("adler32 crc32 read write", "npn"),
-    ("bcmp bcopy", "ppn"),
-    ("getline", "ppp"),
-];
 /// The variables that the macros of AFL++ take from its runtime.
 const DRIVER_VARIABLES: [&str; 2] = ["__afl_fuzz_ptr", "__afl_fuzz_len"];
 /// The variables of the library whose values the concrete world lacks.
@@ -95,14 +81,13 @@ impl<'a> Lower<'a> {
         if self.libc.specifications.describes(call.name) {
             return true;
         }
-        let has_name = |(names, _): &&(&str, &str)| names.split(' ').any(|name| name == call.name);
-        let (Some((_, expected)), Some(func)) = (ORDINARY_NAMES.iter().find(has_name), call.func)
+        let (Some(expected), Some(func)) = (Fact::OrdinaryName.text_for(call.name), call.func)
         else {
             return false;
         };
         let letter = |ty: &Type| if matches!(ty, Type::Pointer(_)) { 'p' } else { 'n' };
         let declared = String::from_iter(self.signatures[func.index()].params.iter().map(letter));
-        !declared.is_empty() && declared != *expected
+        !declared.is_empty() && declared != expected
     }
 
     /// The types of the parameters and of the result, as far as the program or the compiler declares them.
@@ -170,7 +155,7 @@ impl<'a> Lower<'a> {
             return value;
         }
         let construct = match c_libc::names::is_function(call.name) {
-            true => Construct::UnmodelledCall(call.name.into()),
+            true => c_libc::unmodelled_call(call.name.into()),
             false => Construct::UndefinedCall(call.name.into()),
         };
         self.values(call, &[]);

@@ -6,6 +6,7 @@ use std::sync::Arc;
 
 use cfa::{Exprs, FuncId, Module, NodeId, Options, UndefinedFunctions};
 use cfa_passes::{Annotations, Lowered, Sites};
+use rustc_hash::FxHashSet;
 
 use super::Lower;
 use super::lvalue::Place;
@@ -48,6 +49,10 @@ impl Lower<'_> {
     /// Moves the graph, variables, functions and objects into a `Module` that starts at `start`.
     pub(super) fn take_module(&mut self, start: NodeId, main: FuncId) -> Module {
         let memory = take(&mut self.memory);
+        let called = self.calls.iter().map(|(name, ..)| name);
+        let names = FxHashSet::from_iter(self.funcs.iter().map(|func| &func.name).chain(called));
+        let behaviours = names.into_iter().map(|name| (name.clone(), c_libc::behaviours_of(name)));
+        let behaviours = behaviours.filter(|(_, known)| !known.is_empty()).collect();
         Module {
             machine: self.machine,
             exprs: std::mem::replace(&mut self.exprs, Exprs::new()),
@@ -63,6 +68,7 @@ impl Lower<'_> {
             pointers: memory.pointers,
             members: memory.members,
             alignments: memory.alignments,
+            behaviours,
             standard_streams: memory.standard_streams,
             stream_allocator: memory.stream_allocator,
             thread_locals: memory.thread_locals,

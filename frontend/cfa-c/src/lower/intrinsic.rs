@@ -3,15 +3,13 @@
 //! `frontend/c-libc/src/intrinsics.rs`.
 
 use cfa::ir::{AllocKind, HavocOrigin, Op};
-use cfa::{Scope, VarId};
 
 use crate::ast::Range;
 use crate::types::Type;
 
 use super::call::Call;
 use super::globals::STREAM_SIZE;
-use super::lvalue::Place;
-use super::{Init, Lower, Rank, Val};
+use super::{Lower, Val};
 
 impl<'a> Lower<'a> {
     /// Lowers a call of an intrinsic, a primitive that only the C models of the library may use.
@@ -50,26 +48,11 @@ impl<'a> Lower<'a> {
                 let size = self.exprs.constant(self.machine.size_type(), STREAM_SIZE.into());
                 self.alloc(var, size, AllocKind::Heap, range);
                 self.memory.stream_allocator = Some(self.cx.func);
-                if self.checks.has_leaks() {
-                    self.register_stream(var, range);
-                }
                 return Some(self.read(var, &pointer));
             }
             _ => return None,
         }
         Some(Val::Void)
-    }
-
-    /// Links a new stream into a global list, as glibc does, so that it never leaks.
-    fn register_stream(&mut self, stream: VarId, range: Range) {
-        let ty = self.machine.size_type();
-        let var = self.new_var("(streams)", ty, Scope::Global, false);
-        self.vars[var.index()].role = cfa::Role::LeakRoot;
-        let ops = vec![Op::Assign { var, value: self.exprs.constant(ty, 0) }];
-        self.inits.push(Init { ops, rank: Rank::Explicit, span: self.span(range) });
-        let [previous, value] = [var, stream].map(|var| self.exprs.var(var, ty));
-        self.store_at(&Place::Memory(value), previous, range);
-        self.emit(Op::Assign { var, value }, range);
     }
 
     /// An unmodelled value of the scalar type `ty` that stands for the result of the function

@@ -7,6 +7,7 @@ use std::rc::Rc;
 
 use c_libc::Usage;
 use c_libc::names::{self, ERRNO_LOCATION};
+use c_spec::Fact;
 use c_spec::Specifications;
 use cfa::Choice;
 use cfa::ids::{ExprId, FuncId, NodeId};
@@ -113,7 +114,7 @@ impl<'a> Lower<'a> {
         {
             return self.call_external(call);
         }
-        if let Some(text) = names::assumption(&name) {
+        if let Some(text) = Fact::Assumes.text_for(&name) {
             self.rely_on(Assumption::Library(text), call.range);
         }
         if let Some(value) = self.sorting(func, call) {
@@ -253,8 +254,8 @@ impl<'a> Lower<'a> {
     /// loop statement.
     fn long_jump(&mut self, call: &Call<'_, 'a>) -> Option<Val> {
         let (name, int) = (cfa::plain_name(call.name), Type::int(self.machine));
-        let is_jump = names::LONGJMP.contains(&name) && call.args.len() == 2;
-        let is_target = names::SETJMP.contains(&name) && !call.args.is_empty();
+        let is_jump = Fact::LongJump.holds_for(name) && call.args.len() == 2;
+        let is_target = Fact::SetsJump.holds_for(name) && !call.args.is_empty();
         if !(is_jump || is_target) || self.options.loop_sites {
             return None;
         }

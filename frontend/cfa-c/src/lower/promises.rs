@@ -8,7 +8,7 @@ use std::rc::Rc;
 use c_libc::{PromisedCall, Usage, names};
 use c_sema::model::DeclarationId;
 use c_sema::promises::Promises;
-use c_spec::{Clause, Expr, Extent, Operand, Parameter, Place, Pointer, Resource};
+use c_spec::{Clause, Expr, Extent, Fact, Operand, Parameter, Place, Pointer, Resource};
 use cfa::{Fault, FuncId, Operands};
 use itertools::Itertools;
 
@@ -30,13 +30,6 @@ pub(super) enum Writable {
     Bytes(u64),
     Everything,
 }
-
-/// The functions of the library that release any block of the heap.
-const RELEASE_BLOCKS: [&str; 3] = ["free", "realloc", "reallocarray"];
-
-/// Common functions of the library whose types would let them allocate or release, but which do not.
-const ONLY_ACCESS: [&str; 8] =
-    ["memcmp", "memcpy", "memmove", "memset", "strcat", "strchr", "strcpy", "strncpy"];
 
 fn optional(parameter: Parameter) -> Pointer {
     Pointer { operand: Operand::Argument(parameter), may_be_null: true }
@@ -245,7 +238,8 @@ impl<'a> Lower<'a> {
         let (promises, signature) = (self.promises.get(&func)?, &self.signatures[func.index()]);
         let Type::Pointer(pointee) = &signature.ret else { return None };
         let deallocators = || promises.deallocators.iter().map(|(name, _)| name.as_str());
-        let is_foreign = |name: &str| self.is_described(name) && !RELEASE_BLOCKS.contains(&name);
+        let is_foreign =
+            |name: &str| self.is_described(name) && !Fact::ReleasesBlock.holds_for(name);
         if !self.is_only_declared(&self.funcs[func.index()].name) || deallocators().any(is_foreign)
         {
             return None;
@@ -262,7 +256,7 @@ impl<'a> Lower<'a> {
             promises.returns_new && promises.result_size.is_some()
         } else {
             // A block does not record its allocator, so a wrong deallocator would go unnoticed.
-            deallocators().any(|name| RELEASE_BLOCKS.contains(&name))
+            deallocators().any(|name| Fact::ReleasesBlock.holds_for(name))
                 || !self.used_functions().iter().any(|name| self.may_use_other_heap(name, promises))
         };
         is_block.then_some(Resource::Block)
@@ -272,7 +266,7 @@ impl<'a> Lower<'a> {
     fn may_use_other_heap(&self, name: &str, allocator: &Promises) -> bool {
         let name = cfa::plain_name(name);
         let Some(&Binding::Func(func)) = self.externals.get(name) else {
-            return !ONLY_ACCESS.contains(&name);
+            return !Fact::OnlyAccessesBlocks.holds_for(name);
         };
         let signature = &self.signatures[func.index()];
         if self.is_described(name) {
@@ -283,7 +277,7 @@ impl<'a> Lower<'a> {
                 || signature.params.iter().any(may_hold_block)
                 || name.ends_with("scanf")
                 || !names::is_function(name);
-            return may_pass_block && !ONLY_ACCESS.contains(&name);
+            return may_pass_block && !Fact::OnlyAccessesBlocks.holds_for(name);
         }
         let is_foreign_allocator = self.promises.get(&func).is_some_and(|other| {
             (other.returns_new || !other.deallocators.is_empty())
@@ -295,7 +289,8 @@ impl<'a> Lower<'a> {
             promises.deallocators.iter().any(|(deallocator, _)| deallocator == function)
         };
         let acts_as_free = self.promises.values().any(|other| {
-            is_released_by(other, name) && RELEASE_BLOCKS.iter().any(|it| is_released_by(other, it))
+            is_released_by(other, name)
+                && Fact::ReleasesBlock.functions().iter().any(|it| is_released_by(other, it))
         });
         is_foreign_allocator || acts_as_free
     }

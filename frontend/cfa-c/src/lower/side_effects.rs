@@ -98,7 +98,8 @@ impl<'a> Lower<'a> {
         let stub = self.call_stub(callee, arguments, range);
         self.write_undefined_variables(name, range);
         // Even without arguments, it may use a function or a `jmp_buf` that an earlier call was given.
-        let has_setjmp = c_libc::names::SETJMP.iter().any(|name| self.externals.contains_key(name));
+        let spellings = c_spec::Fact::SetsJump.functions();
+        let has_setjmp = spellings.iter().any(|name| self.externals.contains_key(name));
         if stub.is_some() || has_setjmp || !self.taken_functions().is_empty() {
             let edge = self.marker(range);
             let call = AssumedCall { function: name.into(), edge: stub.unwrap_or(edge) };

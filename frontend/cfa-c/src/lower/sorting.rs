@@ -2,20 +2,18 @@
 //! Calls of `qsort` and `bsearch`.
 
 use c_libc::any_order_variant;
+use c_spec::Fact;
 use cfa::{FuncId, IntTy};
 
 use super::call::Call;
 use super::{Lower, Val};
-
-/// The models that call a comparator.
-const SORTING: [&str; 6] = ["qsort", "bsearch", "__qsort_1", "__qsort_2", "__qsort_4", "__qsort_8"];
 
 impl<'a> Lower<'a> {
     /// Lowers a call of `qsort` or `bsearch`; `None` for other functions. Integer-sized elements
     /// are moved as integers.
     pub(super) fn sorting(&mut self, func: FuncId, call: &Call<'_, 'a>) -> Option<Val> {
         let Call { name, args, range, .. } = *call;
-        if !SORTING.contains(&name) {
+        if !Fact::ModelCallsComparator.holds_for(name) {
             return None;
         }
         let size = if name == "qsort" {

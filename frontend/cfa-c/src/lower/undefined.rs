@@ -3,7 +3,7 @@
 
 use c_libc::{Treatment, names};
 use c_sema::promises::Promises;
-use c_spec::{Clause, Parameter};
+use c_spec::{Clause, Fact, Parameter};
 use cfa::ir::{HavocOrigin, Op};
 use cfa::{Construct, UndefinedFunctions};
 use cfa_passes::{Effects, OpaqueCall};
@@ -18,9 +18,6 @@ use super::{Lower, Val};
 
 /// The most Booleans of one object that are restricted to 0 and 1.
 const MAX_BOOLEANS: usize = 1024;
-/// The functions of AddressSanitizer that make memory at their first argument inaccessible.
-const POISONING: [&str; 2] =
-    ["__asan_poison_memory_region", "__sanitizer_annotate_contiguous_container"];
 
 impl<'a> Lower<'a> {
     fn note_poisoning(&mut self, pointer: cfa::ExprId, range: Range) {
@@ -30,6 +27,22 @@ impl<'a> Lower<'a> {
         });
         self.annotations.last_poisoned = Some(var);
         self.emit(Op::Assign { var, value: pointer }, range);
+    }
+
+    /// Records that the pages at `pointer` may be inaccessible from here on.
+    pub(super) fn note_protection(&mut self, pointer: cfa::ExprId, range: Range) {
+        if !self.checks.has_memory() || !self.is_evaluated() {
+            return;
+        }
+        let known = self.annotations.last_protected;
+        let var = known.unwrap_or_else(|| {
+            self.ghost("(protected)", self.machine.size_type(), cfa::Scope::Global)
+        });
+        self.annotations.last_protected = Some(var);
+        // A call with a null pointer does not undo an earlier one.
+        let earlier = self.exprs.var(var, self.machine.size_type());
+        let value = self.exprs.ite(pointer, pointer, earlier);
+        self.emit(Op::Assign { var, value }, range);
     }
 
     /// A call of a function that has neither a body nor a model. Unless it has an entry or belongs to
@@ -42,7 +55,7 @@ impl<'a> Lower<'a> {
         self.forget_lists(values, range);
         let has_memory_checks = self.checks.has_memory();
         if has_memory_checks
-            && POISONING.contains(&name)
+            && Fact::Poisons.holds_for(name)
             && let Some(&Val::Int(pointer, Type::Pointer(_))) = values.first()
         {
             self.note_poisoning(pointer, range);
@@ -64,7 +77,8 @@ impl<'a> Lower<'a> {
         if let Treatment::Installed(_) = treatment {
             self.may_use_earlier_arguments(call, values);
         }
-        if promises.returns_twice {
+        if promises.returns_twice || Fact::ReturnsTwice.holds_for(name) && !names::is_function(name)
+        {
             self.unsupported(format!("call of '{name}', which returns twice"), range);
         }
         match treatment {

@@ -95,7 +95,8 @@ impl<'p> PointsTo<'p> {
         let module = input.module;
         let is_copier = |func: &FuncId| {
             module.is_model(*func)
-                && matches!(&*module.funcs[func.index()].name, "memcpy" | "memmove" | "memset")
+                && module
+                    .has_behaviour(&module.funcs[func.index()].name, cfa::Behaviour::WritesBlock)
         };
         let copiers = Vec::from_iter((0..module.funcs.len()).map(FuncId::new).filter(is_copier));
         (!copiers.is_empty()).then(|| Self::unsolved(input, copiers).solved())

@@ -108,11 +108,17 @@ impl Instrumenter {
         self.prologue.push(Op::Assign { var, value: zero });
         for at in self.edges.clone() {
             let value = match self.op(at) {
-                _ if Some(self.module.func_of(at)) == self.module.stream_allocator => continue,
                 Op::Alloc { kind: AllocKind::Heap, .. } => {
                     self.module.exprs.binary(BinOp::Add, count, one)
                 }
                 Op::Free { addr } => {
+                    let freed = self.module.exprs.ite(addr, one, zero);
+                    self.module.exprs.binary(BinOp::Sub, count, freed)
+                }
+                Op::Object(op) if let cfa::ObjectOp::Close(pointer) = *op => {
+                    let Some(is_freed) = self.is_opened_stream(pointer) else { continue };
+                    let addr = self.module.exprs.ite(is_freed, pointer, zero);
+                    self.before(at, Op::Free { addr });
                     let freed = self.module.exprs.ite(addr, one, zero);
                     self.module.exprs.binary(BinOp::Sub, count, freed)
                 }
@@ -123,10 +129,32 @@ impl Instrumenter {
         var
     }
 
+    /// The condition that `pointer` points to a stream other than the standard ones, which is a heap
+    /// object for these checks; `None` if it never does.
+    fn is_opened_stream(&mut self, pointer: ExprId) -> Option<ExprId> {
+        let targets = self.pointer(pointer);
+        let objects = targets.objects().map(|object| self.provenance.objects[object]);
+        let streams = Vec::from_iter(objects.filter(|object| object.tag == Tag::Stream));
+        if streams.iter().all(|stream| stream.declared.is_some()) {
+            return None;
+        }
+        let tag = self.metadata(pointer, Field::Tag);
+        let mut is_opened = self.module.exprs.equals(tag, Tag::Stream as i128);
+        for standard in streams.iter().filter_map(|stream| stream.declared) {
+            let address = self.module.address(standard);
+            let differs = self.module.exprs.cmp(CmpOp::Ne, pointer, address);
+            is_opened = self.module.exprs.and(is_opened, differs);
+        }
+        Some(is_opened)
+    }
+
     fn may_hold_heap_object(&self, var: VarId) -> bool {
         let pointer = self.provenance.vars.get(var.index());
         let mut objects = pointer.into_iter().flat_map(|pointer| pointer.objects());
-        objects.any(|object| self.provenance.objects[object].tag == Tag::Heap)
+        objects.any(|object| {
+            let object = self.provenance.objects[object];
+            matches!(object.tag, Tag::Heap | Tag::Stream) && object.declared.is_none()
+        })
     }
 
     /// The variables that may keep heap objects reachable at a leak check: globals, and locals of
@@ -216,8 +244,12 @@ impl Instrumenter {
         let (pointer, zero) = (self.module.read(var), self.module.word(0));
         let [base, size, tag] =
             [Field::Base, Field::Size, Field::Tag].map(|field| self.metadata(pointer, field));
+        let mut is_on_heap = self.module.exprs.equals(tag, Tag::Heap as i128);
+        if let Some(is_stream) = self.is_opened_stream(pointer) {
+            is_on_heap = self.module.exprs.or(is_on_heap, is_stream);
+        }
         let (offset, exprs) = (self.offset(pointer), &mut self.module.exprs);
-        let conditions = [exprs.equals(tag, Tag::Heap as i128), exprs.cmp(CmpOp::Le, offset, size)];
+        let conditions = [is_on_heap, exprs.cmp(CmpOp::Le, offset, size)];
         let holds = conditions.into_iter().fold(pointer, |all, one| exprs.and(all, one));
         exprs.ite(holds, base, zero)
     }
@@ -264,6 +296,11 @@ impl Instrumenter {
                 let (load, state) = self.load(site.edge, table, base, TAG);
                 ops.push(load);
                 is_new = self.module.exprs.equals(state, Tag::Heap as i128);
+                if pointer.objects().any(|it| self.provenance.objects[it].tag == Tag::Stream) {
+                    let is_stream = self.module.exprs.equals(state, Tag::Stream as i128);
+                    let is_open = self.module.exprs.and(base, is_stream);
+                    is_new = self.module.exprs.or(is_new, is_open);
+                }
             }
             let exprs = &mut self.module.exprs;
             for &earlier in &bases {

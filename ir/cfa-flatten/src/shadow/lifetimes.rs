@@ -125,7 +125,7 @@ pub(super) fn callers(module: &Module, edges: &[usize]) -> CallGraph {
 /// Whether an operation is the call of a function whose effects are not modelled.
 fn is_unsupported_call(op: &Op) -> bool {
     let Op::Unsupported { construct } = op else { return false };
-    matches!(construct.innermost(), Construct::UndefinedCall(_) | Construct::UnmodelledCall(_))
+    matches!(construct.innermost(), Construct::UndefinedCall(_) | Construct::UnmodelledCall(..))
 }
 
 /// The kinds of objects that can be freed or closed.

@@ -376,7 +376,7 @@ fn placement(State { module, results, .. }: &mut State<'_>) -> PassResult {
 }
 
 fn regions(State { module, sites, results, .. }: &mut State<'_>) -> PassResult {
-    if sites.calls.iter().any(|(name, ..)| cfa::sends_bytes(name)) {
+    if sites.calls.iter().any(|(name, ..)| module.has_behaviour(name, cfa::Behaviour::SendsBytes)) {
         regions::keep_sent_addresses(module, &mut results.partition);
     }
     results.dead_stores = regions::assign(module, &results.partition);

@@ -44,7 +44,7 @@ pub(super) enum Property {
     SectionGuards,
     /// The writes to the input of a fuzz target have guards.
     InputGuards,
-    /// Accesses to objects that are poisoned for AddressSanitizer are unsupported.
+    /// Accesses to objects that are poisoned for AddressSanitizer, or protected, are unsupported.
     PoisonGuards,
     /// Accesses to device memory have been replaced, so that no remaining load or store goes to a
     /// device.

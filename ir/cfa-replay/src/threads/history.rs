@@ -6,9 +6,7 @@ use std::sync::Arc;
 
 use cfa::threads::AccessKind;
 use cfa::{EdgeId, NodeId, Op, Span};
-use cpa_core::interleaving::{
-    Action, Ending, Event, GATED_FUNCTIONS, Interleaving, TextGate, ThreadId, Turn,
-};
+use cpa_core::interleaving::{Action, Ending, Event, Interleaving, TextGate, ThreadId, Turn};
 use cpa_core::{Counterexample, Rest};
 use rustc_hash::{FxHashMap, FxHashSet};
 
@@ -151,14 +149,14 @@ impl History {
 
 impl<'p> Runner<'p> {
     /// The name of the callee of the edge `call`, if the call is in the user's code and the callee
-    /// is one of `GATED_FUNCTIONS`, at which a compiled run can pause a thread. Always `None`
+    /// is gated, so that a compiled run can pause a thread there. Always `None`
     /// outside a replay.
     pub(super) fn gated_function(&self, world: &World<'p>, call: Option<usize>) -> Option<&'p str> {
         let call = call.filter(|_| world.history.is_some())?;
         let Op::Call { callee, .. } = self.module.graph.edges[call].op else { return None };
         let name = &*self.module.funcs[callee.index()].name;
         let is_users = !self.module.is_model(self.module.func_of(call));
-        (is_users && GATED_FUNCTIONS.contains(&name)).then_some(name)
+        (is_users && self.module.has_behaviour(name, cfa::Behaviour::Gated)).then_some(name)
     }
 
     /// Repeats the execution of `original`, which has just reached `target`, with one value for

@@ -5,7 +5,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use c_libc::names::LONGJMP;
+use c_libc::Fact;
 use cfa::{Edge, NodeId, Op, Span, plain_name};
 
 use crate::effects::Facts;
@@ -69,7 +69,8 @@ impl<'p> Functions<'p> {
             }
             self.returning[index] = edges;
         }
-        let jumps = program.calls.iter().filter(|(name, ..)| LONGJMP.contains(&plain_name(name)));
+        let jumps =
+            program.calls.iter().filter(|(name, ..)| Fact::LongJump.holds_for(plain_name(name)));
         let jumps = Vec::from_iter(jumps.map(|(.., span)| *span));
         let known = self.dead_ends.len();
         for (at, edge) in self.edges.iter().enumerate() {

@@ -7,7 +7,7 @@
 
 use std::collections::BTreeSet;
 
-use c_libc::names::LONGJMP;
+use c_libc::Fact;
 use c_syntax::tokens::Token;
 use cfa::objects::PointerExpr;
 use cfa::{
@@ -17,7 +17,7 @@ use cfa::{
 use super::code::Code;
 use super::frame::{Base, Frame};
 use super::functions::Functions;
-use crate::effects::{Asynchronous, Facts, TERMINATORS};
+use crate::effects::{Asynchronous, Facts};
 
 /// What the choice of [`possible_handlers`] relies on.
 const HANDLERS_ASSUMPTION: &str = "each signal handler has the type that its installation demands";
@@ -284,7 +284,7 @@ fn may_hide_accesses(facts: &Facts<'_>, functions: &Functions<'_>, func: FuncId)
             return true;
         }
         let is_harmless =
-            name == "signal" || TERMINATORS.contains(&name) || LONGJMP.contains(&name);
+            name == "signal" || Fact::EndsProcess.holds_for(name) || Fact::LongJump.holds_for(name);
         c_libc::names::is_function(plain_name(name))
             && !is_harmless
             && !begins_with_literal_arguments(&tokens[at + 1..])

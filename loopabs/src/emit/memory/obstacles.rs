@@ -5,34 +5,12 @@
 
 use std::collections::{BTreeSet, VecDeque};
 
+use c_libc::Fact;
 use cfa::{Construct, FuncId, NodeId, Op, UndefinedFunctions, plain_name};
 
 use super::code::Code;
 use super::functions::Functions;
 use crate::context::Site;
-
-/// Functions of the library and of verifiers that write at most through their arguments.
-const STATELESS: &str = "abort abs bswap16 bswap32 bswap64 clz clzl clzll constant_p ctz ctzl ctzll \
-    exit expect fabs ffs htonl htons isalnum isalpha isascii isblank iscntrl isdigit isgraph islower \
-    isprint ispunct isspace isupper isxdigit labs llabs memchr memcmp memcpy memmove memrchr memset \
-    ntohl ntohs popcount popcountl popcountll reach_error strcasecmp strcat strchr strcmp strcpy \
-    strcspn strlen strncasecmp strncat strncmp strncpy strnlen strpbrk strrchr strspn strstr tolower \
-    toupper trap unreachable __assert_fail __ctype_b_loc __ctype_tolower_loc __ctype_toupper_loc \
-    __CPROVER_assert __CPROVER_assume __VERIFIER_assume __VERIFIER_error add_overflow \
-    mul_overflow sub_overflow assume_aligned prefetch bcmp bcopy bzero index rindex mempcpy stpcpy \
-    strchrnul toascii wcschr wcscmp wcslen iswalnum iswalpha iswdigit iswlower iswprint \
-    iswspace iswupper towlower towupper";
-
-/// Functions that may also change `errno`.
-const WITH_ERRNO: &str = "atof atoi atol atoll snprintf sprintf strtod strtof strtol strtoll \
-    strtoul strtoull strcoll __errno_location acos asin atan atan2 ceil ceilf cos \
-    cosf exp expf fabsf floor floorf fmax fmin fmod frexp hypot ldexp log log10 log2 logf lrint \
-    lround modf pow powf round roundf sin sinf sqrt sqrtf tan tanh trunc cbrt cbrtf sscanf vsnprintf vsprintf";
-
-/// Functions that may also change `errno` and a stream.
-const WITH_STREAMS: &str = "feof ferror fflush fgetc fgets fprintf fputc fputs fread fwrite getc \
-    getchar perror printf putc putchar puts clearerr fileno fscanf fseek ftell rewind scanf vfprintf \
-    vprintf";
 
 const STREAMS_ASSUMPTION: &str =
     "the other verifier lets each operation on a stream have any result, whatever came before";
@@ -131,7 +109,7 @@ impl<'a> Obstacles<'a> {
     /// Fails if a function may have effects that no edge shows.
     pub(super) fn check_call(&mut self, name: &str) -> Result<(), String> {
         let (program, defined) = (self.site.program, &self.functions.defined);
-        let is_in = |list: &str| list.split_whitespace().any(|known| known == plain_name(name));
+        let holds = |fact: Fact| fact.holds_for(plain_name(name));
         let skips_undefined = program.options.undefined_functions == UndefinedFunctions::Skip;
         let is_undefined = program.checked.undefined.iter().any(|undefined| &**undefined == name);
         let is_skipped = is_undefined && skips_undefined;
@@ -141,7 +119,7 @@ impl<'a> Obstacles<'a> {
                 "the loop calls the {kind} '{name}', which another file may override"
             ));
         }
-        if defined.contains(name) || is_skipped || is_input || is_in(STATELESS) {
+        if defined.contains(name) || is_skipped || is_input || holds(Fact::WritesOnlyArguments) {
             return Ok(());
         }
         if !c_libc::names::is_function(name) && is_undefined {
@@ -149,21 +127,23 @@ impl<'a> Obstacles<'a> {
                 "the loop calls '{name}', which has no body; add its file, or see --undefined-functions"
             ));
         }
-        if is_in("malloc calloc realloc free strdup") {
+        if [Fact::Allocates, Fact::ReleasesBlock, Fact::DuplicatesString].into_iter().any(holds) {
             return Err(format!("the loop allocates or frees memory with '{name}'"));
         }
         // The library may call the program's own allocator.
-        if !(is_in(WITH_ERRNO) || is_in(WITH_STREAMS)) || defined.contains("malloc") {
+        if !(holds(Fact::WritesAlsoErrno) || holds(Fact::WritesAlsoStream))
+            || defined.contains("malloc")
+        {
             return Err(format!("the loop calls '{name}', which may have a state of its own"));
         }
         // Firmware commonly has its own `putchar`.
-        if is_in(WITH_STREAMS) && !self.site.facts.knows_callees && !skips_undefined {
+        if holds(Fact::WritesAlsoStream) && !self.site.facts.knows_callees && !skips_undefined {
             return Err(format!(
                 "the loop calls '{name}', whose stream missing code may implement; see --undefined-functions"
             ));
         }
         self.sets_errno = true;
-        self.assumptions.extend(is_in(WITH_STREAMS).then_some(STREAMS_ASSUMPTION));
+        self.assumptions.extend(holds(Fact::WritesAlsoStream).then_some(STREAMS_ASSUMPTION));
         Ok(())
     }
 }

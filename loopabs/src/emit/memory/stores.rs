@@ -7,6 +7,7 @@
 use std::collections::BTreeMap;
 use std::ops::Range;
 
+use c_libc::Fact;
 use c_sema::UnitModel;
 use c_syntax::ast::{self, Expr, ExprRef};
 use cfa::{Edge, Op, plain_name};
@@ -14,9 +15,6 @@ use cfa_passes::iteration::{self, Writes, Written};
 
 use super::code::Code;
 use super::frame::Base;
-
-/// Functions that write as many bytes as their third argument says, at their first one.
-const COPIES: [&str; 3] = ["memcpy", "memmove", "memset"];
 
 /// An assignment or a copy in the text of the loop.
 pub(super) struct Store {
@@ -90,7 +88,7 @@ impl Store {
             }
             Expr::Call(callee, ref args)
                 if let [target, _, size] = args[..]
-                    && COPIES.contains(&plain_name(&spelling(unit, callee))) =>
+                    && Fact::WritesBlock.holds_for(plain_name(&spelling(unit, callee))) =>
             {
                 // The size is evaluated twice, so the call must not change it.
                 let has_effect = |at| {

@@ -152,7 +152,7 @@ impl Lower<'_> {
     pub(super) fn check_read(&mut self, at: ExprRef, value: &Val) {
         use Expr::{Call, Ident, Index, Member};
         let inspects_string = self.file >= self.library
-            && c_libc::names::inspects_string(&self.cx.name)
+            && c_spec::Fact::ModelInspectsString.holds_for(&self.cx.name)
             && matches!(self.ast().expr(at), Index(..) | Expr::Unary(..));
         if (self.is_checked(Fault::UninitializedRead) || inspects_string)
             && matches!(

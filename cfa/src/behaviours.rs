@@ -1,0 +1,73 @@
+// SPDX-License-Identifier: Apache-2.0
+//! What the analyses must know about the library functions of a module, beyond their edges.
+//!
+//! The front end takes this from its table of facts, so no later stage lists functions by name.
+
+use crate::Module;
+
+/// Something that a function of a library does.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Behaviour {
+    /// It may return a second time, after its caller has gone on.
+    ReturnsTwice,
+    /// It goes on at an earlier call of `setjmp` or `getcontext`.
+    Jumps,
+    /// It links code to the running program, or looks up its symbols.
+    LinksCode,
+    /// It can make memory executable.
+    MapsCode,
+    /// It provides memory that other processes may change at any time.
+    SharesMemory,
+    /// It sends the bytes of a buffer to where the program may read them again.
+    SendsBytes,
+    /// It closes the standard streams without being given them.
+    ClosesAllStreams,
+    /// It is `malloc` or a relative whose failure the options decide.
+    Allocates,
+    /// It copies or fills as many bytes as its third argument says, at its first one.
+    WritesBlock,
+    /// Its model installs a signal handler.
+    InstallsHandler,
+    /// It creates a thread or a task.
+    CreatesThread,
+    /// It writes state of the library without a lock.
+    ThreadUnsafe,
+    /// A test harness controls the schedule at its calls.
+    Gated,
+}
+
+impl Behaviour {
+    fn bit(self) -> u16 {
+        1 << self as u16
+    }
+}
+
+/// A set of behaviours.
+#[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
+pub struct Behaviours(u16);
+
+impl Behaviours {
+    /// Whether the set has `behaviour`.
+    pub fn contains(self, behaviour: Behaviour) -> bool {
+        self.0 & behaviour.bit() != 0
+    }
+
+    /// Whether the set has no behaviour.
+    pub fn is_empty(self) -> bool {
+        self.0 == 0
+    }
+}
+
+impl FromIterator<Behaviour> for Behaviours {
+    fn from_iter<I: IntoIterator<Item = Behaviour>>(behaviours: I) -> Self {
+        Self(behaviours.into_iter().fold(0, |bits, behaviour| bits | behaviour.bit()))
+    }
+}
+
+impl Module {
+    /// Whether the module has or calls a function of this name, and the library's function of that
+    /// name has `behaviour`.
+    pub fn has_behaviour(&self, function: &str, behaviour: Behaviour) -> bool {
+        self.behaviours.get(function).is_some_and(|known| known.contains(behaviour))
+    }
+}

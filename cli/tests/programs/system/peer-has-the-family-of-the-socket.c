@@ -1,0 +1,13 @@
+// expect: UNKNOWN
+// run: --64 --preset bmc-sat
+// output: family of its socket
+#include <assert.h>
+#include <netinet/in.h>
+
+int main(void) {
+  struct sockaddr_in peer;
+  socklen_t size = sizeof peer;
+  int server = socket(AF_INET, SOCK_STREAM, 0);
+  if (listen(server, 1) || accept(server, (struct sockaddr *)&peer, &size) < 0) return 1;
+  assert(peer.sin_family == AF_INET);
+}

@@ -1,0 +1,46 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The facts about library functions that a module records, so that no analysis needs their names.
+
+use std::sync::Arc;
+
+use c_spec::{Clause, Fact, Implicit, library};
+use cfa::{Behaviour, Behaviours, Construct};
+
+use crate::aliases::target_of;
+
+/// Each fact with the behaviour that it implies.
+const IMPLIED: &[(Fact, Behaviour)] = &[
+    (Fact::ReturnsTwice, Behaviour::ReturnsTwice),
+    (Fact::LongJump, Behaviour::Jumps),
+    (Fact::SwitchesContext, Behaviour::Jumps),
+    (Fact::LinksCode, Behaviour::LinksCode),
+    (Fact::MapsCode, Behaviour::MapsCode),
+    (Fact::SharesMemory, Behaviour::SharesMemory),
+    (Fact::SendsBytes, Behaviour::SendsBytes),
+    (Fact::ClosesAllStreams, Behaviour::ClosesAllStreams),
+    (Fact::Allocates, Behaviour::Allocates),
+    (Fact::WritesBlock, Behaviour::WritesBlock),
+    (Fact::InstallsHandler, Behaviour::InstallsHandler),
+    (Fact::CreatesThread, Behaviour::CreatesThread),
+    (Fact::Gated, Behaviour::Gated),
+];
+
+/// What the library function of this name does; nothing for any other name.
+pub fn behaviours_of(name: &str) -> Behaviours {
+    let name = target_of(name);
+    let implied = IMPLIED.iter().filter(|(fact, _)| fact.holds_for(name));
+    let thread_unsafe = updates_hidden_state(name).then_some(Behaviour::ThreadUnsafe);
+    implied.map(|&(_, behaviour)| behaviour).chain(thread_unsafe).collect()
+}
+
+/// Whether the entry of a function says that some call writes hidden state without a lock.
+fn updates_hidden_state(name: &str) -> bool {
+    let mut clauses = library::entry(name).into_iter().flat_map(|entry| entry.all_clauses());
+    clauses.any(|clause| matches!(clause, Clause::Implicit(Implicit::UpdatesState(_))))
+}
+
+/// The construct for an unsupported call of a library function.
+pub fn unmodelled_call(name: Arc<str>) -> Construct {
+    let behaviours = behaviours_of(&name);
+    Construct::UnmodelledCall(name, behaviours)
+}
