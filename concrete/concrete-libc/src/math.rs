@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The functions of `<math.h>` that the lowering does not expand, and the builtins that count bits.
 
+use c_spec::Fact;
 use libc::{EDOM, ERANGE};
 
 use crate::call::{Call, Errno, Outcome};
@@ -73,9 +74,8 @@ pub(crate) const FUNCTIONS: &[Definition] = table! {
 /// `result`.
 fn double(call: &mut Call<'_>, name: &str, count: usize, result: f64) -> Outcome {
     call.machine.charge(WORK);
-    let is_never_zero = matches!(name, "exp" | "exp2" | "erfc" | "tgamma" | "pow" | "ldexp")
-        && call.double(0) != 0.0;
-    let is_error = !result.is_finite() || result == 0.0 && is_never_zero;
+    let underflows = result == 0.0 && call.double(0) != 0.0 && Fact::NeverZero.holds_for(name);
+    let is_error = !result.is_finite() || underflows;
     if is_error && (0..count).all(|position| call.double(position).is_finite()) {
         call.set_errno(Errno(if result.is_nan() { EDOM } else { ERANGE }))?;
     }

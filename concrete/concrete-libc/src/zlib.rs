@@ -23,6 +23,7 @@ const STATE: u64 = 56;
 const ALLOCATE: u64 = 64;
 const FREE: u64 = 72;
 const OPAQUE: u64 = 80;
+const CHECKSUM: u64 = 96;
 
 /// The bytes that zlib 1.2 allocates for its state, and for its window once there is output.
 const STATE_SIZE: u64 = 7160;
@@ -125,6 +126,9 @@ fn reset(call: &mut Call<'_>, format: Option<DataFormat>) -> Outcome {
     let Some(position) = find(call)? else { return Ok(Z_STREAM_ERROR) };
     let inflation = &mut call.libc.inflations[position];
     (inflation.format, inflation.state) = (format.unwrap_or(inflation.format), None);
+    if inflation.format == DataFormat::Zlib {
+        call.store(call.argument(0) + CHECKSUM, 8, 1)?;
+    }
     for offset in [NEXT_IN + TOTAL, NEXT_OUT + TOTAL, MESSAGE] {
         call.store(call.argument(0) + offset, 8, 0)?;
     }
@@ -161,6 +165,11 @@ fn inflate(call: &mut Call<'_>) -> Outcome {
         }
     };
     call.machine.charge(BYTE_WORK * written);
+    if call.libc.inflations[position].format == DataFormat::Zlib {
+        let earlier = call.load(stream + CHECKSUM, 4)? as u32;
+        let sum = miniz_oxide::mz_adler32_oxide(earlier, call.machine.memory.read(to, written)?);
+        call.store(stream + CHECKSUM, 8, sum.into())?;
+    }
     advance(call, stream + NEXT_IN, consumed as u64)?;
     advance(call, stream + NEXT_OUT, written)?;
     if status == Z_DATA_ERROR {

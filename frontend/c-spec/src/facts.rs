@@ -157,6 +157,8 @@ facts! {
     ParsesBasePrefix,
     /// Is a mathematical function for `double` whose accuracy the implementation defines.
     Inexact,
+    /// Is a mathematical function whose exact result is not 0, unless its first argument is.
+    NeverZero,
     /// Accepts null pointers in C2y if its last argument, a length, is 0.
     AcceptsNullIfEmpty,
     /// Prints bytes to the buffer in its first argument.

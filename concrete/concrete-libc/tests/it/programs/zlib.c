@@ -19,6 +19,7 @@ int main(void) {
     printf("%d %.*s\n", status, (int)(sizeof text - stream.avail_out), text);
   }
   printf("%lu %lu %u %d\n", stream.total_in, stream.total_out, stream.avail_in, blocks);
+  printf("%lx\n", stream.adler);
 
   inflateReset(&stream);
   stream.next_in = packed + 1;
