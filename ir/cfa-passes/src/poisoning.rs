@@ -24,7 +24,7 @@ pub(crate) fn refuse_accesses(
     let survey = survey(module, annotations, options)?;
     let provenance = survey.provenance();
     let with_pointer = |at: usize| Some((at, accessed_pointer(&module.graph.edges[at].op)?));
-    let accesses = Vec::from_iter(survey.edges().into_iter().filter_map(with_pointer));
+    let accesses = Vec::from_iter(survey.edges().filter_map(with_pointer));
     let is_users = |at: usize| !survey.module.is_model(survey.module.func_of(at));
     let may_access = |pointer, is_affected: &dyn Fn(usize) -> bool| {
         provenance.value(&survey.module, pointer).objects().any(is_affected)

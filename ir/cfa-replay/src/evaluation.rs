@@ -23,7 +23,7 @@ impl Machine<'_> {
             Source::Uninitialised => Provenance::None,
             _ => Provenance::ByAddress,
         };
-        Ok(Value { number: inputs.exact(input)?, provenance, padding: 0 })
+        Ok(Value { number: inputs.exact(input)?, provenance, poison: 0 })
     }
 
     /// Whether `value op number` holds.
@@ -100,18 +100,14 @@ impl Machine<'_> {
             ExprKind::Ite(cond, yes, no) => {
                 let (is_true, cond) = (self.holds(cond)?, self.eval(cond)?);
                 let chosen = self.eval(if is_true { yes } else { no })?;
-                if cond.padding == 0 {
-                    chosen
-                } else {
-                    Value { padding: expr.ty.wrap(-1), ..chosen }
-                }
+                if cond.poison == 0 { chosen } else { Value { poison: expr.ty.wrap(-1), ..chosen } }
             }
             ExprKind::And(left, _) | ExprKind::Or(left, _)
                 if let is_true = self.holds(left)?
                     && is_true == matches!(expr.kind, ExprKind::Or(..)) =>
             {
-                let padding = (self.eval(left)?.padding != 0).into();
-                Value { padding, ..Value::number(is_true.into()) }
+                let poison = (self.eval(left)?.poison != 0).into();
+                Value { poison, ..Value::number(is_true.into()) }
             }
             _ => {
                 let mut operands = [Value::default(); 2];
@@ -126,7 +122,7 @@ impl Machine<'_> {
     }
 
     /// Applies the outermost operator of the expression `id` to the evaluated `operands`, and
-    /// computes the provenance and padding bits of the result too.
+    /// computes the provenance and poisoned bits of the result too.
     fn apply(&self, id: ExprId, mut operands: [Value; 2]) -> Result<Value, Stop> {
         let expr = self.module.exprs.get(id);
         if self.open_inputs.is_some() {
@@ -147,8 +143,8 @@ impl Machine<'_> {
         }
         let number = cfa::eval::apply(expr, operands.map(|value| value.number));
         let provenance = provenance(&expr.kind, operands.map(|value| value.provenance));
-        let padding = padding(expr, operands);
-        Ok(Value { number: number.map_err(|_| Stop::Undefined)?, provenance, padding })
+        let poison = poison(expr, operands);
+        Ok(Value { number: number.map_err(|_| Stop::Undefined)?, provenance, poison })
     }
 
     /// Checks an operator that has a thread identifier as an operand. Stops as unmodelled if the
@@ -314,20 +310,20 @@ fn provenance(kind: &ExprKind, operands: [Provenance; 2]) -> Provenance {
     }
 }
 
-/// The bits of the result of an operator that depend on padding.
-fn padding(expr: &cfa::Expr, [left, right]: [Value; 2]) -> i128 {
+/// The bits of the result of an operator that depend on poisoned bits.
+fn poison(expr: &cfa::Expr, [left, right]: [Value; 2]) -> i128 {
     let all = expr.ty.wrap(-1);
     match expr.kind {
-        _ if left.padding == 0 && right.padding == 0 => 0,
-        ExprKind::Cast(_) => expr.ty.wrap(left.padding),
-        ExprKind::Binary(BinOp::BitOr | BinOp::BitXor, ..) => left.padding | right.padding,
+        _ if left.poison == 0 && right.poison == 0 => 0,
+        ExprKind::Cast(_) => expr.ty.wrap(left.poison),
+        ExprKind::Binary(BinOp::BitOr | BinOp::BitXor, ..) => left.poison | right.poison,
         ExprKind::Binary(BinOp::BitAnd, ..) => {
-            (left.padding | right.padding)
-                & (left.number | left.padding)
-                & (right.number | right.padding)
+            (left.poison | right.poison)
+                & (left.number | left.poison)
+                & (right.number | right.poison)
         }
-        ExprKind::Binary(BinOp::Shl | BinOp::Shr, ..) if right.padding == 0 => {
-            cfa::eval::apply(expr, [left.padding, right.number]).unwrap_or(all)
+        ExprKind::Binary(BinOp::Shl | BinOp::Shr, ..) if right.poison == 0 => {
+            cfa::eval::apply(expr, [left.poison, right.number]).unwrap_or(all)
         }
         _ => all,
     }

@@ -6,8 +6,8 @@ use std::collections::BTreeMap;
 use cfa::builder::Adjacency;
 use cfa::objects::Check;
 use cfa::{
-    CheckedModule, EdgeId, Fault, Faults, HavocOrigin, IntTy, NodeId, ObjectId, ObjectOp, Op,
-    Program, Roots, VarId,
+    CheckedModule, EdgeId, Fault, HavocOrigin, IntTy, NodeId, ObjectId, ObjectOp, Op, Program,
+    Roots, VarId,
 };
 
 use crate::machine::{Machine, Stop};
@@ -76,8 +76,9 @@ pub enum Advance {
 /// compare it with abstract states. Inputs are plain numbers and never point to objects.
 pub struct Execution<'p> {
     machine: Machine<'p>,
-    /// The faults for which the module is checked.
-    faults: &'p Faults,
+    checks_initialisation: bool,
+    /// The edges at which leaks are checked, each with a fault that it has a guard for.
+    leak_guards: Vec<(EdgeId, Fault)>,
     leaving: &'p Adjacency,
     node: NodeId,
     /// The creator of each object instance, indexed by instance.
@@ -104,12 +105,15 @@ impl<'p> Execution<'p> {
     }
 
     fn start(checked: &'p CheckedModule, mut machine: Machine<'p>, leaving: &'p Adjacency) -> Self {
-        let (module, faults) = (machine.module, &checked.options.faults);
+        let module = machine.module;
+        let checks_initialisation = checked.options.faults.contains(&Fault::UninitializedRead);
+        let guards = checked.guards.iter().filter(|guard| guard.fault.is_leak());
+        let leak_guards = guards.map(|guard| (guard.edge, guard.fault)).collect();
         machine.objects.input_provenance = Provenance::None;
         machine.chooses_addresses = true;
         let declared = (0..module.objects.len()).map(ObjectId::new);
         let creators = declared.map(Creator::Declaration).collect();
-        Self { machine, faults, leaving, node: module.start, creators }
+        Self { machine, checks_initialisation, leak_guards, leaving, node: module.start, creators }
     }
 
     /// Sets the variable of the havoc that was just completed to a number of its type.
@@ -162,18 +166,24 @@ impl<'p> Execution<'p> {
         if let Some(creator) = creator {
             self.creators.resize(machine.objects.all.len(), creator);
         }
-        if self.faults.contains(&Fault::UninitializedRead) {
+        if self.checks_initialisation {
             self.track_initialisation(at)?;
         }
         if let Some(&ObjectOp::Check(Check::NoLeaks(roots))) = edge.op.as_object() {
-            for (fault, roots) in [(Fault::MemoryLeak, roots), (Fault::UnfreedMemory, Roots::None)]
-            {
-                if self.faults.contains(&fault) && self.machine.has_leak(roots) {
-                    return Err(Stop::Fault(fault));
-                }
-            }
+            self.check_leaks(EdgeId::new(at), roots)?;
         }
         Ok(next)
+    }
+
+    /// Decides the guards against leaks at `edge`. Within a loop, memory need not be freed yet, so
+    /// that fault has no guard there.
+    fn check_leaks(&self, edge: EdgeId, roots: Roots) -> Result<(), Stop> {
+        for (fault, roots) in [(Fault::MemoryLeak, roots), (Fault::UnfreedMemory, Roots::None)] {
+            if self.leak_guards.contains(&(edge, fault)) && self.machine.has_leak(roots) {
+                return Err(Stop::Fault(fault));
+            }
+        }
+        Ok(())
     }
 
     /// Marks what the edge `at`, which has just been executed, leaves uninitialised, or decides its
@@ -184,8 +194,8 @@ impl<'p> Execution<'p> {
         match (op, op.as_object()) {
             (&Op::Havoc { var, origin: HavocOrigin::Uninitialised | HavocOrigin::Padding }, _) => {
                 let ty = machine.module.vars[var.index()].ty;
-                let padding = if is_startup { 0 } else { ty.wrap(-1) };
-                machine.set(var, Value { padding, ..machine.get(var) });
+                let poison = if is_startup { 0 } else { ty.wrap(-1) };
+                machine.set(var, Value { poison, ..machine.get(var) });
             }
             (Op::Alloc { .. }, _) if !is_startup => {
                 let newest = machine.objects.get_mut(machine.objects.all.len() - 1);
@@ -196,7 +206,7 @@ impl<'p> Execution<'p> {
                 machine.objects.get_mut(machine.stack.instance(id)).is_poisoned = true;
             }
             (_, Some(&ObjectOp::Check(Check::Initialised(value))))
-                if machine.eval(value)?.padding != 0 =>
+                if machine.eval(value)?.poison != 0 =>
             {
                 return Err(Stop::Fault(Fault::UninitializedRead));
             }
@@ -213,7 +223,7 @@ impl<'p> Execution<'p> {
             (Provenance::ByAddress, _) => Pointing::ByAddress,
             _ => Pointing::Nowhere,
         };
-        let is_initialised = value.padding == 0 || !self.faults.contains(&Fault::UninitializedRead);
+        let is_initialised = value.poison == 0 || !self.checks_initialisation;
         Concrete { number: value.number, pointing, is_initialised }
     }
 
@@ -227,7 +237,7 @@ impl<'p> Execution<'p> {
         Instance(self.machine.stack.instance(object))
     }
 
-    /// The live objects on the heap, without streams.
+    /// The live objects on the heap, among them open streams.
     pub fn allocated(&self) -> impl Iterator<Item = Instance> {
         self.machine.allocated().map(Instance)
     }

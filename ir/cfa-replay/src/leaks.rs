@@ -10,10 +10,16 @@ use crate::machine::Machine;
 use crate::objects::{Kind, Provenance, Range, Value};
 
 impl Machine<'_> {
-    /// The live objects on the heap.
+    /// The live objects on the heap, among them the streams that the program has opened.
     pub(crate) fn allocated(&self) -> impl Iterator<Item = usize> {
         let all = &self.objects.all;
-        (0..all.len()).filter(|&object| all[object].is_live && all[object].kind == Kind::Heap)
+        (0..all.len()).filter(|&object| all[object].is_live && self.is_on_heap(object))
+    }
+
+    fn is_on_heap(&self, object: usize) -> bool {
+        // The standard streams are declared objects.
+        object >= self.module.objects.len()
+            && matches!(self.objects.all[object].kind, Kind::Heap | Kind::Stream)
     }
 
     /// Whether a live object on the heap is certainly unreachable from `roots`.
@@ -26,7 +32,7 @@ impl Machine<'_> {
     fn root_objects(&self, roots: Roots) -> Vec<usize> {
         let mut variables = self.stack.globals.clone();
         let mut objects = Vec::from_iter(0..self.objects.all.len());
-        objects.retain(|&object| self.objects.all[object].kind != Kind::Heap);
+        objects.retain(|&object| !self.is_on_heap(object));
         match roots {
             Roots::None => return Vec::new(),
             Roots::Static => objects.retain(|object| !self.stack.objects.contains(object)),

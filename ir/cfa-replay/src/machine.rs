@@ -185,7 +185,7 @@ impl<'p> Machine<'p> {
             (&Op::Store { addr, .. }, _) => cfa::ir::ShortList::from_slice(&[addr]),
             _ => op.operands(),
         };
-        operands.into_iter().any(|id| self.eval(id).is_ok_and(|value| value.padding != 0))
+        operands.into_iter().any(|id| self.eval(id).is_ok_and(|value| value.poison != 0))
     }
 
     fn input(&mut self, at: usize) -> Option<i128> {
@@ -262,11 +262,11 @@ impl<'p> Machine<'p> {
         }
         if *origin == HavocOrigin::Padding {
             self.has_padding = true;
-            return Value { padding: ty.wrap(-1), ..Value::default() };
+            return Value { poison: ty.wrap(-1), ..Value::default() };
         }
         // The run does not depend on the values for which it has no input.
         let number = self.input(at).unwrap_or(0);
-        Value { number, provenance: self.objects.input_provenance, padding: 0 }
+        Value { number, provenance: self.objects.input_provenance, poison: 0 }
     }
 
     /// The values of the arguments of a call.
@@ -394,7 +394,7 @@ impl<'p> Machine<'p> {
 
     fn fill(&mut self, range: Range, bytes: i128, value: Value) -> Result<(), Stop> {
         if value.number == 0
-            && value.padding == 0
+            && value.poison == 0
             && !matches!(value.provenance, Provenance::Input(_) | Provenance::Unmodelled)
             && bytes == self.objects.all[range.object].size.into()
         {

@@ -37,7 +37,7 @@ pub(crate) struct Value {
     pub(crate) provenance: Provenance,
     /// The mask of the bits that are computed from unspecified padding or, in an
     /// [`Execution`](crate::Execution), from anything uninitialised.
-    pub(crate) padding: i128,
+    pub(crate) poison: i128,
 }
 
 impl Value {
@@ -52,21 +52,21 @@ impl Value {
         for index in 0..ty.bits / 8 {
             let byte = byte(index);
             value.number |= i128::from(byte.number) << (8 * index);
-            value.padding |= i128::from(byte.padding) << (8 * index);
+            value.poison |= i128::from(byte.poison) << (8 * index);
             if index == 0 {
                 value.provenance = byte.provenance;
             } else if byte.provenance != value.provenance {
                 value.provenance = Provenance::ByAddress;
             }
         }
-        Self { number: ty.wrap(value.number), padding: ty.wrap(value.padding), ..value }
+        Self { number: ty.wrap(value.number), poison: ty.wrap(value.poison), ..value }
     }
 
     /// The byte with an index, counted from the least significant one.
     pub(crate) fn byte(self, index: u32) -> Byte {
-        let [number, padding] = [self.number, self.padding].map(|bits| (bits >> (8 * index)) as u8);
+        let [number, poison] = [self.number, self.poison].map(|bits| (bits >> (8 * index)) as u8);
         let number = if let Provenance::Input(_) = self.provenance { index as u8 } else { number };
-        Byte { number, padding, provenance: self.provenance }
+        Byte { number, poison, provenance: self.provenance }
     }
 }
 
@@ -120,7 +120,7 @@ impl Object {
 pub(crate) struct Byte {
     /// The value of the byte or, for an open input, the index of the byte in the input.
     pub(crate) number: u8,
-    padding: u8,
+    poison: u8,
     pub(crate) provenance: Provenance,
 }
 
@@ -198,7 +198,7 @@ impl<'c> Objects<'c> {
     /// A pointer to the start of an object.
     pub(crate) fn pointer(&self, object: usize) -> Value {
         let provenance = Provenance::Object(object as u32);
-        Value { number: self.all[object].address.into(), provenance, padding: 0 }
+        Value { number: self.all[object].address.into(), provenance, poison: 0 }
     }
 
     /// The object of a pointer, live or not, and the offset in it.
@@ -257,10 +257,10 @@ impl<'c> Objects<'c> {
     pub(crate) fn read(&self, range: Range, index: u64) -> Byte {
         self.defined(range, index).unwrap_or_else(|| {
             let object = &self.all[range.object];
-            let padding = if object.is_poisoned { u8::MAX } else { 0 };
+            let poison = if object.is_poisoned { u8::MAX } else { 0 };
             match self.initial.get(&(object.listed_at + range.offset + index)) {
-                Some(&number) => Byte { number, padding, provenance: self.input_provenance },
-                None => Byte { padding, ..Byte::default() },
+                Some(&number) => Byte { number, poison, provenance: self.input_provenance },
+                None => Byte { poison, ..Byte::default() },
             }
         })
     }

@@ -7,6 +7,7 @@ use std::sync::Arc;
 use c_libc::Usage;
 use c_libc::names::{self, is_side_effect_free, nondet_type};
 use c_sema::compatibility::Agreement;
+use c_spec::Fact;
 use cfa::assertions::AssertionFunction;
 use cfa::ids::{ExprId, FuncId, NodeId, VarId};
 use cfa::ir::{CmpOp, HavocOrigin, IntTy, Op};
@@ -511,7 +512,7 @@ impl<'a> Lower<'a> {
         }
         self.call_site(name, range);
         if self.links.is_noreturn(name) {
-            if self.is_only_declared(name) && !names::NORETURN.contains(name) {
+            if self.is_only_declared(name) && !Fact::NeverReturns.holds_for(name) {
                 let has_memory_checks = self.checks.has_memory();
                 let (mut out, description) = self.library_call(call);
                 c_libc::check_unspecified_call(&mut out, &description, &values, has_memory_checks);
