@@ -22,14 +22,19 @@ fn failure(analysed: &Program, executed: Program) -> Option<String> {
     check.failure().map(String::from)
 }
 
-fn assert_noticed(text: &str, expected: &str) {
+/// Loads `text`, and asserts that the self-check accepts all passes.
+fn accepted(text: &str) -> Program {
     let mut faults = Property::of(&Category::DEFAULT).faults;
     faults.extend([Fault::UninitializedRead, Fault::MemoryLeak]);
     let source = Source { name: "t.c".into(), text: format!("{}{text}", crate::PRELUDE) };
     let options = Options { machine: MachineModel::LP64, faults, ..Options::default() };
     let program = cfa_c::load(&[source], &options).unwrap();
     assert_eq!(failure(&program, program.clone()), None);
+    program
+}
 
+fn assert_noticed(text: &str, expected: &str) {
+    let program = accepted(text);
     let line = text.lines().position(|line| line.ends_with("// SKIPPED")).unwrap() as u32 + 1;
     let mut changed = program.clone();
     for edge in &mut Arc::make_mut(&mut changed.checked).module.graph.edges {
@@ -83,4 +88,36 @@ fn a_list_whose_nodes_are_not_freed() {
         return 0;
     }";
     assert_noticed(text, "nothing accounts for a live object");
+}
+
+/// At the entry of the third loop, only a prefix says that `marks[0]` is initialised.
+#[test]
+fn a_prefix_may_say_more_than_the_flags() {
+    let text = "struct node { struct node *next; char *data; int key; };
+    int main(void) {
+        struct node *head = 0;
+        char marks[8];
+        int count = 0;
+        while (count < 6 && nondet_int()) marks[count++] = 1;
+        while (nondet_int()) {
+            struct node *new = malloc(sizeof *new);
+            if (!new) break;
+            new->data = malloc(1);
+            if (!new->data) { free(new); break; }
+            new->data[0] = 'x';
+            new->key = 1;
+            new->next = head;
+            head = new;
+        }
+        int last = count ? marks[count - 1] : 0;
+        for (struct node *node = head; node; node = node->next);
+        while (head) {
+            struct node *first = head;
+            head = first->next;
+            free(first->data);
+            free(first);
+        }
+        return last;
+    }";
+    accepted(text);
 }
