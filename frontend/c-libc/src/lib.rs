@@ -64,6 +64,7 @@ mod format_flow;
 mod getopt;
 mod heap;
 mod hooks;
+pub mod installed;
 mod intrinsics;
 mod links;
 mod locale;

@@ -16,6 +16,8 @@ const EVERY_FUNCTION: &str = "_";
 struct Library {
     /// The file names of the headers.
     headers: &'static [&'static str],
+    /// The option that links the library.
+    linker_flag: &'static str,
     /// The name of the file of entries.
     file: &'static str,
     text: &'static str,
@@ -25,12 +27,14 @@ struct Library {
 static LIBRARIES: [Library; 2] = [
     Library {
         headers: &["zlib.h"],
+        linker_flag: "-lz",
         file: "zlib.spec",
         text: include_str!("../entries/installed/zlib.spec"),
         entries: OnceLock::new(),
     },
     Library {
         headers: &["curses.h", "ncurses.h"],
+        linker_flag: "-lncurses",
         file: "curses.spec",
         text: include_str!("../entries/installed/curses.spec"),
         entries: OnceLock::new(),
@@ -38,6 +42,11 @@ static LIBRARIES: [Library; 2] = [
 ];
 
 impl Library {
+    fn with_header(path: &str) -> Option<&'static Self> {
+        let header = path.rsplit('/').next()?;
+        LIBRARIES.iter().find(|library| library.headers.contains(&header))
+    }
+
     fn parse(&self) -> FxHashMap<String, Entry> {
         let mut entries = FxHashMap::default();
         for item in parse(self.file, self.text).expect("a test parses every file") {
@@ -55,9 +64,13 @@ impl Library {
 
 /// The entry of the function `name` that the system header at the path `header` declares.
 pub fn entry(header: &str, name: &str) -> Option<&'static Entry> {
-    let header = header.rsplit('/').next()?;
-    let library = LIBRARIES.iter().find(|library| library.headers.contains(&header))?;
+    let library = Library::with_header(header)?;
     library.entries.get_or_init(|| library.parse()).get(name)
+}
+
+/// The option that links the library with the system header at the path `header`, if it has entries.
+pub fn linker_flag(header: &str) -> Option<&'static str> {
+    Some(Library::with_header(header)?.linker_flag)
 }
 
 #[cfg(test)]

@@ -117,9 +117,14 @@ pub fn harness(
     let is_modelled = |name: &str| {
         program.find_func(name).is_some_and(|func| !program.is_users(program.func(func).span))
     };
+    let mut libraries = c_libc::installed::linker_flags(&program.checked);
     if is_modelled("crc32") || is_modelled("adler32") {
-        // The flags precede the files that need the library.
-        flags.extend(["-Wl,--no-as-needed", "-lz"]);
+        libraries.insert("-lz");
+    }
+    if !libraries.is_empty() {
+        // The flags precede the files that need the libraries.
+        flags.push("-Wl,--no-as-needed");
+        flags.extend(libraries);
     }
     let flags = Vec::from_iter(flags.into_iter().map(String::from).chain([linker_flag]));
     let mut text = head(program, &caveats, arguments, &flags.join(" "), fault);

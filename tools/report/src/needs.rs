@@ -97,6 +97,11 @@ pub fn obstacle(program: &Program, possible: &PossibleViolation) -> Option<Strin
     if let Some(need) = possible.needs.iter().find(|need| library_call(program, need).is_none()) {
         return Some(format!("what it needs at {} is not up to the library", place(need)));
     }
+    let checked = &program.checked;
+    let mut stubs = checked.undefined.iter();
+    if let Some(name) = stubs.find(|name| c_libc::installed::header_of(checked, name).is_some()) {
+        return Some(format!("the harness has only a stub for '{name}', not its real library"));
+    }
     let is_simulated = inputs(program, &possible.run).iter().any(|input| {
         matches!(input.origin, Origin::Function(_)) && input.called(program).is_none()
     });

@@ -95,13 +95,17 @@ impl<'e, C: Caller> Expansion<'e, '_, C> {
 
     /// Gives a variable of the library one of the `values`, or any value if there are none.
     fn set_variable(&mut self, name: &str, values: &[Value], clauses: &[&Clause]) -> Option<()> {
+        let what = &format!("value that '{}' gives '{name}'", self.name);
+        let subject = Subject { what, storage: name, clauses, depth: 0, is_followed: true };
         let mut value = None;
         if !values.is_empty()
             && let Some(Val::Int(_, ty)) = self.out.read_global(name)
         {
-            let what = &format!("value that '{}' gives '{name}'", self.name);
-            let subject = Subject { what, storage: name, clauses, depth: 0, is_followed: true };
             value = Some(self.value(values, &ty, subject)?);
+        } else if self.checks_leaks() && matches!(values, [Value::Exactly(_)]) {
+            // The variable keeps its object reachable, even if the program does not use it.
+            let kept = self.one_of(values, &Type::Pointer(Type::Void.into()), subject)?;
+            self.out.add_leak_root(kept);
         }
         self.out.write_global(name, value);
         Some(())

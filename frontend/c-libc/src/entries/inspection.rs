@@ -266,11 +266,19 @@ impl<'e, C: Caller> Expansion<'e, '_, C> {
             let ty = pointee.innermost_element();
             let size = self.size_in_bytes(ty);
             let fills_range = self.out.exprs().as_const(range.bytes) == Some(size.into());
-            if size > 1 && (fills_range || matches!(ty, Type::Record(_))) {
+            if size > 1 && (fills_range || self.is_repeatable_record(ty)) {
                 return ty.clone();
             }
         }
         int(8, false)
+    }
+
+    /// Whether `ty` is a structure that may be followed by more of its kind, and not by the elements of
+    /// its last member.
+    fn is_repeatable_record(&self, ty: &Type) -> bool {
+        let Type::Record(index) = *ty else { return false };
+        let last = self.out.records()[index].members.iter().flatten().next_back();
+        !last.is_some_and(|member| matches!(member.ty, Type::Array(_, None | Some(0 | 1))))
     }
 
     /// The size of a type; 0 if it is incomplete.
@@ -383,7 +391,11 @@ impl<'e, C: Caller> Expansion<'e, '_, C> {
         let record = self.out.records()[index].clone();
         if record.union {
             // Any member may be the one in use, and all have the first byte in common.
-            return self.inspect_value(window, 0, &int(8, false));
+            self.inspect_value(window, 0, &int(8, false))?;
+            // glibc pads its opaque types, such as `pthread_attr_t`, with a member `__size`.
+            let mut members = record.members.iter().flatten();
+            let is_opaque = members.any(|member| member.name.as_deref() == Some("__size"));
+            return if is_opaque { Some(()) } else { self.inspect_bytes(window) };
         }
         for member in record.members.iter().flatten() {
             match member.width {

@@ -176,7 +176,8 @@ impl<C: Caller> Expansion<'_, '_, C> {
             Value::New(Storage::Elements(count)) => Some(self.size_of_new(count, pointee)?),
             _ => None,
         };
-        if size.is_none() && !(self.checks_leaks() && values.iter().any(is_owned)) {
+        let may_leak = |value: &Value| is_owned(value) || matches!(value, Value::NewStream);
+        if size.is_none() && !(self.checks_leaks() && values.iter().any(may_leak)) {
             let other = self.one_of_pointers(others, pointee, subject)?;
             let last = self.pointer(last, pointee, subject)?;
             // The interpreter would turn a nested conditional expression into branches.

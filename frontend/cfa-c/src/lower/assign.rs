@@ -12,6 +12,11 @@ use super::lvalue::{Lvalue, Place};
 use super::{Binding, Lower, Val};
 
 impl Lower<'_> {
+    /// Whether an assignment to `left` only copies its value. A device may act on a volatile store.
+    fn is_plain_store(&self, op: Option<Binary>, left: ExprRef) -> bool {
+        op.is_none() && !self.unit().accesses_volatile(left)
+    }
+
     /// The CFA variable and type of the identifier `at`, if it is a scalar that is not in memory
     /// and not a volatile input.
     pub(super) fn target(&mut self, at: ExprRef) -> Option<(VarId, Type)> {
@@ -36,7 +41,7 @@ impl Lower<'_> {
         let Some((var, ty)) = self.target(left) else {
             return self.assign_to(op, left, right, range);
         };
-        if op.is_none() && self.is_unread(range) {
+        if self.is_plain_store(op, left) && self.is_unread(range) {
             self.note_copy_to_variable(right, var, &ty);
         }
         // The right operand comes first even in `x op= f()`: the call cannot occur between the read
@@ -114,7 +119,7 @@ impl Lower<'_> {
         let mut target = self.lvalue(left);
         self.note_assignment(left, &target);
         // A model checks the value of an assignment where it branches on it.
-        if op.is_none() && (self.is_unread(range) || self.file >= self.library) {
+        if self.is_plain_store(op, left) && (self.is_unread(range) || self.file >= self.library) {
             self.note_copy(right, &target.ty);
         }
         let address = match &target.place {

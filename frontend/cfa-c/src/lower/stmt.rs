@@ -317,7 +317,7 @@ impl<'a> Lower<'a> {
         match (value, self.cx.ret_var) {
             (Some(value), Some(var)) => {
                 let ty = self.cx.ret.clone();
-                self.note_copy_to_variable(value, var, &ty);
+                self.note_returned_copy(value, var, &ty);
                 let value = self.value(value);
                 let value = self.convert_implicitly(value, &ty, range);
                 self.store(var, value, range);

@@ -76,6 +76,7 @@ impl<'a> Lower<'a> {
         }
         if let Treatment::Installed(_) = treatment {
             self.may_use_earlier_arguments(call, values);
+            self.may_call_hooks(call);
         }
         if promises.returns_twice || Fact::ReturnsTwice.holds_for(name) && !names::is_function(name)
         {
@@ -134,6 +135,17 @@ impl<'a> Lower<'a> {
             if !is_resource && !promises.is_pure {
                 c_libc::may_keep(&mut out, &description, position, value);
             }
+        }
+    }
+
+    /// Blocks counterexamples at a call of an installed library in whose variables the program may have
+    /// stored a function.
+    fn may_call_hooks(&mut self, call: &Call<'_, 'a>) {
+        let undefined = &self.undefined_variables;
+        let has_variables = !undefined.variables.is_empty() || !undefined.objects.is_empty();
+        if has_variables && self.is_evaluated() && !self.taken_functions().is_empty() {
+            let what = format!("whether '{}' calls a function through a variable", call.name);
+            c_libc::over_approximate(&mut self.library_call(call).0, &what);
         }
     }
 

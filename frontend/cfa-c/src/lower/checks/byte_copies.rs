@@ -10,7 +10,8 @@
 //! if (kept) count++;         // checked
 //! ```
 
-use cfa::{Fault, VarId};
+use cfa::location::LineTable;
+use cfa::{Fault, Linkage, VarId};
 
 use crate::ast::{Expr, ExprRef, Range};
 use crate::lower::{Binding, Lower};
@@ -53,6 +54,22 @@ impl Lower<'_> {
         // A model checks the characters that it loads, and not its variables.
         if self.file < self.library && self.note_copy(source, ty) {
             self.checks.byte_copies.insert(var);
+        }
+    }
+
+    /// Like [`Self::note_copy_to_variable`], for the result `var` of the current function. The result
+    /// of a public function or of an entry may leave the analysed code, so it is checked at once.
+    pub(in crate::lower) fn note_returned_copy(&mut self, source: ExprRef, var: VarId, ty: &Type) {
+        if !is_byte(ty) || !self.checks.has(Fault::UninitializedRead) {
+            return;
+        }
+        let function = &self.funcs[self.cx.func.index()];
+        let unit = &self.sources[self.file];
+        let lines = LineTable::new(&unit.text, true);
+        let file = lines.place(self.ast().expr_range(source).0).0.unwrap_or(&unit.name);
+        let is_private = function.linkage == Linkage::Internal && !file.ends_with(".h");
+        if is_private && self.options.entry == "main" {
+            self.note_copy_to_variable(source, var, ty);
         }
     }
 
