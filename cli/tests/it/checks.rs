@@ -105,8 +105,8 @@ fn open_lines_are_grouped_and_counted_in_every_format() {
     for part in [
         "16 open lines: a loop may exceed its unwinding bound\n",
         "\n  Next: raise the bound with --unwind",
-        "\n  far        15       0         0      15\n",
-        "\n  near       24      24         0       0\n",
+        "\n  far        15       0       0         0      15\n",
+        "\n  near       24      24       0         0       0\n",
     ] {
         assert!(complete.contains(part), "{part}\n{complete}");
     }

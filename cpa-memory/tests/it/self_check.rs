@@ -87,7 +87,8 @@ fn a_list_whose_nodes_are_not_freed() {
         }
         return 0;
     }";
-    assert_noticed(text, "nothing accounts for a live object");
+    // Only the pass with shapes knows that the node is freed, and the next line shows that it is not.
+    assert_noticed(text, "t.c:13:13: a run lies in none of");
 }
 
 /// At the entry of the third loop, only a prefix says that `marks[0]` is initialised.

@@ -1,5 +1,5 @@
 // expect: FALSE
-// output: variable-length array
+// output: invalid length of an array on the stack
 int input(void);
 int main(void) {
   int a[input() & 7];

@@ -1,6 +1,5 @@
-// expect: UNKNOWN
+// expect: TRUE
 // run: --64 --preset bmc-sat
-// output: family of its socket
 #include <assert.h>
 #include <netinet/in.h>
 
