@@ -4,6 +4,6 @@
 // The generated caller discards the result, but a real one uses it.
 LINKAGE unsigned char peek(const int *flag) {
   unsigned char bytes[2];
-  bytes[0] = 1;
+  bytes[1] = 1;
   return bytes[*flag & 1];
 }

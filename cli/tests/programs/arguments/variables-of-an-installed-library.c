@@ -1,6 +1,7 @@
 // expect: UNKNOWN
 // run: --isystem include --steplimit 200M
 // run: --isystem include --steplimit 200M -DHOOK
+// output: unknown [division-by-zero]
 #include <prompt.h>
 
 static int is_shown;

@@ -255,7 +255,7 @@ size_t fread(void *buffer, size_t size, size_t count, void *stream) {
   if (bytes > size * count) bytes = size * count;
   for (size_t i = 0; i < bytes; i++) ((char *)buffer)[i] = __VERIFIER_nondet_char();
   IF_USED(ungetc) if (count > 0 && __has_pushback(stream)) *(char *)buffer = __take_pushback(), bytes = bytes ? bytes : 1;
-  return size == 1 ? bytes : bytes / size;
+  return bytes / size;
 }
 
 // What `%s` reads: one or more characters other than white space. Returns the bytes stored.
