@@ -250,7 +250,7 @@ impl<'a> Queue<'a> {
 
     /// Counts the steps of a quantum for its job, its stage and the run, and tells the observer.
     pub(crate) fn charge(&mut self, cx: &Cx, id: JobId, quantum: &Quantum) {
-        let &Quantum { steps, status, ref event } = quantum;
+        let &Quantum { steps, billed, status, ref event } = quantum;
         steps::advance(steps);
         self.verifier.observer.worked(&Work {
             stage: &self[id].stage.name,
@@ -258,10 +258,10 @@ impl<'a> Queue<'a> {
             steps,
             ends_pass: matches!(event, Event::PassResult { is_complete: true }),
         });
-        self[id.stage].account.charge(steps);
+        self[id.stage].account.charge(steps, billed);
         let job = &mut self[id];
         job.account.expect(status.convergence);
-        job.account.charge(steps);
+        job.account.charge(steps, billed);
         (job.status, job.allowance) = (status, cx.allowance());
         if let Event::Ended(result) = event {
             if let Ok((report, _)) = result {

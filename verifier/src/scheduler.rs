@@ -172,7 +172,7 @@ impl Run<'_> {
         // The quanta that `work` has committed are charged already.
         let steps = (before + watch.elapsed()).saturating_sub(entry.account.steps);
         if steps > Steps::ZERO {
-            entry.account.charge(steps);
+            entry.account.charge(steps, steps);
             let work = Work { stage: &entry.stage.name, pass: None, steps, ends_pass: false };
             self.verifier.observer.worked(&work);
         }

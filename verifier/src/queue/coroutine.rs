@@ -4,6 +4,10 @@
 //! The scheduler holds the [`Coroutine`], and the thread the [`Yielder`]. The thread pauses at the first
 //! check of its budget after the end of the quantum, or earlier if it has an [`Event`] to report. If the
 //! job checks no budget for long, as within a join of large states, an [alarm](steps::set_alarm) pauses it.
+//!
+//! Z3 cannot pause, so it is cut off after the longest quantum, and starts again. For a longer attempt,
+//! the job first *saves* the steps: it passes its turns, which the scheduler bills as if they were used.
+//! So a solver never takes steps that are due to other jobs.
 
 use std::cell::Cell;
 use std::collections::BTreeSet;
@@ -23,8 +27,9 @@ use cpa_core::{
     Stop, Verdict, Workers,
 };
 use smt::solver::ThreadClock;
-use steps::{Cost, Steps, Stopwatch};
+use steps::{Cost, Deadline, Steps, Stopwatch};
 
+use super::policy::MAX_QUANTUM;
 use crate::campaign::Batch;
 use crate::resources::{Meter, RunBudget, stack_size, thread_time};
 use crate::{Error, StageReport};
@@ -36,11 +41,9 @@ const SLACK: Steps = Steps::mega(20);
 /// The maximum number of helper threads of a job. Each thread costs an arena of the allocator.
 const MAX_WORKERS: usize = 16;
 
-/// A solver that cannot pause may keep other jobs waiting for this multiple of the steps of its
-/// own job, and for at least `MIN_OVERRUN`. The work that the solver repeats after a pause is
-/// thus a bounded fraction.
-const OVERRUN_FACTOR: u32 = 2;
-const MIN_OVERRUN: Steps = Steps::mega(100);
+/// The factor by which the attempts of a solver grow when one is cut off. The work that the solver
+/// repeats is thus a bounded fraction.
+const ATTEMPT_GROWTH: u32 = 4;
 /// The minimum number of remaining steps that a job's budget reports to its engine, so that the
 /// engine does not give up by itself. Only the scheduler ends a job, at the end of a quantum.
 const MIN_ALLOWANCE: Steps = Steps::mega(10);
@@ -117,6 +120,9 @@ pub(crate) struct JobStatus {
 /// What a job has done in one quantum.
 pub(crate) struct Quantum {
     pub(crate) steps: Steps,
+    /// The steps that count towards the job's share. They include the steps that the job has saved in
+    /// this quantum, and exclude those that it had saved before.
+    pub(crate) billed: Steps,
     pub(crate) status: JobStatus,
     pub(crate) event: Event,
 }
@@ -184,6 +190,8 @@ fn run(yielder: Rc<Yielder>, limits: JobLimits, work: impl FnOnce(&mut JobContex
         watch: Stopwatch::start(),
         max_steps,
         takes_turns,
+        attempt: Cell::new(MAX_QUANTUM),
+        end_of_attempt: Cell::default(),
     };
     let cx = Cx::new(Box::new(budget), yielder.shared.cancel.clone());
     yielder.await_grant();
@@ -194,7 +202,7 @@ fn run(yielder: Rc<Yielder>, limits: JobLimits, work: impl FnOnce(&mut JobContex
         Err(_) => Err(Error::Panic),
     };
     steps::clear_alarm();
-    job.yielder.send(Event::Ended(result));
+    job.yielder.send(Event::Ended(result), Steps::ZERO);
     // An engine that has panicked may do so again.
     let _ = panic::catch_unwind(AssertUnwindSafe(|| drop(job)));
 }
@@ -231,6 +239,7 @@ impl Coroutine {
                 quanta: quantum_sender,
                 watch: Cell::new(Stopwatch::start()),
                 granted: Cell::default(),
+                savings: Cell::default(),
                 status: Cell::default(),
             };
             run(Rc::new(yielder), limits, work);
@@ -267,6 +276,7 @@ impl Coroutine {
             Err(RecvTimeoutError::Timeout) => return None,
             Err(RecvTimeoutError::Disconnected) => Quantum {
                 steps: Steps::ZERO,
+                billed: Steps::ZERO,
                 status: JobStatus::default(),
                 event: Event::Ended(Err(Error::Panic)),
             },
@@ -308,6 +318,8 @@ pub(crate) struct Yielder {
     watch: Cell<Stopwatch>,
     /// The length of the current quantum; `None` once the scheduler has cancelled the job.
     granted: Cell<Option<Steps>>,
+    /// The steps that the job has been billed for and has not used.
+    savings: Cell<Steps>,
     status: Cell<JobStatus>,
 }
 
@@ -343,8 +355,18 @@ impl Yielder {
 
     /// Ends the quantum with an event, and waits for the next quantum.
     pub(crate) fn pause(self: &Rc<Self>, event: Event) {
-        self.send(event);
+        self.send(event, Steps::ZERO);
         self.await_grant();
+    }
+
+    /// Passes turns until the job has saved so many `steps`, or is cancelled.
+    fn save(self: &Rc<Self>, steps: Steps) {
+        while self.savings.get() < steps
+            && let Some(granted) = self.granted.get()
+        {
+            self.send(Event::Progress, granted.saturating_sub(self.watch.get().elapsed()));
+            self.await_grant();
+        }
     }
 
     /// Pauses a job that has overrun its quantum. If the job is cancelled meanwhile and still checks no
@@ -360,12 +382,17 @@ impl Yielder {
         }
     }
 
-    fn send(&self, event: Event) {
+    /// Reports the current quantum, of which the job has `saved` so many steps.
+    fn send(&self, event: Event, saved: Steps) {
         let steps = self.watch.replace(Stopwatch::start()).elapsed();
+        let overrun = steps.saturating_sub(self.granted.get().unwrap_or(Steps::MAX));
+        let prepaid = overrun.min(self.savings.get());
+        self.savings.set(self.savings.get().saturating_sub(prepaid) + saved);
+        let billed = steps.saturating_sub(prepaid) + saved;
         self.shared.own_nanos.store(thread_time().as_nanos() as u64, Relaxed);
         self.shared.is_busy.store(false, Relaxed);
         // The scheduler does not wait for every cancelled job.
-        _ = self.quanta.send(Quantum { steps, status: self.status.get(), event });
+        _ = self.quanta.send(Quantum { steps, billed, status: self.status.get(), event });
     }
 
     fn await_grant(self: &Rc<Self>) {
@@ -389,10 +416,17 @@ struct JobBudget {
     watch: Stopwatch,
     max_steps: Steps,
     takes_turns: bool,
+    /// The steps that a solver may take without a pause.
+    attempt: Cell<Steps>,
+    /// When the latest allowance is used up, unless the budget has been checked since.
+    end_of_attempt: Cell<Option<Deadline>>,
 }
 
 impl Budget for JobBudget {
     fn check(&self) -> Result<(), Stop> {
+        if self.end_of_attempt.take().is_some_and(Deadline::is_over) {
+            self.attempt.set(self.attempt.get() * ATTEMPT_GROWTH);
+        }
         // So even a loop that charges nothing else comes to the end of its quantum.
         // A solver may be the caller.
         steps::charge_in_callback(BUDGET_CHECK_COST, 1);
@@ -410,7 +444,13 @@ impl Budget for JobBudget {
     fn allowance(&self) -> Steps {
         let used = self.watch.elapsed();
         let left = self.max_steps.saturating_sub(used).max(MIN_ALLOWANCE);
-        if self.takes_turns { left.min(MIN_OVERRUN.max(used * OVERRUN_FACTOR)) } else { left }
+        if !self.takes_turns {
+            return left;
+        }
+        let attempt = self.attempt.get().min(left);
+        self.yielder.save(attempt.saturating_sub(MAX_QUANTUM));
+        self.end_of_attempt.set(Some(Deadline::after(self.attempt.get())));
+        if self.yielder.shared.cancel.is_cancelled() { Steps::ZERO } else { attempt }
     }
 
     fn elapsed(&self) -> Duration {
@@ -435,5 +475,37 @@ impl Drop for HelperBudget {
     fn drop(&mut self) {
         let time = thread_time().saturating_sub(self.start);
         self.job.helper_nanos.fetch_add(time.as_nanos() as u64, Relaxed);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_solver_that_cannot_pause_stays_within_its_share() {
+        const QUERY: Steps = Steps::giga(3);
+        const SLICE: Steps = Steps::mega(30);
+        let meter = Meter::new(&crate::Config::default());
+        let limits = JobLimits { meter, max_steps: Steps::MAX, takes_turns: true };
+        let solve = |job: &mut JobContext| loop {
+            let allowed = job.cx.allowance();
+            steps::advance(allowed.min(QUERY));
+            if allowed >= QUERY {
+                return Ok(Default::default());
+            }
+        };
+        let mut job = Coroutine::spawn(Builder::new(), limits, solve).unwrap();
+        let (mut used, mut billed) = (Steps::ZERO, Steps::ZERO);
+        loop {
+            job.grant(SLICE);
+            let quantum = job.receive(Duration::MAX).unwrap();
+            (used, billed) = (used + quantum.steps, billed + quantum.billed);
+            assert!(quantum.billed <= MAX_QUANTUM + SLICE && used <= billed);
+            if matches!(quantum.event, Event::Ended(_)) {
+                break;
+            }
+        }
+        assert!(QUERY <= used && used < QUERY * 2);
     }
 }

@@ -23,7 +23,7 @@ const CONVERGING: f64 = 10.0;
 const DIVERGING: f64 = 0.25;
 /// The maximum length of a quantum. A longer time slice is divided into several quanta, so that its
 /// results are reported promptly.
-const MAX_QUANTUM: Steps = Steps::mega(100);
+pub(super) const MAX_QUANTUM: Steps = Steps::mega(100);
 /// After a violation, a stage goes on for this multiple of its steps, up to a limit.
 const PROLONGATION_FACTOR: u32 = 2;
 const MAX_PROLONGATION: Steps = Steps::giga(1);
@@ -117,14 +117,16 @@ impl Account {
         self.max_steps.is_some_and(|most| self.steps >= most)
     }
 
-    /// Records steps that the stage has taken.
-    pub(crate) fn charge(&mut self, steps: Steps) {
+    /// Records the `steps` that the stage has taken, and those that are `billed` to its share. The two
+    /// differ while a job saves steps for a solver, and when the solver uses them.
+    pub(crate) fn charge(&mut self, steps: Steps, billed: Steps) {
         let tolerated = self.patience.unwrap_or(Steps::MAX) + self.steps_at_reward;
         let penalty = self.fruitless_steps().count() as f64 / tolerated.count() as f64;
-        self.rounds += penalty.max(1.0) * self.rounds_for(steps.saturating_sub(self.left_of_probe));
+        self.rounds +=
+            penalty.max(1.0) * self.rounds_for(billed.saturating_sub(self.left_of_probe));
         self.steps += steps;
-        self.left_of_probe = self.left_of_probe.saturating_sub(steps);
-        self.left_of_slice = self.left_of_slice.saturating_sub(steps);
+        self.left_of_probe = self.left_of_probe.saturating_sub(billed);
+        self.left_of_slice = self.left_of_slice.saturating_sub(billed);
     }
 
     /// Whether the stage has started a time slice and not used it up.
@@ -234,7 +236,7 @@ mod tests {
         let index = next(accounts).unwrap();
         let account = &mut accounts[index];
         account.start_slice();
-        account.charge(account.next_quantum());
+        account.charge(account.next_quantum(), account.next_quantum());
         index
     }
 
