@@ -11,6 +11,7 @@ use c_harness::library::Driver;
 use cfa_analysis::CallGraph;
 use itertools::Itertools;
 use report::summary::Summary;
+use report::text::some_of;
 
 use crate::ledger::Ledger;
 
@@ -29,7 +30,7 @@ pub(crate) fn shortfall(driver: &Driver, ledger: &Ledger, summary: &Summary) -> 
         return Some(format!(
             "no check fails, but the guessed driver never gets to its calls of {}: an earlier call \
              always fails, or a precondition never holds",
-            some_of(&unreached)
+            some_of(&unreached, MAX_NAMED)
         ));
     }
     let missing = missing_lines(driver, &reached, summary);
@@ -41,7 +42,7 @@ pub(crate) fn shortfall(driver: &Driver, ledger: &Ledger, summary: &Summary) -> 
     Some(format!(
         "no check fails, but the guessed driver misses about {} % of the library's code, in {}",
         lacking * 100 / all,
-        some_of(&Vec::from_iter(largest))
+        some_of(&Vec::from_iter(largest), MAX_NAMED)
     ))
 }
 
@@ -73,12 +74,4 @@ fn missing_lines<'d>(
         }
     }
     missing
-}
-
-fn some_of(functions: &[&str]) -> String {
-    let names = functions.iter().take(MAX_NAMED).join(", ");
-    match functions.len().saturating_sub(MAX_NAMED) {
-        0 => names,
-        more => format!("{names} and {more} more"),
-    }
 }

@@ -27,6 +27,16 @@ const DEFAULT_OBJECTS: usize = 32;
 /// The names of the C library that a harness may use.
 const LIBRARY: [&str; 4] = ["malloc", "free", "fopen", "size_t"];
 
+/// The statement for a `call` whose `result` generated code does not need. A character is used
+/// anyway, as by a real caller, since only its use checks that it is initialised.
+pub(crate) fn statement_of_call(call: &str, result: &Type<'_>) -> String {
+    if result.is_byte() && result.is_number() {
+        format!("(void)!{call};")
+    } else {
+        format!("{call};")
+    }
+}
+
 struct Parameter<'a> {
     name: &'a str,
     /// The type before the adjustment of arrays and functions.
@@ -253,7 +263,7 @@ impl<'u, 'a> Callee<'u, 'a> {
             builder.store(&result, &self.call(&places))?;
             builder.keep(&result)?;
         } else {
-            builder.code.line(format!("{};", self.call(&places)));
+            builder.code.line(statement_of_call(&self.call(&places), &self.result));
         }
 
         let mut clauses =

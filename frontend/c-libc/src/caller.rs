@@ -68,6 +68,8 @@ pub trait Caller: Emitter + Sized {
     fn values_except(&mut self, skipped: &[usize]) -> Vec<Val>;
     /// The type of an expression, which is not evaluated.
     fn type_of(&mut self, at: ExprRef) -> Type;
+    /// The type name in a cast or in `sizeof`.
+    fn named_type(&self, at: ExprRef) -> Option<Type>;
     /// The width of the member that an expression selects, if it is a bit-field.
     fn bit_width(&mut self, member: ExprRef) -> Option<u32>;
     /// Continues at a new node, and records that node as a call site of the function `name`. Emits
@@ -221,6 +223,14 @@ pub fn over_approximate(out: &mut impl Caller, what: &str) {
     let passes = out.havoc(HavocOrigin::Unmodelled { what: what.into() }, &Type::Bool);
     let passes = out.condition(passes);
     only_if(out, passes);
+}
+
+/// Emits a choice, and returns a condition that holds only for one unusual value of it. Concrete
+/// executions thus avoid a branch that [`over_approximate`] would cut off.
+pub(crate) fn unusual_choice(out: &mut impl Caller) -> ExprId {
+    let choice = crate::intrinsics::choose(out, cfa::Choice::StringLength);
+    let choice = out.integer(choice).0;
+    out.exprs().equals(choice, cfa::UNUSUAL_INPUT)
 }
 
 /// Gives `errno` an unmodelled value, if the program uses it.

@@ -1,9 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
-//! What a native build of a program needs of the installed libraries that the program calls.
+//! The installed libraries that a program uses, and what a native build needs of them.
 
 use std::collections::BTreeSet;
 
-use cfa::CheckedModule;
+use cfa::{CheckedModule, Options, UndefinedFunctions};
+
+/// Whether an undefined function or variable belongs to an installed library, given the system header
+/// that declares it. In the competition, each one belongs to the harness.
+pub fn is_installed(system_header: Option<&str>, options: &Options) -> bool {
+    system_header.is_some() && options.undefined_functions != UndefinedFunctions::Competition
+}
 
 /// The system header that declares `function`, if the program does not define the function.
 pub fn header_of<'c>(checked: &'c CheckedModule, function: &str) -> Option<&'c str> {

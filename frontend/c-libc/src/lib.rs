@@ -102,7 +102,8 @@ pub use caller::{Call, Caller, over_approximate};
 pub use conditions::model_covers;
 pub use drafts::draft_specification;
 pub use entries::{
-    PromisedCall, alias_for, entry_for, expand_entry, read_character_table, specifications,
+    PromisedCall, alias_for, entry_for, expand_entry, has_pointers, read_character_table,
+    specifications,
 };
 pub use exits::{may_end_process, run_exit_handlers};
 pub use format::literal_format;

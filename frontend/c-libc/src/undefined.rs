@@ -4,7 +4,8 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use c_expand::{Assumption, Val};
+use c_expand::{Assumption, Place, Val};
+use c_sema::layout::size_align;
 use c_sema::types::Type;
 use c_spec::Fact;
 use c_syntax::ast::Expr;
@@ -12,12 +13,15 @@ use cfa::objects::{Check, Query};
 use cfa::{CmpOp, Construct, Fault, HavocOrigin, Options, UndefinedFunctions};
 
 use crate::callbacks::refuse_call;
-use crate::caller::{clobber_errno, fail};
+use crate::caller::{clobber_errno, fail, over_approximate, unusual_choice};
 use crate::entries::{has_pointers, is_namesake};
 use crate::{Call, Caller, may_be_written, names};
 
 /// The most functions that an assumption lists.
 const MAX_NAMES: usize = 8;
+
+/// The most pointers that are checked in one structure that is passed by value.
+const MAX_MEMBER_POINTERS: usize = 256;
 
 /// What a call of a function without a definition, model or entry does, apart from its result.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -146,11 +150,9 @@ fn is_in_library(out: &impl Caller, call: &Call<'_>) -> bool {
         || out.machine().has_glibc() && is_in_standard_header(out)
 }
 
-/// Whether the called function belongs to an installed library, and so is no stub of a harness. In
-/// the competition, each function without a body is a stub.
+/// Whether the called function belongs to an installed library, and so is no stub of a harness.
 fn is_installed(out: &impl Caller) -> bool {
-    out.options().undefined_functions != UndefinedFunctions::Competition
-        && out.system_header().is_some()
+    crate::installed::is_installed(out.system_header(), out.options())
 }
 
 /// Whether a header of the C library declares the called function.
@@ -210,6 +212,8 @@ pub fn check_unspecified_call(
                 && !matches!(out.exprs().as_address(*pointer), Some((_, 0)))
             {
                 out.check(Check::Passable(*pointer));
+            } else if let Val::Aggregate(place, ty @ Type::Record(_)) = value {
+                check_member_pointers(out, call, place, ty);
             }
         }
     }
@@ -228,6 +232,51 @@ pub fn check_unspecified_call(
     } else if gets_pointer {
         out.rely_on(Assumption::ValidArguments);
     }
+}
+
+/// Checks the pointers in the structure at `place`, which is passed by value. Copying a dangling member
+/// is no error (C17 6.2.6.1p6) and the callee may ignore it, so such a check stays open.
+fn check_member_pointers(out: &mut impl Caller, call: &Call<'_>, place: &Place, ty: &Type) {
+    let Some(offsets) = pointer_offsets(out, ty) else {
+        return fail(out, Fault::UncheckedCall);
+    };
+    if offsets.is_empty() {
+        return;
+    }
+    let (uses_members, word) = (unusual_choice(out), out.machine().size_type());
+    out.when(uses_members, |out| {
+        over_approximate(out, &format!("whether '{}' uses the pointers in a structure", call.name));
+        for offset in offsets {
+            let member = place.offset(out.exprs(), offset);
+            let pointer = c_expand::places::load(out, &member, word, None);
+            out.check(Check::Passable(pointer));
+        }
+    });
+}
+
+/// The offsets of the pointers to objects in a value of type `ty`; `None` if there are too many.
+fn pointer_offsets(out: &impl Caller, ty: &Type) -> Option<BTreeSet<u64>> {
+    let mut offsets = BTreeSet::new();
+    match ty {
+        Type::Pointer(pointee) if !matches!(**pointee, Type::Function(_)) => {
+            offsets.insert(0);
+        }
+        Type::Array(element, Some(length)) => {
+            let (size, _) = size_align(element, out.records(), out.machine())?;
+            for offset in pointer_offsets(out, element)? {
+                let indices = (0..*length).take(MAX_MEMBER_POINTERS + 1);
+                offsets.extend(indices.map(|index| index * size + offset));
+            }
+        }
+        &Type::Record(index) => {
+            for member in out.records()[index].members.iter().flatten() {
+                let inner = pointer_offsets(out, &member.ty)?;
+                offsets.extend(inner.into_iter().map(|offset| member.bit / 8 + offset));
+            }
+        }
+        _ => {}
+    }
+    (offsets.len() <= MAX_MEMBER_POINTERS).then_some(offsets)
 }
 
 /// Lets the callee keep what `value`, its argument at `position`, leads to on the heap.

@@ -56,8 +56,10 @@ link, symlink(old, new): reads string old; reads string new; returns -1..0
 linkat(old_directory, old, new_directory, new, flags): reads string old; reads string new;
     returns -1..0
 symlinkat(target, directory, path): reads string target; reads string path; returns -1..0
-readlink(path, buffer, size): reads string path; writes buffer[size]?; returns -1..size
-readlinkat(directory, path, buffer, size): reads string path; writes buffer[size]?; returns -1..size
+readlink(path, buffer, size): reads string path; writes buffer[size]?;
+    initialises buffer[result]; returns -1..size
+readlinkat(directory, path, buffer, size): reads string path; writes buffer[size]?;
+    initialises buffer[result]; returns -1..size
 truncate(path, length): reads string path; returns -1..0
 getcwd(path, size): when path != 0 { writes string path[size]; returns null or path };
     when size == 0 { returns null or new string }; otherwise { returns null or new [size] }

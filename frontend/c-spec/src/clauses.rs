@@ -3,11 +3,12 @@
 
 use crate::lexer::Parser;
 use crate::{Case, Clause, Error, Expr, Keeping, Operand, Resource, State, Timing, Value};
-use crate::{Inspection, Parts};
+use crate::{Extent, Inspection, Parts, Place};
 
 const CLAUSES: &str = "a clause (reads, writes, updates, may read, may write, returns, stores, \
-    inspects, uses, frees, keeps, lends, invalidates, calls, prints, scans, requires, sets, changes, \
-    may block, sleeps, never returns, exits, when, unchecked, unsupported, or an implicit effect)";
+    inspects, initialises, uses, frees, keeps, lends, invalidates, calls, prints, scans, requires, \
+    sets, changes, may block, sleeps, never returns, exits, when, unchecked, unsupported, \
+    or an implicit effect)";
 
 const STATES: [(&str, State); 7] = [
     ("descriptors", State::Descriptors),
@@ -86,6 +87,13 @@ impl Parser<'_> {
             "reads" => Clause::Reads(self.place()?),
             "writes" => Clause::Writes(self.place()?, self.condition()?),
             "updates" => Clause::Updates(self.place()?, self.condition()?),
+            "initialises" => {
+                let pointer = self.pointer()?;
+                self.expect("[")?;
+                let extent = Extent::Elements(self.expression()?);
+                self.expect("]")?;
+                Clause::Initialises(Place { pointer, extent, may_be_absent: true })
+            }
             "returns" => Clause::Returns(self.results()?),
             "stores" => self.store()?,
             "uses" => match self.resource()? {

@@ -319,6 +319,9 @@ pub enum Clause {
     /// `may write PLACE`: writes at most the place, so a smaller object need not be an error.
     /// Nothing is promised about the contents.
     MayWrite(Place),
+    /// `initialises p[SIZE]`: so many elements at the start of the written place of `p` are certainly
+    /// initialised. The size may depend on the result.
+    Initialises(Place),
     /// `inspects PARTS of p`: what must be initialised in the place of `p`. Without such a clause,
     /// that is all of a place that is read or updated.
     Inspects(Inspection),
@@ -424,6 +427,20 @@ pub struct Structure {
     pub needs_glibc: bool,
     /// Where the entry starts.
     pub position: Position,
+}
+
+impl Structure {
+    /// The least and the greatest value of `member`, if the entry gives it one constant range.
+    pub fn bounds_of(&self, member: &str) -> Option<(i128, i128)> {
+        let (_, fact) = self.members.iter().find(|(name, _)| name == member)?;
+        let Member::OneOf(values) = fact else { return None };
+        match values[..] {
+            [Value::Range(Some(Expr::Integer(low)), Some(Expr::Integer(high)))] => {
+                Some((low, high))
+            }
+            _ => None,
+        }
+    }
 }
 
 /// What holds for a member of a [`Structure`].

@@ -122,6 +122,8 @@ facts! {
     AttachesChannel,
     /// Opens a file by its path.
     OpensPath,
+    /// Delivers the contents of a file, and is not among [`Fact::ModelReadsStream`].
+    ReadsFile,
     /// Lets other sockets reach a socket.
     AwaitsPeers,
     /// Reaches another socket by its address.

@@ -18,6 +18,8 @@ struct Library {
     headers: &'static [&'static str],
     /// The option that links the library.
     linker_flag: &'static str,
+    /// The arrays that the headers declare without a length, with their lengths.
+    arrays: &'static [(&'static str, u64)],
     /// The name of the file of entries.
     file: &'static str,
     text: &'static str,
@@ -28,6 +30,7 @@ static LIBRARIES: [Library; 2] = [
     Library {
         headers: &["zlib.h"],
         linker_flag: "-lz",
+        arrays: &[],
         file: "zlib.spec",
         text: include_str!("../entries/installed/zlib.spec"),
         entries: OnceLock::new(),
@@ -35,6 +38,7 @@ static LIBRARIES: [Library; 2] = [
     Library {
         headers: &["curses.h", "ncurses.h"],
         linker_flag: "-lncurses",
+        arrays: &[("acs_map", 128)],
         file: "curses.spec",
         text: include_str!("../entries/installed/curses.spec"),
         entries: OnceLock::new(),
@@ -71,6 +75,12 @@ pub fn entry(header: &str, name: &str) -> Option<&'static Entry> {
 /// The option that links the library with the system header at the path `header`, if it has entries.
 pub fn linker_flag(header: &str) -> Option<&'static str> {
     Some(Library::with_header(header)?.linker_flag)
+}
+
+/// The length of the array `name`, which the system header at the path `header` declares without one.
+pub fn array_length(header: &str, name: &str) -> Option<u64> {
+    let arrays = Library::with_header(header)?.arrays;
+    arrays.iter().find(|(array, _)| *array == name).map(|&(_, length)| length)
 }
 
 #[cfg(test)]

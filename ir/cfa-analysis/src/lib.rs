@@ -18,7 +18,7 @@
 //! - [`memory`]: points-to sets, regions, and dependence on the placement of objects.
 //! - [`Interference`]: the storage that code outside the graph cannot change.
 //! - [`stack_slots`]: the allocations on the stack that each end of a lifetime concerns.
-//! - [`PendingValues`]: the temporaries that keep objects reachable.
+//! - [`PendingValues`]: the values that keep objects reachable without a visible name.
 //! - [`outline`]: names for the parts of a program that survive an edit.
 //! - [`Blocks`]: the functions and loops that block-abstraction memoization summarises.
 

@@ -3,12 +3,13 @@
 //!
 //! In `insert(new_key(), new_value())`, only a temporary holds the key while `new_value` runs. If that
 //! function ends the process, the key has not leaked. Any other temporary may be stale, and is no root.
+//! A named variable that will still be read is pending too, even where its name is hidden.
 
 use cfa::objects::Check;
 use cfa::{EdgeId, Module, ObjectOp, Op, Roots, Scope, Span, VarId};
 use rustc_hash::FxHashMap;
 
-/// The temporaries that hold pending operands during each call, and at each check for leaks.
+/// The local variables that hold pending operands during each call, and at each check for leaks.
 #[derive(Default)]
 pub struct PendingValues(FxHashMap<EdgeId, Vec<VarId>>);
 
@@ -41,7 +42,7 @@ impl PendingValues {
         Self(pending)
     }
 
-    /// The temporaries that are pending at `edge`. They belong to its function.
+    /// The local variables that are pending at `edge`. They belong to its function.
     pub fn at(&self, edge: EdgeId) -> &[VarId] {
         self.0.get(&edge).map_or(&[], Vec::as_slice)
     }
@@ -49,7 +50,7 @@ impl PendingValues {
 
 fn holds_operand(module: &Module, var: VarId) -> bool {
     let var = &module.vars[var.index()];
-    var.temporary && !var.ghost && var.scope != Scope::Global
+    !var.ghost && var.scope != Scope::Global
 }
 
 /// The variables that the calls and stores around `place` read, and that their operands to the left

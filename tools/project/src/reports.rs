@@ -6,6 +6,7 @@ use std::path::Path;
 
 use comfy_table::CellAlignment;
 use quick_xml::escape::escape;
+use report::text::some_of;
 
 use crate::acceptance::Acceptance;
 use crate::outcome::{Lines, Outcome, Output, Problem, Verdict};
@@ -89,20 +90,13 @@ fn assumptions(outcomes: &[Outcome<'_>]) -> Vec<String> {
     proofs.retain(|assumption, _| !assumption.ends_with("' satisfies its contract"));
     let mut all = Vec::from_iter(proofs);
     all.sort_by_key(|(_, names)| names.len());
-    let line = |(text, names): &(&str, Vec<&str>)| format!("Assumed in {}: {text}", some_of(names));
+    let line =
+        |(text, names): &(&str, Vec<&str>)| format!("Assumed in {}: {text}", some_of(names, 1));
     let mut lines = Vec::from_iter(all.iter().take(MAX_ASSUMPTIONS).map(line));
     if let more @ 1.. = all.len() - lines.len() {
         lines.push(format!("And {more} more assumptions; --output-path writes all"));
     }
     lines
-}
-
-/// The first of some names, and the number of the others.
-fn some_of(names: &[&str]) -> String {
-    match names.len() - 1 {
-        0 => names[0].into(),
-        more => format!("{} and {more} more", names[0]),
-    }
 }
 
 /// A line for each setting without which proofs have run, and for each contract that is not proved.
@@ -128,7 +122,7 @@ fn conclusion(outcomes: &[Outcome<'_>], acceptance: &Acceptance, total: usize) -
         let all = findings.iter().map(String::as_str).chain(warnings(outcome, acceptance));
         lines.extend(all.map(|text| format!("{}: {text}", outcome.proof.name)));
     }
-    lines.extend(errors.iter().map(|(error, names)| format!("{}: {error}", some_of(names))));
+    lines.extend(errors.iter().map(|(error, names)| format!("{}: {error}", some_of(names, 1))));
     lines.extend(assumptions(outcomes));
     lines.extend(caveats(outcomes));
     lines.extend(baseline::describe_obsolete(&acceptance.obsolete, MAX_OBSOLETE));

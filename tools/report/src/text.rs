@@ -68,6 +68,14 @@ impl Printed {
     }
 }
 
+/// The first `most` of the `names`, and the number of the others.
+pub fn some_of(names: &[&str], most: usize) -> String {
+    match names.len().saturating_sub(most) {
+        0 => names.join(", "),
+        more => format!("{} and {more} more", names[..most].join(", ")),
+    }
+}
+
 /// The line that ends a list of so many entries, if not all of them are shown.
 fn omitted(entries: usize, style: Style) -> Option<String> {
     let more = entries.saturating_sub(style.limit());

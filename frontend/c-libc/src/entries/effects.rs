@@ -5,7 +5,7 @@
 use c_expand::{Assumption, Val};
 use c_sema::types::Type;
 use c_spec::{Clause, Expr, Fact, Implicit, Keeping, Resource, State, Timing, Value};
-use cfa::{AllocKind, CmpOp, ExprId, IntTy, ObjectOp, Op};
+use cfa::{AllocKind, CmpOp, ExprId, Fault, IntTy, ObjectOp, Op};
 
 use super::Expansion;
 use super::operands::{Address, Scalar};
@@ -43,6 +43,7 @@ impl<'e, C: Caller> Expansion<'e, '_, C> {
         let result = self.choose_result(clauses)?;
         // Nothing is written until all that depends on the memory before the call is known.
         let (mut conditions, mut stores, mut frees) = (Vec::new(), Vec::new(), Vec::new());
+        let mut initialised = Vec::new();
         for place in &written {
             conditions.push(match place.condition {
                 Some(condition) => self.condition(condition)?,
@@ -61,6 +62,9 @@ impl<'e, C: Caller> Expansion<'e, '_, C> {
                         holds,
                     )?);
                 }
+                Clause::Initialises(place) if self.out.is_checked(Fault::UninitializedRead) => {
+                    initialised.push(self.initialised_part(place)?);
+                }
                 Clause::Frees(resource, pointer, condition)
                     if !self.is_number(resource, pointer)? =>
                 {
@@ -72,6 +76,10 @@ impl<'e, C: Caller> Expansion<'e, '_, C> {
         }
         for (place, holds) in written.iter().zip(conditions) {
             self.write(place, holds)?;
+        }
+        for part in initialised {
+            let always = self.out.exprs().truth_const(true);
+            self.write(&part, always)?;
         }
         for store in stores {
             self.perform(&store)?;

@@ -10,14 +10,13 @@ use c_spec::{Clause, Fact, Implicit, Resource, Specifications, StandardStream, S
 use c_syntax::ast::{Ast, Expr};
 use cfa::objects::Check;
 use cfa::threads::Primitive;
-use cfa::{Choice, Fault, Op, RegionId};
+use cfa::{Fault, Op, RegionId};
 use rustc_hash::FxHashSet;
 
 use super::{Expansion, Extent};
 use crate::aliases::target_of;
-use crate::caller::fail;
+use crate::caller::{fail, unusual_choice};
 use crate::conditions::assigns;
-use crate::intrinsics::choose;
 use crate::{Caller, Literal, names};
 
 /// The name for hidden library state that a function shares with no other function.
@@ -30,9 +29,14 @@ const ENVIRONMENT: &str = "environment";
 /// The state that `setlocale` updates.
 const LOCALE: &str = "locale";
 
-/// The devices that satisfy each read. The models let any read be short or fail, so a
-/// counterexample that opens such a device may need an environment that cannot occur.
-const ENDLESS_DEVICES: [&str; 3] = ["/dev/random", "/dev/urandom", "/dev/zero"];
+/// The devices that satisfy each read, or none. The models let any read yield any number of bytes, so
+/// a counterexample that reads such a device may need an environment that cannot occur.
+const PREDICTABLE_DEVICES: [&str; 5] =
+    ["/dev/full", "/dev/null", "/dev/random", "/dev/urandom", "/dev/zero"];
+
+/// The bits of the flags of `open` that hold the access mode, and the mode that denies reading.
+const O_ACCMODE: i128 = 3;
+const O_WRONLY: i128 = 1;
 
 /// Facts about the program that determine which implicit effects of library calls, such as accesses
 /// to hidden state, must be modelled.
@@ -48,6 +52,8 @@ pub(crate) struct Observations {
     has_private_channel: bool,
     /// Whether a stream may use a channel.
     has_stream_on_channel: bool,
+    /// Whether the program may read the contents of a file.
+    reads_files: bool,
 }
 
 impl Observations {
@@ -72,6 +78,10 @@ impl Observations {
                 _ => {}
             }
         }
+        found.reads_files = identifiers.iter().any(|name| {
+            let name = target_of(name).trim_end_matches("_unlocked");
+            Fact::ModelReadsStream.holds_for(name) || Fact::ReadsFile.holds_for(name)
+        });
         // The program may be its own peer.
         found.has_channel |=
             mentions(Fact::AwaitsPeers.functions()) && mentions(Fact::AddressesPeer.functions());
@@ -167,19 +177,35 @@ impl<'e, C: Caller> Expansion<'e, '_, C> {
         Some(())
     }
 
-    /// A member of `ENDLESS_DEVICES`, such as `/dev/zero`, whose name may flow to the path that the
-    /// call opens.
-    fn opened_device(&self) -> Option<&'static str> {
+    /// A member of `PREDICTABLE_DEVICES`, such as `/dev/zero`, whose name may flow to the path that
+    /// the call opens, and which the program may then read.
+    fn opened_device(&mut self) -> Option<&'static str> {
         let function = target_of(self.name);
-        if !Fact::OpensPath.holds_for(function) {
+        let position = usize::from(function == "openat");
+        if !Fact::OpensPath.holds_for(function)
+            || !self.call.program.observations.reads_files
+            || self.denies_reading(position + 1)
+        {
             return None;
         }
-        let &path = self.call.args.get(usize::from(function == "openat"))?;
-        let paths = self.out.possible_formats(path).literals;
-        ENDLESS_DEVICES.into_iter().find(|device| {
+        let paths = self.out.possible_formats(*self.call.args.get(position)?).literals;
+        PREDICTABLE_DEVICES.into_iter().find(|device| {
             let units = Vec::from_iter(device.bytes().map(i128::from));
             paths.iter().any(|path| path.units == units)
         })
+    }
+
+    /// Whether the argument at `position`, the flags of `open` or the mode of `fopen`, certainly asks
+    /// only for writing.
+    fn denies_reading(&mut self, position: usize) -> bool {
+        if let Some(&Val::Int(flags, Type::Int(_))) = self.arguments.get(position) {
+            return self.out.exprs().as_const(flags).is_some_and(|it| it & O_ACCMODE == O_WRONLY);
+        }
+        let Some(&mode) = self.call.args.get(position) else { return false };
+        let modes = self.out.possible_formats(mode);
+        let permits_reading =
+            |mode: &Literal| b"r+".iter().any(|&letter| mode.units.contains(&letter.into()));
+        modes.is_complete && !modes.literals.iter().any(permits_reading)
     }
 
     /// Whether the format at an argument position may contain `%m`, which prints `strerror(errno)`.
@@ -196,9 +222,7 @@ impl<'e, C: Caller> Expansion<'e, '_, C> {
     /// Emits `effect` on a branch that proofs cover and no counterexample takes. `what` is the verb
     /// phrase for the effect.
     pub(super) fn possibly(&mut self, what: &str, effect: impl FnOnce(&mut Self)) -> Option<()> {
-        let choice = choose(self.out, Choice::StringLength);
-        let choice = self.out.integer(choice).0;
-        let happens = self.out.exprs().equals(choice, cfa::UNUSUAL_INPUT);
+        let happens = unusual_choice(self.out);
         self.when(happens, |this| {
             this.over_approximate(&format!("whether '{}' {what}", this.name));
             effect(this);

@@ -10,6 +10,7 @@ use c_expand::Val;
 use c_sema::layout::size_align;
 use c_sema::types::{Type, int};
 use c_spec::{Clause, Extent, Implicit, Inspection, Operand, Parameter, Parts, Place};
+use c_syntax::ast::{Binary, Expr, ExprRef, Unary};
 use cfa::objects::{Check, Query};
 use cfa::{BinOp, CmpOp, ExprId, Fault};
 
@@ -237,7 +238,17 @@ impl<'e, C: Caller> Expansion<'e, '_, C> {
         let parts = &inspection.parts;
         let is_per_element = matches!(parts, Parts::All | Parts::Members(_));
         let size = self.size_in_bytes(&ty);
-        let is_single = self.out.exprs().as_const(window.bytes).is_some_and(|it| it <= size.into());
+        let known_bytes = self.out.exprs().as_const(window.bytes);
+        if range.element == Type::Void
+            && *parts == Parts::All
+            && matches!(ty, Type::Record(_))
+            && known_bytes != Some(size.into())
+            && known_bytes.is_none_or(|it| it > self.start_of_payload(&ty).into())
+            && !self.is_array_of(&ty, &inspection.operand, known_bytes)
+        {
+            return self.inspect_header_and_payload(window, &ty);
+        }
+        let is_single = known_bytes.is_some_and(|it| it <= size.into());
         let is_plain_data =
             is_per_element && !is_single && (range.element == Type::Void || size == 1);
         let certainty = if inspection.is_certain && !is_plain_data {
@@ -254,7 +265,7 @@ impl<'e, C: Caller> Expansion<'e, '_, C> {
         })
     }
 
-    /// The type of the elements of a `range`. For bytes, that is the type which the argument points
+    /// The type of the first element of a `range`. For bytes, that is the type which the argument points
     /// to before it is converted, if that is a structure or has the size of the range.
     fn type_of_contents(&mut self, range: &Range, operand: &Operand) -> Type {
         if range.element != Type::Void {
@@ -266,19 +277,81 @@ impl<'e, C: Caller> Expansion<'e, '_, C> {
             let ty = pointee.innermost_element();
             let size = self.size_in_bytes(ty);
             let fills_range = self.out.exprs().as_const(range.bytes) == Some(size.into());
-            if size > 1 && (fills_range || self.is_repeatable_record(ty)) {
+            if size > 1 && (fills_range || matches!(ty, Type::Record(_))) {
                 return ty.clone();
             }
         }
         int(8, false)
     }
 
-    /// Whether `ty` is a structure that may be followed by more of its kind, and not by the elements of
-    /// its last member.
-    fn is_repeatable_record(&self, ty: &Type) -> bool {
-        let Type::Record(index) = *ty else { return false };
-        let last = self.out.records()[index].members.iter().flatten().next_back();
-        !last.is_some_and(|member| matches!(member.ty, Type::Array(_, None | Some(0 | 1))))
+    /// Whether the call shows that the bytes at `operand` are an array of the structure `ty`: it names
+    /// such an array, or measures the bytes in units of `sizeof` that structure.
+    fn is_array_of(&mut self, ty: &Type, operand: &Operand, known_bytes: Option<i128>) -> bool {
+        let call = self.call;
+        let Some(&argument) = call.args.get(operand.parameter().0) else { return false };
+        self.offset_of_flexible_array(ty).is_none()
+            && (self.names_array(argument, ty, known_bytes)
+                || call.args.iter().any(|&other| self.is_multiple_of_sizeof(other, ty)))
+    }
+
+    /// Whether `pointer` evidently points to an array of `ty` that has all the bytes in question.
+    fn names_array(&mut self, pointer: ExprRef, ty: &Type, known_bytes: Option<i128>) -> bool {
+        let expression = self.call.ast.expr(pointer);
+        if let Expr::Cast(_, inner)
+        | Expr::Unary(Unary::AddrOf, inner)
+        | Expr::Index(inner, _)
+        | Expr::Binary(Binary::Add, inner, _) = *expression
+        {
+            return self.names_array(inner, ty, known_bytes);
+        }
+        let array = self.out.type_of(pointer);
+        // The check of the bounds keeps the bytes within a variable, but not within a member.
+        let has_all_bytes = matches!(expression, Expr::Ident(_))
+            || known_bytes == Some(self.size_in_bytes(&array).into());
+        array != *ty && array.innermost_element() == ty && has_all_bytes
+    }
+
+    /// Whether the expression `number` has the factor `sizeof` of `ty`, or of an array of `ty`.
+    fn is_multiple_of_sizeof(&mut self, number: ExprRef, ty: &Type) -> bool {
+        match *self.call.ast.expr(number) {
+            Expr::Cast(_, inner) => self.is_multiple_of_sizeof(inner, ty),
+            Expr::Binary(Binary::Mul, left, right) => {
+                self.is_multiple_of_sizeof(left, ty) || self.is_multiple_of_sizeof(right, ty)
+            }
+            Expr::SizeofValue(operand) => self.out.type_of(operand).innermost_element() == ty,
+            Expr::SizeofType(_) => self.out.named_type(number).is_some_and(|named| named == *ty),
+            _ => false,
+        }
+    }
+
+    /// The offset at which data may follow a header of type `ty`: that of its flexible array, which
+    /// may overlap the padding at its end, or else its size.
+    fn start_of_payload(&self, ty: &Type) -> u64 {
+        self.offset_of_flexible_array(ty).unwrap_or_else(|| self.size_in_bytes(ty))
+    }
+
+    /// The offset of the array of no or one element with which `ty` ends, if it does.
+    fn offset_of_flexible_array(&self, ty: &Type) -> Option<u64> {
+        match *ty {
+            Type::Array(_, None | Some(0 | 1)) => Some(0),
+            Type::Record(index) => {
+                let last = self.out.records()[index].members.as_ref()?.last()?;
+                Some(last.bit / 8 + self.offset_of_flexible_array(&last.ty)?)
+            }
+            _ => None,
+        }
+    }
+
+    /// Checks the members of the structure `ty` at the start of `window`, and each byte after it.
+    fn inspect_header_and_payload(&mut self, window: Window, ty: &Type) -> Option<()> {
+        self.inspect_with(Certainty::Possible, |this| this.inspect_value(window, 0, ty))?;
+        let offset = self.start_of_payload(ty);
+        let header = self.out.size(offset.into());
+        let exprs = self.out.exprs();
+        let has_payload = exprs.cmp(CmpOp::Lt, header, window.bytes);
+        let start = exprs.displace(window.start, offset.into());
+        let bytes = exprs.binary(BinOp::Sub, window.bytes, header);
+        self.when(has_payload, |this| this.inspect_bytes(Window { start, bytes }))
     }
 
     /// The size of a type; 0 if it is incomplete.
@@ -373,7 +446,7 @@ impl<'e, C: Caller> Expansion<'e, '_, C> {
             Type::Array(element, _) => self.inspect_with(Certainty::Possible, |this| {
                 this.inspect_any_element(part, element, &Parts::All)
             }),
-            _ if ty.storage(self.out.machine()).is_some() => {
+            _ if ty.storage(self.out.machine()).is_some() || ty.is_multiword() => {
                 let is_inside = self.out.exprs().cmp(CmpOp::Le, end, window.bytes);
                 self.when(is_inside, |this| {
                     let value = this.out.read(part.start, ty);

@@ -28,7 +28,7 @@ mod statics;
 mod values;
 mod writes;
 
-pub(crate) use writes::has_pointers;
+pub use writes::has_pointers;
 
 use c_expand::{Assumption, Val};
 use c_sema::types::{FunctionType, Type};

@@ -23,8 +23,8 @@ pub(super) struct Written<'e> {
     shape: Shape<'e>,
     /// The condition under which a written string is terminated, and written members are in range.
     pub(super) condition: Option<&'e Expr>,
-    /// Whether the call requires the memory to be initialised, so that it stays so in any case.
-    was_initialised: bool,
+    /// Whether the memory is initialised afterwards in any case, as when the call requires it to be.
+    ends_initialised: bool,
 }
 
 enum Shape<'e> {
@@ -48,14 +48,14 @@ struct Objects<'o> {
     /// The condition under which the entries for structures hold and all bytes are initialised.
     holds: ExprId,
     /// Whether all bytes are initialised even if `holds` is false.
-    was_initialised: bool,
+    ends_initialised: bool,
     /// Whether the arrays in the objects are initialised to their ends.
     has_full_arrays: bool,
     subject: Subject<'o>,
 }
 
 /// Whether the bytes of an object may be those of a pointer.
-pub(crate) fn has_pointers(ty: &Type, records: &[Record]) -> bool {
+pub fn has_pointers(ty: &Type, records: &[Record]) -> bool {
     match ty.innermost_element() {
         Type::Record(index) => {
             records[*index].members.iter().flatten().any(|member| has_pointers(&member.ty, records))
@@ -77,7 +77,7 @@ impl<'e, C: Caller> Expansion<'e, '_, C> {
                 return Some(Some(Written {
                     shape,
                     condition: Some(&NEVER),
-                    was_initialised: false,
+                    ends_initialised: false,
                 }));
             }
             _ => return Some(None),
@@ -93,12 +93,18 @@ impl<'e, C: Caller> Expansion<'e, '_, C> {
                 Shape::Elements(self.range(place)?)
             }
         };
-        let was_initialised = match (clause, &shape) {
+        let ends_initialised = match (clause, &shape) {
             (Clause::Updates(..), _) => self.inspects_all(place),
             (_, Shape::Object(address)) => self.is_also_read(address),
             _ => false,
         };
-        Some(Some(Written { shape, condition, was_initialised }))
+        Some(Some(Written { shape, condition, ends_initialised }))
+    }
+
+    /// Evaluates the `place` of a clause `initialises`, once the result is known.
+    pub(super) fn initialised_part(&mut self, place: &Place) -> Option<Written<'e>> {
+        let shape = Shape::Elements(self.range(place)?);
+        Some(Written { shape, condition: None, ends_initialised: true })
     }
 
     /// Havocs `place`. If `holds`, the evaluated condition of the write, is true, a string is
@@ -116,12 +122,12 @@ impl<'e, C: Caller> Expansion<'e, '_, C> {
                         depth: 0,
                         is_followed: true,
                     };
-                    let was_initialised = place.was_initialised;
+                    let ends_initialised = place.ends_initialised;
                     // What the library writes of such a structure, it also accepts.
-                    let has_full_arrays = was_initialised || this.inspected_in(pointee).is_some();
+                    let has_full_arrays = ends_initialised || this.inspected_in(pointee).is_some();
                     let starts = &[*start];
                     let objects =
-                        Objects { starts, holds, was_initialised, has_full_arrays, subject };
+                        Objects { starts, holds, ends_initialised, has_full_arrays, subject };
                     this.write_part(objects, 0, pointee, None)
                 })
             }
@@ -130,7 +136,7 @@ impl<'e, C: Caller> Expansion<'e, '_, C> {
                 let is_written = self.out.exprs().and(address.is_present, *bytes);
                 self.when(is_written, |this| {
                     this.forget_roots(element, what);
-                    if place.was_initialised {
+                    if place.ends_initialised {
                         this.fill(address.start, *bytes, element, what, false)?;
                     } else {
                         this.overwrite(address.start, *bytes, element, what)?;
@@ -228,7 +234,7 @@ impl<'e, C: Caller> Expansion<'e, '_, C> {
         let subject = Subject { depth: subject.depth + 1, is_followed: true, ..subject };
         let holds = self.out.exprs().truth_const(true);
         let objects =
-            Objects { starts, holds, was_initialised: false, has_full_arrays: true, subject };
+            Objects { starts, holds, ends_initialised: false, has_full_arrays: true, subject };
         self.write_part(objects, 0, ty, None)
     }
 
@@ -327,7 +333,7 @@ impl<'e, C: Caller> Expansion<'e, '_, C> {
     }
 
     fn store_in(&mut self, objects: Objects<'_>, offset: u64, value: ExprId, ty: &Type) {
-        let value = if objects.was_initialised {
+        let value = if objects.ends_initialised {
             self.in_variable(value, ty)
         } else {
             self.initialised_if(objects.holds, value, ty, objects.subject.what)

@@ -8,7 +8,7 @@ _(): updates state curses
 # The screen. Input and each refresh may notice that the terminal has been resized.
 initscr(): returns new handle WINDOW; sets stdscr to result; sets curscr to new handle WINDOW;
     sets newscr to new handle WINDOW; sets LINES to 0..32767; sets COLS to 0..32767; sets TABSIZE;
-    sets ESCDELAY; reads state environment; uses stdout; changes descriptors; may exit
+    sets ESCDELAY; sets acs_map; reads state environment; uses stdout; changes descriptors; may exit
 endwin, cbreak, nocbreak, raw, noraw, echo, noecho, nl, nonl, beep, flash, flushinp, def_prog_mode,
     def_shell_mode, reset_prog_mode, reset_shell_mode, savetty, resetty, use_default_colors():
     returns -1..0
@@ -53,7 +53,9 @@ idcok, immedok, is_linetouched(window, value): uses handle WINDOW window?
 mvwin, mvderwin, wresize(window, y, x): uses handle WINDOW window?; returns -1..0
 touchline, wredrawln(window, y, lines): uses handle WINDOW window?; returns -1..0
 wtouchln(window, y, lines, is_changed): uses handle WINDOW window?; returns -1..0
-getcurx, getcury, getbegx, getbegy, getmaxx, getmaxy, getparx, getpary(window):
+getmaxx, getmaxy(window): uses handle WINDOW window?; when window == 0 { returns -1 };
+    otherwise { returns 1..32768 }
+getcurx, getcury, getbegx, getbegy, getparx, getpary(window):
     uses handle WINDOW window?; returns -32768..32768
 getattrs, getbkgd, is_wintouched, is_cleared, is_idcok, is_idlok, is_immedok, is_keypad, is_leaveok,
     is_nodelay, is_notimeout, is_pad, is_scrollok, is_subwin, is_syncok, wgetdelay, wcursyncup,

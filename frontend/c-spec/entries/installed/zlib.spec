@@ -18,9 +18,10 @@ gzsetparams(file, level, strategy): uses handle gzFile file?; writes *file? if 1
 
 # Reading
 gzread(file, buffer, size): uses handle gzFile file?; writes *file? if 1; invalidates gzerror;
-    writes buffer[size]?; returns -1..size; waits for descriptors
+    writes buffer[size]?; initialises buffer[result]; returns -1..size; waits for descriptors
 gzfread(buffer, size, count, file): uses handle gzFile file?; writes *file? if 1;
-    invalidates gzerror; writes buffer[size * count]?; returns 0..count; waits for descriptors
+    invalidates gzerror; writes buffer[size * count]?; initialises buffer[size * result];
+    returns 0..count; waits for descriptors
 gzgets(file, line, size): uses handle gzFile file?; writes *file? if 1; invalidates gzerror;
     writes string line?[size]; waits for descriptors; when size > 0 { returns null or line };
     otherwise { returns null }

@@ -12,11 +12,6 @@ use super::lvalue::{Lvalue, Place};
 use super::{Binding, Lower, Val};
 
 impl Lower<'_> {
-    /// Whether an assignment to `left` only copies its value. A device may act on a volatile store.
-    fn is_plain_store(&self, op: Option<Binary>, left: ExprRef) -> bool {
-        op.is_none() && !self.unit().accesses_volatile(left)
-    }
-
     /// The CFA variable and type of the identifier `at`, if it is a scalar that is not in memory
     /// and not a volatile input.
     pub(super) fn target(&mut self, at: ExprRef) -> Option<(VarId, Type)> {

@@ -69,6 +69,10 @@ impl<'a> Caller for Construct<'_, 'a, Call<'_, 'a>> {
         }
     }
 
+    fn named_type(&self, at: ExprRef) -> Option<Type> {
+        Some(self.lower.unit().written_type(at)?.ty.clone())
+    }
+
     fn system_header(&self) -> Option<&str> {
         let span = self.lower.funcs[self.syntax.func?.index()].span;
         c_sema::symbols::system_header_at(&self.lower.sources[span.file as usize].text, span.start)

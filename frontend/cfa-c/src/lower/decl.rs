@@ -135,12 +135,18 @@ impl<'a> Lower<'a> {
             && !is_constant;
         let ops = self.captured(|lower| match init {
             _ if lower.object_of(binding).is_some_and(|object| object.table.is_some()) => {}
+            _ if rank == Rank::Declared && lower.installed_header_at(range).is_some() => {
+                lower.set_by_library(name, &place, &ty, range);
+                lower.normalise_booleans(&place, &ty, range);
+            }
             // An undefined external object has an arbitrary value, as all memory has initially.
             _ if is_arbitrary || rank == Rank::Declared => {
                 if let Place::Vars(slots, _) = &place {
-                    let origin = lower.origin_of_initial_value(name, range);
                     for slot in slots.iter() {
-                        lower.emit(Op::Havoc { var: slot.var, origin: origin.clone() }, range);
+                        lower.emit(
+                            Op::Havoc { var: slot.var, origin: HavocOrigin::Uninitialised },
+                            range,
+                        );
                     }
                 }
                 lower.normalise_booleans(&place, &ty, range);
@@ -156,20 +162,6 @@ impl<'a> Lower<'a> {
                 self.inits.push(init);
             }
         }
-    }
-
-    /// Where the arbitrary value of the variable `name` comes from, which is declared at `range`. An
-    /// installed library gives its variables values that are no inputs.
-    fn origin_of_initial_value(&self, name: &str, range: Range) -> HavocOrigin {
-        if self.options.undefined_functions != cfa::UndefinedFunctions::Competition
-            && let Some(header) =
-                c_sema::symbols::system_header_at(&self.sources[self.file].text, range.0)
-            && !c_spec::library::has_header(header)
-        {
-            let what = format!("value that its library gives '{name}'").into();
-            return HavocOrigin::Unmodelled { what };
-        }
-        HavocOrigin::Uninitialised
     }
 
     /// The key of an object with static storage in `init_of`.

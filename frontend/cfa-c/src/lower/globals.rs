@@ -1,15 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
-//! `errno` and the global variables of the C library.
+//! `errno` and the global variables of the C library and of installed libraries.
 //!
 //! They are modelled only in programs that mention them. `errno` is a variable unless its address
 //! escapes, so that a counterexample may pass a call that clobbers it as long as it is not read.
 
+use std::sync::Arc;
+
 use c_libc::names::{GLOBALS, Initial};
 use c_libc::{errno_escapes, is_errno};
 use cfa::ir::{HavocOrigin, Op, Scope as VarScope};
+use cfa::{Filling, ObjectOp};
 
 use crate::ast::{ExprRef, Range};
-use crate::layout::leaves;
+use crate::layout::{leaves, size_align};
 use crate::types::Type;
 
 use super::lvalue::{Lvalue, PARTS, Place, Slot};
@@ -123,24 +126,46 @@ impl Lower<'_> {
             self.store_at(&lvalue.place, value, range);
             return;
         }
-        let origin = HavocOrigin::Unmodelled {
-            what: format!("value that the C library gives '{name}'").into(),
-        };
-        if let Place::Vars(slots, _) = &lvalue.place {
-            slots.iter().for_each(|slot| {
-                self.emit(Op::Havoc { var: slot.var, origin: origin.clone() }, range)
-            });
-            return;
-        }
-        let Some(parts) = leaves(&lvalue.ty, self.records, self.machine, PARTS) else {
-            return self.unsupported(format!("'{name}' of the C library with this type"), range);
-        };
-        for part in parts {
-            let var = self.temporary(part.ty);
-            self.emit(Op::Havoc { var, origin: origin.clone() }, range);
-            let (place, value) =
-                (self.offset_place(&lvalue.place, part.offset), self.exprs.var(var, part.ty));
-            self.store_at(&place, value, range);
+        self.set_by_library(name, &lvalue.place, &lvalue.ty, range);
+    }
+
+    /// The header that has the declaration at `range`, if it belongs to an installed library other
+    /// than the C library.
+    pub(super) fn installed_header_at(&self, range: Range) -> Option<&str> {
+        let header = c_sema::symbols::system_header_at(&self.sources[self.file].text, range.0);
+        let is_installed = c_libc::installed::is_installed(header, self.options);
+        header.filter(|header| is_installed && !c_spec::library::has_header(header))
+    }
+
+    /// Gives the variable `name` of a library any contents, on which no counterexample may depend.
+    pub(super) fn set_by_library(&mut self, name: &str, place: &Place, ty: &Type, range: Range) {
+        let what: Arc<str> = format!("value that its library gives '{name}'").into();
+        let origin = HavocOrigin::Unmodelled { what: what.clone() };
+        match (place, leaves(ty, self.records, self.machine, PARTS)) {
+            (Place::Vars(slots, _), _) => {
+                for slot in slots.iter() {
+                    self.emit(Op::Havoc { var: slot.var, origin: origin.clone() }, range);
+                }
+            }
+            (Place::Memory(_), Some(parts)) if !parts.is_empty() => {
+                for part in parts {
+                    let value = self.any_integer(origin.clone(), part.ty, range);
+                    let place = self.offset_place(place, part.offset);
+                    self.store_at(&place, value, range);
+                }
+            }
+            (&Place::Memory(to), _) if let Some(object) = self.declared_object(to) => {
+                let (bytes, word) = (object.size, self.machine.size_type());
+                let layout = size_align(ty.innermost_element(), self.records, self.machine);
+                let alignment = layout.map_or(1, |(_, alignment)| alignment);
+                // The largest power of two that divides all three.
+                let unit = 1 << (bytes | alignment | u64::from(word.bits / 8)).trailing_zeros();
+                let has_pointers = c_libc::has_pointers(ty, self.records);
+                let value = Filling::Unmodelled { what, unit, has_pointers, is_partial: false };
+                let size = self.exprs.constant(word, bytes.into());
+                self.emit(ObjectOp::Fill { to, value, size }.into(), range);
+            }
+            _ => self.unsupported(format!("'{name}' of a library with this type"), range),
         }
     }
 

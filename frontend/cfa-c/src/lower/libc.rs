@@ -41,7 +41,7 @@ pub(super) struct Libc {
     /// (size, alignment).
     pub(super) static_objects: FxHashMap<(String, (u64, u64)), ExprId>,
     /// The structures that their entries call `volatile`, once they are needed.
-    pub(super) volatile_structures: OnceCell<Vec<Type>>,
+    pub(super) volatile_structures: OnceCell<Vec<(Type, String)>>,
     /// The temporaries of models that point into the library's own state.
     state_pointers: FxHashSet<VarId>,
     /// The variables of [`Lower::implementation_choice`].

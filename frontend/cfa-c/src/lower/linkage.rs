@@ -129,6 +129,15 @@ impl<'a> Lower<'a> {
         compatibility::interchangeable(left, right, self.records)
     }
 
+    /// The size and the alignment of an array of an installed library, whose declaration at `range`
+    /// has no length.
+    fn extent_in_library(&self, key: SymbolKey<'a>, ty: &Type, range: Range) -> Option<(u64, u64)> {
+        let Type::Array(element, None) = ty else { return None };
+        let length = c_spec::installed::array_length(self.installed_header_at(range)?, key.name)?;
+        let (size, alignment) = size_align(element, self.records, self.machine)?;
+        self.is_undefined_object(key).then_some((length * size, alignment))
+    }
+
     /// Declares an object with linkage.
     pub(super) fn global(&mut self, id: DeclarationId, range: Range) {
         let declaration = self.unit().declaration(id);
@@ -183,7 +192,7 @@ impl<'a> Lower<'a> {
                 binding
             }
             _ => {
-                let binding = self.allocate(key, id);
+                let binding = self.allocate(key, id, range);
                 if self.is_named_by_startup(key)
                     && let Binding::Place(Place::Memory(address), _) = binding
                 {
@@ -217,7 +226,7 @@ impl<'a> Lower<'a> {
     }
 
     /// Allocates a symbol at its first declaration, whose type may be incomplete or overridden.
-    fn allocate(&mut self, key: SymbolKey<'a>, id: DeclarationId) -> Binding {
+    fn allocate(&mut self, key: SymbolKey<'a>, id: DeclarationId, range: Range) -> Binding {
         let (unit, declaration) = (self.unit(), self.unit().declaration(id));
         let ty = declaration.ty.clone();
         let is_scalar = ty.storage(self.machine).is_some();
@@ -225,10 +234,17 @@ impl<'a> Lower<'a> {
             !self.preanalysis.is_symbol_taken(key)
                 && (is_scalar || split(&ty, self.records, self.machine).is_some())
         };
+        let extent = match self.extents.get(key.name) {
+            Some(&Extent { largest: Some(extent), is_disputed })
+                if size_align(&ty, self.records, self.machine) != Some(extent)
+                    || is_disputed && fits_variables() =>
+            {
+                Some(extent)
+            }
+            _ => None,
+        };
         if key.unit.is_none()
-            && let Some(&Extent { largest: Some(extent), is_disputed }) = self.extents.get(key.name)
-            && (size_align(&ty, self.records, self.machine) != Some(extent)
-                || is_disputed && fits_variables())
+            && let Some(extent) = self.extent_in_library(key, &ty, range).or(extent)
         {
             let name = self.names.fresh(key.name);
             let addr = self.object(name, extent, VarScope::Global, false);

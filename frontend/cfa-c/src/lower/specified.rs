@@ -89,27 +89,38 @@ impl<'a> Lower<'a> {
         if structures.is_empty() || self.execution.is_some() || !self.is_evaluated() {
             return None;
         }
-        let is_volatile = match self.unit().type_of(object).decayed() {
-            Type::Pointer(structure) => structures.contains(&structure),
-            structure => structures.contains(&structure),
+        let accessed = match self.unit().type_of(object).decayed() {
+            Type::Pointer(structure) => (*structure).clone(),
+            structure => structure,
         };
-        if !is_volatile || matches!(self.unit().type_of(at), Type::Array(..)) {
+        let (_, name) = structures.iter().find(|(structure, _)| *structure == accessed)?;
+        if matches!(self.unit().type_of(at), Type::Array(..)) {
             return None;
         }
+        let bounds = self.libc.specifications.structure(name)?.bounds_of(field);
         let what = format!("value that a library gives the member '{field}'").into();
-        Some(self.havoc(HavocOrigin::Unmodelled { what }, ty, self.expr_range(at)))
+        let any = self.havoc(HavocOrigin::Unmodelled { what }, ty, self.expr_range(at));
+        let (&Val::Int(number, Type::Int(storage)), Some((low, high))) = (&any, bounds) else {
+            return Some(any);
+        };
+        let is_outside = self.exprs.outside(number, low, high);
+        let least = self.exprs.constant(storage, low);
+        let number = self.exprs.ite(is_outside, least, number);
+        let var = self.temporary(storage);
+        self.emit(Op::Assign { var, value: number }, self.expr_range(at));
+        Some(Val::Int(self.exprs.var(var, storage), ty.clone()))
     }
 
-    /// The types of the structures that their entries call `volatile`.
-    fn volatile_structures(&self) -> Vec<Type> {
+    /// The types and names of the structures that their entries call `volatile`.
+    fn volatile_structures(&self) -> Vec<(Type, String)> {
         let specifications = &self.libc.specifications;
         let mut types = Vec::new();
         for name in specifications.structure_names() {
             if specifications.structure(name).is_some_and(|structure| structure.is_volatile) {
-                types.extend(self.model.typedefs(name).cloned());
+                types.extend(self.model.typedefs(name).map(|ty| (ty.clone(), name.to_owned())));
                 for tag in self.model.tags(name) {
                     if let Tag::Record(index) = *tag {
-                        types.push(Type::Record(index));
+                        types.push((Type::Record(index), name.to_owned()));
                     }
                 }
             }

@@ -5,7 +5,7 @@ use c_libc::{Treatment, names};
 use c_sema::promises::Promises;
 use c_spec::{Clause, Fact, Parameter};
 use cfa::ir::{HavocOrigin, Op};
-use cfa::{Construct, UndefinedFunctions};
+use cfa::{Construct, ExprId, UndefinedFunctions, VarId};
 use cfa_passes::{Effects, OpaqueCall};
 
 use crate::ast::{ExprRef, Range};
@@ -20,29 +20,31 @@ use super::{Lower, Val};
 const MAX_BOOLEANS: usize = 1024;
 
 impl<'a> Lower<'a> {
-    fn note_poisoning(&mut self, pointer: cfa::ExprId, range: Range) {
-        let known = self.annotations.last_poisoned;
-        let var = known.unwrap_or_else(|| {
-            self.ghost("(poisoned)", self.machine.size_type(), cfa::Scope::Global)
-        });
-        self.annotations.last_poisoned = Some(var);
-        self.emit(Op::Assign { var, value: pointer }, range);
+    /// Records that the pages at `pointer` may be inaccessible from here on.
+    pub(super) fn note_protection(&mut self, pointer: ExprId, range: Range) {
+        if self.checks.has_memory() && self.is_evaluated() {
+            let known = self.annotations.last_protected;
+            let ghost = self.note_inaccessible(known, "(protected)", pointer, range);
+            self.annotations.last_protected = Some(ghost);
+        }
     }
 
-    /// Records that the pages at `pointer` may be inaccessible from here on.
-    pub(super) fn note_protection(&mut self, pointer: cfa::ExprId, range: Range) {
-        if !self.checks.has_memory() || !self.is_evaluated() {
-            return;
-        }
-        let known = self.annotations.last_protected;
-        let var = known.unwrap_or_else(|| {
-            self.ghost("(protected)", self.machine.size_type(), cfa::Scope::Global)
-        });
-        self.annotations.last_protected = Some(var);
+    /// Stores `pointer` in the ghost variable `known`, or in a new one with this `name`. Returns the
+    /// variable.
+    fn note_inaccessible(
+        &mut self,
+        known: Option<VarId>,
+        name: &str,
+        pointer: ExprId,
+        range: Range,
+    ) -> VarId {
+        let word = self.machine.size_type();
+        let var = known.unwrap_or_else(|| self.ghost(name, word, cfa::Scope::Global));
         // A call with a null pointer does not undo an earlier one.
-        let earlier = self.exprs.var(var, self.machine.size_type());
+        let earlier = self.exprs.var(var, word);
         let value = self.exprs.ite(pointer, pointer, earlier);
         self.emit(Op::Assign { var, value }, range);
+        var
     }
 
     /// A call of a function that has neither a body nor a model. Unless it has an entry or belongs to
@@ -58,7 +60,9 @@ impl<'a> Lower<'a> {
             && Fact::Poisons.holds_for(name)
             && let Some(&Val::Int(pointer, Type::Pointer(_))) = values.first()
         {
-            self.note_poisoning(pointer, range);
+            let known = self.annotations.last_poisoned;
+            let ghost = self.note_inaccessible(known, "(poisoned)", pointer, range);
+            self.annotations.last_poisoned = Some(ghost);
         }
         let (mut out, description) = self.library_call(call);
         let treatment = Treatment::begin(&mut out, &description, values, has_memory_checks);

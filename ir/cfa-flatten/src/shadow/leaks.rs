@@ -224,7 +224,8 @@ impl Instrumenter {
     fn hold_pending_values(&mut self, at: usize, pending: &PendingValues) -> Vec<Op> {
         let (func, mut ops) = (self.module.func_of(at), Vec::new());
         for &temporary in pending.at(EdgeId::new(at)) {
-            if !self.may_hold_heap_object(temporary) {
+            let is_root = !self.module.vars[temporary.index()].temporary;
+            if is_root || !self.may_hold_heap_object(temporary) {
                 continue;
             }
             let ty = self.module.vars[temporary.index()].ty;

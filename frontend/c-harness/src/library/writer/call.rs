@@ -7,6 +7,7 @@ use cfa::IntTy;
 use itertools::Itertools;
 
 use super::{Object, Writer, declare, unused_name};
+use crate::call::statement_of_call;
 use crate::library::calls::{
     Argument, Buffer, Call, Count, Lifetime, MAX_SHIFT, Outcome, ROOM_EXTRA, ROOM_FACTOR, Values,
 };
@@ -373,21 +374,22 @@ impl CallWriter<'_, '_> {
     /// Writes the call itself. Returns the variable with the result, which is empty if none is needed.
     fn invoke(&mut self) -> String {
         let Call { function, outcome, .. } = *self.call;
-        let call = format!("{}({});", function.name, self.arguments.join(", "));
+        let call = format!("{}({})", function.name, self.arguments.join(", "));
         if let Outcome::Creates(Creation::ReturnsPointer | Creation::ReturnsValue) = outcome {
             let object = self.site.objects[0].name.clone();
-            self.code.push(Statement::Call(format!("{object} = {call}")));
+            self.code.push(Statement::Call(format!("{object} = {call};")));
             return object;
         }
         let matters = outcome != Outcome::Ignored
             || self.site.on_failure != OnFailure::Continue
             || self.call.transfers_ownership();
         if !matters || function.effects.failure.test("").is_none() {
-            self.code.push(Statement::Call(call));
+            self.code.push(Statement::Call(statement_of_call(&call, &function.result)));
             return String::new();
         }
         let result = self.name("result", false);
-        self.code.push(Statement::Call(format!("{} = {call}", declare(&function.result, &result))));
+        self.code
+            .push(Statement::Call(format!("{} = {call};", declare(&function.result, &result))));
         self.cleanup.on_success.extend(match outcome {
             Outcome::Ignored | Outcome::Creates(_) => None,
             Outcome::Replaces => Some(format!("{} = {result};", self.site.objects[0].name)),

@@ -44,6 +44,8 @@ pub(super) struct Checks {
     unread: FxHashSet<Span>,
     /// The variables to which an uninitialised byte may have been copied without a check.
     byte_copies: FxHashSet<VarId>,
+    /// By file, the identifiers that are assigned to a character. Filled on demand.
+    assigned_to_bytes: FxHashMap<usize, Vec<ExprRef>>,
 }
 
 impl Checks {

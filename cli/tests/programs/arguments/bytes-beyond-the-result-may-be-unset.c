@@ -1,0 +1,10 @@
+// expect: UNKNOWN
+// run: --checks default,uninitialized --preset absint
+// output: unknown [uninitialized
+#include <zlib.h>
+
+int main(void) {
+  char bytes[64];
+  int count = gzread(gzopen("data.gz", "r"), bytes, sizeof bytes);
+  return count > 0 && count < 64 && bytes[count];
+}
