@@ -142,7 +142,7 @@ impl<'e, C: Caller> Expansion<'e, '_, C> {
                         this.overwrite(address.start, *bytes, element, what)?;
                     }
                     if let (Shape::String(_), &Type::Int(character)) = (&place.shape, element) {
-                        this.store_terminator(&[address.start], *count, character, holds, what);
+                        this.end_string(&[address.start], *count, character, holds, what)?;
                     }
                     Some(())
                 })
@@ -196,17 +196,17 @@ impl<'e, C: Caller> Expansion<'e, '_, C> {
     }
 
     /// If `holds` is true at run time, stores a string terminator at one arbitrary index below
-    /// `count` in each of the arrays at `starts`.
-    fn store_terminator(
+    /// `count` in each of the arrays at `starts`, and initialises the characters before it.
+    fn end_string(
         &mut self,
         starts: &[ExprId],
         count: ExprId,
         character: IntTy,
         holds: ExprId,
         what: &str,
-    ) {
+    ) -> Option<()> {
         if self.out.exprs().as_truth(holds) == Some(false) {
-            return;
+            return Some(());
         }
         let (ty, length) = (Type::Int(character), self.any_length(count));
         let zero = self.out.exprs().constant(character, 0);
@@ -218,9 +218,14 @@ impl<'e, C: Caller> Expansion<'e, '_, C> {
         };
         let value = self.in_variable(value, &ty);
         for &start in starts {
+            if self.out.is_checked(Fault::UninitializedRead) {
+                let bytes = self.scaled(length, (character.bits / 8).into());
+                self.when(holds, |this| this.fill(start, bytes, &ty, what, false))?;
+            }
             let addr = self.out.exprs().offset(start, length, (character.bits / 8).into());
             self.out.emit(Op::Store { addr, value, region: RegionId::SHARED });
         }
+        Some(())
     }
 
     /// Fills the library-owned objects of type `ty` at `starts` with unmodelled contents that
@@ -270,7 +275,7 @@ impl<'e, C: Caller> Expansion<'e, '_, C> {
                 let starts = starts.map(|&start| self.out.exprs().displace(start, offset.into()));
                 let starts = Vec::from_iter(starts);
                 let (count, character) = (self.out.size((*count).into()), self.character(element));
-                self.store_terminator(&starts, count, character, holds, subject.what);
+                self.end_string(&starts, count, character, holds, subject.what)?;
             }
             (&Type::Record(index), _) => self.write_record(objects, offset, index)?,
             _ => self.write_bytes(objects, offset, size, align, ty)?,

@@ -253,8 +253,11 @@ size_t fread(void *buffer, size_t size, size_t count, void *stream) {
   __clobber_errno();
   size_t bytes = __VERIFIER_nondet_size_t();
   if (bytes > size * count) bytes = size * count;
+  IF_USED(ungetc) if (count > 0 && bytes == 0 && __has_pushback(stream)) bytes = 1;
+  // With this case apart, abstract interpretation relates the initialised bytes to the result.
+  if (bytes == 0) return 0;
   for (size_t i = 0; i < bytes; i++) ((char *)buffer)[i] = __VERIFIER_nondet_char();
-  IF_USED(ungetc) if (count > 0 && __has_pushback(stream)) *(char *)buffer = __take_pushback(), bytes = bytes ? bytes : 1;
+  IF_USED(ungetc) if (__has_pushback(stream)) *(char *)buffer = __take_pushback();
   return bytes / size;
 }
 
