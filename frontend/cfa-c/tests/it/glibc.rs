@@ -109,7 +109,8 @@ fn model(file: &Path, variant: &str) -> Program {
                 "result of",
                 "choice of",
                 "whether",
-                "value that the C library",
+                "value that its library",
+                "what the program reads",
                 "the version",
                 "the CRC table",
             ]
