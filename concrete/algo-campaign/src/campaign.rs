@@ -14,7 +14,7 @@ use std::sync::Arc;
 
 use algo_concolic::{Explorer, INSTRUCTION_COST, Targets};
 use cfa::{Fault, Span};
-use cfa_vm::{Code, Failure, FailureKind, Resource, Tracer};
+use cfa_vm::{Code, Failure, FailureKind, Resource, SharedObserver};
 use concrete_libc::{Ending, Entry, Options, Process, RealFiles};
 use cpa_core::Cx;
 use indexmap::IndexMap;
@@ -183,11 +183,9 @@ fn run(process: &mut Process, case: &Rc<TestCase>, max_work: u64) -> Ending {
     ending
 }
 
-/// Runs the start of a test case under a tracer, and charges its work.
-fn run_traced(process: &mut Process, case: &Rc<TestCase>, tracer: Rc<RefCell<dyn Tracer>>) {
-    process.trace(Some(tracer));
-    process.run(case, TRACED_WORK);
-    process.trace(None);
+/// Runs the start of a test case under an observer, and charges its work.
+fn run_traced(process: &mut Process, case: &Rc<TestCase>, observer: SharedObserver) {
+    process.run_with(observer, case, TRACED_WORK);
     steps::charge(INSTRUCTION_COST, (TRACING_SLOWDOWN * process.work()) as usize);
 }
 

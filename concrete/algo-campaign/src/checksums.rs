@@ -6,7 +6,7 @@
 //! 0x77aa01f2 and 0x1c291ca3, then writing the first number over the second repairs the mutant.
 
 use cfa::CmpOp;
-use cfa_vm::{Counter, Event, Instruction, Step, Tracer};
+use cfa_vm::{Counter, Instruction, Observer, Step};
 use test_case::{Part, TestCase};
 
 use crate::comparisons::Replacement;
@@ -75,7 +75,11 @@ impl MismatchFinder {
     }
 }
 
-impl Tracer for MismatchFinder {
+impl Observer for MismatchFinder {
+    fn traces_input(&self) -> bool {
+        true
+    }
+
     fn step(&mut self, step: &Step<'_>) {
         let Some((mismatch, [left, right])) = equality_test(step) else { return };
         if self.replacement.is_some() || left == right {
@@ -87,6 +91,4 @@ impl Tracer for MismatchFinder {
             }
         }
     }
-
-    fn event(&mut self, _event: Event<'_>) {}
 }

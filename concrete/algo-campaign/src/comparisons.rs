@@ -5,7 +5,7 @@
 //! correspondence (Aschermann et al., REDQUEEN, 2019, section III) passes keywords, magic numbers and
 //! checksums without a solver. A number is looked for in both byte orders, and as digits.
 
-use cfa_vm::{Counter, Event, InputId, Instruction, Pc, Step, Tracer};
+use cfa_vm::{Counter, Event, InputId, Instruction, Observer, Pc, Step};
 use indexmap::IndexSet;
 use memchr::memmem;
 use rustc_hash::{FxBuildHasher, FxHashMap};
@@ -75,7 +75,11 @@ fn other_block(counter: Counter, jumps: bool) -> Counter {
     Counter::new(counter.index() + usize::from(!jumps))
 }
 
-impl Tracer for Recorder {
+impl Observer for Recorder {
+    fn traces_input(&self) -> bool {
+        true
+    }
+
     fn step(&mut self, step: &Step<'_>) {
         match *step.instruction {
             Instruction::Branch { left, right, relation, counter, .. } => {

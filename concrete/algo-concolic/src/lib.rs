@@ -129,9 +129,7 @@ impl Explorer {
         targets: Targets,
     ) -> Vec<Candidate> {
         let shadow = Rc::new(RefCell::new(Shadow::new(targets)));
-        process.trace(Some(shadow.clone()));
-        process.run(case, max_work);
-        process.trace(None);
+        process.run_with(shadow.clone(), case, max_work);
         steps::charge(INSTRUCTION_COST, (process.work().min(max_work) * SLOWDOWN) as usize);
 
         let mut path = std::mem::take(&mut shadow.borrow_mut().path);

@@ -3,8 +3,8 @@
 
 use cfa::BinOp;
 use cfa_vm::{
-    Address, Arguments, Binary, Counter, Event, Global, InputId, Instruction, Interval, Place,
-    Register, Relation, Step, Tracer,
+    Address, Arguments, Binary, Counter, Event, Global, InputId, Instruction, Interval, Observer,
+    Place, Register, Relation, Step,
 };
 use rustc_hash::FxHashMap;
 use sat_circuit::{Circuit, Op, Word};
@@ -72,7 +72,11 @@ pub(crate) struct Shadow {
     call: Option<LibraryCall>,
 }
 
-impl Tracer for Shadow {
+impl Observer for Shadow {
+    fn traces_input(&self) -> bool {
+        true
+    }
+
     fn step(&mut self, step: &Step<'_>) {
         self.frames.resize_with(step.depth, Frame::default);
         match *step.instruction {

@@ -13,8 +13,8 @@ use crate::failure::Stop;
 use crate::instruction::{Binary, Counter, Instruction, Pc, Place, Register};
 use crate::machine::{Jump, Library, Machine};
 use crate::memory::{Address, Kind, Memory};
+use crate::observer::Step;
 use crate::operators::apply;
-use crate::tracer::Step;
 
 /// The work of a call and its return, and of leaving the inner loop otherwise, in instructions.
 const CALL_WORK: u64 = 6;
@@ -96,7 +96,7 @@ pub(crate) fn number(bits: u64, ty: IntTy) -> i128 {
 
 impl Machine {
     /// Executes instructions until only `depth` activations are left, and returns the last result.
-    pub(crate) fn run<const IS_TRACED: bool>(
+    pub(crate) fn run<const IS_OBSERVED: bool>(
         &mut self,
         library: &mut dyn Library,
         depth: usize,
@@ -107,8 +107,11 @@ impl Machine {
             if self.state.work > self.next_poll {
                 self.poll()?;
             }
-            let (pc, is_poll_due) = self.run_quickly::<IS_TRACED>(&code);
+            let (pc, is_poll_due) = self.run_quickly::<IS_OBSERVED>(&code);
             self.state.pc = Some(pc);
+            if IS_OBSERVED {
+                self.record_alarms()?;
+            }
             if is_poll_due {
                 continue;
             }
@@ -138,6 +141,9 @@ impl Machine {
                     self.memory.site = Some(pc);
                     let result = library.call(self, function, &arguments);
                     self.settle_work();
+                    if IS_OBSERVED {
+                        self.record_alarms()?;
+                    }
                     match result {
                         Ok(value) => self.finish_call(&code, pc, value),
                         Err(Stop::Jump) => self.land(&code, depth)?,
@@ -148,6 +154,9 @@ impl Machine {
                     self.memory.site = Some(pc);
                     let result = self.execute_slowly(&code, instruction);
                     self.settle_work();
+                    if IS_OBSERVED {
+                        self.record_alarms()?;
+                    }
                     result.map_err(|stop| self.explain(stop))?;
                     Pc::new(pc.index() + 1)
                 }
@@ -189,9 +198,9 @@ impl Machine {
     /// such as a call or a failing check. Returns the first instruction not executed, and whether
     /// the loop stopped only to poll the limits.
     #[inline(always)]
-    fn run_quickly<const IS_TRACED: bool>(&mut self, code: &Code) -> (Pc, bool) {
+    fn run_quickly<const IS_OBSERVED: bool>(&mut self, code: &Code) -> (Pc, bool) {
         let (first, mut pc) = (self.frame().first_register, self.pc().index());
-        let Self { memory, registers, state, next_poll, tracer, .. } = self;
+        let Self { memory, registers, state, next_poll, .. } = self;
         let mut registers = Registers::at(registers, first);
         let (instructions, counts, globals) =
             (&code.instructions[..], &mut state.counts[..], &mut state.globals[..]);
@@ -238,16 +247,19 @@ impl Machine {
         loop {
             let instruction = &instructions[pc];
             work += 1;
-            if IS_TRACED && let Some(tracer) = tracer {
-                let (pc, depth) = (Pc::new(pc), state.frames.len());
-                tracer.borrow_mut().step(&Step {
+            if IS_OBSERVED {
+                let step = Step {
                     code,
-                    pc,
+                    pc: Pc::new(pc),
                     instruction,
-                    depth,
+                    depth: state.frames.len(),
+                    first_register: first,
                     memory,
                     registers: registers.0,
-                });
+                };
+                for observer in &memory.observers {
+                    observer.borrow_mut().step(&step);
+                }
             }
             match *instruction {
                 Instruction::Add(ref operands) => {

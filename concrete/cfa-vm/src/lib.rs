@@ -34,7 +34,7 @@
 //! | `memory` | objects, addresses that name them, and checkpoints |
 //! | `machine`, `interpreter` | the stack, calls and long jumps; the loop over instructions |
 //! | `failure`, `explanation` | why an execution stops; what the user is told about a failed check |
-//! | `tracer` | an observer of single instructions |
+//! | `observer` | the interface of the analyses that watch an execution |
 
 mod code;
 mod compile;
@@ -44,8 +44,8 @@ mod instruction;
 mod interpreter;
 mod machine;
 mod memory;
+mod observer;
 mod operators;
-mod tracer;
 
 pub use code::{Block, Code, LibraryFunction};
 pub use failure::{Failure, FailureKind, Resource, Stop};
@@ -54,4 +54,4 @@ pub use instruction::{
 };
 pub use machine::{Checkpoint, Library, Machine, POLL_INTERVAL};
 pub use memory::{Address, Contents, InvalidAccess, Kind, Memory};
-pub use tracer::{Event, InputId, Step, Tracer};
+pub use observer::{Alarm, Event, InputId, MemoryEvent, Observer, SharedObserver, Step};

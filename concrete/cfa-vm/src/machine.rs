@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The state of an execution: its stack, its variables and its memory.
 
-use std::cell::RefCell;
-use std::rc::Rc;
+use std::any::Any;
 use std::sync::Arc;
 
 use cfa::{Fault, FuncId, Role, Span};
@@ -12,7 +11,6 @@ use crate::code::{Code, LibraryFunction};
 use crate::failure::{Failure, FailureKind, Resource, Stop};
 use crate::instruction::{Instruction, Pc, Register, Width};
 use crate::memory::{Address, Contents, Kind, Memory, MemoryCheckpoint};
-use crate::tracer::{Event, Tracer};
 
 /// The maximum number of active calls. `MAX_REGISTERS` limits the total number of their registers.
 const MAX_DEPTH: usize = 20_000;
@@ -90,6 +88,7 @@ pub struct Checkpoint {
     state: State,
     registers: Vec<u64>,
     memory: MemoryCheckpoint,
+    observers: Vec<Box<dyn Any>>,
 }
 
 /// A `longjmp` that is unwinding the stack.
@@ -115,7 +114,6 @@ pub struct Machine {
     /// `should_stop`.
     pub(crate) next_poll: u64,
     should_stop: Box<dyn Fn() -> bool>,
-    pub(crate) tracer: Option<Rc<RefCell<dyn Tracer>>>,
     pub(crate) jump: Option<Jump>,
     /// The number of active calls of [`Machine::call`].
     nesting: usize,
@@ -138,7 +136,6 @@ impl Machine {
             work_limit: u64::MAX,
             next_poll: 0,
             should_stop: Box::new(|| false),
-            tracer: None,
             jump: None,
             nesting: 0,
         }
@@ -171,6 +168,7 @@ impl Machine {
     ) -> Result<u64, Stop> {
         // The accesses of a callback are not those of the call that was given the members.
         self.memory.members.clear();
+        self.record_alarms()?;
         if self.nesting == MAX_NESTING {
             return Err(Stop::Exhausted(Resource::Stack));
         }
@@ -201,9 +199,10 @@ impl Machine {
 
     fn run_nested(&mut self, library: &mut dyn Library, depth: usize) -> Result<u64, Stop> {
         self.nesting += 1;
-        let result = match self.tracer {
-            Some(_) => self.run::<true>(library, depth),
-            None => self.run::<false>(library, depth),
+        let result = if self.memory.observers.is_empty() {
+            self.run::<false>(library, depth)
+        } else {
+            self.run::<true>(library, depth)
         };
         self.nesting -= 1;
         result
@@ -380,7 +379,9 @@ impl Machine {
 
     /// Records that the current instruction fails a check, and that the execution ends.
     pub fn fail(&mut self, kind: FailureKind, detail: impl Into<String>) -> Stop {
-        self.record(kind, false, detail.into(), Vec::new());
+        if self.record_alarms().is_ok() {
+            self.record(kind, false, detail.into(), Vec::new());
+        }
         Stop::Failed
     }
 
@@ -450,35 +451,29 @@ impl Machine {
         Ok(())
     }
 
-    /// Sets or removes the tracer, which observes each instruction and library event.
-    pub fn set_tracer(&mut self, tracer: Option<Rc<RefCell<dyn Tracer>>>) {
-        self.tracer = tracer;
-    }
-
-    /// Whether a tracer is installed.
-    pub fn is_traced(&self) -> bool {
-        self.tracer.is_some()
-    }
-
-    /// Passes an `event` of the library to the tracer, if one is installed.
-    pub fn notify(&self, event: Event<'_>) {
-        if let Some(tracer) = &self.tracer {
-            tracer.borrow_mut().event(event);
-        }
-    }
-
     /// Saves the state for `roll_back`. Requires that no function is running, or that the execution
     /// is paused.
     pub fn checkpoint(&mut self) -> Checkpoint {
         let memory = self.memory.checkpoint();
         self.settle_work();
         let used = self.state.frames.last().map_or(0, |frame| frame.end_of_registers);
-        Checkpoint { state: self.state.clone(), registers: self.registers[..used].to_vec(), memory }
+        let observers =
+            self.memory.observers.iter().map(|it| it.borrow_mut().checkpoint()).collect();
+        Checkpoint {
+            state: self.state.clone(),
+            registers: self.registers[..used].to_vec(),
+            memory,
+            observers,
+        }
     }
 
     /// Goes back to a checkpoint, which makes all later ones invalid.
     pub fn roll_back(&mut self, checkpoint: &Checkpoint) {
         self.memory.roll_back(checkpoint.memory);
+        self.memory.alarms.get_mut().clear();
+        for (observer, saved) in self.memory.observers.iter().zip(&checkpoint.observers) {
+            observer.borrow_mut().roll_back(saved.as_ref());
+        }
         self.memory.moved_bytes = 0;
         self.memory.site = checkpoint.state.pc;
         self.registers[..checkpoint.registers.len()].copy_from_slice(&checkpoint.registers);

@@ -12,6 +12,7 @@
 //! An object has storage only for the prefix that has been accessed, so a large buffer costs what the
 //! program uses of it. An undo log takes memory back to a checkpoint.
 
+use std::cell::RefCell;
 use std::collections::VecDeque;
 use std::ops::Range;
 
@@ -21,6 +22,7 @@ use cfa_passes::{Executable, Storage};
 use crate::code::Code;
 use crate::failure::{Resource, Stop};
 use crate::instruction::Pc;
+use crate::observer::{Alarm, MemoryEvent, SharedObserver};
 
 /// The value of a pointer.
 pub type Address = u64;
@@ -73,7 +75,7 @@ pub enum Kind {
 }
 
 /// What a new object holds.
-#[derive(Clone, Copy, PartialEq, Eq)]
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Contents {
     /// Zeros.
     Zeroed,
@@ -154,6 +156,10 @@ pub struct Memory {
     /// The first access of the current library call that has overrun a watched member array but
     /// stayed within the object.
     pub(crate) overrun: Option<Overrun>,
+    /// The observers of the machine. They are kept here to see the accesses of the library.
+    pub(crate) observers: Vec<SharedObserver>,
+    /// The alarms of the observers that the machine has not recorded yet.
+    pub(crate) alarms: RefCell<Vec<Alarm>>,
 }
 
 /// An access that starts in a member array, and ends behind it.
@@ -240,6 +246,8 @@ impl Memory {
             moved_bytes: 0,
             members: Vec::new(),
             overrun: None,
+            observers: Vec::new(),
+            alarms: RefCell::default(),
         }
     }
 
@@ -482,6 +490,10 @@ impl Memory {
         }
         self.moved_bytes += size.min(MAX_STORED_BYTES);
         self.note_overrun(address, size, Fault::OutOfBoundsRead);
+        if !self.observers.is_empty() {
+            self.range(address, address, size)?;
+            self.notify(MemoryEvent::Read { address, size });
+        }
         self.range(address, address, size)
     }
 
@@ -492,6 +504,10 @@ impl Memory {
         }
         self.moved_bytes += size.min(MAX_STORED_BYTES);
         self.note_overrun(address, size, Fault::OutOfBoundsWrite);
+        if !self.observers.is_empty() {
+            self.range_mut(address, address, size)?;
+            self.notify(MemoryEvent::Write { address, size });
+        }
         self.range_mut(address, address, size)
     }
 
@@ -532,6 +548,7 @@ impl Memory {
             }
             length += part.len() as u64;
         }
+        self.notify(MemoryEvent::Read { address, size: limit.min(length + 1) });
         // A scan is slower than a copy.
         self.moved_bytes += 8 * length;
         Ok(&self.objects[window].bytes[start as usize..][..length as usize])
@@ -550,6 +567,7 @@ impl Memory {
         self.store_prefix(source, from_offset + size)?;
         self.store_prefix(target, to_offset + size)?;
         self.moved_bytes += size;
+        self.notify(MemoryEvent::Copy { to, from, size });
         let (to, from, size) = (to_offset as usize, from_offset as usize, size as usize);
         match self.objects.get_disjoint_mut([target, source]) {
             Ok([target, source]) => {
@@ -573,7 +591,11 @@ impl Memory {
             object.padding = byte;
         }
         let end = if object.padding == byte { stored.min(offset + size) } else { offset + size };
-        self.bytes_mut(to, end.saturating_sub(offset))?.fill(byte);
+        if end > offset {
+            self.range_mut(to, to, end - offset)?.fill(byte);
+            self.moved_bytes += end - offset;
+        }
+        self.notify(MemoryEvent::Write { address: to, size });
         Ok(())
     }
 
@@ -615,7 +637,9 @@ impl Memory {
             created_at: self.site,
             ended_at: None,
         };
-        Ok(object.address)
+        let address = object.address;
+        self.notify(MemoryEvent::Create { address, size, contents });
+        Ok(address)
     }
 
     /// Reserves windows for a new object of `size` bytes, and returns the first. The window of a
@@ -663,6 +687,7 @@ impl Memory {
     /// Ends the lifetime of the live object that starts at an address.
     pub fn release(&mut self, address: Address) {
         let (window, site) = (window_of(address), self.site);
+        self.notify(MemoryEvent::Release { address, size: self.objects[window].size });
         let object = self.object_mut(window);
         let (length, is_local) = (object.bytes.len(), matches!(object.kind, Kind::Stack(_)));
         (object.is_live, object.ended_at) = (false, site);

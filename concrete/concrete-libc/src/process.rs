@@ -4,12 +4,13 @@
 //! Each run starts from the state after the static initialisers. A series of runs that differ only in
 //! the contents of their files starts later still, before the first call that looks at any contents.
 
-use std::cell::RefCell;
 use std::rc::Rc;
 use std::sync::Arc;
 
 use cfa::{FuncId, Span};
-use cfa_vm::{Address, Checkpoint, Code, Event, FailureKind, Machine, Resource, Stop, Tracer};
+use cfa_vm::{
+    Address, Checkpoint, Code, Event, FailureKind, Machine, Resource, SharedObserver, Stop,
+};
 use test_case::{Bytes, EntryKind, Part, TestCase};
 
 use crate::call::{Call, Error, Outcome};
@@ -152,10 +153,25 @@ impl Process {
         self.is_observed = is_observed;
     }
 
-    /// Sets or removes the tracer, which sees each instruction and library event of the following
-    /// runs.
-    pub fn trace(&mut self, tracer: Option<Rc<RefCell<dyn Tracer>>>) {
-        self.machine.set_tracer(tracer);
+    /// Adds an observer of all following runs. It starts after the static initialisers.
+    pub fn attach(&mut self, observer: SharedObserver) {
+        self.paused = None;
+        self.machine.roll_back(&self.initial.machine);
+        self.machine.attach(observer);
+        self.initial.machine = self.machine.checkpoint();
+    }
+
+    /// [Runs](Self::run) a test case with one more observer.
+    pub fn run_with(
+        &mut self,
+        observer: SharedObserver,
+        case: &Rc<TestCase>,
+        max_work: u64,
+    ) -> Ending {
+        self.machine.attach(observer);
+        let ending = self.run(case, max_work);
+        self.machine.detach();
+        ending
     }
 
     /// Makes later runs call `should_stop` periodically. If it returns true, the run stops as if
@@ -166,7 +182,7 @@ impl Process {
 
     /// Runs a test case, with a limit on its work in instructions.
     pub fn run(&mut self, case: &Rc<TestCase>, max_work: u64) -> Ending {
-        // A tracer is to see the arguments too, unless it would not get beyond the start-up.
+        // A trace is to show the arguments too, unless it would not get beyond the start-up.
         let may_skip = |paused: &Paused| {
             !self.is_observed && (!self.machine.is_traced() || paused.work > max_work / 2)
         };

@@ -8,7 +8,7 @@ use crate::call::{Call, Outcome};
 use crate::host;
 use crate::library::{Definition, function};
 
-/// The most bytes of each operand of a comparison that the tracer is told.
+/// The most bytes of each operand of a comparison that observers are told.
 const MAX_COMPARED: usize = 64;
 /// The length limit that stands for "no limit", so that functions such as `strcmp` and `strncmp`
 /// can share code.
@@ -178,7 +178,7 @@ impl Call<'_> {
         Ok(self.machine.memory.scan(text, UNBOUNDED, is_end)?.len() as u64)
     }
 
-    /// Tells the tracer that the first character of a text is compared with those of a set.
+    /// Tells the observers that the first character of a text is compared with those of a set.
     fn report_alternatives(&self, text: Address, set: Address) {
         if self.machine.is_traced()
             && let Some(first) = self.machine.memory.stored(text).get(..1)
@@ -191,7 +191,7 @@ impl Call<'_> {
         }
     }
 
-    /// Tells the tracer about a comparison of at most `limit` bytes.
+    /// Tells the observers about a comparison of at most `limit` bytes.
     fn report_comparison(&self, addresses: [Address; 2], limit: u64, are_strings: bool) {
         if self.machine.is_traced() {
             self.machine.notify(Event::Compared(addresses.map(|address| {
