@@ -5,7 +5,7 @@
 //! specification of `strcpy(a, b)` may have its checks at the arguments, and may leave open what the concrete
 //! library knows exactly, as it does for a pointer of unknown origin.
 
-use cfa::Span;
+use cfa::{Fault, Span};
 use cfa_vm::{Failure, FailureKind};
 use cpa_core::{Check, CheckKind};
 
@@ -24,6 +24,8 @@ fn fit(check: &Check, failure: FailureKind) -> Option<Fit> {
     match (&check.kind, failure) {
         (CheckKind::Call(_), FailureKind::Assertion) => Some(Fit::SameKind),
         (CheckKind::Fault(own), FailureKind::Fault(fault)) if *own == fault => Some(Fit::SameKind),
+        // These are no faults of the operation at which they show.
+        (_, FailureKind::Fault(fault)) if fault.is_leak() || fault == Fault::NonTermination => None,
         (kind, FailureKind::Fault(_)) if kind.limitation().is_some() => Some(Fit::Limitation),
         (CheckKind::Fault(own), FailureKind::Fault(fault)) => {
             (own.category() == fault.category()).then_some(Fit::SameCategory)
@@ -78,5 +80,17 @@ pub(crate) fn check_of<'c>(
         };
         fitting.min_by_key(rank).map(|(check, _)| check)
     };
-    std::iter::once(failure.span).chain(failure.callers.iter().copied()).find_map(best_at)
+    let found =
+        std::iter::once(failure.span).chain(failure.callers.iter().copied()).find_map(best_at);
+    found.or_else(|| check_after_return(checks, failure))
+}
+
+/// For a leak at the closing brace of a fuzz target, the check at that of its generated harness.
+fn check_after_return<'c>(checks: &'c [Check], failure: &Failure) -> Option<&'c Check> {
+    let FailureKind::Fault(fault) = failure.kind else { return None };
+    let is_brace = |span: Span| span.end == span.start + 1;
+    if !fault.is_leak() || !is_brace(failure.span) {
+        return None;
+    }
+    checks.iter().find(|check| check.kind == CheckKind::Fault(fault) && is_brace(check.span))
 }

@@ -58,6 +58,8 @@ pub struct CampaignResults {
     pub findings: BTreeMap<CheckId, Arc<Finding>>,
     /// The findings that belong to no check, although their fault is to be checked.
     pub unlisted: Vec<Arc<Finding>>,
+    /// The uses of uninitialised values by their places, if that fault is not to be checked.
+    pub warnings: BTreeMap<Span, Arc<Finding>>,
     /// The checks that have both a proof and a test case within the bounds of that proof.
     pub contradicted: BTreeSet<CheckId>,
     /// Whether the program may read any part of a test case, such as arguments, standard input or
@@ -237,7 +239,7 @@ impl<'a> Run<'a> {
 
     /// Attributes the fuzzer's `finding` to a check and reports that check as violated, unless it
     /// already has a more informative violation. A fault that was not selected for checking is
-    /// ignored.
+    /// at most a warning.
     fn accept(&mut self, finding: Finding) {
         let (finding, checked) = (Arc::new(finding), self.decisions.checked);
         let is_checked = match finding.failure.kind {
@@ -245,6 +247,9 @@ impl<'a> Run<'a> {
             FailureKind::Assertion => true,
         };
         if !is_checked {
+            if finding.failure.kind == FailureKind::Fault(Fault::UninitializedRead) {
+                self.campaign.results.warnings.entry(finding.failure.span).or_insert(finding);
+            }
             return;
         }
         let outcomes = &self.decisions.outcomes;

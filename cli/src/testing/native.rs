@@ -23,6 +23,7 @@ use landlock::{
     RulesetStatus, Scope, path_beneath_rules,
 };
 use report::sanitizers;
+use report::violation::Violation;
 use test_case::{EntryKind, INPUT_FILE, TestCase, WORKING_DIRECTORY};
 
 use crate::confirm::{ExpectedPlace, LIMIT, Toolchain, WorkDir, run, run_until};
@@ -47,6 +48,11 @@ const FILL_VARIABLES: &str = "-ftrivial-auto-var-init=pattern";
 const LINKER_FLAGS: &str = "-no-pie -lm -Wl,--unresolved-symbols=ignore-all";
 /// Makes AddressSanitizer check pairs of pointers. It also reports some valid pairs, so it must go on.
 const DETECT_PAIRS: &[u8] = b"ASAN_OPTIONS=detect_invalid_pointer_pairs=2:halt_on_error=0";
+/// Switches LeakSanitizer on. Stale pointers in dead frames would hide leaks.
+const DETECT_LEAKS: [&[u8]; 2] = [
+    b"ASAN_OPTIONS=detect_leaks=1",
+    b"LSAN_OPTIONS=use_stacks=0:use_registers=0:fast_unwind_on_malloc=0",
+];
 /// Makes AddressSanitizer report where the program aborts.
 const REPORT_ABORT: &[u8] = b"ASAN_OPTIONS=handle_abort=2";
 /// The wall-time limit of a native run. The interpreter has taken at most about as long for the
@@ -168,10 +174,11 @@ impl SanitizerBuild {
         &self,
         checked: &CheckedModule,
         finding: &Finding,
+        violation: &Violation,
     ) -> Result<String, String> {
         let Failure { span, is_survived, .. } = finding.failure;
         let fault = fault_of(finding);
-        let place = ExpectedPlace::new(checked, fault, span);
+        let place = ExpectedPlace::new(checked, fault, span).with_allocation(checked, violation);
         let observed = |messages: &str| {
             let messages = place.reports(messages);
             let stop =
@@ -182,6 +189,7 @@ impl SanitizerBuild {
                         .filter(|text| text == sanitizers::ABORT)
                         .map(|_| "aborts".to_owned());
                 }
+                (Some(Fault::NonTermination), _) => return None,
                 // What an invalid access hits, and so the name of its report, depends on the layout.
                 (Some(_), Some(stop)) if !is_survived => stop,
                 (Some(fault), _) => sanitizers::report(fault, &messages).ok()?,
@@ -191,6 +199,7 @@ impl SanitizerBuild {
         let mut case = finding.case.clone();
         match fault {
             Some(Fault::UnrelatedPointers) => case.environment.push(DETECT_PAIRS.into()),
+            Some(fault) if fault.is_leak() => case.environment.extend(DETECT_LEAKS.map(Into::into)),
             Some(_) => {}
             None => case.environment.push(REPORT_ABORT.into()),
         }
@@ -207,6 +216,9 @@ impl SanitizerBuild {
             Some(None) => "ends by a signal".into(),
             None => format!("runs longer than {} s", RUN_LIMIT.as_secs()),
         };
+        if fault == Some(Fault::NonTermination) && status.is_none() {
+            return Ok(format!("the program {ending} ({})", self.toolchain.compiler));
+        }
         let mut why = place.mismatch(&messages).unwrap_or_else(|| {
             format!("no sanitizer reports it, and the compiled program {ending}")
         });

@@ -173,7 +173,8 @@ impl Results<'_> {
         files
     }
 
-    /// Warns of each test case that fails a proved check, or that fails where no check is listed.
+    /// Warns of each test case that fails a proved check, that uses an uninitialised value, or that
+    /// fails where no check is listed.
     fn warn_of_findings(&self, summary: &mut Summary) {
         let campaign = &self.ledger.campaign;
         for check in
@@ -183,6 +184,16 @@ impl Results<'_> {
                 "the check at {} has both a proof and a test case that fails it; unless the test case breaks an \
                  assumption of the proof, please report this as a bug",
                 self.checked.location(check.span)
+            ));
+        }
+        for (&span, finding) in &campaign.warnings {
+            let origin =
+                finding.failure.related.first().map(|&(span, _)| self.checked.location(span));
+            summary.warnings.push(format!(
+                "a run uses an uninitialized value at {}{}, which only --checks uninitialized counts as a violation: {}",
+                self.checked.location(span),
+                origin.map(|origin| format!(" (from {origin})")).unwrap_or_default(),
+                findings::commands(finding, self.caller).join("; ")
             ));
         }
         for finding in &campaign.unlisted {
@@ -241,7 +252,7 @@ impl Results<'_> {
                     build
                         .as_ref()
                         .map_err(String::clone)
-                        .and_then(|build| build.confirm(self.checked, finding))
+                        .and_then(|build| build.confirm(self.checked, finding, violation))
                 } else {
                     Err(Stop::Timeout.to_string())
                 },

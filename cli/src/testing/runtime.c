@@ -61,6 +61,7 @@ __attribute__((weak)) int LLVMFuzzerRunDriver(int *argc, char ***argv, fuzz_targ
   unsigned char *block = __interceptor_calloc(padding + size, 1);
   if (syscall(SYS_pread64, 0, block + padding, size, 0L) != size) abort();
   target(block + padding, size);
+  free(block);
   exit(0);
 }
 

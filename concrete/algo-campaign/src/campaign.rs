@@ -5,6 +5,7 @@
 //! again with all guards, so no finding rests on a proof.
 
 mod exchange;
+mod warnings;
 
 use std::cell::RefCell;
 use std::collections::VecDeque;
@@ -26,6 +27,7 @@ use test_case::{Bytes, Part, TestCase};
 
 pub use self::exchange::Discoveries;
 use self::exchange::KeptRun;
+use self::warnings::Warnings;
 use crate::Plan;
 use crate::checksums::MismatchFinder;
 use crate::comparisons::{Recorder, Replacement};
@@ -139,6 +141,7 @@ pub struct Campaign {
     /// The failures seen so far, each with whether it needed an injected failure of a library call.
     failed: FxHashMap<Symptom, bool>,
     findings: Vec<Finding>,
+    warnings: Warnings,
     samples: Vec<SampleRun>,
     sample_arguments: FxHashSet<Vec<Bytes>>,
     /// How many runs have ended at each construct that cannot be executed.
@@ -192,7 +195,8 @@ fn run_traced(process: &mut Process, case: &Rc<TestCase>, observer: SharedObserv
 /// Charges the work of the latest run, which has started with `watch`.
 fn charge(process: &Process, case: &TestCase, watch: Stopwatch) {
     let overhead = RUN_WORK + (process.machine().counts().len() / 16 + case.input.len() / 8) as u64;
-    charge_rest(process.work() + overhead, watch);
+    let slowdown = if process.machine().is_stepped() { TRACING_SLOWDOWN } else { 1 };
+    charge_rest(slowdown * process.work() + overhead, watch);
 }
 
 /// Charges so many `instructions`, less what has been charged since the start of `watch`.
@@ -220,6 +224,7 @@ impl Campaign {
             ..TestCase::default()
         };
         campaign.examine(Rc::new(empty), FIRST_WORK, Origin::Start);
+        campaign.look_for_warnings();
         campaign.steps = watch.elapsed();
         Ok(campaign)
     }
@@ -253,6 +258,7 @@ impl Campaign {
             random: Pcg64Mcg::seed_from_u64(number),
             failed: FxHashMap::default(),
             findings: Vec::new(),
+            warnings: Warnings::default(),
             samples: Vec::new(),
             sample_arguments: plan.samples.iter().map(|sample| sample.arguments.clone()).collect(),
             obstacles: IndexMap::new(),
@@ -287,6 +293,7 @@ impl Campaign {
         while has_work && self.findings.is_empty() && cx.check().is_ok() {
             let watch = Stopwatch::start();
             has_work = self.take_turn();
+            self.look_for_warnings();
             self.steps += watch.elapsed();
         }
         has_work

@@ -106,9 +106,9 @@ impl Observer for Shadow {
                 let chosen = if step.value(condition) != 0 { yes } else { no };
                 self.set(result, self.value(step, chosen).symbol);
             }
-            Instruction::Apply { result, .. } | Instruction::Allocate { slot: result, .. } => {
-                self.set(result, None)
-            }
+            Instruction::Apply { result, .. }
+            | Instruction::Indeterminate { result, .. }
+            | Instruction::Allocate { slot: result, .. } => self.set(result, None),
             Instruction::LoadGlobal { result, global } => {
                 self.set(result, self.globals.get(&global).cloned())
             }
@@ -159,6 +159,8 @@ impl Observer for Shadow {
             Instruction::Fill { .. }
             | Instruction::Local { .. }
             | Instruction::EndLocal { .. }
+            | Instruction::Inspect(_)
+            | Instruction::RequireInitialised { .. }
             | Instruction::RequireSum { .. }
             | Instruction::RequireAccess { .. }
             | Instruction::RequireSameObject { .. }

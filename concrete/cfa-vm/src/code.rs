@@ -21,11 +21,15 @@ pub struct Code {
     pub(crate) instructions: Vec<Instruction>,
     /// The source span of each instruction.
     pub(crate) spans: Vec<Span>,
+    /// The location that each instruction leaves.
+    pub(crate) nodes: Vec<cfa::NodeId>,
     /// The locations whose operations cannot be executed.
     pub(crate) obstacles: Vec<cfa::NodeId>,
     /// The compiled form of each function of the module; `None` for a function without a body.
     pub(crate) functions: Vec<Option<Function>>,
     pub(crate) arguments: Vec<Register>,
+    /// Where the local objects are declared.
+    pub(crate) declarations: FxHashMap<cfa::ObjectId, Span>,
     pub(crate) switches: Vec<Switch>,
     /// What the instructions `Require...` test.
     pub(crate) guards: FxHashMap<Pc, Guard>,
@@ -41,6 +45,8 @@ pub struct Code {
 /// A compiled function. Its parameters are in the registers from 1 on.
 pub(crate) struct Function {
     pub(crate) entry: Pc,
+    /// The instruction that returns, unless the function never does.
+    pub(crate) exit: Option<Pc>,
     pub(crate) counter: Counter,
     /// The number of registers of the function.
     pub(crate) frame_size: usize,
@@ -118,6 +124,15 @@ impl Code {
     /// The source span of the instruction at `pc`.
     pub fn span(&self, pc: Pc) -> Span {
         self.spans[pc.index()]
+    }
+
+    /// The span by which a report refers to the instruction at `pc`. A local object is created at
+    /// its first use, but known by its declaration.
+    pub(crate) fn related_span(&self, pc: Pc) -> Span {
+        let Instruction::Local { object, .. } = self.instructions[pc.index()] else {
+            return self.span(pc);
+        };
+        self.declarations.get(&object).copied().unwrap_or(self.span(pc))
     }
 
     /// The registers that a call passes.

@@ -21,6 +21,7 @@ use steps::Cost;
 use crate::code::{Code, Function, LibraryFunction};
 use crate::instruction::{Counter, Global, Instruction, Pc, Register};
 use crate::memory::place_declared;
+use crate::observer::Occasion;
 
 /// Compiling an edge to bytecode.
 const COMPILED_EDGE_COST: Cost = Cost::new(500);
@@ -56,6 +57,8 @@ struct Compiler<'a> {
     code: Code,
     /// The source span that newly emitted instructions get.
     span: Span,
+    /// The location that newly emitted instructions leave.
+    node: NodeId,
     current: FunctionState,
 }
 
@@ -63,6 +66,7 @@ struct Compiler<'a> {
 #[derive(Default)]
 struct FunctionState {
     registers: u32,
+    exit: Option<Pc>,
     variables: FxHashMap<VarId, Register>,
     slots: FxHashMap<ObjectId, Register>,
     /// The local objects that have certainly been created when execution reaches the current
@@ -101,6 +105,8 @@ impl Code {
                 executable: Arc::clone(&executable),
                 instructions: Vec::new(),
                 spans: Vec::new(),
+                nodes: Vec::new(),
+                declarations: FxHashMap::default(),
                 functions: Vec::new(),
                 arguments: Vec::new(),
                 switches: Vec::new(),
@@ -113,6 +119,7 @@ impl Code {
                 counters: 0,
             },
             span: Span::default(),
+            node: module.start,
             current: FunctionState::default(),
         };
         // The library uses these even if no instruction does.
@@ -164,9 +171,10 @@ impl Compiler<'_> {
             self.code.instructions[entry.index()] = Instruction::Unsupported;
             self.code.unsupported.insert(entry, "a function with over a million values".into());
         }
-        let FunctionState { registers, variables, slots, .. } = std::mem::take(&mut self.current);
+        let FunctionState { registers, variables, slots, exit, .. } =
+            std::mem::take(&mut self.current);
         let slots = slots.into_values().collect();
-        Function { entry, counter, frame_size: registers as usize, slots, variables }
+        Function { entry, exit, counter, frame_size: registers as usize, slots, variables }
     }
 
     /// Emits the nodes from `start` on, until one has been emitted before or has no successor.
@@ -181,6 +189,11 @@ impl Compiler<'_> {
             self.place(label);
             if self.in_degrees[node.index()] > 1 || self.current.known.len() > MAX_KNOWN_VALUES {
                 self.forget_values();
+            }
+            self.node = node;
+            if let Some(&(span, edges)) = self.executable.observed.loops.get(&node) {
+                self.span = span;
+                self.emit(Instruction::Inspect(Occasion::Iteration { edges }));
             }
             let edges = &self.module.graph.edges;
             let Some(edge) = self.leaving.of(node.index()).first().map(|&at| &edges[at as usize])
@@ -201,6 +214,7 @@ impl Compiler<'_> {
         if is_exit {
             let value = function.ret.map_or(Register::ZERO, |var| self.variable(var));
             self.span = Span { start: function.span.end.saturating_sub(1), ..function.span };
+            self.current.exit = Some(self.next_pc());
             self.emit(Instruction::Return { value });
         } else {
             self.unsupported("code that the compiler takes to be unreachable");
@@ -214,6 +228,7 @@ impl Compiler<'_> {
     fn emit(&mut self, instruction: Instruction) {
         self.code.instructions.push(instruction);
         self.code.spans.push(self.span);
+        self.code.nodes.push(self.node);
     }
 
     fn unsupported(&mut self, construct: &str) {

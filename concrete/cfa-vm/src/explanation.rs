@@ -99,7 +99,7 @@ impl Machine {
         }
     }
 
-    fn describe_object(&self, object: &Object) -> String {
+    pub(crate) fn describe_object(&self, object: &Object) -> String {
         let size = count(object.size, "byte");
         let what = match object.kind {
             Kind::Static(id) | Kind::Undefined(id) | Kind::Stack(Some(id)) => {

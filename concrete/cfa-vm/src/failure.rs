@@ -63,7 +63,7 @@ impl FailureKind {
     /// invalid accesses, traps and failed assertions end the run.
     pub fn is_survivable(self) -> bool {
         let Self::Fault(fault) = self else { return false };
-        !fault.is_fatal()
+        !fault.is_fatal() && fault != Fault::NonTermination
             || matches!(
                 fault,
                 Fault::OutOfBoundsPointer

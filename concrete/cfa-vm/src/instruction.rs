@@ -8,6 +8,7 @@
 use cfa::{CmpOp, ExprId, FuncId, IntTy, ObjectId};
 
 use crate::code::LibraryFunction;
+use crate::observer::Occasion;
 
 cfa::entity!(/** The position of an instruction. */ Pc, "pc");
 cfa::entity!(/** Counts how often a basic block is entered. */ Counter, "k");
@@ -189,6 +190,19 @@ pub enum Instruction {
     Xor(Binary),
     ShiftLeft(Binary),
     ShiftRight(Binary),
+    /// Loads a constant that stands for an uninitialised value or for padding.
+    Indeterminate {
+        result: Register,
+        value: u64,
+        width: Width,
+        is_padding: bool,
+    },
+    /// Lets an observer check that all bits of a value are initialised.
+    RequireInitialised {
+        value: Register,
+    },
+    /// Lets the observers inspect the state.
+    Inspect(Occasion),
     /// Computes an address.
     Offset {
         result: Register,

@@ -150,6 +150,10 @@ impl Machine {
                         Err(stop) => return Err(self.explain(stop)),
                     }
                 }
+                Instruction::Inspect(occasion) => {
+                    self.inspect(library, occasion)?;
+                    Pc::new(pc.index() + 1)
+                }
                 ref instruction => {
                     self.memory.site = Some(pc);
                     let result = self.execute_slowly(&code, instruction);
@@ -256,6 +260,7 @@ impl Machine {
                     first_register: first,
                     memory,
                     registers: registers.0,
+                    frames: &state.frames,
                 };
                 for observer in &memory.observers {
                     observer.borrow_mut().step(&step);
@@ -311,6 +316,8 @@ impl Machine {
                         }
                     })
                 }
+                Instruction::Indeterminate { result, value, .. } => registers.set(result, value),
+                Instruction::RequireInitialised { .. } => {}
                 Instruction::Offset { result, ref place } => {
                     registers.set(result, registers.locate(place).1)
                 }
@@ -413,6 +420,7 @@ impl Machine {
                     jump!(arm.target);
                 }
                 Instruction::Copy { .. }
+                | Instruction::Inspect(_)
                 | Instruction::Fill { .. }
                 | Instruction::Allocate { .. }
                 | Instruction::RequireAccess { .. }

@@ -34,7 +34,7 @@
 //! | `memory` | objects, addresses that name them, and checkpoints |
 //! | `machine`, `interpreter` | the stack, calls and long jumps; the loop over instructions |
 //! | `failure`, `explanation` | why an execution stops; what the user is told about a failed check |
-//! | `observer` | the interface of the analyses that watch an execution |
+//! | `observer` | the analyses that watch an execution: their interface, initialisation, leaks, repeated states |
 
 mod code;
 mod compile;
@@ -54,4 +54,7 @@ pub use instruction::{
 };
 pub use machine::{Checkpoint, Library, Machine, POLL_INTERVAL};
 pub use memory::{Address, Contents, InvalidAccess, Kind, Memory};
-pub use observer::{Alarm, Event, InputId, MemoryEvent, Observer, SharedObserver, Step};
+pub use observer::{
+    Alarm, Event, Initialisation, InputId, MemoryEvent, Observer, Occasion, SharedObserver, Step,
+    Uses,
+};

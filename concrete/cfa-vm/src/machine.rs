@@ -26,7 +26,7 @@ const MAX_CALLERS: usize = 16;
 /// The number of instructions between two checks of whether the execution should stop.
 pub const POLL_INTERVAL: u64 = 1 << 22;
 /// Copying so many bytes counts as much as an instruction.
-const BYTES_PER_INSTRUCTION: u64 = 24;
+pub(crate) const BYTES_PER_INSTRUCTION: u64 = 24;
 
 /// The functions that a program calls but does not define.
 pub trait Library {
@@ -41,6 +41,17 @@ pub trait Library {
         function: LibraryFunction,
         arguments: &[u64],
     ) -> Result<u64, Stop>;
+
+    /// The pointers that the library holds outside memory. Their objects have not leaked.
+    fn kept_pointers(&self) -> Vec<Address> {
+        Vec::new()
+    }
+
+    /// Numbers that are equal at two points of a run only if the library will behave alike after
+    /// both, given equal memory. `None` if it may act of its own accord, as by a signal.
+    fn state(&self) -> Option<Vec<u64>> {
+        None
+    }
 }
 
 /// An activation of a function.
@@ -55,7 +66,7 @@ pub(crate) struct Frame {
     /// The position of the frame's first object among the live stack objects.
     pub(crate) first_local: usize,
     /// The number of activations that this execution started before this one.
-    serial: u64,
+    pub(crate) serial: u64,
 }
 
 /// A live object on the stack.
@@ -148,6 +159,7 @@ impl Machine {
     pub fn initialise(&mut self, library: &mut dyn Library) -> Result<(), Stop> {
         self.call(library, self.code.executable.module.main, &[])?;
         self.memory.seal(&self.code);
+        self.attach_checkers();
         Ok(())
     }
 
@@ -199,10 +211,10 @@ impl Machine {
 
     fn run_nested(&mut self, library: &mut dyn Library, depth: usize) -> Result<u64, Stop> {
         self.nesting += 1;
-        let result = if self.memory.observers.is_empty() {
-            self.run::<false>(library, depth)
-        } else {
+        let result = if self.is_stepped() {
             self.run::<true>(library, depth)
+        } else {
+            self.run::<false>(library, depth)
         };
         self.nesting -= 1;
         result
@@ -256,6 +268,14 @@ impl Machine {
             first_local: state.locals.len(),
             serial: state.activations,
         });
+        if !self.memory.observers.is_empty() {
+            let registers = first_register..first_register + compiled.frame_size;
+            // What an earlier activation has left would hide leaks.
+            self.registers[registers.clone()].fill(0);
+            for observer in &self.memory.observers {
+                observer.borrow_mut().enter(registers.clone());
+            }
+        }
         self.registers[first_register] = 0;
         for slot in &compiled.slots {
             self.registers[first_register + slot.index()] = 0;

@@ -74,6 +74,11 @@ pub enum Kind {
     Continuation(u32),
 }
 
+impl Kind {
+    /// A `FILE`, which can leak like a block of the heap.
+    pub const STREAM: Self = Self::Library("a stream");
+}
+
 /// What a new object holds.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Contents {
@@ -91,7 +96,7 @@ pub(crate) struct Object {
     pub(crate) address: Address,
     /// Whether the object is writable and need not be saved to the undo log first.
     is_ready_for_writes: bool,
-    is_constant: bool,
+    pub(crate) is_constant: bool,
     pub(crate) is_live: bool,
     /// The value of all bytes of the object beyond the stored prefix `bytes`.
     padding: u8,
@@ -297,7 +302,28 @@ impl Memory {
         &self.objects[window]
     }
 
+    /// The live objects with their windows.
+    pub(crate) fn live_objects(&self) -> impl Iterator<Item = (usize, &Object)> {
+        let objects = self.objects[..self.windows].iter().enumerate();
+        objects
+            .filter(|(_, it)| it.is_live && !matches!(it.kind, Kind::None | Kind::Continuation(_)))
+    }
+
+    /// Bytes that are equal at two points of a run only if all writable objects are.
+    pub(crate) fn image(&self) -> Vec<u8> {
+        let mut image = Vec::new();
+        for (_, object) in self.live_objects().filter(|(_, object)| !object.is_constant) {
+            for number in [object.address, object.size, object.bytes.len() as u64] {
+                image.extend(number.to_le_bytes());
+            }
+            image.extend(&object.bytes);
+            image.push(object.padding);
+        }
+        image
+    }
+
     /// The window of the object that a pointer is derived from.
+    #[inline]
     pub(crate) fn window_of_object(&self, pointer: Address) -> Option<usize> {
         let window = window_of(pointer);
         match self.objects[..self.windows].get(window)?.kind {
@@ -548,7 +574,7 @@ impl Memory {
             }
             length += part.len() as u64;
         }
-        self.notify(MemoryEvent::Read { address, size: limit.min(length + 1) });
+        self.notify(MemoryEvent::Scan { address, size: limit.min(length + 1) });
         // A scan is slower than a copy.
         self.moved_bytes += 8 * length;
         Ok(&self.objects[window].bytes[start as usize..][..length as usize])

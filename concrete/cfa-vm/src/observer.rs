@@ -1,16 +1,24 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The interface of the analyses that watch an execution, each with a state of its own.
 
+mod initialisation;
+mod leaks;
+mod repetition;
+
 use std::any::Any;
 use std::cell::RefCell;
+use std::ops::Range;
 use std::rc::Rc;
 
-use cfa::Fault;
+use cfa::{Fault, FuncId, Roots};
 
+pub use self::initialisation::{Initialisation, Uses};
+use self::leaks::Leaks;
+use self::repetition::Repetition;
 use crate::code::Code;
 use crate::failure::{FailureKind, Stop};
 use crate::instruction::{Instruction, Pc, Place, Register};
-use crate::machine::Machine;
+use crate::machine::{Frame, Library, Machine};
 use crate::memory::{Address, Contents, Memory};
 
 cfa::entity!(/** A sequence of bytes that a test case gives to the program; the library numbers them. */ InputId, "in");
@@ -21,6 +29,20 @@ pub trait Observer {
     /// runs start early enough to show the arguments.
     fn traces_input(&self) -> bool {
         false
+    }
+
+    /// Whether the observer needs [`Self::step`], which makes a run several times slower.
+    fn sees_instructions(&self) -> bool {
+        true
+    }
+
+    /// Called when a function is entered, with the positions of its registers among those of all
+    /// activations.
+    fn enter(&mut self, _registers: Range<usize>) {}
+
+    /// Lets the observer look at the whole state. Returns the work of that, in instructions.
+    fn inspect(&mut self, _machine: &Machine, _library: &dyn Library, _occasion: Occasion) -> u64 {
+        0
     }
 
     /// Called before each instruction is executed. The instruction may still fail.
@@ -46,12 +68,33 @@ pub trait Observer {
 /// An observer that both a machine and the reader of its results hold.
 pub type SharedObserver = Rc<RefCell<dyn Observer>>;
 
+/// A point at which observers [inspect](Observer::inspect) the state.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Occasion {
+    /// Every block must be reachable.
+    LeakCheck {
+        /// What keeps a block reachable.
+        roots: Roots,
+        /// Whether the process ends, so that no block can be freed any more.
+        is_end: bool,
+    },
+    /// An iteration of a loop begins.
+    Iteration {
+        /// The number of edges of the loop, with those of its inner loops.
+        edges: u32,
+    },
+    /// The program accesses a volatile object, and may be waiting for it to change.
+    Poll,
+}
+
 /// An operation on `size` bytes of memory, by the library or by the instruction [`Memory::site`].
 #[derive(Clone, Copy, Debug)]
 #[expect(missing_docs, reason = "the comments of the variants explain their fields")]
 pub enum MemoryEvent {
     /// The bytes at `address` are read.
     Read { address: Address, size: u64 },
+    /// The bytes at `address` are read as characters, so that each of them matters.
+    Scan { address: Address, size: u64 },
     /// The bytes at `address` are overwritten.
     Write { address: Address, size: u64 },
     /// Bytes are copied without being inspected. The ranges may overlap.
@@ -105,6 +148,48 @@ impl Machine {
         self.memory.observers.push(observer);
     }
 
+    /// Adds the observers that the checks of the program need, after its static initialisers.
+    pub(crate) fn attach_checkers(&mut self) {
+        let faults = self.code.executable.observed.faults.clone();
+        if faults.contains(&Fault::UninitializedRead) {
+            self.attach(Rc::new(RefCell::new(Initialisation::new(&self.code, Uses::Checked))));
+        }
+        if faults.iter().any(|fault| fault.is_leak()) {
+            self.attach(Rc::new(RefCell::new(Leaks::new(&self.code))));
+        }
+        if faults.contains(&Fault::NonTermination) {
+            self.attach(Rc::new(RefCell::new(Repetition::default())));
+        }
+    }
+
+    /// Whether an observer [sees each instruction](Observer::sees_instructions).
+    pub fn is_stepped(&self) -> bool {
+        self.memory.observers.iter().any(|observer| observer.borrow().sees_instructions())
+    }
+
+    /// Lets the observers inspect the state at the current instruction.
+    pub(crate) fn inspect(
+        &mut self,
+        library: &dyn Library,
+        occasion: Occasion,
+    ) -> Result<(), Stop> {
+        let observers = self.memory.observers.iter();
+        let work = observers.map(|it| it.borrow_mut().inspect(self, library, occasion)).sum();
+        self.charge(work);
+        self.record_alarms()
+    }
+
+    /// Checks for leaks after a run that has ended in a call of the library, or by a return from
+    /// the function `entry`. `is_end` is false if exit handlers have yet to run.
+    pub fn check_leaks(&mut self, library: &dyn Library, entry: FuncId, is_end: bool) {
+        self.state.pc = self.state.pc.or(self.code.function(entry).exit);
+        if self.state.pc.is_some() {
+            let occasion = Occasion::LeakCheck { roots: Roots::StaticAndStack, is_end };
+            // The run has ended anyway.
+            _ = self.inspect(library, occasion);
+        }
+    }
+
     /// Removes the observer that was attached last.
     pub fn detach(&mut self) {
         self.memory.observers.pop();
@@ -138,7 +223,8 @@ impl Machine {
     fn record_alarm(&mut self, Alarm { pc, fault, detail, related }: Alarm) -> Result<(), Stop> {
         let (kind, span) = (FailureKind::Fault(fault), self.code.span(pc));
         if !self.failures().iter().any(|failure| (failure.kind, failure.span) == (kind, span)) {
-            let related = related.iter().map(|&(pc, role)| (self.code.span(pc), role)).collect();
+            let related =
+                related.iter().map(|&(pc, role)| (self.code.related_span(pc), role)).collect();
             let current = self.state.pc.replace(pc);
             self.record(kind, kind.is_survivable(), detail, related);
             self.state.pc = current;
@@ -162,6 +248,7 @@ pub struct Step<'a> {
     /// The program's memory before the instruction.
     pub memory: &'a Memory,
     pub(crate) registers: &'a [u64],
+    pub(crate) frames: &'a [Frame],
 }
 
 impl Step<'_> {

@@ -123,7 +123,7 @@ struct Slot {
 /// The open files of a process.
 #[derive(Clone, Default)]
 pub(crate) struct Descriptors {
-    files: Vec<OpenFile>,
+    pub(crate) files: Vec<OpenFile>,
     /// The slot of each descriptor; `None` if the descriptor is closed.
     table: Vec<Option<Slot>>,
     /// The soft limit on descriptors, if the process has set one.
@@ -323,6 +323,7 @@ impl Libc {
         contents.resize(contents.len().max(end), 0);
         contents[position..end].copy_from_slice(bytes);
         self.descriptors.file(descriptor)?.position = end;
+        self.lasting_changes += 1;
         Ok(())
     }
 

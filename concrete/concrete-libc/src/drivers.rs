@@ -53,6 +53,11 @@ impl Call<'_> {
             self.machine.memory.allocate(bytes.len() as u64, 16, Kind::Heap, Contents::Zeroed)?;
         self.machine.memory.write(to, &bytes)?;
         self.machine.notify(Event::Read { input, offset: 0, bytes: &bytes, to });
-        self.machine.call(self.libc, target, &[to, bytes.len() as u64]).map(drop)
+        self.libc.kept.push(to);
+        self.machine.call(self.libc, target, &[to, bytes.len() as u64])?;
+        if self.machine.memory.extent(to).is_some() {
+            self.machine.memory.release(to);
+        }
+        Ok(())
     }
 }

@@ -31,6 +31,7 @@
 //! | `library`, `call` | the table of functions; what a function gets |
 //! | `requirements` | the checks of arguments, which come from the specifications |
 //! | `observations`, `failures` | what a run has asked of its test case; calls that fail, also in a real build |
+//! | `hidden_state` | what the observers of leaks and of repeated states must know about the library |
 //! | `file_system`, `descriptors`, `paths`, `directories`, `glob` | files in memory, and the POSIX functions on them |
 //! | `streams`, `printf`, `scanf`, `messages` | `<stdio.h>`, and the functions that print errors |
 //! | `heap`, `strings`, `numbers`, `characters`, `math`, `sorting`, `patterns`, `zlib` | computations |
@@ -50,6 +51,7 @@ mod failures;
 mod file_system;
 mod glob;
 mod heap;
+mod hidden_state;
 mod host;
 mod iconv;
 mod library;

@@ -49,7 +49,7 @@ pub(crate) enum Parameters {
 #[derive(Clone, Copy)]
 pub(crate) struct Definition {
     /// The names of the function, separated by spaces.
-    names: &'static str,
+    pub(crate) names: &'static str,
     pub(crate) run: fn(&mut Call<'_>) -> Outcome,
     pub(crate) parameters: Parameters,
     /// Whether glibc's function has a known result even if a `requires` clause of its specification
@@ -242,6 +242,10 @@ pub(crate) struct Libc {
     pub(crate) log_mask: Option<i32>,
     /// The live mappings of files, each with its file.
     pub(crate) mappings: Vec<(Address, NodeId)>,
+    /// The pointers that functions such as `setvbuf` have been given to keep.
+    pub(crate) kept: Vec<Address>,
+    /// The number of writes to files, and of calls after which no earlier state may come back.
+    pub(crate) lasting_changes: u64,
     /// Where `strtok` goes on.
     pub(crate) next_token: Address,
     pub(crate) random: numbers::Random,
@@ -264,6 +268,14 @@ impl Libc {
 }
 
 impl Library for Libc {
+    fn kept_pointers(&self) -> Vec<Address> {
+        self.pointers()
+    }
+
+    fn state(&self) -> Option<Vec<u64>> {
+        self.changing_state()
+    }
+
     fn call(
         &mut self,
         machine: &mut Machine,
@@ -279,6 +291,7 @@ impl Library for Libc {
         let imports = Rc::clone(&self.imports);
         let import = &imports[function.index()];
         let definition = import.definition;
+        self.lasting_changes += u64::from(!import.is_repeatable);
         let has_members = !self.members.is_empty() && definition.names != MEMBER.names;
         if has_members {
             machine.memory.watch_members(&mut self.members);

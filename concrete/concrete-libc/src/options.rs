@@ -34,7 +34,7 @@ pub(crate) struct Scanner {
     /// The value of `optind`, or 0 before the first call.
     index: u64,
     /// The next letter in a group such as `-abc`; 0 if no group has begun.
-    next_letter: Address,
+    pub(crate) next_letter: Address,
     /// The indices in `argv` of the non-option arguments that `getopt` has skipped, and will move
     /// behind the options that follow them.
     operands: Range<u64>,

@@ -201,7 +201,19 @@ impl Process {
                 self.finish(status)
             }
         };
+        if matches!(result, Stop::Exit(_) | Stop::Signal(libc::SIGABRT)) {
+            self.check_leaks();
+        }
         ending(&self.machine, result)
+    }
+
+    /// Lets the observers look for leaks at the end of a run.
+    fn check_leaks(&mut self) {
+        let destructors = &self.machine.code().executable().symbols.destructors;
+        let has_handlers = !self.libc.exit_handlers.is_empty() || !destructors.is_empty();
+        // The run of a fuzz target ends before its process does.
+        let is_end = self.libc.options.entry == Entry::Main || !has_handlers;
+        self.machine.check_leaks(&self.libc, self.entry, is_end);
     }
 
     /// Runs a test case, and copies each real file that it asks for into the test case, which is returned.

@@ -15,6 +15,7 @@ use cfa::Fault;
 use cfa_vm::{Address, InvalidAccess, Stop};
 
 use crate::call::{Call, Error, Outcome};
+use crate::hidden_state::is_repeatable;
 use crate::library::{Definition, Parameters, definition};
 use crate::wide_strings::WIDE_SIZE;
 
@@ -23,6 +24,8 @@ use crate::wide_strings::WIDE_SIZE;
 pub(crate) struct Import {
     pub(crate) definition: &'static Definition,
     requirements: Vec<Requirement>,
+    /// See [`is_repeatable`].
+    pub(crate) is_repeatable: bool,
 }
 
 impl Import {
@@ -34,7 +37,7 @@ impl Import {
             requirements
                 .retain(|requirement| !matches!(requirement, Requirement::Accessible { .. }));
         }
-        Some(Self { definition, requirements })
+        Some(Self { definition, requirements, is_repeatable: is_repeatable(definition) })
     }
 
     /// Checks the arguments against the function's specification entry, and runs the function. A
@@ -101,6 +104,8 @@ enum Requirement {
     Disjoint(&'static Place, &'static Place),
     /// A `requires` condition that must hold, with its source text for the error message.
     Condition(&'static Expr, &'static str),
+    /// The arguments must stay valid, since the library keeps one of them.
+    Kept,
     /// The first case whose condition holds applies.
     Cases {
         cases: Vec<(&'static Expr, Vec<Requirement>)>,
@@ -123,6 +128,7 @@ fn requirements_of(clauses: &'static [Clause]) -> Vec<Requirement> {
             Clause::Prints(format) if !format.may_be_null => {
                 requirements.push(Requirement::NonNull(format.operand.parameter().0));
             }
+            Clause::Keeps(_) => requirements.push(Requirement::Kept),
             Clause::Disjoint(one, other) => requirements.push(Requirement::Disjoint(one, other)),
             Clause::Requires(condition, text) => {
                 requirements.push(Requirement::Condition(condition, text))
@@ -205,6 +211,10 @@ impl Checker<'_, '_> {
                 }
                 let size = self.least_size(place, *is_written)?;
                 self.call.machine.memory.probe(start, size, *is_written).map(Violation::Access)
+            }
+            Requirement::Kept => {
+                self.call.libc.kept.extend(self.call.arguments);
+                None
             }
             Requirement::Disjoint(one, other) => self.overlap(one, other),
             Requirement::Condition(condition, text) => {

@@ -97,6 +97,11 @@ pub(crate) struct Signals {
 }
 
 impl Signals {
+    /// Whether a signal would run a function of the program.
+    pub(crate) fn has_handlers(&self) -> bool {
+        self.actions.iter().any(|action| action.handler > IGNORE)
+    }
+
     fn action(&self, signal: i32) -> Action {
         let found = self.actions.iter().find(|action| action.signal == signal);
         found.copied().unwrap_or(Action { signal, handler: DEFAULT, flags: 0, mask: 0 })
@@ -167,13 +172,13 @@ fn siginterrupt(call: &mut Call<'_>) -> Outcome {
 fn sigaltstack(call: &mut Call<'_>) -> Outcome {
     let ([new, old], earlier) = (call.arguments(), call.libc.signals.alternate_stack);
     if new != 0 {
-        let (start, size) = (call.load(new, 8)?, call.load(new + 16, 8)?);
         call.libc.signals.alternate_stack = match call.load(new + 8, 4)? as i32 {
             libc::SS_DISABLE => None,
-            0 if size < libc::MINSIGSTKSZ as u64 => return error(libc::ENOMEM),
-            0 => Some((start, size)),
+            0 if call.load(new + 16, 8)? < libc::MINSIGSTKSZ as u64 => return error(libc::ENOMEM),
+            0 => Some((call.load(new, 8)?, call.load(new + 16, 8)?)),
             _ => return unsupported("this flag of 'sigaltstack'"),
         };
+        call.libc.kept.extend(call.libc.signals.alternate_stack.map(|(start, _)| start));
     }
     if old != 0 {
         let disabled = [0, libc::SS_DISABLE as u64, 0];

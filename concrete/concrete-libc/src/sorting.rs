@@ -29,6 +29,7 @@ impl Call<'_> {
         if count < 2 || size == 0 {
             return Ok(());
         }
+        // For an observer, this initialises the elements, whose padding may be moved freely.
         self.machine.memory.bytes_mut(array, count.saturating_mul(size))?;
         let elements = Vec::from_iter((0..count).map(|position| array + position * size));
         let mut sorted = Vec::new();

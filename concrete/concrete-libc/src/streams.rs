@@ -2,7 +2,7 @@
 //! The streams of `<stdio.h>`. They have no buffers: each operation goes to the descriptor at once.
 
 use cfa::Fault;
-use cfa_vm::{Address, Event, Stop};
+use cfa_vm::{Address, Contents, Event, Kind, Stop};
 use libc::{EBADF, EINVAL, EIO, EMFILE, ENOMEM, ENOSPC};
 
 use crate::call::{Call, Errno, Error, MINUS_ONE, Outcome, error, unsupported};
@@ -142,7 +142,7 @@ pub(crate) struct Stream {
     access: i32,
     /// The bytes pushed back by `ungetc` that differ from the file's contents. The last element is
     /// read next.
-    pushed: Vec<u8>,
+    pub(crate) pushed: Vec<u8>,
 }
 
 impl Stream {
@@ -163,7 +163,7 @@ impl Stream {
 /// The streams of a process.
 #[derive(Clone, Default)]
 pub(crate) struct Streams {
-    open: Vec<Stream>,
+    pub(crate) open: Vec<Stream>,
     /// The first values of `stdin`, `stdout` and `stderr`.
     standard: [Address; 3],
 }
@@ -201,7 +201,8 @@ impl Call<'_> {
     }
 
     fn add_stream(&mut self, descriptor: i32, mode: i32) -> Result<Address, Stop> {
-        let address = self.create("a stream", STREAM_SIZE)?;
+        let address =
+            self.machine.memory.allocate(STREAM_SIZE, 16, Kind::STREAM, Contents::Zeroed)?;
         self.libc.streams.open.push(Stream::new(address, descriptor, mode));
         self.initialise_members(address, descriptor, mode)?;
         Ok(address)
@@ -490,8 +491,9 @@ fn gets(call: &mut Call<'_>) -> Outcome {
 
 fn read_delimited(call: &mut Call<'_>, delimiter: u8, address: Address) -> Outcome {
     let [buffer_pointer, size_pointer] = call.arguments();
-    let (mut buffer, mut size) = (call.load(buffer_pointer, 8)?, call.load(size_pointer, 8)?);
-    if buffer == 0 || size == 0 {
+    let mut buffer = call.load(buffer_pointer, 8)?;
+    let mut size = if buffer == 0 { 0 } else { call.load(size_pointer, 8)? };
+    if size == 0 {
         (buffer, size) = (call.allocate(FIRST_LINE_BUFFER)?, FIRST_LINE_BUFFER);
     }
     let length = call.line_length(address, delimiter, usize::MAX);

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! `<string.h>` and `<strings.h>`. A function accesses what glibc's must access, and no more.
 
-use cfa_vm::{Address, Event};
+use cfa_vm::{Address, Event, MemoryEvent};
 use libc::ENOMEM;
 
 use crate::call::{Call, Outcome};
@@ -308,6 +308,11 @@ fn compare(call: &mut Call<'_>, limit: u64, fold: impl Fn(u8) -> u8) -> Outcome 
     let pairs = memory.stored(left).iter().zip(memory.stored(right)).take(limit as usize);
     let equal =
         pairs.take_while(|&(&left, &right)| left != 0 && fold(left) == fold(right)).count() as u64;
+    if equal > 0 {
+        for address in [left, right] {
+            memory.notify(MemoryEvent::Scan { address, size: equal });
+        }
+    }
     call.machine.charge(equal / 2);
     for position in equal..limit {
         let [left, right] = [call.load(left + position, 1)?, call.load(right + position, 1)?]

@@ -68,7 +68,7 @@ pub(crate) struct Inflation {
     /// The state of the decompressor; `None` until the stream has had input.
     state: Option<Rc<InflateState>>,
     /// The blocks that the program's own allocator has given.
-    blocks: Vec<Address>,
+    pub(crate) blocks: Vec<Address>,
 }
 
 /// The buffer over which a call such as `crc32(value, buffer, size)` computes its checksum; `None`
@@ -98,8 +98,13 @@ fn find(call: &mut Call<'_>) -> Outcome<Option<usize>> {
 
 /// Asks the program's own allocator for a block, as zlib does. `None` if the program has no allocator.
 fn allocate(call: &mut Call<'_>, stream: Address, size: u64) -> Outcome<Option<Address>> {
-    let (allocator, opaque) = (call.load(stream + ALLOCATE, 8)?, call.load(stream + OPAQUE, 8)?);
-    if allocator == 0 { Ok(None) } else { call.call_back(allocator, &[opaque, 1, size]).map(Some) }
+    let allocator = call.load(stream + ALLOCATE, 8)?;
+    if allocator == 0 {
+        call.store(stream + OPAQUE, 8, 0)?;
+        return Ok(None);
+    }
+    let opaque = call.load(stream + OPAQUE, 8)?;
+    call.call_back(allocator, &[opaque, 1, size]).map(Some)
 }
 
 fn begin(call: &mut Call<'_>, window_bits: i32) -> Outcome {

@@ -116,9 +116,6 @@ fn executable(
     let mut options = Options { loop_sites: false, ..Options::clone(options) };
     // An execution must end at a fault that the machine would not survive, even if that is not checked.
     options.faults.extend(Category::Memory.faults().chain(Category::Division.faults()));
-    let needs_shadow_state =
-        [Category::Uninitialized, Category::Leaks, Category::Cleanup, Category::Termination];
-    options.faults.retain(|fault| !needs_shadow_state.contains(&fault.category()));
     let units = Units { sources, asts, symbols, model, library: sources.len() };
     lower::lower_for_execution(units, &options, is_provided).map(Some)
 }

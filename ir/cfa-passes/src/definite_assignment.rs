@@ -37,9 +37,9 @@ struct Analysis<'m> {
     needed: FixedBitSet,
 }
 
-/// Replaces each check of a value that is certainly initialised by a skip.
-pub(crate) fn remove_needless_checks(module: &mut Module) {
-    let needed = Analysis::new(module).run();
+/// Replaces each check of a value that is certainly initialised by a skip. Only `edges` can be executed.
+pub(crate) fn remove_needless_checks(module: &mut Module, edges: Vec<usize>) {
+    let needed = Analysis::new(module, edges).run();
     for (at, edge) in module.graph.edges.iter_mut().enumerate() {
         if checked_value(&edge.op).is_some() && !needed.contains(at) {
             edge.op = Op::Skip;
@@ -63,7 +63,7 @@ fn conditional_part(op: &Op) -> Option<&Op> {
 }
 
 impl<'m> Analysis<'m> {
-    fn new(module: &'m Module) -> Self {
+    fn new(module: &'m Module, edges: Vec<usize>) -> Self {
         let mut analysis = Self {
             module,
             leaving: module.graph.leaving(),
@@ -74,7 +74,7 @@ impl<'m> Analysis<'m> {
             needed: FixedBitSet::with_capacity(module.graph.edges.len()),
         };
         let startup = FixedBitSet::from_iter(module.startup_edges());
-        for at in module.reachable_edges() {
+        for at in edges {
             let op = analysis.op(at);
             match *op {
                 Op::Load { .. } => analysis.note_uninitialised_result(at),

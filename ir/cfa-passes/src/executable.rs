@@ -9,9 +9,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use cfa::lvalues::Lvalues;
-use cfa::{FuncId, Module, ObjectId, VarId};
+use cfa::{Fault, Faults, FuncId, Module, NodeId, ObjectId, Span, VarId};
 
-use crate::{Annotations, lifetimes};
+use crate::{Annotations, definite_assignment, lifetimes};
 
 /// A program that runs with a concrete C library.
 ///
@@ -28,6 +28,23 @@ pub struct Executable {
     /// The external definitions, library variables, constructors and destructors that a run needs
     /// to link the program with the C library.
     pub symbols: LinkedSymbols,
+    /// What the observers of a run look for.
+    pub observed: Observed,
+}
+
+/// The checks that need an observer of the machine, and what they must know about the source.
+#[derive(Default)]
+pub struct Observed {
+    /// The selected faults.
+    pub faults: Faults,
+    /// Whether uses of uninitialised values are looked for, although they are not among `faults`.
+    pub warns_of_uninitialised: bool,
+    /// The variables of inner blocks, with their blocks.
+    pub block_variables: Vec<(VarId, Span)>,
+    /// The global variables through which functions return structures. They keep no object reachable.
+    pub result_parts: BTreeSet<VarId>,
+    /// The heads of the loops that must end, each with its span and the number of its edges.
+    pub loops: BTreeMap<NodeId, (Span, u32)>,
 }
 
 /// The symbols through which a program and the library find each other.
@@ -61,10 +78,25 @@ impl Executable {
     pub const MEMBER_BOUNDS: &str = "__cpa_member_bounds";
 
     /// Completes a module that the front end has lowered for execution.
-    pub fn new(mut module: Module, annotations: Annotations, symbols: LinkedSymbols) -> Self {
+    pub fn new(
+        mut module: Module,
+        annotations: Annotations,
+        symbols: LinkedSymbols,
+        mut observed: Observed,
+    ) -> Self {
         let edges = 0..module.graph.edges.len();
         lifetimes::mark_ends(&mut module, &annotations.scopes, edges);
+        if observed.faults.contains(&Fault::UninitializedRead) {
+            let edges = Vec::from_iter(0..module.graph.edges.len());
+            definite_assignment::remove_needless_checks(&mut module, edges);
+        } else {
+            observed.warns_of_uninitialised = true;
+        }
+        if observed.faults.contains(&Fault::NonTermination) {
+            observed.loops = cfa_termination::loops(&module);
+        }
+        observed.block_variables = annotations.scopes.block_variables;
         let functions = annotations.callbacks.functions.into_iter().collect();
-        Self { module, lvalues: annotations.lvalues, functions, symbols }
+        Self { module, lvalues: annotations.lvalues, functions, symbols, observed }
     }
 }

@@ -4,6 +4,8 @@
 //! An execution that does not end either nests calls ever deeper, or visits the head of one component again
 //! and again without leaving that. This holds for any jumps, also into the body of a loop.
 
+use std::collections::BTreeMap;
+
 use cfa::builder::Adjacency;
 use cfa::{FuncId, Module, NodeId, Op, Span};
 use indexmap::IndexSet;
@@ -57,14 +59,39 @@ pub(crate) fn find(module: &Module, overview: &Overview) -> Vec<Cycle> {
         } else if !module.is_model(func) {
             continue;
         }
-        let mut waiting = components(module, &overview.edges[func.index()]);
-        while let Some(component) = waiting.pop() {
-            if !is_users && !overview.is_kept_going(module, &component) {
-                continue;
-            }
-            let cycle = as_loop(module, [&entering, &leaving], component);
-            let inner = cycle.edges.iter().copied().filter(|&at| edges[at].dst != cycle.head);
-            waiting.extend(components(module, &Vec::from_iter(inner)));
+        let is_wanted = |edges: &[usize]| is_users || overview.is_kept_going(module, edges);
+        let own = &overview.edges[func.index()];
+        cycles.extend(nested_loops(module, [&entering, &leaving], own, is_wanted));
+    }
+    cycles
+}
+
+/// The head of each loop of a module, with the span of its check and the number of its edges.
+pub fn loops(module: &Module) -> BTreeMap<NodeId, (Span, u32)> {
+    let (edges, leaving) = (&module.graph.edges, module.graph.leaving());
+    let edges_from = |node: NodeId| leaving.of(node.index()).iter().map(|&at| at as usize);
+    let entries = module.funcs.iter().filter_map(|function| Some(function.body?.entry));
+    let reachable = cfa::reachable(entries.flat_map(edges_from), |at| edges_from(edges[at].dst));
+    let reachable = Vec::from_iter(reachable.into_iter().sorted());
+    let ends = reachable.iter().map(|&at| (edges[at].dst.index(), at));
+    let entering = Adjacency::with_items(module.graph.len(), ends);
+    let loops = nested_loops(module, [&entering, &leaving], &reachable, |_| true);
+    loops.iter().map(|cycle| (cycle.head, (cycle.span, cycle.edges.len() as u32))).collect()
+}
+
+/// The loops that some `edges` form, as far as `is_wanted` accepts their edges. Outer ones come first.
+fn nested_loops(
+    module: &Module,
+    adjacency: [&Adjacency; 2],
+    edges: &[usize],
+    is_wanted: impl Fn(&[usize]) -> bool,
+) -> Vec<Cycle> {
+    let (mut waiting, mut cycles) = (components(module, edges), Vec::new());
+    while let Some(component) = waiting.pop() {
+        if is_wanted(&component) {
+            let cycle = as_loop(module, adjacency, component);
+            let inner = cycle.edges.iter().filter(|&&at| module.graph.edges[at].dst != cycle.head);
+            waiting.extend(components(module, &Vec::from_iter(inner.copied())));
             cycles.push(cycle);
         }
     }

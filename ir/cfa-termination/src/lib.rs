@@ -40,6 +40,7 @@ use cfa_analysis::CallGraph;
 use itertools::Itertools;
 use rustc_hash::{FxHashMap, FxHashSet};
 
+pub use crate::cycles::loops;
 use crate::cycles::{Cycle, Shape};
 use crate::lassos::{Counters, Lasso, State};
 use crate::mutual::{Group, Member};

@@ -11,6 +11,7 @@ use super::Compiler;
 use crate::code::{Guard, LibraryFunction};
 use crate::instruction::{Arguments, Instruction, Interval, Register, Width};
 use crate::memory::STACK_PATTERN;
+use crate::observer::Occasion;
 
 impl Compiler<'_> {
     /// Emits the operation of an edge. Returns whether an execution may go on after it.
@@ -38,11 +39,15 @@ impl Compiler<'_> {
             Op::Assign { var, value } => {
                 self.write(var, |this, result| this.value_into(value, result))
             }
+            Op::Havoc { ref origin, .. } if origin.unmodelled() == Some(cfa::termination::POLL) => {
+                self.emit(Instruction::Inspect(Occasion::Poll));
+            }
             Op::Havoc { var, ref origin } => {
                 let width = Width::of(self.module.vars[var.index()].ty);
                 let value = width.wrap(arbitrary_value(origin)?);
                 self.write(var, |this, result| {
-                    this.add_constant(result, Register::ZERO, value, width)
+                    let is_padding = *origin == HavocOrigin::Padding;
+                    this.emit(Instruction::Indeterminate { result, value, width, is_padding })
                 });
             }
             Op::Load { var, addr, .. } => {
@@ -170,7 +175,9 @@ impl Compiler<'_> {
                 self.emit(Instruction::Fill { to, byte, size });
             }
             // An object is created at its first use.
-            ObjectOp::StorageLive(_) => {}
+            ObjectOp::StorageLive(object) => {
+                self.code.declarations.insert(object, self.span);
+            }
             ObjectOp::StorageDead(address) => {
                 let instruction = match self.module.exprs.as_address(address) {
                     Some((object, _)) => {
@@ -225,8 +232,17 @@ impl Compiler<'_> {
             Check::Passable(_) => {}
             // The library tests its arguments itself.
             Check::Disjoint { .. } | Check::Freeable(_) | Check::Stream(_) => {}
-            // These need shadow state, which an execution does not keep.
-            Check::Initialised(_) | Check::NoLeaks(_) => {}
+            // This is never skipped, since only the first use of a value is reported.
+            Check::Initialised(value) => {
+                let value = self.value(value);
+                self.emit(Instruction::RequireInitialised { value });
+            }
+            Check::NoLeaks(roots) => {
+                let edge = &self.module.graph.edges[self.leaving.of(self.node.index())[0] as usize];
+                let is_end =
+                    roots == cfa::Roots::Static || self.leaving.of(edge.dst.index()).is_empty();
+                self.emit(Instruction::Inspect(Occasion::LeakCheck { roots, is_end }));
+            }
         }
     }
 

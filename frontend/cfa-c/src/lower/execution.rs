@@ -6,7 +6,7 @@ use c_libc::names::GLOBALS;
 use c_spec::Fact;
 use cfa::ir::{Function, Linkage, Op, Span};
 use cfa::{Compiler, Construct, ExprId, FuncId, plain_name};
-use cfa_passes::{Executable, LinkedSymbols, Storage};
+use cfa_passes::{Executable, LinkedSymbols, Observed, Storage};
 use rustc_hash::FxHashMap;
 
 use crate::ast::{Expr, ExprRef, Range};
@@ -213,6 +213,12 @@ impl<'a> Lower<'a> {
     /// The executable, once all functions are lowered.
     pub(super) fn into_executable(mut self, main: FuncId) -> Executable {
         let symbols = self.linked_symbols();
+        let results = self.signatures.iter().filter_map(|signature| signature.ret_parts.as_ref());
+        let observed = Observed {
+            faults: self.options.faults.clone(),
+            result_parts: results.flat_map(|parts| parts.iter().map(|slot| slot.var)).collect(),
+            ..Observed::default()
+        };
         self.inits.retain(|init| init.rank != Rank::Declared);
         let initialisers = self.static_initialisers(main);
         let (start, span) = (self.graph.node(main, true), self.funcs[main.index()].span);
@@ -226,7 +232,7 @@ impl<'a> Lower<'a> {
         }
         module.graph.edge(at, body.exit, Op::Skip, span);
         (module.start, module.main) = (body.entry, func);
-        Executable::new(module, annotations, symbols)
+        Executable::new(module, annotations, symbols, observed)
     }
 
     fn linked_symbols(&mut self) -> LinkedSymbols {

@@ -436,7 +436,8 @@ fn nans(State { module, results, .. }: &mut State<'_>) -> PassResult {
 
 fn definite_assignment(State { module, options, .. }: &mut State<'_>) -> PassResult {
     if options.faults.contains(&Fault::UninitializedRead) {
-        definite_assignment::remove_needless_checks(module);
+        let edges = module.reachable_edges();
+        definite_assignment::remove_needless_checks(module, edges);
     }
     Ok(())
 }

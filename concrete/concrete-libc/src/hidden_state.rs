@@ -1,0 +1,54 @@
+// SPDX-License-Identifier: Apache-2.0
+//! What the observers of leaks and of repeated states must know about the state that the library keeps
+//! outside the program's memory.
+
+use cfa_passes::Executable;
+use cfa_vm::Address;
+
+use crate::library::{Definition, Libc};
+use crate::{characters, math, printf, scanf, strings, wide_strings};
+
+/// Further functions for [`is_repeatable`].
+const REPEATABLE: &str = "__errno_location atoi atol strtol strtoul strtod malloc calloc free \
+    read write lseek fgetc getc getchar fgets fread getline getdelim ungetc feof ferror clearerr \
+    fseek ftell rewind fputc putc putchar fputs puts fwrite fflush perror";
+
+/// Whether all that a function changes, and that can affect the program, is in memory or in
+/// [`Libc::changing_state`].
+pub(crate) fn is_repeatable(definition: &Definition) -> bool {
+    let tables = [
+        characters::FUNCTIONS,
+        math::FUNCTIONS,
+        printf::FUNCTIONS,
+        scanf::FUNCTIONS,
+        strings::FUNCTIONS,
+        wide_strings::FUNCTIONS,
+    ];
+    let is_listed = |name| REPEATABLE.split(' ').any(|listed| listed == name);
+    definition.names == Executable::MEMBER_BOUNDS
+        || definition.names.split(' ').any(is_listed)
+        || tables.into_iter().flatten().any(|other| other.names == definition.names)
+}
+
+impl Libc {
+    /// Implements [`cfa_vm::Library::state`].
+    pub(crate) fn changing_state(&self) -> Option<Vec<u64>> {
+        if self.case.failure.is_some() || self.alarm.is_some() || self.signals.has_handlers() {
+            return None;
+        }
+        let mut state = vec![self.lasting_changes, self.next_token];
+        state.extend(self.descriptors.files.iter().map(|file| file.position as u64));
+        for stream in &self.streams.open {
+            state.push(stream.pushed.len() as u64);
+            state.extend(stream.pushed.iter().copied().map(u64::from));
+        }
+        Some(state)
+    }
+
+    /// Implements [`cfa_vm::Library::kept_pointers`].
+    pub(crate) fn pointers(&self) -> Vec<Address> {
+        let blocks = self.inflations.iter().flat_map(|inflation| &inflation.blocks);
+        let own = [self.next_token, self.environment, self.scanner.next_letter];
+        self.kept.iter().chain(blocks).copied().chain(own).collect()
+    }
+}
