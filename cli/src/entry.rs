@@ -151,7 +151,9 @@ impl<'a> Entry<'a> {
             return Ok(None);
         }
         let (loaded, executable) = if is_tested {
-            cfa_c::lower_with_executable(linkable.linked, concrete_libc::provides)?
+            let (loaded, executable) =
+                cfa_c::lower_with_executable(linkable.linked, concrete_libc::provides)?;
+            (loaded, Some(executable))
         } else {
             (cfa_c::lower(linkable.linked)?, None)
         };

@@ -224,9 +224,8 @@ impl Session {
             if let Some(types) = types {
                 self.debug_info.get_or_init(|| types.located_in(loaded.checked()).into());
             }
-            match executable {
-                Some(executable) => _ = self.executable.set(executable.into()),
-                None => self.samples.refuse("it starts threads")?,
+            if let Some(executable) = executable {
+                _ = self.executable.set(executable.into());
             }
             Ok(ControlFlow::Continue(loaded))
         })

@@ -1,13 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 //! A test case that fails a check, as a violation in the result.
 
-use algo_campaign::{Finding, Severity};
+use algo_campaign::{Finding, ScheduleNeed, Severity};
 use cfa::CheckedModule;
-use cfa_vm::{Failure, FailureKind};
+use cfa_vm::{Failure, FailureKind, Turn, TurnEnd};
+use cpa_core::interleaving::ThreadId;
 use cpa_core::{Check, CheckKind};
 use itertools::Itertools;
 use report::path::PathStep;
 use report::runs::{Priority, Reproducer};
+use report::schedule::ScheduledStep;
 use report::source::SourceMap;
 use report::violation::{CALLER_ROLE, MAX_CALLERS, Violation};
 
@@ -34,6 +36,7 @@ pub(crate) fn priority(finding: &Finding) -> Priority {
     match finding.severity() {
         Severity::FromInput => Priority::FromInput,
         Severity::AfterFailedCall => Priority::AfterFailedCall,
+        Severity::AfterSignal => Priority::AfterSignal,
         Severity::Survived => Priority::Survived,
     }
 }
@@ -66,7 +69,8 @@ pub(crate) fn violation(
     };
     let mut related =
         Vec::from_iter(failure.related.iter().map(|&(span, role)| (span, role.to_owned())));
-    related.extend(failed_call.map(|span| (span, "this call fails".to_owned())));
+    let role = if case.failure.is_some() { "this call fails" } else { "the signal arrives here" };
+    related.extend(failed_call.map(|span| (span, role.to_owned())));
     related.extend(
         earlier_failure.iter().map(|it| (it.span, format!("before that: {}", description(it)))),
     );
@@ -90,6 +94,7 @@ pub(crate) fn violation(
             .failure
             .as_ref()
             .map(|it| format!("call number {} of `{}`", it.occurrence, it.function)),
+        timing: timing(finding),
         names_outside_path: !case.outside_paths().is_empty(),
         priority: priority(finding),
         folder: None,
@@ -99,7 +104,55 @@ pub(crate) fn violation(
         related: related.into_iter().map(|(span, role)| (sources.excerpt(span), role)).collect(),
         steps: vec![PathStep::error(&place, function_at(check.span))],
         call_stack,
+        schedule: schedule(sources, finding),
         reproducer: Some(reproducer),
         ..Violation::default()
     }
+}
+
+/// A sentence on the signal or the schedule that `finding` needs; `None` if it involves neither.
+fn timing(finding: &Finding) -> Option<String> {
+    if let Some(test_case::Arrival { signal, function, occurrence }) =
+        &finding.case.schedule.arrival
+    {
+        let name = signal_hook::low_level::signal_name(*signal);
+        let name = name.map_or(format!("Signal {signal}"), String::from);
+        return Some(format!(
+            "{name} must arrive as call number {occurrence} of `{function}` returns."
+        ));
+    }
+    Some(match finding.schedule_need {
+        ScheduleNeed::NoThreads => return None,
+        ScheduleNeed::Independent { tried } => format!(
+            "It needs no particular schedule: it happens under all {tried} that were tried."
+        ),
+        ScheduleNeed::Particular => "It needs a particular schedule, so a run may miss it.".into(),
+        ScheduleNeed::Unknown => "It may need a particular schedule; no other was tried.".into(),
+    })
+}
+
+/// Where the latest turns of the threads end, unless that says nothing about `finding`.
+fn schedule(sources: &SourceMap<'_>, finding: &Finding) -> Vec<ScheduledStep> {
+    if matches!(finding.schedule_need, ScheduleNeed::Independent { .. })
+        && !finding.failure.is_mutual()
+    {
+        return Vec::new();
+    }
+    let step = |&Turn { thread, span, end }: &Turn| {
+        let source = sources.excerpt(span);
+        let text = match end {
+            TurnEnd::Planned | TurnEnd::Expired => format!("is preempted at {}", source.text()),
+            TurnEnd::Waits => format!("waits in {}", source.text()),
+            TurnEnd::Ended => "runs to its end".into(),
+            TurnEnd::Fails => format!("fails at {}", source.text()),
+        };
+        ScheduledStep {
+            thread: ThreadId(thread.0.into()),
+            title: thread.to_string().trim_start_matches("the ").into(),
+            place: source.location,
+            text,
+            is_cause: matches!(end, TurnEnd::Planned | TurnEnd::Fails),
+        }
+    };
+    finding.failure.turns.iter().map(step).collect()
 }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Runs a test case on a build of the program with AddressSanitizer and UndefinedBehaviorSanitizer,
-//! or with the sanitizer of clang that its fault needs.
+//! or with the other sanitizer that its fault needs.
 //!
 //! The build has no harness and uses the real C library. A test case may name any path, so Landlock confines the
 //! process: it can change only its temporary folder, and has no TCP connections.
@@ -13,7 +13,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, ExitStatus};
 use std::time::Duration;
 
-use algo_campaign::Finding;
+use algo_campaign::{Finding, ScheduleNeed};
 use c_build::first_error;
 use cfa::{CheckedModule, Fault};
 use cfa_vm::{Failure, FailureKind};
@@ -40,6 +40,7 @@ const FLAGS: &str = "-w -O0 -g -fno-builtin -fno-pie";
 /// The sanitizers that both gcc and clang have.
 const SANITIZERS: &str =
     "-fsanitize=address,undefined,float-cast-overflow,pointer-compare,pointer-subtract";
+const THREAD_SANITIZER: &str = "-fsanitize=thread";
 /// The compiler flag that fills automatic variables with the same pattern as the interpreter. Not
 /// all compilers have this flag.
 const FILL_VARIABLES: &str = "-ftrivial-auto-var-init=pattern";
@@ -81,9 +82,12 @@ fn fault_of(finding: &Finding) -> Option<Fault> {
     }
 }
 
-/// The option for the sanitizer of clang that a finding needs, if the usual ones do not report it.
+/// The option for the sanitizer that a finding needs, if the usual ones do not report it.
 pub(super) fn special_sanitizer(finding: &Finding) -> Option<&'static str> {
-    fault_of(finding).and_then(sanitizers::clang_only)
+    match fault_of(finding)? {
+        Fault::DataRace => Some(THREAD_SANITIZER),
+        fault => sanitizers::clang_only(fault),
+    }
 }
 
 impl SanitizerBuild {
@@ -96,9 +100,11 @@ impl SanitizerBuild {
         if std::env::consts::ARCH != "x86_64" {
             return Err("this machine does not run programs for x86-64".into());
         }
-        let toolchain = Toolchain::new(&input.units[0], special)?;
+        let toolchain =
+            Toolchain::new(&input.units[0], special.filter(|&it| it != THREAD_SANITIZER))?;
         let sanitizers = match special {
             Some(sanitizers::MEMORY) => vec![sanitizers::MEMORY, sanitizers::RECOVER_MEMORY],
+            Some(THREAD_SANITIZER) => vec![THREAD_SANITIZER],
             Some(special) => vec![SANITIZERS, special],
             None => vec![SANITIZERS],
         };
@@ -150,7 +156,7 @@ impl SanitizerBuild {
     /// Links the executable for `case`. All test cases without an injected library failure share
     /// one executable.
     fn link(&self, case: &TestCase) -> Result<PathBuf, String> {
-        let shim = case.failure.as_ref().and_then(FailureShim::of);
+        let shim = FailureShim::of(case);
         let executable =
             self.folder.path().join(if shim.is_some() { "failing" } else { "program" });
         if shim.is_none() && executable.exists() {
@@ -205,7 +211,8 @@ impl SanitizerBuild {
         }
         let (status, messages) =
             run_confined(&self.link(&case)?, &case, &|messages| observed(messages).is_some())?;
-        if let Some(failure) = observed(&messages) {
+        let hangs = fault == Some(Fault::Deadlock) && status.is_none();
+        if let Some(failure) = observed(&messages).or(hangs.then(|| "hangs".into())) {
             return Ok(format!(
                 "the program {failure} ({} with sanitizers)",
                 self.toolchain.compiler
@@ -225,6 +232,9 @@ impl SanitizerBuild {
         if finding.earlier_failure.is_some() {
             why +=
                 "; it follows other undefined behaviour, which the compiler may treat differently";
+        }
+        if matches!(finding.schedule_need, ScheduleNeed::Particular | ScheduleNeed::Unknown) {
+            why += "; its threads were not forced to follow the schedule";
         }
         Err(why)
     }

@@ -269,8 +269,9 @@ fn write_finding(folder: &Path, finding: &Finding, caller: Caller) -> io::Result
     } else {
         finding.case.write_to(folder)?;
     }
-    match finding.case.failure.as_ref().and_then(FailureShim::of) {
-        Some(shim) => fs::write(folder.join("failing-call.c"), shim.source),
+    let name = if finding.case.failure.is_some() { "failing-call.c" } else { "signal.c" };
+    match FailureShim::of(&finding.case) {
+        Some(shim) => fs::write(folder.join(name), shim.source),
         None => Ok(()),
     }
 }

@@ -5,6 +5,7 @@
 //! again with all guards, so no finding rests on a proof.
 
 mod exchange;
+mod schedules;
 mod warnings;
 
 use std::cell::RefCell;
@@ -15,7 +16,7 @@ use std::sync::Arc;
 
 use algo_concolic::{Explorer, INSTRUCTION_COST, Targets};
 use cfa::{Fault, Span};
-use cfa_vm::{Code, Failure, FailureKind, Resource, SharedObserver};
+use cfa_vm::{Code, Failure, FailureKind, Races, Resource, SharedObserver};
 use concrete_libc::{Ending, Entry, Options, Process, RealFiles};
 use cpa_core::Cx;
 use indexmap::IndexMap;
@@ -27,6 +28,7 @@ use test_case::{Bytes, Part, TestCase};
 
 pub use self::exchange::Discoveries;
 use self::exchange::KeptRun;
+use self::schedules::Schedules;
 use self::warnings::Warnings;
 use crate::Plan;
 use crate::checksums::MismatchFinder;
@@ -37,7 +39,7 @@ use crate::guidance::Guidance;
 use crate::minimisation::{Verdict, minimise};
 use crate::mutation::Mutator;
 use crate::probes::{Prober, with_variable};
-use crate::report::{Finding, Report, SampleRun};
+use crate::report::{Finding, Report, SampleRun, ScheduleNeed};
 
 // All amounts of work are in instructions.
 /// The instruction limit for running a sample, or any other test case that is not a mutant.
@@ -136,6 +138,7 @@ pub struct Campaign {
     importance: Vec<f32>,
     dictionary: Dictionary,
     prober: Prober,
+    schedules: Schedules,
     explorer: Explorer,
     random: Pcg64Mcg,
     /// The failures seen so far, each with whether it needed an injected failure of a library call.
@@ -239,6 +242,9 @@ impl Campaign {
         let (guidance, mut complete) =
             (Guidance::new(&code), new_process(cx, Arc::clone(&code), plan.options)?);
         complete.observe(true);
+        if code.has_threads() {
+            complete.attach(Rc::new(RefCell::new(Races::new(Arc::clone(&code)))));
+        }
         let mut prober = Prober::default();
         prober.fails_allocations = plan.options.may_allocation_fail;
         Ok(Self {
@@ -254,6 +260,7 @@ impl Campaign {
             dictionary: Dictionary::new(&plan.dictionary, complete.machine().literals()),
             complete,
             prober,
+            schedules: Schedules::default(),
             explorer: Explorer::default(),
             random: Pcg64Mcg::seed_from_u64(number),
             failed: FxHashMap::default(),
@@ -292,7 +299,7 @@ impl Campaign {
         let mut has_work = true;
         while has_work && self.findings.is_empty() && cx.check().is_ok() {
             let watch = Stopwatch::start();
-            has_work = self.take_turn();
+            has_work = self.take_turn() || self.try_schedule();
             self.look_for_warnings();
             self.steps += watch.elapsed();
         }
@@ -333,6 +340,9 @@ impl Campaign {
     fn take_turn(&mut self) -> bool {
         if let Some(case) = self.earlier_corpus.pop_front() {
             self.examine(Rc::new(case), FIRST_WORK, Origin::Earlier);
+            return true;
+        }
+        if self.schedules.is_due(self.steps) && self.try_schedule() {
             return true;
         }
         self.turns += 1;
@@ -599,7 +609,7 @@ impl Campaign {
     fn is_new(&self, failure: &Failure, case: &TestCase) -> bool {
         self.failed
             .get(&symptom(failure))
-            .is_none_or(|&has_needed_call| has_needed_call && case.failure.is_none())
+            .is_none_or(|&has_needed_call| has_needed_call && !case.is_disturbed())
     }
 
     /// Runs a test case with all guards, adds it to the corpus unless it ends badly, and reports its failures.
@@ -619,7 +629,7 @@ impl Campaign {
                 .push(SampleRun { ending: ending.clone(), output: observations.output[..].into() });
         }
         let (failures, work) = (machine.failures().to_vec(), self.complete.work());
-        if case.failure.is_none() && (ends_well || is_sample || origin == Origin::Start) {
+        if !case.is_disturbed() && (ends_well || is_sample || origin == Origin::Start) {
             let variants =
                 self.prober.variants(&case, observations, &mut self.dictionary, is_sample);
             let failing_calls =
@@ -649,6 +659,7 @@ impl Campaign {
             };
             self.corpus.add(seed, kept.cost, &kept.counts, &self.importance);
             self.discoveries.kept.push(kept);
+            self.schedules.add(&case, &self.complete);
         }
         let failed_call = observations.failed_call;
         for (position, failure) in failures.iter().enumerate() {
@@ -665,6 +676,7 @@ impl Campaign {
                         failed_call,
                         sample,
                         unset_variables: Vec::new(),
+                        schedule_need: ScheduleNeed::Unknown,
                     },
                     work,
                 );
@@ -699,9 +711,14 @@ impl Campaign {
             Verdict::Kept
         });
         finding.unset_variables = self.variables_that_matter(&finding, work);
-        self.failed.insert(key, finding.case.failure.is_some());
+        finding.schedule_need = self.schedule_need(&finding, work);
         self.discoveries.is_progress = true;
-        self.findings.push(finding);
+        for failure in [finding.failure.clone()].into_iter().chain(finding.failure.counterparts()) {
+            if self.is_new(&failure, &finding.case) {
+                self.failed.insert(symptom(&failure), finding.case.is_disturbed());
+                self.findings.push(Finding { failure, ..finding.clone() });
+            }
+        }
     }
 
     /// The environment variables that must be unset for `finding` to occur, and that a user's shell

@@ -121,6 +121,7 @@ impl Guidance {
                 operations: all[position(start)..position(end)].to_vec(),
             });
         }
+        coverage.retain(|it| (it.definition.file as usize) < code.executable().module.library);
         coverage
     }
 }

@@ -24,7 +24,7 @@
 //!
 //! | Modules | Contents |
 //! |---|---|
-//! | `campaign` | the main loop, and what it does with each run; how workers share their results |
+//! | `campaign` | the main loop, and what it does with each run; other schedules; how workers share their results |
 //! | `corpus`, `guidance` | the test cases that are kept and their schedule; the distance to open checks |
 //! | `comparisons`, `probes` | changes that the comparisons and the requests of a run suggest |
 //! | `checksums` | repairs the checksums that a mutation has broken |
@@ -52,7 +52,7 @@ use concrete_libc::Options;
 use test_case::{Bytes, Entry, TestCase};
 
 pub use campaign::{Campaign, Discoveries};
-pub use report::{Finding, FunctionCoverage, Report, SampleRun, Severity};
+pub use report::{Finding, FunctionCoverage, Report, SampleRun, ScheduleNeed, Severity};
 
 /// What a campaign starts from.
 #[derive(Clone)]

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Makes a test case small while it keeps a property, by delta debugging (Zeller and Hildebrandt, 2002).
 //!
-//! It removes the failing call, then entries, arguments and variables, and then lines and bytes. At last it
+//! It removes the failing call, the signal and the changes of threads,
+//! then entries, arguments and variables, and then lines and bytes. At last it
 //! replaces the bytes that do not matter by one letter, so that they can be shown as a run.
 
 use test_case::{Bytes, EntryKind, Part, TestCase};
@@ -33,6 +34,7 @@ pub(crate) fn minimise(case: TestCase, judge: impl FnMut(&TestCase) -> Verdict) 
     if minimiser.case.failure.is_some() {
         minimiser.attempt(TestCase { failure: None, ..minimiser.case.clone() });
     }
+    minimiser.simplify_schedule();
     minimiser.shorten_names();
     minimiser.avoid_outside_paths();
     loop {
@@ -45,6 +47,7 @@ pub(crate) fn minimise(case: TestCase, judge: impl FnMut(&TestCase) -> Verdict) 
     for part in minimiser.parts() {
         minimiser.simplify(&part);
     }
+    minimiser.simplify_schedule();
     minimiser.case
 }
 
@@ -59,6 +62,19 @@ impl<F: FnMut(&TestCase) -> Verdict> Minimiser<F> {
             Verdict::GiveUp => self.has_given_up = true,
         }
         false
+    }
+
+    fn simplify_schedule(&mut self) {
+        let mut undisturbed = self.case.clone();
+        if undisturbed.schedule.arrival.take().is_some() {
+            self.attempt(undisturbed);
+        }
+        let whole = self.case.clone();
+        self.reduce(whole.schedule.switches.clone(), |kept| {
+            let mut case = whole.clone();
+            case.schedule.switches = kept.to_vec();
+            case
+        });
     }
 
     fn parts(&self) -> Vec<Part> {

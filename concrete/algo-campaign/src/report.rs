@@ -15,12 +15,31 @@ pub struct Finding {
     pub failure: Failure,
     /// The first check that the run failed earlier and continued after, if any.
     pub earlier_failure: Option<Failure>,
-    /// The source span of the library call into which the test case injects a failure, if any.
+    /// The source span of the library call into which the test case injects a failure, or after
+    /// which it lets a signal arrive.
     pub failed_call: Option<Span>,
     /// The commonly set environment variables that must be unset to reproduce the failure.
     pub unset_variables: Vec<Bytes>,
     /// The index of the sample that fails the check without any mutation, if there is one.
     pub sample: Option<usize>,
+    /// Whether the failure depends on the order in which threads run.
+    pub schedule_need: ScheduleNeed,
+}
+
+/// Whether a failure depends on the order in which threads run.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum ScheduleNeed {
+    /// No thread has been started before the failure.
+    NoThreads,
+    /// The failure has occurred under each schedule that was tried.
+    Independent {
+        /// The number of these schedules.
+        tried: usize,
+    },
+    /// Under some schedule, the same test case does not fail.
+    Particular,
+    /// No other schedule has been tried, as for a long run.
+    Unknown,
 }
 
 /// How much a finding matters to a user. The most important comes first.
@@ -30,6 +49,8 @@ pub enum Severity {
     FromInput,
     /// A fault that ends the run follows a failed library call.
     AfterFailedCall,
+    /// A fault that ends the run follows a signal from outside.
+    AfterSignal,
     /// Execution continues after the undefined behaviour, as after a signed overflow.
     Survived,
 }
@@ -41,6 +62,8 @@ impl Finding {
             Severity::Survived
         } else if self.case.failure.is_some() {
             Severity::AfterFailedCall
+        } else if self.case.schedule.arrival.is_some() {
+            Severity::AfterSignal
         } else {
             Severity::FromInput
         }

@@ -4,7 +4,7 @@
 use cfa::BinOp;
 use cfa_vm::{
     Address, Arguments, Binary, Counter, Event, Global, InputId, Instruction, Interval, Observer,
-    Place, Register, Relation, Step,
+    Place, Register, Relation, Step, ThreadEvent, ThreadId,
 };
 use rustc_hash::FxHashMap;
 use sat_circuit::{Circuit, Op, Word};
@@ -63,6 +63,8 @@ pub(crate) struct Shadow {
     targets: Targets,
     pub(crate) path: Path,
     frames: Vec<Frame>,
+    /// The frames of the threads that are not running.
+    other_frames: FxHashMap<ThreadId, Vec<Frame>>,
     globals: FxHashMap<Global, Symbol>,
     /// The source of each input-dependent byte of memory, with the value that the byte had. The
     /// library writes without notice, so a different value reveals a stale entry.
@@ -108,6 +110,8 @@ impl Observer for Shadow {
             }
             Instruction::Apply { result, .. }
             | Instruction::Indeterminate { result, .. }
+            | Instruction::Primitive { result, .. }
+            | Instruction::ThreadLocal { result, .. }
             | Instruction::Allocate { slot: result, .. } => self.set(result, None),
             Instruction::LoadGlobal { result, global } => {
                 self.set(result, self.globals.get(&global).cloned())
@@ -166,8 +170,17 @@ impl Observer for Shadow {
             | Instruction::RequireSameObject { .. }
             | Instruction::RequireRealDistance { .. }
             | Instruction::RequireInBounds { .. }
+            | Instruction::SwitchPoint { .. }
             | Instruction::Jump { .. }
             | Instruction::Unsupported => {}
+        }
+    }
+
+    fn thread_event(&mut self, event: ThreadEvent) {
+        if let ThreadEvent::Switch { from, to } = event {
+            let frames = self.other_frames.remove(&to).unwrap_or_default();
+            self.other_frames.insert(from, std::mem::replace(&mut self.frames, frames));
+            self.call = None;
         }
     }
 
@@ -207,7 +220,16 @@ impl Observer for Shadow {
 impl Shadow {
     pub(crate) fn new(targets: Targets) -> Self {
         let (path, frames, globals, memory, sizes, call) = Default::default();
-        Self { targets, path, frames, globals, memory, sizes, call }
+        Self {
+            targets,
+            path,
+            frames,
+            other_frames: FxHashMap::default(),
+            globals,
+            memory,
+            sizes,
+            call,
+        }
     }
 
     fn value(&self, step: &Step<'_>, register: Register) -> Value {

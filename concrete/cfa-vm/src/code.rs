@@ -36,6 +36,11 @@ pub struct Code {
     /// What each instruction `Unsupported` stands for, as a noun phrase.
     pub(crate) unsupported: FxHashMap<Pc, Arc<str>>,
     pub(crate) imports: Vec<Arc<str>>,
+    /// The function with which a new thread starts, if the program may start one.
+    pub(crate) thread_body: Option<FuncId>,
+    /// The objects and the global variables of which each thread has its own copy.
+    pub(crate) thread_locals: Vec<cfa::ObjectId>,
+    pub(crate) thread_globals: Vec<Global>,
     pub(crate) globals: FxHashMap<VarId, Global>,
     /// The address of each declared object with static storage duration.
     pub(crate) addresses: Vec<Address>,
@@ -133,6 +138,16 @@ impl Code {
             return self.span(pc);
         };
         self.declarations.get(&object).copied().unwrap_or(self.span(pc))
+    }
+
+    /// Whether the program may start a thread.
+    pub fn has_threads(&self) -> bool {
+        self.thread_body.is_some()
+    }
+
+    /// Whether the instruction at `pc` belongs to the program, and not to a model of the library.
+    pub fn is_in_program(&self, pc: Pc) -> bool {
+        (self.span(pc).file as usize) < self.executable.module.library
     }
 
     /// The registers that a call passes.

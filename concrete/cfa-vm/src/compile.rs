@@ -9,10 +9,12 @@ mod branches;
 mod expressions;
 mod operations;
 mod placement;
+mod threads;
 
 use std::sync::Arc;
 
 use cfa::builder::Adjacency;
+use cfa::threads::Primitive;
 use cfa::{ExprId, ExprKind, Fault, FuncId, Module, NodeId, ObjectId, Op, Span, VarId};
 use cfa_passes::{Executable, Storage};
 use rustc_hash::FxHashMap;
@@ -65,6 +67,7 @@ struct Compiler<'a> {
 /// What is known about the function that is being compiled.
 #[derive(Default)]
 struct FunctionState {
+    is_model: bool,
     registers: u32,
     exit: Option<Pc>,
     variables: FxHashMap<VarId, Register>,
@@ -92,6 +95,7 @@ impl Code {
         for edge in &module.graph.edges {
             in_degrees[edge.dst.index()] += 1;
         }
+        let thread_body = module.function_of(Primitive::ThreadBody);
         let mut compiler = Compiler {
             executable: &executable,
             module,
@@ -114,6 +118,12 @@ impl Code {
                 unsupported: FxHashMap::default(),
                 obstacles: Vec::new(),
                 imports: Vec::new(),
+                thread_body,
+                thread_locals: thread_body
+                    .iter()
+                    .flat_map(|_| module.thread_local_objects())
+                    .collect(),
+                thread_globals: Vec::new(),
                 globals: FxHashMap::default(),
                 addresses: place_declared(module),
                 counters: 0,
@@ -132,6 +142,8 @@ impl Code {
             let compiled = function.body.map(|body| compiler.function(function, body));
             compiler.code.functions.push(compiled);
         }
+        let own = compiler.code.globals.iter().filter(|&(&var, _)| module.is_per_thread(var));
+        compiler.code.thread_globals = own.map(|(_, &global)| global).collect();
         compiler.code
     }
 }
@@ -154,6 +166,7 @@ fn variable_filters(module: &Module) -> Vec<u64> {
 impl Compiler<'_> {
     fn function(&mut self, function: &cfa::Function, body: cfa::Body) -> Function {
         self.current = FunctionState { registers: 1, ..FunctionState::default() };
+        self.current.is_model = function.span.file as usize >= self.module.library;
         for &param in &function.params {
             self.variable(param);
         }
@@ -202,6 +215,10 @@ impl Compiler<'_> {
             };
             if edge.op != Op::Skip {
                 self.span = edge.span;
+            }
+            // Each loop passes a switch point.
+            if self.in_degrees[node.index()] > 1 {
+                self.switch_point();
             }
             next = match edge.op {
                 Op::Assume { .. } => self.branch_at(node),

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use cfa::{Fault, Span};
 
 use crate::memory::InvalidAccess;
+use crate::threads::Turn;
 
 /// Why the execution of an interpreted function or a library function ends without a normal return.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -98,4 +99,22 @@ pub struct Failure {
     pub related: Vec<(Span, &'static str)>,
     /// The innermost active calls, from the inside out.
     pub callers: Vec<Span>,
+    /// The latest turns of the threads, up to the failure; none if no thread has been started.
+    pub turns: Vec<Turn>,
+}
+
+impl Failure {
+    /// Whether this is a race or a deadlock, whose related places fail the same kind of check.
+    pub fn is_mutual(&self) -> bool {
+        matches!(self.kind, FailureKind::Fault(Fault::DataRace | Fault::Deadlock))
+    }
+
+    /// A [mutual](Self::is_mutual) failure as seen from each of its other operations.
+    pub fn counterparts(&self) -> impl Iterator<Item = Self> {
+        (0..self.related.len()).filter(|_| self.is_mutual()).map(|position| {
+            let mut other = Self { callers: Vec::new(), ..self.clone() };
+            std::mem::swap(&mut other.span, &mut other.related[position].0);
+            other
+        })
+    }
 }

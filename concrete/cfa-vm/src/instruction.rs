@@ -5,6 +5,7 @@
 //! extended as its type says: `(signed char)-1` is `0xffff_ffff_ffff_ffff`, and `(unsigned char)255` is
 //! `0xff`. So a conversion to a wider type needs no instruction.
 
+use cfa::threads::Primitive;
 use cfa::{CmpOp, ExprId, FuncId, IntTy, ObjectId};
 
 use crate::code::LibraryFunction;
@@ -373,6 +374,23 @@ pub enum Instruction {
         result: Register,
         width: Width,
         counter: Counter,
+    },
+    /// Performs an operation on threads.
+    Primitive {
+        primitive: Primitive,
+        arguments: Arguments,
+        result: Register,
+    },
+    /// Other threads may run here. Then `size` bytes at `pointer` are accessed.
+    SwitchPoint {
+        pointer: Register,
+        size: Register,
+        is_write: bool,
+    },
+    /// Gets the address of a thread-local object, given its position among them.
+    ThreadLocal {
+        result: Register,
+        position: u32,
     },
     Return {
         value: Register,

@@ -95,11 +95,10 @@ pub(crate) fn number(bits: u64, ty: IntTy) -> i128 {
 }
 
 impl Machine {
-    /// Executes instructions until only `depth` activations are left, and returns the last result.
+    /// Executes instructions until a function returns to the library, and returns its result.
     pub(crate) fn run<const IS_OBSERVED: bool>(
         &mut self,
         library: &mut dyn Library,
-        depth: usize,
     ) -> Result<u64, Stop> {
         let code = Arc::clone(&self.code);
         let mut arguments = Vec::new();
@@ -128,7 +127,7 @@ impl Machine {
                 }
                 Instruction::Return { value } => {
                     let (value, frame) = (self.registers[first + value.index()], self.pop_frame());
-                    if self.state.frames.len() == depth {
+                    if self.state.frames.len() == self.state.threads.floor() {
                         return Ok(value);
                     }
                     self.finish_call(&code, frame.call.expect("the frame is not the first"), value)
@@ -146,7 +145,7 @@ impl Machine {
                     }
                     match result {
                         Ok(value) => self.finish_call(&code, pc, value),
-                        Err(Stop::Jump) => self.land(&code, depth)?,
+                        Err(Stop::Jump) => self.land(&code, self.state.threads.floor())?,
                         Err(stop) => return Err(self.explain(stop)),
                     }
                 }
@@ -154,6 +153,14 @@ impl Machine {
                     self.inspect(library, occasion)?;
                     Pc::new(pc.index() + 1)
                 }
+                Instruction::Primitive { primitive, arguments: registers, result } => {
+                    let registers = code.arguments(registers).iter();
+                    arguments.clear();
+                    arguments.extend(registers.map(|it| self.registers[first + it.index()]));
+                    self.memory.site = Some(pc);
+                    self.perform(library, primitive, &arguments, result)?
+                }
+                Instruction::SwitchPoint { .. } => self.pass_switch_point(library)?,
                 ref instruction => {
                     self.memory.site = Some(pc);
                     let result = self.execute_slowly(&code, instruction);
@@ -403,6 +410,10 @@ impl Machine {
                 Instruction::RequireInBounds { pointer } => {
                     leave_unless!(memory.is_near(registers.get(pointer), 0));
                 }
+                Instruction::SwitchPoint { .. } => {
+                    state.threads.points += 1;
+                    leave_unless!(state.threads.points < state.threads.next_decision);
+                }
                 Instruction::Jump { target } => jump!(target),
                 Instruction::Branch { left, right, relation, target, counter } => {
                     branch!(
@@ -426,6 +437,8 @@ impl Machine {
                 | Instruction::RequireAccess { .. }
                 | Instruction::Call { .. }
                 | Instruction::CallLibrary { .. }
+                | Instruction::Primitive { .. }
+                | Instruction::ThreadLocal { .. }
                 | Instruction::Return { .. }
                 | Instruction::Unsupported => break,
             }
@@ -494,6 +507,9 @@ impl Machine {
                     ));
                 };
                 self.registers[first + result.index()] = value;
+            }
+            Instruction::ThreadLocal { result, position } => {
+                self.registers[first + result.index()] = self.thread_local(position as usize);
             }
             Instruction::Unsupported => {
                 return Err(Stop::Unsupported(code.unsupported[&self.pc()].clone()));

@@ -33,8 +33,9 @@
 //! | `compile` | from control-flow automata to bytecode |
 //! | `memory` | objects, addresses that name them, and checkpoints |
 //! | `machine`, `interpreter` | the stack, calls and long jumps; the loop over instructions |
+//! | `threads` | threads, their primitives and their schedule |
 //! | `failure`, `explanation` | why an execution stops; what the user is told about a failed check |
-//! | `observer` | the analyses that watch an execution: their interface, initialisation, leaks, repeated states |
+//! | `observer` | the analyses that watch an execution: their interface, initialisation, leaks, races, repeated states |
 
 mod code;
 mod compile;
@@ -46,6 +47,7 @@ mod machine;
 mod memory;
 mod observer;
 mod operators;
+mod threads;
 
 pub use code::{Block, Code, LibraryFunction};
 pub use failure::{Failure, FailureKind, Resource, Stop};
@@ -55,6 +57,7 @@ pub use instruction::{
 pub use machine::{Checkpoint, Library, Machine, POLL_INTERVAL};
 pub use memory::{Address, Contents, InvalidAccess, Kind, Memory};
 pub use observer::{
-    Alarm, Event, Initialisation, InputId, MemoryEvent, Observer, Occasion, SharedObserver, Step,
-    Uses,
+    Alarm, Event, Initialisation, InputId, MemoryEvent, Observer, Occasion, Races, SharedObserver,
+    Step, Uses,
 };
+pub use threads::{Channel, ThreadEvent, ThreadId, Turn, TurnEnd};

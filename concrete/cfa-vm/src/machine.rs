@@ -11,6 +11,7 @@ use crate::code::{Code, LibraryFunction};
 use crate::failure::{Failure, FailureKind, Resource, Stop};
 use crate::instruction::{Instruction, Pc, Register, Width};
 use crate::memory::{Address, Contents, Kind, Memory, MemoryCheckpoint};
+use crate::threads::{ThreadEvent, ThreadId, Threads};
 
 /// The maximum number of active calls. `MAX_REGISTERS` limits the total number of their registers.
 const MAX_DEPTH: usize = 20_000;
@@ -52,6 +53,19 @@ pub trait Library {
     fn state(&self) -> Option<Vec<u64>> {
         None
     }
+
+    /// Called after a thread has been created, and after a change of threads.
+    ///
+    /// # Errors
+    /// If memory is exhausted.
+    fn thread_event(&mut self, _machine: &mut Machine, _event: ThreadEvent) -> Result<(), Stop> {
+        Ok(())
+    }
+
+    /// Whether a signal may end a wait, which is then no deadlock.
+    fn expects_signals(&self) -> bool {
+        false
+    }
 }
 
 /// An activation of a function.
@@ -88,6 +102,7 @@ pub(crate) struct State {
     pub(crate) pc: Option<Pc>,
     pub(crate) counts: Vec<u8>,
     pub(crate) work: u64,
+    pub(crate) threads: Threads,
     activations: u64,
     failures: Vec<Failure>,
     /// The instructions at which the recorded failures occurred.
@@ -126,6 +141,8 @@ pub struct Machine {
     pub(crate) next_poll: u64,
     should_stop: Box<dyn Fn() -> bool>,
     pub(crate) jump: Option<Jump>,
+    /// The leading bytes of each thread-local object in a new thread; the rest is 0.
+    pub(crate) thread_local_values: Vec<Vec<u8>>,
     /// The number of active calls of [`Machine::call`].
     nesting: usize,
 }
@@ -148,6 +165,7 @@ impl Machine {
             next_poll: 0,
             should_stop: Box::new(|| false),
             jump: None,
+            thread_local_values: Vec::new(),
             nesting: 0,
         }
     }
@@ -160,6 +178,7 @@ impl Machine {
         self.call(library, self.code.executable.module.main, &[])?;
         self.memory.seal(&self.code);
         self.attach_checkers();
+        self.keep_thread_local_values();
         Ok(())
     }
 
@@ -194,7 +213,7 @@ impl Machine {
                 Width::of(module.vars[param.index()].ty).wrap(value);
         }
         self.state.pc = Some(code.function(function).entry);
-        let result = self.run_nested(library, depth)?;
+        let result = self.within_library(self.thread(), depth, |this| this.run_nested(library))?;
         (self.state.pc, self.memory.site) = (caller, caller);
         Ok(result)
     }
@@ -204,18 +223,15 @@ impl Machine {
     /// # Errors
     /// Those of [`Self::call`].
     pub fn resume(&mut self, library: &mut dyn Library) -> Result<u64, Stop> {
-        let result = self.run_nested(library, 0)?;
+        let result = self.within_library(ThreadId::MAIN, 0, |this| this.run_nested(library))?;
         self.state.pc = None;
         Ok(result)
     }
 
-    fn run_nested(&mut self, library: &mut dyn Library, depth: usize) -> Result<u64, Stop> {
+    fn run_nested(&mut self, library: &mut dyn Library) -> Result<u64, Stop> {
         self.nesting += 1;
-        let result = if self.is_stepped() {
-            self.run::<true>(library, depth)
-        } else {
-            self.run::<false>(library, depth)
-        };
+        let result =
+            if self.is_stepped() { self.run::<true>(library) } else { self.run::<false>(library) };
         self.nesting -= 1;
         result
     }
@@ -350,17 +366,24 @@ impl Machine {
         self.state.pc.expect("a function is active")
     }
 
-    /// The current instruction and the calls that lead to it, from the inside out.
+    /// The current instruction and the calls that lead to it, from the inside out. Those in models
+    /// of the library are left out.
     pub fn call_stack(&self) -> impl Iterator<Item = Pc> {
+        self.active_instructions().filter(|&pc| self.code.is_in_program(pc))
+    }
+
+    /// The current instruction of each activation, from the inside out.
+    pub(crate) fn active_instructions(&self) -> impl Iterator<Item = Pc> {
         self.state
             .pc
             .into_iter()
             .chain(self.state.frames.iter().rev().filter_map(|frame| frame.call))
     }
 
-    /// The source span of the current instruction, or of the one at which execution stopped.
+    /// The source span of the current instruction, or of the one at which execution stopped. For an
+    /// instruction of a model, it is the span of the program's call.
     pub fn span(&self) -> Option<Span> {
-        self.state.pc.map(|pc| self.code.span(pc))
+        self.call_stack().next().map(|pc| self.code.span(pc))
     }
 
     /// The value of a scalar variable of the library, which has `size` bytes.
@@ -421,8 +444,17 @@ impl Machine {
     ) {
         let callers =
             self.call_stack().skip(1).take(MAX_CALLERS).map(|call| self.code.span(call)).collect();
-        let span = self.code.span(self.pc());
-        self.state.failures.push(Failure { kind, span, is_survived, detail, related, callers });
+        let span = self.span().unwrap_or(self.code.span(self.pc()));
+        let turns = self.state.threads.turns_until(span);
+        self.state.failures.push(Failure {
+            kind,
+            span,
+            is_survived,
+            detail,
+            related,
+            callers,
+            turns,
+        });
         self.state.failed_at.push(self.pc());
     }
 
@@ -501,6 +533,7 @@ impl Machine {
         state.globals.clone_from(&saved.globals);
         state.frames.clone_from(&saved.frames);
         state.locals.clone_from(&saved.locals);
+        state.threads.clone_from(&saved.threads);
         state.counts.clone_from(&saved.counts);
         state.failures.clone_from(&saved.failures);
         state.failed_at.clone_from(&saved.failed_at);

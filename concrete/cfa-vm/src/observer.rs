@@ -3,6 +3,7 @@
 
 mod initialisation;
 mod leaks;
+mod races;
 mod repetition;
 
 use std::any::Any;
@@ -14,12 +15,14 @@ use cfa::{Fault, FuncId, Roots};
 
 pub use self::initialisation::{Initialisation, Uses};
 use self::leaks::Leaks;
+pub use self::races::Races;
 use self::repetition::Repetition;
 use crate::code::Code;
 use crate::failure::{FailureKind, Stop};
 use crate::instruction::{Instruction, Pc, Place, Register};
 use crate::machine::{Frame, Library, Machine};
 use crate::memory::{Address, Contents, Memory};
+use crate::threads::ThreadEvent;
 
 cfa::entity!(/** A sequence of bytes that a test case gives to the program; the library numbers them. */ InputId, "in");
 
@@ -54,6 +57,9 @@ pub trait Observer {
     /// Called for each valid operation on memory, except for the instructions that load or store
     /// a scalar.
     fn memory_event(&mut self, _memory: &Memory, _event: MemoryEvent) {}
+
+    /// Called for each operation on threads. An observer that follows registers needs a stack for each thread.
+    fn thread_event(&mut self, _event: ThreadEvent) {}
 
     /// Returns what [`Self::roll_back`] needs to restore the current state.
     fn checkpoint(&mut self) -> Box<dyn Any> {

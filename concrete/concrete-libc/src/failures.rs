@@ -2,7 +2,7 @@
 //! Calls that fail because the test case says so, here and in a real build.
 
 use cfa_vm::LibraryFunction;
-use test_case::FailingCall;
+use test_case::{Arrival, FailingCall, TestCase};
 
 use crate::call::{Call, Errno, Outcome};
 use crate::library::{Definition, definition};
@@ -25,7 +25,6 @@ impl Call<'_> {
         definition: &Definition,
     ) -> Outcome<()> {
         let Some(errno) = definition.injected_error else { return Ok(()) };
-        self.libc.occurrences[function.index()] += 1;
         if !self.libc.observations.is_detailed && self.libc.case.failure.is_none() {
             return Ok(());
         }
@@ -63,7 +62,7 @@ impl Call<'_> {
 }
 
 /// A C wrapper and a linker flag that reproduce an injected library failure, such as of the third
-/// `malloc`, in a native build for x86-64 with glibc.
+/// `malloc`, or the arrival of a signal, in a native build for x86-64 with glibc.
 pub struct FailureShim {
     /// A C file that is linked with the program.
     pub source: String,
@@ -72,8 +71,25 @@ pub struct FailureShim {
 }
 
 impl FailureShim {
+    /// The shim that a test case needs, if any.
+    pub fn of(case: &TestCase) -> Option<Self> {
+        match &case.schedule.arrival {
+            Some(arrival) => Some(Self::of_signal(arrival)),
+            None => Self::of_call(case.failure.as_ref()?),
+        }
+    }
+
+    fn of_signal(Arrival { signal, function, occurrence }: &Arrival) -> Self {
+        let linker_flag = format!("-Wl,--wrap={function}");
+        let source = include_str!("signal-shim.c")
+            .replace("FUNCTION", function)
+            .replace("OCCURRENCE", &occurrence.to_string())
+            .replace("SIGNAL", &signal.to_string());
+        Self { source, linker_flag }
+    }
+
     /// The shim for a call; `None` if the function cannot fail.
-    pub fn of(FailingCall { function, occurrence }: &FailingCall) -> Option<Self> {
+    fn of_call(FailingCall { function, occurrence }: &FailingCall) -> Option<Self> {
         let definition = definition(function)?;
         let (Errno(errno), result) = (definition.injected_error?, definition.result_on_error);
         let indicator = definition.failing_stream.map_or(String::new(), |position| {

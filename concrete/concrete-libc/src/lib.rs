@@ -38,6 +38,7 @@
 //! | `wide_strings`, `multibyte`, `iconv` | wide characters and encodings |
 //! | `options`, `environment`, `system`, `time`, `signals`, `drivers` | the process and its surroundings |
 //! | `limits`, `locks`, `catalogues` | limits on resources; locks on files; the domains of `gettext` |
+//! | `threads` | what each thread has of its own, and what the C models of `<pthread.h>` call |
 //! | `host` | the pure functions that are taken from the C library of this machine |
 
 mod call;
@@ -74,6 +75,7 @@ mod sorting;
 mod streams;
 mod strings;
 mod system;
+mod threads;
 mod time;
 mod wide_strings;
 mod zlib;
@@ -81,5 +83,5 @@ mod zlib;
 pub use failures::{FailureShim, is_allocation};
 pub use file_system::RealFiles;
 pub use library::{provides, supports, takes_input};
-pub use observations::{CallSite, CommandOption, Observations};
+pub use observations::{ArrivalSite, CallSite, CommandOption, Observations};
 pub use process::{Ending, Entry, Options, Process};

@@ -8,7 +8,7 @@ use std::sync::LazyLock;
 use c_spec::Fact;
 use cfa::{Architecture, MachineModel, Op};
 use cfa_passes::Executable;
-use cfa_vm::{Address, Code, Library, LibraryFunction, Machine, Stop};
+use cfa_vm::{Address, Code, Library, LibraryFunction, Machine, Stop, ThreadEvent};
 use rustc_hash::FxHashMap;
 use test_case::TestCase;
 
@@ -27,7 +27,7 @@ use crate::zlib::Inflation;
 use crate::{
     catalogues, characters, descriptors, directories, drivers, environment, glob, heap, iconv,
     limits, locks, math, messages, multibyte, numbers, options, paths, patterns, printf, process,
-    scanf, signals, sorting, streams, strings, system, time, wide_strings, zlib,
+    scanf, signals, sorting, streams, strings, system, threads, time, wide_strings, zlib,
 };
 
 /// The work of a call, in instructions, apart from the bytes that it moves.
@@ -148,6 +148,7 @@ static DEFINITIONS: LazyLock<FxHashMap<&str, &Definition>> = LazyLock::new(|| {
         streams::FUNCTIONS,
         strings::FUNCTIONS,
         system::FUNCTIONS,
+        threads::FUNCTIONS,
         time::FUNCTIONS,
         wide_strings::FUNCTIONS,
         zlib::FUNCTIONS,
@@ -214,7 +215,7 @@ pub(crate) struct Libc {
     /// the process is to pause.
     pub(crate) calls: u64,
     pub(crate) pause_before: Option<u64>,
-    /// How often the program has called each import that may fail.
+    /// How often the program has called each import.
     pub(crate) occurrences: Vec<u32>,
     /// The library's static buffers, each with the description that identifies it.
     pub(crate) statics: Vec<(&'static str, Address)>,
@@ -236,6 +237,7 @@ pub(crate) struct Libc {
     pub(crate) members: Vec<Range<Address>>,
     pub(crate) scanner: Scanner,
     pub(crate) signals: Signals,
+    pub(crate) threads: Vec<threads::Thread>,
     pub(crate) limits: limits::Limits,
     pub(crate) catalogues: catalogues::Catalogues,
     /// The argument of the latest `setlogmask` that has changed the mask.
@@ -276,6 +278,14 @@ impl Library for Libc {
         self.changing_state()
     }
 
+    fn thread_event(&mut self, machine: &mut Machine, event: ThreadEvent) -> Result<(), Stop> {
+        Call { machine, libc: self, arguments: &[] }.follow_threads(event)
+    }
+
+    fn expects_signals(&self) -> bool {
+        self.alarm.is_some() || self.signals.has_handlers()
+    }
+
     fn call(
         &mut self,
         machine: &mut Machine,
@@ -287,6 +297,8 @@ impl Library for Libc {
             return Err(Stop::Paused);
         }
         self.calls += 1;
+        self.occurrences[function.index()] += 1;
+        let occurrence = self.occurrences[function.index()];
         machine.charge(CALL_WORK);
         let imports = Rc::clone(&self.imports);
         let import = &imports[function.index()];
@@ -302,13 +314,17 @@ impl Library for Libc {
         if has_members {
             call.machine.check_members(result.is_ok());
         }
-        match result {
-            Ok(value) => Ok(value),
-            Err(Error::Stop(stop)) => Err(stop),
+        let value = match result {
+            Ok(value) => value,
+            Err(Error::Stop(stop)) => return Err(stop),
             Err(Error::Errno(errno)) => {
                 call.set_errno(errno)?;
-                Ok(definition.result_on_error as u64)
+                definition.result_on_error as u64
             }
+        };
+        if call.libc.observations.is_detailed || call.libc.case.schedule.arrival.is_some() {
+            call.receive_signal(function, occurrence)?;
         }
+        Ok(value)
     }
 }

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 //! What a run has asked of its test case. A fuzzer learns from that which changes may matter.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use cfa::Span;
-use cfa_vm::InputId;
-use test_case::{Bytes, EntryKind, FailingCall, Part};
+use cfa_vm::{Address, InputId};
+use test_case::{Arrival, Bytes, EntryKind, FailingCall, Part};
 
 /// The maximum length of each list of details in the observations of a run, such as the missing
 /// paths.
@@ -37,13 +37,19 @@ pub struct Observations {
     /// The first call that could have failed, for each calling context.
     pub fallible_calls: Vec<(CallSite, FailingCall)>,
     pub(crate) call_sites: BTreeSet<CallSite>,
-    /// The source span of the call into which a failure was injected, if any.
+    /// The first occasion for a signal from outside, for each call and each handler.
+    pub possible_arrivals: BTreeMap<ArrivalSite, Arrival>,
+    /// The source span of the call that has been made to fail, or after which a signal has arrived.
     pub failed_call: Option<Span>,
 }
 
 /// A call with its two innermost callers, so that the users of a wrapper such as `xmalloc` count apart.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Default, Debug)]
 pub struct CallSite(pub(crate) [Span; 3]);
+
+/// A call of the library, and the handler of a signal that may arrive as it returns.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
+pub struct ArrivalSite(pub(crate) Span, pub(crate) Address);
 
 /// An option that a program accepts.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]

@@ -279,6 +279,8 @@ impl Process {
         self.machine.roll_back(&self.initial.machine);
         self.libc = Libc { case: Rc::clone(case), ..self.initial.libc.clone() };
         self.libc.observations.is_detailed = self.is_observed;
+        let switches = case.schedule.switches.iter();
+        self.machine.plan_switches(switches.map(|switch| (switch.point, switch.choice.into())));
         self.limit(max_work);
 
         let code = Arc::clone(self.machine.code());
@@ -344,6 +346,7 @@ fn differ_only_in_contents(one: &TestCase, other: &TestCase) -> bool {
         == (&other.arguments, &other.environment, &other.failure)
         && (one.input_modified, one.directory_modified)
             == (other.input_modified, other.directory_modified)
+        && one.schedule == other.schedule
         && Arc::ptr_eq(&one.system_files, &other.system_files)
         && (Arc::ptr_eq(&one.files, &other.files) || have_same_entries())
 }

@@ -1,12 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Signals and long jumps. No signal comes from outside, so a handler runs only if the process raises one.
+//! Signals and long jumps. A handler runs if the process raises its signal. In a program without
+//! threads, the test case may also let one signal arrive from outside, as a call of the library returns.
 
 use cfa::Fault;
-use cfa_vm::{Address, Stop};
+use cfa_vm::{Address, LibraryFunction, Stop};
 use libc::EINVAL;
+use test_case::Arrival;
 
 use crate::call::{Call, Errno, Error, Outcome, error, unsupported};
 use crate::library::{Definition, function};
+use crate::observations::ArrivalSite;
 use crate::system::PROCESS_ID;
 
 /// The sizes of `sigset_t` and of `struct sigaction`, which starts with the handler and the set.
@@ -20,6 +23,16 @@ const IGNORE: Address = 1;
 const HOLD: Address = 2;
 /// The signals that cannot be blocked.
 const UNBLOCKABLE: u64 = 1 << (libc::SIGKILL - 1) | 1 << (libc::SIGSTOP - 1);
+/// The signals that report a fault of the process itself. No test case sends them.
+const FAULTS: [i32; 7] = [
+    libc::SIGILL,
+    libc::SIGTRAP,
+    libc::SIGABRT,
+    libc::SIGBUS,
+    libc::SIGFPE,
+    libc::SIGSEGV,
+    libc::SIGSYS,
+];
 
 pub(crate) const FUNCTIONS: &[Definition] = &[
     function("signal bsd_signal", |call| {
@@ -49,7 +62,7 @@ pub(crate) const FUNCTIONS: &[Definition] = &[
         outcome => outcome,
     }),
     function("sigsetmask", |call| {
-        let earlier = call.libc.signals.blocked;
+        let earlier = call.libc.signals.own.blocked;
         set_mask(call, (call.argument(0) as u32).into()).map(|()| earlier)
     }),
     function("siginterrupt", siginterrupt),
@@ -63,8 +76,19 @@ pub(crate) const FUNCTIONS: &[Definition] = &[
     }),
     function("raise", |call| raise(call, call.int(0))),
     function("kill", |call| match call.argument(0) {
+        PROCESS_ID if call.machine.has_started_threads() => {
+            unsupported("a signal to a process with several threads")
+        }
         PROCESS_ID => raise(call, call.int(1)),
         _ => unsupported("a signal to another process"),
+    }),
+    function("pause", pause),
+    function("sigwait", |call| {
+        call.load(call.argument(0), 8)?;
+        match call.machine.memory.probe(call.argument(1), 4, true) {
+            Some(access) => Err(Stop::Access(access).into()),
+            None => pause(call),
+        }
     }),
     // The macro `setjmp` calls `_setjmp`.
     function("setjmp", |call| setjmp(call, true)),
@@ -87,19 +111,71 @@ struct Action {
 #[derive(Clone, Default)]
 pub(crate) struct Signals {
     actions: Vec<Action>,
+    /// The signals for which `signal` is not to restart system calls.
+    interrupting: u64,
+    pub(crate) own: ThreadSignals,
+}
+
+/// The part of the signal state that each thread has of its own.
+#[derive(Clone, Copy, Default)]
+pub(crate) struct ThreadSignals {
     blocked: u64,
     /// The signals that were raised while they were blocked.
     pending: u64,
-    /// The signals for which `signal` is not to restart system calls.
-    interrupting: u64,
     /// The start and the size of the stack for handlers.
     alternate_stack: Option<(Address, u64)>,
+}
+
+impl ThreadSignals {
+    /// The state of a thread that this one creates.
+    pub(crate) fn inherited(self) -> Self {
+        Self { blocked: self.blocked, ..Self::default() }
+    }
+}
+
+impl Call<'_> {
+    /// Delivers the signal of the test case if it arrives after this call, which is an `occurrence`
+    /// of `function`. Notes the other signals that could arrive here.
+    pub(crate) fn receive_signal(
+        &mut self,
+        function: LibraryFunction,
+        occurrence: u32,
+    ) -> Result<(), Stop> {
+        let (code, libc) = (self.machine.code(), &mut *self.libc);
+        let (name, pc) = (&code.imports()[function.index()], self.machine.pc());
+        // A native build cannot count the calls that macros make, nor wrap one that returns twice.
+        let is_plain = || !name.starts_with('_') && !name.ends_with("setjmp");
+        if !libc.signals.has_handlers() || code.has_threads() || !is_plain() {
+            return Ok(());
+        }
+        let mut due = None;
+        for action in libc.signals.actions.iter().filter(|it| libc.signals.may_arrive(it)) {
+            let arrival = Arrival { signal: action.signal, function: name.clone(), occurrence };
+            if libc.case.schedule.arrival.as_ref() == Some(&arrival) {
+                libc.observations.failed_call = Some(code.span(pc));
+                due = Some(*action);
+            }
+            let site = ArrivalSite(code.span(pc), action.handler);
+            libc.observations.possible_arrivals.entry(site).or_insert(arrival);
+        }
+        match due.map(|action| run_handler(self, action)) {
+            Some(Err(Error::Stop(stop))) => Err(stop),
+            Some(Err(Error::Errno(errno))) => self.set_errno(errno),
+            Some(Ok(_)) | None => Ok(()),
+        }
+    }
 }
 
 impl Signals {
     /// Whether a signal would run a function of the program.
     pub(crate) fn has_handlers(&self) -> bool {
         self.actions.iter().any(|action| action.handler > IGNORE)
+    }
+
+    /// Whether a test case may start the handler of `action` now.
+    fn may_arrive(&self, action: &Action) -> bool {
+        let is_blocked = self.own.blocked >> (action.signal - 1) & 1 != 0;
+        action.handler > IGNORE && !is_blocked && !FAULTS.contains(&action.signal)
     }
 
     fn action(&self, signal: i32) -> Action {
@@ -112,7 +188,7 @@ impl Signals {
         let earlier = self.action(action.signal);
         self.actions.retain(|other| other.signal != action.signal);
         if action.handler == IGNORE {
-            self.pending &= !(1 << (action.signal - 1));
+            self.own.pending &= !(1 << (action.signal - 1));
         }
         self.actions.push(action);
         earlier
@@ -141,8 +217,17 @@ fn install(call: &mut Call<'_>, flags: i32, mask: u64) -> Outcome {
     Ok(call.libc.signals.replace(action).handler)
 }
 
+/// Lets the thread wait for a signal from outside, which never comes.
+fn pause(call: &mut Call<'_>) -> Outcome {
+    if call.libc.signals.own.pending != 0 {
+        return unsupported("a wait while a signal is pending");
+    }
+    call.machine.suspend()?;
+    Ok(0)
+}
+
 fn sigset(call: &mut Call<'_>) -> Outcome {
-    let (bit, blocked) = (bit_of(call.int(0))?, call.libc.signals.blocked);
+    let (bit, blocked) = (bit_of(call.int(0))?, call.libc.signals.own.blocked);
     let earlier = call.libc.signals.action(call.int(0)).handler;
     if call.argument(1) == HOLD {
         set_mask(call, blocked | bit)?;
@@ -170,15 +255,15 @@ fn siginterrupt(call: &mut Call<'_>) -> Outcome {
 
 /// Implements `sigaltstack`. A `stack_t` has three words: the start, the flags and the size.
 fn sigaltstack(call: &mut Call<'_>) -> Outcome {
-    let ([new, old], earlier) = (call.arguments(), call.libc.signals.alternate_stack);
+    let ([new, old], earlier) = (call.arguments(), call.libc.signals.own.alternate_stack);
     if new != 0 {
-        call.libc.signals.alternate_stack = match call.load(new + 8, 4)? as i32 {
+        call.libc.signals.own.alternate_stack = match call.load(new + 8, 4)? as i32 {
             libc::SS_DISABLE => None,
             0 if call.load(new + 16, 8)? < libc::MINSIGSTKSZ as u64 => return error(libc::ENOMEM),
             0 => Some((call.load(new, 8)?, call.load(new + 16, 8)?)),
             _ => return unsupported("this flag of 'sigaltstack'"),
         };
-        call.libc.kept.extend(call.libc.signals.alternate_stack.map(|(start, _)| start));
+        call.libc.kept.extend(call.libc.signals.own.alternate_stack.map(|(start, _)| start));
     }
     if old != 0 {
         let disabled = [0, libc::SS_DISABLE as u64, 0];
@@ -190,9 +275,9 @@ fn sigaltstack(call: &mut Call<'_>) -> Outcome {
 /// Replaces the set of blocked signals, and delivers a pending signal that this unblocks.
 fn set_mask(call: &mut Call<'_>, mask: u64) -> Outcome<()> {
     let signals = &mut call.libc.signals;
-    signals.blocked = mask & !UNBLOCKABLE;
-    let due = signals.pending & !signals.blocked;
-    signals.pending &= !due;
+    signals.own.blocked = mask & !UNBLOCKABLE;
+    let due = signals.own.pending & !signals.own.blocked;
+    signals.own.pending &= !due;
     match due.count_ones() {
         0 => Ok(()),
         1 => raise(call, due.trailing_zeros() as i32 + 1).map(drop),
@@ -203,21 +288,21 @@ fn set_mask(call: &mut Call<'_>, mask: u64) -> Outcome<()> {
 /// Runs the handler of `action`, under the mask that the action asks for.
 fn run_handler(call: &mut Call<'_>, action: Action) -> Outcome {
     let (signals, has) = (&mut call.libc.signals, |flag: i32| action.flags & flag != 0);
-    if has(libc::SA_SIGINFO) || has(libc::SA_ONSTACK) && signals.alternate_stack.is_some() {
+    if has(libc::SA_SIGINFO) || has(libc::SA_ONSTACK) && signals.own.alternate_stack.is_some() {
         return unsupported("a handler that takes three arguments, or has a stack of its own");
     }
     if has(libc::SA_RESETHAND) {
         signals.replace(Action { handler: DEFAULT, ..action });
     }
-    let earlier = signals.blocked;
-    signals.blocked |= action.mask;
+    let earlier = signals.own.blocked;
+    signals.own.blocked |= action.mask;
     if !has(libc::SA_NODEFER) {
-        signals.blocked |= bit_of(action.signal)?;
+        signals.own.blocked |= bit_of(action.signal)?;
     }
     call.call_back(action.handler, &[action.signal as u64])?;
     // Handlers that raise signals for each other might never come to an end.
     let signals = &call.libc.signals;
-    let is_due = |action: &Action| (signals.pending & !earlier) >> (action.signal - 1) & 1 != 0;
+    let is_due = |action: &Action| (signals.own.pending & !earlier) >> (action.signal - 1) & 1 != 0;
     if signals.actions.iter().any(|action| action.handler > IGNORE && is_due(action)) {
         return unsupported("a handler that leaves a signal pending for a handler");
     }
@@ -250,7 +335,7 @@ fn change_set(call: &mut Call<'_>, change: fn(u64, u64) -> u64) -> Outcome {
 }
 
 fn sigprocmask(call: &mut Call<'_>) -> Outcome {
-    let ([_, new, old], earlier) = (call.arguments(), call.libc.signals.blocked);
+    let ([_, new, old], earlier) = (call.arguments(), call.libc.signals.own.blocked);
     let mut mask = earlier;
     if new != 0 {
         let set = call.load(new, 8)?;
@@ -271,11 +356,11 @@ fn raise(call: &mut Call<'_>, signal: i32) -> Outcome {
         return Ok(0);
     }
     let action = call.libc.signals.action(signal);
-    if call.libc.signals.blocked & bit_of(signal)? != 0 {
+    if call.libc.signals.own.blocked & bit_of(signal)? != 0 {
         if signal > libc::SIGSYS {
             return unsupported("a queue of real-time signals");
         }
-        call.libc.signals.pending |= bit_of(signal)?;
+        call.libc.signals.own.pending |= bit_of(signal)?;
         return Ok(0);
     }
     match action.handler {
@@ -296,7 +381,7 @@ fn setjmp(call: &mut Call<'_>, saves_mask: bool) -> Outcome {
     let [depth, serial, place] = call.machine.jump_target();
     call.store_words(
         call.argument(0),
-        &[depth, serial, place, saves_mask.into(), call.libc.signals.blocked],
+        &[depth, serial, place, saves_mask.into(), call.libc.signals.own.blocked],
     )?;
     Ok(0)
 }

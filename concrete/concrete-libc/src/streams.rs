@@ -9,6 +9,7 @@ use crate::call::{Call, Errno, Error, MINUS_ONE, Outcome, error, unsupported};
 use crate::descriptors::{WORKING_DIRECTORY, flags};
 use crate::file_system::{Node, NodeKind};
 use crate::library::{Definition, function};
+use crate::threads::StreamLock;
 
 /// The size of glibc's `FILE`.
 const STREAM_SIZE: u64 = 216;
@@ -65,8 +66,6 @@ pub(crate) const FUNCTIONS: &[Definition] = &[
     function("setbuf setbuffer setlinebuf __fpending", |call| {
         call.stream(call.argument(0)).map(|_| 0)
     }),
-    // The locks are recursive, and there is only one thread.
-    function("flockfile funlockfile ftrylockfile", |call| call.stream(call.argument(0)).map(|_| 0)),
     function("__fpurge", |call| {
         let stream = call.stream(call.argument(0))?;
         stream.pushed.clear();
@@ -143,12 +142,13 @@ pub(crate) struct Stream {
     /// The bytes pushed back by `ungetc` that differ from the file's contents. The last element is
     /// read next.
     pub(crate) pushed: Vec<u8>,
+    pub(crate) lock: Option<StreamLock>,
 }
 
 impl Stream {
     fn new(address: Address, descriptor: i32, mode: i32) -> Self {
         let access = mode & flags::ACCESS_MODE;
-        Self { address, descriptor, access, pushed: Vec::new() }
+        Self { address, descriptor, access, pushed: Vec::new(), lock: None }
     }
 
     fn may_read(&self) -> bool {
@@ -244,7 +244,12 @@ impl Call<'_> {
     #[inline]
     pub(crate) fn stream(&mut self, address: Address) -> Outcome<&mut Stream> {
         match self.libc.streams.open.iter().position(|stream| stream.address == address) {
-            Some(position) => Ok(&mut self.libc.streams.open[position]),
+            Some(position) => {
+                if let Some(lock) = self.libc.streams.open[position].lock {
+                    self.pass_lock(address, lock)?;
+                }
+                Ok(&mut self.libc.streams.open[position])
+            }
             None => {
                 self.load(address, 1)?;
                 self.violate(Fault::Precondition, "the pointer is no stream")

@@ -86,27 +86,6 @@ pub(crate) const FUNCTIONS: &[Definition] = &[
     }),
     function("arc4random_buf", |call| random_bytes(call).map(|()| 0)),
     function("arc4random", |call| Ok(call.libc.calls.wrapping_mul(0x9e37_79b9))),
-    // With one thread, no lock is ever contended.
-    function("pthread_mutex_init", |call| {
-        Ok(call.machine.memory.fill(call.argument(0), 0, 40).map(|()| 0)?)
-    }),
-    function("pthread_mutex_destroy", |call| {
-        Ok(if call.load(call.argument(0), 4)? == 0 { 0 } else { libc::EBUSY as u64 })
-    }),
-    function("pthread_mutex_lock", |call| {
-        let mutex = call.argument(0);
-        if call.load(mutex, 4)? != 0 {
-            return unsupported("a lock of a mutex that is locked");
-        }
-        Ok(call.store(mutex, 4, 1).map(|()| 0)?)
-    }),
-    function("pthread_mutex_unlock", |call| {
-        let mutex = call.argument(0);
-        if call.load(mutex, 4)? == 0 {
-            return unsupported("an unlock of a mutex that is not locked");
-        }
-        Ok(call.store(mutex, 4, 0).map(|()| 0)?)
-    }),
 ];
 
 /// The `struct passwd` of the user, or a null pointer.

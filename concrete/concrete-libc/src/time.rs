@@ -19,6 +19,7 @@ pub(crate) const SECOND: u64 = 1_000_000_000;
 /// not fit into 64 bits.
 const LATEST_START: i64 = 1 << 33;
 const MAX_SLEEP: u64 = 60 * SECOND;
+const TIME_UTC: i32 = 1;
 const TICK: u64 = 1_000_000;
 /// The size of `struct tm` in bytes.
 const CALENDAR_TIME_SIZE: u64 = 56;
@@ -40,13 +41,19 @@ pub(crate) const FUNCTIONS: &[Definition] = &[
         }
         Ok(call.store_if_wanted(zone, 8, 0).map(|()| 0)?)
     }),
-    function("clock_gettime", |call| {
+    function("clock_gettime __read_clock", |call| {
         let now = match call.int(0) {
             libc::CLOCK_PROCESS_CPUTIME_ID | libc::CLOCK_THREAD_CPUTIME_ID => processor_time(call)?,
             libc::CLOCK_REALTIME..=libc::CLOCK_BOOTTIME | libc::CLOCK_TAI => now(call)?,
             _ => return unsupported("this clock"),
         };
         Ok(call.store_words(call.argument(1), &[now / SECOND, now % SECOND]).map(|()| 0)?)
+    }),
+    function("timespec_get", |call| match (call.int(1), now(call)?) {
+        (TIME_UTC, now) => Ok(call
+            .store_words(call.argument(0), &[now / SECOND, now % SECOND])
+            .map(|()| TIME_UTC as u64)?),
+        _ => unsupported("this clock"),
     }),
     function("clock", |call| Ok(processor_time(call)? / 1000)),
     function("times", |call| {
@@ -58,13 +65,13 @@ pub(crate) const FUNCTIONS: &[Definition] = &[
     }),
     function("sleep", |call| sleep(call, u64::from(call.argument(0) as u32) * SECOND)),
     function("usleep", |call| sleep(call, u64::from(call.argument(0) as u32) * 1000)),
-    function("nanosleep", |call| {
-        let (seconds, nanoseconds) =
-            (call.load(call.argument(0), 8)?, call.load(call.argument(0) + 8, 8)?);
-        if (seconds as i64) < 0 || nanoseconds >= SECOND {
-            return error(libc::EINVAL);
-        }
-        sleep(call, seconds.saturating_mul(SECOND).saturating_add(nanoseconds))
+    function("nanosleep", |call| match duration(call)? {
+        Some(nanoseconds) => sleep(call, nanoseconds),
+        None => error(libc::EINVAL),
+    }),
+    function("thrd_sleep", |call| match duration(call)? {
+        Some(nanoseconds) => sleep(call, nanoseconds),
+        None => Ok(-2_i64 as u64),
     }),
     function("difftime", |call| {
         Ok((call.argument(0) as i64 as f64 - call.argument(1) as i64 as f64).to_bits())
@@ -96,7 +103,12 @@ pub(crate) const FUNCTIONS: &[Definition] = &[
 
 /// Advances the simulated clock, and returns the nanoseconds since the start of the process.
 fn advance(call: &mut Call<'_>, nanoseconds: u64) -> Outcome {
-    call.libc.clock += nanoseconds;
+    let slept = call.machine.time();
+    // A native run of the test case does have to wait.
+    if slept > MAX_SLEEP {
+        return Err(Stop::Exhausted(Resource::Work).into());
+    }
+    call.libc.clock += nanoseconds + slept - std::mem::replace(&mut call.libc.slept, slept);
     if call.libc.alarm.is_some_and(|due| due <= call.libc.clock) {
         return unsupported("an alarm that goes off");
     }
@@ -130,14 +142,22 @@ fn now(call: &mut Call<'_>) -> Outcome {
     Ok(seconds as u64 * SECOND + nanoseconds)
 }
 
-/// Advances the simulated clock without waiting. The total is limited, because a native run of the
-/// test case does have to wait.
+/// The nanoseconds of the `struct timespec` in the first argument; `None` if it is invalid.
+fn duration(call: &mut Call<'_>) -> Outcome<Option<u64>> {
+    let (seconds, nanoseconds) =
+        (call.load(call.argument(0), 8)?, call.load(call.argument(0) + 8, 8)?);
+    let is_valid = seconds as i64 >= 0 && nanoseconds < SECOND;
+    Ok(is_valid.then(|| seconds.saturating_mul(SECOND).saturating_add(nanoseconds)))
+}
+
+/// Lets the simulated clock advance without waiting. Other threads run meanwhile.
 fn sleep(call: &mut Call<'_>, nanoseconds: u64) -> Outcome {
-    call.libc.slept = call.libc.slept.saturating_add(nanoseconds);
-    if call.libc.slept > MAX_SLEEP {
-        return Err(Stop::Exhausted(Resource::Work).into());
+    // With other threads, the clock learns of the sleep only when it is read.
+    if call.libc.alarm.is_some_and(|due| due <= call.libc.clock.saturating_add(nanoseconds)) {
+        return unsupported("an alarm that goes off");
     }
-    advance(call, nanoseconds).map(|_| 0)
+    call.machine.sleep(nanoseconds);
+    advance(call, 0).map(|_| 0)
 }
 
 fn alarm(call: &mut Call<'_>) -> Outcome {

@@ -18,6 +18,7 @@
 //! |---|---|
 //! | `sample` | from a command line, and the files that it names, to a test case |
 //! | `commands`, `folder` | from a test case to shell commands, and to real files |
+//! | `schedule` | the changes of threads, and the signal from outside |
 //! | [`dictionary`] | the dictionaries of libFuzzer and AFL++ |
 
 mod bytes;
@@ -25,6 +26,7 @@ mod commands;
 pub mod dictionary;
 mod folder;
 mod sample;
+mod schedule;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -34,6 +36,7 @@ use serde::{Deserialize, Serialize};
 pub use bytes::Bytes;
 pub use folder::{INPUT_FILE, WORKING_DIRECTORY};
 pub use sample::{SampleError, read_entry};
+pub use schedule::{Arrival, Schedule, Switch};
 
 /// The earliest time at which a process starts, and at which its files were last changed unless they say
 /// otherwise. It is in November 2023, in seconds since 1970.
@@ -61,6 +64,9 @@ pub struct TestCase {
     pub directory_modified: i64,
     /// The call of the library that fails although it could succeed, if there is one.
     pub failure: Option<FailingCall>,
+    /// When threads change, and when a signal arrives.
+    #[serde(default)]
+    pub schedule: Schedule,
 }
 
 /// A file, a directory or a symbolic link.
@@ -133,6 +139,7 @@ impl Default for TestCase {
             input_modified: START_TIME,
             directory_modified: START_TIME,
             failure: None,
+            schedule: Schedule::default(),
         }
     }
 }
@@ -167,6 +174,11 @@ impl TestCase {
             }
         }
         copy
+    }
+
+    /// Whether a call fails, or a signal arrives.
+    pub fn is_disturbed(&self) -> bool {
+        self.failure.is_some() || self.schedule.arrival.is_some()
     }
 
     /// How many bytes at the start of a part are no data: the `NAME=` of a variable.

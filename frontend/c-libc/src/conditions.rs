@@ -153,7 +153,8 @@ impl<'a> Uses<'a> {
         Some(lines.join("\n"))
     }
 
-    fn contains(&self, name: &str) -> bool {
+    /// Whether the program uses an external name, or meets the condition of that name.
+    pub(crate) fn contains(&self, name: &str) -> bool {
         match name {
             "ANY_WITHOUT_MODEL" => self.lacks_model(),
             "ANY_SLEEP" => self.functions.iter().any(|name| sleeps(name)),

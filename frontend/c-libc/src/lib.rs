@@ -127,7 +127,7 @@ pub use startup::{EntryFunction, Step};
 pub(crate) use streams::expect_open_stream;
 pub use streams::{CHANGE_MAPPINGS, USE_BUFFERS, change_mappings, use_buffers};
 pub use stubs::{Stubs, reading_functions};
-pub use threads::{hides_races, starts_threads};
+pub use threads::{concrete_source, hides_races, starts_threads};
 pub use undefined::{Treatment, describe_undefined_functions, may_name_program, may_write};
 pub use undefined::{check_unspecified_call, may_keep};
 

@@ -218,7 +218,7 @@ static CHUNKS: LazyLock<Vec<String>> = LazyLock::new(|| {
 
 /// The definitions by name. A system-dependent function has several; the first whose type matches
 /// the declaration is used.
-fn definitions() -> BTreeMap<&'static str, Vec<&'static str>> {
+pub(crate) fn definitions() -> BTreeMap<&'static str, Vec<&'static str>> {
     let mut found: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
     for chunk in CHUNKS.iter() {
         if let Some(name) = defined_name(chunk) {
@@ -634,7 +634,7 @@ pub(crate) fn declaration(text: &str) -> String {
 }
 
 /// Prepends prototypes to the definitions, so that their order does not matter.
-fn declared_first(texts: &[String]) -> String {
+pub(crate) fn declared_first(texts: &[String]) -> String {
     texts
         .iter()
         .map(|text| declaration(text))

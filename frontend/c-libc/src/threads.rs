@@ -2,22 +2,27 @@
 //! The models for a program that starts threads, which are in `models/threads.c`, and the calls that start
 //! one. See [`cfa::threads`] for what they are made of.
 
+use std::collections::BTreeMap;
+
 use c_expand::{Assumption, Val};
 use c_sema::symbols::Symbols;
 use c_sema::types::Type;
 use c_spec::{Fact, Implicit};
 use c_syntax::ast::Ast;
 use cfa::threads::Primitive;
-use cfa::{Allocation, Choice, Construct, FuncId, Options};
+use cfa::{Allocation, Choice, Construct, FuncId, Options, Source};
 
+use crate::conditions::Uses;
 use crate::intrinsics::choose;
-use crate::selection::{defined_name, mentions};
+use crate::selection::{FILE, closure, declared_first, defined_name, definitions, mentions};
 use crate::{Call, Caller, Usage, names};
 
 /// The functions that start a thread, each with its result if that fails: `EAGAIN` and `thrd_error`.
 const CREATING: [(&str, i128); 2] = [("pthread_create", 11), ("thrd_create", 2)];
 /// The function by which the model of a kernel starts a task.
 const START_TASK: &str = "__thread_start";
+/// The model that says where a thread has its number.
+const THREAD_NUMBER: &str = "__thread_number";
 
 /// Whether threads may synchronise through the library `function`, such as `pipe`, although no
 /// thread or lock model represents that synchronisation.
@@ -54,6 +59,42 @@ pub(crate) fn primitives() -> impl Iterator<Item = &'static str> {
         .into_iter()
         .map(|(_, name)| name)
         .chain([names::SLEEP_FOREVER, names::INSPECT_LOCK])
+}
+
+/// A translation unit with the models of threads and locks that a program needs in the concrete
+/// world, if any. The functions that `is_provided` accepts need none.
+pub fn concrete_source(
+    asts: &[Ast<'_>],
+    symbols: &Symbols<'_>,
+    options: &Options,
+    is_provided: fn(&str) -> bool,
+) -> Option<Source> {
+    if !options.machine.has_glibc() || options.firmware.kernel.is_some() {
+        return None;
+    }
+    let uses = Uses::new(asts, symbols, &[]);
+    let chunks = |file: &'static str| file.split("\n\n").map(str::trim);
+    // Of the definitions of one name, the last prevails.
+    let texts = chunks(include_str!("models/locks.c"))
+        .chain(definitions().remove(THREAD_NUMBER)?)
+        .chain(models())
+        .chain(chunks(include_str!("models/concrete_threads.c")));
+    let texts = Vec::from_iter(texts.map(|text| uses.specialise(text).unwrap_or(text.into())));
+    let mut known = BTreeMap::new();
+    known.extend(texts.iter().filter_map(|text| Some((defined_name(text)?, vec![&**text]))));
+    known.retain(|name, _| !is_provided(name));
+
+    let mut called = Vec::from_iter(known.keys().copied().filter(|name| uses.contains(name)));
+    if starts_threads(asts, symbols, options) {
+        called.extend(Primitive::ALL.map(|(_, name)| name));
+    }
+    let chosen = closure(&known, called);
+    // A call within glibc does not reach the program's function of the same name.
+    if chosen.is_empty() || chosen.keys().any(|name| symbols.defines(name)) {
+        return None;
+    }
+    let texts = Vec::from_iter(chosen.values().map(|texts| texts[0].to_owned()));
+    Some(Source { name: FILE.into(), text: declared_first(&texts) })
 }
 
 /// Lowers a call of `pthread_create` or `thrd_create` to their model `func`; `None` for other

@@ -91,7 +91,7 @@ pub fn lower(linked: Linked<'_>) -> Result<Loaded, LoadError> {
 }
 
 /// Like [`lower()`], and also lowers the units for concrete execution with a C library that has the
-/// functions which `is_provided` accepts. The executable is `None` if the program starts threads.
+/// functions which `is_provided` accepts.
 ///
 /// # Errors
 ///
@@ -99,7 +99,7 @@ pub fn lower(linked: Linked<'_>) -> Result<Loaded, LoadError> {
 pub fn lower_with_executable(
     linked: Linked<'_>,
     is_provided: fn(&str) -> bool,
-) -> Result<(Loaded, Option<Executable>), LoadError> {
+) -> Result<(Loaded, Executable), LoadError> {
     let model = SemanticModel::of_program(linked.sources, &linked.asts, linked.options);
     let executable = executable(&linked, &model, is_provided)?;
     Ok((lower_analysed(linked, model, load_lowered)?, executable))
@@ -109,27 +109,27 @@ fn executable(
     Linked { sources, options, asts, symbols, .. }: &Linked<'_>,
     model: &SemanticModel<'_>,
     is_provided: fn(&str) -> bool,
-) -> Result<Option<Executable>, LoadError> {
-    if c_libc::starts_threads(asts, symbols, options) {
-        return Ok(None);
-    }
+) -> Result<Executable, LoadError> {
     let mut options = Options { loop_sites: false, ..Options::clone(options) };
     // An execution must end at a fault that the machine would not survive, even if that is not checked.
     options.faults.extend(Category::Memory.faults().chain(Category::Division.faults()));
     let units = Units { sources, asts, symbols, model, library: sources.len() };
-    lower::lower_for_execution(units, &options, is_provided).map(Some)
+    let Some(library) = c_libc::concrete_source(asts, symbols, &options, is_provided) else {
+        return lower::lower_for_execution(units, &options, is_provided);
+    };
+    let (sources, mut asts) = ([sources, std::slice::from_ref(&library)].concat(), asts.clone());
+    asts.push(c_syntax::parse(&library.text).expect("the library can be read"));
+    let model = SemanticModel::of_program(&sources, &asts, &options);
+    let units = Units { sources: &sources, asts: &asts, model: &model, ..units };
+    lower::lower_for_execution(units, &options, is_provided)
 }
 
-/// Lowers one preprocessed, single-threaded unit for concrete execution on x86-64, with the default
+/// Lowers one preprocessed unit for concrete execution on x86-64, with the default
 /// checks. `is_provided` says which functions the concrete C library has.
 ///
 /// # Errors
 ///
 /// Those of [`load`].
-///
-/// # Panics
-///
-/// If the program starts threads.
 pub fn load_executable(text: &str, is_provided: fn(&str) -> bool) -> Result<Executable, LoadError> {
     let sources = [Source { name: "program.c".into(), text: text.into() }];
     let faults = Category::DEFAULT.into_iter().flat_map(Category::faults).collect();
@@ -137,7 +137,7 @@ pub fn load_executable(text: &str, is_provided: fn(&str) -> bool) -> Result<Exec
         Options { machine: MachineModel::LP64, faults, line_markers: true, ..Options::default() };
     let linked = link(&sources, &options, parse(&sources, &options, &[])?, Kept::All)?;
     let model = SemanticModel::of_program(&sources, &linked.asts, &options);
-    Ok(executable(&linked, &model, is_provided)?.expect("the program has one thread"))
+    executable(&linked, &model, is_provided)
 }
 
 fn load_lowered(

@@ -3,14 +3,18 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
+use std::sync::Arc;
 
 use cfa::cursor::Builder;
+use cfa::lvalues::{Lvalues, lvalue_span};
 use cfa::objects::Check;
 use cfa::threads::{AccessKind, COMPETITION_SECTION, Primitive, SharedAccess};
-use cfa::{ExprId, Fault, FuncId, IntTy, Module, ObjectOp, Op, Operands, Scope, VarId};
+use cfa::{
+    ExprId, Fault, FuncId, IntTy, Module, NodeId, ObjectOp, Op, Operands, Scope, Span, VarId,
+};
 use rustc_hash::{FxHashMap, FxHashSet};
 
-use crate::{Annotations, Sites};
+use crate::{Annotations, Executable};
 
 /// By the convention of SV-COMP, the body of a function whose name starts with this is atomic.
 const ATOMIC_FUNCTION: &str = "__VERIFIER_atomic_";
@@ -31,7 +35,7 @@ pub struct BitFieldAccess {
 }
 
 /// Turns the atomic sections of SV-COMP into calls of primitives.
-pub(crate) fn mark_sections(module: &mut Module, sites: &Sites) {
+pub(crate) fn mark_sections(module: &mut Module, calls: &[(Arc<str>, NodeId, Span)]) {
     let [begin, end] = [Primitive::BeginSection, Primitive::EndSection].map(|primitive| {
         let callee = module.function_of(primitive).expect("all primitives are linked");
         Op::Call { callee, args: Vec::new(), result: None }
@@ -47,7 +51,7 @@ pub(crate) fn mark_sections(module: &mut Module, sites: &Sites) {
         }
     }
     let mut insertions = BTreeMap::new();
-    for (name, node, _) in &sites.calls {
+    for (name, node, _) in calls {
         if let Some(at) = COMPETITION_SECTION.iter().position(|own| *own == &**name) {
             insertions.insert(*node, vec![[&begin, &end][at].clone()]);
         }
@@ -96,12 +100,48 @@ pub(crate) fn mark_accesses(
         Builder::before(module, at, |code| {
             code.emit(Op::Assign { var, value });
             for access in accesses {
-                let span = cfa::lvalues::lvalue_span(&annotations.lvalues, outer, access.address);
-                let (fault, operands) = (Fault::DataRace, Operands::Shared(access));
-                code.emit(Check::Guard { fault, span, cond, operands, is_fatal: false }.into());
+                code.emit(race_guard(&annotations.lvalues, outer, access, cond));
             }
         });
     }
+}
+
+impl Executable {
+    /// Marks the atomic sections of a program with threads, given its `calls`, and puts a guard of
+    /// [`Fault::DataRace`] before each of its own accesses, since any local object may be shared.
+    pub fn mark_for_threads(
+        &mut self,
+        bit_fields: &[BitFieldAccess],
+        calls: &[(Arc<str>, NodeId, Span)],
+    ) {
+        let module = &mut self.module;
+        // The unit of a bit-field may include other members, so no thread runs between its load and its store.
+        let mut locations = FxHashMap::default();
+        for BitFieldAccess { edges, location } in bit_fields {
+            locations
+                .extend(edges.clone().map(|at| (at, (at == edges.start).then_some(*location))));
+        }
+        let cond = module.exprs.truth_const(false);
+        for at in 0..module.graph.edges.len() {
+            let (func, outer) = (module.func_of(at), module.graph.edges[at].span);
+            let accesses = match locations.get(&at) {
+                _ if func == module.main || module.is_model(func) => continue,
+                Some(location) => Vec::from_iter(*location),
+                None => accesses(module, at),
+            };
+            for access in accesses {
+                let guard = race_guard(&self.lvalues, outer, access, cond);
+                Builder::before(module, at, |code| code.emit(guard));
+            }
+        }
+        mark_sections(module, calls);
+    }
+}
+
+/// The guard for an `access` of the operation at `outer`. `cond` must be false in each execution.
+fn race_guard(lvalues: &Lvalues, outer: Span, access: SharedAccess, cond: ExprId) -> Op {
+    let (span, operands) = (lvalue_span(lvalues, outer, access.address), Operands::Shared(access));
+    Check::Guard { fault: Fault::DataRace, span, cond, operands, is_fatal: false }.into()
 }
 
 /// The memory accesses of the edge `at` that race detection must consider. A check that a range is

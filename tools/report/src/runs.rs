@@ -19,6 +19,8 @@ pub enum Priority {
     FromInput,
     /// A fault that ends the run follows a failed library call.
     AfterFailedCall,
+    /// A fault that ends the run follows a signal from outside.
+    AfterSignal,
     /// The violation has a counterexample path, but no test case.
     #[default]
     WithoutTestCase,
@@ -34,6 +36,9 @@ pub struct Reproducer {
     pub commands: Vec<String>,
     /// The call that has to fail, as a phrase such as "call number 3 of `malloc`".
     pub failing_call: Option<String>,
+    /// A sentence that says whether the violation needs a signal or a particular schedule of threads.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub timing: Option<String>,
     /// Whether the commands name a path outside the folder in which they are run.
     pub names_outside_path: bool,
     /// The rank of the violation in the output.
@@ -52,6 +57,7 @@ impl Reproducer {
             None => "To reproduce it, run your build in an empty folder:".into(),
         }];
         lines.extend(self.commands.iter().map(|command| format!("  {command}")));
+        lines.extend(self.timing.clone());
         if self.names_outside_path {
             lines.push("Take care: the program may act on the path outside that folder. --confirm prevents that.".into());
         }

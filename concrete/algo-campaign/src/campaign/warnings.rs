@@ -14,7 +14,7 @@ use test_case::TestCase;
 
 use super::{Campaign, MUTANT_WORK, SHORT_MINIMISATION_STEPS, TRACING_SLOWDOWN, charge};
 use crate::minimisation::{Verdict, minimise};
-use crate::report::Finding;
+use crate::report::{Finding, ScheduleNeed};
 
 /// These runs get `FIRST_STEPS`, and one in `SHARE` steps of the campaign.
 const SHARE: u32 = 32;
@@ -68,6 +68,8 @@ impl Campaign {
             }
         });
         self.warnings.reported.push(failure.span);
+        let schedule_need =
+            if failure.turns.is_empty() { ScheduleNeed::NoThreads } else { ScheduleNeed::Unknown };
         self.findings.push(Finding {
             case,
             failure,
@@ -75,6 +77,7 @@ impl Campaign {
             failed_call: None,
             unset_variables: Vec::new(),
             sample: None,
+            schedule_need,
         });
     }
 

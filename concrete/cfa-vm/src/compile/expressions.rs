@@ -53,8 +53,10 @@ impl Compiler<'_> {
         self.module.vars[var.index()].scope == Scope::Global
     }
 
+    /// Whether each activation or each thread has its own instance of `object`.
     fn is_local(&self, object: ObjectId) -> bool {
         self.module.objects[object.index()].scope != Scope::Global
+            || self.code.thread_locals.contains(&object)
     }
 
     /// The bits of an expression whose value is the same in all executions.
@@ -81,6 +83,9 @@ impl Compiler<'_> {
     /// The register with the address of the declared local `object`. The object is created at its
     /// first use.
     fn local_address(&mut self, object: ObjectId) -> Register {
+        if let Some(address) = self.thread_local_address(object) {
+            return address;
+        }
         let slot = self.slot(object);
         if !self.current.existing.contains(&object) {
             self.current.existing.push(object);

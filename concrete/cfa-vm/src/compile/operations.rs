@@ -135,6 +135,9 @@ impl Compiler<'_> {
         self.code.arguments.extend(registers);
         let width = result.map_or(Width::FULL, |var| Width::of(self.module.vars[var.index()].ty));
         let emit = |this: &mut Self, result| {
+            if let Some(primitive) = this.primitive(function) {
+                return this.emit(Instruction::Primitive { primitive, arguments, result });
+            }
             let counter = this.new_counters(1);
             let instruction = if this.module.funcs[function.index()].body.is_some() {
                 Instruction::Call { function, arguments, result, counter }
@@ -151,6 +154,7 @@ impl Compiler<'_> {
                 emit(self, discarded);
             }
         }
+        self.switch_point_after(function);
         // The callee may change global variables, and a long jump may come back to here.
         self.forget_values();
     }
@@ -204,6 +208,9 @@ impl Compiler<'_> {
     fn check(&mut self, check: Check) {
         let is_wanted = |fault| !(self.is_skipped)(self.span, fault);
         match check {
+            Check::Guard { span, operands: Operands::Shared(access), .. } => {
+                self.switch_point_before(access, span)
+            }
             Check::Guard { fault, span, cond, operands, .. } => {
                 if !(self.is_skipped)(span, fault) && self.constant(cond) != Some(0) {
                     self.span = span;

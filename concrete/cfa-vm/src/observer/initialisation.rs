@@ -14,8 +14,11 @@ use cfa::{CmpOp, Fault, IntTy};
 use self::shadow_memory::ShadowMemory;
 use super::{Alarm, MemoryEvent, Observer, Step};
 use crate::code::Code;
-use crate::instruction::{Binary, Instruction, Interval, Pc, Place, Register, Relation, Width};
+use crate::instruction::{
+    Binary, Global, Instruction, Interval, Pc, Place, Register, Relation, Width,
+};
 use crate::memory::{Contents, Memory};
+use crate::threads::ThreadEvent;
 
 /// Which uses of an uninitialised value are reported, apart from those within the library.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -58,6 +61,8 @@ struct Scalars {
     /// The poison of the registers of all activations.
     registers: Vec<Poison>,
     globals: Vec<Poison>,
+    /// The poison of the registers of the threads that are not running.
+    other_registers: Vec<Vec<Poison>>,
     /// The origins whose first use has been reported. Later uses often only follow from that one.
     reported: Vec<Option<Pc>>,
 }
@@ -65,6 +70,8 @@ struct Scalars {
 /// The observer that reports uses of uninitialised values, each with the origin of the value.
 pub struct Initialisation {
     uses: Uses,
+    /// The global variables of which each thread has a copy.
+    thread_globals: Vec<Global>,
     scalars: Scalars,
     memory: ShadowMemory,
     /// The poison of the arguments of the function that is about to be entered.
@@ -124,6 +131,18 @@ impl Observer for Initialisation {
         }
     }
 
+    fn thread_event(&mut self, event: ThreadEvent) {
+        let ThreadEvent::Switch { from, to } = event else { return };
+        let Scalars { registers, other_registers, globals, .. } = &mut self.scalars;
+        other_registers.resize(other_registers.len().max(to.index() + 1), Vec::new());
+        std::mem::swap(registers, &mut other_registers[from.index()]);
+        std::mem::swap(registers, &mut other_registers[to.index()]);
+        // They only pass results, whose poison is lost if threads change just then.
+        for global in &self.thread_globals {
+            globals[global.index()] = Poison::NONE;
+        }
+    }
+
     fn checkpoint(&mut self) -> Box<dyn Any> {
         Box::new((self.scalars.clone(), self.memory.checkpoint()))
     }
@@ -143,7 +162,13 @@ impl Initialisation {
     pub fn new(code: &Code, uses: Uses) -> Self {
         let scalars =
             Scalars { globals: vec![Poison::NONE; code.globals.len()], ..Scalars::default() };
-        Self { uses, scalars, memory: ShadowMemory::default(), arguments: Vec::new() }
+        Self {
+            uses,
+            thread_globals: code.thread_globals.clone(),
+            scalars,
+            memory: ShadowMemory::default(),
+            arguments: Vec::new(),
+        }
     }
 
     #[inline(always)]
@@ -222,6 +247,8 @@ impl Initialisation {
             }
             Instruction::Load64 { result, place } => (result, self.load(step, place, 8, false)),
             Instruction::Allocate { slot: result, .. }
+            | Instruction::Primitive { result, .. }
+            | Instruction::ThreadLocal { result, .. }
             | Instruction::CallLibrary { result, .. } => (result, Poison::NONE),
             _ => {
                 self.execute_without_result(step);

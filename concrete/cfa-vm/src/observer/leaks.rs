@@ -35,6 +35,8 @@ impl Observer for Leaks {
 
     fn inspect(&mut self, machine: &Machine, library: &dyn Library, occasion: Occasion) -> u64 {
         let Occasion::LeakCheck { roots, is_end } = occasion else { return 0 };
+        // The stacks of other threads outlast `main`.
+        let roots = if machine.has_other_threads() { Roots::StaticAndStack } else { roots };
         let (memory, pc) = (&machine.memory, machine.pc());
         let owned = memory.live_objects().filter(|(_, object)| is_owned(object));
         let unmarked = FxHashSet::from_iter(owned.map(|(window, _)| window));
@@ -49,6 +51,7 @@ impl Observer for Leaks {
         let faults = &machine.code.executable.observed.faults;
         if faults.contains(&Fault::MemoryLeak) {
             let mut words = library.kept_pointers();
+            words.extend(machine.state.threads.held_values());
             words.extend(self.globals.iter().map(|&global| machine.state.globals[global]));
             if roots == Roots::StaticAndStack {
                 words.extend(self.locals(machine));
@@ -85,7 +88,7 @@ impl Leaks {
     fn locals(&self, machine: &Machine) -> Vec<u64> {
         let (code, mut values) = (&machine.code, Vec::new());
         let module = &code.executable.module;
-        for (frame, pc) in machine.state.frames.iter().rev().zip(machine.call_stack()) {
+        for (frame, pc) in machine.state.frames.iter().rev().zip(machine.active_instructions()) {
             let (place, live) = (code.span(pc), &self.live[code.nodes[pc.index()].index()]);
             let is_apart = |block: &Span| block.end <= place.start || place.end <= block.start;
             for (var, register) in &code.function(frame.function).variables {

@@ -64,7 +64,8 @@ impl Repetition {
         if self.iterations >= FIRST_ITERATIONS && self.iterations.is_power_of_two() {
             (self.saved, self.images_left) = (None, MAX_IMAGES);
         }
-        if self.images_left == 0 {
+        // Another thread may end the loop, or the process.
+        if self.images_left == 0 || machine.has_other_threads() {
             return 0;
         }
         let (frame, pc, globals) = (machine.frame(), machine.pc(), &machine.state.globals);

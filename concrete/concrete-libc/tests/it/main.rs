@@ -3,6 +3,7 @@
 //! and must write the same output and end in the same way.
 
 mod requirements;
+mod threads;
 
 use std::fs::File;
 use std::path::Path;

@@ -222,6 +222,8 @@ impl<'a> Lower<'a> {
         self.inits.retain(|init| init.rank != Rank::Declared);
         let initialisers = self.static_initialisers(main);
         let (start, span) = (self.graph.node(main, true), self.funcs[main.index()].span);
+        let (has_threads, calls) = (self.has_threads(), std::mem::take(&mut self.calls));
+        let bit_fields = std::mem::take(&mut self.annotations.bit_fields);
         let annotations = std::mem::take(&mut self.annotations);
         let mut module = self.take_module(start, main);
 
@@ -232,7 +234,11 @@ impl<'a> Lower<'a> {
         }
         module.graph.edge(at, body.exit, Op::Skip, span);
         (module.start, module.main) = (body.entry, func);
-        Executable::new(module, annotations, symbols, observed)
+        let mut executable = Executable::new(module, annotations, symbols, observed);
+        if has_threads {
+            executable.mark_for_threads(&bit_fields, &calls);
+        }
+        executable
     }
 
     fn linked_symbols(&mut self) -> LinkedSymbols {

@@ -105,6 +105,10 @@ impl<'a> Lower<'a> {
         let name = self.funcs[func.index()].name.clone();
         let call = &Call { name: &name, ..*call };
         let params = self.signatures[func.index()].params.clone();
+        if self.execution.is_some() && !self.libc.specifications.describes(&name) {
+            let values = self.values(call, &params);
+            return self.call_values(func, values, call.range);
+        }
         if call.args.len() < params.len()
             || self.libc.specifications.describes(&name)
             || !self.libc.program.model_holds(&name, self.machine)
@@ -355,7 +359,7 @@ impl<'a> Lower<'a> {
                 call.range,
             );
         }
-        if c_libc::hides_races(call.name) && self.has_threads() {
+        if c_libc::hides_races(call.name) && self.has_threads() && self.execution.is_none() {
             self.unsupported(format!("'{}' in a program with threads", call.name), call.range);
         }
         if self.library_function(c_libc::USE_BUFFERS).is_some() {

@@ -283,7 +283,7 @@ fn endless_cycles(
 
 fn atomic_sections(State { module, sites, .. }: &mut State<'_>) -> PassResult {
     if module.has_threads() {
-        threads::mark_sections(module, sites);
+        threads::mark_sections(module, &sites.calls);
     }
     Ok(())
 }

@@ -11,6 +11,7 @@ use super::assumptions::is_standing;
 use super::review::{count, wrap};
 use crate::checks::{Cause, CheckResult};
 use crate::review::{LineCounts, Review};
+use crate::runs::Priority;
 use crate::source::Excerpt;
 use crate::summary::Summary;
 
@@ -69,7 +70,14 @@ impl Summary {
         let describe = |check: &CheckResult| {
             let reproducer = check.violation().and_then(|it| it.reproducer.as_ref());
             let needs_failure = reproducer.is_some_and(|it| it.failing_call.is_some());
-            let condition = if needs_failure { ", after a failed call" } else { "" };
+            let needs_signal = reproducer.is_some_and(|it| it.priority == Priority::AfterSignal);
+            let condition = if needs_failure {
+                ", after a failed call"
+            } else if needs_signal {
+                ", after a signal"
+            } else {
+                ""
+            };
             let (place, text) = (&check.source.location, quote(&check.source));
             format!("  {place}: {} in {text}{condition}", check.description())
         };

@@ -1,0 +1,174 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Runs the kept test cases under other schedules.
+//!
+//! Most bugs of threads need few preemptions, near the operations that synchronise (Musuvathi and
+//! Qadeer, 2007). So a mutant gets one to three further switches, mostly there. A signal is sent
+//! once for each handler and each call of the library.
+
+use std::collections::VecDeque;
+use std::rc::Rc;
+
+use algo_concolic::INSTRUCTION_COST;
+use cfa_vm::Machine;
+use concrete_libc::ArrivalSite;
+use rand::prelude::*;
+use rand_pcg::Pcg64Mcg;
+use rustc_hash::FxHashSet;
+use steps::{Deadline, Steps, Stopwatch};
+use test_case::{Arrival, Switch, TestCase};
+
+use super::{Campaign, MUTANT_FACTOR, MUTANT_WORK, Origin, SHORT_MINIMISATION_STEPS, run, symptom};
+use crate::report::{Finding, ScheduleNeed};
+
+/// Other schedules get one in this many steps of a campaign that has other work.
+const SHARE: u32 = 12;
+/// The number of schedules that a test case gets for each operation that synchronises.
+const SCHEDULES_PER_OPERATION: usize = 16;
+/// The most switches that one mutation adds.
+const MAX_NEW_SWITCHES: usize = 3;
+/// A switch is near an operation if fewer switch points lie in between.
+const NEAR: u64 = 8;
+/// The number of schedules under which a finding is tried, to see whether it needs its own.
+const TRIALS: usize = 32;
+
+/// The switch points of a run that has started threads.
+struct SwitchPoints {
+    synchronisations: Vec<u64>,
+    last: u64,
+}
+
+impl SwitchPoints {
+    fn of(machine: &Machine) -> Option<Self> {
+        let synchronisations = machine.synchronisations().to_vec();
+        let last = machine.switch_points().max(*synchronisations.first()?);
+        Some(Self { synchronisations, last })
+    }
+
+    /// A copy of `case` with further switches, and perhaps without some of its own.
+    fn mutate(&self, case: &TestCase, random: &mut Pcg64Mcg) -> TestCase {
+        let mut mutant = case.clone();
+        let switches = &mut mutant.schedule.switches;
+        switches.retain(|_| random.random_ratio(7, 8));
+        let mut point = self.synchronisations[0];
+        for _ in 0..random.random_range(1..=MAX_NEW_SWITCHES) {
+            let operation = *self.synchronisations.choose(random).expect("a thread was started");
+            point = match random.random_range(0..4) {
+                0 => operation,
+                1 => operation + random.random_range(0..NEAR),
+                // The previous switch may lead to points that the run did not have.
+                2 => point + random.random_range(0..4 * NEAR),
+                _ => random.random_range(self.synchronisations[0]..=self.last),
+            };
+            switches.push(Switch { point, choice: random.random() });
+        }
+        switches.sort_unstable();
+        mutant
+    }
+}
+
+/// The schedules that a test case has yet to get.
+enum Variation {
+    Signal(Arrival),
+    Switches { points: SwitchPoints, remaining: usize },
+}
+
+/// The state of the search for schedules.
+#[derive(Default)]
+pub(super) struct Schedules {
+    /// Test cases with the work of their runs. They take turns, and a new one comes first.
+    queue: VecDeque<(Rc<TestCase>, u64, Variation)>,
+    signalled: FxHashSet<ArrivalSite>,
+    steps: Steps,
+}
+
+impl Schedules {
+    /// Plans other schedules for `case`, which `process` has just run.
+    pub(super) fn add(&mut self, case: &Rc<TestCase>, process: &concrete_libc::Process) {
+        let entry = |variation| (Rc::clone(case), process.work(), variation);
+        for (&site, arrival) in &process.observations().possible_arrivals {
+            if self.signalled.insert(site) {
+                self.queue.push_back(entry(Variation::Signal(arrival.clone())));
+            }
+        }
+        if let Some(points) = SwitchPoints::of(process.machine()) {
+            let remaining = SCHEDULES_PER_OPERATION * points.synchronisations.len();
+            self.queue.push_front(entry(Variation::Switches { points, remaining }));
+        }
+    }
+
+    /// Whether the search has had less than its share of the campaign's `steps`.
+    pub(super) fn is_due(&self, steps: Steps) -> bool {
+        self.steps * SHARE < steps
+    }
+}
+
+impl Campaign {
+    /// Runs one test case under another schedule. Returns whether there was one left.
+    pub(super) fn try_schedule(&mut self) -> bool {
+        let Some((case, work, variation)) = self.schedules.queue.pop_front() else { return false };
+        let watch = Stopwatch::start();
+        let mutant = Rc::new(match variation {
+            Variation::Signal(arrival) => {
+                let mut mutant = TestCase::clone(&case);
+                mutant.schedule.arrival = Some(arrival);
+                mutant
+            }
+            Variation::Switches { points, remaining } => {
+                let mutant = points.mutate(&case, &mut self.random);
+                if remaining > 1 {
+                    let rest = Variation::Switches { points, remaining: remaining - 1 };
+                    self.schedules.queue.push_back((case, work, rest));
+                }
+                mutant
+            }
+        });
+        // Only this process looks for races. Any schedule changes how often blocks are entered, so
+        // only a new block makes it worth keeping.
+        let max_work = MUTANT_FACTOR * work + MUTANT_WORK;
+        run(&mut self.complete, &mutant, max_work);
+        self.runs += 1;
+        let machine = self.complete.machine();
+        if machine.failures().iter().any(|failure| self.is_new(failure, &mutant))
+            || self.guidance.has_new_block(machine.counts())
+        {
+            self.examine(mutant, max_work, Origin::Mutant { work });
+        }
+        self.schedules.steps += watch.elapsed();
+        true
+    }
+
+    /// Finds out whether a minimised `finding`, whose run takes at most `work`, needs its schedule.
+    pub(super) fn schedule_need(&mut self, finding: &Finding, work: u64) -> ScheduleNeed {
+        if finding.failure.turns.is_empty() {
+            return ScheduleNeed::NoThreads;
+        }
+        if INSTRUCTION_COST.of(work as usize) > SHORT_MINIMISATION_STEPS {
+            return ScheduleNeed::Unknown;
+        }
+        if !finding.case.schedule.switches.is_empty() {
+            return ScheduleNeed::Particular;
+        }
+        let max_work = MUTANT_FACTOR * work + MUTANT_WORK;
+        let deadline = Deadline::after(SHORT_MINIMISATION_STEPS * 4);
+        run(&mut self.complete, &finding.case.clone().into(), max_work);
+        let Some(points) = SwitchPoints::of(self.complete.machine()) else {
+            return ScheduleNeed::Unknown;
+        };
+        let mut tried = 1;
+        while tried < TRIALS && !deadline.is_over() {
+            let mutant = points.mutate(&finding.case, &mut self.random);
+            run(&mut self.complete, &mutant.into(), max_work);
+            let failures = self.complete.machine().failures();
+            let counterparts = Vec::from_iter(failures.iter().flat_map(|it| it.counterparts()));
+            if !failures
+                .iter()
+                .chain(&counterparts)
+                .any(|it| symptom(it) == symptom(&finding.failure))
+            {
+                return ScheduleNeed::Particular;
+            }
+            tried += 1;
+        }
+        ScheduleNeed::Independent { tried }
+    }
+}
