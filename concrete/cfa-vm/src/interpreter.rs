@@ -20,6 +20,8 @@ use crate::operators::apply;
 const CALL_WORK: u64 = 6;
 /// The work of an operator that has no instruction of its own, in instructions.
 const APPLY_WORK: u64 = 6;
+/// The work of showing a switch point to the observers, in instructions.
+const SHARING_WORK: u64 = 2;
 
 /// A view of the register stack that starts at the current frame. The fixed length, which reaches
 /// beyond the frame, avoids bounds checks.
@@ -410,8 +412,13 @@ impl Machine {
                 Instruction::RequireInBounds { pointer } => {
                     leave_unless!(memory.is_near(registers.get(pointer), 0));
                 }
-                Instruction::SwitchPoint { .. } => {
+                Instruction::SwitchPoint { pointer, size, is_write } => {
                     state.threads.points += 1;
+                    if !memory.observers.is_empty() {
+                        let (address, size) = (registers.get(pointer), registers.get(size));
+                        work += SHARING_WORK;
+                        leave_unless!(!memory.share(Pc::new(pc), address, size, is_write));
+                    }
                     leave_unless!(state.threads.points < state.threads.next_decision);
                 }
                 Instruction::Jump { target } => jump!(target),

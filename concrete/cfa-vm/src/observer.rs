@@ -58,6 +58,17 @@ pub trait Observer {
     /// a scalar.
     fn memory_event(&mut self, _memory: &Memory, _event: MemoryEvent) {}
 
+    /// Called in a program with threads before an access of its own, whose switch point is `pc`.
+    fn shared_access(
+        &mut self,
+        _memory: &Memory,
+        _pc: Pc,
+        _address: Address,
+        _size: u64,
+        _is_write: bool,
+    ) {
+    }
+
     /// Called for each operation on threads. An observer that follows registers needs a stack for each thread.
     fn thread_event(&mut self, _event: ThreadEvent) {}
 
@@ -125,6 +136,17 @@ pub struct Alarm {
 }
 
 impl Memory {
+    /// Calls [`Observer::shared_access`] unless `size` is 0. Returns whether an alarm is pending.
+    #[inline(never)]
+    pub(crate) fn share(&self, pc: Pc, address: Address, size: u64, is_write: bool) -> bool {
+        if size > 0 {
+            for observer in &self.observers {
+                observer.borrow_mut().shared_access(self, pc, address, size, is_write);
+            }
+        }
+        !self.alarms.borrow().is_empty()
+    }
+
     /// The instruction on whose behalf a [`MemoryEvent`] occurs; `None` outside all functions.
     pub fn site(&self) -> Option<Pc> {
         self.site

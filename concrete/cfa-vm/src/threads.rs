@@ -362,6 +362,7 @@ impl Machine {
     /// Decides which thread runs after the switch point at the current instruction. Returns the
     /// next instruction of that thread.
     pub(crate) fn pass_switch_point(&mut self, library: &mut dyn Library) -> Result<Pc, Stop> {
+        self.record_alarms()?;
         let (current, mut next) = (self.thread(), Pc::new(self.pc().index() + 1));
         let can_go_on = self.can_run(current);
         let threads = &mut self.state.threads;

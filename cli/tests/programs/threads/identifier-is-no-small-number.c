@@ -1,5 +1,5 @@
 // expect: UNKNOWN
-// run: --steplimit 600M
+// run: --no-test-cases --steplimit 600M
 // output: 1 open line
 #include <assert.h>
 #include <pthread.h>

@@ -1,5 +1,5 @@
 // expect: UNKNOWN
-// run: --steplimit 300M
+// run: --no-test-cases --steplimit 300M
 // output: a lock that has been overwritten while it was held
 #include <pthread.h>
 

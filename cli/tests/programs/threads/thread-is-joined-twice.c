@@ -1,5 +1,5 @@
 // expect: UNKNOWN
-// run: --steplimit 1G
+// run: --no-test-cases --steplimit 1G
 // output: the identifier of a thread that has ended
 #include <pthread.h>
 

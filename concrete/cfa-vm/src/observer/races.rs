@@ -3,7 +3,8 @@
 //!
 //! Vector clocks keep the happens-before order, and each word of memory remembers a few accesses, as
 //! in ThreadSanitizer. Where this is not exact, it forgets an access or orders too much: a release
-//! sequence never ends, for example. So each race that it reports is one.
+//! sequence never ends, for example. So each race that it reports is one. An instruction that a thread
+//! executes very often is only sampled (Marino, Musuvathi and Narayanasamy, *LiteRace*, 2009).
 
 use std::any::Any;
 use std::sync::Arc;
@@ -15,7 +16,7 @@ use rustc_hash::FxHashMap;
 use crate::code::Code;
 use crate::instruction::{Instruction, Pc};
 use crate::memory::{Address, Kind, Memory};
-use crate::observer::{Alarm, MemoryEvent, Observer, Step};
+use crate::observer::{Alarm, MemoryEvent, Observer};
 use crate::threads::{Channel, ThreadEvent, ThreadId};
 
 /// The bytes in a word, and the most accesses that a word remembers.
@@ -25,6 +26,9 @@ const ACCESSES_PER_WORD: usize = 3;
 const MAX_RANGE: u64 = 256;
 /// The most words of one object that are watched.
 const MAX_WORDS: usize = 1 << 12;
+/// An instruction is watched so many times in each thread, and then once in each period.
+const WATCHED_EXECUTIONS: u32 = 512;
+const SAMPLING_PERIOD: u32 = 127;
 
 /// A vector clock: for each thread, how many of its releases happen before some point of the execution.
 #[derive(Clone, Default)]
@@ -59,6 +63,8 @@ struct Thread {
     unfenced: Clock,
     /// The orders of the atomic operations that the thread is in.
     atomics: Vec<MemoryOrder>,
+    /// The number of accesses by each instruction.
+    executions: FxHashMap<Pc, u32>,
 }
 
 /// An access to a word.
@@ -146,11 +152,24 @@ impl Races {
         Access { thread, time: now.of(thread), pc, bytes: u8::MAX, is_write, is_atomic }
     }
 
-    /// Checks and records an access, unless it is invalid. The library has locks for its own objects.
+    /// Watches an access if it is among the samples.
+    #[inline]
     fn access(&mut self, memory: &Memory, pc: Pc, address: Address, size: u64, is_write: bool) {
+        if self.threads.len() == 1 {
+            return;
+        }
+        let count = self.threads[self.current.index()].executions.entry(pc).or_default();
+        *count = count.wrapping_add(1);
+        if *count <= WATCHED_EXECUTIONS || count.is_multiple_of(SAMPLING_PERIOD) {
+            self.watch(memory, pc, address, size, is_write);
+        }
+    }
+
+    /// Checks and records an access, unless it is invalid. The library has locks for its own objects.
+    fn watch(&mut self, memory: &Memory, pc: Pc, address: Address, size: u64, is_write: bool) {
         let Some((start, length, kind)) = memory.extent(address) else { return };
         let is_inside = start <= address && address.saturating_add(size) <= start + length;
-        if self.threads.len() == 1 || size == 0 || !is_inside || matches!(kind, Kind::Library(_)) {
+        if size == 0 || !is_inside || matches!(kind, Kind::Library(_)) {
             return;
         }
         let (whole, end) = (self.new_access(pc, is_write), address + size.min(MAX_RANGE));
@@ -190,16 +209,23 @@ impl Races {
 }
 
 impl Observer for Races {
-    fn step(&mut self, step: &Step<'_>) {
-        let Instruction::SwitchPoint { pointer, size, is_write } = *step.instruction else {
-            return;
-        };
-        let address = step.value(pointer);
+    fn sees_instructions(&self) -> bool {
+        false
+    }
+
+    fn shared_access(
+        &mut self,
+        memory: &Memory,
+        pc: Pc,
+        address: Address,
+        size: u64,
+        is_write: bool,
+    ) {
         let is_atomic = !self.threads[self.current.index()].atomics.is_empty();
         if is_atomic && !is_write {
             self.load(Channel::Object(address));
         }
-        self.access(step.memory, step.pc, address, step.value(size), is_write);
+        self.access(memory, pc, address, size, is_write);
         if is_atomic && is_write {
             self.store(Channel::Object(address));
         }
