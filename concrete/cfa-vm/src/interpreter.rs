@@ -4,6 +4,7 @@
 //! The inner loop executes the common instructions of one activation, as long as nothing unusual
 //! happens. It leaves everything else to the outer loop, which may use the whole machine.
 
+use std::any::Any;
 use std::sync::Arc;
 
 use cfa::IntTy;
@@ -13,7 +14,7 @@ use crate::failure::Stop;
 use crate::instruction::{Binary, Counter, Instruction, Pc, Place, Register};
 use crate::machine::{Jump, Library, Machine};
 use crate::memory::{Address, Kind, Memory};
-use crate::observer::Step;
+use crate::observer::{Initialisation, Observer, SharedObserver, Step};
 use crate::operators::apply;
 
 /// The work of a call and its return, and of leaving the inner loop otherwise, in instructions.
@@ -104,11 +105,20 @@ impl Machine {
     ) -> Result<u64, Stop> {
         let code = Arc::clone(&self.code);
         let mut arguments = Vec::new();
+        let mut stepping = Vec::new();
+        if IS_OBSERVED {
+            stepping.clone_from(&self.memory.observers);
+            stepping.retain(|observer| observer.borrow().sees_instructions());
+        }
         loop {
             if self.state.work > self.next_poll {
                 self.poll()?;
             }
-            let (pc, is_poll_due) = self.run_quickly::<IS_OBSERVED>(&code);
+            let (pc, is_poll_due) = if IS_OBSERVED {
+                self.run_observed(&code, &stepping)
+            } else {
+                self.run_quickly(&code, |_| {})
+            };
             self.state.pc = Some(pc);
             if IS_OBSERVED {
                 self.record_alarms()?;
@@ -207,11 +217,32 @@ impl Machine {
         Ok(self.finish_call(code, call, value))
     }
 
+    /// Like [`Self::run_quickly`], and shows each instruction to `observers`.
+    #[inline(never)]
+    fn run_observed(&mut self, code: &Code, observers: &[SharedObserver]) -> (Pc, bool) {
+        // This observer may see every run of a campaign, so it gets a loop without indirect calls.
+        if let [only] = observers
+            && let Some(only) =
+                (&mut *only.borrow_mut() as &mut dyn Any).downcast_mut::<Initialisation>()
+        {
+            return self.run_quickly(
+                code,
+                #[inline(always)]
+                |step| only.step(step),
+            );
+        }
+        self.run_quickly(code, |step| {
+            for observer in observers {
+                observer.borrow_mut().step(step);
+            }
+        })
+    }
+
     /// The fast inner loop of the interpreter, which runs until an instruction needs the slow path,
     /// such as a call or a failing check. Returns the first instruction not executed, and whether
     /// the loop stopped only to poll the limits.
     #[inline(always)]
-    fn run_quickly<const IS_OBSERVED: bool>(&mut self, code: &Code) -> (Pc, bool) {
+    fn run_quickly(&mut self, code: &Code, mut observe: impl FnMut(&Step<'_>)) -> (Pc, bool) {
         let (first, mut pc) = (self.frame().first_register, self.pc().index());
         let Self { memory, registers, state, next_poll, .. } = self;
         let mut registers = Registers::at(registers, first);
@@ -260,21 +291,16 @@ impl Machine {
         loop {
             let instruction = &instructions[pc];
             work += 1;
-            if IS_OBSERVED {
-                let step = Step {
-                    code,
-                    pc: Pc::new(pc),
-                    instruction,
-                    depth: state.frames.len(),
-                    first_register: first,
-                    memory,
-                    registers: registers.0,
-                    frames: &state.frames,
-                };
-                for observer in &memory.observers {
-                    observer.borrow_mut().step(&step);
-                }
-            }
+            observe(&Step {
+                code,
+                pc: Pc::new(pc),
+                instruction,
+                depth: state.frames.len(),
+                first_register: first,
+                memory,
+                registers: registers.0,
+                frames: &state.frames,
+            });
             match *instruction {
                 Instruction::Add(ref operands) => {
                     registers.apply_wrapping(operands, u64::wrapping_add)

@@ -298,6 +298,7 @@ impl Memory {
         object.bytes.get_mut(offset..)?.first_chunk_mut()
     }
 
+    #[inline]
     pub(crate) fn object(&self, window: usize) -> &Object {
         &self.objects[window]
     }
@@ -323,7 +324,7 @@ impl Memory {
     }
 
     /// The window of the object that a pointer is derived from.
-    #[inline]
+    #[inline(always)]
     pub(crate) fn window_of_object(&self, pointer: Address) -> Option<usize> {
         let window = window_of(pointer);
         match self.objects[..self.windows].get(window)?.kind {
@@ -520,6 +521,11 @@ impl Memory {
             self.range(address, address, size)?;
             self.notify(MemoryEvent::Read { address, size });
         }
+        self.range(address, address, size)
+    }
+
+    /// Like [`Self::read`], for bytes of which none may be needed. Observers are not told.
+    pub fn peek(&mut self, address: Address, size: u64) -> Result<&[u8], Stop> {
         self.range(address, address, size)
     }
 

@@ -27,7 +27,7 @@ use crate::threads::ThreadEvent;
 cfa::entity!(/** A sequence of bytes that a test case gives to the program; the library numbers them. */ InputId, "in");
 
 /// Watches an execution without changing it. It reports a failed check with [`Memory::raise`].
-pub trait Observer {
+pub trait Observer: Any {
     /// Whether the observer traces the input. The library then reports all its [`Event`]s, and
     /// runs start early enough to show the arguments.
     fn traces_input(&self) -> bool {
@@ -281,16 +281,19 @@ pub struct Step<'a> {
 
 impl Step<'_> {
     /// The value of a register.
+    #[inline(always)]
     pub fn value(&self, register: Register) -> u64 {
         self.registers[register.index()]
     }
 
     /// The pointer `base + displacement` of `place`, which identifies the accessed object.
+    #[inline(always)]
     pub fn pointer(&self, place: Place) -> Address {
         self.value(place.base).wrapping_add(place.displacement)
     }
 
     /// The address of a place.
+    #[inline(always)]
     pub fn address(&self, place: Place) -> Address {
         self.pointer(place)
             .wrapping_add(self.value(place.index).wrapping_mul(i64::from(place.scale) as u64))

@@ -195,7 +195,7 @@ fn break_down(call: &mut Call<'_>, result: Option<Address>, zone: &CStr) -> Outc
 fn load_calendar_time(call: &mut Call<'_>, address: Address) -> Outcome<CalendarTime> {
     call.machine.charge(WORK);
     require_utc(call)?;
-    let members = call.machine.memory.read(address, 36)?.as_chunks().0;
+    let members = call.machine.memory.peek(address, 36)?.as_chunks().0;
     Ok(std::array::from_fn(|position| i32::from_le_bytes(members[position])))
 }
 

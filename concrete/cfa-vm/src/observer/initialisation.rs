@@ -90,6 +90,7 @@ impl Observer for Initialisation {
         }
     }
 
+    #[inline(always)]
     fn step(&mut self, step: &Step<'_>) {
         if self.uses == Uses::Decisive {
             self.check_decision(step);
@@ -198,7 +199,15 @@ impl Initialisation {
             | Instruction::ShiftRight(ref operands) => {
                 let mut poison = self.union(step, operands.left, operands.right);
                 if poison.mask != 0 {
-                    poison.mask = operands.width.wrap(self.mask_of_result(step, operands));
+                    let masks =
+                        [operands.left, operands.right].map(|it| self.poison(step, it).mask);
+                    let values = [operands.left, operands.right].map(|it| step.value(it));
+                    poison.mask = operands.width.wrap(Self::mask_of_result(
+                        step.instruction,
+                        operands,
+                        values,
+                        masks,
+                    ));
                 }
                 (operands.result, poison)
             }
@@ -291,6 +300,7 @@ impl Initialisation {
     }
 
     /// Reports if the effect of an instruction depends on uninitialised bits.
+    #[inline(always)]
     fn check_decision(&mut self, step: &Step<'_>) {
         let poison = match *step.instruction {
             Instruction::Branch { left, right, relation, .. } => {
@@ -319,13 +329,16 @@ impl Initialisation {
 
     /// The uninitialised bits of the result of a binary operator with a poisoned operand.
     #[cold]
-    fn mask_of_result(&self, step: &Step<'_>, operands: &Binary) -> u64 {
-        let &Binary { left, right, constant, width, .. } = operands;
-        let is_copy = right == Register::ZERO && constant == 0;
-        let (left_mask, right_mask) = (self.poison(step, left).mask, self.poison(step, right).mask);
-        let (left, right) = (step.value(left), step.value(right).wrapping_add(constant));
+    fn mask_of_result(
+        instruction: &Instruction,
+        operands: &Binary,
+        [left, right]: [u64; 2],
+        [left_mask, right_mask]: [u64; 2],
+    ) -> u64 {
+        let is_copy = operands.right == Register::ZERO && operands.constant == 0;
+        let (right, width) = (right.wrapping_add(operands.constant), operands.width);
         let (either, count) = (left_mask | right_mask, width.shift_count(right));
-        match step.instruction {
+        match instruction {
             Instruction::Add(_) if is_copy => left_mask,
             // A carry reaches only higher bits.
             Instruction::Add(_) | Instruction::Subtract(_) | Instruction::Multiply(_) => {
