@@ -51,13 +51,16 @@ pub(crate) const FUNCTIONS: &[Definition] = &[
     .may_fail(EMFILE),
     function("close", |call| Ok(call.libc.descriptors.close(call.int(0)).map(|()| 0)?)),
     function("read", |call| call.read(call.int(0), call.argument(1), call.argument(2)))
+        .repeatable()
         .may_fail(EIO),
     function("write", |call| call.write_from(call.int(0), call.argument(1), call.argument(2)))
+        .repeatable()
         .may_fail(ENOSPC),
     function("pread", |call| at_offset(call, Call::read)).may_fail(EIO),
     function("pwrite", |call| at_offset(call, Call::write_from)).may_fail(ENOSPC),
     function("writev", writev),
-    function("lseek", |call| call.libc.seek(call.int(0), call.argument(1) as i64, call.int(2))),
+    function("lseek", |call| call.libc.seek(call.int(0), call.argument(1) as i64, call.int(2)))
+        .repeatable(),
     function("ftruncate", ftruncate),
     function("dup", |call| duplicate(call, 0, false)),
     function("dup2", |call| duplicate_to(call, false)),

@@ -12,9 +12,11 @@ const ALLOCATION_WORK: u64 = 25;
 
 pub(crate) const FUNCTIONS: &[Definition] = &[
     function("malloc", |call| call.allocate_product(&[0], Contents::Uninitialised))
+        .repeatable()
         .null_on_error()
         .may_fail(ENOMEM),
     function("calloc", |call| call.allocate_product(&[0, 1], Contents::Zeroed))
+        .repeatable()
         .null_on_error()
         .may_fail(ENOMEM),
     function("realloc", |call| call.reallocate_product(&[1])).null_on_error().may_fail(ENOMEM),
@@ -28,7 +30,9 @@ pub(crate) const FUNCTIONS: &[Definition] = &[
     .may_fail(ENOMEM)
     .tolerant(),
     function("posix_memalign", posix_memalign),
-    function("free cfree free_sized", |call| call.free(call.argument(0)).map(|()| 0)).tolerant(),
+    function("free cfree free_sized", |call| call.free(call.argument(0)).map(|()| 0))
+        .repeatable()
+        .tolerant(),
     function("malloc_usable_size", |call| match call.argument(0) {
         0 => Ok(0),
         block => Ok(call.machine.memory.check_release(block, Kind::Heap)?),

@@ -2,16 +2,10 @@
 //! What the observers of leaks and of repeated states must know about the state that the library keeps
 //! outside the program's memory.
 
-use cfa_passes::Executable;
 use cfa_vm::Address;
 
 use crate::library::{Definition, Libc};
 use crate::{characters, math, printf, scanf, strings, wide_strings};
-
-/// Further functions for [`is_repeatable`].
-const REPEATABLE: &str = "__errno_location atoi atol strtol strtoul strtod malloc calloc free \
-    read write lseek fgetc getc getchar fgets fread getline getdelim ungetc feof ferror clearerr \
-    fseek ftell rewind fputc putc putchar fputs puts fwrite fflush perror";
 
 /// Whether all that a function changes, and that can affect the program, is in memory or in
 /// [`Libc::changing_state`].
@@ -24,9 +18,7 @@ pub(crate) fn is_repeatable(definition: &Definition) -> bool {
         strings::FUNCTIONS,
         wide_strings::FUNCTIONS,
     ];
-    let is_listed = |name| REPEATABLE.split(' ').any(|listed| listed == name);
-    definition.names == Executable::MEMBER_BOUNDS
-        || definition.names.split(' ').any(is_listed)
+    definition.is_repeatable
         || tables.into_iter().flatten().any(|other| other.names == definition.names)
 }
 

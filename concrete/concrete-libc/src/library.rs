@@ -57,6 +57,8 @@ pub(crate) struct Definition {
     pub(crate) is_tolerant: bool,
     /// Whether each call accesses all memory that the function's specification names.
     pub(crate) accesses_all: bool,
+    /// See [`Self::repeatable`].
+    pub(crate) is_repeatable: bool,
     /// The value that the function returns when it sets `errno`.
     pub(crate) result_on_error: i64,
     /// The `errno` with which a test case may make the function fail.
@@ -74,6 +76,7 @@ pub(crate) const fn function(names: &'static str, run: fn(&mut Call<'_>) -> Outc
         parameters: Parameters::Ordinary,
         is_tolerant: false,
         accesses_all: false,
+        is_repeatable: false,
         result_on_error: -1,
         injected_error: None,
         failing_stream: None,
@@ -97,6 +100,12 @@ impl Definition {
         Self { accesses_all: true, ..self }
     }
 
+    /// Declares that the function changes only memory and [`Libc::changing_state`], so that the state
+    /// of a run may repeat across its calls.
+    pub(crate) const fn repeatable(self) -> Self {
+        Self { is_repeatable: true, ..self }
+    }
+
     /// Declares that the function returns 0 or a null pointer on an error.
     pub(crate) const fn null_on_error(self) -> Self {
         Self { result_on_error: 0, ..self }
@@ -118,7 +127,8 @@ const MEMBER: Definition = function(Executable::MEMBER_BOUNDS, |call| {
     let [start, room] = call.arguments();
     call.libc.members.push(start..start.wrapping_add(room));
     Ok(0)
-});
+})
+.repeatable();
 
 static DEFINITIONS: LazyLock<FxHashMap<&str, &Definition>> = LazyLock::new(|| {
     let tables = [

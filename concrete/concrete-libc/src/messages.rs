@@ -25,7 +25,8 @@ pub(crate) const FUNCTIONS: &[Definition] = &[
         let prefix = if call.argument(0) == 0 { Vec::new() } else { call.string_argument(0)? };
         let cause = call.errno()?;
         print_line(call, if prefix.is_empty() { Vec::new() } else { vec![prefix] }, Some(cause))
-    }),
+    })
+    .repeatable(),
     function("warn", |call| warn_with_cause(call, 0, Values::Following)),
     function("vwarn", |call| warn_with_cause(call, 0, Values::List)),
     function("warnx", |call| warn(call, 0, Values::Following, None)),

@@ -13,12 +13,14 @@ use crate::library::{Definition, function};
 pub(crate) const FUNCTIONS: &[Definition] = &[
     function("strtol strtoll strtoimax strtoq", |call| {
         integer(call, call.argument(1), call.int(2), true)
-    }),
+    })
+    .repeatable(),
     function("strtoul strtoull strtoumax strtouq", |call| {
         integer(call, call.argument(1), call.int(2), false)
-    }),
-    function("atoi atol atoll", |call| integer(call, 0, 10, true)),
-    function("strtod", |call| real(call, call.argument(1), false)),
+    })
+    .repeatable(),
+    function("atoi atol atoll", |call| integer(call, 0, 10, true)).repeatable(),
+    function("strtod", |call| real(call, call.argument(1), false)).repeatable(),
     function("strtof", |call| real(call, call.argument(1), true)),
     function("atof", |call| real(call, 0, false)),
     function("abs", |call| absolute(call, call.int(0).into(), i32::MIN.into())),

@@ -35,7 +35,7 @@ pub(crate) const FUNCTIONS: &[Definition] = &[
     function("__assert_fail __assert_perror_fail __assert", |call| {
         Err(call.machine.fail(FailureKind::Assertion, "").into())
     }),
-    function("__errno_location", |call| Ok(call.libc.errno)),
+    function("__errno_location", |call| Ok(call.libc.errno)).repeatable(),
 ];
 
 /// How a program gets its test case.

@@ -56,7 +56,8 @@ pub(crate) const FUNCTIONS: &[Definition] = &[
     function("fcloseall", |_| Ok(0)),
     function("fflush", |call| {
         if call.argument(0) == 0 { Ok(0) } else { call.stream(call.argument(0)).map(|_| 0) }
-    }),
+    })
+    .repeatable(),
     // A stream may pass its data on at any time, and the contents of its buffer are indeterminate.
     function("setvbuf", |call| {
         call.stream(call.argument(0))?;
@@ -80,48 +81,59 @@ pub(crate) const FUNCTIONS: &[Definition] = &[
     function("__freading", |call| Ok((!call.stream(call.argument(0))?.may_write()).into())),
     function("__fwriting", |call| Ok((!call.stream(call.argument(0))?.may_read()).into())),
     function("fileno", |call| Ok(call.stream(call.argument(0))?.descriptor as u64)),
-    function("feof", |call| has_indicator(call, END_INDICATOR)),
-    function("ferror", |call| has_indicator(call, ERROR_INDICATOR)),
+    function("feof", |call| has_indicator(call, END_INDICATOR)).repeatable(),
+    function("ferror", |call| has_indicator(call, ERROR_INDICATOR)).repeatable(),
     function("clearerr", |call| {
         call.clear_indicator(call.argument(0), END_INDICATOR | ERROR_INDICATOR).map(|()| 0)
-    }),
-    function("fgetc getc _IO_getc __uflow", |call| call.get_byte(call.argument(0))),
+    })
+    .repeatable(),
+    function("fgetc getc _IO_getc __uflow", |call| call.get_byte(call.argument(0))).repeatable(),
     function("getchar", |call| {
         let stream = call.standard(Standard::Input)?;
         call.get_byte(stream)
-    }),
-    function("ungetc", ungetc),
-    function("fgets", fgets).null_on_error().may_fail(EIO).on_stream(2),
+    })
+    .repeatable(),
+    function("ungetc", ungetc).repeatable(),
+    function("fgets", fgets).repeatable().null_on_error().may_fail(EIO).on_stream(2),
     function("gets", gets).null_on_error(),
     function("getline", |call| read_delimited(call, b'\n', call.argument(2)))
+        .repeatable()
         .may_fail(EIO)
         .on_stream(2),
     function("getdelim __getdelim", |call| {
         read_delimited(call, call.argument(2) as u8, call.argument(3))
-    }),
-    function("fread", fread).null_on_error().may_fail(EIO).on_stream(3),
-    function("fputc putc _IO_putc", |call| put_byte(call, call.argument(0), call.argument(1))),
+    })
+    .repeatable(),
+    function("fread", fread).repeatable().null_on_error().may_fail(EIO).on_stream(3),
+    function("fputc putc _IO_putc", |call| put_byte(call, call.argument(0), call.argument(1)))
+        .repeatable(),
     function("__overflow", |call| put_byte(call, call.argument(1), call.argument(0))),
     function("putchar", |call| {
         let stream = call.standard(Standard::Output)?;
         put_byte(call, call.argument(0), stream)
-    }),
+    })
+    .repeatable(),
     function("fputs", |call| {
         let text = call.string_argument(0)?;
         call.put(call.argument(1), &text).map(|()| 1)
-    }),
+    })
+    .repeatable(),
     function("puts", |call| {
         let (line, stream) =
             ([&call.string_argument(0)?[..], b"\n"].concat(), call.standard(Standard::Output)?);
         call.put(stream, &line).map(|()| line.len() as u64)
-    }),
-    function("fwrite", fwrite).null_on_error().may_fail(ENOSPC).on_stream(3),
-    function("fseek fseeko", |call| call.seek(call.argument(1) as i64, call.int(2))).may_fail(EIO),
+    })
+    .repeatable(),
+    function("fwrite", fwrite).repeatable().null_on_error().may_fail(ENOSPC).on_stream(3),
+    function("fseek fseeko", |call| call.seek(call.argument(1) as i64, call.int(2)))
+        .repeatable()
+        .may_fail(EIO),
     function("rewind", |call| {
         call.clear_indicator(call.argument(0), ERROR_INDICATOR)?;
         call.seek(0, libc::SEEK_SET)
-    }),
-    function("ftell ftello", position).may_fail(EIO),
+    })
+    .repeatable(),
+    function("ftell ftello", position).repeatable().may_fail(EIO),
     function("fgetpos", |call| {
         let position = position(call)?;
         Ok(call.store_words(call.argument(1), &[position, 0]).map(|()| 0)?)
