@@ -59,6 +59,7 @@ pub trait Observer: Any {
     fn memory_event(&mut self, _memory: &Memory, _event: MemoryEvent) {}
 
     /// Called in a program with threads before an access of its own, whose switch point is `pc`.
+    /// An observer that [sees instructions](Self::sees_instructions) cannot rely on this call.
     fn shared_access(
         &mut self,
         _memory: &Memory,
@@ -140,8 +141,9 @@ impl Memory {
     #[inline(never)]
     pub(crate) fn share(&self, pc: Pc, address: Address, size: u64, is_write: bool) -> bool {
         if size > 0 {
-            for observer in &self.observers {
-                observer.borrow_mut().shared_access(self, pc, address, size, is_write);
+            // The loop may hold an observer that sees each instruction, and thus this one too.
+            for mut observer in self.observers.iter().filter_map(|it| it.try_borrow_mut().ok()) {
+                observer.shared_access(self, pc, address, size, is_write);
             }
         }
         !self.alarms.borrow().is_empty()

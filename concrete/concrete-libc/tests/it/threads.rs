@@ -6,7 +6,7 @@ use std::path::Path;
 use std::rc::Rc;
 
 use cfa::Fault;
-use cfa_vm::{FailureKind, Races};
+use cfa_vm::{FailureKind, Initialisation, Races, Uses};
 use concrete_libc::{Ending, Process};
 use test_case::Switch;
 
@@ -33,7 +33,9 @@ fn a_correct_program_behaves_as_with_glibc_under_each_schedule() {
         let mut case = case();
         let switch = |number: u64| Switch { point: number * distance, choice: (number / 3) as u8 };
         case.schedule.switches = (1..500).map(switch).collect();
-        let ending = process.run(&case.into(), MAX_WORK);
+        let initialisation = Initialisation::new(process.machine().code(), Uses::Decisive);
+        let ending =
+            process.run_with(Rc::new(RefCell::new(initialisation)), &case.into(), MAX_WORK);
         assert_eq!(process.machine().failures(), []);
         let output = String::from_utf8_lossy(&process.observations().output).into_owned();
         assert_eq!((ending, output), native, "with a switch at every {distance} points");
