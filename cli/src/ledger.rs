@@ -20,6 +20,7 @@ use report::summary::{CoveredLine, Draft, StatedAssumption, Summary};
 use report::type_invariant::describe_failed_step;
 use report::verdict::VerdictLine;
 use report::violation::Violation;
+use test_case::TestCase;
 use verifier::{
     Alarm, CallStatus, CampaignResults, DeadCode, Outlook, PossibleViolation, Reachable,
 };
@@ -209,6 +210,40 @@ impl Ledger {
         self.campaign.findings.get(&id).map(|finding| &**finding)
     }
 
+    /// The inputs of the test case that fails a `check`, if the program needs a harness to get them.
+    pub(crate) fn choices_of_finding(&self, check: &Check) -> Option<Counterexample> {
+        let choices = &self.finding(check.id)?.choices;
+        let has_entry = choices.executable.symbols.entry.is_some() && self.caller != Caller::Fuzzer;
+        if choices.values.is_empty() && !has_entry {
+            return None;
+        }
+        let program = self.loaded.program();
+        Some(
+            choices.without_path(program, check.locations(program).next().unwrap_or(program.entry)),
+        )
+    }
+
+    /// Explains the test case of a `finding`, with its nondeterministic values.
+    fn describe_finding(
+        &self,
+        sources: &SourceMap<'_>,
+        check: &Check,
+        finding: &Finding,
+    ) -> Violation {
+        let checked = self.loaded.checked();
+        let mut violation = findings::violation(checked, sources, check, finding, self.caller);
+        if let Some(run) = self.choices_of_finding(check) {
+            let program = self.loaded.program();
+            violation.inputs = report::counterexample::inputs(program, sources, &run);
+            if let Some(driver) = &self.driver {
+                crate::library::show_calls(driver, program, &run, &mut violation);
+            }
+            let rest = TestCase { streams: Default::default(), ..finding.case.clone() };
+            violation.reproducer.take_if(|_| rest == TestCase::default());
+        }
+        violation
+    }
+
     /// The verdict that names the violation which is listed first, if a check is violated.
     fn violated(&self, input: &Input) -> Option<VerdictLine> {
         let violated = self.checks.iter().filter(|check| self.outcomes[&check.id].is_violation());
@@ -346,9 +381,7 @@ impl Ledger {
                     None => Status::Proved,
                 },
                 Verdict::False(_) if let Some(finding) = self.finding(check.id) => {
-                    Status::Violated(
-                        findings::violation(checked, sources, check, finding, self.caller).into(),
-                    )
+                    Status::Violated(self.describe_finding(sources, check, finding).into())
                 }
                 Verdict::False(_) if self.is_confirmed_natively(check.id) => {
                     Status::Violated(self.describe_possible(sources, check))

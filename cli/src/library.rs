@@ -16,7 +16,6 @@ use cfa::{Choice, EdgeId, Options, Program, Source};
 use cpa_core::{Check, Counterexample};
 use itertools::Itertools;
 use report::inputs::{Origin, inputs};
-use report::shrinking::shrink;
 use report::source::SourceMap;
 use report::violation::Violation;
 use verifier::resources::stack_size;
@@ -239,9 +238,20 @@ pub(crate) fn violation(
     check: &Check,
     run: &Counterexample,
 ) -> Violation {
-    let shrunk = shrink(program, run, loop_test(program, sources, run));
+    let shrunk = algo_campaign::minimise_iterations(program, run, loop_test(program, sources, run));
     let run = shrunk.as_ref().unwrap_or(run);
     let mut violation = Violation::new(program, sources, check, run);
+    show_calls(driver, program, run, &mut violation);
+    violation
+}
+
+/// Replaces the driver's inputs and steps in a `violation` by the calls that it makes in `run`.
+pub(crate) fn show_calls(
+    driver: &Driver,
+    program: &Program,
+    run: &Counterexample,
+    violation: &mut Violation,
+) {
     let events = inputs(program, run).into_iter().filter_map(|input| match &input.origin {
         Origin::Function(_) => {
             let caller = &program.func(program.node(program.edge(input.edge).src).func).name;
@@ -260,5 +270,4 @@ pub(crate) fn violation(
     for step in &mut violation.steps[..before_error] {
         step.matters &= !step.place.as_ref().is_some_and(|place| c_build::is_built_in(&place.file));
     }
-    violation
 }

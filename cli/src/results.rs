@@ -268,13 +268,15 @@ impl Results<'_> {
         }
         let violations = summary.checks.iter_mut().filter_map(|check| match &mut check.status {
             Status::Violated(violation) => {
-                let operation = self.ledger.checks.iter().find(|it| it.id == check.id)?.span;
-                Some((violation, operation, self.ledger.counterexample(check.id)?))
+                let check = self.ledger.checks.iter().find(|it| it.id == check.id)?;
+                let path = self.ledger.counterexample(check.id).cloned();
+                Some((violation, check, path.or_else(|| self.ledger.choices_of_finding(check))?))
             }
             _ => None,
         });
-        for (number, (violation, operation, run)) in (1..).zip(violations) {
-            let (program, is_replayed) = (self.program(), self.is_replayed(run));
+        for (number, (violation, check, ref run)) in (1..).zip(violations) {
+            let is_test_case = self.ledger.finding(check.id).is_some();
+            let (program, is_replayed) = (self.program(), !is_test_case && self.is_replayed(run));
             let purpose = if is_replayed { Purpose::Reproduce } else { Purpose::Settle };
             let mut harness = harness::harness(program, property, run, purpose);
             harness.text += &build_notes(program, self.input, self.substituted);
@@ -283,8 +285,8 @@ impl Results<'_> {
                 Some(path) => write(&path.with_extension(format!("{number}.c")), &harness.text)?,
                 None => {}
             }
-            if args.confirm && is_replayed {
-                let place = ExpectedPlace::new(self.checked, harness.fault, operation)
+            if args.confirm && (is_replayed || is_test_case) {
+                let place = ExpectedPlace::new(self.checked, harness.fault, check.span)
                     .with_allocation(self.checked, violation);
                 violation.confirmation = Some(match self.limits.has_time(Duration::ZERO) {
                     true => confirm(program, self.input, self.substituted, run, &place, &harness),

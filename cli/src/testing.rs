@@ -102,12 +102,10 @@ impl Samples {
     /// Reads the files that the arguments name.
     pub(crate) fn read(args: &Args) -> Result<Self, Failure> {
         let requested_by = args.tests.first_given();
-        // Witnesses and harnesses describe paths, and an unwinding bound says which executions are of interest.
-        let asks_for_paths =
-            args.witness.is_some() || args.harness.is_some() || args.input.unwind.is_some();
         let mut samples = Self {
             requested_by,
-            is_declined: asks_for_paths || args.tests.no_test_cases,
+            // An unwinding bound says which executions are of interest.
+            is_declined: args.input.unwind.is_some() || args.tests.no_test_cases,
             commands: Vec::new(),
             cases: Vec::new(),
             template: (TestCase::default(), Part::Input),
@@ -203,11 +201,16 @@ impl Samples {
         options: &Options,
         caller: Caller,
     ) -> Result<bool, Failure> {
-        match obstacle(args, options, caller) {
+        let starts_normally =
+            caller == Caller::Fuzzer || caller == Caller::Startup && options.entry == "main";
+        match obstacle(args, options) {
             Some(why) => self.refuse(why).map(|()| false),
             None if caller == Caller::Fuzzer && !self.commands.is_empty() => Err(Failure::Usage(
                 "a fuzz target has no command line; give its inputs with --corpus DIR".into(),
             )),
+            None if !starts_normally && !self.cases.is_empty() => self
+                .refuse("it starts neither at main nor at LLVMFuzzerTestOneInput")
+                .map(|()| false),
             None if self.requested_by.is_some() => Ok(true),
             None => Ok(!self.is_declined && Schedule::of(config)?.has(Kind::Campaign)),
         }
@@ -222,14 +225,15 @@ impl Samples {
         )))
     }
 
-    /// The plan of the search for test cases.
+    /// The plan of the search for test cases. `None` if the user asks for witnesses or harnesses, which
+    /// the test cases of this program would lack.
     pub(crate) fn testing(
         &self,
         executable: Arc<Executable>,
         args: &Args,
         options: &Options,
         caller: Caller,
-    ) -> Testing {
+    ) -> Option<Testing> {
         let entry = match caller {
             Caller::Fuzzer => concrete_libc::Entry::FuzzTarget,
             Caller::Startup | Caller::Harness => concrete_libc::Entry::Main,
@@ -244,14 +248,16 @@ impl Samples {
         };
         let max_proved_input = args.max_len.map(|bytes| bytes as usize);
         let is_coverage_wanted = args.tests.lcov.is_some() || args.tests.write_dictionary.is_some();
-        Testing { plan, max_proved_input, is_coverage_wanted }
+        let asks_for_paths = args.witness.is_some() || args.harness.is_some();
+        let has_paths = plan.has_choices() && !plan.takes_input();
+        let is_wanted = self.requested_by.is_some() || has_paths || !asks_for_paths;
+        is_wanted.then_some(Testing { plan, max_proved_input, is_coverage_wanted })
     }
 }
 
-/// Why test cases say nothing about what is to be verified, if there is a reason.
-fn obstacle(args: &Args, options: &Options, caller: Caller) -> Option<&'static str> {
-    let starts_normally =
-        caller == Caller::Fuzzer || caller == Caller::Startup && options.entry == "main";
+/// Why the concrete world cannot stand for the program's environment, if there is a reason. The
+/// campaign then runs only in the modelled world.
+fn obstacle(args: &Args, options: &Options) -> Option<&'static str> {
     let firmware = &options.firmware;
     let has_devices = !firmware.device_memory.is_empty()
         || !firmware.handlers.is_empty()
@@ -259,7 +265,6 @@ fn obstacle(args: &Args, options: &Options, caller: Caller) -> Option<&'static s
     let reasons = [
         (args.input.spec.is_some(), "--spec follows the rules of SV-COMP"),
         (args.validate_witness.is_some(), "a witness is validated"),
-        (!starts_normally, "it starts neither at main nor at LLVMFuzzerTestOneInput"),
         (!concrete_libc::supports(options.machine), "runs are possible only for x86-64 with glibc"),
         (has_devices, "it has devices or interrupts"),
         (options.has_contracts, "contracts stand for parts of it"),

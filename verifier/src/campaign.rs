@@ -84,9 +84,9 @@ pub(crate) struct Tests {
 }
 
 impl Tests {
-    /// A campaign that has not started. One worker suffices for a program that takes no input.
-    pub(crate) fn new(takes_input: bool, cores: usize) -> Self {
-        let unsent = vec![Vec::new(); if takes_input { cores } else { 1 }];
+    /// A campaign that has not started. One worker suffices for a program without any input.
+    pub(crate) fn new(takes_input: bool, has_choices: bool, cores: usize) -> Self {
+        let unsent = vec![Vec::new(); if takes_input || has_choices { cores } else { 1 }];
         Self {
             unsent,
             results: CampaignResults { takes_input, ..Default::default() },
@@ -149,7 +149,12 @@ impl<'a> Run<'a> {
         })
     }
 
-    pub(crate) fn commit_campaign(&mut self, job: JobId, event: Event) -> Result<(), Error> {
+    pub(crate) fn commit_campaign(
+        &mut self,
+        cx: &Cx,
+        job: JobId,
+        event: Event,
+    ) -> Result<(), Error> {
         let Event::Tested(batch) = event else { return event.into_result() };
         let Batch { findings, discoveries, report } = *batch;
         // From now on, running ahead is worth more than a finding that is cut off in its minimisation.
@@ -163,7 +168,7 @@ impl<'a> Run<'a> {
                 unsent.push(Message::Discoveries(Arc::clone(&discoveries)));
             }
         }
-        findings.into_iter().for_each(|finding| self.accept(finding));
+        findings.into_iter().for_each(|finding| self.accept(cx, finding));
         if let Some(report) = report {
             self.campaign.results.report = Some(report.into());
             self.verifier.observer.tested(&self.campaign.results);
@@ -240,7 +245,7 @@ impl<'a> Run<'a> {
     /// Attributes the fuzzer's `finding` to a check and reports that check as violated, unless it
     /// already has a more informative violation. A fault that was not selected for checking is
     /// at most a warning.
-    fn accept(&mut self, finding: Finding) {
+    fn accept(&mut self, cx: &Cx, finding: Finding) {
         let (finding, checked) = (Arc::new(finding), self.decisions.checked);
         let is_checked = match finding.failure.kind {
             FailureKind::Fault(fault) => checked.options.faults.contains(&fault),
@@ -274,16 +279,30 @@ impl<'a> Run<'a> {
         {
             self.campaign.results.contradicted.insert(check.id);
         }
-        self.campaign.results.findings.insert(check.id, finding);
-        self.verifier.observer.tested(&self.campaign.results);
-
-        let run = Counterexample { is_test_case: true, ..Counterexample::default() };
+        let path = if is_proved(check) { None } else { self.path_of(cx, &finding, check) };
+        if path.is_none() {
+            self.campaign.results.findings.insert(check.id, finding);
+            self.verifier.observer.tested(&self.campaign.results);
+        }
+        let run = path.unwrap_or(Counterexample { is_test_case: true, ..Default::default() });
         let violation = Outcome::conclude(Verdict::False(run), Assurance::full(), Vec::new());
         let violation = under_assumptions(checked, violation);
         self.decisions.refuted(check, &violation);
         let reached = [(check.id, self.queue[Kind::Campaign].stage.name.clone())].into();
         self.searches
             .push(SearchReport { reached, ..SearchReport::new(BTreeSet::new(), violation) });
+    }
+
+    /// The path of a `finding` in a harness, if the models of the library lead to the same `check`.
+    fn path_of(&self, cx: &Cx, finding: &Finding, check: &Check) -> Option<Counterexample> {
+        let CampaignResults { takes_input, findings, .. } = &self.campaign.results;
+        let has_entry = finding.choices.executable.symbols.entry.is_some();
+        let is_harness = has_entry || !finding.choices.values.is_empty();
+        if !is_harness || *takes_input || findings.contains_key(&check.id) {
+            return None;
+        }
+        let program = self.loaded.program();
+        finding.choices.path(cx, program, &check.locations(program).collect())
     }
 
     /// Whether the run of `finding` meets the assumptions of proofs: no undefined behaviour has

@@ -11,7 +11,7 @@ mod module;
 mod path_program;
 mod unrolling;
 
-use algo_exec::Fuzzer;
+use algo_campaign::Fuzzer;
 use algo_recurrences::Summaries;
 use cpa_core::Engine;
 
@@ -66,7 +66,7 @@ pub fn build(task: &Task) -> Result<Box<dyn Engine>, Error> {
         )),
         Technique::Summaries => Box::new(Summaries::new(program, targets)),
         Technique::Execution => {
-            let options = algo_exec::FuzzerOptions {
+            let options = algo_campaign::FuzzerOptions {
                 random: config.execution_random,
                 max_runs: config.execution_runs.into(),
                 max_length: config.execution_length.into(),

@@ -52,6 +52,8 @@ choice! {
         TestCases = "test-cases",
         /// Is run on test cases, and may read their arguments, standard input or files.
         TestInput = "test-input",
+        /// Is run on test cases, and chooses nondeterministic values, as a harness does.
+        TestChoices = "test-choices",
         /// Is run on test cases that the user has given.
         Samples = "samples",
         /// The run has more than one core.
@@ -73,7 +75,7 @@ const MANY_EDGES: usize = 2000;
 const EDGES_PER_OPERATION: usize = 2;
 
 /// The features that [`run_features`] may find.
-pub(crate) const RUN_FEATURES: [Feature; 10] = [
+pub(crate) const RUN_FEATURES: [Feature; 11] = [
     Feature::LargeProgram,
     Feature::Unwind,
     Feature::FirstViolation,
@@ -82,6 +84,7 @@ pub(crate) const RUN_FEATURES: [Feature; 10] = [
     Feature::TypeInvariants,
     Feature::TestCases,
     Feature::TestInput,
+    Feature::TestChoices,
     Feature::Samples,
     Feature::SpareCore,
 ];
@@ -120,6 +123,7 @@ pub(crate) fn run_features(checked: &CheckedModule, verifier: &Verifier) -> BTre
     if let Some(testing) = &verifier.testing {
         found.insert(Feature::TestCases);
         found.extend(testing.plan.takes_input().then_some(Feature::TestInput));
+        found.extend(testing.plan.has_choices().then_some(Feature::TestChoices));
         found.extend((!testing.plan.samples.is_empty()).then_some(Feature::Samples));
     }
     found

@@ -5,7 +5,7 @@ use std::ops::RangeInclusive;
 use std::sync::Arc;
 
 use algo_absint::{LineStates, Lines, PassResult, SelfCheck};
-use algo_exec::FuzzerOptions;
+use algo_campaign::FuzzerOptions;
 use cfa::Program;
 use cfa_passes::Loaded;
 use cpa_core::{CancelToken, Cx, Facts, Stop};
@@ -45,7 +45,7 @@ impl Verifier {
             max_length: RUN_LENGTH,
             ..FuzzerOptions::default()
         };
-        let runs = algo_exec::sample_runs(
+        let runs = algo_campaign::sample_runs(
             // Under a small step limit, the runs must leave steps for their own preparation.
             &cx.share(FUZZING_STEPS.min(cx.allowance() / 2)),
             Arc::clone(program),

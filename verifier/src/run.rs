@@ -85,7 +85,11 @@ impl<'a> Run<'a> {
                 ..Wanted::default()
             },
             passes: Passes::default(),
-            campaign: Tests::new(features.contains(&Feature::TestInput), queue.cores),
+            campaign: Tests::new(
+                features.contains(&Feature::TestInput),
+                features.contains(&Feature::TestChoices),
+                queue.cores,
+            ),
             search: Search::default(),
             features,
             queue,

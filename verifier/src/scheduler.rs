@@ -130,7 +130,7 @@ impl Run<'_> {
         let settled = self.decisions.settled_count();
         match job.stage {
             Kind::Passes => self.commit_passes(job, quantum.event)?,
-            Kind::Campaign => self.commit_campaign(job, quantum.event)?,
+            Kind::Campaign => self.commit_campaign(cx, job, quantum.event)?,
             Kind::Induction => self.commit_induction(job, quantum.event)?,
             Kind::Search => self.commit_search(job, quantum.event),
             Kind::Suggestions => quantum.event.into_result()?,

@@ -7,8 +7,7 @@ use std::sync::Arc;
 
 use algo_absint::{Analyser, MODES, PRECISE, Reachable};
 use algo_campaign::{Campaign, Plan};
-use algo_exec::FuzzerOptions;
-use cfa::{CheckedModule, Program, Span};
+use cfa::{CheckedModule, Span};
 use cfa_passes::Loaded;
 use cpa_core::{CancelToken, Cx, Facts, Stop};
 use cpa_memory::MemoryDomain;
@@ -21,11 +20,6 @@ use crate::{Error, Verifier};
 /// The most work for fuzzing, and the work without progress after which a campaign ends.
 const FUZZING_STEPS: Steps = Steps::giga(1);
 const PATIENCE: Steps = Steps::mega(200);
-const MAX_RUNS: u64 = 20_000;
-/// The number of fuzzer runs that are replayed for their coverage.
-const REPLAYED_RUNS: usize = 256;
-/// The maximum length of a fuzzer run, in back edges and calls.
-const RUN_LENGTH: u64 = 1 << 14;
 /// The most operations of a module that gets more than the precise pass in each trial.
 const SMALL_MODULE: usize = 600;
 /// The most work for that further pass.
@@ -83,7 +77,7 @@ pub fn reachable_points(cx: &Cx, checked: &Arc<CheckedModule>) -> Result<Reachab
     Ok(analyser.reachable())
 }
 
-/// The operations that a short campaign reaches in the concrete world.
+/// The operations that a short campaign reaches.
 pub fn covered_by_test_cases(cx: &Cx, plan: &Plan) -> BTreeSet<Span> {
     let Ok(mut campaign) = Campaign::new(cx, plan) else { return BTreeSet::new() };
     let cx = cx.share(FUZZING_STEPS);
@@ -93,17 +87,4 @@ pub fn covered_by_test_cases(cx: &Cx, plan: &Plan) -> BTreeSet<Span> {
     }
     let coverage = campaign.report().coverage.into_iter().flat_map(|function| function.operations);
     coverage.filter(|&(_, is_covered)| is_covered).map(|(span, _)| span).collect()
-}
-
-/// The operations that the fuzzer for harnesses soon reaches.
-pub fn covered_by_fuzzer(cx: &Cx, program: &Arc<Program>) -> BTreeSet<Span> {
-    let options =
-        FuzzerOptions { max_runs: MAX_RUNS, max_length: RUN_LENGTH, ..FuzzerOptions::default() };
-    let runs = algo_exec::sample_runs(
-        &cx.share(FUZZING_STEPS),
-        Arc::clone(program),
-        options,
-        REPLAYED_RUNS,
-    );
-    algo_exec::covered_spans(cx, program, &runs)
 }

@@ -10,7 +10,7 @@ use cfa::Span;
 use cpa_core::Facts;
 use itertools::Itertools;
 use steps::Steps;
-use verifier::trials::{covered_by_fuzzer, covered_by_test_cases};
+use verifier::trials::covered_by_test_cases;
 use verifier::{Config, Verifier};
 
 use super::Trials;
@@ -47,7 +47,7 @@ impl Observations {
 }
 
 impl Trials<'_> {
-    /// Runs the program with both fuzzers, starting from the test cases of the verification.
+    /// Runs the program in both worlds, starting from the test cases of the verification.
     pub(super) fn observe(&self, candidates: &[Candidate]) -> Result<Observations, Failure> {
         let mut seen = Observations::default();
         if let Some(mut testing) = self.session.testing() {
@@ -63,7 +63,8 @@ impl Trials<'_> {
         }
         let probes = probes(candidates, |index| !seen.refuted.contains(&index));
         let variant = Variant::load(self.session, &probes, false)?;
-        seen.record(&variant, &covered_by_fuzzer(self.cx, variant.loaded.program()));
+        let (plan, _) = algo_campaign::Plan::modelled(variant.loaded.program(), &BTreeSet::new());
+        seen.record(&variant, &covered_by_test_cases(self.cx, &plan));
         Ok(seen)
     }
 

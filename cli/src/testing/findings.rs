@@ -74,8 +74,12 @@ pub(crate) fn violation(
     related.extend(
         earlier_failure.iter().map(|it| (it.span, format!("before that: {}", description(it)))),
     );
-    let callers =
-        failure.callers.iter().filter(|&&call| call != check.span && checked.is_users(call));
+    // The call of the entry function is generated, and has the span of that function.
+    let entry = checked.func(checked.module.main).span;
+    let callers = failure
+        .callers
+        .iter()
+        .filter(|&&call| call != check.span && call != entry && checked.is_users(call));
     let function_at = |span| {
         sources
             .function_at(span)

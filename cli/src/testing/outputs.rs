@@ -237,12 +237,19 @@ impl Results<'_> {
     /// Runs the test case of each violation on a build with sanitizers.
     pub(crate) fn confirm_test_cases(&self, summary: &mut Summary) {
         let (mut builds, start) = (BTreeMap::new(), Instant::now());
+        let needs_harness = |id| {
+            let check = self.ledger.checks.iter().find(|check| check.id == id);
+            check.is_some_and(|check| self.ledger.choices_of_finding(check).is_some())
+        };
         for check in &mut summary.checks {
             let (Some(finding), Status::Violated(violation)) =
                 (self.ledger.campaign.findings.get(&check.id), &mut check.status)
             else {
                 continue;
             };
+            if needs_harness(check.id) {
+                continue;
+            }
             violation.confirmation = Some(
                 if self.limits.has_time(Duration::ZERO) && start.elapsed() < CONFIRMATION_TIME {
                     let sanitizer = special_sanitizer(finding);

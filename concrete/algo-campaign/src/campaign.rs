@@ -4,6 +4,7 @@
 //! Mutants run on code without the guards that are proved. One that is kept, or that fails a check, runs
 //! again with all guards, so no finding rests on a proof.
 
+mod choices;
 mod exchange;
 mod schedules;
 mod warnings;
@@ -16,6 +17,7 @@ use std::sync::Arc;
 
 use algo_concolic::{Explorer, INSTRUCTION_COST, Targets};
 use cfa::{Fault, Span};
+use cfa_passes::World;
 use cfa_vm::{Code, Failure, FailureKind, Races, Resource, SharedObserver};
 use concrete_libc::{Ending, Entry, Options, Process, RealFiles};
 use cpa_core::Cx;
@@ -24,13 +26,13 @@ use rand::prelude::*;
 use rand_pcg::Pcg64Mcg;
 use rustc_hash::{FxHashMap, FxHashSet};
 use steps::{Deadline, Steps, Stopwatch};
-use test_case::{Bytes, Part, TestCase};
+use test_case::{Bytes, Part, Source, TestCase};
 
+use self::choices::{Choosing, SHORTEST_WORK, TURN_WORK};
 pub use self::exchange::Discoveries;
 use self::exchange::KeptRun;
 use self::schedules::Schedules;
 use self::warnings::Warnings;
-use crate::Plan;
 use crate::checksums::MismatchFinder;
 use crate::comparisons::{Recorder, Replacement};
 use crate::corpus::{Corpus, Novelty, Probe, Requests, Seed, SeedId, cost};
@@ -40,6 +42,7 @@ use crate::minimisation::{Verdict, minimise};
 use crate::mutation::Mutator;
 use crate::probes::{Prober, with_variable};
 use crate::report::{Finding, Report, SampleRun, ScheduleNeed};
+use crate::{Plan, Transcript};
 
 // All amounts of work are in instructions.
 /// The instruction limit for running a sample, or any other test case that is not a mutant.
@@ -93,6 +96,8 @@ const MAX_REPAIRS: usize = 3;
 /// `EXPLORED_WORK` applies to other seeds.
 const EXPLORED_SAMPLE_WORK: u64 = 6_000_000;
 const EXPLORED_WORK: u64 = 1_000_000;
+/// The most test cases that wait for a replay, or for the solver to match a further byte.
+const MAX_WAITING: usize = 256;
 /// The number of turns after which the weights of the seeds are computed anew.
 const TURNS_PER_WEIGHING: u64 = 64;
 
@@ -114,10 +119,16 @@ enum Origin {
 
 /// The key by which failures are deduplicated: the span of the operation, the kind of failure, and
 /// whether the run continued after it.
-type Symptom = (Span, FailureKind, bool);
+pub(crate) type Symptom = (Span, FailureKind, bool);
 
-fn symptom(failure: &Failure) -> Symptom {
+pub(crate) fn symptom(failure: &Failure) -> Symptom {
     (failure.span, failure.kind, failure.is_survived)
+}
+
+/// Whether a part of a test case is a sequence of bytes that the program is meant to read.
+fn is_text(case: &TestCase, part: &Part) -> bool {
+    let Part::Stream(id) = *part else { return true };
+    case.stream(id).is_some_and(|it| it.source == Source::Buffer && it.bytes.len() > 1)
 }
 
 /// A search for the test cases that fail checks.
@@ -128,6 +139,15 @@ pub struct Campaign {
     options: Options,
     read_entry: Option<fn(&Path) -> Option<test_case::Entry>>,
     takes_input: bool,
+    /// Whether the program runs in the modelled world, where a finding is only a candidate.
+    is_modelled: bool,
+    /// `None` unless the program chooses nondeterministic values.
+    choosing: Option<Choosing>,
+    /// The runs of the modelled world that are worth a replay although they fail no check, each with
+    /// its work.
+    pub(crate) to_replay: Vec<(Rc<TestCase>, u64)>,
+    /// The test cases that match a part of a string, each with the seed from which it descends.
+    partial_matches: Vec<(Rc<TestCase>, SeedId)>,
     /// The program with all guards. `focused` omits the guards of proved checks.
     complete: Process,
     focused: Process,
@@ -190,9 +210,24 @@ fn run(process: &mut Process, case: &Rc<TestCase>, max_work: u64) -> Ending {
 }
 
 /// Runs the start of a test case under an observer, and charges its work.
-fn run_traced(process: &mut Process, case: &Rc<TestCase>, observer: SharedObserver) {
-    process.run_with(observer, case, TRACED_WORK);
-    steps::charge(INSTRUCTION_COST, (TRACING_SLOWDOWN * process.work()) as usize);
+fn run_traced(
+    process: &mut Process,
+    case: &Rc<TestCase>,
+    observer: SharedObserver,
+    max_work: u64,
+) -> Ending {
+    let ending = process.run_with(observer, case, max_work.min(TRACED_WORK));
+    steps::charge(INSTRUCTION_COST, (RUN_WORK + TRACING_SLOWDOWN * process.work()) as usize);
+    ending
+}
+
+/// The nondeterministic values of the latest run, which must have been observed in detail.
+fn transcript(process: &Process) -> Transcript {
+    Transcript {
+        executable: Arc::clone(process.machine().code().executable()),
+        values: process.observations().choices.clone(),
+        work: process.work(),
+    }
 }
 
 /// Charges the work of the latest run, which has started with `watch`.
@@ -226,7 +261,8 @@ impl Campaign {
             arguments: name.unwrap_or(TestCase::default().arguments),
             ..TestCase::default()
         };
-        campaign.examine(Rc::new(empty), FIRST_WORK, Origin::Start);
+        let max_work = if plan.has_choices() { SHORTEST_WORK } else { FIRST_WORK };
+        campaign.examine(Rc::new(empty), max_work, Origin::Start);
         campaign.look_for_warnings();
         campaign.steps = watch.elapsed();
         Ok(campaign)
@@ -246,12 +282,18 @@ impl Campaign {
             complete.attach(Rc::new(RefCell::new(Races::new(Arc::clone(&code)))));
         }
         let mut prober = Prober::default();
-        prober.fails_allocations = plan.options.may_allocation_fail;
+        // The modelled world lets the allocations of a harness fail, and there such a run has a path.
+        prober.fails_allocations = plan.options.may_allocation_fail && !plan.has_choices();
+        let (module, seed) = (&plan.executable.module, plan.seed + number);
         Ok(Self {
             limits: cx.share(Steps::MAX),
             options: plan.options,
             read_entry: plan.read_entry,
             takes_input: plan.takes_input(),
+            is_modelled: plan.executable.world != World::Concrete,
+            choosing: plan.has_choices().then(|| Choosing::new(module, plan.max_length, seed)),
+            to_replay: Vec::new(),
+            partial_matches: Vec::new(),
             focused: new_process(cx, code, plan.options)?,
             corpus: Corpus::new(complete.machine().counts().len()),
             earlier_corpus: VecDeque::new(),
@@ -262,7 +304,7 @@ impl Campaign {
             prober,
             schedules: Schedules::default(),
             explorer: Explorer::default(),
-            random: Pcg64Mcg::seed_from_u64(number),
+            random: Pcg64Mcg::seed_from_u64(seed),
             failed: FxHashMap::default(),
             findings: Vec::new(),
             warnings: Warnings::default(),
@@ -291,17 +333,43 @@ impl Campaign {
         if let Ok(process) = new_process(&self.limits, code.into(), self.options) {
             self.focused = process;
         }
+        self.choosing.iter_mut().for_each(Choosing::forget_instructions);
+        self.aim_at(open);
+    }
+
+    /// Directs the search to `open`, the spans of the operations with open checks.
+    pub(crate) fn aim_at(&mut self, open: FxHashSet<Span>) {
         self.guidance.set_open(open);
+    }
+
+    /// Lets the next run with a known failure be a finding again.
+    pub(crate) fn reconsider(&mut self, symptom: Symptom) {
+        self.failed.remove(&symptom);
+    }
+
+    /// The number of the runs of this worker.
+    pub(crate) fn runs(&self) -> u64 {
+        self.runs
+    }
+
+    /// The nondeterministic values of a test case whose run takes about so much `work`.
+    pub(crate) fn transcript(&mut self, case: &Rc<TestCase>, work: u64) -> Transcript {
+        run(&mut self.complete, case, work + SHORTEST_WORK);
+        transcript(&self.complete)
+    }
+
+    fn note_for_replay(&mut self, case: &Rc<TestCase>, work: u64) {
+        if self.is_modelled {
+            self.to_replay.drain(..self.to_replay.len().saturating_sub(MAX_WAITING));
+            self.to_replay.push((Rc::clone(case), work));
+        }
     }
 
     /// Fuzzes until there is a finding, or until `cx` ends. Returns whether anything is left to try.
     pub fn fuzz(&mut self, cx: &Cx) -> bool {
         let mut has_work = true;
         while has_work && self.findings.is_empty() && cx.check().is_ok() {
-            let watch = Stopwatch::start();
-            has_work = self.take_turn() || self.try_schedule();
-            self.look_for_warnings();
-            self.steps += watch.elapsed();
+            has_work = self.take_turn();
         }
         has_work
     }
@@ -337,7 +405,16 @@ impl Campaign {
     }
 
     /// Performs one short round of fuzzing. Returns whether any work remains.
-    fn take_turn(&mut self) -> bool {
+    pub(crate) fn take_turn(&mut self) -> bool {
+        let watch = Stopwatch::start();
+        let has_work =
+            self.take_turn_for_choices() || self.take_turn_for_corpus() || self.try_schedule();
+        self.look_for_warnings();
+        self.steps += watch.elapsed();
+        has_work
+    }
+
+    fn take_turn_for_corpus(&mut self) -> bool {
         if let Some(case) = self.earlier_corpus.pop_front() {
             self.examine(Rc::new(case), FIRST_WORK, Origin::Earlier);
             return true;
@@ -352,39 +429,64 @@ impl Campaign {
             steps::charge(INSTRUCTION_COST, 10 * self.importance.len());
         }
         if self.solver_steps * SOLVER_SHARE < self.steps
-            && let Some(id) = self.corpus.next_unexplored()
+            && let Some((case, id)) = self.next_to_explore()
         {
             let watch = Stopwatch::start();
-            self.explore(id);
+            self.explore(&case, id);
             self.solver_steps += watch.elapsed();
             return true;
         }
         steps::charge(INSTRUCTION_COST, 2 * self.corpus.len());
-        let Some(id) = self.corpus.next(BATCH_WORK) else { return false };
+        let Some(id) = self.corpus.next(self.turn_work()) else { return false };
         let watch = Stopwatch::start();
         let has_work = self.mutate(id);
         self.corpus[id].spent += watch.elapsed().count() / INSTRUCTION_COST.of(1).count();
         has_work
     }
 
-    /// Runs concolic execution on the seed `id`, and tries or queues the input changes that it
-    /// suggests.
-    fn explore(&mut self, id: SeedId) {
+    /// The instructions that are spent on a seed each time it is scheduled.
+    fn turn_work(&self) -> u64 {
+        if self.choosing.is_some() { TURN_WORK } else { BATCH_WORK }
+    }
+
+    /// The test case that the solver is to explore next, and the seed from which it descends.
+    fn next_to_explore(&mut self) -> Option<(Rc<TestCase>, SeedId)> {
+        match self.corpus.next_unexplored() {
+            Some(id) if self.partial_matches.is_empty() || self.random.random() => {
+                Some((Rc::clone(&self.corpus[id].case), id))
+            }
+            _ => self.partial_matches.pop(),
+        }
+    }
+
+    /// Runs concolic execution on the seed `id` or on a `case` that descends from it, and tries or
+    /// queues the input changes that it suggests.
+    fn explore(&mut self, case: &Rc<TestCase>, id: SeedId) {
         self.corpus[id].is_explored = true;
         self.record_comparisons(id);
-        let (case, is_covered) =
-            (Rc::clone(&self.corpus[id].case), self.guidance.is_covered.clone());
+        let is_covered = self.guidance.is_covered.clone();
         let targets = Targets {
             is_open: self.guidance.is_open(),
             is_covered: Box::new(move |block| is_covered[block.index()]),
         };
         let max_work = if self.corpus[id].is_sample { EXPLORED_SAMPLE_WORK } else { EXPLORED_WORK };
-        let candidates = self.explorer.explore(&mut self.focused, &case, max_work, targets);
+        let max_work = max_work.min(self.corpus[id].known_work());
+        let candidates = self.explorer.explore(&mut self.focused, case, max_work, targets);
         // The candidates of a slow seed wait for its turns.
         let deadline = Deadline::after(INSTRUCTION_COST.of(20 * BATCH_WORK as usize));
         let mut waiting = VecDeque::new();
         for candidate in candidates {
-            let probe = Probe::Bytes(candidate);
+            if let Some(choosing) = &mut self.choosing {
+                candidate.parts().for_each(|part| choosing.note_dependence(part));
+            }
+            if candidate.extends_match && self.partial_matches.len() < MAX_WAITING {
+                self.partial_matches.push((candidate.apply(case).into(), id));
+            }
+            let probe = if Rc::ptr_eq(case, &self.corpus[id].case) {
+                Probe::Bytes(candidate)
+            } else {
+                Probe::Case(candidate.apply(case))
+            };
             if deadline.is_over() || self.corpus[id].work > SLOW_WORK {
                 waiting.push_back(probe);
             } else {
@@ -406,7 +508,7 @@ impl Campaign {
     /// Runs mutants of the seed `id`: first its queued targeted changes, then random mutants.
     /// Returns whether the seed can have another turn.
     fn mutate(&mut self, id: SeedId) -> bool {
-        let deadline = Deadline::after(INSTRUCTION_COST.of(BATCH_WORK as usize));
+        let deadline = Deadline::after(INSTRUCTION_COST.of(self.turn_work() as usize));
         let (case, work) = (Rc::clone(&self.corpus[id].case), self.corpus[id].work);
         self.record_comparisons(id);
         // A slow seed may never get through its probes, and a failing call often ends a run early.
@@ -430,6 +532,10 @@ impl Campaign {
                 }
             }
         }
+        if self.choosing.is_some() && (!self.takes_input || self.random.random()) {
+            self.mutate_choices(id);
+            return true;
+        }
         if !self.takes_input {
             return false;
         }
@@ -438,7 +544,7 @@ impl Campaign {
         if is_setting_due && let Some(call) = self.corpus[id].failing_calls.pop() {
             let watch = Stopwatch::start();
             let failing = TestCase { failure: Some(call), ..TestCase::clone(&case) };
-            self.try_mutant(Rc::new(failing), work);
+            self.try_mutant(Rc::new(failing), id);
             self.setting_steps += watch.elapsed();
         }
         if self.options.entry == Entry::FuzzTarget || has_contents && !is_setting_due {
@@ -480,7 +586,8 @@ impl Campaign {
     /// Runs the seed `id` while recording its comparisons, and queues the changes that the
     /// comparisons suggest. Does nothing if they are already recorded.
     fn record_comparisons(&mut self, id: SeedId) {
-        if self.corpus[id].replacements.is_some() || !self.takes_input {
+        let has_bytes = self.takes_input || !self.corpus[id].requests.contents.is_empty();
+        if self.corpus[id].replacements.is_some() || !has_bytes {
             return;
         }
         if self.corpus[id].work > TRACED_WORK / 2 {
@@ -488,9 +595,10 @@ impl Campaign {
         }
         let seed = &mut self.corpus[id];
         let recorder = Rc::new(RefCell::new(Recorder::new(self.guidance.is_covered.clone())));
-        run_traced(&mut self.focused, &seed.case, recorder.clone());
+        run_traced(&mut self.focused, &seed.case, recorder.clone(), seed.known_work());
 
         let (recorder, parts) = (recorder.borrow(), &self.focused.observations().inputs);
+        let texts = Vec::from_iter(parts.iter().filter(|it| is_text(&seed.case, it)).cloned());
         let mut probes = Vec::new();
         // Random changes seldom make an input that fills a large buffer.
         let capacity = recorder.sizes.iter().filter(|&&size| self.dictionary.add_size(size)).max();
@@ -512,7 +620,7 @@ impl Campaign {
                 break;
             }
             steps::charge(INSTRUCTION_COST, 200 + seed.case.size().min(1 << 14) / 2);
-            let found = replacement.probes(&seed.case, parts);
+            let found = replacement.probes(&seed.case, &texts);
             if let (Replacement::Text { wanted, .. }, false) = (replacement, found.is_empty()) {
                 self.dictionary.add_token(wanted);
             }
@@ -534,8 +642,8 @@ impl Campaign {
 
     /// Runs a mutant of a seed, and runs it again after each repair of a checksum that it has broken.
     fn try_and_repair(&mut self, mutant: TestCase, id: SeedId) {
-        let (mut mutant, work) = (Rc::new(mutant), self.corpus[id].work);
-        self.try_mutant(Rc::clone(&mutant), work);
+        let mut mutant = Rc::new(mutant);
+        self.try_mutant(Rc::clone(&mutant), id);
         if self.corpus[id].checksums.is_empty() || self.repair_steps * REPAIR_SHARE > self.steps {
             return;
         }
@@ -543,7 +651,7 @@ impl Campaign {
         for _ in 0..MAX_REPAIRS {
             let Some(repaired) = self.repair(&mutant, id) else { break };
             mutant = Rc::new(repaired);
-            self.try_mutant(Rc::clone(&mutant), work);
+            self.try_mutant(Rc::clone(&mutant), id);
         }
         self.repair_steps += watch.elapsed();
     }
@@ -558,31 +666,58 @@ impl Campaign {
         }
         let finder = Rc::new(RefCell::new(MismatchFinder::new(failed)));
         // A traced run of the other process would discard its snapshot.
-        run_traced(&mut self.complete, mutant, finder.clone());
+        run_traced(&mut self.complete, mutant, finder.clone(), seed.known_work());
         let repairs = finder.borrow().repairs(mutant, &seed.requests.contents);
         Some(repairs.into_iter().next()?.apply(mutant))
     }
 
-    /// Runs the mutant `case`, and keeps it if it does anything new. The instruction limit is
-    /// derived from `work_of_seed`, the instructions of the seed's own run.
-    fn try_mutant(&mut self, case: Rc<TestCase>, work_of_seed: u64) {
-        let size = case.size();
-        steps::charge(INSTRUCTION_COST, size.min(MAX_CHARGED_BYTES) / 4);
-        let max_work =
-            MUTANT_FACTOR * work_of_seed + MUTANT_WORK + MUTANT_WORK_PER_BYTE * size as u64;
-        let ending = run(&mut self.focused, &case, max_work);
+    /// Runs a mutant of the seed `id`, and keeps it if it does anything new.
+    fn try_mutant(&mut self, case: Rc<TestCase>, id: SeedId) {
+        let max_work = self.mutant_work(&case, id);
+        self.try_within(case, max_work, None);
+    }
+
+    /// The instruction limit for a mutant of the seed `id`.
+    fn mutant_work(&self, case: &TestCase, id: SeedId) -> u64 {
+        let Seed { work, is_cut_off, .. } = self.corpus[id];
+        if is_cut_off {
+            return work;
+        }
+        let allowance = if self.choosing.is_some() { SHORTEST_WORK } else { MUTANT_WORK };
+        MUTANT_FACTOR * work + allowance + MUTANT_WORK_PER_BYTE * case.size() as u64
+    }
+
+    /// Runs `case` for at most `max_work` instructions, with generated values where it has none, and
+    /// keeps it if it does anything new.
+    fn try_within(
+        &mut self,
+        case: Rc<TestCase>,
+        max_work: u64,
+        observer: Option<SharedObserver>,
+    ) -> Ending {
+        steps::charge(INSTRUCTION_COST, case.size().min(MAX_CHARGED_BYTES) / 4);
+        let values = self.choosing.as_ref().map(|choosing| Rc::clone(&choosing.values));
+        self.focused.set_generator(values.clone().map(|values| values as _));
+        let ending = match observer {
+            Some(observer) => run_traced(&mut self.focused, &case, observer, max_work),
+            None => run(&mut self.focused, &case, max_work),
+        };
+        self.focused.set_generator(None);
+        values.iter().for_each(|values| values.borrow_mut().end_run());
+        let (has_choices, size) = (values.is_some(), self.focused.completed_size());
         self.runs += 1;
         let machine = self.focused.machine();
         // The first valid input may take far longer than its seed, which the program has rejected.
         if matches!(ending, Ending::Exhausted(Resource::Work, _))
             && max_work < FIRST_WORK
+            && !has_choices
             && self.retry_steps * RETRY_SHARE < self.steps
             && self.guidance.has_new_block(machine.counts())
         {
             let watch = Stopwatch::start();
             self.examine(case, FIRST_WORK, Origin::LongMutant);
             self.retry_steps += watch.elapsed();
-            return;
+            return ending;
         }
         let is_interesting = match ending {
             _ if machine.failures().iter().any(|failure| self.is_new(failure, &case)) => true,
@@ -591,19 +726,24 @@ impl Campaign {
                 self.guidance.cover(machine.counts());
                 false
             }
-            Ending::Exit(_) | Ending::Signal(_) | Ending::Unsupported(..) => {
-                self.corpus.observe(machine.counts(), cost(machine.work(), size)) > Novelty::None
+            Ending::Failed | Ending::Exhausted(..) if !has_choices => false,
+            _ => {
+                let cost = cost(machine.work() - self.focused.initial_work(), size);
+                self.corpus.observe(machine.counts(), cost) > Novelty::None
             }
-            Ending::Failed | Ending::Exhausted(..) => false,
         };
-        if let Ending::Unsupported(what, span) = ending {
+        if let Ending::Unsupported(what, span) = ending.clone()
+            && !(has_choices && *what == *Code::DEAD_END)
+        {
             *self.obstacles.entry((what, span)).or_default() += 1;
         }
         if is_interesting {
-            let work = machine.work();
-            // All guards take more work.
-            self.examine(case, 3 * work + MUTANT_WORK, Origin::Mutant { work });
+            let work = machine.work() - self.focused.initial_work();
+            // All guards take more work. The modelled world has only those that are needed.
+            let max_work = if self.is_modelled { work } else { 3 * work + MUTANT_WORK };
+            self.examine(self.focused.completed_case(), max_work, Origin::Mutant { work });
         }
+        ending
     }
 
     fn is_new(&self, failure: &Failure, case: &TestCase) -> bool {
@@ -617,13 +757,20 @@ impl Campaign {
         let has_working_directory = matches!(origin, Origin::Sample(_));
         let real_files = self.read_entry.map(|read| RealFiles { read, has_working_directory });
         let watch = Stopwatch::start();
-        let (ending, case) = self.complete.run_with_real_files(&case, max_work, real_files);
+        let ending = self.complete.run_with_real_files(&case, max_work, real_files).0;
+        let case = self.complete.completed_case();
         charge(&self.complete, &case, watch);
         self.runs += 1;
+        let has_new_block = self.guidance.cover(self.complete.machine().counts());
+        self.discoveries.is_progress |= has_new_block;
+        if has_new_block {
+            self.note_for_replay(&case, self.complete.work());
+        }
         let (machine, observations) = (self.complete.machine(), self.complete.observations());
-        self.discoveries.is_progress |= self.guidance.cover(machine.counts());
+        let (has_choices, features) = (self.choosing.is_some(), self.corpus.features());
         let is_sample = matches!(origin, Origin::Sample(_));
-        let ends_well = !matches!(ending, Ending::Failed | Ending::Exhausted(..));
+        let is_cut_off = has_choices && matches!(ending, Ending::Exhausted(Resource::Work, _));
+        let ends_well = has_choices || !matches!(ending, Ending::Failed | Ending::Exhausted(..));
         if is_sample {
             self.samples
                 .push(SampleRun { ending: ending.clone(), output: observations.output[..].into() });
@@ -634,12 +781,15 @@ impl Campaign {
                 self.prober.variants(&case, observations, &mut self.dictionary, is_sample);
             let failing_calls =
                 self.prober.failing_calls(observations).map(|(_, call)| call.clone()).collect();
-            let is_contents = |part: &&Part| matches!(part, Part::Input | Part::File(_));
+            let is_contents = |part: &&Part| {
+                !matches!(part, Part::Argument(_) | Part::Variable(_)) && is_text(&case, part)
+            };
             let compared_work =
-                if let Origin::Mutant { work } = origin { work } else { machine.work() };
+                if let Origin::Mutant { work } = origin { work } else { self.complete.work() };
             let kept = KeptRun {
                 case: TestCase::clone(&case),
-                work,
+                work: if is_cut_off { compared_work } else { work },
+                is_cut_off,
                 cost: cost(compared_work, case.size()),
                 counts: machine.counts().into(),
                 is_sample,
@@ -653,15 +803,19 @@ impl Campaign {
             let seed = Seed {
                 probes: variants.into_iter().map(Probe::Case).collect(),
                 failing_calls: if is_sample { Vec::new() } else { failing_calls },
-                is_explored: !self.takes_input,
+                is_explored: !self.takes_input && !has_choices,
                 is_adopted: false,
                 ..self.adopted_seed(&kept)
             };
             self.corpus.add(seed, kept.cost, &kept.counts, &self.importance);
-            self.discoveries.kept.push(kept);
+            // An engine has no other workers.
+            self.discoveries.kept.extend(Some(kept).filter(|_| !self.is_modelled));
             self.schedules.add(&case, &self.complete);
         }
-        let failed_call = observations.failed_call;
+        if let Some(choosing) = &mut self.choosing {
+            choosing.note_progress(self.steps, has_new_block, self.corpus.features() > features);
+        }
+        let (failed_call, choices) = (observations.failed_call, transcript(&self.complete));
         for (position, failure) in failures.iter().enumerate() {
             if self.is_new(failure, &case) {
                 let sample =
@@ -671,6 +825,7 @@ impl Campaign {
                 self.report_failure(
                     Finding {
                         case,
+                        choices: choices.clone(),
                         failure: failure.clone(),
                         earlier_failure,
                         failed_call,
@@ -687,9 +842,27 @@ impl Campaign {
     /// Minimises the test case of a new `finding`, and adds the finding to the campaign's results.
     /// `work` is the number of instructions of the failing run.
     fn report_failure(&mut self, mut finding: Finding, work: u64) {
-        let key = symptom(&finding.failure);
-        let steps =
-            if finding.failure.is_survived { SHORT_MINIMISATION_STEPS } else { MINIMISATION_STEPS };
+        if !self.is_modelled {
+            self.minimise(&mut finding);
+            finding.unset_variables = self.variables_that_matter(&finding, work);
+            finding.schedule_need = self.schedule_need(&finding, work);
+        }
+        self.discoveries.is_progress = true;
+        for failure in [finding.failure.clone()].into_iter().chain(finding.failure.counterparts()) {
+            if self.is_new(&failure, &finding.case) {
+                self.failed.insert(symptom(&failure), finding.case.is_disturbed());
+                self.findings.push(Finding { failure, ..finding.clone() });
+            }
+        }
+    }
+
+    /// Makes the test case of a `finding` smaller.
+    pub(crate) fn minimise(&mut self, finding: &mut Finding) {
+        let (key, work) = (symptom(&finding.failure), finding.choices.work);
+        let is_short = finding.failure.is_survived || self.choosing.is_some();
+        let steps = if is_short { SHORT_MINIMISATION_STEPS } else { MINIMISATION_STEPS };
+        let max_work =
+            if self.choosing.is_some() { work + RUN_WORK } else { 2 * work + MUTANT_WORK };
         let (deadline, process) = (Deadline::after(steps), &mut self.complete);
         let is_worthwhile = INSTRUCTION_COST.of(work as usize) < steps;
         finding.case = minimise(finding.case.clone(), |case| {
@@ -697,7 +870,7 @@ impl Campaign {
                 return Verdict::GiveUp;
             }
             steps::charge(INSTRUCTION_COST, case.size().min(MAX_CHARGED_BYTES));
-            run(process, &Rc::new(case.clone()), 2 * work + MUTANT_WORK);
+            run(process, &Rc::new(case.clone()), max_work);
             let failures = process.machine().failures();
             let Some(position) = failures.iter().position(|failure| symptom(failure) == key) else {
                 return Verdict::Lost;
@@ -708,17 +881,9 @@ impl Campaign {
             finding.failure = failures[position].clone();
             finding.earlier_failure = failures[..position].first().cloned();
             finding.failed_call = process.observations().failed_call;
+            finding.choices = transcript(process);
             Verdict::Kept
         });
-        finding.unset_variables = self.variables_that_matter(&finding, work);
-        finding.schedule_need = self.schedule_need(&finding, work);
-        self.discoveries.is_progress = true;
-        for failure in [finding.failure.clone()].into_iter().chain(finding.failure.counterparts()) {
-            if self.is_new(&failure, &finding.case) {
-                self.failed.insert(symptom(&failure), finding.case.is_disturbed());
-                self.findings.push(Finding { failure, ..finding.clone() });
-            }
-        }
     }
 
     /// The environment variables that must be unset for `finding` to occur, and that a user's shell

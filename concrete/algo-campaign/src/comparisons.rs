@@ -71,7 +71,7 @@ impl Recorder {
 }
 
 /// The block of a branch that a run does not enter.
-fn other_block(counter: Counter, jumps: bool) -> Counter {
+pub(crate) fn other_block(counter: Counter, jumps: bool) -> Counter {
     Counter::new(counter.index() + usize::from(!jumps))
 }
 

@@ -48,6 +48,8 @@ pub(crate) struct Seed {
     pub(crate) case: Rc<TestCase>,
     /// The work of the seed's run, in instructions.
     pub(crate) work: u64,
+    /// Whether the run has not come to its end.
+    pub(crate) is_cut_off: bool,
     pub(crate) is_sample: bool,
     pub(crate) has_arguments_of_sample: bool,
     pub(crate) requests: Requests,
@@ -71,6 +73,11 @@ pub(crate) struct Seed {
 }
 
 impl Seed {
+    /// The instructions for which the test case has values, if the run was cut off; otherwise no limit.
+    pub(crate) fn known_work(&self) -> u64 {
+        if self.is_cut_off { self.work } else { u64::MAX }
+    }
+
     /// Removes and returns the first probe that makes a library call fail.
     pub(crate) fn take_failing_probe(&mut self) -> Option<Probe> {
         let fails_call =
@@ -115,7 +122,8 @@ impl Probe {
 
     /// Whether the change is known to affect only standard input or the contents of a file.
     pub(crate) fn changes_contents(&self) -> bool {
-        let is_contents = |part: &Part| matches!(part, Part::Input | Part::File(_));
+        let is_contents =
+            |part: &Part| matches!(part, Part::Input | Part::File(_) | Part::Stream(_));
         match self {
             Self::Splice { part, .. } => is_contents(part),
             Self::Bytes(candidate) => candidate.parts().all(is_contents),
@@ -213,6 +221,11 @@ impl Corpus {
 
     pub(crate) fn len(&self) -> usize {
         self.seeds.len()
+    }
+
+    /// The number of the coverage features that some seed has.
+    pub(crate) fn features(&self) -> usize {
+        self.known.len()
     }
 
     /// Increments the run count of each coverage feature in the block `counts` of a run. Returns

@@ -29,6 +29,8 @@
 //! | `comparisons`, `probes` | changes that the comparisons and the requests of a run suggest |
 //! | `checksums` | repairs the checksums that a mutation has broken |
 //! | `mutation`, `havoc`, `dictionary` | random changes of test cases and of bytes; tokens and sizes for them |
+//! | `generation`, `restarts`, `margins` | for nondeterministic values: random ones; the lengths of runs; near misses |
+//! | `modelled`, `replay`, `engine` | runs on the models of the library; their paths; the engine of a search |
 //! | `minimisation` | makes the test case of a failure small |
 //! | `report` | what the user is told |
 
@@ -37,21 +39,33 @@ mod checksums;
 mod comparisons;
 mod corpus;
 mod dictionary;
+mod engine;
+mod generation;
 mod guidance;
 mod havoc;
+mod margins;
 mod minimisation;
+mod modelled;
 mod mutation;
 mod probes;
+mod replay;
 mod report;
+mod restarts;
 
+use std::collections::BTreeSet;
 use std::path::Path;
 use std::sync::Arc;
 
-use cfa_passes::Executable;
+use cfa::{HavocOrigin, NodeId, Op, Program, Span};
+use cfa_passes::{Executable, World};
 use concrete_libc::Options;
+use rustc_hash::FxHashSet;
 use test_case::{Bytes, Entry, TestCase};
 
 pub use campaign::{Campaign, Discoveries};
+pub use engine::{Fuzzer, FuzzerOptions, sample_runs};
+pub use minimisation::minimise_iterations;
+pub use replay::Transcript;
 pub use report::{Finding, FunctionCoverage, Report, SampleRun, ScheduleNeed, Severity};
 
 /// What a campaign starts from.
@@ -71,9 +85,15 @@ pub struct Plan {
     pub earlier_corpus: Vec<TestCase>,
     /// The user's tokens.
     pub dictionary: Vec<Bytes>,
+    /// The approximate maximum length of a run on generated values, in iterations of loops.
+    pub max_length: u64,
+    /// The seed of the random generator of the first worker.
+    pub seed: u64,
 }
 
 impl Plan {
+    const MAX_LENGTH: u64 = 1 << 22;
+
     /// A plan without test cases and tokens.
     pub fn new(executable: Arc<Executable>, options: Options) -> Self {
         Self {
@@ -83,12 +103,30 @@ impl Plan {
             read_entry: None,
             earlier_corpus: Vec::new(),
             dictionary: Vec::new(),
+            max_length: Self::MAX_LENGTH,
+            seed: 0,
         }
     }
 
-    /// Whether the program may read any part of a test case. If not, runs differ only in the
-    /// injected failures of library calls.
+    /// A plan to reach the `targets` of `program` in the modelled world, and the spans of the operations
+    /// that lead to them.
+    pub fn modelled(program: &Program, targets: &BTreeSet<NodeId>) -> (Self, FxHashSet<Span>) {
+        let (executable, open) = modelled::executable(program, targets);
+        (Self::new(executable.into(), Options::default()), open)
+    }
+
+    /// Whether the program may choose nondeterministic values. The harness of a fuzz target does not run.
+    pub fn has_choices(&self) -> bool {
+        let is_choice =
+            |op: &Op| matches!(op, Op::Havoc { origin: HavocOrigin::Nondet { .. }, .. });
+        self.executable.world != World::Concrete
+            || self.options.entry == concrete_libc::Entry::Main
+                && self.executable.module.graph.edges.iter().any(|edge| is_choice(&edge.op))
+    }
+
+    /// Whether the program may read its arguments, its environment, standard input or a file.
     pub fn takes_input(&self) -> bool {
-        concrete_libc::takes_input(&self.executable, self.options.entry)
+        self.executable.world == World::Concrete
+            && concrete_libc::takes_input(&self.executable, self.options.entry)
     }
 }

@@ -5,8 +5,14 @@
 //! then entries, arguments and variables, and then lines and bytes. At last it
 //! replaces the bytes that do not matter by one letter, so that they can be shown as a run.
 
-use test_case::{Bytes, EntryKind, Part, TestCase};
+mod iterations;
 
+use test_case::{Bytes, EntryKind, Part, Source, Stream, TestCase};
+
+pub use self::iterations::minimise_iterations;
+
+/// The numbers that minimisation tries in place of a larger one.
+const SMALL_NUMBERS: [u64; 8] = [0, 1, 2, 4, 16, 64, 256, 4096];
 /// The bytes that minimisation puts in place of irrelevant bytes, in the order of preference.
 const FILLERS: [u8; 2] = [b'a', 0];
 
@@ -22,8 +28,9 @@ pub(crate) enum Verdict {
     GiveUp,
 }
 
-struct Minimiser<F> {
-    case: TestCase,
+/// Minimises a test case, or the inputs of a counterexample.
+struct Minimiser<Case, F> {
+    case: Case,
     judge: F,
     has_given_up: bool,
 }
@@ -51,8 +58,8 @@ pub(crate) fn minimise(case: TestCase, judge: impl FnMut(&TestCase) -> Verdict) 
     minimiser.case
 }
 
-impl<F: FnMut(&TestCase) -> Verdict> Minimiser<F> {
-    fn attempt(&mut self, candidate: TestCase) -> bool {
+impl<Case, F: FnMut(&Case) -> Verdict> Minimiser<Case, F> {
+    fn attempt(&mut self, candidate: Case) -> bool {
         match (self.judge)(&candidate) {
             Verdict::Kept => {
                 self.case = candidate;
@@ -62,6 +69,58 @@ impl<F: FnMut(&TestCase) -> Verdict> Minimiser<F> {
             Verdict::GiveUp => self.has_given_up = true,
         }
         false
+    }
+
+    /// Delta debugging: tries to remove ever smaller chunks of `items`, starting at the end, and
+    /// keeps each removal that preserves the failure. `build` makes a test case from the remaining
+    /// items.
+    fn reduce<T: Clone + PartialEq>(&mut self, mut items: Vec<T>, build: impl Fn(&[T]) -> Case) {
+        let mut size = items.len();
+        while size > 0 {
+            let mut end = items.len();
+            while end > 0 && !self.has_given_up {
+                let start = end.saturating_sub(size);
+                // In a run of equal chunks, removing the next one has just been tried.
+                let is_repeated = items[end..].starts_with(&items[start..end]);
+                if !is_repeated {
+                    let rest = [&items[..start], &items[end..]].concat();
+                    if self.attempt(build(&rest)) {
+                        items = rest;
+                    }
+                }
+                end = start;
+            }
+            size = if size == 1 { 0 } else { size.div_ceil(2) };
+        }
+    }
+}
+
+impl<F: FnMut(&TestCase) -> Verdict> Minimiser<TestCase, F> {
+    /// Removes whole streams of nondeterministic values and then single values, and makes numbers small.
+    fn shrink_streams(&mut self) {
+        let whole = self.case.clone();
+        let with_streams =
+            |kept: &[Stream]| TestCase { streams: kept.to_vec().into(), ..whole.clone() };
+        self.reduce(whole.streams.to_vec(), with_streams);
+        let mut streams = self.case.streams.to_vec();
+        // The numbers decide how much of the buffers is read.
+        streams.sort_by_key(Stream::is_buffer);
+        for Stream { id, source, value_size, .. } in streams {
+            let part = Part::Stream(id);
+            let (whole, _, bytes) = self.split(&part);
+            let values = bytes.chunks(value_size).collect();
+            self.reduce(values, |kept| whole.with_part(&part, &kept.concat()));
+            if let Some(stream) = self.case.stream(id).filter(|it| it.bytes.len() == value_size)
+                && let (Source::Number | Source::Buffer, Some(value)) = (source, stream.value_at(0))
+            {
+                for number in SMALL_NUMBERS.into_iter().filter(|&number| number < value) {
+                    if self.attempt(self.case.with_part(&part, &number.to_le_bytes()[..value_size]))
+                    {
+                        break;
+                    }
+                }
+            }
+        }
     }
 
     fn simplify_schedule(&mut self) {
@@ -120,6 +179,7 @@ impl<F: FnMut(&TestCase) -> Verdict> Minimiser<F> {
     }
 
     fn shrink(&mut self) {
+        self.shrink_streams();
         let whole = self.case.clone();
         self.reduce(Vec::from_iter(whole.files.keys().cloned()), |kept: &[Bytes]| {
             let mut case = TestCase { files: Default::default(), ..whole.clone() };
@@ -167,33 +227,6 @@ impl<F: FnMut(&TestCase) -> Verdict> Minimiser<F> {
         };
         let (prefix, bytes) = all.split_at(fixed);
         (self.case.clone(), prefix.to_vec(), bytes.to_vec())
-    }
-
-    /// Delta debugging: tries to remove ever smaller chunks of `items`, starting at the end, and
-    /// keeps each removal that preserves the failure. `build` makes a test case from the remaining
-    /// items.
-    fn reduce<T: Clone + PartialEq>(
-        &mut self,
-        mut items: Vec<T>,
-        build: impl Fn(&[T]) -> TestCase,
-    ) {
-        let mut size = items.len();
-        while size > 0 {
-            let mut end = items.len();
-            while end > 0 && !self.has_given_up {
-                let start = end.saturating_sub(size);
-                // In a run of equal chunks, removing the next one has just been tried.
-                let is_repeated = items[end..].starts_with(&items[start..end]);
-                if !is_repeated {
-                    let rest = [&items[..start], &items[end..]].concat();
-                    if self.attempt(build(&rest)) {
-                        items = rest;
-                    }
-                }
-                end = start;
-            }
-            size = if size == 1 { 0 } else { size.div_ceil(2) };
-        }
     }
 
     fn simplify(&mut self, part: &Part) {

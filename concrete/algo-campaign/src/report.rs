@@ -6,11 +6,15 @@ use cfa_vm::Failure;
 use concrete_libc::Ending;
 use test_case::{Bytes, TestCase};
 
+use crate::Transcript;
+
 /// A test case that fails a check.
 #[derive(Clone, Debug)]
 pub struct Finding {
     /// The test case, after minimisation.
     pub case: TestCase,
+    /// The nondeterministic values of its run.
+    pub choices: Transcript,
     /// The check, and what goes wrong there.
     pub failure: Failure,
     /// The first check that the run failed earlier and continued after, if any.

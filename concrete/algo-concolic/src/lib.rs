@@ -43,6 +43,7 @@ mod path;
 mod shadow;
 
 use std::cell::RefCell;
+use std::iter::repeat;
 use std::rc::Rc;
 
 use cfa::Span;
@@ -82,18 +83,23 @@ pub struct Targets {
 }
 
 /// New values for a few bytes of a test case.
-pub struct Candidate(Vec<(Part, Change)>);
+pub struct Candidate {
+    changes: Vec<(Part, Change)>,
+    /// Whether one more byte of a string matches. The changed test case is then worth exploring even
+    /// if it covers nothing new.
+    pub extends_match: bool,
+}
 
 impl Candidate {
     /// The part of each changed byte.
     pub fn parts(&self) -> impl Iterator<Item = &Part> {
-        self.0.iter().map(|(part, _)| part)
+        self.changes.iter().map(|(part, _)| part)
     }
 
     /// A copy of the explored test case with the new values.
     pub fn apply(&self, case: &TestCase) -> TestCase {
         let mut changed = case.clone();
-        for changes in self.0.chunk_by(|(one, _), (other, _)| one == other) {
+        for changes in self.changes.chunk_by(|(one, _), (other, _)| one == other) {
             let part = &changes[0].0;
             let Some(mut bytes) = changed.part(part).map(|bytes| bytes.to_vec()) else { continue };
             for &(_, Change { offset, byte, .. }) in changes {
@@ -135,8 +141,9 @@ impl Explorer {
         let mut path = std::mem::take(&mut shadow.borrow_mut().path);
         let mut goals = std::mem::take(&mut path.goals);
         let attempts = |aim| self.attempts.get(&aim).copied().unwrap_or(0);
-        goals.retain(|goal| attempts(goal.aim) < MAX_ATTEMPTS);
-        goals.sort_by_key(|goal| attempts(goal.aim));
+        let is_match = |aim| matches!(aim, Aim::Match { .. });
+        goals.retain(|it| attempts(it.aim) < if is_match(it.aim) { 1 } else { MAX_ATTEMPTS });
+        goals.sort_by_key(|goal| (is_match(goal.aim), attempts(goal.aim)));
 
         let (deadline, mut candidates) = (Deadline::after(SOLVING_STEPS), Vec::new());
         for batch in goals.chunks(QUERIES_PER_SOLVER).take_while(|_| !deadline.is_over()) {
@@ -144,7 +151,7 @@ impl Explorer {
             for goal in batch.iter().take_while(|_| !deadline.is_over()) {
                 *self.attempts.entry(goal.aim).or_default() += 1;
                 self.queries += 1;
-                candidates.extend(path.solve(&mut solver, goal));
+                candidates.extend(path.solve(&mut solver, goal).map(|it| (it, is_match(goal.aim))));
             }
         }
         // A slow program gets to run only the first candidates, and large values fail the most checks.
@@ -157,11 +164,15 @@ impl Explorer {
                 others.extend(path.other_extremes(field));
             }
         }
-        let candidates = all_ones.into_iter().interleave(candidates).chain(others);
+        let [all_ones, others] = [all_ones, others].map(|it| it.into_iter().zip(repeat(false)));
+        let candidates = all_ones.interleave(candidates).chain(others);
 
         let parts = &process.observations().inputs;
         let with_part = |change: Change| (parts[change.input.index()].clone(), change);
-        let candidates = candidates.filter(|changes| !changes.is_empty());
-        candidates.map(|changes| Candidate(changes.into_iter().map(with_part).collect())).collect()
+        let candidate = |(changes, extends_match): (Vec<Change>, bool)| Candidate {
+            changes: changes.into_iter().map(with_part).collect(),
+            extends_match,
+        };
+        candidates.filter(|(changes, _)| !changes.is_empty()).map(candidate).collect()
     }
 }

@@ -31,20 +31,24 @@ pub(crate) struct Symbol {
     depth: u32,
 }
 
-/// A byte of the input.
+/// A byte of the input, or the bytes of one nondeterministic number.
 struct Variable {
     word: Word,
     input: InputId,
     offset: usize,
-    value: u8,
+    /// The number of bytes.
+    size: usize,
+    value: u64,
     /// The indices of the path conditions that mention this input byte.
     conditions: Vec<usize>,
 }
 
 impl Variable {
-    /// The change to a new value; `None` if the byte has that value.
-    fn change(&self, byte: u8) -> Option<Change> {
-        (byte != self.value).then_some(Change { input: self.input, offset: self.offset, byte })
+    /// The changes of bytes that give the variable a new value.
+    fn changes(&self, value: u64) -> impl Iterator<Item = Change> {
+        let (old, new) = (self.value.to_le_bytes(), value.to_le_bytes());
+        let changed = (0..self.size).filter(move |&at| old[at] != new[at]);
+        changed.map(move |at| Change { input: self.input, offset: self.offset + at, byte: new[at] })
     }
 }
 
@@ -55,6 +59,8 @@ pub(crate) enum Aim {
     Fail(Span),
     /// To enter a block.
     Enter(Counter),
+    /// To match one more `byte` in a loop that compares strings, after so many have `matched`.
+    Match { branch: Counter, matched: u32, byte: u8 },
 }
 
 /// A condition that is false on the executed path, and that the solver is to make true.
@@ -95,13 +101,22 @@ pub(crate) struct Path {
 }
 
 impl Path {
-    /// The 8-bit symbolic variable for the byte at `offset` of `input`, created on first use.
-    /// `value` is the byte's concrete value in this run.
-    pub(crate) fn input(&mut self, input: InputId, offset: usize, value: u8) -> Symbol {
+    /// The symbolic variable for the number at `offset` of `input`, created on first use. It has
+    /// these `bytes` in this run, the lowest first.
+    pub(crate) fn input(&mut self, input: InputId, offset: usize, bytes: &[u8]) -> Symbol {
         let number = *self.numbers.entry((input, offset)).or_insert(self.variables.len());
         if number == self.variables.len() {
-            let word = self.circuit.input(number as u32, 8);
-            self.variables.push(Variable { word, input, offset, value, conditions: Vec::new() });
+            let size = bytes.len();
+            let value = bytes.iter().rev().fold(0, |value, &byte| value << 8 | u64::from(byte));
+            let word = self.circuit.input(number as u32, 8 * size as u32);
+            self.variables.push(Variable {
+                word,
+                input,
+                offset,
+                size,
+                value,
+                conditions: Vec::new(),
+            });
         }
         Symbol { word: self.variables[number].word, variables: [number].into(), depth: 0 }
     }
@@ -178,7 +193,8 @@ impl Path {
     }
 
     fn fill(&self, variables: &[usize], byte: u8) -> Vec<Change> {
-        variables.iter().filter_map(|&number| self.variables[number].change(byte)).collect()
+        let value = u64::from_le_bytes([byte; 8]);
+        variables.iter().flat_map(|&number| self.variables[number].changes(value)).collect()
     }
 
     /// Whether this path may get another solver goal for `aim`.
@@ -208,19 +224,22 @@ impl Path {
             bits.push(condition.word);
             for &fixed in condition.variables.iter().filter(|variable| !free.contains(variable)) {
                 let Variable { word, value, .. } = self.variables[fixed];
-                bits.push(self.circuit.apply_constant(Op::Eq, word, value.into()));
+                bits.push(self.circuit.apply_constant(Op::Eq, word, value));
             }
         }
         bits.sort_unstable();
         bits.dedup();
         bits.push(goal.bit.word);
-        let Answer::Sat(model) = solver.check(&self.circuit, &bits, Some(MAX_CONFLICTS)) else {
-            return None;
-        };
+        let mut answer = solver.check(&self.circuit, &bits, Some(MAX_CONFLICTS));
+        // A number that has bounded a loop is fixed by the path, so the goal is also solved alone.
+        if matches!(answer, Answer::Unsat) && free.iter().any(|&it| self.variables[it].size > 1) {
+            answer = solver.check(&self.circuit, &[goal.bit.word], Some(MAX_CONFLICTS));
+        }
+        let Answer::Sat(model) = answer else { return None };
         let change = |&number: &usize| {
             let variable = &self.variables[number];
-            variable.change(model.input(variable.word) as u8)
+            variable.changes(model.input(variable.word))
         };
-        Some(free.iter().filter_map(change).collect())
+        Some(free.iter().flat_map(change).collect())
     }
 }

@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Follows the instructions of a run, and keeps a symbol for each value that depends on the input.
 
-use cfa::BinOp;
+use cfa::{BinOp, CmpOp, IntTy};
 use cfa_vm::{
-    Address, Arguments, Binary, Counter, Event, Global, InputId, Instruction, Interval, Observer,
-    Place, Register, Relation, Step, ThreadEvent, ThreadId,
+    Address, Arguments, Binary, Counter, Event, Global, InputId, Instruction, Interval, Kind,
+    Observer, Place, Register, Relation, Step, ThreadEvent, ThreadId,
 };
+use itertools::Itertools;
 use rustc_hash::FxHashMap;
 use sat_circuit::{Circuit, Op, Word};
 
@@ -14,6 +15,12 @@ use crate::path::{Aim, Path, Symbol};
 
 /// The most bytes of one read or copy that are followed.
 const MAX_TRANSFER: usize = 4096;
+/// The longest string that is matched byte by byte.
+const MAX_MATCHED: u32 = 32;
+/// A load at a symbolic address is followed if its object has at most so many bytes, and fewer than
+/// `MAX_RANGES` ranges of equal entries.
+const MAX_TABLE: u64 = 1024;
+const MAX_RANGES: usize = 24;
 
 /// A concolic value: its concrete 64 bits in this run and, if it depends on the input, its symbolic
 /// term.
@@ -55,6 +62,7 @@ struct LibraryCall {
     span: cfa::Span,
     depth: usize,
     result: Register,
+    result_type: IntTy,
     /// The arguments of the call. A pointer comes with the address and the size of its object.
     arguments: Vec<(Value, Option<(Address, u64)>)>,
 }
@@ -72,6 +80,8 @@ pub(crate) struct Shadow {
     /// The symbolic size of each allocated block whose size depends on the input, by start address.
     sizes: FxHashMap<Address, Symbol>,
     call: Option<LibraryCall>,
+    /// For each test of equality, how many times in a row its operands have been equal.
+    matched: FxHashMap<Counter, u32>,
 }
 
 impl Observer for Shadow {
@@ -140,6 +150,9 @@ impl Observer for Shadow {
             Instruction::Require { value, interval } => self.require(step, value, interval),
             Instruction::Branch { left, right, relation, counter, .. } => {
                 let jumps = self.compare(step, left, right, relation);
+                if jumps.is_some() && matches!(relation.op, CmpOp::Eq | CmpOp::Ne) {
+                    self.match_byte(step, [left, right], counter);
+                }
                 self.branch(jumps, relation.holds(step.value(left), step.value(right)), counter);
             }
             Instruction::BranchIfIn { value, interval, counter, .. } => {
@@ -148,8 +161,8 @@ impl Observer for Shadow {
             }
             Instruction::Switch { value, switch } => self.switch(step, value, switch),
             Instruction::Call { arguments, result, .. } => self.enter(step, arguments, result),
-            Instruction::CallLibrary { arguments, result, .. } => {
-                self.call_library(step, arguments, result)
+            Instruction::CallLibrary { arguments, result, width, .. } => {
+                self.call_library(step, arguments, result, width.ty())
             }
             Instruction::Return { value } => {
                 let symbol = self.value(step, value).symbol;
@@ -194,12 +207,13 @@ impl Observer for Shadow {
                     );
                 }
             }
-            Event::ReturnsByte { input, offset, byte } => {
-                if let Some(LibraryCall { result, depth, .. }) = self.call
+            Event::Returns { input, offset, bytes } => {
+                if let Some(LibraryCall { result, result_type, depth, .. }) = self.call
                     && depth == self.frames.len()
                 {
-                    let symbol = self.path.input(input, offset, byte);
-                    self.set_extended(result, Some(symbol), false);
+                    let symbol = self.path.input(input, offset, bytes);
+                    let has_sign = result_type.signed && result_type.bits == 8 * bytes.len() as u32;
+                    self.set_extended(result, Some(symbol), has_sign);
                 }
             }
             Event::Copied { to, from, size } => self.copy(to, from, size),
@@ -229,6 +243,7 @@ impl Shadow {
             memory,
             sizes,
             call,
+            matched: FxHashMap::default(),
         }
     }
 
@@ -333,6 +348,51 @@ impl Shadow {
         self.path.assume(taken);
     }
 
+    /// Adds the solver goal that an input equals the byte with which a `branch` compares it. A loop that
+    /// compares strings covers nothing new until all bytes match.
+    fn match_byte(&mut self, step: &Step<'_>, operands: [Register; 2], branch: Counter) {
+        let [left, right] = operands.map(|operand| self.value(step, operand));
+        let matched = self.matched.entry(branch).or_default();
+        if left.bits == right.bits {
+            *matched += 1;
+            return;
+        }
+        let matched = std::mem::take(matched);
+        let (input, wanted) =
+            if left.symbol.is_some() { (operands[0], right) } else { (operands[1], left) };
+        if let (None, Ok(byte)) = (wanted.symbol, u8::try_from(wanted.bits))
+            && matched < MAX_MATCHED
+            && let Some(is_equal) =
+                self.is_in(step, input, Interval { low: wanted.bits, length: 0 })
+        {
+            self.path.aim_at(Aim::Match { branch, matched, byte }, is_equal);
+        }
+    }
+
+    /// The entry of `size` bytes at a symbolic `address` in a small table.
+    fn look_up(&mut self, step: &Step<'_>, address: &Value, size: usize) -> Option<Symbol> {
+        address.symbol.as_ref()?;
+        let (start, ..=MAX_TABLE, Kind::Static(_)) = step.memory.extent(address.bits)? else {
+            return None;
+        };
+        let entries = step.memory.stored(start).chunks_exact(size).zip((start..).step_by(size));
+        let ranges =
+            Vec::from_iter(entries.dedup_by(|one, other| one.0 == other.0).take(MAX_RANGES));
+        if ranges.len() == MAX_RANGES {
+            return None;
+        }
+        self.derive([address], |circuit, [address]| {
+            let mut entry = circuit.constant(0, 8 * size as u32);
+            for (bytes, first) in ranges {
+                let bytes = Vec::from_iter(bytes.iter().map(|&it| circuit.constant(it.into(), 8)));
+                let is_before = circuit.apply_constant(Op::Ult, address, first);
+                let value = circuit.concat(&bytes);
+                entry = circuit.ite(is_before, entry, value);
+            }
+            entry
+        })
+    }
+
     fn switch(&mut self, step: &Step<'_>, register: Register, switch: u32) {
         if self.value(step, register).symbol.is_none() {
             return;
@@ -391,12 +451,12 @@ impl Shadow {
 
     /// Adds the solver goal that a load or store of `size` bytes at `place` leaves its object.
     /// Returns the address.
-    fn access_place(&mut self, step: &Step<'_>, place: Place, size: u64) -> Address {
+    fn access_place(&mut self, step: &Step<'_>, place: Place, size: u64) -> Value {
         let address = self.address(step, place);
         if let Some((start, bytes, _)) = step.memory.extent(step.pointer(place)) {
             self.access(step.code.span(step.pc), &address, &Value::constant(size), (start, bytes));
         }
-        address.bits
+        address
     }
 
     fn load(
@@ -407,7 +467,8 @@ impl Shadow {
         size: usize,
         is_signed: bool,
     ) {
-        let address = self.access_place(step, place, size as u64);
+        let pointer = self.access_place(step, place, size as u64);
+        let address = pointer.bits;
         let bytes = step.memory.stored(address).get(..size).unwrap_or_default();
         let symbols =
             Vec::from_iter((address..).zip(bytes).map(|(address, &byte)| self.byte(address, byte)));
@@ -419,6 +480,7 @@ impl Shadow {
             let words = Vec::from_iter(symbols.iter().zip(bytes).map(word));
             circuit.concat(&words)
         });
+        let symbol = symbol.or_else(|| self.look_up(step, &pointer, size));
         self.set_extended(result, symbol, is_signed);
     }
 
@@ -426,7 +488,7 @@ impl Shadow {
     fn byte(&mut self, address: Address, value: u8) -> Option<Symbol> {
         let (source, _) = self.memory.get(&address).filter(|(_, stored)| *stored == value)?;
         Some(match *source {
-            Source::Input(input, offset) => self.path.input(input, offset, value),
+            Source::Input(input, offset) => self.path.input(input, offset, &[value]),
             Source::Part(ref symbol, index) => {
                 self.path.rewrite(symbol, |circuit, word| circuit.extract(word, 8 * index, 8))
             }
@@ -435,7 +497,7 @@ impl Shadow {
 
     fn store(&mut self, step: &Step<'_>, place: Place, value: Register, size: u32) {
         let (address, value) =
-            (self.access_place(step, place, size.into()), self.value(step, value));
+            (self.access_place(step, place, size.into()).bits, self.value(step, value));
         for (index, byte) in (0..size).zip(value.bits.to_le_bytes()) {
             let address = address.wrapping_add(index.into());
             match &value.symbol {
@@ -472,7 +534,13 @@ impl Shadow {
         self.frames.push(callee);
     }
 
-    fn call_library(&mut self, step: &Step<'_>, arguments: Arguments, result: Register) {
+    fn call_library(
+        &mut self,
+        step: &Step<'_>,
+        arguments: Arguments,
+        result: Register,
+        result_type: IntTy,
+    ) {
         let describe = |&register: &Register| {
             let object =
                 step.memory.extent(step.value(register)).map(|(start, size, _)| (start, size));
@@ -483,6 +551,7 @@ impl Shadow {
             span: step.code.span(step.pc),
             depth: step.depth,
             result,
+            result_type,
             arguments,
         });
         self.set(result, None);

@@ -66,6 +66,8 @@ pub(crate) struct Function {
 pub(crate) struct Guard {
     pub(crate) fault: Fault,
     pub(crate) operands: Operands,
+    /// Whether a run ends at the fault.
+    pub(crate) is_fatal: bool,
 }
 
 /// A jump target of a switch.
@@ -116,6 +118,13 @@ pub struct Block {
 }
 
 impl Code {
+    /// The library function that performs an operation of the IR for which the machine has no
+    /// instruction. It takes the index of the edge, and the values of the operands.
+    pub const DELEGATED: &str = "__cpa_perform";
+    /// The construct at which a run ends if no edge leaves its location.
+    pub const DEAD_END: &str =
+        "a false assumption, or code that the compiler takes to be unreachable";
+
     /// The lowered program from which this code was compiled.
     pub fn executable(&self) -> &Arc<Executable> {
         &self.executable

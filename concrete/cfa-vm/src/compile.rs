@@ -6,6 +6,7 @@
 //! operands of its operation.
 
 mod branches;
+mod delegation;
 mod expressions;
 mod operations;
 mod placement;
@@ -15,14 +16,14 @@ use std::sync::Arc;
 
 use cfa::builder::Adjacency;
 use cfa::threads::Primitive;
-use cfa::{ExprId, ExprKind, Fault, FuncId, Module, NodeId, ObjectId, Op, Span, VarId};
-use cfa_passes::{Executable, Storage};
+use cfa::{ExprId, ExprKind, Fault, Module, NodeId, ObjectId, Op, Span, VarId};
+use cfa_passes::{Executable, Storage, World};
 use rustc_hash::FxHashMap;
 use steps::Cost;
 
 use crate::code::{Code, Function, LibraryFunction};
 use crate::instruction::{Counter, Global, Instruction, Pc, Register};
-use crate::memory::place_declared;
+use crate::layout::Layout;
 use crate::observer::Occasion;
 
 /// Compiling an edge to bytecode.
@@ -55,7 +56,7 @@ struct Compiler<'a> {
     address_variables: placement::AddressVariables,
     /// For each expression, a Bloom filter of the variables that it reads.
     variable_filters: Vec<u64>,
-    imports: FxHashMap<FuncId, LibraryFunction>,
+    imports: FxHashMap<Arc<str>, LibraryFunction>,
     code: Code,
     /// The source span that newly emitted instructions get.
     span: Span,
@@ -95,7 +96,9 @@ impl Code {
         for edge in &module.graph.edges {
             in_degrees[edge.dst.index()] += 1;
         }
-        let thread_body = module.function_of(Primitive::ThreadBody);
+        // In the modelled world, the primitives keep their bodies for one thread.
+        let is_concrete = executable.world == World::Concrete;
+        let thread_body = module.function_of(Primitive::ThreadBody).filter(|_| is_concrete);
         let mut compiler = Compiler {
             executable: &executable,
             module,
@@ -125,7 +128,7 @@ impl Code {
                     .collect(),
                 thread_globals: Vec::new(),
                 globals: FxHashMap::default(),
-                addresses: place_declared(module),
+                addresses: Layout::of(module.machine).place_declared(module),
                 counters: 0,
             },
             span: Span::default(),
@@ -234,7 +237,7 @@ impl Compiler<'_> {
             self.current.exit = Some(self.next_pc());
             self.emit(Instruction::Return { value });
         } else {
-            self.unsupported("code that the compiler takes to be unreachable");
+            self.unsupported(Code::DEAD_END);
         }
     }
 

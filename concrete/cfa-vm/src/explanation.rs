@@ -39,7 +39,7 @@ impl Machine {
         let guard = code.guards[&self.pc()];
         let detail = |machine: &Self| machine.describe_operands(guard).unwrap_or_default();
         let kind = FailureKind::Fault(guard.fault);
-        if !kind.is_survivable() {
+        if guard.is_fatal {
             return Err(self.fail(kind, detail(self)));
         }
         self.survive(guard.fault, detail);
@@ -133,7 +133,7 @@ impl Machine {
         events.into_iter().filter_map(|(pc, role)| Some((self.code.span(pc?), role))).collect()
     }
 
-    fn describe_operands(&self, Guard { fault, operands }: Guard) -> Option<String> {
+    fn describe_operands(&self, Guard { fault, operands, .. }: Guard) -> Option<String> {
         let exprs = &self.code.executable.module.exprs;
         Some(match (fault, operands) {
             (Fault::NullDereference, _) => "the pointer is null".into(),

@@ -533,7 +533,9 @@ impl Machine {
             Instruction::Apply { result, left, right, expr } => {
                 let module = &code.executable.module;
                 let operands = [get(left), get(right)];
-                let is_static = self.frame().function == module.main;
+                // A replay decides whether the bits of a NaN matter in the modelled world.
+                let is_static = self.frame().function == module.main
+                    || code.executable.world != cfa_passes::World::Concrete;
                 let Some(value) = apply(&module.exprs, expr, operands, is_static) else {
                     return Err(Stop::unsupported(
                         "a NaN or a conversion that depends on the compiler",

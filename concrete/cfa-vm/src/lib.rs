@@ -31,7 +31,7 @@
 //! |---|---|
 //! | `instruction`, `code` | the bytecode of a register machine, and its basic blocks |
 //! | `compile` | from control-flow automata to bytecode |
-//! | `memory` | objects, addresses that name them, and checkpoints |
+//! | `memory`, `layout` | objects, addresses that name them, and checkpoints |
 //! | `machine`, `interpreter` | the stack, calls and long jumps; the loop over instructions |
 //! | `threads` | threads, their primitives and their schedule |
 //! | `failure`, `explanation` | why an execution stops; what the user is told about a failed check |
@@ -43,6 +43,7 @@ mod explanation;
 mod failure;
 mod instruction;
 mod interpreter;
+mod layout;
 mod machine;
 mod memory;
 mod observer;

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The objects of an execution.
 //!
-//! The address space is divided into *windows* of 128 MiB, and each object has one of its own. So the high
+//! The address space is divided into *windows* (see [`Layout`]), and each object has one of its own. So the high
 //! bits of a pointer name its object, however the program copies or computes it, and no shadow memory
 //! is needed. An access checks one entry of a table. As under AddressSanitizer, the window of a dead
 //! object waits in a quarantine before it is used again.
 //!
 //! An object lies at a pseudo-random offset in its window. A pointer that strays into another window
-//! therefore misses the object there, unless that is very large. All addresses have 47 bits, as on x86-64.
+//! therefore misses the object there, unless that is very large.
 //!
 //! An object has storage only for the prefix that has been accessed, so a large buffer costs what the
 //! program uses of it. An undo log takes memory back to a checkpoint.
@@ -16,20 +16,18 @@ use std::cell::RefCell;
 use std::collections::VecDeque;
 use std::ops::Range;
 
-use cfa::{Fault, Module, ObjectId, Scope};
-use cfa_passes::{Executable, Storage};
+use cfa::{Fault, ObjectId, Scope};
+use cfa_passes::{Executable, Storage, World};
 
 use crate::code::Code;
 use crate::failure::{Resource, Stop};
 use crate::instruction::Pc;
+use crate::layout::{FIRST_WINDOW, Layout};
 use crate::observer::{Alarm, MemoryEvent, SharedObserver};
 
 /// The value of a pointer.
 pub type Address = u64;
 
-const WINDOW_BITS: u32 = 27;
-const WINDOW: u64 = 1 << WINDOW_BITS;
-const MAX_WINDOWS: usize = 1 << 20;
 /// The maximum number of bytes of one object that are backed by host memory. `MAX_TOTAL_BYTES`
 /// limits the sum over all objects.
 const MAX_STORED_BYTES: u64 = 64 << 20;
@@ -117,13 +115,15 @@ pub struct InvalidAccess {
     pub(crate) size: u64,
     /// The window of the object that the pointer is derived from, if that is known.
     pub(crate) window: Option<usize>,
+    layout: Layout,
 }
 
 impl InvalidAccess {
     /// Counts a read beyond the object of `pointer` as a write, for a function that reads the
     /// object in order to update it.
     pub fn count_as_update_of(&mut self, pointer: Address) {
-        if self.fault == Fault::OutOfBoundsRead && window_of(self.address) == window_of(pointer) {
+        let is_same_object = self.layout.window_of(self.address) == self.layout.window_of(pointer);
+        if self.fault == Fault::OutOfBoundsRead && is_same_object {
             self.fault = Fault::OutOfBoundsWrite;
         }
     }
@@ -140,6 +140,9 @@ pub(crate) struct MemoryCheckpoint {
 /// The memory of the interpreted program: its static, stack and heap objects, with checked accesses
 /// and rollback to checkpoints.
 pub struct Memory {
+    pub(crate) layout: Layout,
+    /// Whether uninitialised bytes have a pattern. Otherwise they are 0, as in a replay.
+    has_patterns: bool,
     /// The objects, indexed by their window of the address space. The entries from `windows` on are
     /// unused, and only keep their buffers.
     objects: Vec<Object>,
@@ -177,36 +180,6 @@ pub(crate) struct Overrun {
     pub(crate) needed: u64,
 }
 
-#[inline(always)]
-fn window_of(address: Address) -> usize {
-    (address >> WINDOW_BITS) as usize
-}
-
-/// Where the object in a window starts: between 16 and 48 MiB into it.
-fn start_in(window: usize, align: u64) -> Address {
-    let scattered = (window as u64).wrapping_mul(0x9e37_79b9_7f4a_7c15) >> 39;
-    let offset = (WINDOW / 8 + scattered) & !(align.clamp(64, WINDOW / 8).next_power_of_two() - 1);
-    ((window as u64) << WINDOW_BITS) + offset
-}
-
-/// The first window for declared objects. Their addresses thus do not fit into 32 bits.
-const FIRST_WINDOW: usize = 64;
-
-/// The number of windows for an object of so many bytes.
-fn windows_for(size: u64) -> usize {
-    (size.min(Memory::MAX_OBJECT_SIZE) + WINDOW / 2).div_ceil(WINDOW) as usize
-}
-
-/// The address of each declared object. Those of locals are not used.
-pub(crate) fn place_declared(module: &Module) -> Vec<Address> {
-    let (mut addresses, mut window) = (Vec::new(), FIRST_WINDOW);
-    for object in &module.objects {
-        addresses.push(start_in(window, object.align));
-        window += windows_for(object.size);
-    }
-    addresses
-}
-
 impl Memory {
     /// The size in bytes of the largest object. Only the start of so large an object can be accessed.
     pub const MAX_OBJECT_SIZE: u64 = 16 << 30;
@@ -214,7 +187,8 @@ impl Memory {
     /// Creates a memory that holds the program's objects with static storage duration. All are
     /// writable until they are [sealed](Self::seal).
     pub(crate) fn new(code: &Code) -> Self {
-        let Executable { module, symbols, .. } = &*code.executable;
+        let Executable { module, symbols, world, .. } = &*code.executable;
+        let layout = Layout::of(module.machine);
         let mut objects = vec![Object::default(); FIRST_WINDOW];
         for (index, declared) in module.objects.iter().enumerate() {
             let (id, storage) = (ObjectId::new(index), Storage::Object(ObjectId::new(index)));
@@ -235,11 +209,13 @@ impl Memory {
             });
             let kind = Kind::Continuation(objects.len() as u32 - 1);
             objects.resize(
-                objects.len() + windows_for(declared.size) - 1,
+                objects.len() + layout.windows_for(declared.size) - 1,
                 Object { kind, ..Object::default() },
             );
         }
         Self {
+            layout,
+            has_patterns: *world == World::Concrete,
             windows: objects.len(),
             stored_bytes: objects.iter().map(|object| object.bytes.len()).sum(),
             objects,
@@ -267,7 +243,7 @@ impl Memory {
 
     /// Makes the object that starts at an address read-only.
     pub fn protect(&mut self, address: Address) {
-        let object = self.object_mut(window_of(address));
+        let object = self.object_mut(self.layout.window_of(address));
         (object.is_constant, object.is_ready_for_writes) = (true, false);
     }
 
@@ -279,7 +255,7 @@ impl Memory {
         pointer: Address,
         address: Address,
     ) -> Option<[u8; N]> {
-        let object = self.objects.get(window_of(pointer))?;
+        let object = self.objects.get(self.layout.window_of(pointer))?;
         let offset = address.wrapping_sub(object.address) as usize;
         object.bytes.get(offset..)?.first_chunk().copied()
     }
@@ -292,8 +268,10 @@ impl Memory {
         pointer: Address,
         address: Address,
     ) -> Option<&mut [u8; N]> {
-        let object =
-            self.objects.get_mut(window_of(pointer)).filter(|it| it.is_ready_for_writes)?;
+        let object = self
+            .objects
+            .get_mut(self.layout.window_of(pointer))
+            .filter(|it| it.is_ready_for_writes)?;
         let offset = address.wrapping_sub(object.address) as usize;
         object.bytes.get_mut(offset..)?.first_chunk_mut()
     }
@@ -326,7 +304,7 @@ impl Memory {
     /// The window of the object that a pointer is derived from.
     #[inline(always)]
     pub(crate) fn window_of_object(&self, pointer: Address) -> Option<usize> {
-        let window = window_of(pointer);
+        let window = self.layout.window_of(pointer);
         match self.objects[..self.windows].get(window)?.kind {
             Kind::None => None,
             Kind::Continuation(first) => Some(first as usize),
@@ -340,11 +318,17 @@ impl Memory {
         object.is_live.then_some((object.address, object.size, object.kind))
     }
 
+    /// Like [`Self::extent`], but also for an object whose lifetime has ended.
+    pub fn origin(&self, pointer: Address) -> Option<(Address, u64, Kind)> {
+        let object = &self.objects[self.window_of_object(pointer)?];
+        Some((object.address, object.size, object.kind))
+    }
+
     /// Whether `pointer` is at most `margin` bytes outside its object. True for a pointer without
     /// an object.
     #[inline(always)]
     pub(crate) fn is_near(&self, pointer: Address, margin: u64) -> bool {
-        let Some(object) = self.objects.get(window_of(pointer)) else { return true };
+        let Some(object) = self.objects.get(self.layout.window_of(pointer)) else { return true };
         pointer.wrapping_sub(object.address).wrapping_add(margin) <= object.size + 2 * margin
             || !matches!(object.kind, Kind::Static(_) | Kind::Stack(_) | Kind::Heap)
     }
@@ -352,7 +336,8 @@ impl Memory {
     /// Whether two pointers are not known to have different objects.
     #[inline(always)]
     pub(crate) fn may_have_same_object(&self, left: Address, right: Address) -> bool {
-        window_of(left) == window_of(right) || !self.are_unrelated(left, right)
+        self.layout.window_of(left) == self.layout.window_of(right)
+            || !self.are_unrelated(left, right)
     }
 
     #[cold]
@@ -375,25 +360,31 @@ impl Memory {
     /// Whether two addresses lie in different objects on the stack. They are much further apart than real ones.
     pub(crate) fn are_different_locals(&self, left: Address, right: Address) -> bool {
         let is_local = |address| {
-            self.objects.get(window_of(address)).is_some_and(|it| matches!(it.kind, Kind::Stack(_)))
+            self.objects
+                .get(self.layout.window_of(address))
+                .is_some_and(|it| matches!(it.kind, Kind::Stack(_)))
         };
-        window_of(left) != window_of(right) && is_local(left) && is_local(right)
+        self.layout.window_of(left) != self.layout.window_of(right)
+            && is_local(left)
+            && is_local(right)
     }
 
     /// Checks that `size` bytes at `address` lie in the live object of `pointer`, and that the
     /// object is writable if `is_write`. Returns the object's window and the offset within the
     /// object.
-    pub(crate) fn check(
+    pub fn check(
         &self,
         pointer: Address,
         address: Address,
         size: u64,
         is_write: bool,
     ) -> Result<(usize, u64), Stop> {
-        let invalid = |fault, window| Stop::Access(InvalidAccess { fault, address, size, window });
+        let invalid = |fault, window| {
+            Stop::Access(InvalidAccess { fault, address, size, window, layout: self.layout })
+        };
         let outside = if is_write { Fault::OutOfBoundsWrite } else { Fault::OutOfBoundsRead };
         let Some(window) = self.window_of_object(pointer) else {
-            let is_null = (pointer as i64).unsigned_abs() < WINDOW / 8;
+            let is_null = (pointer as i64).unsigned_abs() < self.layout.window_size() / 8;
             return Err(invalid(
                 if is_null { Fault::NullDereference } else { Fault::InvalidPointer },
                 None,
@@ -403,7 +394,9 @@ impl Memory {
         let offset = address.wrapping_sub(object.address);
         let fault = match object.kind {
             Kind::Undefined(_) => return Err(Stop::unsupported("a variable that no file defines")),
-            _ if !self.is_near(pointer, WINDOW / 16) => return Err(invalid(outside, None)),
+            _ if !self.is_near(pointer, self.layout.window_size() / 16) => {
+                return Err(invalid(outside, None));
+            }
             Kind::Stack(_) if !object.is_live => Fault::UseAfterScope,
             _ if !object.is_live => Fault::UseAfterFree,
             _ if offset > object.size || size > object.size - offset => outside,
@@ -418,7 +411,9 @@ impl Memory {
     #[inline]
     pub fn probe(&self, address: Address, size: u64, is_write: bool) -> Option<InvalidAccess> {
         let is_stored = self.stored(address).len() as u64 >= size;
-        if size == 0 || is_stored && !(is_write && self.objects[window_of(address)].is_constant) {
+        if size == 0
+            || is_stored && !(is_write && self.objects[self.layout.window_of(address)].is_constant)
+        {
             return None;
         }
         match self.check(address, address, size, is_write) {
@@ -552,7 +547,7 @@ impl Memory {
     /// The bytes from an address on, as far as they are valid and have storage.
     #[inline]
     pub fn stored(&self, address: Address) -> &[u8] {
-        let Some(object) = self.objects.get(window_of(address)) else { return &[] };
+        let Some(object) = self.objects.get(self.layout.window_of(address)) else { return &[] };
         object.bytes.get(address.wrapping_sub(object.address) as usize..).unwrap_or_default()
     }
 
@@ -649,6 +644,7 @@ impl Memory {
         let window = self.free_window(size, is_local)?;
         let (pattern, padding, stored) = match contents {
             Contents::Zeroed => (0, 0, INITIAL_BYTES),
+            Contents::Uninitialised if !self.has_patterns => (0, 0, INITIAL_BYTES),
             Contents::Uninitialised if is_local => (STACK_PATTERN, STACK_PATTERN, INITIAL_BYTES),
             Contents::Uninitialised => (HEAP_PATTERN, 0, HEAP_PATTERN_BYTES),
         };
@@ -659,7 +655,7 @@ impl Memory {
         self.moved_bytes += bytes.len() as u64;
         *object = Object {
             bytes,
-            address: start_in(window, align),
+            address: self.layout.start_in(window, align),
             is_ready_for_writes: true,
             is_constant: false,
             is_live: true,
@@ -682,15 +678,19 @@ impl Memory {
             true => (&mut self.dead_locals, STACK_QUARANTINE),
             false => (&mut self.dead_blocks, HEAP_QUARANTINE),
         };
-        let count = windows_for(size);
-        if count == 1 && quarantine.len() > length {
-            return Ok(quarantine.pop_front().expect("it is not empty") as usize);
+        let count = self.layout.windows_for(size);
+        let released = quarantine.len().saturating_sub(length.min(self.layout.window_count() / 8));
+        let fits =
+            |&window: &u32| self.layout.windows_for(self.objects[window as usize].size) == count;
+        if let Some(position) = quarantine.iter().take(released).position(fits) {
+            return Ok(quarantine.remove(position).expect("it has been found") as usize);
         }
         let first = self.windows;
-        if first + count > MAX_WINDOWS {
+        if first + count > self.layout.window_count() {
             return Err(Stop::Exhausted(Resource::Memory));
         }
         self.windows += count;
+        self.moved_bytes += ((count - 1) * size_of::<Object>()) as u64;
         if self.objects.len() < self.windows {
             self.objects.resize(self.windows, Object::default());
         }
@@ -713,12 +713,18 @@ impl Memory {
             }
             _ => Fault::InvalidFree,
         };
-        Err(Stop::Access(InvalidAccess { fault, address: pointer, size: 0, window }))
+        Err(Stop::Access(InvalidAccess {
+            fault,
+            address: pointer,
+            size: 0,
+            window,
+            layout: self.layout,
+        }))
     }
 
     /// Ends the lifetime of the live object that starts at an address.
     pub fn release(&mut self, address: Address) {
-        let (window, site) = (window_of(address), self.site);
+        let (window, site) = (self.layout.window_of(address), self.site);
         self.notify(MemoryEvent::Release { address, size: self.objects[window].size });
         let object = self.object_mut(window);
         let (length, is_local) = (object.bytes.len(), matches!(object.kind, Kind::Stack(_)));

@@ -319,14 +319,14 @@ pub enum Event<'a> {
         /// The address at which the bytes were stored.
         to: Address,
     },
-    /// The library call returns the byte at `offset` in an input.
-    ReturnsByte {
-        /// The part of the test case from which the byte was read.
+    /// The library call returns the number that is stored at `offset` in an input.
+    Returns {
+        /// The part of the test case from which the number was read.
         input: InputId,
-        /// The position of the byte in the input.
+        /// The position of the number in the input.
         offset: usize,
-        /// The value of the returned byte.
-        byte: u8,
+        /// The one to eight bytes of the number, the lowest first.
+        bytes: &'a [u8],
     },
     /// The program has asked for the bytes of an input up to `end`. The input may be shorter.
     Requested {

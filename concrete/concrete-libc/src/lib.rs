@@ -29,6 +29,7 @@
 //! |---|---|
 //! | `process` | start-up, exit, and the snapshot at the first input |
 //! | `library`, `call` | the table of functions; what a function gets |
+//! | `choices`, `operations` | nondeterministic values; the primitives of the modelled world |
 //! | `requirements` | the checks of arguments, which come from the specifications |
 //! | `observations`, `failures` | what a run has asked of its test case; calls that fail, also in a real build |
 //! | `hidden_state` | what the observers of leaks and of repeated states must know about the library |
@@ -44,6 +45,7 @@
 mod call;
 mod catalogues;
 mod characters;
+mod choices;
 mod descriptors;
 mod directories;
 mod drivers;
@@ -63,6 +65,7 @@ mod messages;
 mod multibyte;
 mod numbers;
 mod observations;
+mod operations;
 mod options;
 mod paths;
 mod patterns;
@@ -80,6 +83,7 @@ mod time;
 mod wide_strings;
 mod zlib;
 
+pub use choices::Generator;
 pub use failures::{FailureShim, is_allocation};
 pub use file_system::RealFiles;
 pub use library::{provides, supports, takes_input};

@@ -13,6 +13,7 @@ use rustc_hash::FxHashMap;
 use test_case::TestCase;
 
 use crate::call::{Call, Errno, Error, Outcome};
+use crate::choices::Choices;
 use crate::descriptors::Descriptors;
 use crate::directories::Directory;
 use crate::file_system::{FileSystem, NodeId, RealFiles};
@@ -147,6 +148,7 @@ static DEFINITIONS: LazyLock<FxHashMap<&str, &Definition>> = LazyLock::new(|| {
         messages::FUNCTIONS,
         multibyte::FUNCTIONS,
         numbers::FUNCTIONS,
+        crate::operations::FUNCTIONS,
         options::FUNCTIONS,
         paths::FUNCTIONS,
         patterns::FUNCTIONS,
@@ -191,6 +193,7 @@ pub fn takes_input(executable: &Executable, entry: Entry) -> bool {
     };
     let module = &executable.module;
     let main = executable.symbols.definitions.get("main").map(|main| &module.funcs[main.index()]);
+    let main = main.filter(|_| executable.symbols.entry.is_none());
     let parameters = main.map_or(&[][..], |main| &main.params);
     let uses_parameter = |op: &Op| {
         op.operands()
@@ -220,6 +223,7 @@ pub(crate) struct Libc {
     /// The functions that the program calls.
     pub(crate) imports: Rc<[Import]>,
     pub(crate) case: Rc<TestCase>,
+    pub(crate) choices: Choices,
     pub(crate) observations: Observations,
     /// The number of library calls so far. `pause_before` is the number of the call before which
     /// the process is to pause.
@@ -275,7 +279,8 @@ impl Libc {
         let find =
             |symbol| Import::of(symbol).expect("a program imports only what the library provides");
         let imports: Rc<[_]> = code.imports().iter().map(|symbol| find(symbol)).collect();
-        Self { options, occurrences: vec![0; imports.len()], imports, ..Self::default() }
+        let choices = Choices::new(&code.executable().module);
+        Self { options, choices, occurrences: vec![0; imports.len()], imports, ..Self::default() }
     }
 }
 
@@ -332,7 +337,9 @@ impl Library for Libc {
                 definition.result_on_error as u64
             }
         };
-        if call.libc.observations.is_detailed || call.libc.case.schedule.arrival.is_some() {
+        if (call.libc.observations.is_detailed || call.libc.case.schedule.arrival.is_some())
+            && definition.names != Code::DELEGATED
+        {
             call.receive_signal(function, occurrence)?;
         }
         Ok(value)

@@ -3,7 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use cfa::Span;
+use cfa::{EdgeId, Span};
 use cfa_vm::{Address, InputId};
 use test_case::{Arrival, Bytes, EntryKind, FailingCall, Part};
 
@@ -22,6 +22,8 @@ pub struct Observations {
     pub(crate) calls_before_contents: Option<u64>,
     /// Whether the run also records details such as its output, missing paths and accepted options.
     pub(crate) is_detailed: bool,
+    /// The nondeterministic values in their order, each with the edge that has chosen it.
+    pub choices: Vec<(EdgeId, i128)>,
     /// Standard output.
     pub output: Vec<u8>,
     /// The relative paths at which the process has found nothing, each with the kind of entry that

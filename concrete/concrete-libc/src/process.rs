@@ -4,16 +4,19 @@
 //! Each run starts from the state after the static initialisers. A series of runs that differ only in
 //! the contents of their files starts later still, before the first call that looks at any contents.
 
+use std::cell::RefCell;
 use std::rc::Rc;
 use std::sync::Arc;
 
 use cfa::{FuncId, Span};
+use cfa_passes::World;
 use cfa_vm::{
     Address, Checkpoint, Code, Event, FailureKind, Machine, Resource, SharedObserver, Stop,
 };
 use test_case::{Bytes, EntryKind, Part, TestCase};
 
 use crate::call::{Call, Error, Outcome};
+use crate::choices::Generator;
 use crate::drivers::{FUZZ_INITIALISER, FUZZ_TARGET};
 use crate::file_system::RealFiles;
 use crate::library::{Definition, Libc, function};
@@ -41,7 +44,7 @@ pub(crate) const FUNCTIONS: &[Definition] = &[
 /// How a program gets its test case.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub enum Entry {
-    /// The program starts at `main`.
+    /// The program starts at `main`, or at the entry function of its executable.
     #[default]
     Main,
     /// `LLVMFuzzerTestOneInput` is called once, with the input as its data.
@@ -92,10 +95,12 @@ pub struct Process {
     libc: Libc,
     entry: FuncId,
     initial: Snapshot,
+    initial_work: u64,
     /// A snapshot from just before a run first read the contents of a file. The snapshot includes
     /// the test case of that run.
     paused: Option<Paused>,
     is_observed: bool,
+    generator: Option<Rc<RefCell<dyn Generator>>>,
     /// The number of instructions that the latest run skipped by starting from a snapshot.
     skipped_work: u64,
 }
@@ -110,7 +115,9 @@ impl Process {
             Entry::Main => "main",
             Entry::FuzzTarget => FUZZ_TARGET,
         };
-        let entry = code.executable().symbols.definitions.get(name).copied();
+        let symbols = &code.executable().symbols;
+        let own_entry = symbols.entry.filter(|_| options.entry == Entry::Main);
+        let entry = own_entry.or(symbols.definitions.get(name).copied());
         let entry = entry.ok_or_else(|| {
             Ending::Unsupported(format!("a program without '{name}'").into(), None)
         })?;
@@ -123,12 +130,14 @@ impl Process {
         initialised.map_err(|stop| ending(&machine, stop))?;
         let initial = Snapshot { machine: machine.checkpoint(), libc: libc.clone() };
         Ok(Self {
+            initial_work: machine.work(),
             machine,
             libc,
             entry,
             initial,
             paused: None,
             is_observed: false,
+            generator: None,
             skipped_work: 0,
         })
     }
@@ -146,6 +155,11 @@ impl Process {
     /// The work of the latest run, in instructions, without what a snapshot has spared it.
     pub fn work(&self) -> u64 {
         self.machine.work() - self.skipped_work
+    }
+
+    /// The work of the static initialisers, which the [total](Machine::work) of each run includes.
+    pub fn initial_work(&self) -> u64 {
+        self.initial_work
     }
 
     /// Decides whether the following runs fill all of their [`Observations`], which makes them slower.
@@ -174,6 +188,24 @@ impl Process {
         ending
     }
 
+    /// Sets or removes the source of the nondeterministic values that a test case lacks. Without one,
+    /// they are 0.
+    pub fn set_generator(&mut self, generator: Option<Rc<RefCell<dyn Generator>>>) {
+        self.generator = generator;
+    }
+
+    /// The test case of the latest run, with exactly the nondeterministic values that the run has got.
+    pub fn completed_case(&self) -> Rc<TestCase> {
+        let streams = self.libc.choices.taken().into();
+        Rc::new(TestCase { streams, ..TestCase::clone(&self.libc.case) })
+    }
+
+    /// The [size](TestCase::size) of the [completed test case](Self::completed_case).
+    pub fn completed_size(&self) -> usize {
+        let planned: usize = self.libc.case.streams.iter().map(|stream| stream.bytes.len()).sum();
+        self.libc.case.size() - planned + self.libc.choices.size()
+    }
+
     /// Makes later runs call `should_stop` periodically. If it returns true, the run stops as if
     /// its work limit were reached.
     pub fn stop_when(&mut self, should_stop: impl Fn() -> bool + 'static) {
@@ -192,7 +224,7 @@ impl Process {
             {
                 self.machine.roll_back(&snapshot.machine);
                 self.libc = Libc { case: Rc::clone(case), ..snapshot.libc.clone() };
-                self.limit(max_work);
+                self.begin_run(max_work);
                 let status = self.machine.resume(&mut self.libc);
                 self.finish(status)
             }
@@ -201,7 +233,9 @@ impl Process {
                 self.finish(status)
             }
         };
-        if matches!(result, Stop::Exit(_) | Stop::Signal(libc::SIGABRT)) {
+        // The module of the modelled world has checks for leaks of its own.
+        let is_concrete = self.machine.code().executable().world == World::Concrete;
+        if is_concrete && matches!(result, Stop::Exit(_) | Stop::Signal(libc::SIGABRT)) {
             self.check_leaks();
         }
         ending(&self.machine, result)
@@ -262,7 +296,9 @@ impl Process {
             .filter(|_| self.libc.options.entry == Entry::Main)
     }
 
-    fn limit(&mut self, max_work: u64) {
+    /// Prepares a run from the state that has just been restored.
+    fn begin_run(&mut self, max_work: u64) {
+        self.libc.choices.generator.clone_from(&self.generator);
         self.skipped_work = self.machine.work();
         self.machine.limit_work(self.skipped_work.saturating_add(max_work));
     }
@@ -281,12 +317,13 @@ impl Process {
         self.libc.observations.is_detailed = self.is_observed;
         let switches = case.schedule.switches.iter();
         self.machine.plan_switches(switches.map(|switch| (switch.point, switch.choice.into())));
-        self.limit(max_work);
+        self.begin_run(max_work);
 
         let code = Arc::clone(self.machine.code());
         let symbols = &code.executable().symbols;
         let mut call = Call { machine: &mut self.machine, libc: &mut self.libc, arguments: &[] };
-        let arguments = call.create_arguments()?;
+        let is_concrete = code.executable().world == World::Concrete;
+        let arguments = if is_concrete { call.create_arguments()? } else { [0; 3] };
         for &constructor in &symbols.constructors {
             call.machine.call(call.libc, constructor, &arguments)?;
         }
@@ -355,6 +392,9 @@ impl Call<'_> {
     /// Creates the initial state of the C library, such as `errno`, the standard streams, the
     /// `<ctype.h>` tables and the variables of `getopt`.
     fn initialise(&mut self) -> Result<(), Stop> {
+        if self.machine.code().executable().world != World::Concrete {
+            return Ok(());
+        }
         self.libc.errno = self.create("`errno`", 4)?;
         self.open_standard_streams()?;
         self.create_character_tables()?;

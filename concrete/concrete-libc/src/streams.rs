@@ -309,7 +309,7 @@ impl Call<'_> {
         };
         self.libc.descriptors.file(descriptor)?.position += 1;
         if let Some((input, offset)) = input {
-            self.machine.notify(Event::ReturnsByte { input, offset, byte });
+            self.machine.notify(Event::Returns { input, offset, bytes: &[byte] });
         }
         Ok(byte.into())
     }

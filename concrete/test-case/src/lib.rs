@@ -19,6 +19,7 @@
 //! | `sample` | from a command line, and the files that it names, to a test case |
 //! | `commands`, `folder` | from a test case to shell commands, and to real files |
 //! | `schedule` | the changes of threads, and the signal from outside |
+//! | `streams` | the nondeterministic values that a harness or a model chooses |
 //! | [`dictionary`] | the dictionaries of libFuzzer and AFL++ |
 
 mod bytes;
@@ -27,6 +28,7 @@ pub mod dictionary;
 mod folder;
 mod sample;
 mod schedule;
+mod streams;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -37,6 +39,7 @@ pub use bytes::Bytes;
 pub use folder::{INPUT_FILE, WORKING_DIRECTORY};
 pub use sample::{SampleError, read_entry};
 pub use schedule::{Arrival, Schedule, Switch};
+pub use streams::{Source, Stream, StreamId};
 
 /// The earliest time at which a process starts, and at which its files were last changed unless they say
 /// otherwise. It is in November 2023, in seconds since 1970.
@@ -52,6 +55,9 @@ pub struct TestCase {
     pub environment: Vec<Bytes>,
     /// Standard input, which is a regular file. For a fuzz target, its data.
     pub input: Bytes,
+    /// The nondeterministic values, in the order of the names of their streams.
+    #[serde(default)]
+    pub streams: Arc<Vec<Stream>>,
     /// The contents of the working directory by their relative paths, such as `doc/a.txt`. The directory of
     /// each entry is listed too.
     pub files: Arc<BTreeMap<Bytes, Entry>>,
@@ -113,6 +119,8 @@ pub enum Part {
     Input,
     /// The contents of the regular file at a path.
     File(Bytes),
+    /// The nondeterministic values of one operation.
+    Stream(StreamId),
 }
 
 impl Entry {
@@ -134,6 +142,7 @@ impl Default for TestCase {
             arguments: vec![b"./program"[..].into()],
             environment: Vec::new(),
             input: Bytes::default(),
+            streams: Arc::default(),
             files: Arc::default(),
             system_files: Arc::default(),
             input_modified: START_TIME,
@@ -151,6 +160,7 @@ impl TestCase {
             Part::Argument(position) => self.arguments.get(*position),
             Part::Variable(position) => self.environment.get(*position),
             Part::Input => Some(&self.input),
+            Part::Stream(id) => self.stream(*id).map(|stream| &stream.bytes),
             Part::File(path) => {
                 self.files.get(path).filter(|it| it.kind == EntryKind::File).map(|it| &it.contents)
             }
@@ -167,6 +177,7 @@ impl TestCase {
             Part::Argument(position) => copy.arguments[*position] = string(),
             Part::Variable(position) => copy.environment[*position] = string(),
             Part::Input => copy.input = bytes.into(),
+            Part::Stream(id) => copy.set_stream(*id, bytes),
             Part::File(path) => {
                 if let Some(entry) = Arc::make_mut(&mut copy.files).get_mut(path) {
                     entry.contents = bytes.into();
@@ -228,6 +239,7 @@ impl TestCase {
     pub fn size(&self) -> usize {
         let strings = self.arguments.iter().chain(&self.environment).map(|string| string.len() + 1);
         let files = self.files.iter().map(|(path, entry)| path.len() + entry.contents.len() + 1);
-        self.input.len() + strings.chain(files).sum::<usize>()
+        let streams = self.streams.iter().map(|stream| stream.bytes.len());
+        self.input.len() + strings.chain(files).chain(streams).sum::<usize>()
     }
 }

@@ -327,8 +327,6 @@ impl<'m> Trace<'m> {
                     self.steps += 1;
                     None
                 }
-                Instr::Cover(branch) if interpreter.coverage().has_taken(branch) => None,
-                Instr::Margin(..) => None,
                 _ => {
                     let Some((target, affine)) = self.result(instr) else { return false };
                     self.written.insert(target, affine);

@@ -195,10 +195,6 @@ pub(crate) enum Instr {
     /// Counts the CFA step, and appends it to the run's path unless the limit of recorded steps is
     /// reached.
     Step(Step),
-    /// Counts the branch with this number.
-    Cover(u32),
-    /// Records the distance of two operands for the comparison with this number.
-    Margin(Reg, Reg, u32),
     Target(NodeId),
     Halt(NodeId),
     Unsupported,

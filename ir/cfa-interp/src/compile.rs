@@ -2,7 +2,6 @@
 //! Compilation of functions, locations and operations to bytecode.
 
 mod accesses;
-mod coverage;
 
 use cfa::Program;
 use cfa::Step;
@@ -44,13 +43,6 @@ pub struct Code {
     pub(crate) storage: Storage,
     pub(crate) heap_start: u64,
     pub(crate) pointer_bits: u32,
-    /// The edge of each [`Instr::Cover`].
-    pub(crate) branches: Vec<EdgeId>,
-    /// The number of [`Instr::Margin`]s.
-    pub(crate) margins: u32,
-    /// Whether the code that follows the targets is compiled, so that a run can continue after
-    /// reaching one.
-    pub(crate) passes_targets: bool,
     /// The pause locations, sorted by code offset.
     pub(crate) pauses: Vec<(u32, NodeId)>,
 }
@@ -103,8 +95,6 @@ pub(crate) struct Compiler<'p> {
     pub(crate) conditions: u32,
     temporaries: usize,
     ranges: IndexSet<(u64, u64)>,
-    branches: Vec<EdgeId>,
-    margins: u32,
 }
 
 impl<'p> Compiler<'p> {
@@ -160,8 +150,6 @@ impl<'p> Compiler<'p> {
             conditions: 0,
             temporaries: 0,
             ranges: IndexSet::new(),
-            branches: Vec::new(),
-            margins: 0,
         })
     }
 
@@ -300,7 +288,6 @@ impl<'p> Compiler<'p> {
         if self.setup.steps {
             self.emit(Instr::Step(Step::Edge(edge)));
         }
-        self.record_branch(edge);
         self.program.edge(edge).dst
     }
 
@@ -315,9 +302,7 @@ impl<'p> Compiler<'p> {
         let program = self.program;
         if self.setup.targets.contains(&node) {
             self.emit(Instr::Target(node));
-            if !self.setup.coverage {
-                return Ok(None);
-            }
+            return Ok(None);
         }
         match program.node(node).leaving[..] {
             [] => {
@@ -571,9 +556,6 @@ impl<'p> Compiler<'p> {
             storage: self.setup.storage,
             heap_start: self.program.heap_start(),
             pointer_bits: self.program.machine.size_type().bits,
-            branches: self.branches,
-            margins: self.margins,
-            passes_targets: self.setup.coverage,
             instrs: self.instrs,
         }
     }

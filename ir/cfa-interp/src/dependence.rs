@@ -161,9 +161,6 @@ impl Explorer<'_> {
                     tracker.require_pointers(target);
                     return Some(tracker.into_path());
                 }
-                (Some(End::Target(_)), _) if tracker.machine.code.passes_targets => {
-                    tracker.machine.pass_target();
-                }
                 (Some(_), Some(_)) => return None,
                 (Some(_), None) => return Some(tracker.into_path()),
             }
@@ -307,7 +304,7 @@ impl Tracker<'_> {
                 self.registers[frame.start..frame.end].copy_from_slice(&saved);
             }
             Jump(_) | Loop(_) | JumpTaken(..) | Call(_) | Return | NeedValue(..) => {}
-            StorageDead(_) | Seal | Step(_) | Cover(_) | Margin(..) => {}
+            StorageDead(_) | Seal | Step(_) => {}
             Target(_) | Halt(_) | Unsupported | Idle => {}
         }
         self.machine.single_step(&mut self.inputs);

@@ -302,7 +302,6 @@ impl Compiler<'_> {
             ExprKind::Cmp(op, a, b) if expandable => {
                 let signed = exprs.ty(a).signed;
                 let (a, b) = (self.value(a)?, self.value(b)?);
-                self.record_margin(a, b);
                 let instr = match (op, truth, signed) {
                     (CmpOp::Eq, true, _) | (CmpOp::Ne, false, _) => Instr::JumpEq(a, b, 0),
                     (CmpOp::Ne, true, _) | (CmpOp::Eq, false, _) => Instr::JumpNe(a, b, 0),

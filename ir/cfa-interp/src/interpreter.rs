@@ -19,7 +19,7 @@ use crate::acceleration::accelerate;
 use crate::backoff::Backoff;
 use crate::code::{Instr, REGISTERS, Reg, RegTy};
 use crate::memory::{Loaded, Memory, OutOfMemory};
-use crate::{AccessError, Code, Coverage, End, Fault, InputRequest, Inputs, Storage};
+use crate::{AccessError, Code, End, Fault, InputRequest, Inputs, Storage};
 
 /// An instruction of the interpreter.
 const INSTRUCTION_COST: Cost = Cost::new(5);
@@ -51,7 +51,6 @@ pub struct Interpreter {
     steps: Vec<Step>,
     max_steps: usize,
     step_count: u64,
-    coverage: Coverage,
     /// The fuel that the run has consumed.
     jumps: u64,
     /// The state to which a reset returns; `None` before the first reset.
@@ -95,7 +94,6 @@ impl Interpreter {
             steps: Vec::new(),
             max_steps: usize::MAX,
             step_count: 0,
-            coverage: Coverage::new(&code),
             code,
             jumps: 0,
             start: None,
@@ -123,19 +121,9 @@ impl Interpreter {
         self.step_count
     }
 
-    /// What the run has covered; requires [`crate::Setup::coverage`].
-    pub fn coverage(&self) -> &Coverage {
-        &self.coverage
-    }
-
     /// The fuel that the run has consumed.
     pub fn jumps(&self) -> u64 {
         self.jumps
-    }
-
-    /// Lets a run go on if it has ended at a target; requires [`crate::Setup::coverage`].
-    pub fn pass_target(&mut self) {
-        self.end.take_if(|end| self.code.passes_targets && matches!(end, End::Target(_)));
     }
 
     /// How the run has ended, if it has.
@@ -683,8 +671,6 @@ impl Interpreter {
                     None => return Pause::Ended(End::Returned),
                 },
                 Instr::Step(step) => self.step(step),
-                Instr::Cover(branch) => self.coverage.take(branch),
-                Instr::Margin(a, b, number) => self.coverage.compare(number, reg!(a), reg!(b)),
                 Instr::Target(node) => {
                     self.pc = pc;
                     return Pause::Ended(End::Target(node));

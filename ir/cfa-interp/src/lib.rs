@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Executes a program as bytecode.
 //!
-//! It serves the fuzzer and the replay of counterexamples.
+//! It replays counterexamples, and decides a program whose executions need no inputs.
 //!
 //! ```
 //! let text = "int main(void) { int i = 0; while (i < 9) i++; ERROR: return i; }".into();
@@ -21,24 +21,24 @@
 //!
 //! - Compilation: `code` (bytecode), `compile`, `exprs`, `definite_assignment`, `variables`.
 //! - Execution: `interpreter`, `memory`, `shadow`, `leaks`, `acceleration` of affine loops and its `backoff`.
-//! - Feedback for fuzzing: `coverage`, and the symbolic `trace` of a run.
+//! - Programs without inputs: the `enumeration` of their executions, and its `progress`.
 //! - Validation: `replay`, and the `dependence` of a run on unmodelled values.
 
 mod acceleration;
 mod backoff;
 mod code;
 mod compile;
-mod coverage;
 mod definite_assignment;
 mod dependence;
+mod enumeration;
 mod exprs;
 mod interpreter;
 mod leaks;
 mod memory;
 mod playback;
+mod progress;
 mod replay;
 mod shadow;
-mod trace;
 mod variables;
 
 use std::collections::BTreeSet;
@@ -49,13 +49,12 @@ use cfa::ir::IntTy;
 use thiserror::Error;
 
 pub use compile::Code;
-pub use coverage::Coverage;
 pub use dependence::{Dependence, Need, PossibleViolation};
+pub use enumeration::Enumeration;
 pub use interpreter::Interpreter;
 pub use memory::AccessError;
 pub use playback::counterexample;
 pub use replay::{ReplayError, replay};
-pub use trace::{Decision, Term, TermId, TermKind, Trace};
 
 /// The semantics of uninitialised variables and memory.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -89,8 +88,6 @@ pub struct Setup<'a> {
     pub chooses_unmodelled: bool,
     /// Whether to record steps, which about doubles the run time.
     pub steps: bool,
-    /// Whether to record [`Coverage`], and to allow [`Interpreter::pass_target`].
-    pub coverage: bool,
     /// Locations where every visit consumes fuel, so that a run can pause there.
     pub pauses: &'a BTreeSet<NodeId>,
 }
@@ -105,7 +102,6 @@ impl<'a> Setup<'a> {
             nans: None,
             chooses_unmodelled: false,
             steps: false,
-            coverage: false,
             pauses: NOWHERE,
         }
     }

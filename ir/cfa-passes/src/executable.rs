@@ -21,6 +21,8 @@ use crate::{Annotations, definite_assignment, lifetimes};
 pub struct Executable {
     /// The functions and the objects.
     pub module: Module,
+    /// What stands for the library and the environment.
+    pub world: World,
     /// The source spans of the lvalues, by the expression for their address.
     pub lvalues: Lvalues,
     /// The function that each object stands for, if the address of that function is taken.
@@ -47,9 +49,24 @@ pub struct Observed {
     pub loops: BTreeMap<NodeId, (Span, u32)>,
 }
 
+/// What stands for the library and the environment of a program that runs.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum World {
+    /// A concrete C library. A failure of a run is a violation.
+    Concrete,
+    /// The models that proofs use, which are a part of the module. A run chooses all that they leave
+    /// open, so its failure is only a candidate for a counterexample.
+    Modelled {
+        /// Whether a run also chooses the contents of uninitialised objects.
+        chooses_uninitialised: bool,
+    },
+}
+
 /// The symbols through which a program and the library find each other.
 #[derive(Default)]
 pub struct LinkedSymbols {
+    /// The function that runs in place of `main`, if there is one. It needs no arguments.
+    pub entry: Option<FuncId>,
     /// The functions with external linkage that the program defines.
     pub definitions: BTreeMap<Arc<str>, FuncId>,
     /// The variables of the library that the program declares, such as `optind`.
@@ -97,6 +114,13 @@ impl Executable {
         }
         observed.block_variables = annotations.scopes.block_variables;
         let functions = annotations.callbacks.functions.into_iter().collect();
-        Self { module, lvalues: annotations.lvalues, functions, symbols, observed }
+        Self {
+            module,
+            world: World::Concrete,
+            lvalues: annotations.lvalues,
+            functions,
+            symbols,
+            observed,
+        }
     }
 }

@@ -58,7 +58,7 @@ pub use cfa::objects::Sites;
 pub use cfa_analysis::memory::{Assumption, Escape, NeedsExternalsInMemory};
 pub use cfa_flatten::shadow::{Local, Scopes};
 pub use cfa_termination::{Measure, Term};
-pub use executable::{Executable, LinkedSymbols, Observed, Storage};
+pub use executable::{Executable, LinkedSymbols, Observed, Storage, World};
 pub use frames::{BitField, Frame, FrameKind, FrameState, FrameTest, Frames, Permit};
 pub use linker_symbols::describe_undefined;
 pub use literals::{Literal, OVERLAP_OF_LITERALS};

@@ -25,7 +25,7 @@ fn shown(var: &Var, value: i128) -> String {
 
 /// One line per input in execution order, such as `a.c:3:9: x = __VERIFIER_nondet_int() = 5`,
 /// followed by the non-zero uninitialised bytes read.
-pub(crate) fn inputs(
+pub fn inputs(
     program: &Program,
     sources: &SourceMap<'_>,
     counterexample: &Counterexample,

@@ -21,7 +21,6 @@
 //! - [`lcov`]: line coverage as a tracefile.
 //! - [`source`]: from preprocessed text back to the user's lines.
 //! - [`inputs`], [`counterexample`], [`path`]: test vectors and sliced error traces.
-//! - [`shrinking`]: fewer calls and smaller inputs in the counterexample of a driver.
 //! - [`needs`]: what a possible violation needs of unmodelled values.
 //! - [`harness`], [`sanitizers`], `fault_injection`, `stdio_stubs`: executable counterexamples.
 //! - [`witness`], [`graphml`]: SV-COMP witnesses in YAML and GraphML.
@@ -60,7 +59,6 @@ pub mod runs;
 pub mod sanitizers;
 pub mod sarif;
 pub mod schedule;
-pub mod shrinking;
 pub mod source;
 mod stdio_stubs;
 pub mod summary;

@@ -18,6 +18,7 @@ use crate::dictionary::Dictionary;
 pub(super) struct KeptRun {
     pub(super) case: TestCase,
     pub(super) work: u64,
+    pub(super) is_cut_off: bool,
     pub(super) is_sample: bool,
     pub(super) requests: Requests,
     /// The [cost](crate::corpus::cost) of the run.
@@ -79,6 +80,7 @@ impl Campaign {
         Seed {
             case: Rc::new(run.case.clone()),
             work: run.work,
+            is_cut_off: run.is_cut_off,
             is_sample: run.is_sample,
             has_arguments_of_sample: self.sample_arguments.contains(&run.case.arguments),
             checksums: Vec::new(),

@@ -37,6 +37,8 @@ impl Campaign {
     /// Runs the new seeds under the observer of initialisation, as far as the share allows.
     pub(super) fn look_for_warnings(&mut self) {
         while self.complete.machine().code().executable().observed.warns_of_uninitialised
+            // In a harness, an uninitialised variable often stands for any value.
+            && self.choosing.is_none()
             && self.warnings.seeds < self.corpus.len()
             && self.warnings.reported.len() < MAX_WARNINGS
             && self.warnings.steps.saturating_sub(FIRST_STEPS) * SHARE <= self.steps
@@ -72,6 +74,7 @@ impl Campaign {
             if failure.turns.is_empty() { ScheduleNeed::NoThreads } else { ScheduleNeed::Unknown };
         self.findings.push(Finding {
             case,
+            choices: super::transcript(&self.complete),
             failure,
             earlier_failure: None,
             failed_call: None,

@@ -54,7 +54,7 @@ impl Compiler<'_> {
     }
 
     /// Whether each activation or each thread has its own instance of `object`.
-    fn is_local(&self, object: ObjectId) -> bool {
+    pub(super) fn is_local(&self, object: ObjectId) -> bool {
         self.module.objects[object.index()].scope != Scope::Global
             || self.code.thread_locals.contains(&object)
     }
@@ -82,7 +82,7 @@ impl Compiler<'_> {
 
     /// The register with the address of the declared local `object`. The object is created at its
     /// first use.
-    fn local_address(&mut self, object: ObjectId) -> Register {
+    pub(super) fn local_address(&mut self, object: ObjectId) -> Register {
         if let Some(address) = self.thread_local_address(object) {
             return address;
         }
@@ -144,7 +144,12 @@ impl Compiler<'_> {
                 Instruction::Subtract(self.operands(result, left, right, width))
             }
             ExprKind::Pointer(PointerExpr::Address(..) | PointerExpr::Offset { .. }) => {
-                Instruction::Offset { result, place: self.decompose(expr) }
+                let place = self.decompose(expr);
+                self.emit(Instruction::Offset { result, place });
+                if ty.bits < 64 {
+                    self.add_constant(result, result, 0, width);
+                }
+                return;
             }
             ExprKind::Cmp(..) | ExprKind::Not(_)
                 if let Some((value, interval)) = self.as_interval(expr) =>
@@ -239,6 +244,7 @@ impl Compiler<'_> {
             }
             ExprKind::Pointer(PointerExpr::Offset { base, index, scale }) => {
                 if let Some(index) = self.constant(index) {
+                    let index = self.index_width().wrap(index);
                     place = self.place_of(base);
                     place.displacement =
                         place.displacement.wrapping_add(index.wrapping_mul(scale as u64));
@@ -257,10 +263,20 @@ impl Compiler<'_> {
         place
     }
 
+    /// The index of a pointer has the width of the pointer, and is signed whatever its type says.
+    fn index_width(&self) -> Width {
+        Width::of(IntTy { bits: self.module.machine.pointer_bits, signed: true })
+    }
+
     /// Compiles `index * scale` to the index register and the scale of a [`Place`]. A scale that
     /// exceeds 32 bits is applied by a separate multiplication.
     fn scaled(&mut self, index: ExprId, scale: i64) -> (Register, i32) {
-        let left = self.value(index);
+        let mut left = self.value(index);
+        if self.module.machine.pointer_bits < 64 {
+            let extended = self.temporary();
+            self.add_constant(extended, left, 0, self.index_width());
+            left = extended;
+        }
         if let Ok(scale) = i32::try_from(scale) {
             return (left, scale);
         }

@@ -6,9 +6,11 @@ use cfa::objects::Check;
 use cfa::{
     Edge, ExprId, ExprKind, Fault, Filling, FuncId, HavocOrigin, ObjectOp, Op, Operands, VarId,
 };
+use cfa_passes::World;
 
 use super::Compiler;
 use crate::code::{Guard, LibraryFunction};
+use crate::failure::FailureKind;
 use crate::instruction::{Arguments, Instruction, Interval, Register, Width};
 use crate::memory::STACK_PATTERN;
 use crate::observer::Occasion;
@@ -16,6 +18,9 @@ use crate::observer::Occasion;
 impl Compiler<'_> {
     /// Emits the operation of an edge. Returns whether an execution may go on after it.
     pub(super) fn operation(&mut self, edge: &Edge) -> bool {
+        if self.delegate(edge) {
+            return true;
+        }
         match self.try_operation(edge) {
             Ok(()) => true,
             Err(construct) => {
@@ -27,7 +32,7 @@ impl Compiler<'_> {
     }
 
     /// Emits the operation of `edge`. The error names a construct that cannot be executed.
-    fn try_operation(&mut self, edge: &Edge) -> Result<(), String> {
+    pub(super) fn try_operation(&mut self, edge: &Edge) -> Result<(), String> {
         match edge.op {
             Op::Skip | Op::Assume { .. } => {}
             Op::Assign { var, value } if self.is_global(var) => {
@@ -77,7 +82,7 @@ impl Compiler<'_> {
 
     /// Emits an assignment to the local or global variable `var`. `compute` must emit code that
     /// puts the new value into the given register.
-    fn write(&mut self, var: VarId, compute: impl FnOnce(&mut Self, Register)) {
+    pub(super) fn write(&mut self, var: VarId, compute: impl FnOnce(&mut Self, Register)) {
         if self.is_global(var) {
             let value = self.temporary();
             compute(self, value);
@@ -142,7 +147,7 @@ impl Compiler<'_> {
             let instruction = if this.module.funcs[function.index()].body.is_some() {
                 Instruction::Call { function, arguments, result, counter }
             } else {
-                let function = this.import(function);
+                let function = this.import(&this.module.funcs[function.index()].name);
                 Instruction::CallLibrary { function, arguments, result, width, counter }
             };
             this.emit(instruction);
@@ -159,10 +164,10 @@ impl Compiler<'_> {
         self.forget_values();
     }
 
-    fn import(&mut self, function: FuncId) -> LibraryFunction {
+    pub(super) fn import(&mut self, name: &str) -> LibraryFunction {
         let names = &mut self.code.imports;
-        *self.imports.entry(function).or_insert_with(|| {
-            names.push(self.module.funcs[function.index()].name.clone());
+        *self.imports.entry(name.into()).or_insert_with(|| {
+            names.push(name.into());
             LibraryFunction::new(names.len() - 1)
         })
     }
@@ -211,10 +216,14 @@ impl Compiler<'_> {
             Check::Guard { span, operands: Operands::Shared(access), .. } => {
                 self.switch_point_before(access, span)
             }
-            Check::Guard { fault, span, cond, operands, .. } => {
+            Check::Guard { fault, span, cond, operands, is_fatal } => {
                 if !(self.is_skipped)(span, fault) && self.constant(cond) != Some(0) {
                     self.span = span;
-                    self.guard(cond, Guard { fault, operands });
+                    let is_fatal = match self.executable.world {
+                        World::Concrete => !FailureKind::Fault(fault).is_survivable(),
+                        World::Modelled { .. } => is_fatal,
+                    };
+                    self.guard(cond, Guard { fault, operands, is_fatal });
                 }
             }
             Check::Access { pointer: address, bytes, write: is_write } => {
@@ -254,7 +263,10 @@ impl Compiler<'_> {
     }
 
     fn require(&mut self, fault: Fault, instruction: Instruction) {
-        self.code.guards.insert(self.next_pc(), Guard { fault, operands: Operands::None });
+        let is_fatal = !FailureKind::Fault(fault).is_survivable();
+        self.code
+            .guards
+            .insert(self.next_pc(), Guard { fault, operands: Operands::None, is_fatal });
         self.emit(instruction);
     }
 

@@ -3,7 +3,7 @@
 
 use cfa::threads::{AccessKind, Primitive, SharedAccess};
 use cfa::{FuncId, ObjectId, Span};
-use cfa_passes::Executable;
+use cfa_passes::{Executable, World};
 
 use super::Compiler;
 use crate::instruction::{Instruction, Register};
@@ -11,7 +11,8 @@ use crate::instruction::{Instruction, Register};
 impl Compiler<'_> {
     /// The primitive that the machine performs in place of a call of `function`.
     pub(super) fn primitive(&self, function: FuncId) -> Option<Primitive> {
-        self.module.primitive(function).filter(|&primitive| primitive != Primitive::ThreadBody)
+        let is_concrete = self.executable.world == World::Concrete;
+        self.module.primitive(function).filter(|&it| is_concrete && it != Primitive::ThreadBody)
     }
 
     /// Whether threads may change in the current function. A model relies on running from one

@@ -476,8 +476,7 @@ impl<'a> Lower<'a> {
         if let Some(value) = self.lowered_model(call) {
             return value;
         }
-        let nondet =
-            name.strip_prefix("__VERIFIER_nondet_").or_else(|| name.strip_prefix("nondet_"));
+        let nondet = nondet_suffix(name);
         let asserts = AssertionFunction::called(name, args.len()).is_some();
         let ends = self.links.is_noreturn(name) && !names::has_global_effects(name);
         if nondet.is_some() || asserts || ends || is_side_effect_free(name) {
@@ -623,4 +622,9 @@ impl<'a> Lower<'a> {
         let storage = ty.storage(self.machine).expect("checked by the caller");
         Val::Int(self.exprs.cast(truth, storage), ty)
     }
+}
+
+/// The part of the name of an input function that names its type, such as `int`.
+pub(super) fn nondet_suffix(name: &str) -> Option<&str> {
+    name.strip_prefix("__VERIFIER_nondet_").or_else(|| name.strip_prefix("nondet_"))
 }

@@ -5,14 +5,14 @@
 use c_libc::names::GLOBALS;
 use c_spec::Fact;
 use cfa::ir::{Function, Linkage, Op, Span};
-use cfa::{Compiler, Construct, ExprId, FuncId, plain_name};
+use cfa::{Compiler, Construct, ExprId, FuncId, HavocOrigin, plain_name};
 use cfa_passes::{Executable, LinkedSymbols, Observed, Storage};
 use rustc_hash::FxHashMap;
 
 use crate::ast::{Expr, ExprRef, Range};
 use crate::types::Type;
 
-use super::call::Call;
+use super::call::{Call, nondet_suffix};
 use super::checks::Use;
 use super::lvalue::{Lvalue, Place};
 use super::{Binding, Lower, Rank, Val};
@@ -34,6 +34,10 @@ impl Execution {
     pub(super) fn new(is_provided: fn(&str) -> bool) -> Self {
         Self { is_provided, imports: FxHashMap::default() }
     }
+}
+
+fn is_number(ty: &Type) -> bool {
+    matches!(ty, Type::Bool | Type::Int(_) | Type::Float(..)) && !ty.is_multiword()
 }
 
 impl<'a> Lower<'a> {
@@ -150,6 +154,13 @@ impl<'a> Lower<'a> {
         if call.name == "__builtin_unreachable" || call.name == "__builtin_prefetch" {
             return self.call_without_values(call, None);
         }
+        // An arbitrary pointer stands for a valid one, which no test case provides.
+        if let Some(suffix) = nondet_suffix(call.name)
+            && is_number(&self.type_of_import(call).1)
+            && call.func.is_some()
+        {
+            return self.call_without_values(call, Some(suffix));
+        }
         let (mut out, description) = self.library_call(call);
         if let Some(value) = c_libc::expand_computation(&mut out, &description) {
             return value;
@@ -212,7 +223,8 @@ impl<'a> Lower<'a> {
 
     /// The executable, once all functions are lowered.
     pub(super) fn into_executable(mut self, main: FuncId) -> Executable {
-        let symbols = self.linked_symbols();
+        let mut symbols = self.linked_symbols();
+        let entry = (self.options.entry != "main").then(|| self.choose_arguments(main));
         let results = self.signatures.iter().filter_map(|signature| signature.ret_parts.as_ref());
         let observed = Observed {
             faults: self.options.faults.clone(),
@@ -227,6 +239,19 @@ impl<'a> Lower<'a> {
         let annotations = std::mem::take(&mut self.annotations);
         let mut module = self.take_module(start, main);
 
+        if let Some(choices) = entry {
+            let (func, body) = module.add_function("(entry)", span);
+            let params = module.funcs[main.index()].params.clone();
+            let args = params.into_iter().map(|param| module.read(param)).collect();
+            let chosen = module.graph.chain(body.entry, choices, span);
+            module.graph.edge(
+                chosen,
+                body.exit,
+                Op::Call { callee: main, args, result: None },
+                span,
+            );
+            symbols.entry = Some(func);
+        }
         let (func, body) = module.add_function("(start)", span);
         let mut at = body.entry;
         for (op, span) in initialisers {
@@ -239,6 +264,30 @@ impl<'a> Lower<'a> {
             executable.mark_for_threads(&bit_fields, &calls);
         }
         executable
+    }
+
+    /// The operations that give any values to the parameters of the entry function `main`.
+    fn choose_arguments(&mut self, main: FuncId) -> Vec<Op> {
+        let (signature, params) =
+            (&self.signatures[main.index()], &self.funcs[main.index()].params);
+        let returns_number = is_number(&signature.ret) || signature.ret == Type::Void;
+        let may_return_owner = !returns_number && self.options.faults.iter().any(|it| it.is_leak());
+        if may_return_owner
+            || !signature.params.iter().all(is_number)
+            || signature.params.len() != params.len()
+        {
+            let construct =
+                Construct::from("an entry function that takes or returns more than numbers");
+            return vec![Op::Unsupported { construct }];
+        }
+        let mut choices = Vec::new();
+        for (&var, ty) in params.iter().zip(&signature.params) {
+            let variable = &mut self.vars[var.index()];
+            variable.truth |= *ty == Type::Bool;
+            let origin = HavocOrigin::Nondet { function: variable.name.clone() };
+            choices.push(Op::Havoc { var, origin });
+        }
+        choices
     }
 
     fn linked_symbols(&mut self) -> LinkedSymbols {

@@ -30,7 +30,6 @@ impl Interpreter {
         self.calls.clear();
         self.saved.clear();
         self.steps.clear();
-        self.coverage.clear();
         self.step_count = 0;
         self.jumps = 0;
         self.watch = None;

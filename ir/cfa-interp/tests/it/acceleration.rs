@@ -14,7 +14,7 @@ const LITTLE: u64 = 1000;
 
 fn machine(program: &Program) -> Interpreter {
     let targets = program.targets(&Property::default_errors());
-    let setup = Setup { steps: true, coverage: true, ..Setup::new(&targets, Storage::Poison) };
+    let setup = Setup { steps: true, ..Setup::new(&targets, Storage::Poison) };
     let mut machine = Interpreter::new(Rc::new(Code::new(program, &setup).unwrap()), 1 << 20);
     machine.limit_steps(10);
     machine

@@ -4,7 +4,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use algo_exec::{Fuzzer, FuzzerOptions};
+use algo_campaign::{Fuzzer, FuzzerOptions};
 use cfa::{NodeId, Program, Property, Source};
 use cpa_core::{Cx, Engine};
 use criterion::{BenchmarkId, Criterion};
@@ -34,8 +34,7 @@ fn main() {
             bench.iter(|| {
                 let options = FuzzerOptions { max_runs, ..FuzzerOptions::default() };
                 let mut fuzzer = Fuzzer::new(Arc::clone(&program), targets.clone(), options);
-                fuzzer.run(&mut Cx::unlimited());
-                assert_eq!(fuzzer.counters().runs, max_runs);
+                fuzzer.run(&mut Cx::unlimited())
             });
         });
     }

@@ -2,8 +2,9 @@
 //! Periodically samples the interpreter's active loops and reports long-running ones.
 
 use cfa::{NodeId, Program};
-use cfa_interp::Interpreter;
 use cpa_core::{Cx, Progress};
+
+use crate::Interpreter;
 
 /// Back edges and calls per time slice. It is prime, so samples do not alias with a loop's period.
 pub(crate) const SLICE: u64 = (1 << 14) - 3;
@@ -11,8 +12,6 @@ pub(crate) const SLICE: u64 = (1 << 14) - 3;
 const SLICES: u64 = 64;
 /// A loop is reported once it spans this many consecutive samples and a tenth of the run.
 const MIN_SAMPLES: u64 = 8;
-/// Runs between two reports.
-const RUNS: u64 = 256;
 /// The number of innermost stack frames searched for loops.
 const MAX_CALLS: usize = 1000;
 
@@ -32,14 +31,8 @@ impl ProgressSampler {
         self.slices
     }
 
-    /// Ends a slice and takes a sample if one is due. `runs` counts earlier runs.
-    pub(crate) fn sample(
-        &mut self,
-        cx: &mut Cx,
-        program: &Program,
-        machine: &Interpreter,
-        runs: u64,
-    ) {
+    /// Ends a slice and takes a sample if one is due.
+    pub(crate) fn sample(&mut self, cx: &mut Cx, program: &Program, machine: &Interpreter) {
         if !self.slices.is_multiple_of(SLICES) || !cx.has_listener() {
             return;
         }
@@ -54,13 +47,6 @@ impl ProgressSampler {
         let long = (MIN_SAMPLES * SLICES).max(self.slices / 10);
         let lasting = self.loops.iter().filter(|&&(_, since)| self.slices - since >= long);
         let loops = lasting.map(|&(head, since)| (head, (self.slices - since) * SLICE)).collect();
-        cx.report(&Progress::Executed { runs, jumps: self.slices * SLICE, loops });
-    }
-}
-
-/// Reports the number of finished runs if a report is due.
-pub(crate) fn report_runs(cx: &mut Cx, runs: u64) {
-    if runs.is_multiple_of(RUNS) {
-        cx.report(&Progress::Executed { runs, jumps: 0, loops: Vec::new() });
+        cx.report(&Progress::Executed { runs: 0, jumps: self.slices * SLICE, loops });
     }
 }

@@ -3,7 +3,7 @@
 
 use std::sync::Arc;
 
-use algo_exec::{Fuzzer, FuzzerOptions};
+use algo_campaign::{Fuzzer, FuzzerOptions};
 use cfa::{Program, Property, Source};
 use cpa_core::{Cx, Engine, Verdict};
 use expect_test::{Expect, expect};
