@@ -266,6 +266,11 @@ impl Results<'_> {
         if args.confirm {
             self.confirm_test_cases(summary);
         }
+        let mut violations = summary.checks.iter().filter_map(|check| check.violation());
+        if args.harness.is_some() && violations.any(|violation| violation.reproducer.is_some()) {
+            let note = "no harness has the arguments and files of a test case; --reproducers DIR writes them";
+            summary.notes.push(note.into());
+        }
         let violations = summary.checks.iter_mut().filter_map(|check| match &mut check.status {
             Status::Violated(violation) => {
                 let check = self.ledger.checks.iter().find(|it| it.id == check.id)?;
@@ -279,13 +284,18 @@ impl Results<'_> {
             let (program, is_replayed) = (self.program(), !is_test_case && self.is_replayed(run));
             let purpose = if is_replayed { Purpose::Reproduce } else { Purpose::Settle };
             let mut harness = harness::harness(program, property, run, purpose);
+            // The commands of a reproducer supply the other inputs, and have been confirmed above.
+            let has_commands = is_test_case && violation.reproducer.is_some();
+            if has_commands {
+                harness.text = harness::values(program, run);
+            }
             harness.text += &build_notes(program, self.input, self.substituted);
             match &args.harness {
                 Some(path) if number == 1 => write(path, &harness.text)?,
                 Some(path) => write(&path.with_extension(format!("{number}.c")), &harness.text)?,
                 None => {}
             }
-            if args.confirm && (is_replayed || is_test_case) {
+            if args.confirm && (is_replayed || is_test_case) && !has_commands {
                 let place = ExpectedPlace::new(self.checked, harness.fault, check.span)
                     .with_allocation(self.checked, violation);
                 violation.confirmation = Some(match self.limits.has_time(Duration::ZERO) {

@@ -249,7 +249,7 @@ impl Samples {
         let max_proved_input = args.max_len.map(|bytes| bytes as usize);
         let is_coverage_wanted = args.tests.lcov.is_some() || args.tests.write_dictionary.is_some();
         let asks_for_paths = args.witness.is_some() || args.harness.is_some();
-        let has_paths = plan.has_choices() && !plan.takes_input();
+        let has_paths = plan.has_only_choices();
         let is_wanted = self.requested_by.is_some() || has_paths || !asks_for_paths;
         is_wanted.then_some(Testing { plan, max_proved_input, is_coverage_wanted })
     }

@@ -153,16 +153,21 @@ impl SanitizerBuild {
         }
     }
 
-    /// Links the executable for `case`. All test cases without an injected library failure share
-    /// one executable.
-    fn link(&self, case: &TestCase) -> Result<PathBuf, String> {
+    /// Links the executable for `case`, whose nondeterministic values the C file `values` supplies. All
+    /// test cases without such values and without an injected library failure share one executable.
+    fn link(&self, case: &TestCase, values: Option<&str>) -> Result<PathBuf, String> {
         let shim = FailureShim::of(case);
-        let executable =
-            self.folder.path().join(if shim.is_some() { "failing" } else { "program" });
-        if shim.is_none() && executable.exists() {
+        let is_shared = shim.is_none() && values.is_none();
+        let executable = self.folder.path().join(if is_shared { "program" } else { "failing" });
+        if is_shared && executable.exists() {
             return Ok(executable);
         }
-        let mut arguments = Vec::from_iter(self.objects.iter().map(OsString::from));
+        let mut arguments = Vec::new();
+        if let Some(values) = values {
+            arguments
+                .extend([self.folder.file("values.c", values)?.into(), "-Wl,-z,muldefs".into()]);
+        }
+        arguments.extend(self.objects.iter().map(OsString::from));
         if let Some(FailureShim { source, linker_flag }) = shim {
             arguments
                 .extend([self.folder.file("failing-call.c", &source)?.into(), linker_flag.into()]);
@@ -180,6 +185,7 @@ impl SanitizerBuild {
         &self,
         checked: &CheckedModule,
         finding: &Finding,
+        values: Option<&str>,
         violation: &Violation,
     ) -> Result<String, String> {
         let Failure { span, is_survived, .. } = finding.failure;
@@ -209,8 +215,9 @@ impl SanitizerBuild {
             Some(_) => {}
             None => case.environment.push(REPORT_ABORT.into()),
         }
-        let (status, messages) =
-            run_confined(&self.link(&case)?, &case, &|messages| observed(messages).is_some())?;
+        let (status, messages) = run_confined(&self.link(&case, values)?, &case, &|messages| {
+            observed(messages).is_some()
+        })?;
         let hangs = fault == Some(Fault::Deadlock) && status.is_none();
         if let Some(failure) = observed(&messages).or(hangs.then(|| "hangs".into())) {
             return Ok(format!(

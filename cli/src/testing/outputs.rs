@@ -11,7 +11,7 @@ use algo_campaign::{Finding, Report};
 use cfa::Span;
 use cfa_vm::Resource;
 use concrete_libc::{Ending, FailureShim};
-use cpa_core::Stop;
+use cpa_core::{CheckId, Stop};
 use report::checks::Status;
 use report::lcov::{FileCoverage, name_span};
 use report::runs::{Runs, SampleResult};
@@ -212,6 +212,13 @@ impl Results<'_> {
         let Some(parent) = self.args.tests.reproducers.clone().or_else(in_output) else {
             return Ok(());
         };
+        let mut violated = summary.checks.iter().filter(|check| check.violation().is_some());
+        if self.args.tests.reproducers.is_some()
+            && violated.any(|check| !self.ledger.campaign.findings.contains_key(&check.id))
+        {
+            let note = "a violation with an error path has no reproducer; --harness FILE writes its inputs";
+            summary.notes.push(note.into());
+        }
         for check in &mut summary.checks {
             let Some(finding) = self.ledger.campaign.findings.get(&check.id) else { continue };
             let at = &check.source.location;
@@ -225,6 +232,9 @@ impl Results<'_> {
             create_directory(&folder)?;
             write_finding(&folder, finding, self.caller)
                 .map_err(|error| format!("cannot write {}: {error}", folder.display()))?;
+            if let Some(values) = self.values_of_finding(check.id) {
+                write(&folder.join("values.c"), &values)?;
+            }
             if let Status::Violated(violation) = &mut check.status
                 && let Some(reproducer) = &mut violation.reproducer
             {
@@ -234,20 +244,25 @@ impl Results<'_> {
         Ok(())
     }
 
+    /// The C file with the nondeterministic values of the test case that fails a check, if it has any.
+    fn values_of_finding(&self, id: CheckId) -> Option<String> {
+        let check = self.ledger.checks.iter().find(|check| check.id == id)?;
+        let run = self.ledger.choices_of_finding(check)?;
+        Some(report::harness::values(self.program(), &run))
+    }
+
     /// Runs the test case of each violation on a build with sanitizers.
     pub(crate) fn confirm_test_cases(&self, summary: &mut Summary) {
         let (mut builds, start) = (BTreeMap::new(), Instant::now());
-        let needs_harness = |id| {
-            let check = self.ledger.checks.iter().find(|check| check.id == id);
-            check.is_some_and(|check| self.ledger.choices_of_finding(check).is_some())
-        };
         for check in &mut summary.checks {
             let (Some(finding), Status::Violated(violation)) =
                 (self.ledger.campaign.findings.get(&check.id), &mut check.status)
             else {
                 continue;
             };
-            if needs_harness(check.id) {
+            let values = self.values_of_finding(check.id);
+            if values.is_some() && violation.reproducer.is_none() {
+                // A harness supplies all inputs.
                 continue;
             }
             violation.confirmation = Some(
@@ -256,10 +271,9 @@ impl Results<'_> {
                     let build = builds
                         .entry(sanitizer)
                         .or_insert_with(|| SanitizerBuild::new(self, sanitizer));
-                    build
-                        .as_ref()
-                        .map_err(String::clone)
-                        .and_then(|build| build.confirm(self.checked, finding, violation))
+                    build.as_ref().map_err(String::clone).and_then(|build| {
+                        build.confirm(self.checked, finding, values.as_deref(), violation)
+                    })
                 } else {
                     Err(Stop::Timeout.to_string())
                 },

@@ -224,6 +224,7 @@ fn run_traced(
 /// The nondeterministic values of the latest run, which must have been observed in detail.
 fn transcript(process: &Process) -> Transcript {
     Transcript {
+        filler: 0,
         executable: Arc::clone(process.machine().code().executable()),
         values: process.observations().choices.clone(),
         work: process.work(),
@@ -283,7 +284,7 @@ impl Campaign {
         }
         let mut prober = Prober::default();
         // The modelled world lets the allocations of a harness fail, and there such a run has a path.
-        prober.fails_allocations = plan.options.may_allocation_fail && !plan.has_choices();
+        prober.fails_allocations = plan.options.may_allocation_fail && !plan.has_only_choices();
         let (module, seed) = (&plan.executable.module, plan.seed + number);
         Ok(Self {
             limits: cx.share(Steps::MAX),

@@ -331,7 +331,9 @@ impl Search {
     /// or if too many runs are blocked.
     fn sample(&mut self, cx: &Cx, problem: &Problem) -> Result<Option<Verdict>, Stop> {
         let (case, program) = (self.campaign.latest_case(), &problem.program);
-        let transcript = self.campaign.transcript(&case, 0);
+        // Runs fill unmodelled memory with zeros, but a possible violation may need other contents.
+        let filler = (self.sampled_at / SAMPLED_RUNS) as u8;
+        let transcript = Transcript { filler, ..self.campaign.transcript(&case, 0) };
         let (end, inputs) = self.replay(cx, problem, &transcript, &case)?;
         let is_havoc = |&edge: &_| matches!(program.edge(edge).op, cfa::Op::Havoc { .. });
         let havocs = || inputs.values.iter().map(|&(edge, _)| edge).filter(is_havoc);

@@ -115,6 +115,11 @@ impl Plan {
         (Self::new(executable.into(), Options::default()), open)
     }
 
+    /// Whether nondeterministic values are all the input that the program has.
+    pub fn has_only_choices(&self) -> bool {
+        self.has_choices() && !self.takes_input()
+    }
+
     /// Whether the program may choose nondeterministic values. The harness of a fuzz target does not run.
     pub fn has_choices(&self) -> bool {
         let is_choice =

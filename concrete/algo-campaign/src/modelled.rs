@@ -38,6 +38,7 @@ pub(crate) fn executable(
     let mut open = remove_needless_guards(&mut module, program, targets);
     let initialiser = split_off_initialisers(&mut module);
     open.extend(mark_targets(&mut module, program, targets));
+    cut_idle_loops(&mut module);
 
     let entry = Some(entry_function(&mut module));
     module.main = initialiser;
@@ -163,6 +164,27 @@ fn mark_targets(module: &mut Module, program: &Program, targets: &BTreeSet<NodeI
         spans.push(span);
     }
     spans
+}
+
+/// Turns each loop without effects and exits, such as `for (;;) {}`, into a dead end.
+fn cut_idle_loops(module: &mut Module) {
+    let leaving = module.graph.leaving();
+    // The start of the walk that has visited each location.
+    let mut visitors = vec![None; module.graph.len()];
+    for start in 0..visitors.len() {
+        let mut node = start;
+        while visitors[node].is_none()
+            && let &[at] = leaving.of(node)
+            && module.graph.edges[at as usize].op == Op::Skip
+        {
+            visitors[node] = Some(start);
+            let next = module.graph.edges[at as usize].dst;
+            if visitors[next.index()] == Some(start) {
+                module.graph.edges[at as usize].dst = module.graph.node_like(next);
+            }
+            node = next.index();
+        }
+    }
 }
 
 /// Moves the constant stores before the entry function into a function that runs only once, and

@@ -10,7 +10,7 @@ use std::rc::Rc;
 use std::sync::Arc;
 
 use cfa::{Edge, EdgeId, IntTy, NodeId, ObjectOp, Op, Program, Span, Var};
-use cfa_interp::{Code, End, InputRequest, Inputs, Interpreter, Setup, Storage};
+use cfa_interp::{Code, End, InputRequest, Inputs, Interpreter, Setup, Storage, is_unmodelled};
 use cfa_passes::{Executable, World};
 use cfa_replay::RunInputs;
 use cpa_core::{Counterexample, Cx, Rest, Stop};
@@ -33,6 +33,8 @@ pub struct Transcript {
     pub values: Vec<(EdgeId, i128)>,
     /// The instructions of the run.
     pub(crate) work: u64,
+    /// What a replay gets for each unmodelled value that the run has not chosen.
+    pub(crate) filler: u8,
 }
 
 impl fmt::Debug for Transcript {
@@ -134,6 +136,7 @@ struct Playback<'a> {
     program: &'a Program,
     case: &'a TestCase,
     has_common_module: bool,
+    filler: u8,
     values: FxHashMap<Operation, VecDeque<i128>>,
     /// The number of objects that each edge of the program has allocated.
     allocations: FxHashMap<EdgeId, u32>,
@@ -164,7 +167,8 @@ impl<'a> Playback<'a> {
             }
         }
         let (allocations, read) = Default::default();
-        Self { program, case, has_common_module, values, allocations, contents, read }
+        let filler = transcript.filler;
+        Self { program, case, has_common_module, filler, values, allocations, contents, read }
     }
 }
 
@@ -176,7 +180,8 @@ impl Inputs for Playback<'_> {
             Some(Operation::Text(self.program.edge(edge).span))
         };
         let recorded = operation.and_then(|it| self.values.get_mut(&it)?.pop_front());
-        let value = ty.wrap(recorded.unwrap_or(0));
+        let filler = if is_unmodelled(self.program, edge) { self.filler } else { 0 };
+        let value = ty.wrap(recorded.unwrap_or(filler.into()));
         self.read.values.push((edge, value));
         Some(value)
     }

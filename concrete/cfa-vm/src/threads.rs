@@ -245,7 +245,7 @@ impl Machine {
     }
 
     /// Whether a thread other than the current one has started and not ended.
-    pub(crate) fn has_other_threads(&self) -> bool {
+    pub fn has_other_threads(&self) -> bool {
         self.state.threads.all.iter().any(|thread| !thread.stack.frames.is_empty())
     }
 

@@ -528,8 +528,10 @@ fn mmap(call: &mut Call<'_>) -> Outcome {
     }
     let node =
         if is_anonymous { None } else { Some(call.libc.descriptors.file(call.int(4))?.node) };
-    if node.is_some_and(|node| call.libc.files.node(node).kind != NodeKind::File) {
-        return error(libc::ENODEV);
+    match node.map(|node| call.libc.files.node(node).kind) {
+        None | Some(NodeKind::File) => {}
+        Some(NodeKind::Device) => return unsupported("a mapping of a device"),
+        Some(_) => return error(libc::ENODEV),
     }
     if node.is_some()
         && call.libc.descriptors.file(call.int(4))?.flags & flags::ACCESS_MODE == flags::WRITE_ONLY

@@ -32,6 +32,9 @@ static RANDOM_BYTES: LazyLock<Bytes> = LazyLock::new(|| {
     Vec::from_iter((1..=1 << 22).map(scramble)).into()
 });
 
+/// The contents of `/dev/zero`.
+static ZEROS: LazyLock<Bytes> = LazyLock::new(|| vec![0; 1 << 22].into());
+
 /// An absolute path without `.`, `..`, links before its last name, or a slash at its end. The root is empty.
 pub(crate) type Path = Vec<u8>;
 
@@ -216,6 +219,10 @@ impl Libc {
             b"/dev/null" => Node::new(NodeKind::Device, &[], 0o666),
             b"/dev/random" | b"/dev/urandom" => Node {
                 data: Data::Shared(RANDOM_BYTES.clone(), None),
+                ..Node::new(NodeKind::Device, &[], 0o666)
+            },
+            b"/dev/zero" => Node {
+                data: Data::Shared(ZEROS.clone(), None),
                 ..Node::new(NodeKind::Device, &[], 0o666)
             },
             b"/dev/stdin" => return self.descriptors.node_of(0),

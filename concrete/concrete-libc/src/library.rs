@@ -340,7 +340,11 @@ impl Library for Libc {
         if (call.libc.observations.is_detailed || call.libc.case.schedule.arrival.is_some())
             && definition.names != Code::DELEGATED
         {
+            // The result is in no register yet, but it is not lost if the handler exits.
+            let position = call.libc.kept.len();
+            call.libc.kept.push(value);
             call.receive_signal(function, occurrence)?;
+            call.libc.kept.remove(position);
         }
         Ok(value)
     }

@@ -16,7 +16,7 @@ use crate::time::SECOND;
 const LOOKUP_WORK: u64 = 250;
 
 /// The prefixes of the paths that every real system has, and that the simulated file system lacks.
-const SYSTEM_STATE: [&[u8]; 5] = [b"/proc/", b"/sys/", b"/dev/zero", b"/dev/full", b"/dev/fd/"];
+const SYSTEM_STATE: [&[u8]; 4] = [b"/proc/", b"/sys/", b"/dev/full", b"/dev/fd/"];
 
 pub(crate) const FUNCTIONS: &[Definition] = &[
     function("stat", |call| stat(call, WORKING_DIRECTORY, 0, true)).may_fail(EIO),

@@ -246,7 +246,8 @@ impl Process {
         let destructors = &self.machine.code().executable().symbols.destructors;
         let has_handlers = !self.libc.exit_handlers.is_empty() || !destructors.is_empty();
         // The run of a fuzz target ends before its process does.
-        let is_end = self.libc.options.entry == Entry::Main || !has_handlers;
+        let may_go_on = has_handlers || self.machine.has_other_threads();
+        let is_end = self.libc.options.entry == Entry::Main || !may_go_on;
         self.machine.check_leaks(&self.libc, self.entry, is_end);
     }
 

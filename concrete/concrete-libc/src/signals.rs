@@ -149,7 +149,14 @@ impl Call<'_> {
             return Ok(());
         }
         let mut due = None;
-        for action in libc.signals.actions.iter().filter(|it| libc.signals.may_arrive(it)) {
+        // A run has no child processes, and no timer but that of `alarm`.
+        let has_cause = |signal| match signal {
+            libc::SIGALRM => libc.alarm.is_some(),
+            libc::SIGVTALRM | libc::SIGPROF | libc::SIGCHLD => false,
+            _ => true,
+        };
+        let may_arrive = |it: &&Action| libc.signals.may_arrive(it) && has_cause(it.signal);
+        for action in libc.signals.actions.iter().filter(may_arrive) {
             let arrival = Arrival { signal: action.signal, function: name.clone(), occurrence };
             if libc.case.schedule.arrival.as_ref() == Some(&arrival) {
                 libc.observations.failed_call = Some(code.span(pc));

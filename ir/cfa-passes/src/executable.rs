@@ -13,7 +13,7 @@ use cfa::{Fault, Faults, FuncId, Module, NodeId, ObjectId, Span, VarId};
 
 use crate::{Annotations, definite_assignment, lifetimes};
 
-/// A program that runs with a concrete C library.
+/// A program that runs on test cases.
 ///
 /// In its module, a call of a function without a body is a call of the library. The arguments of such
 /// a call are scalars, and include the variable ones. The function `main` of the module initialises the

@@ -150,6 +150,21 @@ pub fn harness(
     Harness { text, arguments, flags, fault, caveats, simulated }
 }
 
+/// A C file that supplies the nondeterministic values of an execution, and calls its entry function.
+/// Unlike a [`harness`], it leaves the C library alone, so the program can read a test case.
+pub fn values(program: &Program, counterexample: &Counterexample) -> String {
+    let mut text = String::from(
+        "/* The nondeterministic values of a test case, written by cpa-verify.\n   \
+         Link this file before the program, with -Wl,-z,muldefs. */\n\n\
+         extern void _exit(int) __attribute__((noreturn));\n\n",
+    );
+    let inputs = inputs(program, counterexample);
+    assumption_functions(&mut text);
+    input_functions(program, &inputs, &mut text);
+    entry(program, &inputs, &mut text);
+    text
+}
+
 /// Whether the user's code calls a function of the C library.
 fn is_called_by_user(program: &Program, function: &str) -> bool {
     let mut calls = program.calls.iter().filter(|(.., span)| program.is_users(*span));
@@ -300,6 +315,12 @@ fn input_function(program: &Program, name: &str, var: VarId, values: &[&Input], 
     }
 }
 
+fn assumption_functions(text: &mut String) {
+    for name in ["__VERIFIER_assume", "__CPROVER_assume", "__ESBMC_assume"] {
+        let _ = writeln!(text, "void {name}(int condition) {{ if (!condition) _exit(0); }}");
+    }
+}
+
 /// Defines stubs for the remaining undefined functions.
 fn other_functions(program: &Program, property: &Property, text: &mut String) {
     let called = called(program);
@@ -307,9 +328,7 @@ fn other_functions(program: &Program, property: &Property, text: &mut String) {
     let violation = |name: &str| property.calls.iter().any(|call| call == name);
     text.push('\n');
     if missing("__VERIFIER_assume") {
-        for name in ["__VERIFIER_assume", "__CPROVER_assume", "__ESBMC_assume"] {
-            let _ = writeln!(text, "void {name}(int condition) {{ if (!condition) _exit(0); }}");
-        }
+        assumption_functions(text);
     }
     if cfa::Mark::Cover.sites(program).next().is_some() {
         text.push_str("void __CPROVER_cover(int condition) {}\n");

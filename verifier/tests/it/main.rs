@@ -15,6 +15,7 @@ mod octagon;
 mod on_demand;
 mod predicate;
 mod random_programs;
+mod reference;
 mod scheduler;
 mod sign;
 mod tiny;

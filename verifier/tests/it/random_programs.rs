@@ -7,7 +7,7 @@ use std::rc::Rc;
 use std::sync::Arc;
 
 use algo_absint::{Analyser, PRECISIONS, Precision};
-use cfa::{Category, EdgeId, IntTy, MachineModel, Options, Program, Property};
+use cfa::{Category, EdgeId, IntTy, MachineModel, Op, Options, Program, Property};
 use cfa_interp::{Code, InputRequest, Inputs, Interpreter, Setup, Storage};
 use cpa_core::{Cx, Engine, Reason, Stop, Verdict};
 use invgen::Refinement;
@@ -115,13 +115,13 @@ impl Inputs for RandomInputs {
 }
 
 /// A random program, with the edges that random executions cover.
-struct Sample {
-    seed: usize,
-    program: Arc<Program>,
+pub(crate) struct Sample {
+    pub(crate) seed: usize,
+    pub(crate) program: Arc<Program>,
     covered: Vec<EdgeId>,
 }
 
-fn samples() -> impl Iterator<Item = Sample> {
+pub(crate) fn samples() -> impl Iterator<Item = Sample> {
     let seeds = std::env::var("SEEDS").unwrap_or(format!("0..{}", random_tests::rounds(40)));
     let (from, to) = seeds.split_once("..").unwrap();
     (from.parse().unwrap()..to.parse().unwrap()).map(|seed: usize| {
@@ -135,15 +135,16 @@ fn samples() -> impl Iterator<Item = Sample> {
         let program = crate::load_with(&text, &options);
         let code = Code::new(
             &program,
-            &Setup { coverage: true, ..Setup::new(&BTreeSet::new(), Storage::Inputs) },
+            &Setup { steps: true, ..Setup::new(&BTreeSet::new(), Storage::Inputs) },
         );
         let mut interpreter = Interpreter::new(Rc::new(code.unwrap()), 1 << 24);
         let mut covered = BTreeSet::new();
         for _ in 0..200 {
             interpreter.reset();
             interpreter.run(&mut inputs, 300);
-            let coverage = interpreter.coverage();
-            covered.extend(coverage.branches().map(|(branch, _)| coverage.edge(branch)));
+            let edges = interpreter.steps().iter().map(|step| step.edge());
+            covered
+                .extend(edges.filter(|&edge| matches!(program.edge(edge).op, Op::Assume { .. })));
         }
         let covered = covered.into_iter().collect();
         Sample { seed, program: program.into(), covered }
@@ -227,7 +228,7 @@ fn the_data_flow_analysis_excludes_no_execution() {
             assert!(!proves(edge), "{}", describe(seed, &program, edge));
         }
         let mut uncovered = program.edge_ids().filter(|edge| {
-            matches!(program.edge(*edge).op, cfa::Op::Assume { .. }) && !covered.contains(edge)
+            matches!(program.edge(*edge).op, Op::Assume { .. }) && !covered.contains(edge)
         });
         proofs += usize::from(uncovered.next().is_some_and(proves));
     }

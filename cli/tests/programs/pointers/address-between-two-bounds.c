@@ -1,5 +1,5 @@
 // expect: UNKNOWN
-// run: --64 --checks division
+// run: --64 --checks division --no-test-cases
 // output: bits of an address
 // Comparisons for order reveal an address, so the store may change `x`.
 unsigned long __VERIFIER_nondet_ulong(void);

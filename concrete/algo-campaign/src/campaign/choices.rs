@@ -39,6 +39,10 @@ const GENERATION_SHARE_WITH_BUFFERS: u32 = 8;
 const APPROACH_SHARE: u32 = 5;
 /// The fewest bytes of a stream that is mutated like the contents of a file.
 const MIN_BUFFER: usize = 4;
+/// One in so many mutants of a buffer ends in noise, on which a decoder of compressed data gets far.
+const NOISE_SHARE: u32 = 5;
+/// The binary logarithms of the lengths of that noise.
+const NOISE_EXPONENTS: std::ops::RangeInclusive<u32> = 3..=8;
 /// The number of streams among which the most rewarding one is mutated.
 const TOURNAMENT: usize = 3;
 /// The fruitless mutations that the contents of an uninitialised object are taken to start with.
@@ -239,7 +243,13 @@ impl Campaign {
             let other = corpus.at(random.random_range(0..corpus.len())).case.stream(stream.id);
             let other = other.map_or(&[][..], |other| &other.bytes);
             let replacements = corpus[id].replacements.as_deref().unwrap_or_default();
-            Havoc { random, dictionary, replacements, other }.mutate(&mut bytes);
+            if random.random_ratio(1, NOISE_SHARE) {
+                bytes.truncate(random.random_range(1..=bytes.len()));
+                let length = 1 << random.random_range(NOISE_EXPONENTS);
+                bytes.extend((&mut *random).random_iter::<u8>().take(length));
+            } else {
+                Havoc { random, dictionary, replacements, other }.mutate(&mut bytes);
+            }
             // The program may reject a buffer that is longer than all before.
             if random.random_ratio(3, 4) {
                 bytes.truncate(earnings.longest + random.random_range(0..=1usize));

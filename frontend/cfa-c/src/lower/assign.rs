@@ -113,8 +113,7 @@ impl Lower<'_> {
         self.mark_use(left, Use::Write);
         let mut target = self.lvalue(left);
         self.note_assignment(left, &target);
-        // A model checks the value of an assignment where it branches on it.
-        if self.is_plain_store(op, left) && (self.is_unread(range) || self.file >= self.library) {
+        if self.only_copies(op, left, range) {
             self.note_copy(right, &target.ty);
         }
         let address = match &target.place {
@@ -131,6 +130,12 @@ impl Lower<'_> {
         (target, value, operand)
     }
 
+    /// Whether the assignment at `range` stores its value without using it.
+    fn only_copies(&self, op: Option<Binary>, left: ExprRef, range: Range) -> bool {
+        // A model checks the value of an assignment where it branches on it.
+        self.is_plain_store(op, left) && (self.is_unread(range) || self.file >= self.library)
+    }
+
     /// Lowers `left = right` or `left op= right` where `left` is not a single CFA variable, such as
     /// `*p` or `s.m`. Returns the value of the assignment.
     fn assign_to(
@@ -142,6 +147,10 @@ impl Lower<'_> {
     ) -> Val {
         let (target, value, operand) = if self.evaluates_right_side_first(op.is_some(), left, right)
         {
+            if self.only_copies(op, left, range) {
+                let ty = self.unit().type_of(left);
+                self.note_copy(right, &ty);
+            }
             let (target, value) = self.right_then_left(left, right, range);
             (target, value, self.graph.edges.len()..self.graph.edges.len())
         } else {

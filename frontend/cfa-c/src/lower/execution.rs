@@ -270,8 +270,12 @@ impl<'a> Lower<'a> {
     fn choose_arguments(&mut self, main: FuncId) -> Vec<Op> {
         let (signature, params) =
             (&self.signatures[main.index()], &self.funcs[main.index()].params);
-        let returns_number = is_number(&signature.ret) || signature.ret == Type::Void;
-        let may_return_owner = !returns_number && self.options.faults.iter().any(|it| it.is_leak());
+        let pointer_bits = self.machine.size_type().bits;
+        let is_too_narrow_for_pointer = is_number(&signature.ret)
+            && signature.ret.storage(self.machine).is_some_and(|ty| ty.bits < pointer_bits);
+        let may_return_owner = !is_too_narrow_for_pointer
+            && signature.ret != Type::Void
+            && self.options.faults.iter().any(|it| it.is_leak());
         if may_return_owner
             || !signature.params.iter().all(is_number)
             || signature.params.len() != params.len()
