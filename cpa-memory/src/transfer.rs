@@ -275,7 +275,12 @@ impl Transfer<'_, '_> {
     fn allocate(&mut self, state: &mut State, size: Form, kind: AllocKind) -> Value {
         let heap = &mut *self.heap;
         let may_leak = heap.tables.checks_leaks && kind == AllocKind::Heap;
-        let kind = if creates_vector(heap) { AllocKind::Arguments } else { kind };
+        let kind = match kind {
+            _ if creates_vector(heap) => AllocKind::Arguments,
+            // Without its strings, `argv` is as unknown as the vector of the environment.
+            AllocKind::Arguments if !heap.tables.has_argument_strings => AllocKind::Stack,
+            _ => kind,
+        };
         let site = match kind {
             AllocKind::Stack | AllocKind::VariableLength => Site::of(heap.edge, kind),
             _ => heap.site(self.env.calls, kind),

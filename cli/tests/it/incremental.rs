@@ -71,6 +71,8 @@ fn run(root: &Path, limit: &str) -> Run {
     std::thread::sleep(Duration::from_millis(50));
     let mut command = Command::new(env!("CARGO_BIN_EXE_cpa-verify"));
     command.args(["a.c", "--64", "--json", "--cache", "cache", "--cc", "./counting-cc"]);
+    // A run knows the result of `getpgrp`, and would decide the checks that are to stay open.
+    command.arg("--no-test-cases");
     let output = command.args(["--steplimit", limit]).current_dir(root).output().unwrap();
     let result: Value = serde_json::from_slice(&output.stdout).unwrap();
     let lines = |status: &str| {

@@ -224,7 +224,7 @@ fn run_traced(
 /// The nondeterministic values of the latest run, which must have been observed in detail.
 fn transcript(process: &Process) -> Transcript {
     Transcript {
-        filler: 0,
+        noise_seed: None,
         executable: Arc::clone(process.machine().code().executable()),
         values: process.observations().choices.clone(),
         work: process.work(),
@@ -370,7 +370,7 @@ impl Campaign {
     pub fn fuzz(&mut self, cx: &Cx) -> bool {
         let mut has_work = true;
         while has_work && self.findings.is_empty() && cx.check().is_ok() {
-            has_work = self.take_turn();
+            has_work = self.take_turn() && !self.is_stale();
         }
         has_work
     }

@@ -332,8 +332,8 @@ impl Search {
     fn sample(&mut self, cx: &Cx, problem: &Problem) -> Result<Option<Verdict>, Stop> {
         let (case, program) = (self.campaign.latest_case(), &problem.program);
         // Runs fill unmodelled memory with zeros, but a possible violation may need other contents.
-        let filler = (self.sampled_at / SAMPLED_RUNS) as u8;
-        let transcript = Transcript { filler, ..self.campaign.transcript(&case, 0) };
+        let noise_seed = Some(self.sampled_at);
+        let transcript = Transcript { noise_seed, ..self.campaign.transcript(&case, 0) };
         let (end, inputs) = self.replay(cx, problem, &transcript, &case)?;
         let is_havoc = |&edge: &_| matches!(program.edge(edge).op, cfa::Op::Havoc { .. });
         let havocs = || inputs.values.iter().map(|&(edge, _)| edge).filter(is_havoc);
@@ -359,7 +359,8 @@ impl Search {
             _ => return Ok(None),
         };
         self.blocked += if has_inputs { 1 } else { WEIGHT_WITHOUT_INPUTS };
-        Ok((self.blocked > MAX_BLOCKED).then(|| Verdict::Unknown(obstacle.reason(program))))
+        let gives_up = self.blocked > MAX_BLOCKED || self.campaign.is_stale();
+        Ok(gives_up.then(|| Verdict::Unknown(obstacle.reason(program))))
     }
 }
 

@@ -6,14 +6,17 @@
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::fmt;
+use std::ops::Range;
 use std::rc::Rc;
 use std::sync::Arc;
 
-use cfa::{Edge, EdgeId, IntTy, NodeId, ObjectOp, Op, Program, Span, Var};
+use cfa::{AllocKind, Edge, EdgeId, IntTy, NodeId, ObjectOp, Op, Program, Span, Var};
 use cfa_interp::{Code, End, InputRequest, Inputs, Interpreter, Setup, Storage, is_unmodelled};
 use cfa_passes::{Executable, World};
 use cfa_replay::RunInputs;
 use cpa_core::{Counterexample, Cx, Rest, Stop};
+use rand::prelude::*;
+use rand_pcg::Pcg64Mcg;
 use rustc_hash::FxHashMap;
 use test_case::{Bytes, StreamId, TestCase};
 
@@ -33,8 +36,8 @@ pub struct Transcript {
     pub values: Vec<(EdgeId, i128)>,
     /// The instructions of the run.
     pub(crate) work: u64,
-    /// What a replay gets for each unmodelled value that the run has not chosen.
-    pub(crate) filler: u8,
+    /// With a seed, a replay gets 0 or 1 at random for the unmodelled values that the run has not chosen.
+    pub(crate) noise_seed: Option<u64>,
 }
 
 impl fmt::Debug for Transcript {
@@ -136,7 +139,9 @@ struct Playback<'a> {
     program: &'a Program,
     case: &'a TestCase,
     has_common_module: bool,
-    filler: u8,
+    noise: Option<Pcg64Mcg>,
+    /// The addresses of the elements of `argv` that are not null.
+    arguments: Range<u64>,
     values: FxHashMap<Operation, VecDeque<i128>>,
     /// The number of objects that each edge of the program has allocated.
     allocations: FxHashMap<EdgeId, u32>,
@@ -167,8 +172,18 @@ impl<'a> Playback<'a> {
             }
         }
         let (allocations, read) = Default::default();
-        let filler = transcript.filler;
-        Self { program, case, has_common_module, filler, values, allocations, contents, read }
+        let (noise, arguments) = (transcript.noise_seed.map(Pcg64Mcg::seed_from_u64), 0..0);
+        Self {
+            program,
+            case,
+            has_common_module,
+            noise,
+            arguments,
+            values,
+            allocations,
+            contents,
+            read,
+        }
     }
 }
 
@@ -180,7 +195,8 @@ impl Inputs for Playback<'_> {
             Some(Operation::Text(self.program.edge(edge).span))
         };
         let recorded = operation.and_then(|it| self.values.get_mut(&it)?.pop_front());
-        let filler = if is_unmodelled(self.program, edge) { self.filler } else { 0 };
+        let noise = self.noise.as_mut().filter(|_| is_unmodelled(self.program, edge));
+        let filler = noise.is_some_and(|noise| noise.random());
         let value = ty.wrap(recorded.unwrap_or(filler.into()));
         self.read.values.push((edge, value));
         Some(value)
@@ -189,7 +205,17 @@ impl Inputs for Playback<'_> {
     fn byte(&mut self, _request: InputRequest, address: u64) -> Option<u8> {
         let object = self.contents.range(..=address).next_back();
         let byte = object.and_then(|(start, bytes)| bytes.get((address - start) as usize));
-        Some(*self.read.memory.entry(address).or_insert(byte.copied().unwrap_or(0)))
+        let byte = byte.copied().unwrap_or(self.arguments.contains(&address).into());
+        Some(*self.read.memory.entry(address).or_insert(byte))
+    }
+
+    fn address(&mut self, InputRequest { edge, .. }: InputRequest, size: u64) -> Option<u64> {
+        if let Op::Alloc { kind: AllocKind::Arguments, .. } = self.program.edge(edge).op {
+            // The vector is the first new object.
+            let (start, word) = (self.program.heap_start(), self.program.machine.pointer_bits / 8);
+            self.arguments = start..start.saturating_add(size.saturating_sub(word.into()));
+        }
+        None
     }
 
     fn allocated(&mut self, InputRequest { edge, .. }: InputRequest, address: u64) {

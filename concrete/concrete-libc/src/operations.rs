@@ -16,6 +16,8 @@ pub(crate) const FUNCTIONS: &[Definition] = &[function(Code::DELEGATED, perform)
 
 /// The alignment of a new object in bytes, unless the module asks for another.
 const ALIGNMENT: u64 = 16;
+/// The most bytes at the start of `argv` that get contents.
+const ARGUMENT_BYTES: usize = 512;
 
 fn perform(call: &mut Call<'_>) -> Outcome {
     let [edge, first, second, third, fourth] = call.arguments();
@@ -49,6 +51,7 @@ fn allocate(call: &mut Call<'_>, edge: EdgeId, kind: AllocKind, size: u64) -> Ou
     let align = executable.module.alignments.get(&edge.index()).copied().unwrap_or(ALIGNMENT);
     let is_stream =
         executable.module.stream_allocator == Some(executable.module.func_of(edge.index()));
+    let word = u64::from(executable.module.machine.pointer_bits / 8);
     let is_uninitialised = kind == AllocKind::Heap && !is_stream;
     let has_choices = kind.is_supplied()
         || is_uninitialised && executable.world == World::Modelled { chooses_uninitialised: true };
@@ -58,6 +61,11 @@ fn allocate(call: &mut Call<'_>, edge: EdgeId, kind: AllocKind, size: u64) -> Ou
     call.machine.notify(Event::Allocated { address, size, factors: &[1] });
     if has_choices {
         call.choose_contents(edge, address)?;
+    } else if kind == AllocKind::Arguments {
+        // Only the last element is null, even if the module creates no strings.
+        let ones = [1; ARGUMENT_BYTES];
+        let length = (size.saturating_sub(word) as usize).min(ones.len());
+        call.machine.memory.write(address, &ones[..length])?;
     }
     Ok(address)
 }

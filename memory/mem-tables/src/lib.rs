@@ -89,6 +89,8 @@ pub struct Tables {
     pub tree_sizes: Vec<u32>,
     /// The edges that execute before the entry function.
     pub startup: FixedBitSet,
+    /// Whether the module creates the strings of `argv`. Otherwise the elements have any values.
+    pub has_argument_strings: bool,
     /// The objects that are initialised by constants alone.
     pub initial: FxHashMap<ObjectId, InitialContents>,
     /// The edges that need no transfer: the constant initialisers that `initial` records, and the
@@ -301,6 +303,7 @@ impl Tables {
             tree_sizes: tree_sizes(module, &unplaced),
             unplaced,
             startup,
+            has_argument_strings: has_argument_strings(module),
             initial,
             redundant,
             threads: ThreadTables::new(checked, &calls),
@@ -646,4 +649,13 @@ fn checks_leaks(checked: &CheckedModule) -> bool {
         && !has_handlers
         && guards.peek().is_some()
         && guards.all(is_operation)
+}
+
+/// Whether `module` allocates strings at the place where it allocates `argv`.
+fn has_argument_strings(module: &Module) -> bool {
+    let places = |wanted: AllocKind| {
+        let is_wanted = move |op: &Op| matches!(*op, Op::Alloc { kind, .. } if kind == wanted);
+        module.graph.edges.iter().filter(move |edge| is_wanted(&edge.op)).map(|edge| edge.span)
+    };
+    places(AllocKind::Arguments).any(|vector| places(AllocKind::Static).any(|it| it == vector))
 }

@@ -1,4 +1,4 @@
-// expect: UNKNOWN
+// expect: TRUE
 // run: --64 --checks uninitialized --steplimit 60M --sample=./program
 // no-output: warning
 // A store of an uninitialised byte is no use of it, in whichever order its operands are evaluated.

@@ -1,5 +1,6 @@
 // expect: UNKNOWN
 // run: --64 --checks leaks --steplimit 200M --sample=./program
+// output: the step limit was reached
 // The result of an interrupted call is not lost.
 #include <signal.h>
 #include <stdio.h>

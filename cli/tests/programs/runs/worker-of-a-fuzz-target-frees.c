@@ -1,5 +1,6 @@
 // expect: UNKNOWN
 // run: --64 --checks cleanup --steplimit 200M
+// output: this kind of check in a program with threads
 // The process goes on after the fuzz target returns.
 #include <pthread.h>
 #include <stdlib.h>

@@ -52,6 +52,10 @@ const HANDICAP: u32 = 200;
 const GROWTH_FACTOR: u32 = 4;
 const PLATEAU_FACTOR: u32 = 8;
 const MIN_STEPS: Steps = Steps::mega(4);
+/// A campaign is stale if its steps have grown by `STALE_FACTOR`, and then by `STALE_STEPS`, since the
+/// last new feature.
+const STALE_FACTOR: u32 = 16;
+const STALE_STEPS: Steps = Steps::mega(200);
 
 /// What mutating one stream has earned.
 #[derive(Clone, Copy, Default)]
@@ -148,6 +152,12 @@ impl Campaign {
         } else {
             Convergence::Diverging
         }
+    }
+
+    /// Whether choices are all the input, and have shown nothing new for a very long time.
+    pub(crate) fn is_stale(&self) -> bool {
+        let choosing = self.choosing.as_ref().filter(|_| !self.takes_input);
+        choosing.is_some_and(|it| self.steps > it.counted_at * STALE_FACTOR + STALE_STEPS)
     }
 
     /// Generates runs or reduces a margin, if either is due. Returns whether it has taken the turn.

@@ -162,7 +162,8 @@ impl<'m> Memory<'m> {
             traits = Traits::STREAM | Traits::ADDRESSABLE;
         }
         let contents = match kind {
-            AllocKind::Arguments => Contents::Null,
+            AllocKind::Arguments if self.tables.has_argument_strings => Contents::Null,
+            AllocKind::Arguments => Contents::Foreign,
             AllocKind::Stack if self.tables.startup.contains(edge.index()) => Contents::Foreign,
             _ if kind.is_supplied() => Contents::Input,
             _ => Contents::Indeterminate,

@@ -1,0 +1,11 @@
+// expect: FALSE
+// run: --32 --checks assertions --steplimit 2G
+// run: --64 --checks assertions --steplimit 2G --no-test-cases
+// No character is read, so `argv` gets no strings. Its elements are still not null.
+void reach_error(void);
+
+int main(int argc, char **argv) {
+  int count = 0;
+  while (*argv++) count++;
+  if (count == 2) reach_error();
+}
