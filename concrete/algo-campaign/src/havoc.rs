@@ -122,6 +122,20 @@ impl Havoc<'_> {
         }
     }
 
+    /// Moves, copies or repeats one piece. That brings in no foreign bytes, so a strict parser often
+    /// accepts the result.
+    pub(crate) fn rearrange(&mut self, bytes: &mut Vec<u8>) {
+        let piece = match self.random.random_range(0..4) {
+            0 => return self.repeat_a_little(bytes),
+            1 => Vec::from_iter(bytes.drain(self.range(bytes.len()))),
+            2 => bytes[self.range(bytes.len())].to_vec(),
+            _ => self.other[self.range(self.other.len())].to_vec(),
+        };
+        let is_appended = self.random.random_ratio(1, 4);
+        let position = if is_appended { bytes.len() } else { self.position(bytes.len()) };
+        insert(bytes, position, &piece);
+    }
+
     /// A position from 0 to `length`; the end is more likely than any other.
     fn position(&mut self, length: usize) -> usize {
         if self.random.random_ratio(1, 8) { length } else { self.random.random_range(0..=length) }

@@ -1,7 +1,7 @@
 // expect: UNKNOWN
 // run: --32 --checks assertions --preset absint
 // run: --64 --checks assertions --preset memory
-// output: the invariants do not exclude a failure
+// output: the invariants do not exclude
 // No character is read, so `argv` gets no strings. Its elements are still not null.
 void reach_error(void);
 

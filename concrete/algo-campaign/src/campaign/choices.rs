@@ -43,6 +43,8 @@ const MIN_BUFFER: usize = 4;
 const NOISE_SHARE: u32 = 5;
 /// The binary logarithms of the lengths of that noise.
 const NOISE_EXPONENTS: std::ops::RangeInclusive<u32> = 3..=8;
+/// Of the other mutants of a buffer, one in so many only rearranges known pieces.
+const REARRANGEMENT_SHARE: u32 = 3;
 /// The number of streams among which the most rewarding one is mutated.
 const TOURNAMENT: usize = 3;
 /// The fruitless mutations that the contents of an uninitialised object are taken to start with.
@@ -257,6 +259,8 @@ impl Campaign {
                 bytes.truncate(random.random_range(1..=bytes.len()));
                 let length = 1 << random.random_range(NOISE_EXPONENTS);
                 bytes.extend((&mut *random).random_iter::<u8>().take(length));
+            } else if random.random_ratio(1, REARRANGEMENT_SHARE) {
+                Havoc { random, dictionary, replacements, other }.rearrange(&mut bytes);
             } else {
                 Havoc { random, dictionary, replacements, other }.mutate(&mut bytes);
             }
