@@ -34,7 +34,7 @@ const ITERATION_WORK: u64 = 24;
 pub(super) const SHORTEST_WORK: u64 = RestartSchedule::SHORTEST * ITERATION_WORK;
 /// Runs that start from nothing get one in so many steps: if the program reads no buffer, and if it does.
 const GENERATION_SHARE: u32 = 2;
-const GENERATION_SHARE_WITH_BUFFERS: u32 = 8;
+const GENERATION_SHARE_WITH_BUFFERS: u32 = 16;
 /// Reducing margins gets one in this many steps.
 const APPROACH_SHARE: u32 = 5;
 /// The fewest bytes of a stream that is mutated like the contents of a file.
@@ -45,8 +45,10 @@ const NOISE_SHARE: u32 = 5;
 const NOISE_EXPONENTS: std::ops::RangeInclusive<u32> = 3..=8;
 /// Of the other mutants of a buffer, one in so many only rearranges known pieces.
 const REARRANGEMENT_SHARE: u32 = 3;
-/// The number of streams among which the most rewarding one is mutated.
+/// The number of streams among which the most rewarding one is mutated: if the program reads no
+/// buffer, and if it does.
 const TOURNAMENT: usize = 3;
+const TOURNAMENT_WITH_BUFFERS: usize = 7;
 /// The fruitless mutations that the contents of an uninitialised object are taken to start with.
 const HANDICAP: u32 = 200;
 /// A campaign converges until its steps have grown by `GROWTH_FACTOR` since a run covered a new block,
@@ -235,11 +237,13 @@ impl Campaign {
             let variety = (1 + stream.bytes.len() / stream.value_size).ilog2();
             (variety * (earnings.successes + 1)) as f32 / (earnings.trials + handicap) as f32
         };
-        let contestants = (0..TOURNAMENT).filter_map(|_| case.streams.choose(random));
+        let size = if choosing.has_buffers { TOURNAMENT_WITH_BUFFERS } else { TOURNAMENT };
+        let contestants = (0..size).filter_map(|_| case.streams.choose(random));
         let winner = contestants.max_by(|one, other| rate(one).total_cmp(&rate(other)));
         let Some(stream) = winner.filter(|stream| {
-            let is_long = stream.is_buffer() && stream.bytes.len() >= MIN_BUFFER;
-            random.random_ratio(if is_long { 7 } else { 3 }, 8) && !stream.bytes.is_empty()
+            let is_data =
+                stream.is_buffer() && (choosing.has_buffers || stream.bytes.len() >= MIN_BUFFER);
+            random.random_ratio(if is_data { 7 } else { 3 }, 8) && !stream.bytes.is_empty()
         }) else {
             let chosen = case.streams.iter().filter(|it| it.source != Source::Uninitialised);
             let length = chosen.map(|stream| stream.bytes.len() / stream.value_size).sum();
