@@ -329,6 +329,8 @@ pub struct Module {
     pub library: usize,
     /// Whether the source file with the index `library` is the model of a real-time kernel.
     pub has_kernel: bool,
+    /// Whether the start-up code creates the strings of `argv`. Otherwise its elements are arbitrary.
+    pub has_argument_strings: bool,
     /// The expressions that occur with pointer type.
     pub pointers: FxHashSet<ExprId>,
     /// The expressions that select members of structures.

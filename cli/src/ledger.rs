@@ -213,8 +213,7 @@ impl Ledger {
     /// The inputs of the test case that fails a `check`, if the program needs a harness to get them.
     pub(crate) fn choices_of_finding(&self, check: &Check) -> Option<Counterexample> {
         let choices = &self.finding(check.id)?.choices;
-        let has_entry = choices.executable.symbols.entry.is_some() && self.caller != Caller::Fuzzer;
-        if choices.values.is_empty() && !has_entry {
+        if !choices.needs_harness(self.caller == Caller::Fuzzer) {
             return None;
         }
         let program = self.loaded.program();

@@ -281,21 +281,24 @@ impl Results<'_> {
         });
         for (number, (violation, check, ref run)) in (1..).zip(violations) {
             let is_test_case = self.ledger.finding(check.id).is_some();
-            let (program, is_replayed) = (self.program(), !is_test_case && self.is_replayed(run));
+            let program = self.program();
+            let notes = build_notes(program, self.input, self.substituted);
+            let save = |text: &str| match &args.harness {
+                Some(path) if number == 1 => write(path, text),
+                Some(path) => write(&path.with_extension(format!("{number}.c")), text),
+                None => Ok(()),
+            };
+            // The commands of a reproducer supply the other inputs, and have been confirmed above.
+            if is_test_case && violation.reproducer.is_some() {
+                save(&(harness::values(program, run) + &notes))?;
+                continue;
+            }
+            let is_replayed = !is_test_case && self.is_replayed(run);
             let purpose = if is_replayed { Purpose::Reproduce } else { Purpose::Settle };
             let mut harness = harness::harness(program, property, run, purpose);
-            // The commands of a reproducer supply the other inputs, and have been confirmed above.
-            let has_commands = is_test_case && violation.reproducer.is_some();
-            if has_commands {
-                harness.text = harness::values(program, run);
-            }
-            harness.text += &build_notes(program, self.input, self.substituted);
-            match &args.harness {
-                Some(path) if number == 1 => write(path, &harness.text)?,
-                Some(path) => write(&path.with_extension(format!("{number}.c")), &harness.text)?,
-                None => {}
-            }
-            if args.confirm && (is_replayed || is_test_case) && !has_commands {
+            harness.text += &notes;
+            save(&harness.text)?;
+            if args.confirm && (is_replayed || is_test_case) {
                 let place = ExpectedPlace::new(self.checked, harness.fault, check.span)
                     .with_allocation(self.checked, violation);
                 violation.confirmation = Some(match self.limits.has_time(Duration::ZERO) {

@@ -296,8 +296,7 @@ impl<'a> Run<'a> {
     /// The path of a `finding` in a harness, if the models of the library lead to the same `check`.
     fn path_of(&self, cx: &Cx, finding: &Finding, check: &Check) -> Option<Counterexample> {
         let CampaignResults { takes_input, findings, .. } = &self.campaign.results;
-        let has_entry = finding.choices.executable.symbols.entry.is_some();
-        let is_harness = has_entry || !finding.choices.values.is_empty();
+        let is_harness = finding.choices.needs_harness(*takes_input);
         if !is_harness || *takes_input || findings.contains_key(&check.id) {
             return None;
         }

@@ -7,11 +7,10 @@
 //! execution that reaches a target counts, so a wrong match cannot cause a wrong verdict.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
-use std::rc::Rc;
 
 use cfa::{EdgeId, HavocOrigin, IntTy, NodeId, Op, Program};
 use cfa_analysis::outline::Name;
-use cfa_interp::{Code, End, InputRequest, Inputs, Interpreter, Setup, Storage};
+use cfa_interp::{End, InputRequest, Inputs, Interpreter, Setup, Storage};
 use cfa_interp::{PossibleViolation, replay};
 use cpa_core::{Counterexample, Cx, Stop};
 use serde::{Deserialize, Serialize};
@@ -164,12 +163,11 @@ impl<S: Ord, F: Fn(EdgeId) -> Option<S>> TestVector<S, F> {
     ) -> Result<Option<Counterexample>, Stop> {
         let memory = self.memory.clone();
         let setup = Setup { chooses_unmodelled: true, ..Setup::new(targets, Storage::Inputs) };
-        let Ok(code) = Code::new(to, &setup) else { return Ok(None) };
-        let mut machine = Interpreter::new(Rc::new(code), MAX_BYTES);
+        let mut machine = Interpreter::new(to, &setup, MAX_BYTES);
         let mut end = None;
         for _ in 0..if exact { LONG_RUN } else { SHORT_RUN } {
             cx.check()?;
-            end = machine.run(&mut self, BATCH);
+            end = machine.run(to, &mut self, BATCH);
             if end.is_some() {
                 break;
             }

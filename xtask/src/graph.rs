@@ -54,7 +54,7 @@ const ALLOWED: &[(&str, &[&str])] = &[
     ("c-rtos", &["cfa", "cfa-c"]),
     ("c-build", &["cfa", "cfa-c", "board", "c-harness", "c-libc", "c-sema", "c-syntax"]),
     ("cfa-replay", &["cfa", "cpa-core", "numeric", "steps"]),
-    ("cfa-interp", &["cfa", "cfa-analysis", "cpa-core", "cfa-replay", "steps"]),
+    ("cfa-interp", &["cfa", "cpa-core", "cfa-replay", "steps"]),
     ("test-case", &[]),
     ("cfa-vm", &["cfa", "cfa-passes", "steps"]),
     ("concrete-libc", &["c-spec", "cfa", "cfa-passes", "cfa-vm", "test-case"]),

@@ -3,10 +3,9 @@
 
 use std::collections::{BTreeMap, VecDeque};
 use std::fmt::Write;
-use std::rc::Rc;
 
 use cfa::{EdgeId, IntTy, MachineModel, Program, Property, Slice};
-use cfa_interp::{Code, End, InputRequest, Inputs, Interpreter, Setup, Storage};
+use cfa_interp::{End, InputRequest, Inputs, Interpreter, Setup, Storage};
 use expect_test::{Expect, expect};
 use rand::prelude::*;
 use rand_pcg::Pcg64Mcg;
@@ -334,8 +333,8 @@ impl Inputs for TestVector {
 fn run(program: &Program, vector: &mut TestVector) -> Option<End> {
     let targets = program.targets(&Property::default_errors());
     let setup = Setup::new(&targets, Storage::Inputs);
-    let mut machine = Interpreter::new(Rc::new(Code::new(program, &setup).unwrap()), 1 << 20);
-    machine.run(vector, 2000)
+    let mut machine = Interpreter::new(program, &setup, 1 << 20);
+    machine.run(program, vector, 2000)
 }
 
 #[test]

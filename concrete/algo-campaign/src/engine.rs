@@ -10,7 +10,7 @@ use std::rc::Rc;
 use std::sync::Arc;
 
 use cfa::{NodeId, Program};
-use cfa_interp::{Dependence, End, Enumeration, Interpreter, PossibleViolation, is_unmodelled};
+use cfa_interp::{Dependence, End, Interpreter, PossibleViolation, is_unmodelled};
 use cfa_replay::RunInputs;
 use cpa_core::{
     Assurance, Cx, Engine, Facts, Outcome, Progress, Reason, Statistics, Stop, Verdict,
@@ -20,6 +20,7 @@ use steps::{Steps, Stopwatch};
 use test_case::TestCase;
 
 use crate::campaign::{Symptom, symptom};
+use crate::enumeration::{Enumeration, reason};
 use crate::replay::{self, Transcript};
 use crate::{Campaign, Finding, Plan};
 
@@ -82,12 +83,9 @@ impl Fuzzer {
         if let Some(search) = &mut self.search {
             return search.run(cx, &self.problem, self.options.max_runs);
         }
-        let enumeration = match &mut self.enumeration {
-            Some(enumeration) => enumeration,
-            none => {
-                none.insert(Enumeration::new(cx, program, &facts.open(), self.options.max_bytes)?)
-            }
-        };
+        let enumeration = self.enumeration.get_or_insert_with(|| {
+            Enumeration::new(program, &facts.open(), self.options.max_bytes)
+        });
         let (end, values) = (enumeration.run(cx)?, enumeration.choices());
         self.enumeration = None;
         let has_choices =
@@ -101,7 +99,7 @@ impl Fuzzer {
                 let search = self.search.insert(Search::new(&self.problem, self.options)?);
                 search.run(cx, &self.problem, self.options.max_runs)
             }
-            _ => Ok(Verdict::Unknown(end.reason(program))),
+            _ => Ok(Verdict::Unknown(reason(&end, program))),
         }
     }
 }
@@ -191,7 +189,7 @@ impl Search {
         campaign.aim_at(open);
         Ok(Self {
             campaign,
-            interpreter: replay::interpreter(program, &facts.open())?,
+            interpreter: replay::interpreter(program, &facts.open()),
             findings: Vec::new(),
             misses: FxHashMap::default(),
             suspended: Vec::new(),
@@ -299,7 +297,7 @@ impl Search {
         inputs: &RunInputs,
     ) -> bool {
         if problem.has_possible_violation(target)
-            && let (Dependence::Needs(_), _) =
+            && let Dependence::Needs(_) =
                 self.interpreter.dependence(&problem.program, inputs, Some(target))
         {
             return false;
@@ -320,7 +318,7 @@ impl Search {
         loop {
             match transcript.replay(cx, &mut self.interpreter, program, case)? {
                 (Some(End::Target(target)), _) if !facts.is_open(target) => {
-                    self.interpreter = replay::interpreter(program, &facts.open())?;
+                    self.interpreter = replay::interpreter(program, &facts.open());
                 }
                 replayed => return Ok(replayed),
             }
@@ -350,7 +348,7 @@ impl Search {
             Some(end @ (End::Unsupported(_) | End::NeedsValue(..))) => end,
             Some(_)
                 if havocs().any(|edge| is_unmodelled(program, edge))
-                    && let (Dependence::Needs(needs), _) =
+                    && let Dependence::Needs(needs) =
                         self.interpreter.dependence(program, &inputs, None) =>
             {
                 End::NeedsValue(needs[0].edge, program.edge(needs[0].edge).op.written())
@@ -360,7 +358,7 @@ impl Search {
         };
         self.blocked += if has_inputs { 1 } else { WEIGHT_WITHOUT_INPUTS };
         let gives_up = self.blocked > MAX_BLOCKED || self.campaign.is_stale();
-        Ok(gives_up.then(|| Verdict::Unknown(obstacle.reason(program))))
+        Ok(gives_up.then(|| Verdict::Unknown(reason(&obstacle, program))))
     }
 }
 

@@ -40,6 +40,7 @@ mod comparisons;
 mod corpus;
 mod dictionary;
 mod engine;
+mod enumeration;
 mod generation;
 mod guidance;
 mod havoc;

@@ -7,11 +7,10 @@
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::fmt;
 use std::ops::Range;
-use std::rc::Rc;
 use std::sync::Arc;
 
 use cfa::{AllocKind, Edge, EdgeId, IntTy, NodeId, ObjectOp, Op, Program, Span, Var};
-use cfa_interp::{Code, End, InputRequest, Inputs, Interpreter, Setup, Storage, is_unmodelled};
+use cfa_interp::{End, InputRequest, Inputs, Interpreter, Setup, Storage, is_unmodelled};
 use cfa_passes::{Executable, World};
 use cfa_replay::RunInputs;
 use cpa_core::{Counterexample, Cx, Rest, Stop};
@@ -47,6 +46,12 @@ impl fmt::Debug for Transcript {
 }
 
 impl Transcript {
+    /// Whether a compiled program needs a harness to repeat the run: it has chosen values, or it starts at
+    /// another function than `main`. With `is_fuzz_target`, the fuzzer calls that function.
+    pub fn needs_harness(&self, is_fuzz_target: bool) -> bool {
+        !self.values.is_empty() || (self.executable.symbols.entry.is_some() && !is_fuzz_target)
+    }
+
     /// The confirmed execution of `program` with these values, if it reaches one of `targets`.
     pub fn path(
         &self,
@@ -54,7 +59,7 @@ impl Transcript {
         program: &Program,
         targets: &BTreeSet<NodeId>,
     ) -> Option<Counterexample> {
-        let interpreter = &mut interpreter(program, targets).ok()?;
+        let interpreter = &mut interpreter(program, targets);
         let (end, inputs) = self.replay(cx, interpreter, program, &TestCase::default()).ok()?;
         let End::Target(target) = end? else { return None };
         let run = counterexample(cx, program, target, inputs).ok()??;
@@ -93,11 +98,11 @@ impl Transcript {
         case: &TestCase,
     ) -> Result<(Option<End>, RunInputs), Stop> {
         let mut playback = Playback::new(self, program, case);
-        interpreter.reset();
+        interpreter.reset(program);
         let (mut end, mut fuel) = (None, self.work + EXTRA_FUEL);
         while end.is_none() && fuel > 0 {
             cx.check()?;
-            end = interpreter.run(&mut playback, fuel.min(SLICE));
+            end = interpreter.run(program, &mut playback, fuel.min(SLICE));
             fuel = fuel.saturating_sub(SLICE);
         }
         Ok((end, playback.read))
@@ -105,13 +110,9 @@ impl Transcript {
 }
 
 /// An interpreter for replays that end at `targets`.
-pub(crate) fn interpreter(
-    program: &Program,
-    targets: &BTreeSet<NodeId>,
-) -> Result<Interpreter, Stop> {
+pub(crate) fn interpreter(program: &Program, targets: &BTreeSet<NodeId>) -> Interpreter {
     let setup = Setup { chooses_unmodelled: true, ..Setup::new(targets, Storage::Inputs) };
-    let code = Code::new(program, &setup).map_err(|error| Stop::GaveUp(error.to_string()))?;
-    Ok(Interpreter::new(Rc::new(code), MAX_BYTES))
+    Interpreter::new(program, &setup, MAX_BYTES)
 }
 
 /// The path of the execution with `inputs` to `target`, which has yet to be confirmed.

@@ -6,12 +6,11 @@ mod branch_and_bound;
 mod zonotopes;
 
 use std::fmt::Write;
-use std::rc::Rc;
 use std::sync::Arc;
 
 use algo_intervals::{IntervalProver, Strategy};
 use cfa::{IntTy, Options, Program, Property, Source};
-use cfa_interp::{Code, End, InputRequest, Inputs, Interpreter, Setup, Storage};
+use cfa_interp::{End, InputRequest, Inputs, Interpreter, Setup, Storage};
 use cpa_core::cpa_algorithm::at_target;
 use cpa_core::domain::{Cfg, DomainCpa, Passes};
 use cpa_core::{
@@ -354,10 +353,9 @@ fn statements(random: &mut Pcg64Mcg, text: &mut String, depth: u32) {
 fn reaches(program: &Program, inputs: &mut Choices) -> bool {
     let targets = program.targets(&Property::default_errors());
     let setup = Setup::new(&targets, Storage::Inputs);
-    let code = Rc::new(Code::new(program, &setup).unwrap());
     (0..60).any(|_| {
-        let mut machine = Interpreter::new(Rc::clone(&code), 1 << 20);
-        matches!(machine.run(inputs, 3000), Some(End::Target(_)))
+        let mut machine = Interpreter::new(program, &setup, 1 << 20);
+        matches!(machine.run(program, inputs, 3000), Some(End::Target(_)))
     })
 }
 

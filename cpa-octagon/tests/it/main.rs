@@ -9,7 +9,7 @@ use std::rc::Rc;
 use std::sync::Arc;
 
 use cfa::{ExprKind, IntTy, Options, Program, Property, Source, VarId};
-use cfa_interp::{Code, End, InputRequest, Inputs, Interpreter, Setup, Storage};
+use cfa_interp::{End, InputRequest, Inputs, Interpreter, Setup, Storage};
 use cpa_core::cpa_algorithm::at_target;
 use cpa_core::{
     CallstackCpa, Composite, Cx, Exploration, LocationCpa, Remerge, ReversePostOrder, Status, run,
@@ -93,10 +93,9 @@ fn concrete_runs_are_contained() {
         let transfer = Transfer::new(Arc::clone(&program)).with_floats(true);
         let targets = BTreeSet::new();
         let setup = Setup { steps: true, ..Setup::new(&targets, Storage::Inputs) };
-        let code = Rc::new(Code::new(&program, &setup).unwrap());
         for round in 0..random_tests::rounds(100) {
-            let mut machine = Interpreter::new(Rc::clone(&code), 1 << 20);
-            let end = machine.run(&mut choices, 1000).expect("the loops are short");
+            let mut machine = Interpreter::new(&program, &setup, 1 << 20);
+            let end = machine.run(&program, &mut choices, 1000).expect("the loops are short");
             assert!(matches!(end, End::Returned | End::Halted(_)), "{end:?}");
             let mask = choices.0.next_u64();
             let some: BTreeSet<VarId> = (0..program.vars.len())
@@ -113,7 +112,7 @@ fn concrete_runs_are_contained() {
             }
             let value = |var: VarId| {
                 let global = program.var(var).scope == cfa::Scope::Global;
-                if global { machine.variable(&program, var) } else { None }
+                if global { machine.variable(var) } else { None }
             };
             let state = states.iter().find(|state| state.contains(&program, &value));
             let state = state.unwrap_or_else(|| {

@@ -2,10 +2,9 @@
 //! Differential test on random list programs: no executed error is proved unreachable.
 
 use std::fmt::Write;
-use std::rc::Rc;
 
 use cfa::{IntTy, Property};
-use cfa_interp::{Code, End, InputRequest, Inputs, Interpreter, Setup, Storage};
+use cfa_interp::{End, InputRequest, Inputs, Interpreter, Setup, Storage};
 use cpa_shape::ShapeOptions;
 use rand::prelude::*;
 use rand_pcg::Pcg64Mcg;
@@ -252,10 +251,9 @@ fn error(random: &mut Pcg64Mcg) -> String {
 fn reaches(program: &cfa::Program, inputs: &mut Choices) -> bool {
     let targets = program.targets(&Property::default_errors());
     let setup = Setup::new(&targets, Storage::Inputs);
-    let code = Rc::new(Code::new(program, &setup).unwrap());
     (0..60).any(|_| {
-        let mut machine = Interpreter::new(Rc::clone(&code), 1 << 20);
-        matches!(machine.run(inputs, 3000), Some(End::Target(_)))
+        let mut machine = Interpreter::new(program, &setup, 1 << 20);
+        matches!(machine.run(program, inputs, 3000), Some(End::Target(_)))
     })
 }
 

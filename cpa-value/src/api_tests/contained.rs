@@ -2,11 +2,10 @@
 //! Every concrete run is contained in the abstract states, whatever is tracked.
 
 use std::collections::BTreeSet;
-use std::rc::Rc;
 use std::sync::Arc;
 
 use cfa::IntTy;
-use cfa_interp::{Code, End, InputRequest, Inputs, Interpreter as Concrete, Setup, Storage};
+use cfa_interp::{End, InputRequest, Inputs, Interpreter as Concrete, Setup, Storage};
 use cpa_core::Step;
 use rand::prelude::*;
 use rand_pcg::Pcg64Mcg;
@@ -95,7 +94,7 @@ fn follow(transfer: &ValueTransfer, moves: &[Step], run: &Concrete, tracked: Tra
             .ids()
             .find(|&expr| program.exprs.get(expr).kind == cfa::ExprKind::Var(id));
         if let Some(value) = expr.and_then(|expr| transfer.eval(&state, expr))
-            && let Some(concrete) = run.variable(program, id)
+            && let Some(concrete) = run.variable(id)
         {
             assert_eq!(value, concrete, "{}", var.name);
             known += 1;
@@ -112,12 +111,11 @@ fn concrete_runs_are_contained() {
         let transfer = ValueTransfer::new(Arc::clone(&program)).tracking_non_zero();
         let targets = BTreeSet::new();
         let setup = Setup { steps: true, ..Setup::new(&targets, Storage::Inputs) };
-        let code = Rc::new(Code::new(&program, &setup).unwrap());
         let (mut known, mut full) = (0, 0);
         let rounds = random_tests::rounds(150);
         for _ in 0..rounds {
-            let mut run = Concrete::new(Rc::clone(&code), 1 << 20);
-            let end = run.run(&mut choices, 1000).expect("the loops are short");
+            let mut run = Concrete::new(&program, &setup, 1 << 20);
+            let end = run.run(&program, &mut choices, 1000).expect("the loops are short");
             assert!(matches!(end, End::Returned | End::Halted(_)), "{end:?} in {text}");
             let moves: Vec<Step> = run.steps().to_vec();
             full += usize::from(follow(&transfer, &moves, &run, Tracked::All) > 0);

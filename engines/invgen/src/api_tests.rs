@@ -11,7 +11,7 @@ use std::sync::Arc;
 
 use cfa::ids::VarId;
 use cfa::{IntTy, Program, Property, Source};
-use cfa_interp::{Code, End, InputRequest, Inputs, Interpreter, Setup, Storage};
+use cfa_interp::{End, InputRequest, Inputs, Interpreter, Setup, Storage};
 use cfa_smt::Encoding;
 use cpa_core::Cx;
 use cpa_predicate::Manager;
@@ -123,14 +123,13 @@ type Visits = Vec<Vec<Option<i128>>>;
 fn runs(program: &Program, random: &mut Pcg64Mcg) -> (Visits, bool) {
     let targets = program.targets(&Property::default_errors());
     let setup = Setup { pauses: &program.loops.heads, ..Setup::new(&targets, Storage::Inputs) };
-    let mut machine =
-        Interpreter::new(Rc::new(Code::new(program, &setup).expect("few variables")), 1 << 20);
+    let mut machine = Interpreter::new(program, &setup, 1 << 20);
     let (mut visits, mut violated) = (Visits::new(), false);
     for _ in 0..RUNS {
-        machine.reset();
+        machine.reset(program);
         let mut visited = false;
         for _ in 0..JUMPS {
-            match machine.run(&mut Numbers(random), 0) {
+            match machine.run(program, &mut Numbers(random), 0) {
                 Some(End::Target(_)) => {
                     violated |= visited;
                     break;
@@ -138,8 +137,8 @@ fn runs(program: &Program, random: &mut Pcg64Mcg) -> (Visits, bool) {
                 Some(_) => break,
                 None if machine.pause().is_some() => {
                     visited = true;
-                    let values = (0..program.vars.len())
-                        .map(|var| machine.variable(program, VarId::new(var)));
+                    let values =
+                        (0..program.vars.len()).map(|var| machine.variable(VarId::new(var)));
                     visits.push(values.collect());
                 }
                 None => {}

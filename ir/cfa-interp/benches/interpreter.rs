@@ -3,12 +3,9 @@
 //! can be accelerated. Sizes are array lengths or line counts.
 
 use std::collections::BTreeSet;
-use std::fmt::Write;
-use std::hint::black_box;
-use std::rc::Rc;
 
 use cfa::{Options, Program, Source};
-use cfa_interp::{Code, End, Interpreter, NoInputs, Setup, Storage};
+use cfa_interp::{End, Interpreter, NoInputs, Setup, Storage};
 use criterion::{BenchmarkId, Criterion};
 
 const MEMORY: usize = 1 << 24;
@@ -32,42 +29,22 @@ fn program(text: String) -> Program {
         .expect("it is a program")
 }
 
-fn code(program: &Program) -> Rc<Code> {
-    let targets = BTreeSet::new();
-    let setup = Setup::new(&targets, Storage::Poison);
-    Rc::new(Code::new(program, &setup).expect("it is small enough"))
-}
-
-/// Generates a C program whose `main` has `lines` consecutive `if` statements.
-fn long(lines: usize) -> String {
-    let mut text = String::from("int main(void) { unsigned a = 1, b = 2, c = 3;\n");
-    for at in 0..lines {
-        writeln!(text, "  if (a % {} < b) c += a * {at}; else b ^= c << {};", at % 7 + 2, at % 31)
-            .expect("strings take everything");
-    }
-    text + "  return c > 5; }\n"
-}
-
 fn main() {
     let mut criterion = Criterion::default().configure_from_args();
     let mut group = criterion.benchmark_group("machine");
     for (name, text) in [("arithmetic", ARITHMETIC), ("array", ARRAY), ("calls", CALLS)] {
         for size in [10_000, 100_000] {
             let program = program(text.replace('N', &size.to_string()));
-            let mut machine = Interpreter::new(code(&program), MEMORY);
+            let targets = BTreeSet::new();
+            let mut machine =
+                Interpreter::new(&program, &Setup::new(&targets, Storage::Poison), MEMORY);
             group.bench_function(BenchmarkId::new(name, size), |bench| {
                 bench.iter(|| {
-                    machine.reset();
-                    assert_eq!(machine.run(&mut NoInputs, u64::MAX), Some(End::Returned));
+                    machine.reset(&program);
+                    assert_eq!(machine.run(&program, &mut NoInputs, u64::MAX), Some(End::Returned));
                 });
             });
         }
-    }
-    for lines in [1_000, 10_000] {
-        let program = program(long(lines));
-        group.bench_function(BenchmarkId::new("code", lines), |bench| {
-            bench.iter(|| black_box(code(&program)))
-        });
     }
     group.finish();
     criterion.final_summary();

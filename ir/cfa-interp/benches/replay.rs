@@ -2,11 +2,10 @@
 //! Replay throughput on a loop with inputs, by number of steps.
 
 use std::hint::black_box;
-use std::rc::Rc;
 
 use cfa::{IntTy, NodeId, Options, Program, Property, Source};
 use cfa_interp::replay;
-use cfa_interp::{Code, End, InputRequest, Inputs, Interpreter, Setup, Storage};
+use cfa_interp::{End, InputRequest, Inputs, Interpreter, Setup, Storage};
 use cpa_core::{Counterexample, Step};
 use criterion::{BenchmarkId, Criterion};
 
@@ -34,11 +33,10 @@ impl Inputs for Numbers {
 fn run(program: &Program) -> (Counterexample, NodeId) {
     let targets = program.targets(&Property::default_errors());
     let setup = Setup { steps: true, ..Setup::new(&targets, Storage::Inputs) };
-    let mut machine =
-        Interpreter::new(Rc::new(Code::new(program, &setup).expect("it is small")), 1 << 20);
+    let mut machine = Interpreter::new(program, &setup, 1 << 20);
     machine.limit_steps(usize::MAX);
     let mut numbers = Numbers::default();
-    let Some(End::Target(target)) = machine.run(&mut numbers, u64::MAX) else {
+    let Some(End::Target(target)) = machine.run(program, &mut numbers, u64::MAX) else {
         panic!("the error is reached")
     };
     let steps: Vec<Step> = machine.steps().to_vec();

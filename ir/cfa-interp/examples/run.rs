@@ -8,12 +8,11 @@
 //! value of uninitialised storage; the only error is a call of `reach_error`.
 
 use std::collections::BTreeSet;
-use std::rc::Rc;
 
 use cfa::{
     HavocOrigin, IntTy, MachineModel, NodeId, Op, Options, Program, Property, Source, VarId,
 };
-use cfa_interp::{Code, End, InputRequest, Inputs, Interpreter, NoInputs, Setup, Storage};
+use cfa_interp::{End, InputRequest, Inputs, Interpreter, NoInputs, Setup, Storage};
 
 /// The budget of back jumps and calls per run.
 const FUEL: u64 = 1 << 32;
@@ -47,26 +46,17 @@ fn main() {
     let targets = program.targets(&property);
     let storage = if plain { Storage::Poison } else { Storage::Inputs };
     let setup = Setup::new(&targets, storage);
-    let code = match Code::new(&program, &setup) {
-        Ok(code) => code,
-        Err(error) => {
-            println!("TOOLARGE {error}");
-            return;
-        }
-    };
-    let mut machine = Interpreter::new(Rc::new(code), 1 << 30);
-    machine.limit_steps(0);
+    let mut machine = Interpreter::new(&program, &setup, 1 << 30);
     if plain {
-        println!("{}", describe(&program, &targets, machine.run(&mut NoInputs, FUEL)));
+        println!("{}", describe(&program, &targets, machine.run(&program, &mut NoInputs, FUEL)));
         return;
     }
     for seed in &rest[1..] {
-        machine.reset();
+        machine.reset(&program);
         let mut random = Random::new(&program, seed.parse().expect("seeds are numbers"));
-        let end = describe(&program, &targets, machine.run(&mut random, FUEL));
+        let end = describe(&program, &targets, machine.run(&program, &mut random, FUEL));
         let observed = program.vars.iter().position(|v| &*v.name == "observed");
-        let observed =
-            observed.and_then(|at| machine.variable(&program, VarId::new(at))).unwrap_or(0) as u64;
+        let observed = observed.and_then(|at| machine.variable(VarId::new(at))).unwrap_or(0) as u64;
         println!("{end} {:016x} {:016x} {observed:016x}", random.count, random.hash);
     }
 }

@@ -1,29 +1,83 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Dynamic acceleration of loops with affine updates.
 //!
-//! One iteration is traced symbolically, with each register an affine function `base + slope * t`
-//! of the iteration number. Each instruction bounds the `t` for which its result is exact: no value
-//! wraps around and no comparison changes. If the loop-carried registers end at their values for
+//! One iteration is traced symbolically, with each variable an affine function `base + slope * t`
+//! of the iteration number. Each operator bounds the `t` for which its result is exact: no value
+//! wraps around and no comparison changes. If the loop-carried variables end at their values for
 //! `t + 1`, then by induction all iterations below the least bound follow the traced path and can be
-//! skipped. Loops with effects outside registers are not accelerated.
+//! skipped. Loops with effects outside variables are not accelerated.
 
+use cfa::{
+    BinOp, CmpOp, ExprId, ExprKind, HavocOrigin, IntTy, NodeId, Op, Program, Step, UnOp, VarId,
+};
 use rustc_hash::{FxHashMap, FxHashSet};
 
-use crate::code::{Instr, Reg, RegTy};
-use crate::interpreter::{Interpreter, divide, shift_amount};
+use crate::evaluation::Value;
+use crate::{Interpreter, Storage};
 
 /// The numbers of consecutive loop iterations that acceleration tries to treat as one. Such
 /// unrolling makes conditions like `i % 3 == 0` constant.
 const PASSES: [u32; 6] = [1, 2, 3, 4, 6, 12];
-/// The maximum number of instructions that acceleration traces for one (unrolled) loop iteration.
-const MAX_INSTRS: u32 = 4096;
+/// The most edges and operands that are traced for one (unrolled) iteration.
+const MAX_WORK: usize = 1 << 14;
 /// Below this many iterations, acceleration does not pay.
 const MIN_ITERATIONS: i128 = 16;
-/// The greatest change per iteration that a register may have in an accelerated loop. A steeper
-/// slope overflows within [`MIN_ITERATIONS`]. The bound keeps `i128` arithmetic exact.
+/// The greatest change per iteration that a value may have in an accelerated loop. A steeper slope
+/// overflows within [`MIN_ITERATIONS`]. The bound keeps `i128` arithmetic exact.
 const MAX_SLOPE: i128 = (1 << 64) / MIN_ITERATIONS;
+/// The iterations of a loop before the first attempt, after a success, and at most after a failure.
+const INITIAL_DELAY: u64 = 1 << 10;
+const DELAY_AFTER_SUCCESS: u64 = 1 << 5;
+const MAX_DELAY: u64 = 1 << 18;
 
-/// The content of a register, as a signed number, in iteration t: `base + slope * t`.
+/// Schedules the attempts for one loop with exponential back-off.
+#[derive(Clone)]
+pub(crate) struct Backoff {
+    /// The iterations since the last attempt.
+    iterations: u64,
+    delay: u64,
+}
+
+impl Interpreter {
+    /// Called after a back edge. If an attempt is due, skips all further iterations that follow one path.
+    pub(crate) fn accelerate(&mut self, program: &Program) {
+        let (head, first) = (self.state.location, Backoff { iterations: 0, delay: INITIAL_DELAY });
+        let backoff = self.state.backoffs.entry(head).or_insert(first);
+        backoff.iterations += 1;
+        if backoff.iterations >= backoff.delay {
+            // An odd delay does not alias with the period of an inner loop.
+            let longer = (2 * backoff.delay + 1).min(MAX_DELAY + 1);
+            let skipped = PASSES.iter().find_map(|&passes| self.skip_iterations(program, passes));
+            let delay = if skipped.is_some() { DELAY_AFTER_SUCCESS } else { longer };
+            self.state.backoffs.insert(head, Backoff { iterations: 0, delay });
+        }
+    }
+
+    fn skip_iterations(&mut self, program: &Program, passes: u32) -> Option<()> {
+        // The first iteration determines the slopes.
+        let first = Trace::of(self, program, FxHashMap::default(), passes)?;
+        let current = |var: &VarId| self.state.variables[var.index()].number;
+        let mut slopes = FxHashMap::default();
+        for (var, value) in first.written.iter().filter(|it| first.loop_carried.contains(it.0)) {
+            let slope = value.as_ref()?.base - current(var);
+            slopes.insert(*var, Some(slope).filter(|slope| slope.abs() <= MAX_SLOPE)?);
+        }
+        let Trace { slopes, written, end, steps, .. } = Trace::of(self, program, slopes, passes)?;
+        let is_inductive = slopes.iter().all(|(var, &slope)| {
+            written.get(var) == Some(&Some(Affine { base: current(var) + slope, slope }))
+        });
+        let count = end.filter(|_| is_inductive)?;
+        let steps = u64::try_from(count).ok()?.saturating_mul(steps);
+        self.state.step_count = self.state.step_count.saturating_add(steps);
+        for (var, value) in written {
+            let last = value.map(|it| Value::known(it.base + it.slope * (count - 1)));
+            self.state.variables[var.index()] = last.unwrap_or(Value::POISON);
+        }
+        Some(())
+    }
+}
+
+/// A value in iteration t: `base + slope * t`.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 struct Affine {
     base: i128,
@@ -37,17 +91,6 @@ impl Affine {
 
     fn as_constant(self) -> Option<i128> {
         (self.slope == 0).then_some(self.base)
-    }
-
-    fn plus(self, other: Affine) -> Affine {
-        Affine { base: self.base + other.base, slope: self.slope + other.slope }
-    }
-
-    fn times(self, factor: i128) -> Option<Affine> {
-        Some(Affine {
-            base: self.base.checked_mul(factor)?,
-            slope: self.slope.checked_mul(factor)?,
-        })
     }
 
     fn minus(self, other: Affine) -> Affine {
@@ -68,68 +111,175 @@ impl Affine {
     }
 }
 
-/// The symbolic execution of one loop iteration for acceleration, in which each register is an
-/// affine function of the iteration number.
-struct Trace<'m> {
-    interpreter: &'m Interpreter,
-    /// The increment of each register per iteration; 0 if absent.
-    slopes: &'m FxHashMap<Reg, i128>,
-    written: FxHashMap<Reg, Affine>,
-    /// Registers that are read before they are written.
-    loop_carried: FxHashSet<Reg>,
+/// The symbolic execution of one iteration. Its methods return `None` for what cannot be accelerated.
+struct Trace<'a> {
+    interpreter: &'a Interpreter,
+    program: &'a Program,
+    /// The increment of each variable per iteration; 0 if absent.
+    slopes: FxHashMap<VarId, i128>,
+    /// The new values of variables; `None` is poison.
+    written: FxHashMap<VarId, Option<Affine>>,
+    /// The variables that are read before they are written.
+    loop_carried: FxHashSet<VarId>,
+    calls: Vec<cfa::EdgeId>,
     /// The first iteration for which the trace may be invalid, if any.
     end: Option<i128>,
     steps: u64,
+    work: usize,
 }
 
-impl<'m> Trace<'m> {
-    fn new(interpreter: &'m Interpreter, slopes: &'m FxHashMap<Reg, i128>) -> Self {
-        let (written, loop_carried) = (FxHashMap::default(), FxHashSet::default());
-        Trace { interpreter, slopes, written, loop_carried, end: None, steps: 0 }
+impl<'a> Trace<'a> {
+    /// Traces `passes` iterations from the current location back to that location.
+    fn of(
+        interpreter: &'a Interpreter,
+        program: &'a Program,
+        slopes: FxHashMap<VarId, i128>,
+        mut passes: u32,
+    ) -> Option<Self> {
+        let (written, loop_carried, calls, end, steps, work) = Default::default();
+        let mut trace =
+            Trace { interpreter, program, slopes, written, loop_carried, calls, end, steps, work };
+        let mut location = interpreter.location();
+        while passes > 0 {
+            location = trace.step(location)?.destination(program);
+            trace.steps += 1;
+            passes -= u32::from(location == interpreter.location());
+            if trace.end.is_some_and(|end| end < MIN_ITERATIONS) {
+                return None;
+            }
+        }
+        Some(trace)
     }
 
-    fn read(&mut self, reg: Reg) -> Affine {
-        if let Some(&affine) = self.written.get(&reg) {
-            return affine;
-        }
-        self.loop_carried.insert(reg);
-        Affine {
-            base: self.interpreter.content(reg),
-            slope: self.slopes.get(&reg).copied().unwrap_or(0),
-        }
+    fn charge(&mut self) -> Option<()> {
+        steps::charge(crate::interpreter::WORK_COST, 2);
+        self.work += 1;
+        (self.work < MAX_WORK).then_some(())
     }
 
-    fn until(&mut self, iteration: Option<i128>) {
-        self.end = match (self.end, iteration) {
-            (Some(a), Some(b)) => Some(a.min(b)),
-            (a, b) => a.or(b),
+    fn step(&mut self, location: NodeId) -> Option<Step> {
+        let (interpreter, program) = (self.interpreter, self.program);
+        self.charge().filter(|()| !interpreter.is_target[location.index()])?;
+        let node = program.node(location);
+        let Some(&edge) = node.leaving.first() else {
+            let function = program.func(node.func);
+            let call =
+                self.calls.pop().filter(|_| function.body.map(|it| it.exit) == Some(location))?;
+            if let Some(result) = program.edge(call).op.written() {
+                let value = self.read(function.ret?)?;
+                self.written.insert(result, Some(value));
+            }
+            return Some(Step::Leave(call));
         };
+        match (&program.edge(edge).op, &node.leaving[1..]) {
+            (&Op::Assume { cond, truth }, &[other]) if self.holds(cond)? != truth => {
+                return Some(Step::Edge(other));
+            }
+            (Op::Assume { .. }, [_]) | (Op::Skip, []) => {}
+            (&Op::Assign { var, value }, []) => {
+                let value = self.evaluate(value)?;
+                self.written.insert(var, Some(value));
+            }
+            (&Op::Havoc { var, origin: HavocOrigin::Uninitialised }, [])
+                if interpreter.storage == Storage::Poison =>
+            {
+                self.written.insert(var, None);
+            }
+            (Op::Call { callee, args, .. }, []) => {
+                self.calls.push(edge);
+                let is_caller = |&call: &_| program.node(program.edge(call).src).func == *callee;
+                if interpreter.state.activations[callee.index()] > 0
+                    || self.calls.iter().any(is_caller)
+                {
+                    return None;
+                }
+                let locals = &interpreter.locals[callee.index()].variables;
+                self.written.extend(locals.iter().map(|&var| (var, None)));
+                for (&parameter, &argument) in program.func(*callee).params.iter().zip(args) {
+                    let value = self.evaluate(argument)?;
+                    self.written.insert(parameter, Some(value));
+                }
+                return Some(Step::Enter(edge));
+            }
+            _ => return None,
+        }
+        Some(Step::Edge(edge))
     }
 
-    /// Shifts `affine` by a multiple of 2^bits so that its value in iteration 0 lies in
-    /// `low..low + 2^bits`. Limits the trace to the iterations before the value leaves that range.
-    fn within(&mut self, affine: Affine, low: i128, bits: u32) -> Affine {
-        let base = low + (affine.base - low).rem_euclid(1 << bits);
-        let affine = Affine { base, slope: affine.slope };
-        self.until(affine.reaches(low + (1 << bits)));
-        self.until(affine.falls_below(low));
-        affine
+    fn read(&mut self, var: VarId) -> Option<Affine> {
+        if let Some(&value) = self.written.get(&var) {
+            return value;
+        }
+        self.loop_carried.insert(var);
+        let base = self.interpreter.state.variables[var.index()].as_known()?;
+        Some(Affine { base, slope: self.slopes.get(&var).copied().unwrap_or(0) })
     }
 
-    /// Wraps `affine` into the register representation of the type `kind`, and limits the trace to
-    /// the iterations before the value would wrap again.
-    fn wrap(&mut self, kind: RegTy, affine: Affine) -> Affine {
-        match kind {
-            // Registers are read as signed numbers.
-            RegTy::U64 => self.within(affine, i128::from(i64::MIN), 64),
-            _ => self.within(affine, kind.ty().min(), kind.ty().bits),
+    fn evaluate(&mut self, id: ExprId) -> Option<Affine> {
+        self.charge()?;
+        let (exprs, expr) = (&self.program.exprs, self.program.exprs.get(id));
+        let truth = |truth: bool| Affine::constant(truth.into());
+        match expr.kind {
+            ExprKind::Var(var) => return self.read(var),
+            ExprKind::Not(a) => return Some(truth(!self.holds(a)?)),
+            ExprKind::And(a, b) => return Some(truth(self.holds(a)? && self.holds(b)?)),
+            ExprKind::Or(a, b) => return Some(truth(self.holds(a)? || self.holds(b)?)),
+            ExprKind::Ite(condition, yes, no) => {
+                let chosen = if self.holds(condition)? { yes } else { no };
+                return self.evaluate(chosen);
+            }
+            _ => {}
+        }
+        let mut operands = [Affine::constant(0); 2];
+        for (value, operand) in operands.iter_mut().zip(exprs.operands(id)) {
+            *value = self.evaluate(operand)?;
+        }
+        let [a, b] = operands;
+        let first = Affine::constant(cfa::eval::apply(expr, [a.base, b.base]).ok()?);
+        let unwrapped = match expr.kind {
+            _ if a.slope == 0 && b.slope == 0 => first,
+            ExprKind::Cast(_) => a,
+            ExprKind::Unary(UnOp::Neg | UnOp::BitNot, _) => Affine { slope: -a.slope, ..first },
+            ExprKind::Cmp(CmpOp::Eq, ..) => truth(self.is_equal(a, b)),
+            ExprKind::Cmp(CmpOp::Ne, ..) => truth(!self.is_equal(a, b)),
+            ExprKind::Cmp(op, ..) => truth(self.is_less(a, b, op == CmpOp::Le)),
+            ExprKind::Binary(op, ..) => Affine { slope: self.slope(op, a, b)?, ..first },
+            _ => return None,
+        };
+        (unwrapped.slope.abs() <= MAX_SLOPE).then(|| self.wrap(expr.ty, unwrapped))
+    }
+
+    /// The slope of the result of a binary operator, before it wraps around.
+    fn slope(&mut self, op: BinOp, a: Affine, b: Affine) -> Option<i128> {
+        let divided_by = |divisor: i128| (a.slope % divisor == 0).then(|| a.slope / divisor);
+        match (op, b.as_constant()) {
+            (BinOp::Add, _) => Some(a.slope + b.slope),
+            (BinOp::Sub, _) => Some(a.slope - b.slope),
+            (BinOp::Mul | BinOp::BitAnd, None) if a.slope == 0 => self.slope(op, b, a),
+            (BinOp::Mul, Some(factor)) => Some(a.slope * factor),
+            (BinOp::Shl, Some(amount)) => Some(a.slope << amount),
+            (BinOp::Shr, Some(amount)) => divided_by(1 << amount),
+            (BinOp::Div | BinOp::Rem, Some(divisor @ 1..)) if a.base >= 0 => {
+                self.until(a.falls_below(0));
+                divided_by(divisor).map(|slope| if op == BinOp::Div { slope } else { 0 })
+            }
+            // The bits up to the highest one of the mask must stay as they are.
+            (BinOp::BitAnd, Some(mask @ 1..)) => divided_by(2 << mask.ilog2()).map(|_| 0),
+            _ => None,
         }
     }
 
-    /// Reads `reg` as an affine function of the iteration number, interpreted in the type `kind`.
-    fn value(&mut self, kind: RegTy, reg: Reg) -> Affine {
-        let affine = self.read(reg);
-        if kind == RegTy::U64 { self.within(affine, 0, 64) } else { affine }
+    /// Limits the trace to the iterations before `iteration`.
+    fn until(&mut self, iteration: Option<i128>) {
+        self.end = self.end.into_iter().chain(iteration).min();
+    }
+
+    /// Wraps `affine` into a type, and limits the trace to the iterations before it would wrap again.
+    fn wrap(&mut self, ty: IntTy, affine: Affine) -> Affine {
+        let affine = Affine { base: ty.wrap(affine.base), ..affine };
+        self.until(affine.reaches(ty.max() + 1));
+        self.until(affine.falls_below(ty.min()));
+        affine
     }
 
     fn is_less(&mut self, a: Affine, b: Affine, or_equal: bool) -> bool {
@@ -151,245 +301,8 @@ impl<'m> Trace<'m> {
         false
     }
 
-    fn is_zero(&mut self, reg: Reg) -> bool {
-        let affine = self.read(reg);
-        self.is_equal(affine, Affine::constant(0))
+    fn holds(&mut self, condition: ExprId) -> Option<bool> {
+        let value = self.evaluate(condition)?;
+        Some(!self.is_equal(value, Affine::constant(0)))
     }
-
-    /// Quotient and remainder, if they are affine.
-    fn divide(&mut self, kind: RegTy, a: Reg, b: Reg) -> Option<(Affine, Affine)> {
-        let (a, b) = (self.value(kind, a), self.value(kind, b).as_constant()?);
-        if a.slope == 0 {
-            let (quotient, rest) = divide(kind, a.base as u64, b as u64).ok()?;
-            return Some((constant(quotient), constant(rest)));
-        }
-        if b <= 0 || a.base < 0 || a.slope % b != 0 {
-            return None;
-        }
-        self.until(a.falls_below(0));
-        let quotient = Affine { base: a.base / b, slope: a.slope / b };
-        Some((self.wrap(kind, quotient), self.wrap(kind, Affine::constant(a.base % b))))
-    }
-
-    fn and(&mut self, a: Reg, b: Reg) -> Option<Affine> {
-        let (a, b) = (self.read(a), self.read(b));
-        let (affine, mask) = if b.slope == 0 { (a, b.base) } else { (b, a.as_constant()?) };
-        // The bits below the highest one of the mask stay as they are.
-        let period = (mask as u64).checked_add(1).and_then(u64::checked_next_power_of_two);
-        let same = affine.slope == 0
-            || period.is_some_and(|period| affine.slope % i128::from(period) == 0);
-        same.then(|| constant(affine.base as u64 & mask as u64))
-    }
-
-    fn both(&mut self, a: Reg, b: Reg, result: impl Fn(u64, u64) -> u64) -> Option<Affine> {
-        let (a, b) = (self.read(a).as_constant()?, self.read(b).as_constant()?);
-        Some(constant(result(a as u64, b as u64)))
-    }
-
-    fn product(&mut self, kind: RegTy, a: Reg, b: Reg) -> Option<Affine> {
-        let (a, b) = (self.read(a), self.read(b));
-        let product = match (a.as_constant(), b.as_constant()) {
-            (_, Some(factor)) => a.times(factor)?,
-            (Some(factor), None) => b.times(factor)?,
-            (None, None) => return None,
-        };
-        Some(self.wrap(kind, product))
-    }
-
-    /// Evaluates a non-branching instruction symbolically. Returns its destination register and the
-    /// result as an affine function of the iteration number; `None` if the instruction cannot be
-    /// accelerated.
-    fn result(&mut self, instr: Instr) -> Option<(Reg, Affine)> {
-        let truth = |truth: bool| Affine::constant(i128::from(truth));
-        Some(match instr {
-            Instr::AddI32(d, a, b) => (d, self.sum(RegTy::I32, a, b)),
-            Instr::AddU32(d, a, b) => (d, self.sum(RegTy::U32, a, b)),
-            Instr::Add64(d, a, b) => (d, self.sum(RegTy::I64, a, b)),
-            Instr::SubI32(d, a, b) => (d, self.difference(RegTy::I32, a, b)),
-            Instr::SubU32(d, a, b) => (d, self.difference(RegTy::U32, a, b)),
-            Instr::Sub64(d, a, b) => (d, self.difference(RegTy::I64, a, b)),
-            Instr::MulI32(d, a, b) => (d, self.product(RegTy::I32, a, b)?),
-            Instr::MulU32(d, a, b) => (d, self.product(RegTy::U32, a, b)?),
-            Instr::Mul64(d, a, b) => (d, self.product(RegTy::I64, a, b)?),
-            Instr::Copy(d, a) => (d, self.read(a)),
-            Instr::Wrap(kind, d, a) => {
-                let affine = self.read(a);
-                (d, self.wrap(kind, affine))
-            }
-            Instr::Complement(kind, d, a) => {
-                let complement = Affine::constant(-1).minus(self.read(a));
-                (d, self.wrap(kind, complement))
-            }
-            Instr::And(d, a, b) => (d, self.and(a, b)?),
-            Instr::Or(d, a, b) => (d, self.both(a, b, |x, y| x | y)?),
-            Instr::Xor(d, a, b) => (d, self.both(a, b, |x, y| x ^ y)?),
-            Instr::Div(kind, d, a, b) => (d, self.divide(kind, a, b)?.0),
-            Instr::Rem(kind, d, a, b) => (d, self.divide(kind, a, b)?.1),
-            Instr::Shl(kind, d, a, b) => {
-                let amount = shift_amount(kind, self.read(b).as_constant()? as u64).ok()?;
-                let shifted = self.read(a).times(1 << amount)?;
-                (d, self.wrap(kind, shifted))
-            }
-            Instr::Shr(kind, d, a, b) => {
-                let amount = shift_amount(kind, self.read(b).as_constant()? as u64).ok()?;
-                let (affine, unit) = (self.value(kind, a), 1i128 << amount);
-                if affine.slope % unit != 0 {
-                    return None;
-                }
-                let shifted = Affine { base: affine.base >> amount, slope: affine.slope / unit };
-                (d, self.wrap(kind, shifted))
-            }
-            Instr::Eq(d, a, b) => (d, truth(self.compare(a, b, Trace::is_equal))),
-            Instr::Ne(d, a, b) => (d, truth(!self.compare(a, b, Trace::is_equal))),
-            Instr::LtS(d, a, b) => (d, truth(self.less(RegTy::I64, a, b, false))),
-            Instr::LeS(d, a, b) => (d, truth(self.less(RegTy::I64, a, b, true))),
-            Instr::LtU(d, a, b) => (d, truth(self.less(RegTy::U64, a, b, false))),
-            Instr::LeU(d, a, b) => (d, truth(self.less(RegTy::U64, a, b, true))),
-            Instr::Not(d, a) => (d, truth(self.is_zero(a))),
-            Instr::BothTrue(d, a, b) => {
-                let (a, b) = (self.is_zero(a), self.is_zero(b));
-                (d, truth(!a && !b))
-            }
-            Instr::AnyTrue(d, a, b) => {
-                let (a, b) = (self.is_zero(a), self.is_zero(b));
-                (d, truth(!a || !b))
-            }
-            Instr::Select(d, c, a, b) => {
-                let chosen = if self.is_zero(c) { b } else { a };
-                (d, self.read(chosen))
-            }
-            _ => return None,
-        })
-    }
-
-    fn sum(&mut self, kind: RegTy, a: Reg, b: Reg) -> Affine {
-        let sum = self.read(a).plus(self.read(b));
-        self.wrap(kind, sum)
-    }
-
-    fn difference(&mut self, kind: RegTy, a: Reg, b: Reg) -> Affine {
-        let difference = self.read(a).minus(self.read(b));
-        self.wrap(kind, difference)
-    }
-
-    fn compare(
-        &mut self,
-        a: Reg,
-        b: Reg,
-        test: impl Fn(&mut Self, Affine, Affine) -> bool,
-    ) -> bool {
-        let (a, b) = (self.read(a), self.read(b));
-        test(self, a, b)
-    }
-
-    fn less(&mut self, kind: RegTy, a: Reg, b: Reg, or_equal: bool) -> bool {
-        let (a, b) = (self.value(kind, a), self.value(kind, b));
-        self.is_less(a, b, or_equal)
-    }
-
-    /// Executes `passes` loop iterations symbolically, and returns whether the loop head is reached
-    /// again. Returns `false` on a loop exit, at an instruction that cannot be accelerated, or if
-    /// the path is valid for too few iterations.
-    fn follow(&mut self, passes: u32) -> bool {
-        let (interpreter, start) = (self.interpreter, self.interpreter.pc);
-        let (mut pc, mut left) = (start, passes);
-        let mut calls: Vec<u32> = Vec::new();
-        for _ in 0..MAX_INSTRS {
-            let instr = interpreter.code.instrs[pc];
-            pc += 1;
-            let jump = match instr {
-                Instr::Loop(to) if to as usize == start => {
-                    left -= 1;
-                    if left == 0 {
-                        return calls.is_empty();
-                    }
-                    Some(to)
-                }
-                Instr::Jump(to) | Instr::Loop(to) => Some(to),
-                Instr::JumpZero(a, to) => self.is_zero(a).then_some(to),
-                Instr::JumpNonzero(a, to) => (!self.is_zero(a)).then_some(to),
-                Instr::JumpEq(a, b, to) => self.compare(a, b, Trace::is_equal).then_some(to),
-                Instr::JumpNe(a, b, to) => (!self.compare(a, b, Trace::is_equal)).then_some(to),
-                Instr::JumpLtS(a, b, to) => self.less(RegTy::I64, a, b, false).then_some(to),
-                Instr::JumpLeS(a, b, to) => self.less(RegTy::I64, a, b, true).then_some(to),
-                Instr::JumpLtU(a, b, to) => self.less(RegTy::U64, a, b, false).then_some(to),
-                Instr::JumpLeU(a, b, to) => self.less(RegTy::U64, a, b, true).then_some(to),
-                Instr::Call(to) if interpreter.has_room_for_calls(calls.len()) => {
-                    calls.push(pc as u32);
-                    Some(to)
-                }
-                Instr::Return => match calls.pop() {
-                    Some(back) => Some(back),
-                    None => return false,
-                },
-                Instr::NeedValue(flag, _) if !self.is_zero(flag) => None,
-                Instr::Step(_) if !interpreter.keeps_steps() => {
-                    self.steps += 1;
-                    None
-                }
-                _ => {
-                    let Some((target, affine)) = self.result(instr) else { return false };
-                    self.written.insert(target, affine);
-                    None
-                }
-            };
-            if self.end.is_some_and(|end| end < MIN_ITERATIONS) {
-                return false;
-            }
-            if let Some(to) = jump {
-                pc = to as usize;
-            }
-        }
-        false
-    }
-}
-
-/// The affine function that has the register value `content`, read as signed, in every iteration.
-fn constant(content: u64) -> Affine {
-    Affine::constant(i128::from(content as i64))
-}
-
-/// The registers after the accelerated iterations, and their number of steps.
-pub(crate) struct Acceleration {
-    pub(crate) registers: Vec<(Reg, u64)>,
-    pub(crate) steps: u64,
-}
-
-/// Computes in closed form the effect of all further iterations of the current loop that follow the
-/// same path. `None` if the loop cannot be accelerated. The caller applies the result.
-pub(crate) fn accelerate(interpreter: &Interpreter) -> Option<Acceleration> {
-    PASSES.iter().find_map(|&passes| iterations(interpreter, passes))
-}
-
-fn iterations(interpreter: &Interpreter, passes: u32) -> Option<Acceleration> {
-    // The first iteration determines the slopes.
-    let unknown = FxHashMap::default();
-    let mut first = Trace::new(interpreter, &unknown);
-    if !first.follow(passes) {
-        return None;
-    }
-    let changes = first.loop_carried.iter().filter_map(|reg| Some((*reg, first.written.get(reg)?)));
-    let slopes: FxHashMap<Reg, i128> =
-        changes.map(|(reg, affine)| (reg, affine.base - interpreter.content(reg))).collect();
-    if slopes.values().any(|slope| slope.abs() > MAX_SLOPE) {
-        return None;
-    }
-    let mut trace = Trace::new(interpreter, &slopes);
-    if !trace.follow(passes) {
-        return None;
-    }
-    let follows = |(reg, slope): (&Reg, &i128)| {
-        trace.written.get(reg)
-            == Some(&Affine { base: interpreter.content(*reg) + slope, slope: *slope })
-    };
-    if !slopes.iter().all(follows) {
-        return None;
-    }
-    let count = trace.end.filter(|&end| end >= MIN_ITERATIONS)?;
-    let steps = u64::try_from(count).ok()?.checked_mul(trace.steps)?;
-    let last = |affine: &Affine| {
-        u64::try_from((affine.base + affine.slope * (count - 1)).rem_euclid(1 << 64)).ok()
-    };
-    let registers = trace.written.iter().map(|(reg, affine)| Some((*reg, last(affine)?)));
-    Some(Acceleration { registers: registers.collect::<Option<_>>()?, steps })
 }

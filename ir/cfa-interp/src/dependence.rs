@@ -11,22 +11,27 @@
 
 use std::collections::{BTreeMap, VecDeque};
 
-use cfa::{AllocKind, EdgeId, Fault, HavocOrigin, IntTy, NodeId, Op, Operands, Program, RegionId};
+use cfa::{
+    AllocKind, BinOp, EdgeId, ExprId, ExprKind, Fault, HavocOrigin, IntTy, NodeId, Op, Operands,
+    Program, Step,
+};
 use cfa_replay::RunInputs;
 use cpa_core::Counterexample;
 use rustc_hash::FxHashMap;
 
-use crate::code::{Instr, Reg, RegTy};
+use crate::evaluation::Evaluation;
+use crate::interpreter::{WORK_COST, size_of_type};
+use crate::memory::Location;
 use crate::{End, InputRequest, Inputs, Interpreter};
 
-/// The most instructions that all repetitions of a run may execute together. `MAX_PATHS` limits the
+/// The most steps that all repetitions of a run may execute together. `MAX_PATHS` limits the
 /// number of repetitions.
-const MAX_INSTRUCTIONS: u64 = 1 << 24;
+const MAX_STEPS: u64 = 1 << 22;
 const MAX_PATHS: usize = 1 << 8;
 /// A repetition of a run may be this many times as long as the run, plus `EXTRA_LENGTH`. The limit
 /// is needed because firmware that misses the target never ends.
 const LENGTH_FACTOR: u64 = 4;
-const EXTRA_LENGTH: u64 = 1 << 16;
+const EXTRA_LENGTH: u64 = 1 << 15;
 
 /// An unmodelled value on which a run depends.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -66,23 +71,22 @@ pub enum Dependence {
 }
 
 impl Interpreter {
-    /// Repeats the run with these inputs, and returns how it depends on unmodelled values, with the
-    /// number of instructions that this has taken. Without a `target` the run may end anywhere, and
-    /// every tainted branch counts. Requires [`crate::Setup::chooses_unmodelled`].
+    /// Repeats the run with these inputs, and returns how it depends on unmodelled values. Without a
+    /// `target` the run may end anywhere, and every
+    /// tainted branch counts. Requires [`crate::Setup::chooses_unmodelled`].
     pub fn dependence(
         &mut self,
         program: &Program,
         inputs: &RunInputs,
         target: Option<NodeId>,
-    ) -> (Dependence, u64) {
-        let mut explorer = Explorer { machine: self, program, inputs, target, instructions: 0 };
-        let dependence = match explorer.follow(&[], MAX_INSTRUCTIONS) {
+    ) -> Dependence {
+        let mut explorer = Explorer { machine: self, program, inputs, target, steps: 0 };
+        match explorer.follow(&[], MAX_STEPS) {
             None => Dependence::Unknown,
             Some(path) if explorer.all_paths_arrive(&path) => Dependence::Independent,
             Some(path) if path.needs.is_empty() => Dependence::Unknown,
             Some(path) => Dependence::Needs(path.needs),
-        };
-        (dependence, explorer.instructions)
+        }
     }
 }
 
@@ -101,8 +105,8 @@ struct Explorer<'a> {
     program: &'a Program,
     inputs: &'a RunInputs,
     target: Option<NodeId>,
-    /// The number of instructions that all repetitions of the run have executed so far.
-    instructions: u64,
+    /// The number of steps that all repetitions of the run have executed so far.
+    steps: u64,
 }
 
 impl Explorer<'_> {
@@ -121,8 +125,7 @@ impl Explorer<'_> {
             return first.branches == 0;
         }
         let mut open = VecDeque::from(inverting_one_more(&[], first));
-        let (mut paths, longest) =
-            (1 + open.len(), LENGTH_FACTOR * self.instructions + EXTRA_LENGTH);
+        let (mut paths, longest) = (1 + open.len(), LENGTH_FACTOR * self.steps + EXTRA_LENGTH);
         while let Some(inverted) = open.pop_front() {
             let Some(path) = self.follow(&inverted, longest) else { return false };
             paths += path.branches.saturating_sub(inverted[inverted.len() - 1] + 1);
@@ -135,12 +138,12 @@ impl Explorer<'_> {
     }
 
     /// The run in which the tainted branches with these numbers go the other way. `None` if it misses
-    /// the target, or if it takes more than `longest` instructions or all that are left.
+    /// the target, or if it takes more than `longest` steps or all that are left.
     fn follow(&mut self, inverted: &[usize], longest: u64) -> Option<Path> {
-        let last = MAX_INSTRUCTIONS.min(self.instructions + longest);
-        self.machine.reset();
+        let last = MAX_STEPS.min(self.steps + longest);
+        self.machine.reset(self.program);
         let mut tracker = Tracker {
-            registers: vec![None; self.machine.code.registers.initial.len()],
+            variables: vec![None; self.program.vars.len()],
             machine: self.machine,
             program: self.program,
             inputs: Streams::new(self.program, self.inputs, inverted.is_empty()),
@@ -148,16 +151,15 @@ impl Explorer<'_> {
             saved: Vec::new(),
             bytes: BTreeMap::new(),
             origins: Vec::new(),
-            choice: None,
+            expressions: FxHashMap::default(),
             branches: 0,
             has_tainted_operand: false,
         };
-        while self.instructions < last {
-            self.instructions += 1;
-            tracker.step();
-            match (tracker.machine.end(), self.target) {
+        while self.steps < last {
+            self.steps += 1;
+            match (tracker.step().err(), self.target) {
                 (None, _) => {}
-                (Some(&End::Target(node)), Some(target)) if node == target => {
+                (Some(End::Target(node)), Some(target)) if node == target => {
                     tracker.require_pointers(target);
                     return Some(tracker.into_path());
                 }
@@ -183,25 +185,22 @@ enum Origin {
     Union(Taint, Taint),
 }
 
-/// An address in a shadow region or in the memory of the program.
-type Location = (Option<RegionId>, u64);
-
-/// Dynamic taint tracking for one run: records which registers and bytes depend on unmodelled
+/// Dynamic taint tracking for one run: records which variables and bytes depend on unmodelled
 /// values, and where those affect the run.
 struct Tracker<'a> {
     machine: &'a mut Interpreter,
     program: &'a Program,
     inputs: Streams<'a>,
     inverted: &'a [usize],
-    registers: Vec<Option<Taint>>,
+    variables: Vec<Option<Taint>>,
+    /// The taints that the locals of the active functions have had before their calls.
     saved: Vec<Option<Taint>>,
     bytes: BTreeMap<Location, Taint>,
     /// What each taint stands for, and whether the taint has reached a branch or another operand
     /// that affects the course of the run.
     origins: Vec<(Origin, bool)>,
-    /// The current edge and the taint of the jumps that have chosen among the values of its conditional
-    /// expressions. The results have that taint, as they would after a `Select`.
-    choice: Option<(EdgeId, Taint)>,
+    /// The taints of the expressions of the current step.
+    expressions: FxHashMap<ExprId, Option<Taint>>,
     branches: usize,
     has_tainted_operand: bool,
 }
@@ -222,92 +221,90 @@ impl Tracker<'_> {
         Path { needs: needs.collect(), branches, has_tainted_operand }
     }
 
-    /// Executes one instruction, and propagates the taint of its operands to its result.
-    fn step(&mut self) {
-        use Instr::*;
-        let edge = self.machine.code.places[self.machine.pc];
-        self.choice.take_if(|(chosen_at, _)| *chosen_at != edge);
-        match self.machine.code.instrs[self.machine.pc] {
-            Copy(d, a) => {
-                self.assign(d, &[a]);
-                if let Op::Havoc { var, origin: HavocOrigin::Padding | HavocOrigin::Placement } =
-                    self.program.edge(edge).op
-                    && self.machine.code.registers.find(var) == Some(d)
-                {
-                    self.registers[d as usize] = Some(self.add(Origin::Unspecified));
-                }
-            }
-            Complement(_, d, a) | Wrap(_, d, a) | Not(d, a) => self.assign(d, &[a]),
-            FloatFn(_, _, d, a) | FloatFromInt(_, _, d, a) | FloatToFloat(_, d, a) => {
-                self.assign(d, &[a]);
-            }
-            AddI32(d, a, b) | AddU32(d, a, b) | Add64(d, a, b) => self.assign(d, &[a, b]),
-            SubI32(d, a, b) | SubU32(d, a, b) | Sub64(d, a, b) => self.assign(d, &[a, b]),
-            MulI32(d, a, b) | MulU32(d, a, b) | Mul64(d, a, b) => self.assign(d, &[a, b]),
-            And(d, a, b) | Or(d, a, b) | Xor(d, a, b) => self.assign(d, &[a, b]),
-            Eq(d, a, b) | Ne(d, a, b) | LtS(d, a, b) | LeS(d, a, b) => self.assign(d, &[a, b]),
-            LtU(d, a, b) | LeU(d, a, b) | MulOverflows(_, d, a, b) => self.assign(d, &[a, b]),
-            Float(_, _, d, a, b) | FloatEq(_, d, a, b) => self.assign(d, &[a, b]),
-            FloatLt(_, d, a, b) | FloatLe(_, d, a, b) => self.assign(d, &[a, b]),
-            BothTrue(d, a, b) => self.connect(d, [a, b], false),
-            AnyTrue(d, a, b) => self.connect(d, [a, b], true),
-            Select(d, c, a, b) => self.select(edge, d, c, [a, b]),
-            Div(_, d, a, b) | Rem(_, d, a, b) => {
-                self.require(b);
-                if self.machine.content(b) == -1 {
-                    self.require(a);
-                }
-                self.assign(d, &[a, b]);
-            }
-            Shl(_, d, a, b) | Shr(_, d, a, b) => {
-                self.require(b);
-                self.assign(d, &[a, b]);
-            }
-            FloatToInt(_, _, d, a) | Alloc(d, a, _) => {
-                self.require(a);
-                self.assign(d, &[]);
-            }
-            JumpZero(a, to) | JumpNonzero(a, to) => return self.branch(&[a], to),
-            JumpEq(a, b, to) | JumpNe(a, b, to) => return self.branch(&[a, b], to),
-            JumpLtS(a, b, to) | JumpLeS(a, b, to) => return self.branch(&[a, b], to),
-            JumpLtU(a, b, to) | JumpLeU(a, b, to) => return self.branch(&[a, b], to),
-            Within(a, _) | Free(a) | StorePoison(_, a) => self.require(a),
-            Arguments(_, a, size) => {
-                self.require(a);
-                self.require(size);
-            }
-            Load(kind, d, a) | LoadLazy(kind, d, a, _) => self.load(kind, d, a, None),
-            ShadowLoad(kind, d, a, region) => self.load(kind, d, a, Some(region)),
-            Store(kind, a, value) => self.store(kind, a, value, None),
-            ShadowStore(kind, a, value, region) => self.store(kind, a, value, Some(region)),
-            Zero(a, size) => self.zero(a, size, None),
-            ShadowZero(a, size, region) => self.zero(a, size, Some(region)),
-            FindLeak(d, ..) => {
-                // Any unmodelled value might be the address of the object.
-                let mut all = Vec::from_iter(self.bytes.values().copied().map(Some));
-                all.extend(self.registers.iter().chain(&self.saved));
-                self.registers[d as usize] = self.union(all);
-            }
-            Input(kind, d) => return self.input(edge, kind, d),
-            StorageLive(func) => {
-                for (address, size) in self.machine.code.local_objects[func.index()].clone() {
-                    self.clear((None, address), size);
-                }
-            }
-            Save(func) => {
-                let frame = self.machine.code.registers.frames[func.index()];
-                self.saved.extend_from_slice(&self.registers[frame.start..frame.end]);
-            }
-            Restore(func) => {
-                let frame = self.machine.code.registers.frames[func.index()];
-                let saved = self.saved.split_off(self.saved.len() - (frame.end - frame.start));
-                self.registers[frame.start..frame.end].copy_from_slice(&saved);
-            }
-            Jump(_) | Loop(_) | JumpTaken(..) | Call(_) | Return | NeedValue(..) => {}
-            StorageDead(_) | Seal | Step(_) => {}
-            Target(_) | Halt(_) | Unsupported | Idle => {}
+    /// Takes one step, and propagates the taint of its operands to its result.
+    fn step(&mut self) -> Result<(), End> {
+        let (program, location) = (self.program, self.machine.location());
+        steps::charge(WORK_COST, 4 * std::mem::take(&mut self.machine.work));
+        self.expressions.clear();
+        let node = program.node(location);
+        let edge = node.leaving.first().filter(|_| !self.machine.is_target[location.index()]);
+        let operands = edge.map(|&edge| program.edge(edge).op.operands()).unwrap_or_default();
+        let taints = Vec::from_iter(operands.iter().map(|&operand| self.taint_of(operand)));
+        let numbers =
+            Vec::from_iter(operands.iter().map(|&it| self.number(it).unwrap_or(0) as u64));
+        let op = edge.map(|&edge| &program.edge(edge).op);
+        if op.is_some_and(|op| {
+            op.accessed().is_some() || matches!(op, Op::Alloc { .. } | Op::Free { .. })
+        }) {
+            // The first operand is an address, or the size of an allocation.
+            self.require(taints[0]);
         }
-        self.machine.single_step(&mut self.inputs);
+        match self.machine.advance(program, &mut self.inputs)? {
+            Step::Enter(_) => self.enter(&taints),
+            Step::Leave(call) => self.leave(call, node.func),
+            Step::Edge(taken) if node.leaving.len() > 1 => {
+                self.branch(taken, taints.first().copied().flatten());
+            }
+            Step::Edge(edge) => self.propagate(edge, &taints, &numbers),
+        }
+        Ok(())
+    }
+
+    /// Follows the operation of `edge`, whose operands have had these taints and numbers.
+    fn propagate(&mut self, edge: EdgeId, taints: &[Option<Taint>], numbers: &[u64]) {
+        let (program, op) = (self.program, &self.program.edge(edge).op);
+        let shadow = op.accessed().filter(|&region| program.region(region).shadow);
+        let bytes = |ty| (0..size_of_type(ty)).map(|at| (shadow, numbers[0].wrapping_add(at)));
+        match *op {
+            Op::Assign { var, .. } => self.variables[var.index()] = taints[0],
+            Op::Alloc { var, .. } => self.variables[var.index()] = None,
+            Op::Havoc { var, ref origin } => {
+                let value = self.machine.state.variables[var.index()].number;
+                self.variables[var.index()] = self.source(edge, origin, value);
+            }
+            Op::Load { var, .. } => {
+                let loaded = bytes(program.var(var).ty).map(|at| self.bytes.get(&at).copied());
+                self.variables[var.index()] = self.union(Vec::from_iter(loaded));
+            }
+            Op::Store { value, .. } => {
+                for location in bytes(program.exprs.ty(value)) {
+                    match taints[1] {
+                        Some(taint) => self.bytes.insert(location, taint),
+                        None => self.bytes.remove(&location),
+                    };
+                }
+            }
+            Op::Zero { .. } => {
+                self.require(taints[1]);
+                clear(&mut self.bytes, (shadow, numbers[0]), numbers[1]);
+            }
+            _ => {}
+        }
+    }
+
+    /// Follows the interpreter into a function whose arguments have these taints.
+    fn enter(&mut self, arguments: &[Option<Taint>]) {
+        let callee = self.program.node(self.machine.location()).func;
+        let locals = &self.machine.locals[callee.index()];
+        for var in &locals.variables {
+            self.saved.push(self.variables[var.index()].take());
+        }
+        for object in &locals.objects {
+            clear(&mut self.bytes, (None, object.addr), object.size);
+        }
+        for (parameter, &taint) in self.program.func(callee).params.iter().zip(arguments) {
+            self.variables[parameter.index()] = taint;
+        }
+    }
+
+    fn leave(&mut self, call: EdgeId, callee: cfa::FuncId) {
+        let returned = self.program.func(callee).ret.and_then(|ret| self.variables[ret.index()]);
+        for var in self.machine.locals[callee.index()].variables.iter().rev() {
+            self.variables[var.index()] = self.saved.pop().flatten();
+        }
+        if let Some(result) = self.program.edge(call).op.written() {
+            self.variables[result.index()] = returned;
+        }
     }
 
     fn add(&mut self, origin: Origin) -> Taint {
@@ -329,47 +326,83 @@ impl Tracker<'_> {
         union
     }
 
-    /// The taint of one or two registers together.
-    fn taint_of(&mut self, operands: &[Reg]) -> Option<Taint> {
-        let taints = [0, 1].map(|at| self.registers[*operands.get(at)? as usize]);
-        self.union(taints)
+    /// The current value of an expression, unless it is undefined.
+    fn number(&self, id: ExprId) -> Option<i128> {
+        let mut evaluation = Evaluation::new(&self.program.exprs, &self.machine.state.variables);
+        let number = evaluation.number(id);
+        evaluation.undefined.is_none().then_some(number)
     }
 
-    fn assign(&mut self, target: Reg, operands: &[Reg]) {
-        let taints = [self.taint_of(operands), self.choice.map(|(_, taint)| taint)];
-        self.registers[target as usize] = self.union(taints);
+    /// The taint of an expression. The operands that decide whether it is defined are required.
+    fn taint_of(&mut self, id: ExprId) -> Option<Taint> {
+        let exprs = &self.program.exprs;
+        let taint = match exprs.get(id).kind {
+            ExprKind::Const(_) => return None,
+            ExprKind::Var(var) => return self.variables[var.index()],
+            _ if let Some(&taint) = self.expressions.get(&id) => return taint,
+            ExprKind::And(a, b) => self.connect(a, b, false),
+            ExprKind::Or(a, b) => self.connect(a, b, true),
+            ExprKind::Ite(condition, yes, no) => self.select(condition, yes, no),
+            ref kind => {
+                let mut operands = exprs.operands(id);
+                let [left, right] = [(); 2].map(|()| self.taint_of(operands.next()?));
+                if let ExprKind::Binary(BinOp::Div | BinOp::Rem | BinOp::Shl | BinOp::Shr, _, b) =
+                    *kind
+                {
+                    self.require(right);
+                    self.require(left.filter(|_| self.number(b) == Some(-1)));
+                } else if let ExprKind::FloatToInt(..) = kind {
+                    self.require(left);
+                }
+                self.union([left, right])
+            }
+        };
+        self.expressions.insert(id, taint);
+        taint
     }
 
-    /// Sets the taint of `target`, the result of a logical AND (`deciding` is false) or OR
-    /// (`deciding` is true). The result is untainted if an untainted operand has the truth value
-    /// `deciding`.
-    fn connect(&mut self, target: Reg, operands: [Reg; 2], deciding: bool) {
-        let is_settled = operands.iter().any(|&operand| {
-            self.registers[operand as usize].is_none()
-                && (self.machine.content(operand) != 0) == deciding
-        });
-        self.assign(target, if is_settled { &[] } else { &operands });
+    /// The taint of an operand that is evaluated or not, depending on a tainted `condition`.
+    fn speculate(&mut self, condition: Taint, operand: ExprId) -> Option<Taint> {
+        let mut evaluation = Evaluation::new(&self.program.exprs, &self.machine.state.variables);
+        evaluation.number(operand);
+        if evaluation.undefined.is_some() || evaluation.poisoned.is_some() {
+            self.require(Some(condition));
+        }
+        self.taint_of(operand)
     }
 
-    fn select(&mut self, edge: EdgeId, target: Reg, condition: Reg, [yes, no]: [Reg; 2]) {
-        let (chosen, other) =
-            if self.machine.content(condition) != 0 { (yes, no) } else { (no, yes) };
+    /// The taint of `a && b` (`deciding` is false) or `a || b` (`deciding` is true). There is none if an
+    /// untainted operand has the truth value `deciding`.
+    fn connect(&mut self, a: ExprId, b: ExprId, deciding: bool) -> Option<Taint> {
+        let decides = |this: &Self, operand| (this.number(operand) != Some(0)) == deciding;
+        let Some(left) = self.taint_of(a) else {
+            return if decides(self, a) { None } else { self.taint_of(b) };
+        };
+        let right = self.speculate(left, b);
+        if right.is_none() && decides(self, b) { None } else { self.union([Some(left), right]) }
+    }
+
+    fn select(&mut self, condition: ExprId, yes: ExprId, no: ExprId) -> Option<Taint> {
+        let (chosen, other) = if self.number(condition) == Some(0) { (no, yes) } else { (yes, no) };
+        let (of_condition, of_chosen) = (self.taint_of(condition), self.taint_of(chosen));
+        let Some(of_condition) = of_condition else { return of_chosen };
+        let edge = self.program.node(self.machine.location()).leaving[0];
         // The call that has chosen a value replaces it, since it is outside the range of its results.
-        if self.registers[chosen as usize].is_none()
-            && let Some(taint) = self.registers[other as usize]
-            && let (Origin::Value(need), _) = &mut self.origins[taint.0 as usize]
+        if let Some(of_other) = self.speculate(of_condition, other)
+            && of_chosen.is_none()
+            && let Some(replacement) = self.number(chosen)
+            && let (Origin::Value(need), _) = &mut self.origins[of_other.0 as usize]
             && self.program.edge(need.edge).span == self.program.edge(edge).span
             && let Some(var) = self.program.edge(need.edge).op.written()
         {
-            need.value = self.program.var(var).ty.wrap(self.machine.content(chosen));
+            need.value = self.program.var(var).ty.wrap(replacement);
         }
-        self.assign(target, &[condition, chosen]);
+        self.union([Some(of_condition), of_chosen])
     }
 
-    /// Records that the run depends on the exact value of `operand`, such as an address, and hence
-    /// on the unmodelled values that taint it. Does nothing for an untainted register.
-    fn require(&mut self, operand: Reg) {
-        if let Some(taint) = self.registers[operand as usize] {
+    /// Records that the run depends on the exact value of an operand with this taint, such as an address.
+    fn require(&mut self, taint: Option<Taint>) {
+        if let Some(taint) = taint {
             self.mark(taint);
             self.has_tainted_operand = true;
         }
@@ -389,86 +422,46 @@ impl Tracker<'_> {
             _ => return,
         };
         for var in pointers.into_iter().flat_map(|pointer| program.exprs.vars(pointer)) {
-            if let Some(register) = self.machine.code.registers.find(var) {
-                self.require(register);
-            }
+            self.require(self.variables[var.index()]);
         }
     }
 
-    /// Executes a conditional jump to `destination`. If the `operands` are tainted, records the
-    /// dependence, and takes the other way if this branch is among those to be inverted.
-    fn branch(&mut self, operands: &[Reg], destination: u32) {
-        let (next, destination) = (self.machine.pc + 1, destination as usize);
-        let edge = self.machine.code.places[self.machine.pc];
-        self.machine.single_step(&mut self.inputs);
-        let Some(taint) = self.taint_of(operands) else { return };
+    /// If the condition of the edge `taken` is tainted, records the dependence, and takes the other edge
+    /// instead if this branch is among those to be inverted.
+    fn branch(&mut self, taken: EdgeId, condition: Option<Taint>) {
+        let Some(taint) = condition else { return };
         self.mark(taint);
-        if !matches!(self.program.edge(edge).op, Op::Assume { .. }) {
-            let taints = [Some(taint), self.choice.map(|(_, earlier)| earlier)];
-            self.choice = self.union(taints).map(|taint| (edge, taint));
-        }
         if self.inverted.contains(&self.branches) {
-            self.machine.pc = if self.machine.pc == next { destination } else { next };
+            let edges = &self.program.node(self.program.edge(taken).src).leaving;
+            let other = if edges[0] == taken { edges[1] } else { edges[0] };
+            self.machine.state.location = self.program.edge(other).dst;
         }
         self.branches += 1;
     }
 
-    /// Executes an input instruction of `edge`. The register `target` gets a new taint if the value
-    /// is unmodelled, and is untainted otherwise.
-    fn input(&mut self, edge: EdgeId, kind: RegTy, target: Reg) {
-        self.machine.single_step(&mut self.inputs);
-        self.registers[target as usize] = None;
-        if crate::is_unmodelled(self.program, edge) {
-            let mut sites = self.machine.active_calls().into_iter().chain([edge]);
-            let site = sites.rfind(|&site| self.program.is_users(self.program.edge(site).span));
-            let value = kind.value(self.machine.registers[target as usize]);
-            let need = Need { edge, site: site.unwrap_or(edge), value };
-            self.registers[target as usize] = Some(self.add(Origin::Value(need)));
+    /// The taint of the `value` that the havoc `edge` has chosen.
+    fn source(&mut self, edge: EdgeId, origin: &HavocOrigin, value: i128) -> Option<Taint> {
+        match origin {
+            HavocOrigin::Unmodelled { .. } => {
+                let mut sites = self.machine.active_calls().iter().copied().chain([edge]);
+                let site = sites.rfind(|&site| self.program.is_users(self.program.edge(site).span));
+                Some(self.add(Origin::Value(Need { edge, site: site.unwrap_or(edge), value })))
+            }
+            HavocOrigin::Padding | HavocOrigin::Placement => Some(self.add(Origin::Unspecified)),
+            HavocOrigin::LeakedObject(_) => {
+                // Any unmodelled value might be the address of the object.
+                let mut all = Vec::from_iter(self.bytes.values().copied().map(Some));
+                all.extend(self.variables.iter().chain(&self.saved));
+                self.union(all)
+            }
+            _ => None,
         }
     }
+}
 
-    /// The byte locations of an access of type `kind` through the register `address`, in a shadow
-    /// `region` or, for `None`, in program memory. Also records that the run depends on the
-    /// address.
-    fn access(
-        &mut self,
-        kind: RegTy,
-        address: Reg,
-        region: Option<RegionId>,
-    ) -> impl Iterator<Item = Location> + use<> {
-        self.require(address);
-        let first = self.machine.registers[address as usize];
-        (0..kind.bytes() as u64).map(move |offset| (region, first.wrapping_add(offset)))
-    }
-
-    fn load(&mut self, kind: RegTy, target: Reg, address: Reg, region: Option<RegionId>) {
-        let mut taints = [None; size_of::<u64>()];
-        for (taint, location) in taints.iter_mut().zip(self.access(kind, address, region)) {
-            *taint = self.bytes.get(&location).copied();
-        }
-        self.registers[target as usize] = self.union(taints);
-    }
-
-    fn store(&mut self, kind: RegTy, address: Reg, value: Reg, region: Option<RegionId>) {
-        for location in self.access(kind, address, region) {
-            match self.registers[value as usize] {
-                Some(taint) => self.bytes.insert(location, taint),
-                None => self.bytes.remove(&location),
-            };
-        }
-    }
-
-    fn zero(&mut self, address: Reg, size: Reg, region: Option<RegionId>) {
-        self.require(address);
-        self.require(size);
-        let [first, size] = [address, size].map(|reg| self.machine.registers[reg as usize]);
-        self.clear((region, first), size);
-    }
-
-    fn clear(&mut self, first @ (region, address): Location, size: u64) {
-        let range = first..(region, address.saturating_add(size));
-        self.bytes.extract_if(range, |_, _| true).for_each(drop);
-    }
+/// Removes the taint of `size` bytes.
+fn clear(bytes: &mut BTreeMap<Location, Taint>, first @ (region, address): Location, size: u64) {
+    bytes.extract_if(first..(region, address.saturating_add(size)), |_, _| true).for_each(drop);
 }
 
 /// The inputs of a run by edge, so that another path gets the same ones. Further inputs are 0.

@@ -1,697 +1,389 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The bytecode interpreter.
+//! The interpreter: its state, and the control flow of a run.
 
 mod operations;
-mod reset;
 
-use std::rc::Rc;
-
-use cfa::Step;
-use cfa::floats;
-use cfa::ids::{EdgeId, NodeId, VarId};
-use cfa::ir::{AllocKind, CmpOp, IntTy};
+use cfa::{EdgeId, FuncId, IntTy, NodeId, Op, Program, Scope, Step, VarId};
+use rustc_hash::FxHashMap;
 use steps::Cost;
 
-use self::operations::{compare, is_signed, load, store};
-pub(crate) use self::operations::{divide, shift_amount};
-use self::reset::Start;
-use crate::acceleration::accelerate;
-use crate::backoff::Backoff;
-use crate::code::{Instr, REGISTERS, Reg, RegTy};
-use crate::memory::{Loaded, Memory, OutOfMemory};
-use crate::{AccessError, Code, End, Fault, InputRequest, Inputs, Storage};
+use crate::acceleration::Backoff;
+use crate::contents::number_of;
+use crate::evaluation::Value;
+use crate::memory::Memory;
+use crate::{End, InputRequest, Inputs, NanSign, NoInputs, Setup, Storage};
 
-/// An instruction of the interpreter.
-const INSTRUCTION_COST: Cost = Cost::new(5);
-/// Entering the interpreter, as for each instruction of a trace.
-const INTERPRETER_CALL_COST: Cost = Cost::new(39);
+/// A unit of work: an edge, or an operator of an expression.
+pub(crate) const WORK_COST: Cost = Cost::new(12);
 
 /// The maximum call depth.
 const MAX_CALLS: usize = 4_000_000;
-/// The maximum number of `argv` strings that the interpreter creates. `MAX_CHARACTERS` limits their
-/// length.
-const MAX_ARGUMENTS: u64 = 1 << 6;
-const MAX_CHARACTERS: usize = 1 << 8;
-/// The maximum number of saved registers.
-const MAX_SAVED: usize = 1 << 25;
-
+/// The maximum number of variables that recursive calls have saved.
+const MAX_SAVED: usize = 1 << 24;
 /// Runs with less fuel are not accelerated, so that they pause at exact iterations.
 const MIN_FUEL: u64 = 1 << 10;
 
-/// An interpreter for a compiled program, with the registers, memory and call stack of one
-/// resumable run.
+/// One resumable run of a program. Every method must be given the program for which it was created.
 pub struct Interpreter {
-    pub(crate) code: Rc<Code>,
-    pub(crate) registers: Box<[u64; REGISTERS]>,
-    pub(crate) memory: Memory,
+    pub(crate) storage: Storage,
+    nans: Option<NanSign>,
+    chooses_unmodelled: bool,
+    /// For each location, whether it is one of [`Setup::targets`], and of [`Setup::pauses`].
+    pub(crate) is_target: Vec<bool>,
+    is_pause: Vec<bool>,
+    /// For each variable, whether the program ever writes it.
+    is_written: Vec<bool>,
+    /// The locals of each function.
+    pub(crate) locals: Vec<Locals>,
     max_bytes: usize,
-    pub(crate) pc: usize,
-    pub(crate) calls: Vec<u32>,
-    pub(crate) saved: Vec<u64>,
-    steps: Vec<Step>,
     max_steps: usize,
-    step_count: u64,
+    pub(crate) state: State,
+    /// The state to which a reset returns.
+    start: State,
+    /// The units of work that have yet to be charged.
+    pub(crate) work: usize,
+}
+
+#[derive(Clone, Default)]
+pub(crate) struct Locals {
+    pub(crate) variables: Vec<VarId>,
+    pub(crate) objects: Vec<cfa::Object>,
+}
+
+#[derive(Clone)]
+pub(crate) struct State {
+    pub(crate) location: NodeId,
+    /// The values of all variables. A local has that of the latest activation of its function.
+    pub(crate) variables: Vec<Value>,
+    /// The locals of the outer activations of recursive functions.
+    pub(crate) saved: Vec<(VarId, Value)>,
+    /// The active calls, the outermost first.
+    pub(crate) calls: Vec<EdgeId>,
+    /// How often each function is active.
+    pub(crate) activations: Vec<u32>,
+    pub(crate) memory: Memory,
+    steps: Vec<Step>,
+    pub(crate) step_count: u64,
+    /// The number of consecutive edges without an operation.
+    skips: usize,
     /// The fuel that the run has consumed.
     jumps: u64,
-    /// The state to which a reset returns; `None` before the first reset.
-    start: Option<Start>,
+    /// When to try to accelerate each loop, by its head.
+    pub(crate) backoffs: FxHashMap<NodeId, Backoff>,
     end: Option<End>,
-    /// The snapshot for cycle detection.
-    watch: Option<Snapshot>,
-    backoff: Backoff,
-}
-
-/// A saved state at the destination of a back jump. Cycle detection compares later states with it.
-struct Snapshot {
-    at: u32,
-    registers: Vec<u64>,
-    calls: Vec<u32>,
-    saved: usize,
-    memory_version: u64,
-}
-
-/// Why a bounded execution returned.
-enum Pause {
-    Ended(End),
-    OutOfFuel,
 }
 
 impl Interpreter {
-    /// Creates an interpreter at the program entry. The program may use about `max_bytes` of
-    /// memory.
-    pub fn new(code: Rc<Code>, max_bytes: usize) -> Self {
-        let registers = vec![0u64; REGISTERS]
-            .into_boxed_slice()
-            .try_into()
-            .expect("the length is that of the array");
-        let mut machine = Interpreter {
-            registers,
-            memory: Memory::new(code.heap_start, code.pointer_bits, max_bytes),
-            max_bytes,
-            pc: 0,
-            calls: Vec::new(),
+    /// Creates an interpreter at the entry of `program`, which may use about `max_bytes` of memory.
+    pub fn new(program: &Program, setup: &Setup<'_>, max_bytes: usize) -> Self {
+        let mut is_written = vec![false; program.vars.len()];
+        let mut locals = vec![Locals::default(); program.funcs.len()];
+        let parameters = program.funcs.iter().flat_map(|function| function.params.iter().copied());
+        for var in program.edges.iter().filter_map(|edge| edge.op.written()).chain(parameters) {
+            let is_new = !std::mem::replace(&mut is_written[var.index()], true);
+            if is_new && let Scope::Local(function) = program.var(var).scope {
+                locals[function.index()].variables.push(var);
+            }
+        }
+        let mut state = State {
+            location: program.entry,
+            variables: vec![Value::POISON; program.vars.len()],
             saved: Vec::new(),
+            calls: Vec::new(),
+            activations: vec![0; program.funcs.len()],
+            memory: Memory::new(program),
             steps: Vec::new(),
-            max_steps: usize::MAX,
             step_count: 0,
-            code,
+            skips: 0,
             jumps: 0,
-            start: None,
+            backoffs: FxHashMap::default(),
             end: None,
-            watch: None,
-            backoff: Backoff::new(),
         };
-        machine.load_program();
-        machine
+        for object in program.objects.iter().filter(|object| object.size > 0) {
+            match object.scope {
+                Scope::Global => state.memory.declare(object),
+                Scope::Local(function) => locals[function.index()].objects.push(object.clone()),
+            }
+        }
+        state.activate(program.main, &locals);
+        Self {
+            storage: setup.storage,
+            nans: setup.nans,
+            chooses_unmodelled: setup.chooses_unmodelled,
+            is_target: program.node_ids().map(|node| setup.targets.contains(&node)).collect(),
+            is_pause: program.node_ids().map(|node| setup.pauses.contains(&node)).collect(),
+            is_written,
+            locals,
+            max_bytes,
+            max_steps: if setup.steps { usize::MAX } else { 0 },
+            start: state.clone(),
+            state,
+            work: 4 * program.edges.len(),
+        }
+    }
+
+    /// Restarts the program. The initialisation of static objects is executed only once.
+    pub fn reset(&mut self, program: &Program) {
+        self.state = self.start.clone();
+        self.work += program.vars.len() / 4 + 4 * self.state.memory.objects.len();
+        while !self.state.memory.is_sealed
+            && self.state.end.is_none()
+            && let [edge] = program.node(self.state.location).leaving[..]
+            && let cfa::Edge { op, dst, .. } = program.edge(edge)
+            && matches!(op, Op::Skip | Op::Assign { .. } | Op::Store { .. } | Op::Zero { .. })
+            && !program.loops.is_head(*dst)
+            && !self.is_pause[dst.index()]
+        {
+            self.state.end = self.advance(program, &mut NoInputs).err();
+        }
+        if self.state.step_count > self.start.step_count {
+            self.start = self.state.clone();
+        }
     }
 
     /// Records at most `max` steps; further ones are only counted.
     pub fn limit_steps(&mut self, max: usize) {
-        self.max_steps = max;
+        self.max_steps = self.max_steps.min(max);
     }
 
-    /// The first steps of the run, if the code was compiled to keep them.
+    /// The first steps of the run. Requires [`Setup::steps`].
     pub fn steps(&self) -> &[Step] {
-        &self.steps
+        &self.state.steps
     }
 
-    /// The number of CFA steps executed so far, whether recorded or not, saturating at `u64::MAX`.
-    /// Requires [`crate::Setup::steps`].
+    /// The number of steps so far, whether recorded or not, saturating at `u64::MAX`.
     pub fn step_count(&self) -> u64 {
-        self.step_count
+        self.state.step_count
     }
 
     /// The fuel that the run has consumed.
     pub fn jumps(&self) -> u64 {
-        self.jumps
+        self.state.jumps
     }
 
-    /// How the run has ended, if it has.
-    pub(crate) fn end(&self) -> Option<&End> {
-        self.end.as_ref()
+    /// The value of a variable, that of the last activation if it is local; none if the program never
+    /// writes it.
+    pub fn variable(&self, var: VarId) -> Option<i128> {
+        self.is_written[var.index()].then(|| self.state.variables[var.index()].number)
     }
 
-    /// Another interpreter for the same code, at the program entry.
-    #[must_use]
-    pub fn fresh(&self) -> Self {
-        Self::new(Rc::clone(&self.code), self.max_bytes)
+    /// The location at which the run has paused or ended.
+    pub fn location(&self) -> NodeId {
+        self.state.location
     }
 
-    /// The value of a variable, that of the last activation if it is local; none if the code does
-    /// not use it.
-    pub fn variable(&self, program: &cfa::Program, var: VarId) -> Option<i128> {
-        let reg = self.code.registers.find(var)?;
-        Some(RegTy::of(program.var(var).ty).value(self.registers[reg as usize]))
-    }
-
-    /// The current location, if the run is paused at one of [`crate::Setup::pauses`].
+    /// The current location, if it is one of [`Setup::pauses`].
     pub fn pause(&self) -> Option<NodeId> {
-        let at = self.code.pauses.binary_search_by_key(&(self.pc as u32), |(pc, _)| *pc).ok()?;
-        Some(self.code.pauses[at].1)
+        Some(self.location()).filter(|location| self.is_pause[location.index()])
     }
 
     /// The calls that are active, the outermost first.
-    pub fn active_calls(&self) -> Vec<EdgeId> {
-        // The call instruction precedes its return address.
-        self.calls.iter().map(|&back| self.code.places[back as usize - 1]).collect()
-    }
-
-    /// The heads of the active loops, outermost first, in the innermost `most` frames.
-    pub fn active_loops(&self, program: &cfa::Program, most: usize) -> Vec<NodeId> {
-        let calls = &self.calls[self.calls.len().saturating_sub(most)..];
-        let places = calls.iter().map(|&back| back as usize - 1).chain([self.pc]);
-        let mut heads = Vec::new();
-        for place in places {
-            let around =
-                program.loops.around(program.edge(self.place(place)).src).map(|around| around.head);
-            let inner: Vec<NodeId> = around.filter(|head| !heads.contains(head)).collect();
-            heads.extend(inner.into_iter().rev());
-        }
-        heads
+    pub fn active_calls(&self) -> &[EdgeId] {
+        &self.state.calls
     }
 
     /// Reads memory; `None` if the access is invalid or the bytes are uninitialised.
-    pub fn peek(&self, addr: u64, ty: IntTy) -> Option<i128> {
-        let kind = RegTy::of(ty);
-        match load(&self.memory, kind, addr) {
-            Ok(Loaded::Value(value)) => Some(kind.value(kind.wrap(value))),
-            Ok(Loaded::Undefined) | Err(_) => None,
-        }
+    pub fn peek(&self, address: u64, ty: IntTy) -> Option<i128> {
+        let bytes = self.state.memory.read((None, address), size_of_type(ty)).ok()?;
+        Some(ty.wrap(number_of(bytes)?.into()))
     }
 
     /// Whether an access to memory would read bytes of an object that were never written.
-    pub fn is_unwritten(&self, addr: u64, ty: IntTy) -> bool {
-        matches!(load(&self.memory, RegTy::of(ty), addr), Ok(Loaded::Undefined))
+    pub fn is_unwritten(&self, address: u64, ty: IntTy) -> bool {
+        let bytes = self.state.memory.read((None, address), size_of_type(ty));
+        bytes.is_ok_and(|bytes| number_of(bytes).is_none())
     }
 
-    /// Runs to the end, or returns `None` after `fuel` back jumps and calls. Accelerated iterations
-    /// consume no fuel.
-    pub fn run(&mut self, inputs: &mut dyn Inputs, fuel: u64) -> Option<End> {
-        if self.end.is_none() {
-            match self.advance::<false>(inputs, fuel) {
-                Pause::Ended(end) => self.end = Some(end),
-                Pause::OutOfFuel => {}
+    /// Runs to the end, or returns `None` when it needs more than `fuel` back edges, calls and visits
+    /// of [`Setup::pauses`]. Accelerated iterations consume no fuel.
+    pub fn run(&mut self, program: &Program, inputs: &mut dyn Inputs, fuel: u64) -> Option<End> {
+        if self.state.end.is_none() {
+            self.state.end = self.consume(program, inputs, fuel).err();
+            steps::charge(WORK_COST, std::mem::take(&mut self.work));
+        }
+        self.state.end.clone()
+    }
+
+    /// Like [`Interpreter::run`], but ends with [`End::Diverges`] if the state after the next unit of
+    /// fuel recurs. That proves non-termination only for runs without inputs.
+    pub fn run_watching(
+        &mut self,
+        program: &Program,
+        inputs: &mut dyn Inputs,
+        fuel: u64,
+    ) -> Option<End> {
+        self.run(program, inputs, 0);
+        let State { location, variables, saved, calls, memory, .. } = &self.state;
+        let point = (*location, memory.version, calls.clone());
+        let values = (variables.clone(), saved.clone());
+        for _ in 0..fuel {
+            if self.run(program, inputs, 0).is_some() {
+                break;
+            }
+            let State { location, variables, saved, calls, memory, .. } = &self.state;
+            if (*location, memory.version, calls) == (point.0, point.1, &point.2)
+                && (variables, saved) == (&values.0, &values.1)
+            {
+                self.state.end = Some(End::Diverges);
             }
         }
-        self.end.clone()
+        self.state.end.clone()
     }
 
-    /// Like [`Interpreter::run`], but ends with [`End::Diverges`] if the current state recurs. That
-    /// proves non-termination only for runs without inputs.
-    pub fn run_watching(&mut self, inputs: &mut dyn Inputs, fuel: u64) -> Option<End> {
-        if self.end.is_none() {
-            self.watch = Some(Snapshot {
-                at: self.pc as u32,
-                registers: self.registers[..self.code.registers.initial.len()].to_vec(),
-                calls: self.calls.clone(),
-                saved: self.saved.len(),
-                memory_version: self.memory.version,
-            });
-            match self.advance::<true>(inputs, fuel) {
-                Pause::Ended(end) => self.end = Some(end),
-                Pause::OutOfFuel => {}
-            }
-            self.watch = None;
-        }
-        self.end.clone()
-    }
-
-    /// Runs until the program ends or `fuel` is used up, and periodically tries to skip loop
-    /// iterations by acceleration. `WATCH` enables cycle detection.
-    fn advance<const WATCH: bool>(&mut self, inputs: &mut dyn Inputs, mut fuel: u64) -> Pause {
-        while fuel >= MIN_FUEL && fuel > self.backoff.until_next {
-            if let Pause::Ended(end) = self.burn::<WATCH>(inputs, self.backoff.until_next) {
-                return Pause::Ended(end);
-            }
-            fuel -= self.backoff.until_next + 1;
-            let found =
-                if self.backoff.failed.contains(&self.pc) { None } else { accelerate(self) };
-            self.backoff.record(self.pc, found.is_some());
-            if let Some(skip) = found {
-                for (reg, content) in skip.registers {
-                    self.registers[reg as usize] = content;
+    fn consume(
+        &mut self,
+        program: &Program,
+        inputs: &mut dyn Inputs,
+        fuel: u64,
+    ) -> Result<(), End> {
+        let last = self.state.jumps.saturating_add(fuel);
+        while self.state.jumps <= last {
+            let source = program.node(self.state.location);
+            let step = self.advance(program, inputs)?;
+            let location = self.state.location;
+            let is_back_edge = match step {
+                Step::Edge(_) => program.node(location).rpo <= source.rpo,
+                Step::Enter(_) => false,
+                Step::Leave(call) => {
+                    program.node(location).rpo <= program.node(program.edge(call).src).rpo
                 }
-                self.step_count = self.step_count.saturating_add(skip.steps);
+            };
+            if is_back_edge && fuel >= MIN_FUEL && self.state.steps.len() >= self.max_steps {
+                self.accelerate(program);
             }
-        }
-        self.backoff.until_next = self.backoff.until_next.saturating_sub(fuel);
-        self.burn::<WATCH>(inputs, fuel)
-    }
-
-    /// Runs without loop acceleration until the program ends or `fuel` is used up, and adds the
-    /// consumed fuel to the run's total.
-    fn burn<const WATCH: bool>(&mut self, inputs: &mut dyn Inputs, fuel: u64) -> Pause {
-        let mut left = fuel;
-        let pause = self.execute::<WATCH, false>(inputs, &mut left);
-        self.jumps += fuel - left;
-        pause
-    }
-
-    /// Executes one instruction; returns whether the run goes on.
-    pub(crate) fn single_step(&mut self, inputs: &mut dyn Inputs) -> bool {
-        if self.end.is_none()
-            && let Pause::Ended(end) = self.execute::<false, true>(inputs, &mut 1)
-        {
-            self.end = Some(end);
-        }
-        self.end.is_none()
-    }
-
-    /// The content of a register as a signed number.
-    pub(crate) fn content(&self, reg: Reg) -> i128 {
-        i128::from(self.registers[reg as usize] as i64)
-    }
-
-    /// Whether steps are kept, not only counted.
-    pub(crate) fn keeps_steps(&self) -> bool {
-        self.steps.len() < self.max_steps
-    }
-
-    /// Whether a call is possible on top of `more` additional frames.
-    pub(crate) fn has_room_for_calls(&self, more: usize) -> bool {
-        self.calls.len() + more < MAX_CALLS
-    }
-
-    /// A sufficient condition for the state to equal the snapshot. Memory and saved registers are
-    /// compared by version.
-    fn is_repeated(&self, at: u32) -> bool {
-        self.watch.as_ref().is_some_and(|watch| {
-            watch.at == at
-                && watch.memory_version == self.memory.version
-                && watch.saved == self.saved.len()
-                && watch.calls == self.calls
-                && watch.registers == self.registers[..watch.registers.len()]
-        })
-    }
-
-    fn place(&self, pc: usize) -> EdgeId {
-        self.code.places[pc]
-    }
-
-    fn request(&self, pc: usize) -> InputRequest {
-        InputRequest { edge: self.place(pc), step: self.step_count.saturating_sub(1) }
-    }
-
-    #[cold]
-    fn undefined(&self, pc: usize, fault: impl Into<Fault>) -> Pause {
-        match fault.into() {
-            _ if self.memory.exhausted => self.exhausted(pc, "memory"),
-            fault => Pause::Ended(End::Undefined(self.place(pc), fault)),
-        }
-    }
-
-    #[cold]
-    fn exhausted(&self, pc: usize, what: &'static str) -> Pause {
-        Pause::Ended(End::Exhausted(self.place(pc), what))
-    }
-
-    /// Loads a value, requesting uninitialised bytes from the inputs.
-    fn load(
-        &mut self,
-        pc: usize,
-        kind: RegTy,
-        addr: u64,
-        inputs: &mut dyn Inputs,
-    ) -> Result<u64, Pause> {
-        loop {
-            match load(&self.memory, kind, addr) {
-                Ok(Loaded::Value(value)) => return Ok(kind.wrap(value)),
-                Ok(Loaded::Undefined) => {
-                    let request = self.request(pc);
-                    if self.code.storage == Storage::Poison
-                        || self.memory.is_poisoned(addr, kind.bytes())
-                    {
-                        return Err(Pause::Ended(End::NeedsValue(request.edge, None)));
-                    }
-                    let mut byte = |addr| inputs.byte(request, addr);
-                    if self.memory.fill(addr, kind.bytes(), &mut byte).is_none() {
-                        return Err(Pause::Ended(End::NeedsInput(request.edge)));
-                    }
-                }
-                Err(error) => return Err(self.undefined(pc, error)),
-            }
-        }
-    }
-
-    fn step(&mut self, step: Step) {
-        self.step_count = self.step_count.saturating_add(1);
-        if self.steps.len() < self.max_steps {
-            self.steps.push(step);
-        }
-    }
-
-    /// Allocates `size` bytes for the instruction at `pc` and returns the address, which `inputs`
-    /// may choose. Ends the run if that address is invalid or memory is exhausted.
-    fn alloc(
-        &mut self,
-        pc: usize,
-        size: u64,
-        kind: AllocKind,
-        inputs: &mut dyn Inputs,
-    ) -> Result<u64, Pause> {
-        let wanted = inputs.address(self.request(pc), size);
-        match self.memory.alloc(size, kind, wanted) {
-            Ok(Ok(addr)) => {
-                inputs.allocated(self.request(pc), addr);
-                Ok(addr)
-            }
-            Ok(Err(error)) => Err(self.undefined(pc, error)),
-            Err(OutOfMemory) => Err(self.exhausted(pc, "memory")),
-        }
-    }
-
-    /// Allocates the argument strings and fills `argv`.
-    fn arguments(
-        &mut self,
-        pc: usize,
-        pointer: RegTy,
-        (vector, size): (u64, u64),
-        inputs: &mut dyn Inputs,
-    ) -> Result<(), Pause> {
-        let width = pointer.bytes() as u64;
-        let count = (size / width).saturating_sub(1);
-        for at in 0..count.min(MAX_ARGUMENTS) {
-            let Some(first) = inputs.character(self.request(pc)) else { return Ok(()) };
-            let mut text = vec![first];
-            while *text.last().expect("it has a character") != 0 && text.len() < MAX_CHARACTERS {
-                text.push(inputs.character(self.request(pc)).unwrap_or(0));
-            }
-            text.push(0);
-            let addr = self.alloc(pc, text.len() as u64, AllocKind::Static, inputs)?;
-            let characters = text
-                .into_iter()
-                .map(u64::from)
-                .zip(addr..)
-                .map(|(value, addr)| (RegTy::U8, addr, value));
-            for (kind, addr, value) in characters.chain([(pointer, vector + at * width, addr)]) {
-                store(&mut self.memory, kind, addr, value)
-                    .map_err(|error| self.undefined(pc, error))?;
+            if is_back_edge || matches!(step, Step::Enter(_)) || self.is_pause[location.index()] {
+                self.state.jumps += 1;
             }
         }
         Ok(())
     }
 
-    /// The dispatch loop. 16-bit register indices need no bounds checks. `WATCH` enables cycle
-    /// detection, and `SINGLE` pauses after one instruction.
-    fn execute<const WATCH: bool, const SINGLE: bool>(
+    /// Takes the next step, and returns it.
+    #[inline]
+    pub(crate) fn advance(
         &mut self,
+        program: &Program,
         inputs: &mut dyn Inputs,
-        fuel: &mut u64,
-    ) -> Pause {
-        let mut executed = 0;
-        let pause = self.dispatch::<WATCH, SINGLE>(inputs, fuel, &mut executed);
-        steps::charge(INTERPRETER_CALL_COST, 1);
-        steps::charge(INSTRUCTION_COST, executed);
-        pause
+    ) -> Result<Step, End> {
+        let (location, node) = (self.state.location, program.node(self.state.location));
+        self.work += 1;
+        if self.is_target[location.index()] {
+            return Err(End::Target(location));
+        }
+        let id = match node.leaving[..] {
+            [] => return self.leave(program, node.func),
+            [only] => only,
+            [yes, no] if let Op::Assume { cond, truth } = program.edge(yes).op => {
+                if (self.number(program, yes, cond)? != 0) == truth { yes } else { no }
+            }
+            ref edges => {
+                let step = self.state.step_count;
+                let taken = edges.iter().find(|&&edge| inputs.takes(InputRequest { edge, step }));
+                *taken.ok_or(End::Unsupported(edges[0]))?
+            }
+        };
+        let edge = program.edge(id);
+        self.state.skips = if matches!(edge.op, Op::Skip) { self.state.skips + 1 } else { 0 };
+        if self.state.skips > program.edges.len() && node.leaving.len() == 1 {
+            return Err(End::Diverges);
+        }
+        if let Op::Call { callee, args, .. } = &edge.op {
+            return self.enter(program, id, *callee, args);
+        }
+        let request = InputRequest { edge: id, step: self.state.step_count };
+        self.record(Step::Edge(id));
+        if !matches!(edge.op, Op::Skip | Op::Assume { .. }) {
+            self.execute(program, request, inputs)?;
+        }
+        self.state.location = edge.dst;
+        if !self.state.memory.is_sealed {
+            let main = program.func(program.main).body;
+            self.state.memory.is_sealed = main.is_some_and(|body| body.entry == edge.dst);
+        }
+        Ok(Step::Edge(id))
     }
 
-    /// The loop of [`Self::execute`]. It is inlined so that the count of instructions stays in a register.
-    #[inline(always)]
-    fn dispatch<const WATCH: bool, const SINGLE: bool>(
+    fn record(&mut self, step: Step) -> Step {
+        self.state.step_count = self.state.step_count.saturating_add(1);
+        if self.state.steps.len() < self.max_steps {
+            self.state.steps.push(step);
+        }
+        step
+    }
+
+    fn enter(
         &mut self,
-        inputs: &mut dyn Inputs,
-        fuel: &mut u64,
-        executed: &mut usize,
-    ) -> Pause {
-        let code = Rc::clone(&self.code);
-        let instrs = &code.instrs[..];
-        let mut pc = self.pc;
-        macro_rules! reg {
-            ($r:expr) => {
-                self.registers[$r as usize]
-            };
-        }
-        macro_rules! binary {
-            ($d:expr, $a:expr, $b:expr, |$x:ident, $y:ident| $value:expr) => {{
-                let ($x, $y) = (reg!($a), reg!($b));
-                reg!($d) = $value;
-            }};
-        }
-        macro_rules! jump_if {
-            ($cond:expr, $to:expr) => {
-                if $cond {
-                    pc = $to as usize;
-                }
-            };
-        }
-        macro_rules! attempt {
-            ($result:expr, $at:expr) => {
-                match $result {
-                    Ok(value) => value,
-                    Err(error) => return self.undefined($at, error),
-                }
-            };
-        }
-        macro_rules! or_end {
-            ($result:expr) => {
-                match $result {
-                    Ok(value) => value,
-                    Err(pause) => return pause,
-                }
-            };
-        }
-        loop {
-            let at = pc;
-            pc += 1;
-            *executed += 1;
-            match instrs[at] {
-                Instr::Copy(d, a) => reg!(d) = reg!(a),
-                Instr::AddI32(d, a, b) => {
-                    binary!(d, a, b, |x, y| (x as i32).wrapping_add(y as i32) as u64)
-                }
-                Instr::AddU32(d, a, b) => {
-                    binary!(d, a, b, |x, y| u64::from((x as u32).wrapping_add(y as u32)))
-                }
-                Instr::Add64(d, a, b) => binary!(d, a, b, |x, y| x.wrapping_add(y)),
-                Instr::SubI32(d, a, b) => {
-                    binary!(d, a, b, |x, y| (x as i32).wrapping_sub(y as i32) as u64)
-                }
-                Instr::SubU32(d, a, b) => {
-                    binary!(d, a, b, |x, y| u64::from((x as u32).wrapping_sub(y as u32)))
-                }
-                Instr::Sub64(d, a, b) => binary!(d, a, b, |x, y| x.wrapping_sub(y)),
-                Instr::MulI32(d, a, b) => {
-                    binary!(d, a, b, |x, y| (x as i32).wrapping_mul(y as i32) as u64)
-                }
-                Instr::MulU32(d, a, b) => {
-                    binary!(d, a, b, |x, y| u64::from((x as u32).wrapping_mul(y as u32)))
-                }
-                Instr::Mul64(d, a, b) => binary!(d, a, b, |x, y| x.wrapping_mul(y)),
-                Instr::And(d, a, b) => binary!(d, a, b, |x, y| x & y),
-                Instr::Or(d, a, b) => binary!(d, a, b, |x, y| x | y),
-                Instr::Xor(d, a, b) => binary!(d, a, b, |x, y| x ^ y),
-                Instr::MulOverflows(kind, d, a, b) => {
-                    let exact = kind.value(reg!(a)).saturating_mul(kind.value(reg!(b)));
-                    reg!(d) = u64::from(kind.value(kind.wrap(exact as u64)) != exact);
-                }
-                Instr::Div(kind, d, a, b) => {
-                    reg!(d) = attempt!(divide(kind, reg!(a), reg!(b)), at).0
-                }
-                Instr::Rem(kind, d, a, b) => {
-                    reg!(d) = attempt!(divide(kind, reg!(a), reg!(b)), at).1
-                }
-                Instr::Shl(kind, d, a, b) => {
-                    let amount = attempt!(shift_amount(kind, reg!(b)), at);
-                    reg!(d) = kind.wrap(reg!(a) << amount);
-                }
-                Instr::Shr(kind, d, a, b) => {
-                    let amount = attempt!(shift_amount(kind, reg!(b)), at);
-                    let value = reg!(a);
-                    reg!(d) = if is_signed(kind) {
-                        ((value as i64) >> amount) as u64
-                    } else {
-                        value >> amount
-                    };
-                }
-                Instr::Complement(kind, d, a) => reg!(d) = kind.wrap(!reg!(a)),
-                Instr::Wrap(kind, d, a) => reg!(d) = kind.wrap(reg!(a)),
-                Instr::Eq(d, a, b) => binary!(d, a, b, |x, y| u64::from(x == y)),
-                Instr::Ne(d, a, b) => binary!(d, a, b, |x, y| u64::from(x != y)),
-                Instr::LtS(d, a, b) => binary!(d, a, b, |x, y| u64::from((x as i64) < y as i64)),
-                Instr::LeS(d, a, b) => binary!(d, a, b, |x, y| u64::from(x as i64 <= y as i64)),
-                Instr::LtU(d, a, b) => binary!(d, a, b, |x, y| u64::from(x < y)),
-                Instr::LeU(d, a, b) => binary!(d, a, b, |x, y| u64::from(x <= y)),
-                Instr::Not(d, a) => reg!(d) = u64::from(reg!(a) == 0),
-                Instr::BothTrue(d, a, b) => binary!(d, a, b, |x, y| u64::from(x != 0 && y != 0)),
-                Instr::AnyTrue(d, a, b) => binary!(d, a, b, |x, y| u64::from(x | y != 0)),
-                Instr::Select(d, c, a, b) => reg!(d) = if reg!(c) != 0 { reg!(a) } else { reg!(b) },
-                Instr::Float(op, ty, d, a, b) => {
-                    binary!(d, a, b, |x, y| floats::binary(op, ty, i128::from(x), i128::from(y))
-                        as u64)
-                }
-                Instr::FloatFn(function, ty, d, a) => {
-                    reg!(d) = floats::function(function, ty, i128::from(reg!(a))) as u64;
-                }
-                Instr::FloatEq(ty, d, a, b) => reg!(d) = compare(CmpOp::Eq, ty, reg!(a), reg!(b)),
-                Instr::FloatLt(ty, d, a, b) => reg!(d) = compare(CmpOp::Lt, ty, reg!(a), reg!(b)),
-                Instr::FloatLe(ty, d, a, b) => reg!(d) = compare(CmpOp::Le, ty, reg!(a), reg!(b)),
-                Instr::FloatFromInt(ty, kind, d, a) => {
-                    reg!(d) = floats::from_int(ty, kind.value(reg!(a))) as u64
-                }
-                Instr::FloatToInt(ty, kind, d, a) => {
-                    reg!(d) =
-                        attempt!(floats::to_int(ty, i128::from(reg!(a)), kind.ty()), at) as u64;
-                }
-                Instr::FloatToFloat(ty, d, a) => {
-                    reg!(d) = floats::convert(ty, i128::from(reg!(a))) as u64
-                }
-                Instr::Jump(to) => pc = to as usize,
-                Instr::Loop(to) => {
-                    pc = to as usize;
-                    if WATCH && self.is_repeated(to) {
-                        return Pause::Ended(End::Diverges);
-                    }
-                    if *fuel == 0 {
-                        self.pc = pc;
-                        return Pause::OutOfFuel;
-                    }
-                    *fuel -= 1;
-                }
-                Instr::JumpZero(a, to) => jump_if!(reg!(a) == 0, to),
-                Instr::JumpNonzero(a, to) => jump_if!(reg!(a) != 0, to),
-                Instr::JumpEq(a, b, to) => jump_if!(reg!(a) == reg!(b), to),
-                Instr::JumpNe(a, b, to) => jump_if!(reg!(a) != reg!(b), to),
-                Instr::JumpLtS(a, b, to) => jump_if!((reg!(a) as i64) < reg!(b) as i64, to),
-                Instr::JumpLeS(a, b, to) => jump_if!(reg!(a) as i64 <= reg!(b) as i64, to),
-                Instr::JumpLtU(a, b, to) => jump_if!(reg!(a) < reg!(b), to),
-                Instr::JumpLeU(a, b, to) => jump_if!(reg!(a) <= reg!(b), to),
-                Instr::JumpTaken(edge, to) => {
-                    jump_if!(inputs.takes(InputRequest { edge, step: self.step_count }), to);
-                }
-                Instr::Within(a, range) => {
-                    let (first, last) = code.ranges[range as usize];
-                    if reg!(a).wrapping_sub(first) > last.wrapping_sub(first) {
-                        return self.undefined(at, AccessError::Beyond);
-                    }
-                }
-                Instr::Load(kind, d, a) => {
-                    let addr = reg!(a);
-                    reg!(d) = match load(&self.memory, kind, addr) {
-                        Ok(Loaded::Value(value)) => kind.wrap(value),
-                        _ => or_end!(self.load(at, kind, addr, inputs)),
-                    };
-                }
-                Instr::LoadLazy(kind, d, a, flag) => match load(&self.memory, kind, reg!(a)) {
-                    Ok(Loaded::Value(value)) => {
-                        reg!(d) = kind.wrap(value);
-                        reg!(flag) = 1;
-                    }
-                    Ok(Loaded::Undefined) => reg!(flag) = 0,
-                    Err(error) => return self.undefined(at, error),
-                },
-                Instr::Store(kind, a, value) => {
-                    let (addr, value) = (reg!(a), reg!(value));
-                    attempt!(store(&mut self.memory, kind, addr, value), at);
-                }
-                Instr::StorePoison(kind, a) => {
-                    attempt!(self.memory.undefine(reg!(a), kind.bytes()), at)
-                }
-                Instr::ShadowLoad(kind, d, a, region) => {
-                    reg!(d) = kind.wrap(self.memory.shadow.load(region, reg!(a), kind.bytes()))
-                }
-                Instr::ShadowStore(kind, a, value, region) => {
-                    self.memory.version += 1;
-                    self.memory.shadow.store(region, reg!(a), kind.bytes(), reg!(value));
-                }
-                Instr::ShadowZero(a, size, region) => {
-                    self.memory.version += 1;
-                    self.memory.shadow.zero(region, reg!(a), reg!(size));
-                }
-                Instr::FindLeak(d, roots, func) => {
-                    reg!(d) = self.find_leak(roots, func);
-                    let stack = self.calls.len() + self.saved.len();
-                    let work = 64 * self.memory.allocated.len() + 4 * stack;
-                    steps::charge(INSTRUCTION_COST, work);
-                    *fuel = fuel.saturating_sub(work as u64);
-                }
-                Instr::Alloc(d, size, kind) => {
-                    reg!(d) = or_end!(self.alloc(at, reg!(size), kind, inputs));
-                }
-                Instr::Arguments(pointer, a, size) => {
-                    or_end!(self.arguments(at, pointer, (reg!(a), reg!(size)), inputs));
-                }
-                Instr::Free(a) => attempt!(self.memory.free(reg!(a)), at),
-                Instr::Zero(a, size) => attempt!(self.memory.zero(reg!(a), reg!(size)), at),
-                Instr::Input(kind, d) => match inputs.value(self.request(at), kind.ty()) {
-                    Some(value) => reg!(d) = kind.wrap(value as u64),
-                    None => return Pause::Ended(End::NeedsInput(self.place(at))),
-                },
-                Instr::NeedValue(flag, var) => {
-                    if reg!(flag) == 0 {
-                        return Pause::Ended(End::NeedsValue(self.place(at), Some(var)));
-                    }
-                }
-                Instr::StorageLive(func) => {
-                    for &(addr, size) in &code.local_objects[func.index()] {
-                        if let Err(OutOfMemory) = self.memory.storage_live(addr, size) {
-                            return self.exhausted(at, "memory");
-                        }
-                    }
-                }
-                Instr::StorageDead(func) => {
-                    for &(addr, size) in &code.local_objects[func.index()] {
-                        self.memory.storage_dead(addr, size);
-                    }
-                }
-                Instr::Seal => {
-                    for &(addr, size) in &code.constant_objects {
-                        self.memory.seal(addr, size);
-                    }
-                }
-                Instr::Save(func) => {
-                    let frame = code.registers.frames[func.index()];
-                    if self.saved.len() > MAX_SAVED {
-                        return self.exhausted(at, "stack");
-                    }
-                    self.saved.extend_from_slice(&self.registers[frame.start..frame.end]);
-                }
-                Instr::Restore(func) => {
-                    let frame = code.registers.frames[func.index()];
-                    let from = self.saved.len() - (frame.end - frame.start);
-                    self.registers[frame.start..frame.end].copy_from_slice(&self.saved[from..]);
-                    self.saved.truncate(from);
-                    // The frames below may differ from the snapshot.
-                    self.memory.version += 1;
-                }
-                Instr::Call(to) => {
-                    if self.calls.len() >= MAX_CALLS {
-                        return self.exhausted(at, "stack");
-                    }
-                    self.calls.push(pc as u32);
-                    pc = to as usize;
-                    // Deep recursion must pause even if it has no loop.
-                    if *fuel == 0 && self.calls.len().is_multiple_of(1 << 12) {
-                        self.pc = pc;
-                        return Pause::OutOfFuel;
-                    }
-                    *fuel = fuel.saturating_sub(1);
-                }
-                Instr::Return => match self.calls.pop() {
-                    Some(back) => pc = back as usize,
-                    None => return Pause::Ended(End::Returned),
-                },
-                Instr::Step(step) => self.step(step),
-                Instr::Target(node) => {
-                    self.pc = pc;
-                    return Pause::Ended(End::Target(node));
-                }
-                Instr::Halt(node) => return Pause::Ended(End::Halted(node)),
-                Instr::Unsupported => return Pause::Ended(End::Unsupported(self.place(at))),
-                Instr::Idle => return Pause::Ended(End::Diverges),
+        program: &Program,
+        call: EdgeId,
+        callee: FuncId,
+        arguments: &[cfa::ExprId],
+    ) -> Result<Step, End> {
+        let numbers = arguments.iter().map(|&argument| self.number(program, call, argument));
+        let numbers: Vec<i128> = numbers.collect::<Result<_, _>>()?;
+        let (state, locals) = (&mut self.state, &self.locals[callee.index()]);
+        if state.activations[callee.index()] > 0 {
+            if !locals.objects.is_empty() {
+                // A second activation would share the objects of the first.
+                return Err(End::Unsupported(call));
             }
-            if SINGLE {
-                self.pc = pc;
-                return Pause::OutOfFuel;
+            let values = locals.variables.iter().map(|&var| (var, state.variables[var.index()]));
+            state.saved.extend(values);
+        }
+        if state.calls.len() >= MAX_CALLS || state.saved.len() > MAX_SAVED {
+            return Err(End::Exhausted(call, "stack"));
+        }
+        self.work += 2 + locals.variables.len() / 4 + 16 * locals.objects.len();
+        state.activate(callee, &self.locals);
+        for (parameter, number) in program.func(callee).params.iter().zip(numbers) {
+            state.variables[parameter.index()] = Value::known(number);
+        }
+        state.calls.push(call);
+        state.location = program.func(callee).body.expect("called functions have bodies").entry;
+        Ok(self.record(Step::Enter(call)))
+    }
+
+    /// Continues at a location of `function` that no edge leaves.
+    fn leave(&mut self, program: &Program, function: FuncId) -> Result<Step, End> {
+        let (state, locals) = (&mut self.state, &self.locals[function.index()]);
+        if program.func(function).body.is_none_or(|body| body.exit != state.location) {
+            return Err(End::Halted(state.location));
+        }
+        let call = state.calls.pop().ok_or(End::Returned)?;
+        let returned = program.func(function).ret.map(|ret| (ret, state.variables[ret.index()]));
+        for object in &locals.objects {
+            state.memory.remove(object.addr);
+        }
+        state.activations[function.index()] -= 1;
+        if state.activations[function.index()] > 0 {
+            for (var, value) in state.saved.drain(state.saved.len() - locals.variables.len()..) {
+                state.variables[var.index()] = value;
             }
+        }
+        state.location = program.edge(call).dst;
+        if let (Some(result), Some((ret, value))) = (program.edge(call).op.written(), returned) {
+            if value.poison != 0 && program.var(result).scope == Scope::Global {
+                return Err(End::NeedsValue(call, Some(ret)));
+            }
+            state.variables[result.index()] = value;
+        }
+        Ok(self.record(Step::Leave(call)))
+    }
+}
+
+impl State {
+    /// Starts the lifetimes of the locals of `function`, which are uninitialised.
+    fn activate(&mut self, function: FuncId, locals: &[Locals]) {
+        self.activations[function.index()] += 1;
+        for var in &locals[function.index()].variables {
+            self.variables[var.index()] = Value::POISON;
+        }
+        for object in &locals[function.index()].objects {
+            self.memory.declare(object);
         }
     }
 }
 
-impl std::fmt::Debug for Interpreter {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_struct("Interpreter")
-            .field("pc", &self.pc)
-            .field("end", &self.end)
-            .finish_non_exhaustive()
-    }
+/// The size of a type in bytes.
+pub(crate) fn size_of_type(ty: IntTy) -> u64 {
+    ty.bits.div_ceil(8).into()
 }

@@ -1,140 +1,65 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Leak detection by a conservative mark phase (Boehm and Weiser, 1988).
 
-use cfa::{AllocKind, FuncId, Op, Program, Roots, Scope, VarId};
+use cfa::{AllocKind, Op, Program, Roots, Scope, VarId};
 use rustc_hash::FxHashSet;
 
 use crate::Interpreter;
-use crate::code::{Reg, Registers};
-
-/// The registers that may keep heap objects reachable; empty unless leaks are checked.
-#[derive(Clone, Debug, Default)]
-pub(crate) struct RootTable {
-    registers: Vec<(Role, Reg)>,
-    /// The function of each edge.
-    functions: Vec<FuncId>,
-    /// The functions whose registers are saved at each call of them.
-    recursive: FxHashSet<FuncId>,
-}
-
-#[derive(Clone, Copy, Debug)]
-enum Role {
-    /// The register holds a variable of the C source with this scope. Temporaries are not roots,
-    /// since they may hold stale pointers.
-    Variable(Scope),
-    /// The address of an object on the stack of a function.
-    StackObject(FuncId),
-    /// The vector `argv`.
-    Arguments,
-}
-
-impl RootTable {
-    pub(crate) fn new(
-        program: &Program,
-        registers: &Registers,
-        recursive: impl Iterator<Item = FuncId>,
-    ) -> Self {
-        if program.heap_counter.is_none() {
-            return Self::default();
-        }
-        let named = program.vars.iter().enumerate().filter(|(_, var)| !var.temporary);
-        let variables = named.map(|(index, var)| (Role::Variable(var.scope), VarId::new(index)));
-        let stack = program.edges.iter().filter_map(|edge| match edge.op {
-            Op::Alloc { kind, .. } if kind == AllocKind::Heap || kind.is_supplied() => None,
-            Op::Alloc { var, kind: AllocKind::Arguments, .. } => Some((Role::Arguments, var)),
-            Op::Alloc { var, .. } => Some((Role::StackObject(program.node(edge.src).func), var)),
-            _ => None,
-        });
-        let register = |(role, var)| Some((role, registers.find(var)?));
-        Self {
-            registers: variables.chain(stack).filter_map(register).collect(),
-            functions: program.edges.iter().map(|edge| program.node(edge.src).func).collect(),
-            recursive: recursive.collect(),
-        }
-    }
-}
+use crate::interpreter::{State, size_of_type};
 
 impl Interpreter {
-    /// The roles and contents of the roots in the outer activations of recursive functions. `stack`
-    /// has the active functions, outermost first.
-    fn saved_roots(&self, stack: &[FuncId]) -> Vec<(Role, u64)> {
-        let table = &self.code.roots;
-        let mut active = FxHashSet::from_iter([stack[0]]);
-        let (mut roots, mut saved) = (Vec::new(), &self.saved[..]);
-        for &callee in stack[1..].iter().filter(|callee| table.recursive.contains(callee)) {
-            let frame = self.code.registers.frames[callee.index()];
-            let (contents, rest) = saved.split_at(frame.end - frame.start);
-            saved = rest;
-            if active.insert(callee) {
-                // The outermost call has saved what a finished activation left behind.
-                continue;
-            }
-            for &(role, reg) in &table.registers {
-                if (frame.start..frame.end).contains(&(reg as usize)) {
-                    roots.push((role, contents[reg as usize - frame.start]));
-                }
-            }
-        }
-        roots
-    }
-
-    /// The address of the first heap object that is unreachable from `roots`, or 0.
-    pub(crate) fn find_leak(&self, roots: Roots, current: FuncId) -> u64 {
-        let (code, allocated) = (&self.code, &self.memory.allocated);
-        let (mut active, mut objects, mut pointers) =
-            (FxHashSet::<FuncId>::default(), Vec::new(), Vec::<u64>::new());
+    /// The address of the first heap object that is unreachable from `roots`.
+    pub(crate) fn find_leak(&mut self, program: &Program, roots: Roots) -> Option<u64> {
+        let State { variables, saved, activations, memory, .. } = &self.state;
+        self.work += (program.edges.len() + variables.len() + saved.len()) / 4;
+        let is_root = |scope: Scope| match scope {
+            Scope::Global => roots != Roots::None,
+            Scope::Local(it) => roots == Roots::StaticAndStack && activations[it.index()] > 0,
+        };
+        // The models keep the program's pointers in storage of the library.
+        let is_dynamic = |kind: AllocKind| kind == AllocKind::Heap || kind.is_supplied();
         // A pointer to a stack object keeps nothing alive: the object is a root while its frame is.
-        let mut stack_objects: Vec<u64> = Vec::new();
-        if roots != Roots::None {
-            objects.extend(&code.global_objects);
-        }
-        let registers = code.roots.registers.iter();
-        let mut contents =
-            Vec::from_iter(registers.map(|&(role, reg)| (role, self.content(reg) as u64)));
-        if roots == Roots::StaticAndStack {
-            let callers =
-                self.active_calls().into_iter().map(|call| code.roots.functions[call.index()]);
-            let stack = Vec::from_iter(callers.chain([current]));
-            contents.extend(self.saved_roots(&stack));
-            active.extend(stack);
-            objects.extend(active.iter().flat_map(|func| &code.local_objects[func.index()]));
-        }
-        for (role, content) in contents {
-            let is_root = match role {
-                Role::Variable(Scope::Global) | Role::Arguments => roots != Roots::None,
-                Role::Variable(Scope::Local(func)) | Role::StackObject(func) => {
-                    active.contains(&func)
-                }
-            };
-            match role {
-                _ if !is_root => {}
-                Role::StackObject(_) | Role::Arguments => stack_objects.push(content),
-                // A register may hold a sign-extended address, or a union of two.
-                _ => pointers.extend([content, content & 0xffff_ffff, content >> 32]),
+        let mut stack_pointers = FxHashSet::default();
+        for edge in &program.edges {
+            if let Op::Alloc { var, kind, .. } = edge.op
+                && !is_dynamic(kind)
+                && let frame = Scope::Local(program.node(edge.src).func)
+                && is_root(if kind == AllocKind::Arguments { Scope::Global } else { frame })
+            {
+                stack_pointers.insert(var);
             }
         }
-        objects.extend(
-            stack_objects.iter().filter_map(|addr| Some((*addr, allocated.get(addr)?.size))),
-        );
-        let mut marked = FxHashSet::default();
+        let declared = program.objects.iter().filter(|object| is_root(object.scope));
+        let mut objects = Vec::from_iter(declared.map(|object| object.addr));
+        let mut pointers = Vec::new();
+        let current = (0..).map(VarId::new).zip(variables.iter().copied());
+        for (var, value) in current.chain(saved.iter().copied()) {
+            let bits = value.number as u64;
+            if stack_pointers.contains(&var) {
+                objects.push(bits);
+            } else if !program.var(var).temporary && is_root(program.var(var).scope) {
+                // A variable may hold a sign-extended address, or a structure of two. Temporaries are
+                // no roots, since they may hold stale pointers.
+                pointers.extend([bits, bits & 0xffff_ffff, bits >> 32]);
+            }
+        }
+        let (mut marked, word) = (FxHashSet::default(), size_of_type(program.machine.size_type()));
         while !(objects.is_empty() && pointers.is_empty()) {
-            for (addr, size) in objects.drain(..) {
-                pointers.extend(self.memory.words(addr, size, code.pointer_bits));
+            for object in objects.drain(..).filter_map(|address| memory.objects.get(&address)) {
+                self.work += object.contents.footprint() / 2;
+                pointers.extend(object.contents.words(word).filter(|&word| word != 0));
             }
             for pointer in pointers.drain(..) {
-                // The models keep the program's pointers in storage of the library.
-                if let Some((&addr, object)) = allocated.range(..=pointer).next_back()
-                    && (object.kind == AllocKind::Heap || object.kind.is_supplied())
-                    && pointer - addr <= object.size
-                    && marked.insert(addr)
+                if let Some((&address, object)) = memory.objects.range(..=pointer).next_back()
+                    && object.allocation.is_some_and(is_dynamic)
+                    && pointer - address <= object.size
+                    && marked.insert(address)
                 {
-                    objects.push((addr, object.size));
+                    objects.push(address);
                 }
             }
         }
-        let leaked = allocated
-            .iter()
-            .find(|(addr, object)| object.kind == AllocKind::Heap && !marked.contains(addr));
-        leaked.map_or(0, |(&addr, _)| addr)
+        let heap = memory.objects.iter().filter(|(_, it)| it.allocation == Some(AllocKind::Heap));
+        heap.map(|(&address, _)| address).find(|address| !marked.contains(address))
     }
 }

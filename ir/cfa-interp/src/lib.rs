@@ -1,16 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Executes a program as bytecode.
+//! Replays inputs on a program, edge by edge.
 //!
-//! It replays counterexamples, and decides a program whose executions need no inputs.
+//! It confirms the counterexamples of solvers and of the campaign, and gives them their paths.
 //!
 //! ```
 //! let text = "int main(void) { int i = 0; while (i < 9) i++; ERROR: return i; }".into();
 //! let program = cfa_c::load(&[cfa::Source { name: "a.c".into(), text }], &Default::default())?;
 //! let targets = program.targets(&cfa::Property::default_errors());
 //! # use cfa_interp::*;
-//! let code = Code::new(&program, &Setup::new(&targets, Storage::Poison))?;
-//! let mut interpreter = Interpreter::new(code.into(), 1 << 20);
-//! assert!(matches!(interpreter.run(&mut NoInputs, 100), Some(End::Target(_))));
+//! let mut interpreter = Interpreter::new(&program, &Setup::new(&targets, Storage::Poison), 1 << 20);
+//! assert!(matches!(interpreter.run(&program, &mut NoInputs, 100), Some(End::Target(_))));
 //! # Ok::<(), Box<dyn std::error::Error>>(())
 //! ```
 //!
@@ -19,27 +18,19 @@
 //! live while its function is active. Pointers have no provenance, so an overflow into another
 //! object is detected only if one access spans both or the base address is a constant.
 //!
-//! - Compilation: `code` (bytecode), `compile`, `exprs`, `definite_assignment`, `variables`.
-//! - Execution: `interpreter`, `memory`, `shadow`, `leaks`, `acceleration` of affine loops and its `backoff`.
-//! - Programs without inputs: the `enumeration` of their executions, and its `progress`.
-//! - Validation: `replay`, and the `dependence` of a run on unmodelled values.
+//! - Execution: `interpreter`, `evaluation`, `memory` and its `contents`, `leaks`, and the `acceleration` of
+//!   affine loops, without which a counterexample of billions of steps could not be replayed.
+//! - Validation: `playback`, `replay`, and the `dependence` of a run on unmodelled values.
 
 mod acceleration;
-mod backoff;
-mod code;
-mod compile;
-mod definite_assignment;
+mod contents;
 mod dependence;
-mod enumeration;
-mod exprs;
+mod evaluation;
 mod interpreter;
 mod leaks;
 mod memory;
 mod playback;
-mod progress;
 mod replay;
-mod shadow;
-mod variables;
 
 use std::collections::BTreeSet;
 
@@ -48,9 +39,7 @@ use cfa::ids::{EdgeId, NodeId, VarId};
 use cfa::ir::IntTy;
 use thiserror::Error;
 
-pub use compile::Code;
 pub use dependence::{Dependence, Need, PossibleViolation};
-pub use enumeration::Enumeration;
 pub use interpreter::Interpreter;
 pub use memory::AccessError;
 pub use playback::counterexample;
@@ -75,7 +64,7 @@ pub enum NanSign {
     Negative,
 }
 
-/// The options for compiling a program to the interpreter's bytecode.
+/// The options of an [`Interpreter`].
 #[derive(Clone, Copy, Debug)]
 pub struct Setup<'a> {
     /// Locations that end the run with [`End::Target`].
@@ -86,7 +75,7 @@ pub struct Setup<'a> {
     pub nans: Option<NanSign>,
     /// Whether the values of [`cfa::HavocOrigin::Unmodelled`] are inputs. Otherwise they are poison.
     pub chooses_unmodelled: bool,
-    /// Whether to record steps, which about doubles the run time.
+    /// Whether to record steps.
     pub steps: bool,
     /// Locations where every visit consumes fuel, so that a run can pause there.
     pub pauses: &'a BTreeSet<NodeId>,
@@ -120,7 +109,7 @@ pub fn is_unmodelled(program: &cfa::Program, edge: EdgeId) -> bool {
 pub struct InputRequest {
     /// The edge that is taken.
     pub edge: EdgeId,
-    /// The number of the step from 0; only when steps are kept.
+    /// The number of the step from 0.
     pub step: u64,
 }
 
@@ -199,8 +188,3 @@ pub enum Fault {
     #[error(transparent)]
     Access(#[from] AccessError),
 }
-
-/// The program needs more registers than the interpreter has.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Error)]
-#[error("the program has too many variables")]
-pub struct TooLarge;

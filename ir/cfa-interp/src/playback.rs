@@ -2,9 +2,8 @@
 //! Builds a counterexample from a test vector by re-executing it with tracing.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::rc::Rc;
 
-use crate::{Code, End, InputRequest, Inputs, Interpreter, Setup, Storage};
+use crate::{End, InputRequest, Inputs, Interpreter, Setup, Storage};
 use cfa::{EdgeId, IntTy, NodeId, Program};
 use cpa_core::{Counterexample, Cx, Rest, Step, Stop};
 
@@ -34,14 +33,13 @@ pub fn counterexample(
     let targets = BTreeSet::from([target]);
     let setup =
         Setup { steps: true, chooses_unmodelled: true, ..Setup::new(&targets, Storage::Inputs) };
-    let Ok(code) = Code::new(program, &setup) else { return Ok(None) };
-    let mut machine = Interpreter::new(Rc::new(code), max_bytes);
+    let mut machine = Interpreter::new(program, &setup, max_bytes);
     machine.limit_steps(MAX_STEPS);
     let mut playback =
         Playback { program, values: values.iter(), memory, inputs: Vec::new(), rest: Vec::new() };
     let end = loop {
         cx.check()?;
-        if let Some(end) = machine.run(&mut playback, SLICE) {
+        if let Some(end) = machine.run(program, &mut playback, SLICE) {
             break end;
         }
         if machine.step_count() > max_steps {

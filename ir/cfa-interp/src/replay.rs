@@ -11,7 +11,6 @@
 //! decides whether they matter.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::rc::Rc;
 
 use cfa::ir::{AllocKind, HavocOrigin, Op};
 use cfa::{EdgeId, IntTy, NodeId, Program, VarId};
@@ -21,8 +20,8 @@ use steps::Cost;
 use thiserror::Error;
 
 use crate::{
-    Code, Dependence, End, Fault, InputRequest, Inputs, Interpreter, NanSign, Need,
-    PossibleViolation, Setup, Storage, is_unmodelled,
+    Dependence, End, Fault, InputRequest, Inputs, Interpreter, NanSign, Need, PossibleViolation,
+    Setup, Storage, is_unmodelled,
 };
 
 /// A step in the replay of a counterexample.
@@ -214,9 +213,8 @@ pub fn replay(program: &Program, cex: &Counterexample, target: NodeId) -> Result
     }
     let choosing = Setup { chooses_unmodelled: true, ..setup };
     let Ok(run) = replay_with(program, cex, target, &choosing) else { return result };
-    let mut tracking = run.interpreter.fresh();
-    tracking.limit_steps(0);
-    match tracking.dependence(program, &run.inputs, Some(target)).0 {
+    let mut tracking = Interpreter::new(program, &Setup { steps: false, ..choosing }, MEMORY);
+    match tracking.dependence(program, &run.inputs, Some(target)) {
         Dependence::Independent => on_objects(&run).or(result),
         // The module lacks the values that passes choose, and a possible violation is no verdict.
         Dependence::Needs(needs) => result.map_err(|error| with_needs(program, error, needs)),
@@ -256,15 +254,13 @@ fn replay_with(
     setup: &Setup<'_>,
 ) -> Result<Replayed, ReplayError> {
     let last = connected(program, cex)?;
-    let code = Code::new(program, setup)
-        .map_err(|error| ReplayError::Exhausted { what: error.to_string() })?;
-    let mut interpreter = Interpreter::new(Rc::new(code), MEMORY);
+    let mut interpreter = Interpreter::new(program, setup, MEMORY);
     interpreter.limit_steps(cex.steps.len());
     let mut given = ReplayInputs::new(program, cex, setup.chooses_unmodelled);
     let rest = cex.rest.as_ref().map_or(0, |rest| rest.steps);
     let all = cex.steps.len() as u64 + rest;
     let end = loop {
-        let end = interpreter.run(&mut given, SLICE);
+        let end = interpreter.run(program, &mut given, SLICE);
         if end.is_some() || interpreter.step_count() > all {
             break end;
         }

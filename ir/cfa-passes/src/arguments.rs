@@ -21,6 +21,7 @@ const MAX_UNROLLED: i128 = 16;
 /// Inserts code that creates arbitrary `argv` strings after `edge`, where the vector has been
 /// allocated and terminated. Returns the assumed limits on the arguments, as text for the report.
 pub(crate) fn create_strings(module: &mut Module, edge: EdgeId) -> String {
+    module.has_argument_strings = true;
     let params = &module.funcs[module.main.index()].params;
     let (argc, argv, word) = (params[0], params[1], module.machine.size_type());
     let most = MAX_SIZE.min((word.max() + 1) / 256);

@@ -3,10 +3,9 @@
 //! values, and over-approximating ones do for some inputs.
 
 use std::collections::BTreeSet;
-use std::rc::Rc;
 
 use cfa::{IntTy, Options, Program, Property, Source};
-use cfa_interp::{Code, End, InputRequest, Inputs, Interpreter, NoInputs, Setup, Storage};
+use cfa_interp::{End, InputRequest, Inputs, Interpreter, NoInputs, Setup, Storage};
 use loopabs::{Augmented, Emitter, Loops, Purpose, Strategy};
 
 fn emit(program: &Program, loops: &Loops, strategy: impl Fn(usize) -> Strategy) -> String {
@@ -23,8 +22,8 @@ fn load(text: &str) -> Program {
 fn execute(program: &Program, inputs: &mut impl Inputs) -> Option<End> {
     let targets = program.targets(&Property::default_errors());
     let setup = Setup::new(&targets, Storage::Inputs);
-    let mut machine = Interpreter::new(Rc::new(Code::new(program, &setup).unwrap()), 1 << 20);
-    machine.run(inputs, 1 << 21)
+    let mut machine = Interpreter::new(program, &setup, 1 << 20);
+    machine.run(program, inputs, 1 << 21)
 }
 
 /// Runs the C text `emitted` and returns how it ends. If it returns normally, asserts that

@@ -303,7 +303,7 @@ impl Tables {
             tree_sizes: tree_sizes(module, &unplaced),
             unplaced,
             startup,
-            has_argument_strings: has_argument_strings(module),
+            has_argument_strings: module.has_argument_strings,
             initial,
             redundant,
             threads: ThreadTables::new(checked, &calls),
@@ -649,13 +649,4 @@ fn checks_leaks(checked: &CheckedModule) -> bool {
         && !has_handlers
         && guards.peek().is_some()
         && guards.all(is_operation)
-}
-
-/// Whether `module` allocates strings at the place where it allocates `argv`.
-fn has_argument_strings(module: &Module) -> bool {
-    let places = |wanted: AllocKind| {
-        let is_wanted = move |op: &Op| matches!(*op, Op::Alloc { kind, .. } if kind == wanted);
-        module.graph.edges.iter().filter(move |edge| is_wanted(&edge.op)).map(|edge| edge.span)
-    };
-    places(AllocKind::Arguments).any(|vector| places(AllocKind::Static).any(|it| it == vector))
 }

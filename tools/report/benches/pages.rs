@@ -4,10 +4,9 @@
 
 use std::fmt::Write;
 use std::hint::black_box;
-use std::rc::Rc;
 
 use cfa::{Options, Program, Property, Source};
-use cfa_interp::{Code, Interpreter, NoInputs, Setup, Storage};
+use cfa_interp::{Interpreter, NoInputs, Setup, Storage};
 use cpa_core::{Check, Counterexample};
 use criterion::{BenchmarkId, Criterion};
 use report::checks::{CheckResult, Status};
@@ -42,10 +41,9 @@ fn program(functions: usize, iterations: usize) -> Program {
 fn run(program: &Program) -> Counterexample {
     let targets = program.targets(&Property::default_errors());
     let setup = Setup { steps: true, ..Setup::new(&targets, Storage::Inputs) };
-    let mut machine =
-        Interpreter::new(Rc::new(Code::new(program, &setup).expect("it is small")), 1 << 20);
+    let mut machine = Interpreter::new(program, &setup, 1 << 20);
     machine.limit_steps(usize::MAX);
-    machine.run(&mut NoInputs, u64::MAX).expect("it ends");
+    machine.run(program, &mut NoInputs, u64::MAX).expect("it ends");
     let steps = machine.steps().iter().copied();
     Counterexample { steps: steps.collect(), ..Counterexample::default() }
 }

@@ -3,10 +3,9 @@
 //! values after a very long execution, and the object that has leaked.
 
 use std::collections::BTreeSet;
-use std::rc::Rc;
 
 use cfa::{EdgeId, IntTy, Program};
-use cfa_interp::{Code, End, InputRequest, Inputs, Interpreter, NanSign, Setup, Storage};
+use cfa_interp::{End, InputRequest, Inputs, Interpreter, NanSign, Setup, Storage};
 use cpa_core::Counterexample;
 
 /// The approximate memory limit, in bytes, of the interpreter that replays a counterexample for the
@@ -42,12 +41,11 @@ fn repeat(program: &Program, run: &Counterexample) -> (Option<Interpreter>, Vec<
         chooses_unmodelled: true,
         ..Setup::new(&targets, Storage::Inputs)
     };
-    let Ok(code) = Code::new(program, &setup) else { return (None, Vec::new()) };
-    let mut machine = Interpreter::new(Rc::new(code), MEMORY);
+    let mut machine = Interpreter::new(program, &setup, MEMORY);
     machine.limit_steps(0);
     let rest = run.rest.as_ref().map(|rest| rest.inputs.iter()).unwrap_or_default();
     let mut inputs = Recorded { run, rest, size: 0, allocations: Vec::new() };
-    let arrives = matches!(machine.run(&mut inputs, FUEL), Some(End::Target(_)));
+    let arrives = matches!(machine.run(program, &mut inputs, FUEL), Some(End::Target(_)));
     (arrives.then_some(machine), inputs.allocations)
 }
 

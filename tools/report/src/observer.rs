@@ -175,7 +175,7 @@ impl Product {
         self.last_segment == 0 || is_anticipated(product, &check.kind) || {
             let mut written = product.edges.iter().filter_map(|edge| edge.op.written());
             let state = written.find(|&var| &*product.var(var).name == STATE);
-            let value = state.and_then(|var| final_state(product, run)?.variable(product, var));
+            let value = state.and_then(|var| final_state(product, run)?.variable(var));
             value == Some(self.last_segment as i128)
         }
     }

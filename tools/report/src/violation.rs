@@ -196,7 +196,7 @@ impl<'a> Explainer<'a> {
         let Some(replayed) = &self.replayed else { return Some(self.tracer.eval(expr)) };
         let (machine, mut is_known) = (replayed.as_ref()?, true);
         let value = cfa::eval(&self.program.exprs, expr, &mut |var| {
-            let value = machine.variable(self.program, var);
+            let value = machine.variable(var);
             is_known &= value.is_some();
             value.unwrap_or(0)
         });

@@ -3,12 +3,11 @@
 //! selects other programs.
 
 use std::collections::BTreeSet;
-use std::rc::Rc;
 use std::sync::Arc;
 
 use algo_absint::{Analyser, PRECISIONS, Precision};
 use cfa::{Category, EdgeId, IntTy, MachineModel, Op, Options, Program, Property};
-use cfa_interp::{Code, InputRequest, Inputs, Interpreter, Setup, Storage};
+use cfa_interp::{InputRequest, Inputs, Interpreter, Setup, Storage};
 use cpa_core::{Cx, Engine, Reason, Stop, Verdict};
 use invgen::Refinement;
 use rand::prelude::*;
@@ -133,15 +132,13 @@ pub(crate) fn samples() -> impl Iterator<Item = Sample> {
         let options =
             Options { machine, faults: Property::of(categories).faults, ..Options::default() };
         let program = crate::load_with(&text, &options);
-        let code = Code::new(
-            &program,
-            &Setup { steps: true, ..Setup::new(&BTreeSet::new(), Storage::Inputs) },
-        );
-        let mut interpreter = Interpreter::new(Rc::new(code.unwrap()), 1 << 24);
+        let targets = BTreeSet::new();
+        let setup = Setup { steps: true, ..Setup::new(&targets, Storage::Inputs) };
+        let mut interpreter = Interpreter::new(&program, &setup, 1 << 24);
         let mut covered = BTreeSet::new();
         for _ in 0..200 {
-            interpreter.reset();
-            interpreter.run(&mut inputs, 300);
+            interpreter.reset(&program);
+            interpreter.run(&program, &mut inputs, 300);
             let edges = interpreter.steps().iter().map(|step| step.edge());
             covered
                 .extend(edges.filter(|&edge| matches!(program.edge(edge).op, Op::Assume { .. })));

@@ -31,14 +31,14 @@ pub fn minimise_iterations(
     loop_test: Option<EdgeId>,
 ) -> Option<Counterexample> {
     let (target, mut fuel, mut best) = (run.end(program), FUEL, Vec::new());
-    let mut interpreter = replay::interpreter(program, &BTreeSet::from([target])).ok()?;
+    let mut interpreter = replay::interpreter(program, &BTreeSet::from([target]));
     let judge = |values: &TestVector| {
         if fuel == 0 {
             return Verdict::GiveUp;
         }
         let mut inputs = Playback { run, loop_test, values, consumed: Vec::new() };
-        interpreter.reset();
-        let end = interpreter.run(&mut inputs, fuel / 2 + 1);
+        interpreter.reset(program);
+        let end = interpreter.run(program, &mut inputs, fuel / 2 + 1);
         fuel = fuel.saturating_sub(interpreter.jumps() + values.len() as u64 + ATTEMPT_COST);
         if end != Some(End::Target(target)) {
             return Verdict::Lost;

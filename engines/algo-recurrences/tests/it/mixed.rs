@@ -2,11 +2,10 @@
 //! Differential testing of mixed-width arithmetic: no actual result may be excluded.
 
 use std::collections::BTreeMap;
-use std::rc::Rc;
 
 use cfa::{IntTy, Options, Property, Source};
 use cfa_c::load;
-use cfa_interp::{Code, End, InputRequest, Inputs, Interpreter, Setup, Storage};
+use cfa_interp::{End, InputRequest, Inputs, Interpreter, Setup, Storage};
 use rand::prelude::*;
 use rand_pcg::Pcg64Mcg;
 
@@ -113,12 +112,16 @@ fn computation(dice: &mut Pcg64Mcg) -> (String, [&'static str; 2], String) {
 
 /// The value that the test program computes for `inputs`, found by binary search: the program
 /// reaches its target if a third input is at least that value.
-fn result(machine: &mut Interpreter, inputs: [i128; 2]) -> u64 {
+fn result(program: &cfa::Program, machine: &mut Interpreter, inputs: [i128; 2]) -> u64 {
     let (mut least, mut most) = (0, u64::MAX);
     while least < most {
         let guess = least + (most - least) / 2;
-        machine.reset();
-        match machine.run(&mut Tape(vec![inputs[0], inputs[1], guess.into()], 0), u64::MAX) {
+        machine.reset(program);
+        match machine.run(
+            &program,
+            &mut Tape(vec![inputs[0], inputs[1], guess.into()], 0),
+            u64::MAX,
+        ) {
             Some(End::Target(_)) => most = guess,
             Some(End::Returned) => least = guess + 1,
             other => panic!("the run ends with {other:?}"),
@@ -151,10 +154,10 @@ fn results_of_executions_are_not_excluded() {
             load(&[source], &Options::default()).unwrap_or_else(|error| panic!("{error}\n{text}"));
         let targets = program.targets(&Property::default_errors());
         let setup = Setup::new(&targets, Storage::Inputs);
-        let mut machine = Interpreter::new(Rc::new(Code::new(&program, &setup).unwrap()), 1 << 20);
+        let mut machine = Interpreter::new(&program, &setup, 1 << 20);
         let mut runs: BTreeMap<u64, Vec<[i128; 2]>> = BTreeMap::new();
         for inputs in (0..RUNS).map(|_| inputs()) {
-            runs.entry(result(&mut machine, inputs)).or_default().push(inputs);
+            runs.entry(result(&program, &mut machine, inputs)).or_default().push(inputs);
         }
         let (value, inputs) =
             runs.iter().min_by_key(|(_, runs)| runs.len()).expect("there are runs");

@@ -89,9 +89,7 @@ pub(crate) fn sample_loops(
     let mut duplicates: Vec<FxHashMap<Vec<i128>, FxHashSet<Vec<i128>>>> =
         vec![FxHashMap::default(); vars.len()];
     let loops = &program.loops;
-    let Some(mut sampler) = Sampler::new(program, targets, &loops.heads, MAX_BYTES) else {
-        return Ok(samples);
-    };
+    let mut sampler = Sampler::new(program, targets, &loops.heads, MAX_BYTES);
     // The heads of the loops nested in each loop.
     let within = |head: NodeId| -> Vec<NodeId> {
         let is_within =
@@ -119,8 +117,12 @@ pub(crate) fn sample_loops(
         let limit = if is_long { (long / (LONG.end - number) * 2).min(long) } else { STEPS };
         let mut visits: FxHashMap<NodeId, u32> = FxHashMap::default();
         let mut seen: FxHashMap<usize, Vec<Sample>> = FxHashMap::default();
-        let steps =
-            sampler.run(cx, limit, if is_long { 0 } else { RETRIES }, |machine, head| {
+        let steps = sampler.run(
+            cx,
+            program,
+            limit,
+            if is_long { 0 } else { RETRIES },
+            |machine, head| {
                 let visit = visits.entry(head).or_default();
                 *visit += 1;
                 // Sample the first visits, then increasingly sparse ones.
@@ -139,7 +141,7 @@ pub(crate) fn sample_loops(
                         || visit.is_power_of_two()
                 };
                 if is_seen
-                    && let Some(number) = cutpoints.number(machine.active_calls(), head)
+                    && let Some(number) = cutpoints.number(machine.active_calls().to_vec(), head)
                     && samples[number].len() < capacity
                 {
                     let of_run = seen.entry(number).or_default();
@@ -155,7 +157,8 @@ pub(crate) fn sample_loops(
                         }
                     }
                 }
-            })?;
+            },
+        )?;
         long -= if is_long { steps } else { 0 };
         stale = if seen.values().all(Vec::is_empty) { stale + 1 } else { 0 };
         for (number, of_run) in seen {
@@ -226,7 +229,7 @@ fn is_rare(visit: u32, run: u32) -> bool {
 fn snapshot(program: &Program, machine: &Interpreter, layout: &Layout) -> Sample {
     let vars: FxHashMap<VarId, i128> = (0..program.vars.len())
         .map(VarId::new)
-        .filter_map(|var| Some((var, machine.variable(program, var)?)))
+        .filter_map(|var| Some((var, machine.variable(var)?)))
         .collect();
     let peek = |cell: &Cell| machine.peek(cell.address(program, &vars)?, cell.ty);
     let cells = layout.cells.iter().map(peek).collect();

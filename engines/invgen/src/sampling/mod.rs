@@ -6,11 +6,10 @@ mod inputs;
 pub(crate) mod loops;
 
 use std::collections::BTreeSet;
-use std::rc::Rc;
 
 use cfa::Program;
 use cfa::ids::NodeId;
-use cfa_interp::{Code, Interpreter, Setup, Storage};
+use cfa_interp::{Interpreter, Setup, Storage};
 use cpa_core::{Cx, Stop};
 
 use crate::sampling::inputs::RandomInputs;
@@ -30,22 +29,16 @@ struct Sampler {
 }
 
 impl Sampler {
-    /// Creates a sampler with breakpoints at `pauses` and a limit of `memory` bytes. Returns `None`
-    /// if the program is too large for the interpreter.
+    /// Creates a sampler with breakpoints at `pauses` and a limit of `memory` bytes.
     fn new(
         program: &Program,
         targets: &BTreeSet<NodeId>,
         pauses: &BTreeSet<NodeId>,
         memory: usize,
-    ) -> Option<Self> {
+    ) -> Self {
         let setup = Setup { pauses, ..Setup::new(targets, Storage::Inputs) };
-        let machine = Interpreter::new(Rc::new(Code::new(program, &setup).ok()?), memory);
-        Some(Self {
-            machine,
-            inputs: RandomInputs::new(program),
-            steps: 0,
-            replay_budget: REPLAY_STEPS,
-        })
+        let machine = Interpreter::new(program, &setup, memory);
+        Self { machine, inputs: RandomInputs::new(program), steps: 0, replay_budget: REPLAY_STEPS }
     }
 
     /// Runs one execution for at most `limit` steps and returns their number. An execution that
@@ -53,23 +46,24 @@ impl Sampler {
     fn run(
         &mut self,
         cx: &Cx,
+        program: &Program,
         limit: u32,
         mut retries: u32,
         mut visit: impl FnMut(&Interpreter, NodeId),
     ) -> Result<u32, Stop> {
         let Self { machine, inputs, .. } = self;
-        machine.reset();
+        machine.reset(program);
         inputs.next_run();
         let (mut steps, mut consumed) = (0, 0);
         for _ in 0..limit {
-            if machine.run(inputs, 0).is_some() {
+            if machine.run(program, inputs, 0).is_some() {
                 if retries == 0 || steps > self.replay_budget || !inputs.rewind(consumed) {
                     break;
                 }
                 retries -= 1;
                 self.replay_budget -= steps;
-                machine.reset();
-                (0..steps).for_each(|_| _ = machine.run(inputs, 0));
+                machine.reset(program);
+                (0..steps).for_each(|_| _ = machine.run(program, inputs, 0));
                 continue;
             }
             (steps, consumed) = (steps + 1, inputs.consumed);

@@ -64,6 +64,7 @@ impl Lower<'_> {
             main,
             names: take(&mut self.names),
             library: self.library,
+            has_argument_strings: false,
             has_kernel: self.options.firmware.kernel.is_some(),
             pointers: memory.pointers,
             members: memory.members,

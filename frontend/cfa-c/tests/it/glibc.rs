@@ -11,10 +11,9 @@ use std::collections::{BTreeSet, BinaryHeap};
 use std::fs;
 use std::path::Path;
 use std::process::Command;
-use std::rc::Rc;
 
 use cfa::{Allocation, HavocOrigin, IntTy, MachineModel, Op, Options, Program, Property, Source};
-use cfa_interp::{Code, End, InputRequest, Inputs, Interpreter, NanSign, Setup, Storage};
+use cfa_interp::{End, InputRequest, Inputs, Interpreter, NanSign, Setup, Storage};
 
 /// The number of runs without progress after which the search gives up.
 const RUNS: usize = 3000;
@@ -56,8 +55,7 @@ fn every_model_has_the_behaviours_of_glibc() {
             });
             let setup =
                 Setup { nans: Some(NanSign::Positive), ..Setup::new(&targets, Storage::Inputs) };
-            let code = Code::new(&program, &setup).unwrap();
-            let mut machine = Interpreter::new(Rc::new(code), 1 << 28);
+            let mut machine = Interpreter::new(&program, &setup, 1 << 28);
             for (line, trace) in &traces {
                 if let Err(problem) = reproduce(&program, &mut machine, *line, trace) {
                     eprintln!("{}:{line} {variant}: {problem}", file.display());
@@ -150,8 +148,8 @@ fn reproduce(
             choices: &choices,
             candidates: BTreeSet::new(),
         };
-        machine.reset();
-        let end = machine.run(&mut oracle, 1 << 22);
+        machine.reset(program);
+        let end = machine.run(program, &mut oracle, 1 << 22);
         if oracle.seen == trace.len() && matches!(end, Some(End::Returned | End::Halted(_))) {
             return Ok(());
         }

@@ -2,10 +2,9 @@
 //! Unspecified evaluation orders are either all explored, or one is taken and reported.
 
 use std::collections::BTreeSet;
-use std::rc::Rc;
 
 use cfa::{HavocOrigin, IntTy, MachineModel, Op, Program, Property, VarId};
-use cfa_interp::{Code, End, InputRequest, Inputs, Interpreter, Setup, Storage};
+use cfa_interp::{End, InputRequest, Inputs, Interpreter, Setup, Storage};
 
 const GLOBALS: &str = "typedef unsigned long U; int nondet_int(void); void *malloc(U); void free(void *);
     struct node { struct node *next; int data; } *list, nodes[2]; int g, h, a[4], *p = &g; int (*fp)(int); const int k = 3;
@@ -87,14 +86,18 @@ pub(super) fn results(statement: &str) -> Vec<i128> {
     choices_as_inputs(&mut program);
     let x = program.vars.iter().position(|var| &*var.name == "x").map(VarId::new);
     let targets = program.targets(&Property::default_errors());
-    let code = Rc::new(Code::new(&program, &Setup::new(&targets, Storage::Inputs)).unwrap());
     let mut found = BTreeSet::new();
     let mut todo = vec![Vec::new()];
     while let Some(choices) = todo.pop() {
-        let mut machine = Interpreter::new(Rc::clone(&code), 1 << 20);
+        let mut machine =
+            Interpreter::new(&program, &Setup::new(&targets, Storage::Inputs), 1 << 20);
         let mut inputs = Choices(choices.clone(), 0);
-        assert_eq!(machine.run(&mut inputs, u64::MAX), Some(End::Returned), "{statement}");
-        found.insert(machine.variable(&program, x.unwrap()).unwrap());
+        assert_eq!(
+            machine.run(&program, &mut inputs, u64::MAX),
+            Some(End::Returned),
+            "{statement}"
+        );
+        found.insert(machine.variable(x.unwrap()).unwrap());
         for at in choices.len()..inputs.1 {
             let mut next = choices.clone();
             next.resize(at, 0);

@@ -1,10 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Variadic functions: mismatched arguments are unsupported when reached.
 
-use std::rc::Rc;
-
 use cfa::{Op, Property};
-use cfa_interp::{Code, End, Interpreter, NoInputs, Setup, Storage};
+use cfa_interp::{End, Interpreter, NoInputs, Setup, Storage};
 
 /// Runs `body` as the body of `main`, and describes how the run ends: `returned`, `an input` if it
 /// needs one, or the text of the unsupported construct.
@@ -27,9 +25,8 @@ fn run(body: &str) -> String {
     let text = text.replace("#define START va_list ap; __builtin_va_start(ap, n)", "");
     let program = crate::load(&text.replace("START", "va_list ap; __builtin_va_start(ap, n)"));
     let targets = program.targets(&Property::default_errors());
-    let code = Rc::new(Code::new(&program, &Setup::new(&targets, Storage::Poison)).unwrap());
-    let mut machine = Interpreter::new(code, 1 << 28);
-    match machine.run(&mut NoInputs, u64::MAX) {
+    let mut machine = Interpreter::new(&program, &Setup::new(&targets, Storage::Poison), 1 << 28);
+    match machine.run(&program, &mut NoInputs, u64::MAX) {
         Some(End::Returned) => "returned".into(),
         Some(End::NeedsInput(_)) => "an input".into(),
         Some(End::Unsupported(edge)) => match &program.edge(edge).op {

@@ -1,10 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Accelerated execution agrees with plain execution.
 
-use std::rc::Rc;
-
 use cfa::{MachineModel, Program, Property, VarId};
-use cfa_interp::{Code, End, Interpreter, NoInputs, Setup, Storage};
+use cfa_interp::{End, Interpreter, NoInputs, Setup, Storage};
 use proptest::prelude::*;
 
 use crate::try_load;
@@ -15,7 +13,7 @@ const LITTLE: u64 = 1000;
 fn machine(program: &Program) -> Interpreter {
     let targets = program.targets(&Property::default_errors());
     let setup = Setup { steps: true, ..Setup::new(&targets, Storage::Poison) };
-    let mut machine = Interpreter::new(Rc::new(Code::new(program, &setup).unwrap()), 1 << 20);
+    let mut machine = Interpreter::new(program, &setup, 1 << 20);
     machine.limit_steps(10);
     machine
 }
@@ -23,7 +21,7 @@ fn machine(program: &Program) -> Interpreter {
 /// The final state of a run, for comparison: how it ended, its number of steps and the values of
 /// all variables.
 fn seen(program: &Program, machine: &Interpreter, end: End) -> (End, u64, Vec<Option<i128>>) {
-    let vars = (0..program.vars.len()).map(|index| machine.variable(program, VarId::new(index)));
+    let vars = (0..program.vars.len()).map(|index| machine.variable(VarId::new(index)));
     (end, machine.step_count(), vars.collect())
 }
 
@@ -35,14 +33,14 @@ fn both(text: &str) -> u64 {
     let mut slow = machine(&program);
     let mut pauses = 0;
     let end = loop {
-        if let Some(end) = slow.run(&mut NoInputs, LITTLE) {
+        if let Some(end) = slow.run(&program, &mut NoInputs, LITTLE) {
             break end;
         }
         pauses += 1;
     };
     let expected = seen(&program, &slow, end);
     let mut fast = machine(&program);
-    let end = fast.run(&mut NoInputs, u64::MAX).expect("there is fuel enough");
+    let end = fast.run(&program, &mut NoInputs, u64::MAX).expect("there is fuel enough");
     assert_eq!(seen(&program, &fast, end), expected, "{text}");
     pauses
 }
@@ -151,7 +149,7 @@ fn long_loops_are_accelerated() {
         let program =
             try_load(&format!("extern void reach_error(void);\n{text}"), MachineModel::LP64)
                 .unwrap();
-        let end = machine(&program).run(&mut NoInputs, 100_000_000);
+        let end = machine(&program).run(&program, &mut NoInputs, 100_000_000);
         assert!(matches!(end, Some(End::Target(_))), "{body}: {end:?}");
     }
 }

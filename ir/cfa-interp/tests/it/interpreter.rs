@@ -2,18 +2,17 @@
 //! Differential tests against compiled programs, and run-time checks.
 
 use std::process::Command;
-use std::rc::Rc;
 
 use cfa::Step;
 use cfa::{IntTy, MachineModel, Program, Property, VarId};
-use cfa_interp::{Code, End, InputRequest, Inputs, Interpreter, NoInputs, Setup, Storage};
+use cfa_interp::{End, InputRequest, Inputs, Interpreter, NoInputs, Setup, Storage};
 use expect_test::{Expect, expect};
 
 use crate::{load, try_load};
 
-fn code(program: &Program, storage: Storage, steps: bool) -> Rc<Code> {
+fn interpreter(program: &Program, storage: Storage, steps: bool) -> Interpreter {
     let targets = program.targets(&Property::default_errors());
-    Rc::new(Code::new(program, &Setup { steps, ..Setup::new(&targets, storage) }).unwrap())
+    Interpreter::new(program, &Setup { steps, ..Setup::new(&targets, storage) }, 1 << 28)
 }
 
 /// Compiles the C program `text` with GCC, runs it, and returns the final value of its global
@@ -42,15 +41,15 @@ fn agree(name: &str, text: &str) {
         program.vars.iter().position(|var| &*var.name == "checksum").map(VarId::new).unwrap();
     let mut results = Vec::new();
     for (storage, steps) in [(Storage::Poison, false), (Storage::Inputs, true)] {
-        let mut machine = Interpreter::new(code(&program, storage, steps), 1 << 28);
+        let mut machine = interpreter(&program, storage, steps);
         machine.limit_steps(10);
         // Uninitialised storage reads as 0.
         let end = match storage {
-            Storage::Poison => machine.run(&mut NoInputs, u64::MAX),
-            Storage::Inputs => machine.run(&mut Always(0, Vec::new()), u64::MAX),
+            Storage::Poison => machine.run(&program, &mut NoInputs, u64::MAX),
+            Storage::Inputs => machine.run(&program, &mut Always(0, Vec::new()), u64::MAX),
         };
         assert_eq!(end, Some(End::Returned), "{name}");
-        results.push(machine.variable(&program, checksum).unwrap());
+        results.push(machine.variable(checksum).unwrap());
     }
     assert_eq!(results[0], results[1], "{name}");
     if let Some(expected) = compiled(name, text) {
@@ -64,13 +63,9 @@ fn agree(name: &str, text: &str) {
         let program = load(text);
         let checksum =
             program.vars.iter().position(|var| &*var.name == "checksum").map(VarId::new).unwrap();
-        let mut machine = Interpreter::new(code(&program, Storage::Poison, false), 1 << 28);
-        assert_eq!(machine.run(&mut NoInputs, u64::MAX), Some(End::Returned), "{name}");
-        assert_eq!(
-            machine.variable(&program, checksum).unwrap().to_string(),
-            expected,
-            "{name} on ILP32"
-        );
+        let mut machine = interpreter(&program, Storage::Poison, false);
+        assert_eq!(machine.run(&program, &mut NoInputs, u64::MAX), Some(End::Returned), "{name}");
+        assert_eq!(machine.variable(checksum).unwrap().to_string(), expected, "{name} on ILP32");
     }
 }
 
@@ -90,8 +85,8 @@ fn agrees_with_compiled_programs() {
 /// How a run without inputs ends.
 fn end(text: &str) -> (Program, End) {
     let program = load(text);
-    let mut machine = Interpreter::new(code(&program, Storage::Poison, false), 1 << 28);
-    let end = machine.run_watching(&mut NoInputs, 1 << 24).unwrap_or(End::Diverges);
+    let mut machine = interpreter(&program, Storage::Poison, false);
+    let end = machine.run_watching(&program, &mut NoInputs, 1 << 24).unwrap_or(End::Diverges);
     (program, end)
 }
 
@@ -255,9 +250,9 @@ fn steps_are_those_of_the_automaton() {
     let text = "extern int nondet_int(void); int f(int x) { if (x > 2) return x; return f(x + 1); }
         int main(void) { int y = nondet_int(); return f(y); }";
     let program = load(text);
-    let mut machine = Interpreter::new(code(&program, Storage::Inputs, true), 1 << 28);
+    let mut machine = interpreter(&program, Storage::Inputs, true);
     let mut inputs = Always(1, Vec::new());
-    assert_eq!(machine.run(&mut inputs, u64::MAX), Some(End::Returned));
+    assert_eq!(machine.run(&program, &mut inputs, u64::MAX), Some(End::Returned));
     assert_eq!(machine.steps().len() as u64, machine.step_count());
     // Each step begins where the one before ended.
     let mut at = program.entry;
@@ -289,9 +284,9 @@ fn steps_are_those_of_the_automaton() {
         let Step::Edge(edge) = machine.steps()[step as usize] else { panic!("a havoc edge") };
         assert!(matches!(program.edge(edge).op, cfa::Op::Havoc { .. }));
     }
-    machine.reset();
+    machine.reset(&program);
     assert_eq!(
-        machine.run(&mut NoInputs, u64::MAX).map(|end| matches!(end, End::NeedsInput(_))),
+        machine.run(&program, &mut NoInputs, u64::MAX).map(|end| matches!(end, End::NeedsInput(_))),
         Some(true)
     );
 }
@@ -317,9 +312,9 @@ fn a_reset_restores_static_objects() {
             return 0; }";
     let (program, first) = end(text);
     assert_eq!(first, End::Returned);
-    let mut machine = Interpreter::new(code(&program, Storage::Poison, false), 1 << 20);
+    let mut machine = interpreter(&program, Storage::Poison, false);
     for _ in 0..3 {
-        assert_eq!(machine.run(&mut NoInputs, 100), Some(End::Returned));
-        machine.reset();
+        assert_eq!(machine.run(&program, &mut NoInputs, 100), Some(End::Returned));
+        machine.reset(&program);
     }
 }

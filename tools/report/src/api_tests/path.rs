@@ -2,7 +2,7 @@
 //! Error traces show concrete values and omit steps outside the dynamic slice.
 
 use cfa::{Options, Property, Source};
-use cfa_interp::{Code, Interpreter, NoInputs, Setup, Storage};
+use cfa_interp::{Interpreter, NoInputs, Setup, Storage};
 use cpa_core::{Check, Counterexample};
 
 use crate::source::SourceMap;
@@ -14,10 +14,9 @@ fn run(text: &str) -> Vec<String> {
     let property = Property::default_errors();
     let targets = program.targets(&property);
     let setup = Setup { steps: true, ..Setup::new(&targets, Storage::Inputs) };
-    let mut machine =
-        Interpreter::new(std::rc::Rc::new(Code::new(&program, &setup).unwrap()), 1 << 20);
+    let mut machine = Interpreter::new(&program, &setup, 1 << 20);
     machine.limit_steps(10_000);
-    machine.run(&mut NoInputs, 10_000).unwrap();
+    machine.run(&program, &mut NoInputs, 10_000).unwrap();
     let steps = machine.steps().iter().copied();
     let run = Counterexample { steps: steps.collect(), ..Counterexample::default() };
     let check = &Check::all(&program.checked, &property)[0];

@@ -1,15 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 //! All executions of a program that has no input other than the failures of its allocations.
 
+mod progress;
+
 use std::collections::BTreeSet;
-use std::rc::Rc;
 use std::sync::Arc;
 
 use cfa::{Choice, EdgeId, HavocOrigin, IntTy, NodeId, Op, Program};
+use cfa_interp::{End, InputRequest, Inputs, Interpreter, Setup, Storage};
 use cpa_core::{Convergence, Cx, Progress, Reason, Stop};
 
-use crate::progress::{ProgressSampler, SLICE};
-use crate::{Code, End, InputRequest, Inputs, Interpreter, Setup, Storage};
+use self::progress::{ProgressSampler, SLICE};
 
 /// The slices after which a run is no longer expected to end.
 const LONG_RUN: u64 = 1 << 10;
@@ -19,33 +20,23 @@ const MAX_ALLOCATIONS: usize = 1 << 12;
 const MAX_RUNS: usize = 1 << 10;
 
 /// Executes a program once for each combination of failing allocations. Resumable.
-pub struct Enumeration {
+pub(crate) struct Enumeration {
     machine: Interpreter,
     sampler: ProgressSampler,
     allocations: Allocations,
 }
 
 impl Enumeration {
-    /// Compiles `program`, whose executions may use about `max_bytes` of memory.
-    ///
-    /// # Errors
-    /// If the program is too large.
-    pub fn new(
-        cx: &mut Cx,
+    /// Prepares the executions of `program`, each of which may use about `max_bytes` of memory.
+    pub(crate) fn new(
         program: &Arc<Program>,
         targets: &BTreeSet<NodeId>,
         max_bytes: usize,
-    ) -> Result<Self, Stop> {
-        // Compiling a large program takes longer than a probe.
-        cx.report(&Progress::Convergence(Convergence::Converging));
-        let code = Code::new(program, &Setup::new(targets, Storage::Poison))
-            .map_err(|error| Stop::GaveUp(error.to_string()))?;
+    ) -> Self {
+        let machine = Interpreter::new(program, &Setup::new(targets, Storage::Poison), max_bytes);
         let program = Arc::clone(program);
-        Ok(Self {
-            machine: Interpreter::new(Rc::new(code), max_bytes),
-            sampler: ProgressSampler::default(),
-            allocations: Allocations { program, choices: Vec::new(), used: 0, runs: 0 },
-        })
+        let allocations = Allocations { program, choices: Vec::new(), used: 0, runs: 0 };
+        Self { machine, sampler: ProgressSampler::default(), allocations }
     }
 
     /// Returns the end of the first execution that reaches a target or cannot go on, for example
@@ -53,20 +44,21 @@ impl Enumeration {
     ///
     /// # Errors
     /// If the budget of `cx` is exhausted.
-    pub fn run(&mut self, cx: &mut Cx) -> Result<End, Stop> {
+    pub(crate) fn run(&mut self, cx: &mut Cx) -> Result<End, Stop> {
         let Self { machine, sampler, allocations } = self;
+        let program = &Arc::clone(&allocations.program);
         loop {
             cx.check()?;
             // Check for a recurring state at exponentially growing intervals.
             let slices = sampler.next_slice();
             let end = if slices.is_power_of_two() {
-                machine.run_watching(allocations, SLICE)
+                machine.run_watching(program, allocations, SLICE)
             } else {
-                machine.run(allocations, SLICE)
+                machine.run(program, allocations, SLICE)
             };
             match end {
                 Some(End::Returned | End::Halted(_) | End::Diverges) if allocations.backtrack() => {
-                    machine.reset()
+                    machine.reset(program)
                 }
                 Some(end) => return Ok(end),
                 None => {}
@@ -74,46 +66,43 @@ impl Enumeration {
             let convergence =
                 if slices < LONG_RUN { Convergence::Converging } else { Convergence::Unknown };
             cx.report(&Progress::Convergence(convergence));
-            sampler.sample(cx, &allocations.program, machine);
+            sampler.sample(cx, program, machine);
         }
     }
 
     /// For each allocation of the latest execution, its edge and whether it has failed.
-    pub fn choices(&self) -> Vec<(EdgeId, i128)> {
+    pub(crate) fn choices(&self) -> Vec<(EdgeId, i128)> {
         self.allocations.choices[..self.allocations.used].to_vec()
     }
 }
 
-impl End {
-    /// Why an execution of `program` with this end decides nothing.
-    pub fn reason(&self, program: &Program) -> Reason {
-        let location = |edge: &EdgeId| program.location(program.edge(*edge).span).to_string();
-        let depends =
-            |edge, what: &str| format!("{}: the execution depends on {what}", location(edge));
-        Reason::Stopped(Stop::GaveUp(match self {
-            End::NeedsInput(edge) => depends(edge, "an input"),
-            End::NeedsValue(edge, Some(var)) => {
-                depends(edge, &format!("the indeterminate value of '{}'", program.var(*var).name))
-            }
-            End::NeedsValue(edge, None) => depends(edge, "uninitialised memory"),
-            End::Undefined(edge, fault) => {
-                format!("{}: undefined behaviour: {fault}", location(edge))
-            }
-            End::Exhausted(edge, what) => {
-                format!("{}: the execution needs too much {what}", location(edge))
-            }
-            End::Unsupported(edge) => {
-                let construct = match &program.edge(*edge).op {
-                    Op::Unsupported { construct } => construct.clone(),
-                    _ => "recursion of a function with objects at fixed addresses".into(),
-                };
-                return Reason::Unsupported { construct, place: location(edge) };
-            }
-            End::Target(_) | End::Returned | End::Halted(_) | End::Diverges => {
-                "the execution ended".into()
-            }
-        }))
-    }
+/// Why an execution of `program` with this end decides nothing.
+pub(crate) fn reason(end: &End, program: &Program) -> Reason {
+    let location = |edge: &EdgeId| program.location(program.edge(*edge).span).to_string();
+    let depends = |edge, what: &str| format!("{}: the execution depends on {what}", location(edge));
+    Reason::Stopped(Stop::GaveUp(match end {
+        End::NeedsInput(edge) => depends(edge, "an input"),
+        End::NeedsValue(edge, Some(var)) if !program.var(*var).temporary => {
+            depends(edge, &format!("the indeterminate value of '{}'", program.var(*var).name))
+        }
+        End::NeedsValue(edge, _) => depends(edge, "an indeterminate value"),
+        End::Undefined(edge, fault) => {
+            format!("{}: undefined behaviour: {fault}", location(edge))
+        }
+        End::Exhausted(edge, what) => {
+            format!("{}: the execution needs too much {what}", location(edge))
+        }
+        End::Unsupported(edge) => {
+            let construct = match &program.edge(*edge).op {
+                Op::Unsupported { construct } => construct.clone(),
+                _ => "recursion of a function with objects at fixed addresses".into(),
+            };
+            return Reason::Unsupported { construct, place: location(edge) };
+        }
+        End::Target(_) | End::Returned | End::Halted(_) | End::Diverges => {
+            "the execution ended".into()
+        }
+    }))
 }
 
 /// A depth-first enumeration of which allocations fail, which supplies the choices of the current
