@@ -59,15 +59,12 @@ pub fn build(task: &Task) -> Result<Box<dyn Engine>, Error> {
             config.absint_domain.interpret.and_then(|interpret| interpret(task)).ok_or(unfit)?
         }
         Technique::BmcSat => Box::new(algo_bmc_sat::SatBmc::new(program, targets)),
-        Technique::Schedules => Box::new(algo_schedules::ScheduleSearch::new(
-            program,
-            targets,
-            config.execution_seed.into(),
-        )),
+        Technique::Schedules => Box::new(algo_schedules::ScheduleSearch::new(program, targets)),
         Technique::Summaries => Box::new(Summaries::new(program, targets)),
         Technique::Execution => {
             let options = algo_campaign::FuzzerOptions {
                 random: config.execution_random,
+                follows_threads: program.is_exact && cpa_memory::analyses_threads(&program.checked),
                 max_runs: config.execution_runs.into(),
                 max_length: config.execution_length.into(),
                 max_bytes,

@@ -121,8 +121,13 @@ fn timing(finding: &Finding) -> Option<String> {
     {
         let name = signal_hook::low_level::signal_name(*signal);
         let name = name.map_or(format!("Signal {signal}"), String::from);
+        let event = if &**function == test_case::Arrival::WAIT { "waits" } else { "returns" };
+        let schedule = match finding.schedule_need {
+            ScheduleNeed::Particular => ", under a particular schedule",
+            _ => "",
+        };
         return Some(format!(
-            "{name} must arrive as call number {occurrence} of `{function}` returns."
+            "{name} must arrive as call number {occurrence} of `{function}` {event}{schedule}."
         ));
     }
     Some(match finding.schedule_need {

@@ -7,6 +7,7 @@
 mod choices;
 mod exchange;
 mod schedules;
+mod script;
 mod warnings;
 
 use std::cell::RefCell;
@@ -279,8 +280,13 @@ impl Campaign {
         let (guidance, mut complete) =
             (Guidance::new(&code), new_process(cx, Arc::clone(&code), plan.options)?);
         complete.observe(true);
-        if code.has_threads() {
-            complete.attach(Rc::new(RefCell::new(Races::new(Arc::clone(&code)))));
+        let mut focused = new_process(cx, Arc::clone(&code), plan.options)?;
+        let races = || Rc::new(RefCell::new(Races::new(Arc::clone(&code))));
+        if code.has_threads() && plan.executable.world == World::Concrete {
+            complete.attach(races());
+        } else if plan.executable.observed.faults.contains(&Fault::DataRace) && code.has_threads() {
+            complete.attach(races());
+            focused.attach(races());
         }
         let mut prober = Prober::default();
         // The modelled world lets the allocations of a harness fail, and there such a run has a path.
@@ -295,7 +301,7 @@ impl Campaign {
             choosing: plan.has_choices().then(|| Choosing::new(module, plan.max_length, seed)),
             to_replay: Vec::new(),
             partial_matches: Vec::new(),
-            focused: new_process(cx, code, plan.options)?,
+            focused,
             corpus: Corpus::new(complete.machine().counts().len()),
             earlier_corpus: VecDeque::new(),
             importance: guidance.importance(),

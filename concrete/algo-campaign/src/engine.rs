@@ -5,6 +5,8 @@
 //! which decides whether they reach a target. So are the runs that cover new code, since the program
 //! has a few guards that the machine lacks, and its interpreter skips long affine loops.
 
+mod threads;
+
 use std::collections::BTreeSet;
 use std::rc::Rc;
 use std::sync::Arc;
@@ -12,6 +14,7 @@ use std::sync::Arc;
 use cfa::{NodeId, Program};
 use cfa_interp::{Dependence, End, Interpreter, PossibleViolation, is_unmodelled};
 use cfa_replay::RunInputs;
+use cfa_replay::threads::{AllSchedulesTried, Runner};
 use cpa_core::{
     Assurance, Cx, Engine, Facts, Outcome, Progress, Reason, Statistics, Stop, Verdict,
 };
@@ -38,6 +41,8 @@ const WEIGHT_WITHOUT_INPUTS: u64 = 100;
 pub struct FuzzerOptions {
     /// Whether to fuzz programs that read inputs, rather than give up.
     pub random: bool,
+    /// Whether the program has threads, and violations after their start are wanted.
+    pub follows_threads: bool,
     /// The number of runs after which fuzzing ends; 0 for no limit.
     pub max_runs: u64,
     /// The approximate maximum length of a run, in iterations of loops.
@@ -51,7 +56,7 @@ pub struct FuzzerOptions {
 impl Default for FuzzerOptions {
     fn default() -> Self {
         let (max_length, max_bytes) = (Plan::MAX_LENGTH, replay::MAX_BYTES);
-        Self { random: true, max_runs: 0, max_length, max_bytes, seed: 1 }
+        Self { random: true, follows_threads: false, max_runs: 0, max_length, max_bytes, seed: 1 }
     }
 }
 
@@ -81,7 +86,7 @@ impl Fuzzer {
         cx.check()?;
         let Problem { program, facts } = &self.problem;
         if let Some(search) = &mut self.search {
-            return search.run(cx, &self.problem, self.options.max_runs);
+            return search.run(cx, &self.problem, self.options);
         }
         let enumeration = self.enumeration.get_or_insert_with(|| {
             Enumeration::new(program, &facts.open(), self.options.max_bytes)
@@ -95,9 +100,9 @@ impl Fuzzer {
             End::Target(target) => {
                 self.problem.confirm(cx, target, RunInputs { values, ..RunInputs::default() })
             }
-            _ if has_choices && self.options.random => {
+            _ if (has_choices || self.options.follows_threads) && self.options.random => {
                 let search = self.search.insert(Search::new(&self.problem, self.options)?);
-                search.run(cx, &self.problem, self.options.max_runs)
+                search.run(cx, &self.problem, self.options)
             }
             _ => Ok(Verdict::Unknown(reason(&end, program))),
         }
@@ -201,11 +206,23 @@ impl Search {
         })
     }
 
-    fn run(&mut self, cx: &mut Cx, problem: &Problem, max_runs: u64) -> Result<Verdict, Stop> {
+    fn run(
+        &mut self,
+        cx: &mut Cx,
+        problem: &Problem,
+        options: FuzzerOptions,
+    ) -> Result<Verdict, Stop> {
+        let FuzzerOptions { follows_threads, max_runs, .. } = options;
+        let mut runner =
+            follows_threads.then(|| Runner::new(&problem.program, &problem.facts.open()));
         loop {
             cx.check()?;
+            if runner.is_some() && problem.facts.results::<AllSchedulesTried>().next().is_some() {
+                // What happens before the first thread is left, where more faults are checked.
+                runner = None;
+            }
             let watch = Stopwatch::start();
-            if let Some(verdict) = self.replay_next(cx, problem)? {
+            if let Some(verdict) = self.replay_next(cx, problem, &mut runner)? {
                 return Ok(verdict);
             }
             self.replay_steps += watch.elapsed();
@@ -221,12 +238,23 @@ impl Search {
 
     /// Replays the new findings, and other runs as far as their share allows. Returns the verdict if
     /// fuzzing is to end.
-    fn replay_next(&mut self, cx: &mut Cx, problem: &Problem) -> Result<Option<Verdict>, Stop> {
+    fn replay_next(
+        &mut self,
+        cx: &mut Cx,
+        problem: &Problem,
+        runner: &mut Option<Runner<'_>>,
+    ) -> Result<Option<Verdict>, Stop> {
         self.findings.extend(self.campaign.take_findings().into_iter().rev());
         // A finding stays for as long as it earns violations, since its run may reach several targets.
         while let Some(finding) = self.findings.last().cloned() {
             let key = symptom(&finding.failure);
-            if let Some(verdict) = self.replay_finding(cx, problem, finding)? {
+            let verdict = match runner {
+                Some(runner) if !finding.failure.turns.is_empty() => {
+                    self.follow_finding(cx, problem, runner, finding)?
+                }
+                _ => self.replay_finding(cx, problem, finding)?,
+            };
+            if let Some(verdict) = verdict {
                 return Ok(Some(verdict));
             }
             self.findings.pop();
@@ -247,7 +275,13 @@ impl Search {
                 self.campaign.to_replay.push((case, work));
                 return Ok(Some(verdict));
             }
-        } else if self.campaign.runs() >= self.sampled_at + SAMPLED_RUNS {
+            if let Some(runner) = runner
+                && let Some(run) = self.follow(cx, problem, runner, &case, work)
+            {
+                self.campaign.to_replay.push((case, work));
+                return Ok(Some(Verdict::False(run)));
+            }
+        } else if runner.is_none() && self.campaign.runs() >= self.sampled_at + SAMPLED_RUNS {
             self.sampled_at = self.campaign.runs();
             cx.report(&Progress::Executed { runs: self.sampled_at, jumps: 0, loops: Vec::new() });
             return self.sample(cx, problem);

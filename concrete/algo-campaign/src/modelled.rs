@@ -11,8 +11,8 @@ use cfa::builder::Adjacency;
 use cfa::cursor::Builder;
 use cfa::objects::Check;
 use cfa::{
-    Body, Fault, Filling, FuncId, Function, Guard, HavocOrigin, Module, NodeId, ObjectId, ObjectOp,
-    Op, Operands, Program, Scope, Span, VarId,
+    Body, Construct, Fault, Filling, FuncId, Function, Guard, HavocOrigin, Module, NodeId,
+    ObjectId, ObjectOp, Op, Operands, Program, Scope, Span, VarId,
 };
 use cfa_passes::{Executable, LinkedSymbols, Observed, World};
 use rustc_hash::{FxHashMap, FxHashSet};
@@ -33,14 +33,27 @@ pub(crate) fn executable(
     module.graph = program.checked.replay_graph.clone();
     steps::charge(EDGE_COST, module.graph.edges.len());
     let chooses_uninitialised = !program.options.faults.contains(&Fault::UninitializedRead);
+    let has_threads = module.has_threads();
+    for edge in &mut module.graph.edges {
+        if has_threads && edge.op == (Op::Unsupported { construct: Construct::Spawn }) {
+            edge.op = Op::Skip;
+        }
+    }
     remove_unused_functions(&mut module);
     resolve_unspecified(&mut module, chooses_uninitialised);
     let mut open = remove_needless_guards(&mut module, program, targets);
     let initialiser = split_off_initialisers(&mut module);
     open.extend(mark_targets(&mut module, program, targets));
-    cut_idle_loops(&mut module);
+    // A replay has to know where an idle thread gives way.
+    if !has_threads {
+        cut_idle_loops(&mut module);
+    }
 
-    let entry = Some(entry_function(&mut module));
+    let entry = entry_function(&mut module);
+    if has_threads && let Some(body) = &mut module.funcs[entry.index()].body {
+        // The return becomes a dead end, at which the other threads still run.
+        body.exit = module.graph.node_like(body.exit);
+    }
     module.main = initialiser;
     let is_open = |guard: &&Guard| guard.target.is_some_and(|target| targets.contains(&target));
     let faults = program.guards.iter().filter(is_open).map(|guard| guard.fault).collect();
@@ -51,7 +64,7 @@ pub(crate) fn executable(
         observed,
         lvalues: Default::default(),
         functions: BTreeMap::new(),
-        symbols: LinkedSymbols { entry, ..LinkedSymbols::default() },
+        symbols: LinkedSymbols { entry: Some(entry), ..LinkedSymbols::default() },
     };
     (executable, open)
 }
@@ -130,7 +143,11 @@ fn remove_needless_guards(
         }
     }
     for (at, edge) in module.graph.edges.iter_mut().enumerate() {
-        let is_check = matches!(edge.op.as_object(), Some(ObjectOp::Check(_)));
+        let is_check = match edge.op.as_object() {
+            // It is also a switch point.
+            Some(ObjectOp::Check(Check::Guard { operands: Operands::Shared(_), .. })) => false,
+            op => matches!(op, Some(ObjectOp::Check(_))),
+        };
         if is_check && is_needed.get(&at) != Some(&true) {
             edge.op = Op::Skip;
         }

@@ -154,6 +154,16 @@ impl Code {
         self.thread_body.is_some()
     }
 
+    /// Whether the program runs in the modelled world.
+    pub(crate) fn is_modelled(&self) -> bool {
+        self.executable.world != cfa_passes::World::Concrete
+    }
+
+    /// The location that the instruction at `pc` leaves.
+    pub fn node(&self, pc: Pc) -> cfa::NodeId {
+        self.nodes[pc.index()]
+    }
+
     /// Whether the instruction at `pc` belongs to the program, and not to a model of the library.
     pub fn is_in_program(&self, pc: Pc) -> bool {
         (self.span(pc).file as usize) < self.executable.module.library

@@ -17,7 +17,7 @@ use std::sync::Arc;
 use cfa::builder::Adjacency;
 use cfa::threads::Primitive;
 use cfa::{ExprId, ExprKind, Fault, Module, NodeId, ObjectId, Op, Span, VarId};
-use cfa_passes::{Executable, Storage, World};
+use cfa_passes::{Executable, Storage};
 use rustc_hash::FxHashMap;
 use steps::Cost;
 
@@ -96,9 +96,8 @@ impl Code {
         for edge in &module.graph.edges {
             in_degrees[edge.dst.index()] += 1;
         }
-        // In the modelled world, the primitives keep their bodies for one thread.
-        let is_concrete = executable.world == World::Concrete;
-        let thread_body = module.function_of(Primitive::ThreadBody).filter(|_| is_concrete);
+        let has_body = |function: &cfa::FuncId| module.funcs[function.index()].body.is_some();
+        let thread_body = module.function_of(Primitive::ThreadBody).filter(has_body);
         let mut compiler = Compiler {
             executable: &executable,
             module,
@@ -219,10 +218,7 @@ impl Compiler<'_> {
             if edge.op != Op::Skip {
                 self.span = edge.span;
             }
-            // Each loop passes a switch point.
-            if self.in_degrees[node.index()] > 1 {
-                self.switch_point();
-            }
+            self.switch_point_at(edge);
             next = match edge.op {
                 Op::Assume { .. } => self.branch_at(node),
                 _ => self.operation(edge).then_some(edge.dst),

@@ -172,7 +172,18 @@ impl Machine {
                     self.memory.site = Some(pc);
                     self.perform(library, primitive, &arguments, result)?
                 }
+                Instruction::SwitchPoint { .. }
+                    if code.executable.module.is_model(self.frame().function) =>
+                {
+                    self.record_alarms()?;
+                    Pc::new(pc.index() + 1)
+                }
                 Instruction::SwitchPoint { .. } => self.pass_switch_point(library)?,
+                // Only this thread stops, since the others might have run first.
+                Instruction::Unsupported if code.is_modelled() && self.has_other_threads() => {
+                    self.suspend()?;
+                    self.pass_switch_point(library)?
+                }
                 ref instruction => {
                     self.memory.site = Some(pc);
                     let result = self.execute_slowly(&code, instruction);
@@ -534,8 +545,7 @@ impl Machine {
                 let module = &code.executable.module;
                 let operands = [get(left), get(right)];
                 // A replay decides whether the bits of a NaN matter in the modelled world.
-                let is_static = self.frame().function == module.main
-                    || code.executable.world != cfa_passes::World::Concrete;
+                let is_static = self.frame().function == module.main || code.is_modelled();
                 let Some(value) = apply(&module.exprs, expr, operands, is_static) else {
                     return Err(Stop::unsupported(
                         "a NaN or a conversion that depends on the compiler",

@@ -11,10 +11,11 @@
 //! Rakamarić, *Delay-Bounded Scheduling*, 2011.
 
 mod primitives;
+mod priorities;
 
 use std::collections::VecDeque;
 
-use cfa::threads::MemoryOrder;
+use cfa::threads::{MemoryOrder, Primitive};
 use cfa::{Fault, Span};
 
 use crate::failure::{FailureKind, Stop};
@@ -25,6 +26,10 @@ use crate::memory::Address;
 /// The number of switch points in a turn. It is a prime, so that the turns of a thread do not all
 /// end at the same place of a loop.
 const QUANTUM: u64 = 1999;
+/// The same in the modelled world, whose runs are short.
+const MODELLED_QUANTUM: u64 = 199;
+/// The deadline of a sleep that may end at any time, like that of an interrupt handler.
+const ANY_TIME: u64 = 0;
 /// The time that passes in a whole turn, in nanoseconds.
 const QUANTUM_TIME: u64 = 50_000;
 /// The work of looking at a thread, and of a change of threads, in instructions.
@@ -120,7 +125,7 @@ enum Status {
     #[default]
     Ready,
     /// The thread waits until the `unsigned` at `address` has no bit of `mask`.
-    Awaiting { address: Address, mask: u64, is_lock: bool },
+    Awaiting { address: Address, mask: u64, primitive: Primitive },
     /// The thread waits for the end of another, whose result goes to a register.
     Joining { thread: ThreadId, result: Register },
     /// The thread waits until it is woken, or until the time of its deadline, at which the
@@ -156,6 +161,10 @@ struct Thread {
     instances: Vec<Address>,
     /// Where the latest turn of the thread has ended.
     stopped_at: Span,
+    /// The address of the `int` that holds the priority of a task or a handler.
+    priority: Option<Address>,
+    /// The switch point at which the task or the handler was last chosen to run.
+    chosen_at: u64,
     stack: Stack,
 }
 
@@ -171,6 +180,10 @@ pub(crate) struct Threads {
     /// The next switch point at which the current thread may have to give way.
     pub(crate) next_decision: u64,
     end_of_turn: u64,
+    /// Whether the threads are the tasks and handlers of a kernel. Time is then counted in its ticks.
+    has_priorities: bool,
+    /// Where the next new thread has its priority.
+    next_priority: Option<Address>,
     /// The rest of the schedule; see [`Machine::plan_switches`].
     planned: VecDeque<(u64, usize)>,
     /// See [`Machine::time`].
@@ -189,6 +202,8 @@ impl Default for Threads {
             points: 0,
             next_decision: 0,
             end_of_turn: QUANTUM,
+            has_priorities: false,
+            next_priority: None,
             planned: VecDeque::new(),
             time: 0,
             turns: Vec::new(),
@@ -338,19 +353,23 @@ impl Machine {
         result
     }
 
-    fn can_run(&mut self, id: ThreadId) -> bool {
-        let (threads, target) = (&self.state.threads, self.code.executable.module.machine);
+    /// The bits of the `int` at `address`. An invalid one is 0: its thread reads it again, and fails there.
+    fn word(&self, address: Address) -> u64 {
+        let target = self.code.executable.module.machine;
+        let stored = self.memory.stored(address);
+        let bytes = (0..target.int().bits as usize / 8).map(|at| stored.get(at).unwrap_or(&0));
+        let append = |word: u64, &byte: &u8| word << 8 | u64::from(byte);
+        if self.memory.check(address, address, bytes.len() as u64, false).is_err() {
+            return 0;
+        }
+        if target.big_endian { bytes.fold(0, append) } else { bytes.rfold(0, append) }
+    }
+
+    fn can_run(&self, id: ThreadId) -> bool {
+        let threads = &self.state.threads;
         match threads.all[id.index()].status {
             Status::Ready => true,
-            Status::Awaiting { address, mask, .. } => {
-                let size = u64::from(target.int().bits / 8);
-                // The thread reads an invalid word again, and fails there.
-                let bytes = self.memory.range(address, address, size).unwrap_or_default().iter();
-                let append = |word: u64, &byte: &u8| word << 8 | u64::from(byte);
-                let word =
-                    if target.big_endian { bytes.fold(0, append) } else { bytes.rfold(0, append) };
-                word & mask == 0
-            }
+            Status::Awaiting { address, mask, .. } => self.word(address) & mask == 0,
             Status::Joining { thread, .. } => {
                 matches!(threads.all[thread.index()].status, Status::Ended(_))
             }
@@ -381,7 +400,8 @@ impl Machine {
             }
             let threads = &mut self.state.threads;
             if chosen != current || threads.points >= threads.end_of_turn {
-                threads.end_of_turn = threads.points + QUANTUM;
+                let quantum = if self.code.is_modelled() { MODELLED_QUANTUM } else { QUANTUM };
+                threads.end_of_turn = threads.points + quantum;
             }
             let planned = threads.planned.front().map_or(u64::MAX, |&(point, _)| point);
             threads.next_decision = threads.end_of_turn.min(planned);
@@ -399,7 +419,7 @@ impl Machine {
         let is_planned = threads.planned.front().is_some_and(|&(point, _)| point <= points);
         let planned = if is_planned { threads.planned.pop_front() } else { None };
         let has_expired = points >= threads.end_of_turn && threads.all.len() > 1;
-        if has_expired {
+        if has_expired && !threads.has_priorities {
             threads.time = threads.time.saturating_add(QUANTUM_TIME);
         }
         let end = match threads.own().status {
@@ -408,6 +428,12 @@ impl Machine {
             _ if is_planned => TurnEnd::Planned,
             _ => TurnEnd::Expired,
         };
+        if threads.has_priorities {
+            return Some((
+                self.choose_task(planned.map(|(_, position)| position), has_expired)?,
+                end,
+            ));
+        }
         if !self.may_pause() && self.can_run(called) {
             return Some((called, end));
         }
@@ -492,7 +518,7 @@ impl Machine {
         waiting.retain(|id| !matches!(status(id), Status::Ended(_)));
         // In a program without threads, only a wait for a lock is not one for another process.
         let is_hopeless = |id: &ThreadId| match status(id) {
-            Status::Awaiting { is_lock: true, .. } => true,
+            Status::Awaiting { primitive: Primitive::AwaitLock, .. } => true,
             status => status != Status::Suspended && self.code.has_threads(),
         };
         let is_deadlock = waiting.iter().all(is_hopeless) && !library.expects_signals();

@@ -49,7 +49,8 @@ pub struct Observations {
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Default, Debug)]
 pub struct CallSite(pub(crate) [Span; 3]);
 
-/// A call of the library, and the handler of a signal that may arrive as it returns.
+/// A call of the library, and the handler of a signal that may arrive as it returns, or the signal
+/// that it waits for.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub struct ArrivalSite(pub(crate) Span, pub(crate) Address);
 

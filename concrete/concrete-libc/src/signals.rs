@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Signals and long jumps. A handler runs if the process raises its signal. In a program without
-//! threads, the test case may also let one signal arrive from outside, as a call of the library returns.
+//! Signals and long jumps. A handler runs if the process raises its signal. The test case may also
+//! let one signal arrive from outside: in `sigwait`, or in a thread whose call of the library returns.
 
 use cfa::Fault;
 use cfa_vm::{Address, LibraryFunction, Stop};
@@ -83,13 +83,7 @@ pub(crate) const FUNCTIONS: &[Definition] = &[
         _ => unsupported("a signal to another process"),
     }),
     function("pause", pause),
-    function("sigwait", |call| {
-        call.load(call.argument(0), 8)?;
-        match call.machine.memory.probe(call.argument(1), 4, true) {
-            Some(access) => Err(Stop::Access(access).into()),
-            None => pause(call),
-        }
-    }),
+    function("sigwait", sigwait),
     // The macro `setjmp` calls `_setjmp`.
     function("setjmp", |call| setjmp(call, true)),
     function("_setjmp", |call| setjmp(call, false)),
@@ -134,6 +128,36 @@ impl ThreadSignals {
 }
 
 impl Call<'_> {
+    /// Whether the test case lets `signal` arrive at this call, which is an `occurrence` of `function`.
+    /// Notes that it could. Signals with the same `receiver` are taken to have the same effect.
+    fn arrives(
+        &mut self,
+        signal: i32,
+        receiver: u64,
+        function: LibraryFunction,
+        occurrence: u32,
+    ) -> bool {
+        let (code, libc) = (self.machine.code(), &mut *self.libc);
+        // A run has no child processes, and no timer but that of `alarm`.
+        let has_cause = match signal {
+            libc::SIGALRM => libc.alarm.is_some(),
+            libc::SIGVTALRM | libc::SIGPROF | libc::SIGCHLD => false,
+            _ => !FAULTS.contains(&signal),
+        };
+        if !has_cause {
+            return false;
+        }
+        let (function, span) =
+            (code.imports()[function.index()].clone(), code.span(self.machine.pc()));
+        let arrival = Arrival { signal, function, occurrence };
+        let is_due = libc.case.schedule.arrival.as_ref() == Some(&arrival);
+        if is_due {
+            libc.observations.failed_call = Some(span);
+        }
+        libc.observations.possible_arrivals.entry(ArrivalSite(span, receiver)).or_insert(arrival);
+        is_due
+    }
+
     /// Delivers the signal of the test case if it arrives after this call, which is an `occurrence`
     /// of `function`. Notes the other signals that could arrive here.
     pub(crate) fn receive_signal(
@@ -141,29 +165,24 @@ impl Call<'_> {
         function: LibraryFunction,
         occurrence: u32,
     ) -> Result<(), Stop> {
-        let (code, libc) = (self.machine.code(), &mut *self.libc);
-        let (name, pc) = (&code.imports()[function.index()], self.machine.pc());
+        let code = self.machine.code();
+        let name = &*code.imports()[function.index()];
         // A native build cannot count the calls that macros make, nor wrap one that returns twice.
         let is_plain = || !name.starts_with('_') && !name.ends_with("setjmp");
-        if !libc.signals.has_handlers() || code.has_threads() || !is_plain() {
+        if !self.libc.signals.has_handlers()
+            || !is_plain()
+            || matches!(name, "pause" | Arrival::WAIT)
+            || code.has_threads() && !code.is_in_program(self.machine.pc())
+        {
             return Ok(());
         }
         let mut due = None;
-        // A run has no child processes, and no timer but that of `alarm`.
-        let has_cause = |signal| match signal {
-            libc::SIGALRM => libc.alarm.is_some(),
-            libc::SIGVTALRM | libc::SIGPROF | libc::SIGCHLD => false,
-            _ => true,
-        };
-        let may_arrive = |it: &&Action| libc.signals.may_arrive(it) && has_cause(it.signal);
-        for action in libc.signals.actions.iter().filter(may_arrive) {
-            let arrival = Arrival { signal: action.signal, function: name.clone(), occurrence };
-            if libc.case.schedule.arrival.as_ref() == Some(&arrival) {
-                libc.observations.failed_call = Some(code.span(pc));
-                due = Some(*action);
+        for action in self.libc.signals.actions.clone() {
+            if self.libc.signals.may_arrive(&action)
+                && self.arrives(action.signal, action.handler, function, occurrence)
+            {
+                due = Some(action);
             }
-            let site = ArrivalSite(code.span(pc), action.handler);
-            libc.observations.possible_arrivals.entry(site).or_insert(arrival);
         }
         match due.map(|action| run_handler(self, action)) {
             Some(Err(Error::Stop(stop))) => Err(stop),
@@ -182,7 +201,7 @@ impl Signals {
     /// Whether a test case may start the handler of `action` now.
     fn may_arrive(&self, action: &Action) -> bool {
         let is_blocked = self.own.blocked >> (action.signal - 1) & 1 != 0;
-        action.handler > IGNORE && !is_blocked && !FAULTS.contains(&action.signal)
+        action.handler > IGNORE && !is_blocked
     }
 
     fn action(&self, signal: i32) -> Action {
@@ -230,6 +249,34 @@ fn pause(call: &mut Call<'_>) -> Outcome {
         return unsupported("a wait while a signal is pending");
     }
     call.machine.suspend()?;
+    Ok(0)
+}
+
+/// Takes a blocked signal of the set that is pending or that the test case sends, or else waits for ever.
+fn sigwait(call: &mut Call<'_>) -> Outcome {
+    let awaited = call.load(call.argument(0), 8)? & call.libc.signals.own.blocked;
+    if let Some(access) = call.machine.memory.probe(call.argument(1), 4, true) {
+        return Err(Stop::Access(access).into());
+    }
+    let import = call.machine.code().imports().iter().position(|name| &**name == Arrival::WAIT);
+    let mut due = call.libc.signals.own.pending & awaited;
+    if due == 0
+        && let Some(import) = import
+    {
+        let (function, occurrence) = (LibraryFunction::new(import), call.libc.occurrences[import]);
+        for signal in 1..=libc::SIGSYS {
+            if awaited & bit_of(signal)? != 0
+                && call.arrives(signal, signal as u64, function, occurrence)
+            {
+                due = bit_of(signal)?;
+            }
+        }
+    }
+    if !due.is_power_of_two() {
+        return pause(call);
+    }
+    call.libc.signals.own.pending &= !due;
+    call.store(call.argument(1), 4, (due.trailing_zeros() + 1).into())?;
     Ok(0)
 }
 

@@ -25,7 +25,7 @@ pub struct Switch {
 }
 
 /// A signal that arrives as a call of the library returns. It has no effect unless it has a
-/// handler then, and is not blocked.
+/// handler then, and the calling thread does not block it. A call of [`Self::WAIT`] takes it instead.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Arrival {
     /// The number of the signal.
@@ -34,4 +34,9 @@ pub struct Arrival {
     pub function: Arc<str>,
     /// Which of the program's own calls of `function` it is, counted from 1.
     pub occurrence: u32,
+}
+
+impl Arrival {
+    /// The function that waits for a blocked signal, which therefore arrives before the call returns.
+    pub const WAIT: &str = "sigwait";
 }

@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use cfa::{NodeId, Program};
+use cfa_replay::threads::AllSchedulesTried;
 use cpa_core::{Assurance, Cx, Engine, Facts, Outcome, Reason, Statistics, Stop, Verdict};
 
 use crate::{Explorer, Gap, Obstacle, Progress};
@@ -17,15 +18,13 @@ pub struct MemoryModel(pub Vec<String>);
 pub struct ScheduleSearch {
     program: Arc<Program>,
     facts: Facts,
-    seed: u64,
     statistics: Statistics,
 }
 
 impl ScheduleSearch {
-    /// A search for `targets` in `program`, which must not be a slice. Its random choices follow
-    /// from `seed`.
-    pub fn new(program: Arc<Program>, targets: BTreeSet<NodeId>, seed: u64) -> Self {
-        Self { program, facts: Facts::new(targets), seed, statistics: Statistics::default() }
+    /// A search for `targets` in `program`, which must not be a slice.
+    pub fn new(program: Arc<Program>, targets: BTreeSet<NodeId>) -> Self {
+        Self { program, facts: Facts::new(targets), statistics: Statistics::default() }
     }
 
     fn search(&self, cx: &Cx, explorer: &mut Explorer<'_>) -> Verdict {
@@ -37,7 +36,12 @@ impl ScheduleSearch {
         let stop = loop {
             match explorer.run(cx) {
                 Ok(Progress::Violation(run)) => return Verdict::False(run),
-                Ok(Progress::Finished) => break Stop::GaveUp("no schedule is left".into()),
+                Ok(Progress::Finished) => {
+                    if explorer.has_found_all() {
+                        self.facts.publish(Arc::new(AllSchedulesTried));
+                    }
+                    break Stop::GaveUp("no schedule is left".into());
+                }
                 Ok(Progress::Exhausted) => {
                     self.facts.publish(Arc::new(MemoryModel(explorer.assumptions())));
                     let holds = |&target: &NodeId| {
@@ -86,7 +90,7 @@ impl ScheduleSearch {
 
 impl Engine for ScheduleSearch {
     fn run(&mut self, cx: &mut Cx) -> Outcome {
-        let mut explorer = Explorer::new(&self.program, self.facts.open(), self.seed);
+        let mut explorer = Explorer::new(&self.program, self.facts.open());
         let verdict = self.search(cx, &mut explorer);
         self.statistics = explorer.statistics();
         let assumptions =

@@ -11,23 +11,18 @@
 //! let property = cfa::Property::of(&[cfa::Category::DataRace]);
 //! let options = cfa::Options { faults: property.faults.clone(), ..Default::default() };
 //! let program = cfa_c::load(&[cfa::Source { name: "a.c".into(), text: text.into() }], &options)?;
-//! let mut explorer = Explorer::new(&program, program.targets(&property), 0);
+//! let mut explorer = Explorer::new(&program, program.targets(&property));
 //! assert!(matches!(explorer.run(&cpa_core::Cx::unlimited()), Ok(Progress::Violation(_))));
 //! # Ok::<(), cfa_c::LoadError>(())
 //! ```
 //!
-//! Two searches take turns on the executions of [`cfa_replay::threads`]:
-//!
-//! | Module | Search | Good for |
-//! |---|---|---|
-//! | `exhaustive` | depth first, with a table of visited states | proofs of small closed programs; bugs that need one exact schedule |
-//! | `sampling` | single executions under random policies | bugs of large programs, and of those with any number of threads |
+//! The search is depth first, on the executions of [`cfa_replay::threads`]. It proves small closed programs,
+//! and finds the bugs that need one exact schedule. Those of large programs are left to `algo-campaign`.
 //!
 //! A violation is reported only after a replay with concrete inputs.
 
 mod engine;
 mod exhaustive;
-mod sampling;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
@@ -40,15 +35,13 @@ pub use engine::{MemoryModel, ScheduleSearch};
 use steps::Cost;
 
 use self::exhaustive::Search;
-use self::sampling::Sampler;
 
 /// A decision in the exploration of schedules.
 const SCHEDULING_DECISION_COST: Cost = Cost::new(6_000);
 
-/// The number of decisions in one turn of the favoured search, which is either the exhaustive or
-/// the random one. A decision is the choice of a thread or of the values of an input.
-const LONG_TURN: u64 = 3000;
-const SHORT_TURN: u64 = 1000;
+/// The number of decisions after which the search adopts new switch points. A decision is the choice
+/// of a thread or of the values of an input.
+const TURN: u64 = 3000;
 /// The number of interpreter steps that count as one decision towards the length of a search's
 /// turn.
 const STEPS_OF_DECISION: u64 = 250;
@@ -59,9 +52,9 @@ pub enum Progress {
     /// An execution reaches a target, which is no longer looked for.
     Violation(Counterexample),
     /// All executions have been explored. The remaining targets are unreachable, except for the
-    /// [doubtful](Explorer::doubt) ones. A violation of a doubtful target may still be found.
+    /// [doubtful](Explorer::doubt) ones.
     Exhausted,
-    /// No further violation can be found, although that proves nothing; [`Explorer::gap`] may say why.
+    /// The search finds no further violation, although that proves nothing; [`Explorer::gap`] may say why.
     Finished,
 }
 
@@ -88,7 +81,7 @@ enum Decision {
     Input(Question),
 }
 
-/// The state that the exhaustive search and the random search share.
+/// Advances executions, and keeps what they have found when the search starts again.
 struct Executor<'p> {
     program: &'p Program,
     runner: Runner<'p>,
@@ -158,14 +151,13 @@ impl<'p> Executor<'p> {
 pub struct Explorer<'p> {
     executor: Executor<'p>,
     search: Search<'p>,
-    sampler: Sampler<'p>,
     /// Whether [`Progress::Exhausted`] has been returned.
     is_exhausted: bool,
 }
 
 impl<'p> Explorer<'p> {
-    /// An explorer whose random choices follow from `seed`.
-    pub fn new(program: &'p Program, targets: BTreeSet<NodeId>, seed: u64) -> Self {
+    /// An explorer that looks for `targets`.
+    pub fn new(program: &'p Program, targets: BTreeSet<NodeId>) -> Self {
         let runner = Runner::new(program, &targets);
         let search = Search::new(runner.start());
         let executor = Executor {
@@ -179,7 +171,7 @@ impl<'p> Explorer<'p> {
             threads: 1,
             decisions: 0,
         };
-        Self { executor, search, sampler: Sampler::new(seed), is_exhausted: false }
+        Self { executor, search, is_exhausted: false }
     }
 
     /// Searches until there is a result. It may be called again after a violation and after an error.
@@ -193,28 +185,23 @@ impl<'p> Explorer<'p> {
             }
             if self.executor.runner.adopt_switch_points() {
                 self.search = Search::new(self.executor.runner.start());
-                self.sampler.abandon_execution();
             }
-            let may_prove = self.gap().is_none();
-            if self.search.is_over() && self.search.gap.is_none() {
-                if may_prove && !std::mem::replace(&mut self.is_exhausted, true) {
-                    return Ok(Progress::Exhausted);
-                }
-                let Executor { open, doubtful, .. } = &self.executor;
-                let has_doubts = open.iter().any(|target| doubtful.contains_key(target));
-                if !self.search.has_generalised || may_prove && !has_doubts {
-                    return Ok(Progress::Finished);
-                }
-                self.sampler.run(cx, &mut self.executor, LONG_TURN)?;
-                continue;
-            }
-            let [searching, sampling] =
-                if may_prove { [LONG_TURN, SHORT_TURN] } else { [SHORT_TURN, LONG_TURN] };
-            self.search.run(cx, &mut self.executor, searching)?;
-            if self.executor.violations.is_empty() && !(may_prove && self.search.is_over()) {
-                self.sampler.run(cx, &mut self.executor, sampling)?;
+            if !self.search.is_over() {
+                self.search.run(cx, &mut self.executor, TURN)?;
+            } else if self.gap().is_none() && !std::mem::replace(&mut self.is_exhausted, true) {
+                return Ok(Progress::Exhausted);
+            } else {
+                return Ok(Progress::Finished);
             }
         }
+    }
+
+    /// After [`Progress::Finished`], whether no other inputs or schedules lead to a further violation.
+    fn has_found_all(&self) -> bool {
+        let Executor { open, doubtful, .. } = &self.executor;
+        let has_doubts = open.iter().any(|target| doubtful.contains_key(target));
+        self.search.gap.is_none()
+            && (!self.search.has_generalised || self.is_exhausted && !has_doubts)
     }
 
     /// Why the search cannot end in a proof, if that is known.
@@ -248,7 +235,6 @@ impl<'p> Explorer<'p> {
     pub fn statistics(&self) -> Statistics {
         Statistics::default()
             .with("Number of visited states", self.search.states())
-            .with("Number of sampled executions", self.sampler.executions)
             .with("Most threads in an execution", self.executor.threads)
     }
 }
@@ -258,8 +244,7 @@ impl<'p> Explorer<'p> {
 pub fn reached_locations(cx: &Cx, program: &Program) -> BTreeSet<NodeId> {
     let selected = program.guards.iter().filter(|it| program.options.faults.contains(&it.fault));
     let targets = selected.filter_map(|guard| guard.target);
-    let (mut explorer, mut reached) =
-        (Explorer::new(program, targets.collect(), 0), BTreeSet::new());
+    let (mut explorer, mut reached) = (Explorer::new(program, targets.collect()), BTreeSet::new());
     while let Ok(Progress::Violation(run)) = explorer.run(cx) {
         reached.insert(run.end(program));
     }

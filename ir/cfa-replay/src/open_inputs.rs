@@ -20,7 +20,7 @@ const COPIED_INPUT_COST: Cost = Cost::new(60);
 /// Identifies an open input of one execution. Inputs are numbered in the order in which they are
 /// read.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
-pub(crate) struct InputId(u32);
+pub(crate) struct InputId(pub(crate) u32);
 
 /// Where an input comes from.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
@@ -90,6 +90,11 @@ impl Values {
         Self::of(Interval::constant(value))
     }
 
+    /// The set with only `value`, or with a member near it.
+    pub(crate) fn nearest(self, value: i128) -> Self {
+        self.only((value - self.low) / self.step)
+    }
+
     /// Splits the set into the values up to `bound` and the values above it. Neither part may be
     /// empty.
     fn split_at(self, bound: i128) -> [Self; 2] {
@@ -123,7 +128,7 @@ pub struct Question {
     /// The values that the input may still have.
     pub values: Values,
     /// Whether a violation counts only if the answer includes 0.
-    pub prefers_zero: bool,
+    pub(crate) prefers_zero: bool,
     /// Whether the input may be [generalised](crate::threads::World::generalise) in place of an answer.
     pub can_be_generalised: bool,
 }

@@ -27,6 +27,7 @@ mod locksets;
 mod primitives;
 mod priorities;
 mod races;
+mod script;
 mod targets;
 mod world;
 
@@ -47,6 +48,7 @@ pub use self::fingerprint::Fingerprint;
 use self::locksets::Locksets;
 use self::primitives::FIRST_NUMBER;
 use self::races::{Access, Channel, Site};
+pub use self::script::{Position, Script, ScriptedTurn};
 use self::targets::Targets;
 pub use self::world::World;
 use self::world::{Status, Thread};
@@ -80,6 +82,10 @@ pub enum Pause {
     /// The current thread cannot be followed, and has been stopped. The execution may be advanced further.
     Obstacle(Obstacle),
 }
+
+/// The fact that a search has tried all schedules and inputs, so that no other finds a further
+/// violation with a [`Runner`].
+pub struct AllSchedulesTried;
 
 /// A construct that the interpreter for threads cannot execute, with its location.
 #[derive(Clone, PartialEq, Eq, Debug)]

@@ -384,7 +384,7 @@ impl Portfolio {
     /// unsupported construct, the `limit`, or the reason of the last engine.
     fn unknown(&self, run: &Run<'_>, limit: Option<Stop>, is_last: bool) -> Outcome {
         let jobs = &run.queue[Kind::Search].jobs;
-        // The other engines only stop at the first thread.
+        // No other engine could have proved anything about threads.
         if let Some(job) = jobs.iter().find(|it| it.stage.config.algorithm == Technique::Schedules)
             && let Some(reason) = job.report.reason().or(limit.clone().map(Reason::Stopped))
         {

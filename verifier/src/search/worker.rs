@@ -127,7 +127,7 @@ impl Worker {
     /// Fails if the inputs of a violation contradict a proof.
     fn test_proofs(&self, cx: &Cx, outcome: &Outcome) -> Result<(), Error> {
         let Verdict::False(run) = outcome.verdict() else { return Ok(()) };
-        if self.stage.config.algorithm == Technique::Schedules {
+        if run.interleaving.is_some() {
             // Its inputs mean nothing without its schedule.
             return Ok(());
         }

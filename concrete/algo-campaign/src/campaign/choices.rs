@@ -37,6 +37,8 @@ const GENERATION_SHARE: u32 = 2;
 const GENERATION_SHARE_WITH_BUFFERS: u32 = 16;
 /// Reducing margins gets one in this many steps.
 const APPROACH_SHARE: u32 = 5;
+/// With threads, one in so many mutants has another schedule.
+const SCHEDULE_SHARE: u32 = 3;
 /// The fewest bytes of a stream that is mutated like the contents of a file.
 const MIN_BUFFER: usize = 4;
 /// One in so many mutants of a buffer ends in noise, on which a decoder of compressed data gets far.
@@ -193,7 +195,8 @@ impl Campaign {
         let number = choosing.lengths.retry_seed().unwrap_or(choosing.generated);
         choosing.generated += 1;
         choosing.values.borrow_mut().plan_run(number);
-        let ending = self.try_within(Rc::default(), length * ITERATION_WORK, None);
+        let case = self.reschedule(&TestCase::default()).unwrap_or_default();
+        let ending = self.try_within(case.into(), length * ITERATION_WORK, None);
         let is_cut_off = matches!(ending, Ending::Exhausted(Resource::Work, _));
         let length = (self.focused.work() + super::RUN_WORK) / ITERATION_WORK;
         self.choosing().lengths.ended(length, is_cut_off);
@@ -225,8 +228,14 @@ impl Campaign {
     }
 
     /// A mutant of `case`, which descends from a seed, and the stream that is changed. Without such a
-    /// stream, the generator is told to change values during the run.
+    /// stream, the schedule changes, or the generator is told to change values during the run.
     fn vary(&mut self, case: &TestCase, id: SeedId) -> (TestCase, Option<StreamId>) {
+        if self.focused.machine().has_started_threads()
+            && (case.streams.is_empty() || self.random.random_ratio(1, SCHEDULE_SHARE))
+            && let Some(mutant) = self.reschedule(case)
+        {
+            return (mutant, None);
+        }
         let Self { choosing, random, corpus, dictionary, .. } = self;
         let choosing = choosing.as_mut().expect("the program chooses values");
         let rate = |stream: &Stream| {

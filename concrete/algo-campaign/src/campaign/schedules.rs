@@ -28,6 +28,10 @@ const SCHEDULES_PER_OPERATION: usize = 16;
 const MAX_NEW_SWITCHES: usize = 3;
 /// A switch is near an operation if fewer switch points lie in between.
 const NEAR: u64 = 8;
+/// The most switches of a random schedule.
+const MAX_RANDOM_SWITCHES: usize = 1024;
+/// The longest turn of a schedule in which the threads take equal turns, in switch points.
+const MAX_PERIOD: u64 = 8;
 /// The number of schedules under which a finding is tried, to see whether it needs its own.
 const TRIALS: usize = 32;
 
@@ -64,6 +68,24 @@ impl SwitchPoints {
         switches.sort_unstable();
         mutant
     }
+
+    /// Switches all over a run. No one density finds all bugs, so each schedule draws its own
+    /// (Groce, Zhang, Eide, Chen and Regehr, *Swarm Testing*, 2012).
+    fn random_switches(&self, random: &mut Pcg64Mcg) -> Vec<Switch> {
+        let (mut point, mut switches) = (self.synchronisations[0], Vec::new());
+        let longest_turn = 2 << random.random_range(0..=(self.last - point + 1).ilog2());
+        let period = random.random_ratio(1, 8).then_some(random.random_range(1..=MAX_PERIOD));
+        // This run may be longer.
+        while point < 2 * self.last && switches.len() < MAX_RANDOM_SWITCHES {
+            let (length, choice) = match period {
+                Some(period) if !switches.is_empty() => (period, 0),
+                _ => (random.random_range(1..=longest_turn), random.random()),
+            };
+            point += length;
+            switches.push(Switch { point: point - 1, choice });
+        }
+        switches
+    }
 }
 
 /// The schedules that a test case has yet to get.
@@ -90,9 +112,14 @@ impl Schedules {
                 self.queue.push_back(entry(Variation::Signal(arrival.clone())));
             }
         }
+        self.add_switches(case, process);
+    }
+
+    fn add_switches(&mut self, case: &Rc<TestCase>, process: &concrete_libc::Process) {
         if let Some(points) = SwitchPoints::of(process.machine()) {
             let remaining = SCHEDULES_PER_OPERATION * points.synchronisations.len();
-            self.queue.push_front(entry(Variation::Switches { points, remaining }));
+            let variation = Variation::Switches { points, remaining };
+            self.queue.push_front((Rc::clone(case), process.work(), variation));
         }
     }
 
@@ -103,10 +130,21 @@ impl Schedules {
 }
 
 impl Campaign {
+    /// A copy of `case` with another schedule, if the latest mutant has started threads.
+    pub(super) fn reschedule(&mut self, case: &TestCase) -> Option<TestCase> {
+        let points = SwitchPoints::of(self.focused.machine())?;
+        let mut mutant = points.mutate(case, &mut self.random);
+        if self.random.random() {
+            mutant.schedule.switches = points.random_switches(&mut self.random);
+        }
+        Some(mutant)
+    }
+
     /// Runs one test case under another schedule. Returns whether there was one left.
     pub(super) fn try_schedule(&mut self) -> bool {
         let Some((case, work, variation)) = self.schedules.queue.pop_front() else { return false };
         let watch = Stopwatch::start();
+        let is_signalled = matches!(variation, Variation::Signal(_));
         let mutant = Rc::new(match variation {
             Variation::Signal(arrival) => {
                 let mut mutant = TestCase::clone(&case);
@@ -128,6 +166,9 @@ impl Campaign {
         run(&mut self.complete, &mutant, max_work);
         self.runs += 1;
         let machine = self.complete.machine();
+        if is_signalled {
+            self.schedules.add_switches(&mutant, &self.complete);
+        }
         if machine.failures().iter().any(|failure| self.is_new(failure, &mutant))
             || self.guidance.has_new_block(machine.counts())
         {

@@ -4,7 +4,7 @@
 use cfa::Fault;
 use cfa::threads::{MemoryOrder, Primitive};
 
-use super::{Channel, Status, Thread, ThreadEvent, ThreadId};
+use super::{ANY_TIME, Channel, Status, Thread, ThreadEvent, ThreadId};
 use crate::failure::{FailureKind, Resource, Stop};
 use crate::instruction::{Pc, Register, Width};
 use crate::machine::{Library, Machine};
@@ -14,6 +14,8 @@ use crate::memory::{Address, Contents, Kind};
 const MAX_THREADS: usize = 1024;
 /// The most switch points that [`Machine::synchronisations`] lists.
 const MAX_SYNCHRONISATIONS: usize = 256;
+/// The size of the words that threads wait for, in bytes.
+const WORD_SIZE: u64 = 4;
 /// The number that the models see for the main thread.
 const FIRST_NUMBER: u64 = 1;
 /// The `pthread_t` of the main thread, and the distance to the next. As in glibc, they look like addresses.
@@ -43,7 +45,10 @@ impl Machine {
             Primitive::Identifier => {
                 self.set_register(result, self.identifier(ThreadId((first - FIRST_NUMBER) as u16)));
             }
-            Primitive::Spawn => self.spawn(library, arguments)?,
+            Primitive::Spawn => {
+                self.spawn(library, arguments)?;
+                status = self.code.is_modelled().then_some(Status::Ready);
+            }
             Primitive::ThreadBody => unreachable!("it is compiled like any other function"),
             Primitive::EndThread => {
                 self.end_objects_of_thread();
@@ -55,8 +60,9 @@ impl Machine {
             Primitive::Detach => _ = self.claim(first)?,
             Primitive::Yield => status = Some(Status::Ready),
             Primitive::Await | Primitive::AwaitLock | Primitive::AwaitTurn => {
-                let is_lock = primitive == Primitive::AwaitLock;
-                status = Some(Status::Awaiting { address: first, mask: second, is_lock });
+                // An uninitialised word gets its contents when it is first read.
+                _ = self.memory.range(first, first, WORD_SIZE);
+                status = Some(Status::Awaiting { address: first, mask: second, primitive });
             }
             Primitive::Lock if second == 0 => {
                 self.announce(ThreadEvent::Acquire(object));
@@ -66,13 +72,23 @@ impl Machine {
             Primitive::Lock | Primitive::Acquire => self.announce(ThreadEvent::Acquire(object)),
             Primitive::Unlock | Primitive::Release => self.announce(ThreadEvent::Release(object)),
             Primitive::Sleep | Primitive::Block => {
-                let duration = (second as i64).max(1) as u64;
-                let deadline = (second != 0).then(|| self.time().saturating_add(duration));
+                let deadline = match second as i64 {
+                    0 => None,
+                    ..0 => Some(ANY_TIME),
+                    1.. => Some(self.time().saturating_add(second)),
+                };
                 self.set_register(result, true.into());
                 status = Some(Status::Sleeping { queue: first, deadline, is_woken: result });
             }
             Primitive::Wake => self.wake(first, usize::try_from(second as i64).ok()),
-            Primitive::Prioritise => return Err(Stop::unsupported("the priorities of tasks")),
+            Primitive::Prioritise => {
+                let threads = &mut self.state.threads;
+                threads.has_priorities = true;
+                match threads.all.get_mut((first - FIRST_NUMBER) as usize) {
+                    Some(thread) => thread.priority = Some(second),
+                    None => threads.next_priority = Some(second),
+                }
+            }
             Primitive::BeginAtomic => {
                 self.begin_indivisible();
                 self.announce(ThreadEvent::BeginAtomic([order(second), order(third)]));
@@ -92,6 +108,10 @@ impl Machine {
             }
         }
         self.note_synchronisation();
+        if self.state.threads.has_priorities {
+            // A more urgent task may have become ready.
+            self.state.threads.next_decision = 0;
+        }
         let Some(status) = status else { return Ok(Pc::new(self.pc().index() + 1)) };
         self.state.threads.own().status = status;
         self.state.threads.points += 1;
@@ -138,7 +158,16 @@ impl Machine {
             self.memory.write(address, bytes)?;
             instances.push(address);
         }
-        self.state.threads.all.push(Thread { instances, ..Thread::default() });
+        let priority = self.state.threads.next_priority.take();
+        let mut thread = Thread { instances, priority, ..Thread::default() };
+        if code.is_modelled() {
+            // The state of the processor is inherited.
+            thread
+                .stack
+                .globals
+                .extend(code.thread_globals.iter().map(|it| self.state.globals[it.index()]));
+        }
+        self.state.threads.all.push(thread);
 
         // The call that creates the thread counts as the caller of its first function.
         let (parent, child, call) =

@@ -47,6 +47,7 @@ int pthread_cond_timedwait(int *condition, int *mutex, const long *deadline) {
   if (error) return error;
   long left = __time_left(limit);
   int is_woken = left > 0 && __thread_block(condition, left);
+  if (!is_woken && left == 1000000000L << 25) __unsupported("a wait of more than a year");
   error = pthread_mutex_lock(mutex);
   return error ? error : is_woken ? 0 : 110;
 }
