@@ -159,6 +159,7 @@ fn schedule(sources: &SourceMap<'_>, finding: &Finding) -> Vec<ScheduledStep> {
             thread: ThreadId(thread.0.into()),
             title: thread.to_string().trim_start_matches("the ").into(),
             place: source.location,
+            needs_file: sources.has_several_units(),
             text,
             is_cause: matches!(end, TurnEnd::Planned | TurnEnd::Fails),
         }

@@ -414,8 +414,10 @@ impl Campaign {
     /// Performs one short round of fuzzing. Returns whether any work remains.
     pub(crate) fn take_turn(&mut self) -> bool {
         let watch = Stopwatch::start();
-        let has_work =
-            self.take_turn_for_choices() || self.take_turn_for_corpus() || self.try_schedule();
+        let has_work = self.try_preemption()
+            || self.take_turn_for_choices()
+            || self.take_turn_for_corpus()
+            || self.try_schedule();
         self.look_for_warnings();
         self.steps += watch.elapsed();
         has_work
@@ -734,6 +736,12 @@ impl Campaign {
                 false
             }
             Ending::Failed | Ending::Exhausted(..) if !has_choices => false,
+            // Tasks never end, so the counts of a long run only show its length.
+            Ending::Exhausted(..)
+                if machine.has_started_threads() && max_work > SHORTEST_WORK + RUN_WORK =>
+            {
+                self.guidance.has_new_block(machine.counts())
+            }
             _ => {
                 let cost = cost(machine.work() - self.focused.initial_work(), size);
                 self.corpus.observe(machine.counts(), cost) > Novelty::None
@@ -843,6 +851,9 @@ impl Campaign {
                     work,
                 );
             }
+        }
+        if has_new_block && self.is_modelled && self.complete.machine().has_started_threads() {
+            self.plan_preemptions(&case, work);
         }
     }
 

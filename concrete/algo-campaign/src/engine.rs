@@ -36,6 +36,9 @@ const MAX_BLOCKED: u64 = 400;
 /// How many samples a blocked run counts as if it has read no input that could avoid the obstacle.
 const WEIGHT_WITHOUT_INPUTS: u64 = 100;
 
+/// A run with threads that fails no check is replayed only up to this length, in instructions.
+const MAX_FOLLOWED_WORK: u64 = 60_000;
+
 /// Configuration of the [`Fuzzer`].
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct FuzzerOptions {
@@ -275,7 +278,9 @@ impl Search {
                 self.campaign.to_replay.push((case, work));
                 return Ok(Some(verdict));
             }
+            // The machine sees neither a deadlock of only some threads, nor all races.
             if let Some(runner) = runner
+                && work <= MAX_FOLLOWED_WORK
                 && let Some(run) = self.follow(cx, problem, runner, &case, work)
             {
                 self.campaign.to_replay.push((case, work));
@@ -390,7 +395,8 @@ impl Search {
             Some(end) if !has_inputs => end,
             _ => return Ok(None),
         };
-        self.blocked += if has_inputs { 1 } else { WEIGHT_WITHOUT_INPUTS };
+        let is_exhausted = problem.facts.results::<AllSchedulesTried>().next().is_some();
+        self.blocked += if has_inputs && !is_exhausted { 1 } else { WEIGHT_WITHOUT_INPUTS };
         let gives_up = self.blocked > MAX_BLOCKED || self.campaign.is_stale();
         Ok(gives_up.then(|| Verdict::Unknown(reason(&obstacle, program))))
     }

@@ -306,6 +306,7 @@ impl Machine {
                 code,
                 pc: Pc::new(pc),
                 instruction,
+                switch_points: state.threads.points,
                 depth: state.frames.len(),
                 first_register: first,
                 memory,

@@ -271,6 +271,8 @@ pub struct Step<'a> {
     pub pc: Pc,
     /// The instruction that is about to be executed.
     pub instruction: &'a Instruction,
+    /// The number of switch points that the execution has passed.
+    pub switch_points: u64,
     /// The number of active calls.
     pub depth: usize,
     /// The position of the activation's first register among those of all activations.

@@ -82,6 +82,7 @@ impl FailureShim {
     fn of_signal(Arrival { signal, function, occurrence }: &Arrival) -> Self {
         let linker_flag = format!("-Wl,--wrap={function}");
         let source = include_str!("signal-shim.c")
+            .replace("WAITS", if &**function == Arrival::WAIT { "1" } else { "0" })
             .replace("FUNCTION", function)
             .replace("OCCURRENCE", &occurrence.to_string())
             .replace("SIGNAL", &signal.to_string());

@@ -15,8 +15,11 @@ __attribute__((no_sanitize("address")))
 struct result __wrap_FUNCTION(struct words a, struct words b, struct words c, struct numbers d,
                               struct numbers e, struct numbers f, struct numbers g, struct stack rest) {
   static unsigned calls;
-  unsigned number = ++calls;
+  unsigned number = __atomic_add_fetch(&calls, 1, __ATOMIC_RELAXED);
+  /* A call that waits for the signal finds it pending. */
+  int waits = WAITS;
+  if (number == OCCURRENCE && waits) raise(SIGNAL);
   struct result result = __real_FUNCTION(a, b, c, d, e, f, g, rest);
-  if (number == OCCURRENCE) raise(SIGNAL);
+  if (number == OCCURRENCE && !waits) raise(SIGNAL);
   return result;
 }

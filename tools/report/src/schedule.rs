@@ -32,6 +32,8 @@ pub struct ScheduledStep {
     pub title: String,
     /// The source location of the step.
     pub place: Location,
+    /// Whether the program has several translation units, so that a line alone names no place.
+    pub needs_file: bool,
     /// What the thread does in this step: "writes count".
     pub text: String,
     /// Whether the step is one of the operations that constitute the violation.
@@ -58,7 +60,14 @@ pub(crate) fn steps(sources: &SourceMap<'_>, interleaving: &Interleaving) -> Vec
             Ending::Deadlock => event.action == Action::IsBlocked,
         };
         let title = name(sources, interleaving, event.thread).trim_start_matches("the ").to_owned();
-        ScheduledStep { thread: event.thread, title, place: source.location, text, is_cause }
+        ScheduledStep {
+            thread: event.thread,
+            title,
+            place: source.location,
+            needs_file: sources.has_several_units(),
+            text,
+            is_cause,
+        }
     };
     let events = interleaving.events.iter().enumerate();
     // Generated code has an empty span.
@@ -164,7 +173,8 @@ pub fn lines(steps: &[ScheduledStep], all: bool) -> Vec<String> {
     let earlier = steps[..first].iter().filter(|step| step.is_cause);
     let shown = Vec::from_iter(earlier.chain(&steps[first..]).cloned());
     let threads = threads(&shown);
-    let has_files = !shown.iter().map(|step| &step.place.file).all_equal();
+    let has_files = shown.iter().any(|step| step.needs_file)
+        || !shown.iter().map(|step| &step.place.file).all_equal();
     let text = |step: &ScheduledStep| {
         let mark = if step.is_cause { "* " } else { "" };
         let name = step.place.file.rsplit('/').next().unwrap_or_default();

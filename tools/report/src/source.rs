@@ -70,6 +70,11 @@ impl<'a> SourceMap<'a> {
         Self { checked, files: RefCell::default(), alignments: RefCell::default(), definitions }
     }
 
+    /// Whether the user's code consists of several translation units.
+    pub fn has_several_units(&self) -> bool {
+        self.checked.module.library > 1
+    }
+
     /// The function in whose definition a span starts.
     pub fn function_at(&self, at: Span) -> Option<FuncId> {
         self.definitions.function_at(at)

@@ -1,5 +1,5 @@
 // expect: UNKNOWN
-// run: --steplimit 400M
+// run: --steplimit 400M --option execution.random.enabled=false
 // output: unknown [data-race] `count`
 // The race needs an input that is not found, and the join of the other thread does not exclude it.
 #include <pthread.h>

@@ -1,5 +1,5 @@
 // expect: UNKNOWN
-// run: --steplimit 1G --checks data-race
+// run: --steplimit 1G --checks data-race --option execution.random.enabled=false
 // output: it holds no lock, and may race with the access at open-race-names-both-accesses.c:
 #include <pthread.h>
 

@@ -1,7 +1,7 @@
 // expect: FALSE
 // run: --stop-on-fail
 // output: error[data-race]
-// The search of all schedules does not try this value, so the random ones must go on.
+// The search of all schedules does not try this value, so fuzzing must go on.
 #include <pthread.h>
 
 unsigned nondet_unsigned(void);

@@ -1,5 +1,5 @@
 // expect: UNKNOWN
-// run: --steplimit 600M --verbose
+// run: --steplimit 600M --verbose --option execution.random.enabled=false
 // output: unknown [assertion]
 // The search misses the input, so that a wrong proof would show.
 #include <assert.h>

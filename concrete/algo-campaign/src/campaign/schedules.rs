@@ -2,14 +2,16 @@
 //! Runs the kept test cases under other schedules.
 //!
 //! Most bugs of threads need few preemptions, near the operations that synchronise (Musuvathi and
-//! Qadeer, 2007). So a mutant gets one to three further switches, mostly there. A signal is sent
-//! once for each handler and each call of the library.
+//! Qadeer, 2007). So a mutant gets one to three further switches, mostly there. In the modelled world,
+//! a thread is also preempted once at each new switch point. A signal is sent once
+//! for each handler and each call of the library.
 
+use std::cell::RefCell;
 use std::collections::VecDeque;
 use std::rc::Rc;
 
 use algo_concolic::INSTRUCTION_COST;
-use cfa_vm::Machine;
+use cfa_vm::{Instruction, Machine, Observer, Pc, Step};
 use concrete_libc::ArrivalSite;
 use rand::prelude::*;
 use rand_pcg::Pcg64Mcg;
@@ -17,7 +19,10 @@ use rustc_hash::FxHashSet;
 use steps::{Deadline, Steps, Stopwatch};
 use test_case::{Arrival, Switch, TestCase};
 
-use super::{Campaign, MUTANT_FACTOR, MUTANT_WORK, Origin, SHORT_MINIMISATION_STEPS, run, symptom};
+use super::{
+    Campaign, MUTANT_FACTOR, MUTANT_WORK, Origin, SHORT_MINIMISATION_STEPS, SHORTEST_WORK, run,
+    run_traced, symptom,
+};
 use crate::report::{Finding, ScheduleNeed};
 
 /// Other schedules get one in this many steps of a campaign that has other work.
@@ -28,6 +33,9 @@ const SCHEDULES_PER_OPERATION: usize = 16;
 const MAX_NEW_SWITCHES: usize = 3;
 /// A switch is near an operation if fewer switch points lie in between.
 const NEAR: u64 = 8;
+/// The number of threads that each get to run at a new switch point, and the share of that in the steps.
+const PREEMPTING_THREADS: u8 = 3;
+const PREEMPTION_SHARE: u32 = 4;
 /// The most switches of a random schedule.
 const MAX_RANDOM_SWITCHES: usize = 1024;
 /// The longest turn of a schedule in which the threads take equal turns, in switch points.
@@ -88,6 +96,30 @@ impl SwitchPoints {
     }
 }
 
+/// Finds the switch points of a run whose instructions no run has executed beside other threads.
+#[derive(Default)]
+struct NewSwitchPoints {
+    known: FxHashSet<Pc>,
+    /// The switch point at which the run starts its first thread.
+    start: u64,
+    found: Vec<u64>,
+}
+
+impl Observer for NewSwitchPoints {
+    fn step(&mut self, step: &Step<'_>) {
+        let point = step.switch_points + 1;
+        if matches!(
+            step.instruction,
+            Instruction::SwitchPoint { .. } | Instruction::Primitive { .. }
+        ) && point >= self.start
+            && step.code.is_in_program(step.pc)
+            && self.known.insert(step.pc)
+        {
+            self.found.push(point);
+        }
+    }
+}
+
 /// The schedules that a test case has yet to get.
 enum Variation {
     Signal(Arrival),
@@ -100,6 +132,10 @@ pub(super) struct Schedules {
     /// Test cases with the work of their runs. They take turns, and a new one comes first.
     queue: VecDeque<(Rc<TestCase>, u64, Variation)>,
     signalled: FxHashSet<ArrivalSite>,
+    new_points: Rc<RefCell<NewSwitchPoints>>,
+    /// Test cases, each with its work and a switch that it has yet to get. The next one is last.
+    preemptions: Vec<(Rc<TestCase>, u64, Switch)>,
+    preemption_steps: Steps,
     steps: Steps,
 }
 
@@ -130,6 +166,33 @@ impl Schedules {
 }
 
 impl Campaign {
+    /// Plans preemptions at the new switch points of `case`, which has just run and started threads.
+    pub(super) fn plan_preemptions(&mut self, case: &Rc<TestCase>, work: u64) {
+        let Schedules { new_points, preemptions, .. } = &mut self.schedules;
+        let Some(&start) = self.complete.machine().synchronisations().first() else { return };
+        new_points.borrow_mut().start = start;
+        run_traced(&mut self.complete, case, new_points.clone(), work);
+        for point in new_points.borrow_mut().found.drain(..) {
+            for choice in 0..PREEMPTING_THREADS {
+                preemptions.push((Rc::clone(case), work, Switch { point, choice }));
+            }
+        }
+    }
+
+    /// Runs a test case with a planned preemption, if one is due. Returns whether it has.
+    pub(super) fn try_preemption(&mut self) -> bool {
+        let is_due = self.schedules.preemption_steps * PREEMPTION_SHARE < self.steps;
+        let Some((case, work, switch)) = self.schedules.preemptions.pop_if(|_| is_due) else {
+            return false;
+        };
+        let (watch, mut mutant) = (Stopwatch::start(), TestCase::clone(&case));
+        mutant.schedule.switches.retain(|it| it.point < switch.point);
+        mutant.schedule.switches.push(switch);
+        self.try_within(mutant.into(), work + SHORTEST_WORK, None);
+        self.schedules.preemption_steps += watch.elapsed();
+        true
+    }
+
     /// A copy of `case` with another schedule, if the latest mutant has started threads.
     pub(super) fn reschedule(&mut self, case: &TestCase) -> Option<TestCase> {
         let points = SwitchPoints::of(self.focused.machine())?;
@@ -162,7 +225,11 @@ impl Campaign {
         });
         // Only this process looks for races. Any schedule changes how often blocks are entered, so
         // only a new block makes it worth keeping.
-        let max_work = MUTANT_FACTOR * work + MUTANT_WORK;
+        let max_work = if self.is_modelled {
+            work + SHORTEST_WORK
+        } else {
+            MUTANT_FACTOR * work + MUTANT_WORK
+        };
         run(&mut self.complete, &mutant, max_work);
         self.runs += 1;
         let machine = self.complete.machine();
@@ -172,6 +239,7 @@ impl Campaign {
         if machine.failures().iter().any(|failure| self.is_new(failure, &mutant))
             || self.guidance.has_new_block(machine.counts())
         {
+            let work = if self.is_modelled { self.complete.work() } else { work };
             self.examine(mutant, max_work, Origin::Mutant { work });
         }
         self.schedules.steps += watch.elapsed();

@@ -4,7 +4,7 @@
 use cfa::Fault;
 use cfa::threads::{MemoryOrder, Primitive};
 
-use super::{ANY_TIME, Channel, Status, Thread, ThreadEvent, ThreadId};
+use super::{ANY_TIME, Channel, MODELLED_QUANTUM, Status, Thread, ThreadEvent, ThreadId};
 use crate::failure::{FailureKind, Resource, Stop};
 use crate::instruction::{Pc, Register, Width};
 use crate::machine::{Library, Machine};
@@ -12,6 +12,10 @@ use crate::memory::{Address, Contents, Kind};
 
 /// The most threads that one execution starts.
 const MAX_THREADS: usize = 1024;
+/// The most threads that one turn starts in the modelled world.
+const THREADS_PER_TURN: u64 = 6;
+/// The work of starting a thread, in instructions.
+const SPAWN_WORK: u64 = 300;
 /// The most switch points that [`Machine::synchronisations`] lists.
 const MAX_SYNCHRONISATIONS: usize = 256;
 /// The size of the words that threads wait for, in bytes.
@@ -47,7 +51,14 @@ impl Machine {
             }
             Primitive::Spawn => {
                 self.spawn(library, arguments)?;
-                status = self.code.is_modelled().then_some(Status::Ready);
+                if self.code.is_modelled() {
+                    // A loop that starts threads lets them run before there are many.
+                    let threads = &mut self.state.threads;
+                    let end = threads.end_of_turn.min(threads.points + MODELLED_QUANTUM);
+                    threads.end_of_turn = end.saturating_sub(MODELLED_QUANTUM / THREADS_PER_TURN);
+                    threads.next_decision = 0;
+                    status = Some(Status::Ready);
+                }
             }
             Primitive::ThreadBody => unreachable!("it is compiled like any other function"),
             Primitive::EndThread => {
@@ -150,6 +161,7 @@ impl Machine {
         if count == MAX_THREADS {
             return Err(Stop::Exhausted(Resource::Memory));
         }
+        self.charge(SPAWN_WORK);
         let mut instances = Vec::new();
         for (&object, bytes) in code.thread_locals.iter().zip(&self.thread_local_values) {
             let cfa::Object { size, align, .. } = code.executable.module.objects[object.index()];

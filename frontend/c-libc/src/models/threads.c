@@ -235,13 +235,19 @@ int pthread_mutex_lock(int *mutex) {
   return 0;
 }
 
+// The error of a wait whose deadline has passed. No clock gets beyond 2^63 nanoseconds, or beyond the greatest `time_t`.
+int __time_out(long seconds) {
+  if (seconds > (sizeof(long) == 4 ? 0x7ffffffe : 9223372036)) __over_approximate("a deadline that no clock reaches");
+  return 110;
+}
+
 // A wait that succeeds in time is like a later attempt.
 int pthread_mutex_timedlock(int *mutex, const long *deadline) {
   int error = pthread_mutex_trylock(mutex);
   if (error != 16) return error;
   __thread_yield();
   if (*__mutex_type(mutex) == 2 && mutex[1] == *__thread_number()) return 35;
-  return __is_invalid_deadline(deadline) ? 22 : 110;
+  return __is_invalid_deadline(deadline) ? 22 : __time_out(deadline[0]);
 }
 
 // Only an attempt can tell how long a lock has been held, so other programs need no switch here.
@@ -379,12 +385,13 @@ int pthread_cond_wait(int *condition, int *mutex) {
 
 int pthread_cond_timedwait(int *condition, int *mutex, const long *deadline) {
   if (__is_invalid_deadline(deadline)) return 22;
+  long seconds = deadline[0];
   __begin_use(condition);
   int error = __leave_mutex(mutex);
   if (error) return error;
   __thread_sleep(condition, 1);
   error = pthread_mutex_lock(mutex);
-  return error ? error : __choose_timeout() ? 110 : 0;
+  return error ? error : __choose_timeout() ? __time_out(seconds) : 0;
 }
 
 int pthread_cond_signal(int *condition) {
@@ -462,7 +469,7 @@ int sem_trywait(unsigned *semaphore) {
 int sem_timedwait(unsigned *semaphore, const long *deadline) {
   if (__is_invalid_deadline(deadline)) return __fail_with(22);
   __thread_await(semaphore, 0);
-  return semaphore[0] == 0 ? __fail_with(110) : __take_semaphore(semaphore);
+  return semaphore[0] == 0 ? __fail_with(__time_out(deadline[0])) : __take_semaphore(semaphore);
 }
 
 // The error is EOVERFLOW.

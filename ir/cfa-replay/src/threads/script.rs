@@ -15,8 +15,8 @@ use steps::Cost;
 use super::{Pause, Runner, World};
 use crate::open_inputs::InputId;
 
-/// Handling a pause of an execution.
-const PAUSE_COST: Cost = Cost::new(800);
+/// Handling a pause of an execution, for each of its threads.
+const PAUSE_COST: Cost = Cost::new(200);
 
 /// A place in the module at which a thread may give way.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -85,7 +85,7 @@ impl<'p> Runner<'p> {
         let mut turns = VecDeque::from(script.turns.clone());
         let last_step = self.steps + script.max_steps;
         while self.steps < last_step && cx.check().is_ok() {
-            steps::charge(PAUSE_COST, 1);
+            steps::charge(PAUSE_COST, world.thread_count());
             let pause = self.advance(&mut world);
             let reached = match &pause {
                 _ if self.doubt(&world).is_some() => return None,
