@@ -1,11 +1,11 @@
 // expect: UNKNOWN
-// run: --steplimit 600M --verbose --option execution.random.enabled=false
+// run: --steplimit 600M --verbose
 // output: unknown [data-race] `other->value`
 // The search misses the input, so that a wrong proof would show.
 #include <pthread.h>
 
 unsigned nondet_unsigned(void);
-static int is_rare(void) { return nondet_unsigned() * 7 == 12345671; }
+static int is_rare(void) { return (unsigned)(double)nondet_unsigned() * 2654435761u == 12345671; }
 static struct slot { pthread_mutex_t lock; int value; } slots[2];
 static struct slot *step(unsigned index, struct slot *other) {
   pthread_mutex_lock(&slots[index].lock);

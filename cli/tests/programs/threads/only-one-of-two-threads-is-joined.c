@@ -1,5 +1,5 @@
 // expect: UNKNOWN
-// run: --steplimit 400M --option execution.random.enabled=false
+// run: --steplimit 400M
 // output: unknown [data-race] `count`
 // The race needs an input that is not found, and the join of the other thread does not exclude it.
 #include <pthread.h>
@@ -10,7 +10,7 @@ static unsigned count;
 static void *idle(void *unused) { return 0; }
 
 static void *work(void *unused) {
-  if (nondet_unsigned() * 7 == 12345671) count = 1;
+  if ((unsigned)(double)nondet_unsigned() * 2654435761u == 12345671) count = 1;
   return 0;
 }
 

@@ -1,10 +1,10 @@
 // expect: UNKNOWN
-// run: --steplimit 1G --checks data-race --option execution.random.enabled=false
+// run: --steplimit 1G --checks data-race
 // output: it holds no lock, and may race with the access at open-race-names-both-accesses.c:
 #include <pthread.h>
 
 unsigned nondet_unsigned(void);
-static int is_rare(void) { return nondet_unsigned() * 7 == 12345671; }
+static int is_rare(void) { return (unsigned)(double)nondet_unsigned() * 2654435761u == 12345671; }
 static int count;
 static void *work(void *argument) {
   if (is_rare()) count = 1;

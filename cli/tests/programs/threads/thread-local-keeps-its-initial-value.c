@@ -1,12 +1,12 @@
 // expect: UNKNOWN
-// run: --steplimit 600M --verbose --option execution.random.enabled=false
+// run: --steplimit 600M --verbose
 // output: unknown [assertion]
 // The search misses the input, so that a wrong proof would show.
 #include <assert.h>
 #include <pthread.h>
 
 unsigned nondet_unsigned(void);
-static int is_rare(void) { return nondet_unsigned() * 7 == 12345671; }
+static int is_rare(void) { return (unsigned)(double)nondet_unsigned() * 2654435761u == 12345671; }
 static _Thread_local int limits[4] = {500};
 static void *work(void *argument) {
   if (!is_rare()) limits[0] = 7;
