@@ -404,6 +404,9 @@ pub(crate) struct InputArgs {
     /// A source file whose functions take the place of those with the same names; may be repeated.
     #[arg(long, value_name = "FILE", help_heading = "Environment")]
     pub(crate) stub: Vec<PathBuf>,
+    /// In a unit test, also call this function with other bytes in the string literals that it is passed; may be repeated.
+    #[arg(long, value_name = "FUNCTION", help_heading = "Test cases")]
+    pub(crate) vary: Vec<String>,
     /// Keep the first of several definitions of a function, and let --remove-function-body name
     /// functions that do not exist.
     #[arg(long, help_heading = "Environment")]

@@ -10,6 +10,7 @@ mod kernel;
 mod optimize;
 mod target_options;
 pub(crate) mod task;
+mod variation;
 
 use std::collections::BTreeSet;
 use std::path::PathBuf;
@@ -160,6 +161,24 @@ impl Input {
             sources.push(Source { name: unit.path.display().to_string(), text: read.text });
             // Rewriting may replace the text.
             trees.push(read.tree.filter(|_| purpose != Purpose::Rewriting));
+        }
+        for function in &args.vary {
+            let mut is_varied = false;
+            for (source, tree) in sources.iter_mut().zip(&mut trees) {
+                if let Some(text) = variation::vary_calls(&source.text, function) {
+                    (source.text, *tree, is_varied) = (text, None, true);
+                }
+            }
+            if !is_varied {
+                return Err(format!(
+                    "no call of '{function}' passes a string literal, so --vary has nothing to vary; \
+                     name the function to which the test gives its texts"
+                ));
+            }
+            remarks.assumptions.insert(format!(
+                "in place of a literal, '{function}' may get any text of the same length (the input 0 \
+                 keeps a byte), after which the test ends"
+            ));
         }
         let mut driver = None;
         if let Some(library) = library {

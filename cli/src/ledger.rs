@@ -15,6 +15,7 @@ use itertools::Itertools;
 use report::checks::{Call, Cause, CheckResult, Doubt, Status};
 use report::identity::{Identities, anonymous_finding, count_masked};
 use report::reviewed::Comments;
+use report::root_cause::RootCause;
 use report::source::{Excerpt, SourceMap};
 use report::summary::{CoveredLine, Draft, StatedAssumption, Summary};
 use report::type_invariant::describe_failed_step;
@@ -419,6 +420,12 @@ impl Ledger {
         };
         let values = self.alarms.get(&check.id).map(|alarm| alarm.values);
         result.findings = anonymous_finding(&result, values).map_or_else(Vec::new, |it| vec![it]);
+        if let Status::Violated(violation) = &mut result.status {
+            let failed_call = self.finding(check.id).filter(|it| it.case.failure.is_some());
+            let failed_call = failed_call.and_then(|finding| finding.failed_call);
+            violation.root_cause =
+                RootCause::of(checked, sources, check, &result.kind, failed_call);
+        }
         if let Status::Violated(violation) = &mut result.status
             && let calls @ [_, _, ..] = &self.open_calls(check.id)[..]
         {

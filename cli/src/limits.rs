@@ -153,6 +153,15 @@ impl Limits {
         }
     }
 
+    /// Does `work` whose time does not count towards the limits.
+    pub(crate) fn exempt<T>(&mut self, work: impl FnOnce() -> T) -> T {
+        let (start, cpu_at_start) = (Instant::now(), cpu_time());
+        let result = work();
+        self.start += start.elapsed();
+        self.inherited += cpu_time().saturating_sub(cpu_at_start);
+        result
+    }
+
     /// The CPU time since the start.
     pub(crate) fn cpu_time(&self) -> Duration {
         cpu_time().saturating_sub(self.inherited)

@@ -74,14 +74,14 @@ pub(crate) struct Session {
 
 impl Session {
     pub(crate) fn new(args: &Args, config: Config) -> Result<Self, Failure> {
-        let limits = Limits::new(&config);
+        let mut limits = Limits::new(&config);
         let mut query_directory =
             config.query_folder.as_ref().filter(|path| !path.is_empty()).map(Into::into);
         if args.dump == Some(Dump::Queries) {
             let missing = "--dump queries requires --output-path".to_owned();
             query_directory = Some(args.output_path.clone().ok_or(missing)?);
         }
-        let samples = Samples::read(args)?;
+        let mut samples = Samples::read(args)?;
         let mut args = output::with_default_paths(args);
         let named = args.programs.clone();
         let witness =
@@ -100,6 +100,9 @@ impl Session {
             let text =
                 "witnesses for termination cannot be validated; omit the option that asks for it";
             return Err(Failure::Usage(text.into()));
+        }
+        for command in &args.tests.samples_from {
+            limits.exempt(|| samples.record(command, &input.sources))?;
         }
         input.named_files.take_if(|_| args.programs != named);
         args.programs = input.units.iter().map(|unit| unit.path.clone()).collect();

@@ -171,6 +171,8 @@ impl EarlierRun<'_> {
                 command.arg(option).arg(scratch.path().join(option));
             }
         }
+        // The checkout has no build to test.
+        while take_value("--samples-from", &mut arguments).is_some() {}
         // Nobody reads the suggestions for the revision.
         take_value("--suggest-for", &mut arguments);
         arguments.retain(|argument| argument != "--explain-unknown");

@@ -5,11 +5,13 @@
 //! |---|---|
 //! | `findings` | a test case that fails a check, as a violation in the result |
 //! | `outputs` | reproducers, corpus, dictionary and coverage; what the user is told about the runs |
+//! | `recording` | `--samples-from`: the runs of the program under its own tests |
 //! | `native` | `--confirm`: runs a test case on a build with sanitizers |
 
 pub(crate) mod findings;
 mod native;
 mod outputs;
+mod recording;
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -41,6 +43,15 @@ pub(crate) struct TestArgs {
         help_heading = "Test cases"
     )]
     pub(crate) samples: Vec<String>,
+    /// A shell command that tests your build, such as 'make check', 'ctest' or 'meson test'; may be repeated.
+    /// It runs first, without a sandbox, and its runs of the program become samples if they reach new code.
+    #[arg(
+        long,
+        value_name = "COMMAND",
+        help_heading = "Test cases",
+        conflicts_with = "no_test_cases"
+    )]
+    pub(crate) samples_from: Vec<String>,
     /// A folder with one input in each file, as for libFuzzer and AFL++; may be repeated. New inputs are added
     /// to the first one. A file is the data of a fuzz target, or standard input, or the argument @@ of a sample.
     #[arg(long, value_name = "DIR", help_heading = "Test cases")]
@@ -71,6 +82,7 @@ impl TestArgs {
     fn first_given(&self) -> Option<&'static str> {
         let options = [
             ("--sample", !self.samples.is_empty()),
+            ("--samples-from", !self.samples_from.is_empty()),
             ("--corpus", !self.corpus.is_empty()),
             ("--dictionary", !self.dictionary.is_empty()),
             ("--write-dictionary", self.write_dictionary.is_some()),
@@ -94,6 +106,8 @@ pub(crate) struct Samples {
     /// The test case, and the part of it, that a file of the corpus goes into.
     template: (TestCase, Part),
     tokens: Vec<Bytes>,
+    /// Each command of `--samples-from`, with its runs of the program.
+    recordings: Vec<(String, test_recorder::Recording)>,
     /// The test cases of `--first-test-cases`.
     first_cases: Vec<TestCase>,
 }
@@ -110,6 +124,7 @@ impl Samples {
             cases: Vec::new(),
             template: (TestCase::default(), Part::Input),
             tokens: Vec::new(),
+            recordings: Vec::new(),
             first_cases: Vec::new(),
         };
         if let Some(path) = &args.tests.first_test_cases {
@@ -177,16 +192,19 @@ impl Samples {
         Ok(())
     }
 
+    fn recorded_cases(&self) -> Vec<TestCase> {
+        self.recordings.iter().flat_map(|(_, recording)| recording.cases.clone()).collect()
+    }
+
     /// A digest of all that was read.
     pub(crate) fn digest(&self) -> String {
-        project::digest([
-            serde_json::to_vec(&(&self.cases, &self.tokens)).expect("all keys are strings")
-        ])
+        project::digest([serde_json::to_vec(&(&self.cases, &self.tokens, self.recorded_cases()))
+            .expect("all keys are strings")])
     }
 
     /// Whether the user has given neither test cases nor dictionary tokens.
     pub(crate) fn is_empty(&self) -> bool {
-        self.cases.is_empty() && self.tokens.is_empty()
+        self.cases.is_empty() && self.tokens.is_empty() && self.recordings.is_empty()
     }
 
     /// Whether the program will be run on test cases, and so must also be lowered for concrete
@@ -203,12 +221,13 @@ impl Samples {
     ) -> Result<bool, Failure> {
         let starts_normally =
             caller == Caller::Fuzzer || caller == Caller::Startup && options.entry == "main";
+        let has_commands = !self.commands.is_empty() || !self.recordings.is_empty();
         match obstacle(args, options) {
             Some(why) => self.refuse(why).map(|()| false),
-            None if caller == Caller::Fuzzer && !self.commands.is_empty() => Err(Failure::Usage(
+            None if caller == Caller::Fuzzer && has_commands => Err(Failure::Usage(
                 "a fuzz target has no command line; give its inputs with --corpus DIR".into(),
             )),
-            None if !starts_normally && !self.cases.is_empty() => self
+            None if !starts_normally && (has_commands || !self.cases.is_empty()) => self
                 .refuse("it starts neither at main nor at LLVMFuzzerTestOneInput")
                 .map(|()| false),
             None if self.requested_by.is_some() => Ok(true),
@@ -241,6 +260,7 @@ impl Samples {
         let may_allocation_fail = options.allocation == Allocation::MayFail;
         let plan = Plan {
             samples: self.cases.clone(),
+            recorded: self.recorded_cases(),
             earlier_corpus: self.first_cases.clone(),
             read_entry: Some(test_case::read_entry),
             dictionary: self.tokens.clone(),

@@ -107,8 +107,7 @@ impl<'a> Run<'a> {
     /// Whether a check lacks a test case, or the user wants coverage or the runs of the samples.
     pub(crate) fn has_work_for_campaign(&self) -> bool {
         let Some(testing) = &self.verifier.testing else { return false };
-        let awaits_samples =
-            !testing.plan.samples.is_empty() && self.campaign.results.report.is_none();
+        let awaits_samples = testing.plan.has_samples() && self.campaign.results.report.is_none();
         awaits_samples || testing.is_coverage_wanted || self.wants_test_cases()
     }
 

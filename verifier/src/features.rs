@@ -124,7 +124,7 @@ pub(crate) fn run_features(checked: &CheckedModule, verifier: &Verifier) -> BTre
         found.insert(Feature::TestCases);
         found.extend(testing.plan.takes_input().then_some(Feature::TestInput));
         found.extend(testing.plan.has_choices().then_some(Feature::TestChoices));
-        found.extend((!testing.plan.samples.is_empty()).then_some(Feature::Samples));
+        found.extend((testing.plan.has_samples()).then_some(Feature::Samples));
     }
     found
 }

@@ -47,6 +47,7 @@ impl Results<'_> {
             samples: self.sample_results(samples, report, summary),
             files: self.coverage(report),
         };
+        samples.describe_recordings(report, summary);
         let tests = &self.args.tests;
         if let Some(path) = &tests.lcov {
             write(path, &runs.lcov())?;
@@ -164,8 +165,7 @@ impl Results<'_> {
                 function.operations.iter().filter(|(span, _)| is_after_name(*span))
             {
                 let at = self.checked.location(span);
-                // A static variable is initialised even if its function is never called.
-                let count = usize::from(is_reached && function.is_entered);
+                let count = usize::from(is_reached);
                 *files.entry(at.file).or_default().lines.entry(at.line).or_default() |= count;
             }
         }

@@ -14,6 +14,7 @@ mod patches;
 mod project_cache;
 mod report;
 mod review;
+mod root_causes;
 mod samples;
 mod slices;
 mod stages;

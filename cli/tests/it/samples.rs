@@ -412,3 +412,53 @@ fn the_earlier_revision_is_run_on_the_failing_test_cases() {
     let text = String::from_utf8(output.stdout).unwrap();
     assert!(text.contains("Old violations") && !text.contains("New or worse violations"), "{text}");
 }
+
+/// The result for the program with the hidden fault, after `script` has tested its stripped build.
+fn result_with_recording(script: &str) -> Value {
+    let folder = hidden_fault();
+    folder.file("check.sh", format!("set -e; cc -s p.c -o tool; {script}"));
+    result(&folder, &["--samples-from", "sh check.sh", "--stop-on-fail", "--no-malloc-may-fail"])
+}
+
+#[test]
+fn a_recorded_run_keeps_a_file_that_its_test_removes() {
+    let script =
+        "mkdir data work; mv secret data; cd work; ! ../tool ../data/secret; rm -r ../data";
+    let reproducer = result_with_recording(script)["counterexample"]["reproducer"].to_string();
+    assert!(reproducer.contains("'open, sesame' > data/secret"), "{reproducer}");
+    assert!(reproducer.contains("./tool data/secret"), "{reproducer}");
+}
+
+#[test]
+fn a_recorded_run_keeps_what_it_reads_from_a_pipe() {
+    let result = result_with_recording("for i in 1 2; do cat secret | UNUSED=$i ./tool || :; done");
+    assert!(result["counterexample"].to_string().contains("'open, sesame' > ../input"), "{result}");
+    // The two runs differ only in a variable that the program does not know.
+    assert!(
+        result["notes"].to_string().contains(r#"runs of tool under \"sh check.sh\": 1"#),
+        "{result}"
+    );
+}
+
+#[test]
+fn a_test_command_must_run_the_program() {
+    let message = error(&hidden_fault(), &["--samples-from", "cat secret"]);
+    assert!(message.contains("without running a build of these sources"), "{message}");
+}
+
+#[test]
+fn a_folder_in_a_variable_stays_where_it_is() {
+    let result = result(
+        &hidden_fault(),
+        &["--sample", "WHO=/usr tool secret", "--sample", "WHO=/usr tool", "--stop-on-fail"],
+    );
+    assert_eq!(result["runs"]["samples"][1]["output"], "0 bytes, /usr\n");
+}
+
+#[test]
+fn a_literal_does_not_make_its_line_reached() {
+    let text = "int puts(const char *);\nint main(int argc, char **argv) {\nif (!argc)\nputs(\"none\");\n}";
+    let folder = Folder::with_program(text);
+    folder.run(&[], &["--lcov", "runs.info", "--steplimit", "20M"]);
+    assert!(folder.read("runs.info").contains("DA:3,1\nDA:4,0\n"), "{}", folder.read("runs.info"));
+}

@@ -42,7 +42,7 @@ use crate::guidance::Guidance;
 use crate::minimisation::{Verdict, minimise};
 use crate::mutation::Mutator;
 use crate::probes::{Prober, with_variable};
-use crate::report::{Finding, Report, SampleRun, ScheduleNeed};
+use crate::report::{Finding, RecordedRuns, Report, SampleRun, ScheduleNeed};
 use crate::{Plan, Transcript};
 
 // All amounts of work are in instructions.
@@ -91,6 +91,8 @@ const REPAIR_SHARE: u32 = 3;
 const FAILURE_SHARE: u32 = 4;
 /// Running mutants again with a higher instruction limit gets one in this many steps.
 const RETRY_SHARE: u32 = 8;
+/// The runs of a test suite that reach nothing new get one in this many steps.
+const REDUNDANT_SHARE: u32 = 2;
 /// The most checksums that are repaired in one mutant.
 const MAX_REPAIRS: usize = 3;
 /// The maximum number of instructions that concolic execution follows in the run of a sample.
@@ -107,6 +109,8 @@ const TURNS_PER_WEIGHING: u64 = 64;
 enum Origin {
     /// The user's sample with this index.
     Sample(usize),
+    /// A run of a test suite.
+    Recorded,
     /// The initial test case, which is kept whatever its run does.
     Start,
     /// The corpus of an earlier campaign.
@@ -155,6 +159,11 @@ pub struct Campaign {
     corpus: Corpus,
     /// The test cases of an earlier campaign that have not been run yet.
     earlier_corpus: VecDeque<TestCase>,
+    /// The runs of a test suite, and how many of them have been tried.
+    recorded: Vec<TestCase>,
+    recorded_runs: RecordedRuns,
+    /// The part of `steps` that went to those of these runs that reached nothing new.
+    redundant_steps: Steps,
     guidance: Guidance,
     importance: Vec<f32>,
     dictionary: Dictionary,
@@ -253,12 +262,17 @@ impl Campaign {
         let watch = Stopwatch::start();
         let mut campaign = Self::worker(cx, plan, 0)?;
         campaign.earlier_corpus.extend(plan.earlier_corpus.iter().cloned());
+        campaign.recorded.clone_from(&plan.recorded);
         for (position, sample) in plan.samples.iter().enumerate().take_while(|_| cx.check().is_ok())
         {
             campaign.examine(Rc::new(sample.clone()), SAMPLE_WORK, Origin::Sample(position));
         }
         // The search starts from nothing too, under the name that the samples use.
-        let name = plan.samples.first().map(|sample| sample.arguments[..1].to_vec());
+        let name = plan
+            .samples
+            .first()
+            .or(plan.recorded.first())
+            .map(|sample| sample.arguments[..1].to_vec());
         let empty = TestCase {
             arguments: name.unwrap_or(TestCase::default().arguments),
             ..TestCase::default()
@@ -304,6 +318,9 @@ impl Campaign {
             focused,
             corpus: Corpus::new(complete.machine().counts().len()),
             earlier_corpus: VecDeque::new(),
+            recorded: Vec::new(),
+            recorded_runs: RecordedRuns::default(),
+            redundant_steps: Steps::ZERO,
             importance: guidance.importance(),
             guidance,
             dictionary: Dictionary::new(&plan.dictionary, complete.machine().literals()),
@@ -316,7 +333,12 @@ impl Campaign {
             findings: Vec::new(),
             warnings: Warnings::default(),
             samples: Vec::new(),
-            sample_arguments: plan.samples.iter().map(|sample| sample.arguments.clone()).collect(),
+            sample_arguments: plan
+                .samples
+                .iter()
+                .chain(&plan.recorded)
+                .map(|sample| sample.arguments.clone())
+                .collect(),
             obstacles: IndexMap::new(),
             runs: 0,
             turns: 0,
@@ -394,6 +416,7 @@ impl Campaign {
         let is_covered = &self.guidance.is_covered;
         Report {
             samples: self.samples.clone(),
+            recorded: self.recorded_runs,
             coverage: self.guidance.coverage(self.complete.machine().code()),
             corpus: self
                 .corpus
@@ -426,6 +449,12 @@ impl Campaign {
     fn take_turn_for_corpus(&mut self) -> bool {
         if let Some(case) = self.earlier_corpus.pop_front() {
             self.examine(Rc::new(case), FIRST_WORK, Origin::Earlier);
+            return true;
+        }
+        if self.redundant_steps * REDUNDANT_SHARE <= self.steps
+            && let Some(case) = self.recorded.get(self.recorded_runs.tried)
+        {
+            self.examine(Rc::new(case.clone()), FIRST_WORK, Origin::Recorded);
             return true;
         }
         if self.schedules.is_due(self.steps) && self.try_schedule() {
@@ -783,15 +812,24 @@ impl Campaign {
         }
         let (machine, observations) = (self.complete.machine(), self.complete.observations());
         let (has_choices, features) = (self.choosing.is_some(), self.corpus.features());
-        let is_sample = matches!(origin, Origin::Sample(_));
+        let is_redundant = origin == Origin::Recorded && !has_new_block;
+        let is_sample = matches!(origin, Origin::Sample(_) | Origin::Recorded) && !is_redundant;
+        if origin == Origin::Recorded {
+            self.recorded_runs.tried += 1;
+            self.recorded_runs.kept += usize::from(has_new_block);
+            self.redundant_steps += watch.elapsed() * u32::from(is_redundant);
+        }
         let is_cut_off = has_choices && matches!(ending, Ending::Exhausted(Resource::Work, _));
         let ends_well = has_choices || !matches!(ending, Ending::Failed | Ending::Exhausted(..));
-        if is_sample {
+        if let Origin::Sample(_) = origin {
             self.samples
                 .push(SampleRun { ending: ending.clone(), output: observations.output[..].into() });
         }
         let (failures, work) = (machine.failures().to_vec(), self.complete.work());
-        if !case.is_disturbed() && (ends_well || is_sample || origin == Origin::Start) {
+        if !case.is_disturbed()
+            && !is_redundant
+            && (ends_well || is_sample || origin == Origin::Start)
+        {
             let variants =
                 self.prober.variants(&case, observations, &mut self.dictionary, is_sample);
             let failing_calls =

@@ -102,8 +102,16 @@ impl Guidance {
     /// What the runs have reached of each function of `code`.
     pub(crate) fn coverage(&self, code: &Code) -> Vec<FunctionCoverage> {
         let mut all = Vec::from_iter(code.cut_off_spans().into_iter().map(|span| (span, false)));
-        for (block, &is_covered) in self.blocks.iter().zip(&self.is_covered) {
-            all.extend(block.spans.iter().map(|&span| (span, is_covered)));
+        // The initialisers of literals and static variables run whether or not their lines are reached.
+        let mut is_initialiser = vec![false; self.blocks.len()];
+        let mut pending = Vec::from_iter(code.entry_counter(code.executable().module.main));
+        while let Some(block) = pending.pop() {
+            if !std::mem::replace(&mut is_initialiser[block.index()], true) {
+                pending.extend(&self.blocks[block.index()].successors);
+            }
+        }
+        for (index, block) in self.blocks.iter().enumerate().filter(|it| !is_initialiser[it.0]) {
+            all.extend(block.spans.iter().map(|&span| (span, self.is_covered[index])));
         }
         all.sort_unstable_by_key(|&(span, is_covered)| (span, !is_covered));
         all.dedup_by_key(|&mut (span, _)| span);

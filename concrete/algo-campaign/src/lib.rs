@@ -67,7 +67,9 @@ pub use campaign::{Campaign, Discoveries};
 pub use engine::{Fuzzer, FuzzerOptions, sample_runs};
 pub use minimisation::minimise_iterations;
 pub use replay::Transcript;
-pub use report::{Finding, FunctionCoverage, Report, SampleRun, ScheduleNeed, Severity};
+pub use report::{
+    Finding, FunctionCoverage, RecordedRuns, Report, SampleRun, ScheduleNeed, Severity,
+};
 
 /// What a campaign starts from.
 #[derive(Clone)]
@@ -78,6 +80,8 @@ pub struct Plan {
     pub options: Options,
     /// The user's test cases.
     pub samples: Vec<TestCase>,
+    /// The runs of a test suite. Those that reach new code become samples.
+    pub recorded: Vec<TestCase>,
     /// A function that reads a path of the host's file system. If set, a sample gets copies of the
     /// files that it opens without naming them, and every test case gets the system files that it
     /// opens.
@@ -101,6 +105,7 @@ impl Plan {
             executable,
             options,
             samples: Vec::new(),
+            recorded: Vec::new(),
             read_entry: None,
             earlier_corpus: Vec::new(),
             dictionary: Vec::new(),
@@ -114,6 +119,11 @@ impl Plan {
     pub fn modelled(program: &Program, targets: &BTreeSet<NodeId>) -> (Self, FxHashSet<Span>) {
         let (executable, open) = modelled::executable(program, targets);
         (Self::new(executable.into(), Options::default()), open)
+    }
+
+    /// Whether the user has given test cases, or a test suite.
+    pub fn has_samples(&self) -> bool {
+        !self.samples.is_empty() || !self.recorded.is_empty()
     }
 
     /// Whether nondeterministic values are all the input that the program has.

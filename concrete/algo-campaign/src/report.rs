@@ -83,6 +83,15 @@ pub struct SampleRun {
     pub output: Bytes,
 }
 
+/// What has become of the [recorded](crate::Plan::recorded) test cases.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct RecordedRuns {
+    /// How many have been run.
+    pub tried: usize,
+    /// How many of these have reached new code.
+    pub kept: usize,
+}
+
 /// What the runs have reached of one function.
 #[derive(Clone, Debug)]
 pub struct FunctionCoverage {
@@ -101,6 +110,8 @@ pub struct FunctionCoverage {
 pub struct Report {
     /// The result of each sample that has been run, in the order of the samples.
     pub samples: Vec<SampleRun>,
+    /// The runs of the recorded test cases.
+    pub recorded: RecordedRuns,
     /// What the runs have reached of each function that the program may call.
     pub coverage: Vec<FunctionCoverage>,
     /// The test cases that together cover all that has been covered without a failing call.

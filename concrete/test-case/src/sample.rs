@@ -3,7 +3,7 @@
 //!
 //! Each file or directory that a word names is copied into the test case, also as the value in
 //! `--option=FILE`. One outside the working directory moves into it, so that the test case is the same
-//! wherever it runs.
+//! wherever it runs. A folder that a variable names by an absolute path stays where it is.
 
 use std::ffi::OsStr;
 use std::os::unix::ffi::OsStrExt;
@@ -62,7 +62,11 @@ impl TestCase {
         for (position, word) in
             words.iter().enumerate().filter(|&(position, _)| position != program)
         {
-            let word = loader.load_named(word)?;
+            let value = Path::new(word.split_once('=').unwrap_or_default().1);
+            // As in `PATH=/usr/bin`. The run copies only what it looks up there.
+            let is_searched = position < program && value.is_absolute() && value.is_dir();
+            let word =
+                if is_searched { word.as_bytes().into() } else { loader.load_named(word)? };
             let case = &mut loader.case;
             if position < program { &mut case.environment } else { &mut case.arguments }.push(word);
         }

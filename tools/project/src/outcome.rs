@@ -176,7 +176,7 @@ impl Outcome<'_> {
         let reason = output.notifications().last().unwrap_or("it is not proved");
         let of_run = Finding::deserialize(&output.run["properties"]["finding"]);
         problems.extend(of_run.map(|it| self.problem(it, reason.into())));
-        for result in sarif::items(&output.run["results"]) {
+        for result in sarif::items(&output.run["results"]).flat_map(sarif::with_same_cause) {
             let findings = Vec::deserialize(&result["properties"]["findings"]);
             let findings = findings.expect("the verifier gives each result its findings");
             problems.extend(findings.into_iter().map(|it| self.problem(it, message(result))));

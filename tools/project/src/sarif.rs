@@ -33,8 +33,8 @@ pub(crate) fn log(outcomes: &[Outcome<'_>]) -> String {
         rules.extend(own_rules.map(|rule| (rule["id"].to_string(), rule)));
         for mut result in items(&output.run["results"]).cloned() {
             rebase(&mut result, &root.join(&outcome.proof.directory), &root);
-            let place = &result["locations"][0]["physicalLocation"];
-            let key = [place, &result["ruleId"], &result["kind"]].iter().join(" ");
+            let places = with_same_cause(&result).map(|it| &it["locations"][0]["physicalLocation"]);
+            let key = places.chain([&result["ruleId"], &result["kind"]]).join(" ");
             result["properties"]["proofs"] = json!([]);
             let proofs = &mut results.entry(key).or_insert(result)["properties"]["proofs"];
             let proofs = proofs.as_array_mut().expect("it has been set");
@@ -53,6 +53,11 @@ pub(crate) fn log(outcomes: &[Outcome<'_>]) -> String {
         "results": Vec::from_iter(results.into_values()),
     });
     json!({"version": "2.1.0", "runs": [run]}).to_string()
+}
+
+/// A result, and the violations that are listed beneath it.
+pub(crate) fn with_same_cause(result: &Value) -> impl Iterator<Item = &Value> {
+    [result].into_iter().chain(items(&result["properties"]["sameCause"]))
 }
 
 /// The elements of an array; none for any other value.

@@ -17,6 +17,7 @@
 //! - [`text`], `json`, `sarif`: its renderings.
 //! - [`violation`], `objects`, `final_state`: the explanation of a counterexample.
 //! - [`runs`]: the commands that reproduce violations, and the lines that runs have reached.
+//! - [`root_cause`]: groups the violations that one fix is likely to remove.
 //! - [`coverage`]: the results of coverage goals.
 //! - [`lcov`]: line coverage as a tracefile.
 //! - [`source`]: from preprocessed text back to the user's lines.
@@ -55,6 +56,7 @@ pub mod observer;
 pub mod path;
 pub mod review;
 pub mod reviewed;
+pub mod root_cause;
 pub mod runs;
 pub mod sanitizers;
 pub mod sarif;

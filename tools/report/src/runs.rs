@@ -12,7 +12,7 @@ use crate::lcov::FileCoverage;
 use crate::objects::count;
 
 /// The rank of a violation in the output. Earlier variants are listed first.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Default, Serialize)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Priority {
     /// A test case alone leads to a fault that ends the run, such as a memory error.

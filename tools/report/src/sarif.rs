@@ -38,14 +38,38 @@ impl Summary {
         self.checks.iter().filter(|check| check.doubt().is_some() || check.violation().is_some())
     }
 
-    /// A SARIF log with one result for each open or violated check.
+    /// The results in source order. The other violations of a finding are related locations of its first
+    /// one, and are given in full in its property `sameCause`.
+    fn results(&self) -> impl Iterator<Item = Value> {
+        let findings = self.findings_by_cause().into_iter().map(|it| (it.first.id, it));
+        let findings = std::collections::BTreeMap::from_iter(findings);
+        let result_of = |check| result(check, self.is_worse(check));
+        self.reported().filter_map(move |check| {
+            let mut result = result_of(check);
+            if check.violation().is_some()
+                && let finding = findings.get(&check.id)?
+                && !finding.others.is_empty()
+            {
+                let related = result["relatedLocations"].as_array_mut()?;
+                for other in &finding.others {
+                    let text = format!("{}: {}", finding.role(), other.message());
+                    related.push(related_location(related.len(), &other.source, &text));
+                }
+                result["properties"]["sameCause"] =
+                    finding.others.iter().copied().map(result_of).collect();
+            }
+            Some(result)
+        })
+    }
+
+    /// A SARIF log with one result for each open check, and for each cause of violations.
     pub fn sarif(&self) -> impl Serialize {
         let review = Review::new(&self.checks);
         let rules = self.reported().unique_by(|check| check.rule()).map(rule);
         let notifications = self.warnings.iter().chain(&self.reason);
         let notifications =
             notifications.map(|text| json!({"level": "warning", "message": {"text": text}}));
-        let results = Lazy(|| self.reported().map(|check| result(check, self.is_worse(check))));
+        let results = Lazy(|| self.results());
         let mut head = json!({
             "tool": {"driver": {
                 "name": "cpa-verify",
@@ -138,9 +162,11 @@ fn result(check: &CheckResult, is_worse: Option<bool>) -> Value {
         result["properties"]["known"] = doubt.known.as_deref().into();
     }
     if let Some(violation) = check.execution() {
-        let related = violation.related.iter().enumerate().map(|(id, (at, role))| {
-            json!({"id": id, "physicalLocation": range(at), "message": {"text": role}})
-        });
+        let related = violation
+            .related
+            .iter()
+            .enumerate()
+            .map(|(id, (at, role))| related_location(id, at, role));
         result["relatedLocations"] = related.collect();
         let last = &violation.steps[violation.steps.len().saturating_sub(MAX_STEPS)..];
         let steps = last.iter().map(|step| {
@@ -157,6 +183,10 @@ fn result(check: &CheckResult, is_worse: Option<bool>) -> Value {
         add_confirmation(&mut result["properties"], violation);
     }
     result
+}
+
+fn related_location(id: usize, at: &Excerpt, role: &str) -> Value {
+    json!({"id": id, "physicalLocation": range(at), "message": {"text": role}})
 }
 
 /// The URI by which a log refers to a file.

@@ -15,6 +15,7 @@ use itertools::Itertools;
 use crate::change::Change;
 use crate::checks::{CheckResult, Status};
 use crate::review::Review;
+use crate::root_cause::RootCause;
 use crate::runs::Priority;
 use crate::schedule::ScheduledStep;
 use crate::source::Excerpt;
@@ -46,6 +47,8 @@ pub struct Printed {
     checks: Vec<(CheckId, Priority)>,
     /// A race or a deadlock violates several checks, and the diagnostic of one shows them all.
     schedules: Vec<Vec<ScheduledStep>>,
+    /// A cause gets a further diagnostic only for a more important violation.
+    causes: Vec<(RootCause, Priority, CheckId)>,
 }
 
 impl Printed {
@@ -57,10 +60,21 @@ impl Printed {
             return Vec::new();
         }
         self.checks.push((check.id, violation.priority()));
+        if let Some(cause) = violation.root_cause.as_ref().filter(|_| !style.verbose) {
+            if self.causes.iter().any(|it| it.0 == *cause && it.1 <= violation.priority()) {
+                return check.follow_up();
+            }
+            self.causes.push((cause.clone(), violation.priority(), check.id));
+        }
         if !violation.schedule.is_empty() {
             self.schedules.push(violation.schedule.clone());
         }
         check.diagnostic(style)
+    }
+
+    /// Whether the diagnostic of `check` was printed for all violations with its cause.
+    pub(crate) fn stands_for_cause(&self, check: &CheckResult) -> bool {
+        self.causes.iter().any(|&(.., id)| id == check.id)
     }
 
     fn contains(&self, check: &CheckResult) -> bool {
@@ -144,6 +158,9 @@ impl Summary {
         let worse = Self { checks, ..Self::default() };
         let (review, mut lines) = (Review::new(&worse.checks), worse.diagnostics(style));
         if !style.quiet {
+            if worse.findings_by_cause().iter().any(|finding| !finding.others.is_empty()) {
+                lines.extend(worse.violations(usize::MAX));
+            }
             lines.extend(review.open_lines(style));
             if change.blocked > 0 {
                 lines.push(format!("Further checks that are now blocked: {}", change.blocked));

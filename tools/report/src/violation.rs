@@ -35,6 +35,8 @@ pub struct Violation {
     pub detail: String,
     /// Other places with their roles, such as where the object was freed.
     pub related: Vec<(Excerpt, String)>,
+    /// What the violation may have in common with others.
+    pub root_cause: Option<crate::root_cause::RootCause>,
     /// The test case that shows the violation, if there is one in place of a path. `steps` then
     /// holds only the error.
     pub reproducer: Option<Reproducer>,
@@ -104,6 +106,7 @@ impl Violation {
         related.extend(interruptions.unique().take(MAX_INTERRUPTIONS));
         related.retain(|(span, _)| program.is_users(*span));
         Self {
+            root_cause: None,
             detail: detail.unwrap_or_else(|| "it happens here".into()),
             related: related
                 .into_iter()

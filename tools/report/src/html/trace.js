@@ -64,9 +64,16 @@ function showTrace(trace) {
 
 function addTraces() {
   const { panel, menu } = stepper;
-  const counts = [...groupBy(data.traces, (trace) => trace.status)].map(([status, traces]) =>
-    count(traces.length, status === "violated" ? "violation" : "possible violation"));
-  menu.append(...data.traces.map((it, at) => new Option(`${at + 1}. ${placeName(it.file, it.line)}: ${it.title}`)));
+  const counts = [...groupBy(data.traces, (trace) => trace.status)].map(([status, traces]) => {
+    const all = count(traces.length, status === "violated" ? "violation" : "possible violation");
+    const causes = traces.filter((trace) => !trace.cause).length;
+    return causes < traces.length ? `${all} with ${count(causes, "cause")}` : all;
+  });
+  let number = 0;
+  for (const { file, line, title, cause } of data.traces) {
+    const place = placeName(file, line);
+    menu.append(new Option(cause ? `\u2003↳ ${place}: ${cause}` : `${++number}. ${place}: ${title}`));
+  }
   menu.ariaLabel = "violation";
   menu.onchange = () => showTrace(data.traces[menu.selectedIndex]);
   byId("violations").append(make("b", "", counts.join(", ")), menu);

@@ -23,6 +23,8 @@ pub(super) struct Trace<'a> {
     status: &'a str,
     title: String,
     message: String,
+    /// For a violation beneath the first one of its finding, what they have in common.
+    cause: Option<String>,
     /// What the steps are: a path, a schedule or a call stack.
     heading: String,
     steps: Vec<Step<'a>>,
@@ -49,13 +51,19 @@ impl<'a> Step<'a> {
     }
 }
 
-/// The traces of all violations, the most urgent first, followed by the possible violations.
+/// The traces of all violations by their causes, the most urgent first, followed by the possible violations.
 pub(super) fn of(summary: &Summary) -> Vec<Trace<'_>> {
-    let violated = summary.checks.iter().filter_map(|check| Some((check, check.violation()?)));
-    let violated = violated.sorted_by_key(|(_, violation)| violation.priority());
-    let all = Vec::from_iter(violated.chain(summary.possible()));
+    let mut all = Vec::new();
+    for finding in summary.findings_by_cause() {
+        all.push((finding.first, None));
+        all.extend(finding.others.iter().map(|&other| (other, Some(finding.role()))));
+    }
+    all.extend(summary.possible().into_iter().map(|(check, _)| (check, None)));
     let share = (TOTAL_STEPS / all.len().max(1)).clamp(MIN_STEPS, MAX_STEPS);
-    all.into_iter().map(|(check, violation)| Trace::new(check, violation, share)).collect()
+    let traces = all.into_iter().filter_map(|(check, cause)| {
+        Some(Trace { cause, ..Trace::new(check, check.execution()?, share) })
+    });
+    traces.collect()
 }
 
 impl<'a> Trace<'a> {
@@ -87,6 +95,7 @@ impl<'a> Trace<'a> {
             status: check.status.label(),
             title: format!("{qualifier}{}", check.description()),
             message: check.message(),
+            cause: None,
             heading,
             steps,
             related,

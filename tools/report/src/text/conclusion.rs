@@ -2,7 +2,7 @@
 //! The last screen of the output: what is violated, proved and open, and what to do next.
 
 use std::cmp::Reverse;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use itertools::Itertools;
 
@@ -11,6 +11,7 @@ use super::assumptions::is_standing;
 use super::review::{count, wrap};
 use crate::checks::{Cause, CheckResult};
 use crate::review::{LineCounts, Review};
+use crate::root_cause::Finding;
 use crate::runs::Priority;
 use crate::source::Excerpt;
 use crate::summary::Summary;
@@ -65,8 +66,8 @@ impl Summary {
         lines
     }
 
-    /// A heading and one line for each violation, the most important first, in about `room` lines.
-    fn violations(&self, room: usize) -> Vec<String> {
+    /// A heading and one entry for each finding, the most important first, in about `room` lines.
+    pub(super) fn violations(&self, room: usize) -> Vec<String> {
         let describe = |check: &CheckResult| {
             let reproducer = check.violation().and_then(|it| it.reproducer.as_ref());
             let needs_failure = reproducer.is_some_and(|it| it.failing_call.is_some());
@@ -81,19 +82,22 @@ impl Summary {
             let (place, text) = (&check.source.location, quote(&check.source));
             format!("  {place}: {} in {text}{condition}", check.description())
         };
-        let mut entries = Vec::from_iter(self.violated().into_iter().map(describe).unique());
-        if entries.is_empty() {
-            return entries;
+        let mut findings = self.findings_by_cause();
+        findings.dedup_by(|next, one| {
+            next.others.is_empty() && describe(next.first) == describe(one.first)
+        });
+        let mut lines = Vec::from_iter(heading(&findings));
+        for (shown, finding) in findings.iter().enumerate() {
+            // The count of the omitted entries takes a line too.
+            let omitted = findings.len() - shown;
+            if shown >= MIN_VIOLATIONS && lines.len() + 1 >= room && omitted > 1 {
+                lines.push(format!("  ... and {omitted} more, which are explained above"));
+                break;
+            }
+            lines.push(describe(finding.first));
+            lines.extend(other_lines(finding));
         }
-        let heading = format!("{}:", count(entries.len(), "violation"));
-        // The heading takes one line, and the count of the omitted entries another.
-        let shown = room.saturating_sub(2).max(MIN_VIOLATIONS);
-        if entries.len() - 1 > shown {
-            let omitted = entries.split_off(shown).len();
-            entries.push(format!("  ... and {omitted} more, which are explained above"));
-        }
-        entries.insert(0, heading);
-        entries
+        lines
     }
 
     /// The assumptions that are particular to the program, and one line for the standing ones.
@@ -111,7 +115,7 @@ impl Summary {
 
     /// The one step that is likely to gain most; `None` if nothing is left to do.
     fn next_step(&self, review: &Review<'_>, places: &[Place]) -> Option<String> {
-        if let Some(first) = self.violated().first() {
+        if let Some(Finding { first, .. }) = self.findings_by_cause().first() {
             let mut step = format!("fix the violation at {}", first.source.location);
             if first.violation()?.confirmation.is_none() {
                 step += "; --confirm repeats it on a build with sanitizers";
@@ -137,6 +141,44 @@ impl Summary {
         }
         Some(format!("at the first place above, {}", places.first()?.cause.next_step))
     }
+}
+
+/// Counts the findings: all of them, and each kind if there are several kinds.
+fn heading(findings: &[Finding<'_>]) -> Option<String> {
+    let violations = findings.iter().map(|finding| 1 + finding.others.len()).sum();
+    let mut text = count(violations, "violation");
+    if findings.len() < violations {
+        text += &format!(" with {}", count(findings.len(), "cause"));
+    }
+    let priorities = findings.iter().filter_map(|it| Some(it.first.violation()?.priority()));
+    let mut kinds = BTreeMap::from_iter(priorities.counts());
+    if kinds.len() > 1 {
+        kinds.entry(Priority::FromInput).or_default();
+        let describe = |(priority, number): (Priority, usize)| match priority {
+            Priority::FromInput if number == 1 => "1 crash from input".into(),
+            Priority::FromInput => format!("{number} crashes from input"),
+            Priority::AfterFailedCall => format!("{number} after a failed call"),
+            Priority::AfterSignal => format!("{number} after a signal"),
+            Priority::WithoutTestCase => format!("{number} with an error path"),
+            Priority::Survived => format!("{number} that the run survives"),
+        };
+        text += &format!(" ({})", kinds.into_iter().map(describe).join(", "));
+    }
+    (violations > 0).then(|| text + ":")
+}
+
+/// The places of the violations beneath the first one of a finding.
+fn other_lines(finding: &Finding<'_>) -> Vec<String> {
+    let mut files = BTreeMap::<_, BTreeSet<_>>::new();
+    for at in finding.others.iter().map(|check| &check.source.location) {
+        files.entry(&at.file).or_default().insert(at.line);
+    }
+    let mut places =
+        files.iter().map(|(file, lines)| format!("{file}:{}", lines.iter().join(", ")));
+    if files.is_empty() {
+        return Vec::new();
+    }
+    wrap("    ", &format!("{}: {}", finding.role(), places.join("; ")))
 }
 
 /// The line with the numbers of proved, dead, violated and open lines; `None` if no line has a check.

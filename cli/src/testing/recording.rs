@@ -1,0 +1,86 @@
+// SPDX-License-Identifier: Apache-2.0
+//! `--samples-from`: the runs of the program under the project's own tests.
+
+use std::process::{Command, Stdio};
+
+use algo_campaign::Report;
+use cfa::Source;
+use itertools::Itertools;
+use report::summary::Summary;
+use test_recorder::{Recording, Strings};
+
+use super::Samples;
+use crate::Failure;
+
+/// A shorter string occurs in too many executables to tell them apart.
+const MIN_LITERAL: usize = 3;
+
+impl Samples {
+    /// Runs a shell `command`, and adds its runs of the program that has these `sources`.
+    pub(crate) fn record(&mut self, command: &str, sources: &[Source]) -> Result<(), Failure> {
+        let failed =
+            |why: String| Failure::Usage(format!("cannot use --samples-from {command:?}: {why}"));
+        let mut shell = Command::new("sh");
+        // Standard output is for the result. LeakSanitizer fails in a process that is traced.
+        shell.args(["-c", command]).stdin(Stdio::null()).stdout(std::io::stderr());
+        shell.env("LSAN_OPTIONS", "detect_leaks=0");
+        let recording = test_recorder::record(shell, &sources.iter().map(literals).collect_vec())
+            .map_err(|error| {
+            failed(format!("{error}; permit ptrace, or give each run with --sample"))
+        })?;
+        if recording.executables.is_empty() {
+            return Err(failed(format!(
+                "it has ended ({}) without running a build of these sources; name a command that \
+                 runs the program in its build folder",
+                recording.status
+            )));
+        }
+        self.recordings.push((command.to_owned(), recording));
+        Ok(())
+    }
+
+    /// Says what was recorded, and how much of it was of use.
+    pub(super) fn describe_recordings(&self, report: &Report, summary: &mut Summary) {
+        let (directory, mut all) = (std::env::current_dir().unwrap_or_default(), 0);
+        for (command, Recording { status, executables, cases, omitted }) in &self.recordings {
+            let files = executables.iter().map(|it| it.strip_prefix(&directory).unwrap_or(it));
+            let (files, count) = (files.map(|file| file.display()).join(", "), cases.len());
+            summary.notes.push(format!("distinct runs of {files} under {command:?}: {count}"));
+            all += count;
+            if !status.success() {
+                summary.warnings.push(format!("{command:?} has failed ({status})"));
+            }
+            if *omitted > 0 {
+                let text =
+                    format!("{omitted} of the runs under {command:?} read too much to be kept");
+                summary.warnings.push(text);
+            }
+        }
+        let algo_campaign::RecordedRuns { tried, kept } = report.recorded;
+        if all > 0 {
+            summary
+                .notes
+                .push(format!("recorded runs that reach new code, and are samples: {kept}"));
+        }
+        if tried < all {
+            summary.warnings.push(format!("{} of the recorded runs were not tried", all - tried));
+        }
+    }
+}
+
+/// The strings by which a build of `source` can be recognised: the plain literals in its functions and
+/// tables, and its name, which a symbol table has.
+fn literals(source: &Source) -> Strings {
+    let mut literals = Strings::from_iter(source.name.rsplit('/').next().map(Vec::from));
+    let mut depth = 0;
+    for token in c_syntax::tokens::tokenize(&source.text) {
+        depth += i32::from(token.text == "{") - i32::from(token.text == "}");
+        if depth > 0
+            && let Some(text) = token.text.strip_prefix('"').and_then(|it| it.strip_suffix('"'))
+        {
+            literals.insert(text.replace("\\n", "\n").replace("\\t", "\t").trim().into());
+        }
+    }
+    literals.retain(|literal| literal.len() >= MIN_LITERAL && !literal.contains(&b'\\'));
+    literals
+}

@@ -1,0 +1,201 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Records the runs of a program under a test suite as test cases.
+//!
+//! The command, such as `make check`, runs under `ptrace`, so neither the build nor the tests need a
+//! change. A file is copied when the program first asks for it, since tests remove their files afterwards.
+//!
+//! ```no_run
+//! let literals = [[b"usage: settings FILE".to_vec()].into()];
+//! let recording = test_recorder::record(std::process::Command::new("ctest"), &literals)?;
+//! println!("{} runs of {:?}", recording.cases.len(), recording.executables);
+//! # Ok::<(), std::io::Error>(())
+//! ```
+//!
+//! | Module | Contents |
+//! |---|---|
+//! | `ptrace` | starts the command, and reports what its processes do |
+//! | `calls` | which system calls give a process input |
+//! | `run` | what one run has read, and its test cases |
+
+mod calls;
+mod ptrace;
+mod run;
+
+use std::cell::RefCell;
+use std::collections::{BTreeSet, HashMap, HashSet};
+use std::path::{Path, PathBuf};
+use std::process::{Command, ExitStatus};
+use std::rc::Rc;
+use std::{fs, io};
+
+use test_case::TestCase;
+
+use crate::ptrace::{Event, Pid, SystemCall};
+use crate::run::Run;
+
+/// The folders of installed programs and their data. No executable there is the program under test.
+const SYSTEM_FOLDERS: [&str; 13] = [
+    "/bin",
+    "/dev",
+    "/etc",
+    "/lib",
+    "/lib64",
+    "/proc",
+    "/sbin",
+    "/sys",
+    "/usr/bin",
+    "/usr/lib",
+    "/usr/libexec",
+    "/usr/sbin",
+    "/usr/share",
+];
+/// Once the recorded runs have so many bytes, further runs are only counted.
+const MAX_BYTES: usize = 512 << 20;
+/// An executable contains a translation unit if it has at least one in so many of the unit's literals.
+/// The compiler rewrites or drops the others.
+const UNIT_SHARE: usize = 3;
+
+/// Texts without white space at their ends.
+pub type Strings = HashSet<Vec<u8>>;
+
+/// What a command has done with the program.
+#[derive(Debug)]
+pub struct Recording {
+    /// How the command has ended.
+    pub status: ExitStatus,
+    /// The files that were taken for builds of the program.
+    pub executables: BTreeSet<PathBuf>,
+    /// The distinct test cases, the smallest first.
+    pub cases: Vec<TestCase>,
+    /// The number of runs that were left out, because their files are too large.
+    pub omitted: usize,
+}
+
+/// An executable that the command has started.
+struct Executable {
+    path: PathBuf,
+    /// The null-terminated strings in the file.
+    strings: Strings,
+    /// How many of the program's literals are among these strings.
+    matches: usize,
+}
+
+/// A thread whose system calls are followed.
+struct Thread {
+    run: Rc<RefCell<Run>>,
+    /// The system call in progress.
+    call: Option<SystemCall>,
+}
+
+struct Recorder<'a> {
+    literals: &'a [Strings],
+    executables: HashMap<PathBuf, Rc<Executable>>,
+    /// The greatest number of matches so far, and the runs of the executables that have it.
+    best: usize,
+    runs: Vec<Rc<RefCell<Run>>>,
+    omitted: usize,
+    threads: HashMap<Pid, Thread>,
+}
+
+/// Runs `command` to its end, and records each run of the program. Nothing confines the command.
+///
+/// The program is recognised by the string `literals` of each translation unit: of all
+/// executables that the command starts, it is those that contain most of them. That also works for a
+/// stripped or renamed file.
+///
+/// # Errors
+/// If the command cannot be started or traced.
+pub fn record(command: Command, literals: &[Strings]) -> io::Result<Recording> {
+    let trace = || {
+        let (executables, runs, omitted, threads) = Default::default();
+        let mut recorder = Recorder { literals, executables, best: 1, runs, omitted, threads };
+        let status = ptrace::follow(command, |pid, event| recorder.handle(pid, event))?;
+        Ok(recorder.finish(status))
+    };
+    // The end of this thread releases the processes that the command leaves behind.
+    let result = std::thread::scope(|scope| scope.spawn(trace).join());
+    result.unwrap_or_else(|panic| std::panic::resume_unwind(panic))
+}
+
+fn is_installed(path: &Path) -> bool {
+    SYSTEM_FOLDERS.iter().any(|folder| path.starts_with(folder))
+}
+
+impl Recorder<'_> {
+    /// Returns whether the system calls of the thread are of interest.
+    fn handle(&mut self, pid: Pid, event: Event) -> bool {
+        match (event, self.threads.get_mut(&pid)) {
+            (Event::Exec, _) => {
+                self.threads.remove(&pid);
+                if let Some(run) = self.start_run(pid) {
+                    self.threads.insert(pid, Thread { run, call: None });
+                }
+            }
+            (Event::Start { parent }, _) => {
+                if let Some(Thread { run, .. }) = self.threads.get(&parent) {
+                    self.threads.insert(pid, Thread { run: Rc::clone(run), call: None });
+                }
+            }
+            (Event::Call(call), Some(thread)) => {
+                calls::before(&mut thread.run.borrow_mut(), pid, call);
+                thread.call = Some(call);
+            }
+            (Event::Return(result), Some(thread)) => {
+                if let (Some(call), Ok(result)) = (thread.call.take(), u64::try_from(result)) {
+                    calls::after(&mut thread.run.borrow_mut(), pid, call, result);
+                }
+            }
+            (Event::End, _) => _ = self.threads.remove(&pid),
+            _ => {}
+        }
+        self.threads.contains_key(&pid)
+    }
+
+    /// Starts to record a process that has just loaded an executable, if that may be the program.
+    fn start_run(&mut self, pid: Pid) -> Option<Rc<RefCell<Run>>> {
+        let path = fs::read_link(pid.entry("exe")).ok().filter(|path| !is_installed(path))?;
+        let tools = std::env::var_os("PATH").unwrap_or_default();
+        if std::env::split_paths(&tools).any(|folder| path.parent() == Some(&folder)) {
+            return None;
+        }
+        let executable = self.executables.entry(path.clone()).or_insert_with(|| {
+            let bytes = fs::read(pid.entry("exe")).unwrap_or_default();
+            let is_text = |byte: &u8| byte.is_ascii_graphic() || byte.is_ascii_whitespace();
+            let texts = bytes.split(|byte| !is_text(byte)).filter(|text| text.len() > 1);
+            let strings = HashSet::from_iter(texts.map(|text| text.trim_ascii().to_vec()));
+            let units =
+                self.literals.iter().map(|all| (all.intersection(&strings).count(), all.len()));
+            let matches =
+                units.filter(|&(found, all)| found * UNIT_SHARE >= all).map(|it| it.0).sum();
+            Rc::new(Executable { path, strings, matches })
+        });
+        if executable.matches > self.best {
+            (self.best, self.runs, self.omitted) = (executable.matches, Vec::new(), 0);
+        } else if executable.matches < self.best {
+            return None;
+        }
+        if self.runs.iter().map(|run| run.borrow().bytes).sum::<usize>() > MAX_BYTES {
+            self.omitted += 1;
+            return None;
+        }
+        let run = Rc::new(RefCell::new(Run::start(pid, Rc::clone(executable))?));
+        self.runs.push(Rc::clone(&run));
+        Some(run)
+    }
+
+    fn finish(self, status: ExitStatus) -> Recording {
+        let (mut executables, mut cases, mut omitted) = (BTreeSet::new(), Vec::new(), self.omitted);
+        for run in self.runs.iter().map(|run| run.borrow()) {
+            executables.insert(run.executable.path.clone());
+            if run.is_too_large() {
+                omitted += 1;
+            } else {
+                cases.extend(run.test_cases());
+            }
+        }
+        // The order must not depend on that of parallel tests.
+        cases.sort_by_cached_key(|it| (it.size(), it.arguments.clone(), it.input.clone()));
+        cases.dedup();
+        Recording { status, executables, cases, omitted }
+    }
+}
