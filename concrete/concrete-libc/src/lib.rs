@@ -36,6 +36,7 @@
 //! | `file_system`, `descriptors`, `paths`, `directories`, `glob` | files in memory, and the POSIX functions on them |
 //! | `streams`, `printf`, `scanf`, `messages` | `<stdio.h>`, and the functions that print errors |
 //! | `heap`, `strings`, `numbers`, `characters`, `math`, `sorting`, `patterns`, `zlib` | computations |
+//! | `long_double` | the functions on numbers in the x87 format |
 //! | `wide_strings`, `multibyte`, `iconv` | wide characters and encodings |
 //! | `options`, `environment`, `system`, `time`, `signals`, `drivers` | the process and its surroundings |
 //! | `limits`, `locks`, `catalogues` | limits on resources; locks on files; the domains of `gettext` |
@@ -60,6 +61,7 @@ mod iconv;
 mod library;
 mod limits;
 mod locks;
+mod long_double;
 mod math;
 mod messages;
 mod multibyte;

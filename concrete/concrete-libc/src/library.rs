@@ -144,6 +144,7 @@ static DEFINITIONS: LazyLock<FxHashMap<&str, &Definition>> = LazyLock::new(|| {
         iconv::FUNCTIONS,
         limits::FUNCTIONS,
         locks::FUNCTIONS,
+        crate::long_double::FUNCTIONS,
         math::FUNCTIONS,
         messages::FUNCTIONS,
         multibyte::FUNCTIONS,

@@ -65,6 +65,8 @@ pub(crate) const FUNCTIONS: &[Definition] = table! {
     function("ffsl ffsll", |call| Ok(first_set(call.argument(0)))),
     function("clz", |call| Ok(call.int(0).leading_zeros().into())).taking(Parameters::Int),
     function("clzl clzll", |call| Ok(call.argument(0).leading_zeros().into())),
+    function("clrsb", |call| Ok(redundant_sign_bits(call.int(0).into()) - 32)),
+    function("clrsbl clrsbll", |call| Ok(redundant_sign_bits(call.argument(0) as i64))),
     function("ctz", |call| Ok(call.int(0).trailing_zeros().into())).taking(Parameters::Int),
     function("ctzl ctzll", |call| Ok(call.argument(0).trailing_zeros().into())),
 };
@@ -85,6 +87,10 @@ fn double(call: &mut Call<'_>, name: &str, count: usize, result: f64) -> Outcome
 fn float(call: &mut Call<'_>, name: &str, count: usize, result: f64) -> Outcome {
     double(call, name, count, (result as f32).into())?;
     Ok((result as f32).to_bits().into())
+}
+
+fn redundant_sign_bits(value: i64) -> u64 {
+    (value.leading_zeros() + value.leading_ones() - 1).into()
 }
 
 fn first_set(bits: u64) -> u64 {

@@ -9,6 +9,7 @@ use crate::call::{Call, Errno, Outcome};
 use crate::characters::is_space;
 use crate::host;
 use crate::library::{Definition, function};
+use crate::long_double::LongDouble;
 
 pub(crate) const FUNCTIONS: &[Definition] = &[
     function("strtol strtoll strtoimax strtoq", |call| {
@@ -22,6 +23,7 @@ pub(crate) const FUNCTIONS: &[Definition] = &[
     function("atoi atol atoll", |call| integer(call, 0, 10, true)).repeatable(),
     function("strtod", |call| real(call, call.argument(1), false)).repeatable(),
     function("strtof", |call| real(call, call.argument(1), true)),
+    function("strtold", long_real),
     function("atof", |call| real(call, 0, false)),
     function("abs", |call| absolute(call, call.int(0).into(), i32::MIN.into())),
     function("labs llabs imaxabs", |call| absolute(call, call.argument(0) as i64, i64::MIN)),
@@ -168,6 +170,17 @@ fn real(call: &mut Call<'_>, end_pointer: Address, is_float: bool) -> Outcome {
         call.set_errno(Errno(ERANGE))?;
     }
     Ok(if is_float { number.float.to_bits().into() } else { number.double.to_bits() })
+}
+
+fn long_real(call: &mut Call<'_>) -> Outcome {
+    let (start, text) = candidate(call)?;
+    call.machine.charge(200 + 8 * text.len() as u64);
+    finish(call, call.argument(1), start, host::parse_real(&text).length)?;
+    let (number, errno) = LongDouble::parse(&text)?;
+    if let Some(errno) = errno {
+        call.set_errno(errno)?;
+    }
+    call.return_long_double(2, number).map(|()| 0)
 }
 
 fn absolute(call: &mut Call<'_>, value: i64, least: i64) -> Outcome {

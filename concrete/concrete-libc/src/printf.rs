@@ -135,7 +135,7 @@ pub(crate) enum Length {
     Short,
     Int,
     Long,
-    /// The length modifier `L`, for `long double`.
+    /// The length modifier `L`, `ll` or `q`, which glibc takes for `long double` or `long long`.
     LongDouble,
 }
 
@@ -144,10 +144,10 @@ impl Length {
     pub(crate) fn take(format: &mut &[u8]) -> Self {
         let (length, bytes) = match format {
             [b'h', b'h', ..] => (Self::Char, 2),
-            [b'l', b'l', ..] => (Self::Long, 2),
+            [b'l', b'l', ..] => (Self::LongDouble, 2),
             [b'h', ..] => (Self::Short, 1),
-            [b'l' | b'j' | b'z' | b'Z' | b't' | b'q', ..] => (Self::Long, 1),
-            [b'L', ..] => (Self::LongDouble, 1),
+            [b'l' | b'j' | b'z' | b'Z' | b't', ..] => (Self::Long, 1),
+            [b'L' | b'q', ..] => (Self::LongDouble, 1),
             _ => (Self::Int, 0),
         };
         *format = &format[bytes..];
@@ -259,14 +259,19 @@ impl Conversion {
         Field { prefix, body: digits.into(), may_pad_with_zeros: self.precision.is_none() }
     }
 
-    fn real(&self, value: f64) -> Field {
+    fn real(&self, call: &mut Call<'_>, argument: u64) -> Outcome<Field> {
         let flags = Vec::from_iter(b"+ #".iter().copied().filter(|&flag| self.has(flag)));
         let precision = self.precision.map_or(-1, |precision| precision as i32);
-        let mut prefix = host::print_double(&flags, precision, self.specifier, value);
+        let mut prefix = if self.length == Length::LongDouble {
+            call.long_double(argument)?.print(&flags, precision, self.specifier)?
+        } else {
+            host::print_double(&flags, precision, self.specifier, f64::from_bits(argument))
+        };
         let sign = usize::from(matches!(prefix[..], [b'+' | b'-' | b' ', ..]));
-        let has_base = value.is_finite() && matches!(self.specifier, b'a' | b'A');
+        let is_finite = prefix.get(sign).is_some_and(u8::is_ascii_digit);
+        let has_base = is_finite && matches!(self.specifier, b'a' | b'A');
         let body = prefix.split_off(sign + 2 * usize::from(has_base));
-        Field { prefix, body, may_pad_with_zeros: value.is_finite() }
+        Ok(Field { prefix, body, may_pad_with_zeros: is_finite })
     }
 
     fn pad(&self, Field { prefix, body, may_pad_with_zeros }: Field, text: &mut Vec<u8>) {
@@ -332,11 +337,11 @@ impl Call<'_> {
         let is_wide = length == Length::Long || specifier.is_ascii_uppercase();
         Ok(match specifier {
             b'a' | b'A' | b'e' | b'E' | b'f' | b'F' | b'g' | b'G' => {
-                if length == Length::LongDouble || precision > Some(MAX_PRECISION) {
-                    return unsupported("the output of a 'long double', or of so many digits");
+                if precision > Some(MAX_PRECISION) {
+                    return unsupported("the output of so many digits");
                 }
                 self.machine.charge(REAL_WORK);
-                conversion.real(f64::from_bits(value))
+                conversion.real(self, value)?
             }
             b'c' | b'C' if is_wide => match host::narrow(value as u32) {
                 Some(byte) => Field::text(vec![byte]),

@@ -7,6 +7,7 @@ use crate::call::{Call, MINUS_ONE, Outcome, unsupported};
 use crate::characters::is_space;
 use crate::host;
 use crate::library::{Definition, function};
+use crate::long_double::LongDouble;
 use crate::numbers::Integer;
 use crate::printf::{Length, ValueReader, Values, take_number, take_position};
 use crate::streams::{END_INDICATOR, Standard};
@@ -190,6 +191,10 @@ impl Scan {
         self.consume_number(text, limit, bytes)?;
         match length {
             Length::Long => Ok(double.to_le_bytes().to_vec()),
+            Length::LongDouble => match LongDouble::parse(&rest[..bytes]) {
+                Ok((number, _)) => Ok(number.bytes()),
+                Err(_) => Err(Failure::Unsupported),
+            },
             Length::Int => Ok(float.to_le_bytes().to_vec()),
             _ => Err(Failure::Unsupported),
         }

@@ -26,6 +26,7 @@
 //! | `instructions` | the table |
 //! | `translation` | the code for the instructions of the table |
 //! | `processor` | the code for special registers |
+//! | `x86` | the instructions that run in the concrete world |
 
 mod function;
 mod instructions;
@@ -34,6 +35,7 @@ mod statement;
 mod tail_call;
 mod template;
 mod translation;
+mod x86;
 
 use c_expand::{Emitter, Val};
 use c_sema::types::Type;

@@ -148,6 +148,10 @@ fn lower_template<H: Host>(
     let translation = if template.is_barrier() && !is_body {
         template.statements.iter().for_each(|statement| take_time(out, statement));
         Translation { is_complete: true, ..Translation::default() }
+    } else if out.is_concrete()
+        && let Some(translation) = crate::x86::execute(out, template, &operands.all)
+    {
+        translation
     } else {
         translate(out, template, &operands.all, arguments)
     };

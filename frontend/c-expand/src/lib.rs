@@ -19,6 +19,7 @@
 pub mod arith;
 mod assumptions;
 pub mod copies;
+pub mod cpuid;
 mod fixed_code;
 mod initialisers;
 pub mod places;
@@ -69,6 +70,8 @@ pub trait Emitter {
     fn constant_words(&mut self) -> &mut FxHashMap<ExprId, ExprId>;
     /// Whether the code belongs to a static initialiser, which cannot branch.
     fn is_static(&self) -> bool;
+    /// Whether the code is for the concrete world, which has one x86-64 processor, and not for proofs.
+    fn is_concrete(&self) -> bool;
     /// The expression for the run-time rounding mode, encoded as in `<fenv.h>`; `None` if the
     /// current code always rounds to nearest.
     fn rounding_mode(&mut self) -> Option<ExprId>;

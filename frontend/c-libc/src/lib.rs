@@ -40,6 +40,7 @@
 //! | `printf`, `scanf`, `sscanf`, `format` | formatted output and input |
 //! | `format_flow`, `format_cases`, `translations` | formats that are not literals; `gettext` |
 //! | `math`, `builtins`, `bits`, `overflow`, `atomic` | `<math.h>`, `<stdbit.h>` and type-generic builtins |
+//! | `sse`, `processor` | the builtins of x86 for vectors, and for the features of the processor |
 //! | [`cprover`] | the built-in functions of CBMC |
 //! | `preconditions`, `format_checks`, `members` | checks of arguments |
 
@@ -77,11 +78,13 @@ pub mod names;
 mod overflow;
 mod preconditions;
 mod printf;
+mod processor;
 mod results;
 mod scanf;
 mod selection;
 mod signals;
 mod sscanf;
+mod sse;
 mod startup;
 mod streams;
 mod stubs;
@@ -139,6 +142,7 @@ fn computation(out: &mut impl Caller, call: &Call<'_>) -> Option<Val> {
         overflow::overflow,
         overflow::with_carry,
         math::math,
+        sse::access,
         builtins::builtin,
         builtins::division,
         bits::bits,
@@ -155,10 +159,11 @@ pub fn expand(out: &mut impl Caller, call: &Call<'_>) -> Option<Val> {
 }
 
 /// Like [`expand`], for the functions that need no state of the library: builtins, `alloca` and the
-/// atomic operations.
+/// atomic operations. The code is for the processor of the concrete world.
 pub fn expand_computation(out: &mut impl Caller, call: &Call<'_>) -> Option<Val> {
     if cfa::plain_name(call.name) == "alloca" {
         return allocation(out, call);
     }
-    atomic(out, call).or_else(|| computation(out, call))
+    let models = [atomic, processor::builtin, sse::access, sse::compute, computation];
+    models.into_iter().find_map(|model| model(out, call))
 }

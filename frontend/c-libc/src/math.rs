@@ -233,18 +233,27 @@ fn math_value(out: &mut impl Caller, call: &Call<'_>, math: Math, values: Vec<Va
             let ty = int(if bits == 0 { out.machine().long_bits } else { bits }, true);
             let storage = ty.storage(out.machine()).expect("an integer type");
             // Out of range the result is unspecified, not undefined; on x86 it is the minimum.
-            let least = out.exprs().constant(storage, storage.min());
-            let low = out.exprs().float_from_int(format, least);
-            let high = magnitude(out, low, format);
-            let above = out.exprs().float_cmp(CmpOp::Le, format, low, expr);
-            let below = out.exprs().float_cmp(CmpOp::Lt, format, expr, high);
-            let fits = out.exprs().and(above, below);
-            let expr = out.exprs().ite(fits, expr, low);
-            let expr = out.exprs().float_to_int(format, expr, storage);
-            Some(Val::Int(expr, ty))
+            Some(Val::Int(integer_or_least(out, expr, format, storage), ty))
         }
         Math::Predicate(function) => predicate(out, function, values),
     }
+}
+
+/// Converts an integral number to the signed type `storage`, or gives its minimum if it does not fit.
+pub(crate) fn integer_or_least(
+    out: &mut impl Caller,
+    expr: ExprId,
+    format: FloatTy,
+    storage: IntTy,
+) -> ExprId {
+    let least = out.exprs().constant(storage, storage.min());
+    let low = out.exprs().float_from_int(format, least);
+    let high = magnitude(out, low, format);
+    let above = out.exprs().float_cmp(CmpOp::Le, format, low, expr);
+    let below = out.exprs().float_cmp(CmpOp::Lt, format, expr, high);
+    let fits = out.exprs().and(above, below);
+    let expr = out.exprs().ite(fits, expr, low);
+    out.exprs().float_to_int(format, expr, storage)
 }
 
 fn number(out: &mut impl Caller, function: &str, format: FloatTy, args: &[ExprId]) -> ExprId {

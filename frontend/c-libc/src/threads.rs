@@ -61,8 +61,8 @@ pub(crate) fn primitives() -> impl Iterator<Item = &'static str> {
         .chain([names::SLEEP_FOREVER, names::INSPECT_LOCK])
 }
 
-/// A translation unit with the models of threads and locks that a program needs in the concrete
-/// world, if any. The functions that `is_provided` accepts need none.
+/// A translation unit with the models of threads, locks and complex numbers that a program needs in
+/// the concrete world, if any. The functions that `is_provided` accepts need none.
 pub fn concrete_source(
     asts: &[Ast<'_>],
     symbols: &Symbols<'_>,
@@ -77,6 +77,7 @@ pub fn concrete_source(
     // Of the definitions of one name, the last prevails.
     let texts = chunks(include_str!("models/locks.c"))
         .chain(definitions().remove(THREAD_NUMBER)?)
+        .chain(chunks(include_str!("models/complex.c")))
         .chain(models())
         .chain(chunks(include_str!("models/concrete_threads.c")));
     let texts = Vec::from_iter(texts.map(|text| uses.specialise(text).unwrap_or(text.into())));

@@ -64,8 +64,8 @@ pub(crate) struct Analyser<'t, 'a> {
     pub(crate) retyped_in_c23: FxHashSet<DeclarationId>,
     /// The expressions whose type is irrelevant; computed on demand.
     pub(crate) converted: Option<FxHashSet<ExprRef>>,
-    /// The typedefs that only lower the alignment of an arithmetic type, each with that type.
-    pub(crate) unaligned: FxHashMap<DeclarationId, Type>,
+    /// The typedefs that only lower the alignment of a type, and their uses.
+    pub(crate) unaligned: crate::unaligned::Unaligned,
 }
 
 /// A function definition whose body is still to be analysed.
@@ -125,7 +125,7 @@ impl<'t, 'a> Analyser<'t, 'a> {
             forward_enums: FxHashMap::default(),
             retyped_in_c23: FxHashSet::default(),
             converted: None,
-            unaligned: FxHashMap::default(),
+            unaligned: Default::default(),
         }
     }
 
@@ -386,7 +386,8 @@ impl<'t, 'a> Analyser<'t, 'a> {
         let plain = if is_alias { self.without_lowered_alignment(spec) } else { None };
         self.note_promises(spec, declarator, &declaration.ty, declaration.previous);
         let id = self.declare(declaration);
-        self.unaligned.extend(plain.map(|plain| (id, plain)));
+        self.unaligned.typedefs.extend(plain.map(|plain| (id, plain)));
+        self.note_unaligned_pointer(id, spec, declarator);
         self.assign_operands(first, TypeSite::Declarator(id));
         self.request_alignment(id);
         if kind == DeclarationKind::Function {
@@ -513,6 +514,7 @@ impl<'t, 'a> Analyser<'t, 'a> {
             let declaration =
                 self.named(name, at, DeclarationKind::Parameter, ty.clone(), qualification);
             let id = self.declare(declaration);
+            self.note_unaligned_pointer(id, &param.spec, &param.declarator);
             self.assign_operands(first, TypeSite::Declarator(id));
             self.request_alignment(id);
         }

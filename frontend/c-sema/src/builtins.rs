@@ -9,7 +9,7 @@ use itertools::Itertools;
 
 use crate::compatibility::are_compatible;
 use crate::constants::{Base, Constant};
-use crate::layout::non_atomic;
+use crate::layout::{non_atomic, size_align};
 use crate::literals::string_of;
 use crate::model::UnitModel;
 use crate::types::{Type, int};
@@ -70,12 +70,21 @@ impl UnitModel<'_> {
         };
         match name {
             // The parser wraps the type in `sizeof`.
-            "va_arg" => Some(self.written_type(*args.get(1)?)?.ty.clone()),
+            "va_arg" | "convertvector" => Some(self.written_type(*args.get(1)?)?.ty.clone()),
             "assume" => Some(Type::Void),
             "counted_by_ref" => Some(self.count_reference_type(*args.first()?)),
             "complex" => Some(Type::Complex(first().filter(Type::is_float)?.into())),
             "shuffle" | "bswapg" | "bitreverseg" | "stdc_bit_floor" | "stdc_bit_ceil"
             | "stdc_rotate_left" | "stdc_rotate_right" => first(),
+            // The headers for SSE initialise variables with these, without a cast.
+            "ia32_shufps" | "ia32_shufpd" | "ia32_movsd" | "ia32_unpcklps" | "ia32_unpckhps"
+            | "ia32_movhlps" | "ia32_movlhps" | "ia32_sqrtsd" | "ia32_cmpltsd" | "ia32_cmplesd"
+            | "ia32_cmpnltsd" | "ia32_cmpnlesd" | "ia32_cvtpi2ps" => first(),
+            "shufflevector" if args.len() > 2 => {
+                let Type::Vector(element, _) = first()? else { return None };
+                let ty = Type::Vector(element, args.len() as u64 - 2);
+                (size_align(&ty, self.records, self.machine())?.0 <= 16).then_some(ty)
+            }
             _ => fixed_type(name, self.machine()),
         }
     }

@@ -237,7 +237,11 @@ impl<'a> Analyser<'_, 'a> {
 }
 
 /// Applies attributes to a type. Changing its alignment is unsupported.
-fn attributed(cx: &mut Analyser<'_, '_>, ty: Type, mut attribute: LayoutAttribute) -> Type {
+pub(crate) fn attributed(
+    cx: &mut Analyser<'_, '_>,
+    ty: Type,
+    mut attribute: LayoutAttribute,
+) -> Type {
     let changed = Type::Unknown("value of a type with an attribute");
     if let Some(Mode::ComputedVector(size)) = attribute.mode {
         let bytes = cx.constant_value(size).and_then(|bytes| u32::try_from(bytes).ok());

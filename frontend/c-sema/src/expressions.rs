@@ -86,8 +86,10 @@ impl<'a> Analyser<'_, 'a> {
             Expr::Binary(..) => return self.binary_chain(at),
             Expr::Unary(op, operand) => {
                 self.expression(operand);
-                if matches!(op, Unary::Deref) {
-                    self.allow_unaligned_access(operand);
+                if matches!(op, Unary::Deref)
+                    && let Some(plain) = self.allow_unaligned_access(operand)
+                {
+                    return self.set_type(at, plain);
                 }
                 self.model().unary_type(op, operand)
             }
@@ -260,6 +262,7 @@ impl<'a> Analyser<'_, 'a> {
         self.expression(object);
         let (ty, width) = match self.model().accessed_type(object, arrow) {
             Type::Record(index) => match find_member(self.records, index, field) {
+                Some((_, member)) if self.would_observe_alignment(member) => (UNKNOWN, None),
                 Some((_, member)) => (member.ty.clone(), member.width),
                 None => (UNKNOWN, None),
             },

@@ -45,7 +45,7 @@ pub(crate) fn resolve<'a>(cx: &mut Analyser<'_, 'a>, spec: &TypeSpec<'a>) -> Typ
         let mut known = requested != Some(None);
         let mut members = Vec::new();
         for field in fields {
-            known &= add_members(cx, field, &mut members);
+            known &= add_members(cx, field, packed, &mut members);
         }
         if cx.records[index].members.is_some() {
             cx.reject(at, "a structure or union that is defined again within itself", "rename one");
@@ -106,6 +106,7 @@ fn is_repeated(records: &[Record], earlier: usize, later: usize) -> bool {
 fn add_members<'a>(
     cx: &mut Analyser<'_, 'a>,
     field: &Field<'a>,
+    is_packed: bool,
     members: &mut Vec<Member>,
 ) -> bool {
     let base = cx.spec_type(&field.spec);
@@ -139,6 +140,9 @@ fn add_members<'a>(
     for (at, (declarator, width)) in field.declarators.iter().enumerate() {
         let ty = cx.declarator_type(base.clone(), declarator);
         let mut ty = cx.folded(ty);
+        if is_packed && width.is_none() {
+            ty = cx.unaligned_member(&field.spec, declarator).unwrap_or(ty);
+        }
         if let Type::Int(IntTy { signed, .. }) = &mut ty
             && width.is_some()
             && cx.machine().unsigned_bit_fields

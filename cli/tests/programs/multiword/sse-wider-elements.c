@@ -1,6 +1,5 @@
-// expect: UNKNOWN
+// expect: FALSE
 // run: --64
-// output: result of '__builtin_ia32_pmaddwd128'
 // The result has elements of 32 bits.
 #include <assert.h>
 

@@ -2,6 +2,7 @@
 //! Compares the concrete world with glibc. Each program in `programs` is run in both, on the same test case,
 //! and must write the same output and end in the same way.
 
+mod processor;
 mod requirements;
 mod threads;
 
@@ -27,8 +28,13 @@ fn case() -> TestCase {
 }
 
 fn compile(arguments: &[&str], source: &Path, output: &Path) {
-    let mut command = Command::new("gcc");
+    compile_with(&["gcc"], arguments, source, output);
+}
+
+fn compile_with(compiler: &[&str], arguments: &[&str], source: &Path, output: &Path) {
+    let mut command = Command::new(compiler[0]);
     let status = command
+        .args(&compiler[1..])
         .args(["-w", "-D_GNU_SOURCE"])
         .arg(source)
         .args(arguments)
@@ -65,9 +71,14 @@ fn load(text: &str) -> Process {
     Process::new(code.into(), Options::default()).unwrap()
 }
 
-fn run_concretely(source: &Path, folder: &Path, survived: Option<Fault>) -> (Ending, String) {
+fn run_concretely(
+    compiler: &[&str],
+    source: &Path,
+    folder: &Path,
+    survived: Option<Fault>,
+) -> (Ending, String) {
     let preprocessed = folder.join("program.i");
-    compile(&["-E"], source, &preprocessed);
+    compile_with(compiler, &["-E"], source, &preprocessed);
     let text = std::fs::read_to_string(preprocessed).unwrap();
     let mut process = load(&text);
     process.observe(true);
@@ -87,10 +98,15 @@ fn compare(name: &str) {
 /// Asserts that the test program `name` has the same output and ending in the interpreter as in a
 /// native run. The interpreter may report non-fatal faults of the kind `survived`.
 fn compare_surviving(name: &str, survived: Option<Fault>) {
+    compare_preprocessed(&["gcc"], name, survived);
+}
+
+/// Like [`compare_surviving`], where the interpreter gets the headers of the command `compiler`.
+fn compare_preprocessed(compiler: &[&str], name: &str, survived: Option<Fault>) {
     let source = Path::new(env!("CARGO_MANIFEST_DIR")).join(format!("tests/it/programs/{name}.c"));
     let folder = tempfile::tempdir().unwrap();
     let (native_ending, native) = run_natively(&source, folder.path());
-    let (ending, concrete) = run_concretely(&source, folder.path(), survived);
+    let (ending, concrete) = run_concretely(compiler, &source, folder.path(), survived);
     for (number, (line, expected)) in (1..).zip(concrete.lines().zip(native.lines())) {
         assert_eq!(line, expected, "in line {number} of the output");
     }

@@ -109,6 +109,9 @@ pub(crate) fn vector_arithmetic(
                 out.unsupported("shift of a vector by a count that is out of range".into())
             });
         }
+        // A promotion to `int` would let the product overflow.
+        let wraps = op == Binary::Mul && *element == int(16, false);
+        let a = if wraps { out.convert(a, &int(32, false)) } else { a };
         results.push(match out.arithmetic(op, a, b) {
             Val::Int(holds, ty) if op.is_comparison() => {
                 Val::Int(out.exprs().unary(UnOp::Neg, holds), ty)

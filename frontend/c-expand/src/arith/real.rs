@@ -72,10 +72,13 @@ pub(crate) fn soft_arithmetic(
     }
     let op = float_operator(op)?;
     let mode = mode_for(out, &operands.concat());
+    // A compiler that folds constants need not get the NaN of the processor.
+    let is_on_x87 = out.is_concrete()
+        && operands.iter().flatten().any(|&word| out.exprs().as_const(word).is_none());
     let words = circuit(out, |circuit| {
         let [a, b] = operands.map(|words| Float::unpack(circuit, &words, format));
         let mode = circuit.input(mode);
-        a.apply(op, b, mode).round(format, mode)
+        a.apply(op, b, mode).round(format, mode, is_on_x87.then(|| a.x87_nan(b)))
     });
     Some(out.value_of_words(&words, ty))
 }
@@ -85,6 +88,7 @@ pub(crate) fn soft_arithmetic(
 pub(crate) fn convert_real(out: &mut impl Emitter, value: Val, to: &Type) -> Val {
     let (from, words) = (value.ty(), out.words(value));
     let mode = mode_for(out, if to.is_float() { &words } else { &[] });
+    let is_concrete = out.is_concrete();
     let words = circuit(out, |circuit| {
         let number = match (from.integer(), to.integer()) {
             (Some(from), Some(_)) => return Pair::input(circuit, &words, from.signed).words(),
@@ -92,7 +96,8 @@ pub(crate) fn convert_real(out: &mut impl Emitter, value: Val, to: &Type) -> Val
             (None, _) => Float::unpack(circuit, &words, Format::of(&from)),
         };
         let Some(to) = to.integer() else {
-            return number.round(Format::of(to), circuit.input(mode));
+            let nan = is_concrete.then(|| number.x87_nan(number));
+            return number.round(Format::of(to), circuit.input(mode), nan);
         };
         let exact = number.truncated();
         let invalid = exact.exceeds(to);

@@ -119,8 +119,8 @@ impl<'c> Float<'c> {
     }
 
     /// Rounds the number to `format` in the rounding `mode`, and returns the words of its encoding.
-    /// A NaN is quiet and has an arbitrary sign and payload.
-    pub(crate) fn round(self, format: Format, mode: Word<'c>) -> Vec<ExprId> {
+    /// A NaN is quiet and has the sign and the payload of `like`, or else arbitrary ones.
+    pub(crate) fn round(self, format: Format, mode: Word<'c>, like: Option<Self>) -> Vec<ExprId> {
         let Float { negative, nan, infinite, exponent, significand } = self.normalised();
         let (leading, special, least) =
             (format.leading_bit(), format.special(), format.offset() + 1);
@@ -139,13 +139,33 @@ impl<'c> Float<'c> {
         let is_special = nan | infinite | (overflows & (nearest | away));
         let field = is_special.select(special, overflows.select(special - 1, field));
         let digits = is_special.select(leading, overflows.select(ones, digits));
-        let any = mode.circuit.word(0).havoc_if(nan, &HavocOrigin::NanBits);
+        let any = match like {
+            Some(Float { negative, significand, .. }) => {
+                let payload = (significand.high >> (64 - format.precision)) & (leading - 1);
+                payload | negative.select(1 << 63, 0)
+            }
+            None => mode.circuit.word(0).havoc_if(nan, &HavocOrigin::NanBits),
+        };
         let digits = digits | nan.select(any | (leading >> 1), 0);
         let head = field | nan.select_bit(any.top_bit(), negative).select(special + 1, 0);
         if format == Format::EXTENDED {
             return vec![digits.id, head.id];
         }
         vec![((head << (format.precision - 1)) | (digits & (leading - 1))).id]
+    }
+
+    /// The sign and the payload that the x87 gives to a NaN that results from two unpacked operands:
+    /// those of the NaN with the greater significand, or else a minus and no payload.
+    pub(crate) fn x87_nan(self, other: Self) -> Self {
+        let [a, b] = [self, other].map(|it| it.nan.select(it.significand.high, 0));
+        let is_malformed = (self.nan & !a.top_bit()) | (other.nan & !b.top_bit());
+        let is_default = is_malformed | !(self.nan | other.nan);
+        let is_other = a.below(b) | (a.equals(b) & self.negative);
+        Float {
+            negative: is_default | is_other.select_bit(other.negative, self.negative),
+            significand: Pair::of_high(is_default.select(0, is_other.select(b, a))),
+            ..self
+        }
     }
 
     /// A key that orders unpacked numbers of one format by magnitude.

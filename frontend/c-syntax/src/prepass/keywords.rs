@@ -181,7 +181,7 @@ impl Scanner<'_> {
                 self.overwrite(start, end, b"int _[");
                 self.assertions.push(self.open.len());
             }
-            b"__builtin_va_arg" | b"__builtin_types_compatible_p" => {
+            b"__builtin_va_arg" | b"__builtin_convertvector" | b"__builtin_types_compatible_p" => {
                 self.types_as_arguments(start, end)?
             }
             b"asm" | b"__asm" | b"__asm__" if self.is_asm_label() => {
@@ -241,7 +241,7 @@ impl Scanner<'_> {
             self.edits.replace(Self::offset(to), Self::offset(to), ")");
         };
         let name = &self.src[start..end];
-        if name != b"__builtin_va_arg" {
+        if name != b"__builtin_va_arg" && name != b"__builtin_convertvector" {
             wrap(open + 1, comma);
         }
         if !name.ends_with(b"offsetof") {

@@ -397,7 +397,7 @@ impl<'a> Lower<'a> {
         if is_replaced {
             self.mark(Mark::Satisfied, range);
         }
-        self.forget_lists(&lists, range);
+        self.take_back_lists(&lists, &signature.params, range);
         if self.checks.has(Fault::MemoryLeak)
             && let Some(array) = argument_array
         {

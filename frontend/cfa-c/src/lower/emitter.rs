@@ -122,6 +122,10 @@ impl<Syntax> Emitter for Construct<'_, '_, Syntax> {
         self.lower.before_start
     }
 
+    fn is_concrete(&self) -> bool {
+        self.lower.execution.is_some()
+    }
+
     fn folds_constants(&self) -> bool {
         // gcc ignores the pragma. Outside of its scope, only the default mode is defined.
         self.lower.options.dialect.compiler == cfa::Compiler::Gcc

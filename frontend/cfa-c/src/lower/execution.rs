@@ -28,11 +28,13 @@ pub(super) struct Execution {
     is_provided: fn(&str) -> bool,
     /// The function without a body that stands for each function of the concrete library, by name.
     imports: FxHashMap<String, FuncId>,
+    /// By position, the variables in which functions leave their `va_list` parameters.
+    pub(super) returned_lists: Vec<cfa::VarId>,
 }
 
 impl Execution {
     pub(super) fn new(is_provided: fn(&str) -> bool) -> Self {
-        Self { is_provided, imports: FxHashMap::default() }
+        Self { is_provided, imports: FxHashMap::default(), returned_lists: Vec::new() }
     }
 }
 
@@ -52,6 +54,7 @@ impl<'a> Lower<'a> {
         }
         let (params, result_type) = self.type_of_import(call);
         let values = self.values(call, &params);
+        let values = self.pass_long_doubles(values, &params, range);
         let mut args = Vec::new();
         for value in &values {
             let Some(argument) = self.scalar_argument(value.clone(), range) else {
@@ -61,7 +64,9 @@ impl<'a> Lower<'a> {
             args.push(argument);
         }
         let result = result_type.storage(self.machine).map(|_| self.typed_temporary(&result_type));
-        if result.is_none() && result_type != Type::Void {
+        let result_address = self.long_double_object(&result_type, range);
+        args.extend(result_address);
+        if result.is_none() && result_address.is_none() && result_type != Type::Void {
             return Some(self.unsupported_value(format!("the result of '{name}'"), range));
         }
         let mut members = Vec::new();
@@ -76,6 +81,9 @@ impl<'a> Lower<'a> {
         let callee = self.import(symbol, self.span(range));
         self.emit(Op::Call { callee, args, result }, range);
         self.forget_lists(&values, range);
+        if let Some(address) = result_address {
+            return Some(self.rvalue(Lvalue::new(Place::Memory(address), result_type), range));
+        }
         Some(result.map_or(Val::Void, |var| self.read(var, &result_type)))
     }
 

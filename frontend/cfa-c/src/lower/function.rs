@@ -120,7 +120,11 @@ impl<'a> Lower<'a> {
             Cx::new(func, function.name.clone(), signature.ret.clone(), function.ret, body.exit);
         // In an execution, the library calls the constructors and the exit handlers.
         let is_whole_process = is_main && self.execution.is_none();
-        if is_whole_process && (self.has_exit_handlers() || self.checks.has_leaks()) {
+        let returns_lists =
+            !is_main && self.execution.is_some() && signature.params.contains(&Type::VaList);
+        if returns_lists
+            || is_whole_process && (self.has_exit_handlers() || self.checks.has_leaks())
+        {
             self.cx.exit = self.graph.node(func, false);
         }
         self.annotations.scopes.returns.insert(self.cx.exit);
@@ -162,6 +166,11 @@ impl<'a> Lower<'a> {
         };
         self.edge(self.cur, self.cx.exit, op, end);
         self.finish_jumps(self.cx.exit);
+        if returns_lists {
+            self.cur = self.cx.exit;
+            self.return_lists(pending.params, end);
+            self.flow_to(body.exit, end);
+        }
         if is_main {
             self.cur = self.cx.exit;
             self.end_of_main(body.exit, end);

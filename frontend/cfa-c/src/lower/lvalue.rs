@@ -89,6 +89,14 @@ impl<'a> Lower<'a> {
             Expr::Unary(Unary::Deref, arg) => {
                 let value = self.value(*arg);
                 match value {
+                    // A plain type may stand in for one with a lowered alignment.
+                    Val::Int(expr, Type::Pointer(inner))
+                        if matches!(*inner, Type::Unknown(_))
+                            && let plain = self.unit().type_of(at)
+                            && (plain.is_real() || plain.is_multiword()) =>
+                    {
+                        Lvalue::new(Place::Memory(expr), plain)
+                    }
                     Val::Int(expr, Type::Pointer(inner)) => {
                         c_expand::arith::check_alignment(&mut self.emitter(range), expr, &inner);
                         Lvalue::new(Place::Memory(expr), (*inner).clone())

@@ -10,7 +10,7 @@ use c_syntax::ast::Range;
 use cfa::{ExprId, IntTy, NodeId, Op, Scope, VarId};
 use rustc_hash::FxHashMap;
 
-use super::lvalue::Lvalue;
+use super::lvalue::{Lvalue, Place};
 use super::{Init, Lower, Rank, Val};
 
 /// The state of the lowering that concerns arithmetic and vector types of several words.
@@ -79,6 +79,36 @@ impl Lower<'_> {
             }
             value => c_expand::arith::saturated(&mut self.emitter(range), value),
         }
+    }
+
+    /// If `ty` is `long double`, the address of a new object in which the concrete library takes or
+    /// returns such a number.
+    pub(super) fn long_double_object(&mut self, ty: &Type, range: Range) -> Option<ExprId> {
+        if !ty.is_float() || !ty.is_multiword() {
+            return None;
+        }
+        let Place::Memory(address) = self.temporary_object("(value)", ty, range) else {
+            return None;
+        };
+        Some(address)
+    }
+
+    /// Replaces each argument that is passed as a `long double` by the address of a copy.
+    pub(super) fn pass_long_doubles(
+        &mut self,
+        mut values: Vec<Val>,
+        params: &[Type],
+        range: Range,
+    ) -> Vec<Val> {
+        for (position, value) in values.iter_mut().enumerate() {
+            let ty = params.get(position).cloned().unwrap_or_else(|| value.ty());
+            if let Some(address) = self.long_double_object(&ty, range) {
+                let copy = Lvalue::new(Place::Memory(address), ty.clone());
+                self.write_multiword(&copy, value.clone(), range);
+                *value = Val::Int(address, Type::Pointer(ty.into()));
+            }
+        }
+        values
     }
 
     /// The variable that `fesetround` writes.

@@ -4,7 +4,7 @@
 use c_expand::variadic;
 use cfa::{ExprId, ExprKind, Fault, HavocOrigin, IntTy, Op, VarId};
 
-use crate::ast::{Expr, ExprRef, Range};
+use crate::ast::{Expr, ExprRef, Param, Range};
 use crate::types::Type;
 
 use super::lvalue::Place;
@@ -75,10 +75,45 @@ impl<'a> Lower<'a> {
         self.emit(Op::Assign { var: list, value }, range);
     }
 
+    /// The variable in which a function of an executable leaves the last value of its `va_list`
+    /// parameter at `position`; `None` in a module for proofs.
+    fn returned_list(&mut self, position: usize) -> Option<VarId> {
+        while self.execution.as_ref()?.returned_lists.len() <= position {
+            let var = self.new_var("(list)", self.machine.size_type(), cfa::Scope::Global, true);
+            self.execution.as_mut()?.returned_lists.push(var);
+        }
+        Some(self.execution.as_ref()?.returned_lists[position])
+    }
+
+    /// At the end of a function with `params`, tells the caller how far each list has been read.
+    pub(super) fn return_lists(&mut self, params: &[Param<'a>], range: Range) {
+        let signature = self.signatures[self.cx.func.index()].clone();
+        for (position, (param, ty)) in params.iter().zip(&signature.params).enumerate() {
+            if *ty == Type::VaList
+                && let Some(var) = self.returned_list(position)
+            {
+                let is_taken =
+                    |(name, _)| self.preanalysis.is_taken(name, (self.file, self.cx.start));
+                let value = if param.declarator.name().is_some_and(is_taken) {
+                    self.exprs.constant(self.machine.size_type(), 0)
+                } else {
+                    self.exprs.var(signature.vars[position][0].var, self.machine.size_type())
+                };
+                self.emit(Op::Assign { var, value }, range);
+            }
+        }
+    }
+
     /// The value of `list` after it has been passed to a function. It is still valid if that function
     /// has not read from it. Proofs must cover that case too where an invalid list ends the execution.
-    fn passed_list(&mut self, list: ExprId, range: Range) -> ExprId {
+    /// An execution compares it with what the function has `returned`.
+    fn passed_list(&mut self, list: ExprId, returned: Option<VarId>, range: Range) -> ExprId {
         let invalid = self.exprs.constant(self.machine.size_type(), 0);
+        if let Some(returned) = returned {
+            let returned = self.exprs.var(returned, self.machine.size_type());
+            let is_unread = self.exprs.cmp(cfa::CmpOp::Eq, returned, list);
+            return self.exprs.ite(is_unread, list, invalid);
+        }
         if !self.checks.has(Fault::Precondition) || self.execution.is_some() {
             return invalid;
         }
@@ -90,17 +125,24 @@ impl<'a> Lower<'a> {
 
     /// Invalidates each `va_list` passed to a callee, after which it is indeterminate (C11 7.16p3).
     pub(super) fn forget_lists(&mut self, values: &[Val], range: Range) {
-        for value in values {
+        self.take_back_lists(values, &[], range);
+    }
+
+    /// Like [`Self::forget_lists`], for a callee that has a body and `params`.
+    pub(super) fn take_back_lists(&mut self, values: &[Val], params: &[Type], range: Range) {
+        for (position, value) in values.iter().enumerate() {
             if let Val::Int(expr, Type::VaList) = value {
+                let is_returned = params.get(position) == Some(&Type::VaList);
+                let returned = if is_returned { self.returned_list(position) } else { None };
                 match self.exprs.get(*expr).kind {
                     ExprKind::Var(var) if !self.vars[var.index()].temporary => {
-                        let value = self.passed_list(*expr, range);
+                        let value = self.passed_list(*expr, returned, range);
                         self.emit(Op::Assign { var, value }, range);
                     }
                     ExprKind::Const(_) => {}
                     _ => match self.loaded_from(*expr) {
                         Some(address) => {
-                            let value = self.passed_list(*expr, range);
+                            let value = self.passed_list(*expr, returned, range);
                             self.store_at(&Place::Memory(address), value, range);
                         }
                         None => self.unsupported("variable argument list that is computed", range),
