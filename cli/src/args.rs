@@ -447,6 +447,13 @@ pub(crate) struct InputArgs {
     /// -fpack-struct.
     #[arg(short = 'f', value_name = "FLAG", help_heading = "Compiling")]
     pub(crate) flags: Vec<String>,
+    /// A library that the program is linked with. Runs call its code in a confined process. By default,
+    /// the installed libraries are searched for the functions that their headers declare.
+    #[arg(short = 'l', value_name = "NAME", help_heading = "Compiling")]
+    pub(crate) libraries: Vec<String>,
+    /// Search a directory for libraries.
+    #[arg(short = 'L', value_name = "DIR", help_heading = "Compiling")]
+    pub(crate) library_folders: Vec<PathBuf>,
     /// The level of optimisation. Like -W and -g, it is accepted so that a build's flags can be passed.
     #[arg(short = 'O', value_name = "LEVEL", help_heading = "Compiling")]
     pub(crate) optimisation: Vec<String>,

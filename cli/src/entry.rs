@@ -151,8 +151,9 @@ impl<'a> Entry<'a> {
             return Ok(None);
         }
         let (loaded, executable) = if is_tested {
+            let installed = input.libraries.addresses(&linkable.linked, &input.units[0].compiler);
             let (loaded, executable) =
-                cfa_c::lower_with_executable(linkable.linked, concrete_libc::provides)?;
+                cfa_c::lower_with_executable(linkable.linked, concrete_libc::provides, installed)?;
             (loaded, Some(executable))
         } else {
             (cfa_c::lower(linkable.linked)?, None)

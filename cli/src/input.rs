@@ -7,6 +7,7 @@ mod float_pragmas;
 mod ignored;
 mod invalid_code;
 mod kernel;
+mod libraries;
 mod optimize;
 mod target_options;
 pub(crate) mod task;
@@ -48,6 +49,7 @@ pub(crate) struct Input {
     contract_notes: OnceLock<Vec<String>>,
     pub(crate) substitutions: Substitutions,
     pub(crate) remarks: Remarks,
+    pub(crate) libraries: libraries::InstalledLibraries,
     /// The generated `main` of a library, which is a part of one of the sources.
     pub(crate) driver: Option<Arc<Driver>>,
     /// The preprocessed text of each unit.
@@ -297,6 +299,7 @@ impl Input {
             contract_notes: OnceLock::new(),
             driver: driver.map(Arc::new),
             substitutions,
+            libraries: libraries::InstalledLibraries::new(args),
             remarks,
             sources,
             unused: unused
@@ -450,7 +453,8 @@ impl Input {
 
     /// What the user is told about how the input was read.
     pub(crate) fn notes(&self) -> BTreeSet<&String> {
-        self.remarks.notes.iter().chain(self.contract_notes.get().into_iter().flatten()).collect()
+        let later = self.contract_notes.get().into_iter().flatten().chain(self.libraries.note());
+        self.remarks.notes.iter().chain(later).collect()
     }
 
     /// The names of the functions that have both a contract and a definition, for

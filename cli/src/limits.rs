@@ -70,7 +70,8 @@ mod cost {
     pub(super) const FAILING_CALL: Duration = Duration::from_millis(220);
 }
 
-/// The CPU time of the process and of its children that have ended, such as the preprocessor.
+/// The CPU time of the process, of its children that have ended, such as the preprocessor, and of
+/// those that run installed libraries.
 #[allow(unsafe_code)]
 pub(crate) fn cpu_time() -> Duration {
     // SAFETY: a zeroed `rusage` is valid, and the call writes only to it.
@@ -83,7 +84,9 @@ pub(crate) fn cpu_time() -> Duration {
         Duration::from_secs(time.tv_sec as u64) + Duration::from_micros(time.tv_usec as u64)
     };
     let own: Duration = clock_gettime(ClockId::ProcessCPUTime).try_into().unwrap_or_default();
-    own + duration(children.ru_utime) + duration(children.ru_stime)
+    own + duration(children.ru_utime)
+        + duration(children.ru_stime)
+        + confined_libs::cpu_time_of_helpers()
 }
 
 /// The resident memory in bytes; 0 if it is not known.

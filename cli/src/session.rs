@@ -263,7 +263,7 @@ impl Session {
     pub(crate) fn testing(&self) -> Option<Testing> {
         let Self { args, input, .. } = self;
         let executable = Arc::clone(self.executable.get()?);
-        let mut testing = self.samples.testing(executable, args, &input.options, self.caller())?;
+        let mut testing = self.samples.testing(executable, args, input, self.caller())?;
         if let Some(cache) = &args.input.cache {
             testing.plan.earlier_corpus.extend(cache.corpus(input));
         }

@@ -27,6 +27,7 @@ use verifier::{Config, Testing};
 use crate::Failure;
 use crate::args::Args;
 use crate::entry::Caller;
+use crate::input::Input;
 
 /// The argument that stands for a file of the corpus, as for AFL++.
 const CORPUS_FILE: &str = "@@";
@@ -250,21 +251,25 @@ impl Samples {
         &self,
         executable: Arc<Executable>,
         args: &Args,
-        options: &Options,
+        input: &Input,
         caller: Caller,
     ) -> Option<Testing> {
         let entry = match caller {
             Caller::Fuzzer => concrete_libc::Entry::FuzzTarget,
             Caller::Startup | Caller::Harness => concrete_libc::Entry::Main,
         };
-        let may_allocation_fail = options.allocation == Allocation::MayFail;
+        let may_allocation_fail = input.options.allocation == Allocation::MayFail;
+        let libraries = input.libraries.chosen().cloned();
         let plan = Plan {
             samples: self.cases.clone(),
             recorded: self.recorded_cases(),
             earlier_corpus: self.first_cases.clone(),
             read_entry: Some(test_case::read_entry),
             dictionary: self.tokens.clone(),
-            ..Plan::new(executable, concrete_libc::Options { entry, may_allocation_fail })
+            ..Plan::new(
+                executable,
+                concrete_libc::Options { entry, may_allocation_fail, libraries },
+            )
         };
         let max_proved_input = args.max_len.map(|bytes| bytes as usize);
         let is_coverage_wanted = args.tests.lcov.is_some() || args.tests.write_dictionary.is_some();

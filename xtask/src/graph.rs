@@ -58,7 +58,8 @@ const ALLOWED: &[(&str, &[&str])] = &[
     ("test-case", &[]),
     ("test-recorder", &["test-case"]),
     ("cfa-vm", &["cfa", "cfa-passes", "steps"]),
-    ("concrete-libc", &["c-spec", "cfa", "cfa-passes", "cfa-vm", "test-case"]),
+    ("confined-libs", &["steps"]),
+    ("concrete-libc", &["c-spec", "cfa", "cfa-passes", "cfa-vm", "confined-libs", "test-case"]),
     ("cfa-smt", &["numeric", "smt", "smt-z3", "cfa", "cpa-core", "steps"]),
     (
         "cpa-predicate",
@@ -259,6 +260,7 @@ const ALLOWED: &[(&str, &[&str])] = &[
             "test-case",
             "test-recorder",
             "cfa-vm",
+            "confined-libs",
             "concrete-libc",
             "algo-campaign",
             "loopabs",

@@ -13,6 +13,7 @@ const IO_CRATES: &[&str] = &[
     "baseline",
     "c-build",
     "test-case",
+    "confined-libs",
     "test-recorder",
     "lsp",
     "report",

@@ -5,7 +5,7 @@ use c_build::flags::matches_any;
 use clap::{Arg, ArgAction, ArgMatches, Command};
 
 /// Options of a compiler that our command line accepts and ignores, so that a build's flags can be passed.
-const IGNORED: &str = "-W -g* -c -pipe -nostdlib -nostartfiles -nodefaultlibs -static -pedantic* -w -MD -MMD -MP -xc --param=*";
+const IGNORED: &str = "-W -g* -c -pipe -nostdlib -nostartfiles -nodefaultlibs -static -rdynamic -pie -no-pie -pedantic* -w -MD -MMD -MP -xc --param=*";
 
 /// Rewrites gcc-style arguments so that clap can parse them: drops the ignored compiler flags, and
 /// gives options such as `-std=c99` a second dash.
@@ -24,6 +24,9 @@ pub(crate) fn respell(arguments: impl Iterator<Item = String>) -> Vec<String> {
 fn with_two_dashes(argument: String) -> String {
     if argument == "-ansi" {
         return "--std=c90".into();
+    }
+    if argument == "-pthread" {
+        return "-D_REENTRANT".into();
     }
     for name in ["-include", "-isystem", "-std", "-specs"] {
         match argument.strip_prefix(name) {

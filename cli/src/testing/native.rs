@@ -18,6 +18,7 @@ use c_build::first_error;
 use cfa::{CheckedModule, Fault};
 use cfa_vm::{Failure, FailureKind};
 use concrete_libc::FailureShim;
+use confined_libs::Linking;
 use landlock::{
     ABI, Access, AccessFs, AccessNet, Ruleset, RulesetAttr, RulesetCreatedAttr, RulesetError,
     RulesetStatus, Scope, path_beneath_rules,
@@ -45,7 +46,7 @@ const THREAD_SANITIZER: &str = "-fsanitize=thread";
 /// all compilers have this flag.
 const FILL_VARIABLES: &str = "-ftrivial-auto-var-init=pattern";
 /// The linker flags of a sanitizer build. Undefined symbols are allowed, since a test case calls
-/// only functions that the simulated C library has.
+/// only functions that the linked libraries have.
 const LINKER_FLAGS: &str = "-no-pie -lm -Wl,--unresolved-symbols=ignore-all";
 /// Makes AddressSanitizer check pairs of pointers. It also reports some valid pairs, so it must go on.
 const DETECT_PAIRS: &[u8] = b"ASAN_OPTIONS=detect_invalid_pointer_pairs=2:halt_on_error=0";
@@ -72,6 +73,8 @@ pub(super) struct SanitizerBuild {
     /// The options that select the sanitizers.
     sanitizers: Vec<&'static str>,
     objects: Vec<PathBuf>,
+    /// The installed libraries that the runs have called.
+    linking: Option<Linking>,
 }
 
 /// The fault of a finding; `None` for an assertion.
@@ -108,8 +111,9 @@ impl SanitizerBuild {
             Some(special) => vec![SANITIZERS, special],
             None => vec![SANITIZERS],
         };
+        let linking = input.libraries.chosen().map(|libraries| libraries.linking().clone());
         let mut build =
-            Self { folder: WorkDir::new()?, toolchain, sanitizers, objects: Vec::new() };
+            Self { folder: WorkDir::new()?, toolchain, sanitizers, objects: Vec::new(), linking };
         let printed = substituted
             .print(&checked.sources, &checked.options)
             .map_err(|error| error.to_string())?;
@@ -172,6 +176,7 @@ impl SanitizerBuild {
             arguments
                 .extend([self.folder.file("failing-call.c", &source)?.into(), linker_flag.into()]);
         }
+        arguments.extend(self.linking.iter().flat_map(Linking::flags).map(OsString::from));
         arguments.extend(LINKER_FLAGS.split(' ').map(OsString::from));
         // The concrete world has a part of zlib, which need not be installed.
         let with_zlib = [&arguments[..], &["-lz".into()]].concat();
@@ -215,9 +220,11 @@ impl SanitizerBuild {
             Some(_) => {}
             None => case.environment.push(REPORT_ABORT.into()),
         }
-        let (status, messages) = run_confined(&self.link(&case, values)?, &case, &|messages| {
-            observed(messages).is_some()
-        })?;
+        let libraries = self.linking.as_ref().map_or(&[][..], |linking| &linking.folders);
+        let (status, messages) =
+            run_confined(&self.link(&case, values)?, libraries, &case, &|messages| {
+                observed(messages).is_some()
+            })?;
         let hangs = fault == Some(Fault::Deadlock) && status.is_none();
         if let Some(failure) = observed(&messages).or(hangs.then(|| "hangs".into())) {
             return Ok(format!(
@@ -250,6 +257,7 @@ impl SanitizerBuild {
 /// Runs an executable on a test case in a new folder, until its standard error `is_enough`. Returns its status (`None` on timeout) and its standard error.
 fn run_confined(
     executable: &Path,
+    library_folders: &[PathBuf],
     case: &TestCase,
     is_enough: &(dyn Fn(&str) -> bool + Sync),
 ) -> Result<(Option<ExitStatus>, String), String> {
@@ -269,6 +277,7 @@ fn run_confined(
     let files = case.system_files.iter().filter(|(_, entry)| entry.kind == EntryKind::File);
     let mut readable = Vec::from_iter(files.map(|(path, _)| Path::new(OsStr::from_bytes(path))));
     readable.extend(READABLE.map(Path::new).into_iter().chain([executable]));
+    readable.extend(library_folders.iter().map(PathBuf::as_path));
     // Landlock restricts the calling thread for good, and the processes that it starts.
     std::thread::scope(|scope| {
         let confined = scope.spawn(|| match confine(folder.path(), &readable) {

@@ -201,8 +201,8 @@ pub struct Campaign {
     number: u64,
 }
 
-fn new_process(cx: &Cx, code: Arc<Code>, options: Options) -> Result<Process, Ending> {
-    let (mut process, allowance) = (Process::new(code, options)?, cx.allowance_probe());
+fn new_process(cx: &Cx, code: Arc<Code>, options: &Options) -> Result<Process, Ending> {
+    let (mut process, allowance) = (Process::new(code, options.clone())?, cx.allowance_probe());
     process.stop_when(move || {
         // A long run is charged as it goes, so that it pauses at the end of a time slice.
         steps::charge(INSTRUCTION_COST, cfa_vm::POLL_INTERVAL as usize);
@@ -292,9 +292,9 @@ impl Campaign {
     pub fn worker(cx: &Cx, plan: &Plan, number: u64) -> Result<Self, Ending> {
         let code = Arc::new(Code::new(Arc::clone(&plan.executable), &|_, _| false));
         let (guidance, mut complete) =
-            (Guidance::new(&code), new_process(cx, Arc::clone(&code), plan.options)?);
+            (Guidance::new(&code), new_process(cx, Arc::clone(&code), &plan.options)?);
         complete.observe(true);
-        let mut focused = new_process(cx, Arc::clone(&code), plan.options)?;
+        let mut focused = new_process(cx, Arc::clone(&code), &plan.options)?;
         let races = || Rc::new(RefCell::new(Races::new(Arc::clone(&code))));
         if code.has_threads() && plan.executable.world == World::Concrete {
             complete.attach(races());
@@ -308,7 +308,7 @@ impl Campaign {
         let (module, seed) = (&plan.executable.module, plan.seed + number);
         Ok(Self {
             limits: cx.share(Steps::MAX),
-            options: plan.options,
+            options: plan.options.clone(),
             read_entry: plan.read_entry,
             takes_input: plan.takes_input(),
             is_modelled: plan.executable.world != World::Concrete,
@@ -359,7 +359,7 @@ impl Campaign {
     /// and directs the search to `open`, the spans of the operations with open checks.
     pub fn focus(&mut self, is_skipped: &dyn Fn(Span, Fault) -> bool, open: FxHashSet<Span>) {
         let code = Code::new(Arc::clone(self.complete.machine().code().executable()), is_skipped);
-        if let Ok(process) = new_process(&self.limits, code.into(), self.options) {
+        if let Ok(process) = new_process(&self.limits, code.into(), &self.options) {
             self.focused = process;
         }
         self.choosing.iter_mut().for_each(Choosing::forget_instructions);

@@ -522,7 +522,7 @@ impl Machine {
             }
             Instruction::RequireAccess { pointer, size, is_write } => {
                 if get(size) > 0 {
-                    self.memory.check(get(pointer), get(pointer), get(size), is_write)?;
+                    self.memory.access(get(pointer), get(pointer), get(size), is_write)?;
                 }
             }
             Instruction::Local { slot, object } => {

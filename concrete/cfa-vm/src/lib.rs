@@ -31,7 +31,7 @@
 //! |---|---|
 //! | `instruction`, `code` | the bytecode of a register machine, and its basic blocks |
 //! | `compile` | from control-flow automata to bytecode |
-//! | `memory`, `layout` | objects, addresses that name them, and checkpoints |
+//! | `memory`, `layout` | objects, addresses that name them, and checkpoints; the memory of installed libraries |
 //! | `machine`, `interpreter` | the stack, calls and long jumps; the loop over instructions |
 //! | `threads` | threads, their primitives and their schedule |
 //! | `failure`, `explanation` | why an execution stops; what the user is told about a failed check |
@@ -55,8 +55,8 @@ pub use failure::{Failure, FailureKind, Resource, Stop};
 pub use instruction::{
     Arguments, Binary, Counter, Global, Instruction, Interval, Pc, Place, Register, Relation, Width,
 };
-pub use machine::{Checkpoint, Library, Machine, POLL_INTERVAL};
-pub use memory::{Address, Contents, InvalidAccess, Kind, Memory};
+pub use machine::{Checkpoint, Library, Machine, POLL_INTERVAL, Position};
+pub use memory::{Address, Contents, ForeignOwner, ForeignPiece, InvalidAccess, Kind, Memory};
 pub use observer::{
     Alarm, Event, Initialisation, InputId, MemoryEvent, Observer, Occasion, Races, SharedObserver,
     Step, Uses,

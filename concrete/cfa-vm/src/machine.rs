@@ -10,7 +10,7 @@ use cfa_passes::Storage;
 use crate::code::{Code, LibraryFunction};
 use crate::failure::{Failure, FailureKind, Resource, Stop};
 use crate::instruction::{Instruction, Pc, Register, Width};
-use crate::memory::{Address, Contents, Kind, Memory, MemoryCheckpoint};
+use crate::memory::{Address, Contents, Foreign, Kind, Memory, MemoryCheckpoint};
 use crate::threads::{ThreadEvent, ThreadId, Threads};
 
 /// The maximum number of active calls. `MAX_REGISTERS` limits the total number of their registers.
@@ -114,7 +114,15 @@ pub struct Checkpoint {
     state: State,
     registers: Vec<u64>,
     memory: MemoryCheckpoint,
+    foreign: Option<Box<Foreign>>,
     observers: Vec<Box<dyn Any>>,
+}
+
+/// An active call of the library.
+#[derive(Clone, Copy)]
+pub struct Position {
+    depth: usize,
+    call: Option<Pc>,
 }
 
 /// A `longjmp` that is unwinding the stack.
@@ -361,6 +369,19 @@ impl Machine {
         Some(Stop::Jump)
     }
 
+    /// The current call of the library.
+    pub fn position(&self) -> Position {
+        Position { depth: self.state.frames.len(), call: self.state.pc }
+    }
+
+    /// Ends the callbacks of an active call, which the library has left by a long jump of its own.
+    pub fn unwind_to(&mut self, Position { depth, call }: Position) {
+        while self.state.frames.len() > depth {
+            self.pop_frame();
+        }
+        (self.state.pc, self.memory.site) = (call, call);
+    }
+
     /// The current instruction. During a library function, this is the call instruction.
     pub fn pc(&self) -> Pc {
         self.state.pc.expect("a function is active")
@@ -474,6 +495,15 @@ impl Machine {
         self.state.work += instructions;
     }
 
+    /// Like [`Self::charge`], within a call that may go on for ever.
+    ///
+    /// # Errors
+    /// If the execution is to stop.
+    pub fn charge_and_poll(&mut self, instructions: u64) -> Result<(), Stop> {
+        self.charge(instructions);
+        if self.state.work > self.next_poll { self.poll() } else { Ok(()) }
+    }
+
     /// Adds the cost of bulk memory operations to the instruction count.
     pub(crate) fn settle_work(&mut self) {
         self.state.work = self.work();
@@ -515,6 +545,7 @@ impl Machine {
             state: self.state.clone(),
             registers: self.registers[..used].to_vec(),
             memory,
+            foreign: self.memory.foreign.clone(),
             observers,
         }
     }
@@ -522,6 +553,7 @@ impl Machine {
     /// Goes back to a checkpoint, which makes all later ones invalid.
     pub fn roll_back(&mut self, checkpoint: &Checkpoint) {
         self.memory.roll_back(checkpoint.memory);
+        self.memory.foreign.clone_from(&checkpoint.foreign);
         self.memory.alarms.get_mut().clear();
         for (observer, saved) in self.memory.observers.iter().zip(&checkpoint.observers) {
             observer.borrow_mut().roll_back(saved.as_ref());

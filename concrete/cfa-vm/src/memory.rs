@@ -12,6 +12,8 @@
 //! An object has storage only for the prefix that has been accessed, so a large buffer costs what the
 //! program uses of it. An undo log takes memory back to a checkpoint.
 
+mod foreign;
+
 use std::cell::RefCell;
 use std::collections::VecDeque;
 use std::ops::Range;
@@ -19,6 +21,8 @@ use std::ops::Range;
 use cfa::{Fault, ObjectId, Scope};
 use cfa_passes::{Executable, Storage, World};
 
+pub(crate) use self::foreign::Foreign;
+pub use self::foreign::{ForeignOwner, ForeignPiece};
 use crate::code::Code;
 use crate::failure::{Resource, Stop};
 use crate::instruction::Pc;
@@ -168,6 +172,8 @@ pub struct Memory {
     pub(crate) observers: Vec<SharedObserver>,
     /// The alarms of the observers that the machine has not recorded yet.
     pub(crate) alarms: RefCell<Vec<Alarm>>,
+    /// The memory of the installed libraries, once the program uses any.
+    pub(crate) foreign: Option<Box<Foreign>>,
 }
 
 /// An access that starts in a member array, and ends behind it.
@@ -229,6 +235,7 @@ impl Memory {
             overrun: None,
             observers: Vec::new(),
             alarms: RefCell::default(),
+            foreign: None,
         }
     }
 
@@ -305,7 +312,10 @@ impl Memory {
     #[inline(always)]
     pub(crate) fn window_of_object(&self, pointer: Address) -> Option<usize> {
         let window = self.layout.window_of(pointer);
-        match self.objects[..self.windows].get(window)?.kind {
+        let Some(object) = self.objects[..self.windows].get(window) else {
+            return if self.is_foreign(pointer) { self.piece_at(pointer) } else { None };
+        };
+        match object.kind {
             Kind::None => None,
             Kind::Continuation(first) => Some(first as usize),
             _ => Some(window),
@@ -349,6 +359,7 @@ impl Memory {
                 let object = &self.objects[window];
                 pointer.wrapping_sub(object.address) > object.size
                     || matches!(object.kind, Kind::Undefined(_))
+                    || self.is_foreign(pointer)
             }
             None => pointer != 0,
         };
@@ -382,6 +393,9 @@ impl Memory {
         let invalid = |fault, window| {
             Stop::Access(InvalidAccess { fault, address, size, window, layout: self.layout })
         };
+        if self.is_foreign(pointer) && !self.is_fetched(address, size) {
+            return Err(Stop::unsupported("this access to the memory of a library"));
+        }
         let outside = if is_write { Fault::OutOfBoundsWrite } else { Fault::OutOfBoundsRead };
         let Some(window) = self.window_of_object(pointer) else {
             let is_null = (pointer as i64).unsigned_abs() < self.layout.window_size() / 8;
@@ -410,7 +424,7 @@ impl Memory {
     /// valid.
     #[inline]
     pub fn probe(&self, address: Address, size: u64, is_write: bool) -> Option<InvalidAccess> {
-        let is_stored = self.stored(address).len() as u64 >= size;
+        let is_stored = self.stored(address).len() as u64 >= size && !self.is_foreign(address);
         if size == 0
             || is_stored && !(is_write && self.objects[self.layout.window_of(address)].is_constant)
         {
@@ -460,7 +474,7 @@ impl Memory {
         address: Address,
         size: u64,
     ) -> Result<&[u8], Stop> {
-        let (window, offset) = self.check(pointer, address, size, false)?;
+        let (window, offset) = self.access(pointer, address, size, false)?;
         self.store_prefix(window, offset + size)?;
         Ok(&self.objects[window].bytes[offset as usize..][..size as usize])
     }
@@ -472,7 +486,7 @@ impl Memory {
         address: Address,
         size: u64,
     ) -> Result<&mut [u8], Stop> {
-        let (window, offset) = self.check(pointer, address, size, true)?;
+        let (window, offset) = self.access(pointer, address, size, true)?;
         self.object_mut(window);
         self.store_prefix(window, offset + size)?;
         Ok(&mut self.objects[window].bytes[offset as usize..][..size as usize])
@@ -547,7 +561,10 @@ impl Memory {
     /// The bytes from an address on, as far as they are valid and have storage.
     #[inline]
     pub fn stored(&self, address: Address) -> &[u8] {
-        let Some(object) = self.objects.get(self.layout.window_of(address)) else { return &[] };
+        let object = self.objects.get(self.layout.window_of(address));
+        let Some(object) = object.or_else(|| self.objects.get(self.piece_at(address)?)) else {
+            return &[];
+        };
         object.bytes.get(address.wrapping_sub(object.address) as usize..).unwrap_or_default()
     }
 
@@ -562,10 +579,9 @@ impl Memory {
         if limit == 0 {
             return Ok(&[]);
         }
-        let (window, start) = self.check(address, address, 1, false)?;
-        let mut length = 0;
+        let (mut window, mut start, mut length) = (0, 0, 0);
         while length < limit {
-            self.check(address, address, length + 1, false)?;
+            (window, start) = self.access(address, address, length + 1, false)?;
             self.store_prefix(window, start + length + 1)?;
             let stored = &self.objects[window].bytes[(start + length) as usize..];
             let part = &stored[..stored.len().min((limit - length) as usize)];
@@ -585,6 +601,11 @@ impl Memory {
     pub fn copy(&mut self, to: Address, from: Address, size: u64) -> Result<(), Stop> {
         if size == 0 {
             return Ok(());
+        }
+        if self.foreign.is_some() {
+            // The second piece may absorb the first, so both are fetched before they are located.
+            self.access(from, from, size, false)?;
+            self.access(to, to, size, true)?;
         }
         let (source, from_offset) = self.check(from, from, size, false)?;
         let (target, to_offset) = self.check(to, to, size, true)?;
@@ -610,7 +631,7 @@ impl Memory {
         if size == 0 {
             return Ok(());
         }
-        let (window, offset) = self.check(to, to, size, true)?;
+        let (window, offset) = self.access(to, to, size, true)?;
         self.note_overrun(to, size, Fault::OutOfBoundsWrite);
         let object = self.object_mut(window);
         let stored = object.bytes.len() as u64;
@@ -686,7 +707,9 @@ impl Memory {
             return Ok(quarantine.remove(position).expect("it has been found") as usize);
         }
         let first = self.windows;
-        if first + count > self.layout.window_count() {
+        let meets_foreign =
+            self.foreign.is_some() && first + count > self.layout.window_of(Self::FOREIGN_START);
+        if first + count > self.layout.window_count() || meets_foreign {
             return Err(Stop::Exhausted(Resource::Memory));
         }
         self.windows += count;
@@ -724,7 +747,7 @@ impl Memory {
 
     /// Ends the lifetime of the live object that starts at an address.
     pub fn release(&mut self, address: Address) {
-        let (window, site) = (self.layout.window_of(address), self.site);
+        let (window, site) = (self.window_of_object(address).expect("it is live"), self.site);
         self.notify(MemoryEvent::Release { address, size: self.objects[window].size });
         let object = self.object_mut(window);
         let (length, is_local) = (object.bytes.len(), matches!(object.kind, Kind::Stack(_)));

@@ -203,7 +203,7 @@ impl Call<'_> {
             None if pointer == 0 => {
                 self.violate(Fault::NullDereference, "the pointer to the function is null")
             }
-            None => unsupported("a call by the library of a function without a body"),
+            None => self.call_back_installed(pointer, arguments),
         }
     }
 

@@ -65,6 +65,24 @@ impl Call<'_> {
         self.machine.charge(ENTRY_WORK * names.len() as u64);
         Ok(names)
     }
+
+    /// Implements the system call `getdents64`, for a directory that fits into the buffer.
+    pub(crate) fn read_entries(&mut self, descriptor: i32, buffer: Address, size: u64) -> Outcome {
+        let file = self.libc.descriptors.file(descriptor)?;
+        let path = file.directory.clone().ok_or(Errno(ENOTDIR))?;
+        if std::mem::replace(&mut file.position, 1) > 0 {
+            return Ok(0);
+        }
+        let mut used = 0;
+        for (position, name) in (1..).zip(self.names_in(&path)?.iter()) {
+            if used + length_of_entry(name) > size {
+                return unsupported("the listing of a large directory by the installed C library");
+            } else if store_entry(self, buffer + used, &path, name, position)? {
+                used += length_of_entry(name);
+            }
+        }
+        Ok(used)
+    }
 }
 
 fn opendir(call: &mut Call<'_>) -> Outcome {
@@ -98,25 +116,39 @@ fn next_entry(call: &mut Call<'_>, address: Address) -> Outcome {
         stream.position += 1;
         let (entry, position, parent) = (stream.entry, stream.position, Rc::clone(&stream.path));
         call.machine.charge(ENTRY_WORK);
-        let path = call.libc.resolve(&parent, &name, false)?;
-        // The process may have removed it meanwhile.
-        let Some(node) = call.libc.lookup(&path) else { continue };
-        let kind = match call.libc.files.node(node).kind {
-            NodeKind::File => libc::DT_REG,
-            NodeKind::Directory => libc::DT_DIR,
-            NodeKind::Link => libc::DT_LNK,
-            NodeKind::Device => libc::DT_CHR,
-        };
-        call.store_words(entry, &[inode_of(node), position as u64])?;
-        call.store(
-            entry + LENGTH_OFFSET,
-            2,
-            (NAME_OFFSET + name.len() as u64 + 1).next_multiple_of(8),
-        )?;
-        call.store(entry + TYPE_OFFSET, 1, kind.into())?;
-        call.write_string(entry + NAME_OFFSET, &name)?;
-        return Ok(entry);
+        if store_entry(call, entry, &parent, &name, position)? {
+            return Ok(entry);
+        }
     }
+}
+
+/// The bytes that the entry for a name takes in a listing.
+fn length_of_entry(name: &[u8]) -> u64 {
+    (NAME_OFFSET + name.len() as u64 + 1).next_multiple_of(8)
+}
+
+/// Fills a `struct dirent`, after which a listing goes on at `position`. Returns false if the process
+/// has removed the name meanwhile.
+fn store_entry(
+    call: &mut Call<'_>,
+    entry: Address,
+    parent: &[u8],
+    name: &[u8],
+    position: usize,
+) -> Outcome<bool> {
+    let path = call.libc.resolve(parent, name, false)?;
+    let Some(node) = call.libc.lookup(&path) else { return Ok(false) };
+    let kind = match call.libc.files.node(node).kind {
+        NodeKind::File => libc::DT_REG,
+        NodeKind::Directory => libc::DT_DIR,
+        NodeKind::Link => libc::DT_LNK,
+        NodeKind::Device => libc::DT_CHR,
+    };
+    call.store_words(entry, &[inode_of(node), position as u64])?;
+    call.store(entry + LENGTH_OFFSET, 2, length_of_entry(name))?;
+    call.store(entry + TYPE_OFFSET, 1, kind.into())?;
+    call.write_string(entry + NAME_OFFSET, name)?;
+    Ok(true)
 }
 
 fn close_stream(call: &mut Call<'_>, address: Address) -> Outcome {

@@ -35,7 +35,7 @@ pub(crate) const FUNCTIONS: &[Definition] = &[
         .tolerant(),
     function("malloc_usable_size", |call| match call.argument(0) {
         0 => Ok(0),
-        block => Ok(call.machine.memory.check_release(block, Kind::Heap)?),
+        block => call.size_of_block(block),
     }),
 ];
 
@@ -108,7 +108,7 @@ impl Call<'_> {
         if old == 0 {
             return self.allocate(size);
         }
-        let old_size = self.machine.memory.check_release(old, Kind::Heap)?;
+        let old_size = self.size_of_block(old)?;
         let mut new = 0;
         if size > 0 {
             new = self.allocate(size)?;
@@ -116,12 +116,22 @@ impl Call<'_> {
             self.machine.memory.copy(new, old, size)?;
             self.machine.notify(Event::Copied { to: new, from: old, size });
         }
-        self.machine.memory.release(old);
+        self.free(old)?;
         Ok(new)
     }
 
+    /// The size of a block. The call fails a check unless the block could be freed.
+    fn size_of_block(&mut self, block: Address) -> Outcome {
+        if self.machine.memory.is_foreign(block) {
+            return self.measure_foreign_block(block);
+        }
+        Ok(self.machine.memory.check_release(block, Kind::Heap)?)
+    }
+
     pub(crate) fn free(&mut self, block: Address) -> Outcome<()> {
-        if block != 0 {
+        if self.machine.memory.is_foreign(block) {
+            self.release_foreign_block(block)?;
+        } else if block != 0 {
             self.machine.memory.check_release(block, Kind::Heap)?;
             self.machine.memory.release(block);
         }

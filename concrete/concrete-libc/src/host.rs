@@ -222,50 +222,6 @@ pub(crate) fn match_name(pattern: &[u8], name: &[u8], flags: i32) -> i32 {
     unsafe { libc::fnmatch(c_string(pattern).as_ptr(), c_string(name).as_ptr(), flags) }
 }
 
-/// An open descriptor of `iconv`.
-pub(crate) struct Converter(libc::iconv_t);
-
-/// What a call of `iconv` has done.
-pub(crate) struct Conversion {
-    /// The number of bytes that were taken from the input.
-    pub(crate) read: usize,
-    pub(crate) output: Vec<u8>,
-    /// The number of irreversible conversions, or the value of `errno`.
-    pub(crate) result: Result<usize, i32>,
-}
-
-impl Converter {
-    /// Opens a converter between two encodings; `None` if this machine lacks one of them.
-    pub(crate) fn new(to: &[u8], from: &[u8]) -> Option<Self> {
-        // SAFETY: both strings are terminated, and live during the call.
-        let descriptor =
-            unsafe { libc::iconv_open(c_string(to).as_ptr(), c_string(from).as_ptr()) };
-        (descriptor as isize != -1).then(|| Self(descriptor))
-    }
-
-    /// Converts as much of the input as fits into `room` bytes.
-    pub(crate) fn convert(&mut self, input: &[u8], mut room: usize) -> Conversion {
-        let (mut output, mut unread) = (vec![0u8; room], input.len());
-        let (mut from, mut to) = (input.as_ptr().cast_mut().cast(), output.as_mut_ptr().cast());
-        // SAFETY: the descriptor is open, both buffers have the given sizes, and the input is only read.
-        let result = match unsafe {
-            libc::iconv(self.0, &mut from, &mut unread, &mut to, &mut room)
-        } {
-            usize::MAX => Err(std::io::Error::last_os_error().raw_os_error().unwrap_or_default()),
-            count => Ok(count),
-        };
-        output.truncate(output.len() - room);
-        Conversion { read: input.len() - unread, output, result }
-    }
-}
-
-impl Drop for Converter {
-    fn drop(&mut self) {
-        // SAFETY: the descriptor is open, and is not used again.
-        unsafe { libc::iconv_close(self.0) };
-    }
-}
-
 /// A compiled regular expression.
 pub(crate) struct Regex(Box<libc::regex_t>);
 

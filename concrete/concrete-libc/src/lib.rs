@@ -33,14 +33,15 @@
 //! | `requirements` | the checks of arguments, which come from the specifications |
 //! | `observations`, `failures` | what a run has asked of its test case; calls that fail, also in a real build |
 //! | `hidden_state` | what the observers of leaks and of repeated states must know about the library |
-//! | `file_system`, `descriptors`, `paths`, `directories`, `glob` | files in memory, and the POSIX functions on them |
+//! | `file_system`, `descriptors`, `paths`, `directories` | files in memory, and the POSIX functions on them |
 //! | `streams`, `printf`, `scanf`, `messages` | `<stdio.h>`, and the functions that print errors |
 //! | `heap`, `strings`, `numbers`, `characters`, `math`, `sorting`, `patterns`, `zlib` | computations |
 //! | `long_double` | the functions on numbers in the x87 format |
-//! | `wide_strings`, `multibyte`, `iconv` | wide characters and encodings |
+//! | `wide_strings`, `multibyte` | wide characters and encodings |
 //! | `options`, `environment`, `system`, `time`, `signals`, `drivers` | the process and its surroundings |
 //! | `limits`, `locks`, `catalogues` | limits on resources; locks on files; the domains of `gettext` |
 //! | `threads` | what each thread has of its own, and what the C models of `<pthread.h>` call |
+//! | `installed` | all other functions, which run as machine code in a confined process |
 //! | `host` | the pure functions that are taken from the C library of this machine |
 
 mod call;
@@ -53,11 +54,10 @@ mod drivers;
 mod environment;
 mod failures;
 mod file_system;
-mod glob;
 mod heap;
 mod hidden_state;
 mod host;
-mod iconv;
+mod installed;
 mod library;
 mod limits;
 mod locks;
@@ -88,6 +88,7 @@ mod zlib;
 pub use choices::Generator;
 pub use failures::{FailureShim, is_allocation};
 pub use file_system::RealFiles;
+pub use installed::{hooks, may_run_installed, yields_to_installed};
 pub use library::{provides, supports, takes_input};
 pub use observations::{ArrivalSite, CallSite, CommandOption, Observations};
 pub use process::{Ending, Entry, Options, Process};

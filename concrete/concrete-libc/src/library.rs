@@ -26,7 +26,7 @@ use crate::signals::Signals;
 use crate::streams::Streams;
 use crate::zlib::Inflation;
 use crate::{
-    catalogues, characters, descriptors, directories, drivers, environment, glob, heap, iconv,
+    catalogues, characters, descriptors, directories, drivers, environment, heap, installed,
     limits, locks, math, messages, multibyte, numbers, options, paths, patterns, printf, process,
     scanf, signals, sorting, streams, strings, system, threads, time, wide_strings, zlib,
 };
@@ -139,9 +139,7 @@ static DEFINITIONS: LazyLock<FxHashMap<&str, &Definition>> = LazyLock::new(|| {
         directories::FUNCTIONS,
         drivers::FUNCTIONS,
         environment::FUNCTIONS,
-        glob::FUNCTIONS,
         heap::FUNCTIONS,
-        iconv::FUNCTIONS,
         limits::FUNCTIONS,
         locks::FUNCTIONS,
         crate::long_double::FUNCTIONS,
@@ -172,6 +170,11 @@ static DEFINITIONS: LazyLock<FxHashMap<&str, &Definition>> = LazyLock::new(|| {
         .collect()
 });
 
+/// Each function under each of its names.
+pub(crate) fn definitions() -> impl Iterator<Item = (&'static str, &'static Definition)> {
+    DEFINITIONS.iter().map(|(&name, &definition)| (name, definition))
+}
+
 /// The function behind a symbol. The variants for large files and without locks are the same function.
 pub(crate) fn definition(symbol: &str) -> Option<&'static Definition> {
     let variants = [Some(symbol), symbol.strip_suffix("64"), symbol.strip_suffix("_unlocked")];
@@ -190,7 +193,10 @@ pub fn takes_input(executable: &Executable, entry: Entry) -> bool {
         let is_same = |name| {
             definition(name).zip(definition(symbol)).is_some_and(|(a, b)| std::ptr::eq(a, b))
         };
-        Fact::ReadsTestCase.functions().iter().copied().any(is_same)
+        match executable.symbols.installed.addresses.get(symbol) {
+            Some(address) => address.is_some() || Fact::ReadsTestCase.holds_for(symbol),
+            None => Fact::ReadsTestCase.functions().iter().copied().any(is_same),
+        }
     };
     let module = &executable.module;
     let main = executable.symbols.definitions.get("main").map(|main| &module.funcs[main.index()]);
@@ -230,6 +236,9 @@ pub(crate) struct Libc {
     /// the process is to pause.
     pub(crate) calls: u64,
     pub(crate) pause_before: Option<u64>,
+    /// The number of calls that installed libraries have made.
+    pub(crate) calls_by_libraries: u64,
+    pub(crate) installed: installed::Installed,
     /// How often the program has called each import.
     pub(crate) occurrences: Vec<u32>,
     /// The library's static buffers, each with the description that identifies it.
@@ -275,10 +284,18 @@ pub(crate) struct Libc {
 }
 
 impl Libc {
+    /// A number that is different in each call, for names and bytes that seem random.
+    pub(crate) fn nonce(&self) -> u64 {
+        self.calls + self.calls_by_libraries
+    }
+
     /// The state before anything is created.
     pub(crate) fn new(code: &Code, options: Options) -> Self {
-        let find =
-            |symbol| Import::of(symbol).expect("a program imports only what the library provides");
+        let find = |symbol| {
+            Import::of_installed(symbol, &code.executable().symbols.installed)
+                .or_else(|| Import::of(symbol))
+                .expect("a program imports only what a library provides")
+        };
         let imports: Rc<[_]> = code.imports().iter().map(|symbol| find(symbol)).collect();
         let choices = Choices::new(&code.executable().module);
         Self { options, choices, occurrences: vec![0; imports.len()], imports, ..Self::default() }
@@ -327,6 +344,7 @@ impl Library for Libc {
         let mut call = Call { machine, libc: self, arguments };
         let result =
             call.inject_failure(function, definition).and_then(|()| import.call(&mut call));
+        let result = result.or_else(|error| call.retry_in_glibc(definition, error));
         if has_members {
             call.machine.check_members(result.is_ok());
         }

@@ -2,7 +2,7 @@
 //! Numbers from text (C17 7.22.1), absolute values and random numbers.
 
 use cfa::Fault;
-use cfa_vm::Address;
+use cfa_vm::{Address, Kind};
 use libc::{EINVAL, ERANGE};
 
 use crate::call::{Call, Errno, Outcome};
@@ -130,7 +130,11 @@ fn candidate(call: &mut Call<'_>) -> Outcome<(Address, Vec<u8>)> {
     let memory = &mut call.machine.memory;
     let text = call.arguments.first().copied().unwrap_or(0);
     let start = text + memory.scan(text, u64::MAX, |byte| !is_space(byte))?.len() as u64;
-    let room = memory.extent(start).map_or(0, |(address, size, _)| address + size - start);
+    let room = match memory.extent(start) {
+        // A library's memory goes on behind the piece that has been fetched.
+        Some((.., Kind::Library(_))) if memory.is_foreign(start) => u64::MAX,
+        extent => extent.map_or(0, |(address, size, _)| address + size - start),
+    };
     let is_end = |byte: u8| !byte.is_ascii_alphanumeric() && !b"+-.()_".contains(&byte);
     Ok((start, memory.scan(start, room, is_end)?.to_vec()))
 }

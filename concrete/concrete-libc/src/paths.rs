@@ -377,7 +377,7 @@ fn open_temporary(call: &mut Call<'_>, further: i32) -> Outcome {
 fn unique_name(call: &mut Call<'_>) -> Outcome<Vec<u8>> {
     let template = call.path_argument(0)?;
     let stem = template.strip_suffix(b"XXXXXX").ok_or(Errno(EINVAL))?;
-    let name = [stem, format!("t{:05}", call.libc.calls % 100_000).as_bytes()].concat();
+    let name = [stem, format!("t{:05}", call.libc.nonce() % 100_000).as_bytes()].concat();
     call.write_string(call.argument(0), &name)?;
     Ok(name)
 }

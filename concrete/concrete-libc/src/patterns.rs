@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 //! POSIX regular expressions and `fnmatch`, by the functions of the host.
 //!
-//! Those have no limit on their work, so a run ends before a pattern that could take long.
+//! Those have no limit on their work, so a pattern that could take long goes to the confined
+//! process, where a call is far slower but can be cut off.
 
 use std::cell::RefCell;
 use std::rc::Rc;
@@ -10,7 +11,7 @@ use cfa::Fault;
 use cfa_vm::Event;
 use rustc_hash::FxHashMap;
 
-use crate::call::{Call, Outcome, unsupported};
+use crate::call::{Call, Outcome};
 use crate::host::{self, Regex};
 use crate::library::{Definition, function};
 
@@ -23,7 +24,7 @@ const WITHIN_RANGE: i32 = 4;
 /// The flag `FNM_EXTMATCH` of `fnmatch`, which enables extended patterns such as `+(a|b)`.
 const EXTENDED_GLOBS: i32 = 32;
 
-/// The maximum length of a supported regular expression once all its repetitions are written out.
+/// The maximum length of a cheap regular expression once all its repetitions are written out.
 /// The constants that follow limit its operators that may match the empty string.
 const MAX_EXPANDED_LENGTH: u64 = 2_000;
 const MAX_ANCHORS: usize = 6;
@@ -38,7 +39,12 @@ const MAX_CACHED: usize = 256;
 pub(crate) const FUNCTIONS: &[Definition] = &[
     function("regcomp", regcomp),
     function("regexec", regexec),
-    function("regfree", |call| Ok(call.store(call.argument(0), 8, 0).map(|()| 0)?)),
+    function("regfree", |call| {
+        if is_confined(call)? {
+            return call.call_glibc("regfree", call.arguments);
+        }
+        Ok(call.store(call.argument(0), 8, 0).map(|()| 0)?)
+    }),
     function("regerror", regerror),
     function("fnmatch", fnmatch),
 ];
@@ -48,7 +54,8 @@ struct Pattern {
     regex: Regex,
     shape: Shape,
     text: Vec<u8>,
-    reports_groups: bool,
+    /// The flags of `regcomp`.
+    flags: i32,
 }
 
 /// Compiled expressions by their text and their flags.
@@ -156,7 +163,7 @@ fn regcomp(call: &mut Call<'_>) -> Outcome {
     let (address, text, flags) = (call.argument(0), call.string_argument(1)?, call.int(2));
     let shape = Shape::of(&text, flags & libc::REG_EXTENDED != 0);
     if !shape.is_cheap() {
-        return unsupported("a regular expression that could take very long");
+        return call.call_glibc("regcomp", call.arguments);
     }
     call.machine.memory.fill(address, 0, REGEX_SIZE)?;
     let cache = Rc::clone(&call.libc.patterns.cache);
@@ -172,8 +179,7 @@ fn regcomp(call: &mut Call<'_>) -> Outcome {
             if cache.len() == MAX_CACHED {
                 cache.clear();
             }
-            let reports_groups = flags & libc::REG_NOSUB == 0;
-            let pattern = Rc::new(Pattern { regex, shape, text: key.0.clone(), reports_groups });
+            let pattern = Rc::new(Pattern { regex, shape, text: key.0.clone(), flags });
             cache.insert(key, Rc::clone(&pattern));
             pattern
         }
@@ -184,19 +190,42 @@ fn regcomp(call: &mut Call<'_>) -> Outcome {
     Ok(0)
 }
 
+/// Whether the confined process has compiled the `regex_t` in the first argument.
+fn is_confined(call: &mut Call<'_>) -> Outcome<bool> {
+    let first_word = call.load(call.argument(0), 8)?;
+    Ok(call.machine.memory.is_foreign(first_word))
+}
+
+/// Leaves a call of `regexec` with a cheap pattern to the confined process.
+fn match_confined(call: &mut Call<'_>, pattern: &Pattern) -> Outcome {
+    let [_, text, count, groups, flags] = call.arguments();
+    let compiled =
+        call.create("a regular expression", REGEX_SIZE + pattern.text.len() as u64 + 1)?;
+    call.write_string(compiled + REGEX_SIZE, &pattern.text)?;
+    call.call_glibc("regcomp", &[compiled, compiled + REGEX_SIZE, pattern.flags as u64])?;
+    let result = call.call_glibc("regexec", &[compiled, text, count, groups, flags])?;
+    call.call_glibc("regfree", &[compiled])?;
+    call.machine.memory.release(compiled);
+    Ok(result)
+}
+
 fn regexec(call: &mut Call<'_>) -> Outcome {
     let ([address, _, count, groups], flags) = (call.arguments(), call.int(4));
     let number = call.load(address, 8)? as usize;
     let Some(pattern) = call.libc.patterns.compiled.get(number.wrapping_sub(1)).cloned() else {
+        if is_confined(call)? {
+            return call.call_glibc("regexec", call.arguments);
+        }
         return call.violate(Fault::Precondition, "the regular expression is not compiled");
     };
+    if flags & WITHIN_RANGE != 0 {
+        return match_confined(call, &pattern);
+    }
     let text = call.string_argument(1)?;
     let max_text =
         if pattern.shape.has_back_reference { MAX_TEXT_WITH_BACK_REFERENCE } else { MAX_TEXT };
-    if flags & WITHIN_RANGE != 0 {
-        return unsupported("the flag REG_STARTEND");
-    } else if text.len() > max_text {
-        return unsupported("a match of a regular expression that could take very long");
+    if text.len() > max_text {
+        return match_confined(call, &pattern);
     }
     // A search starts again at each position.
     call.machine.charge(500 + (text.len() as u64 + 16).pow(2) / 2);
@@ -207,7 +236,7 @@ fn regexec(call: &mut Call<'_>) -> Outcome {
             call.machine.notify(Event::Compared([&text[text.len().saturating_sub(1)..], literal]));
         }
     }
-    let count = if pattern.reports_groups { count } else { 0 };
+    let count = if pattern.flags & libc::REG_NOSUB == 0 { count } else { 0 };
     let Some(found) =
         pattern.regex.find(&text, count.min(pattern.shape.groups + 1) as usize, flags)
     else {
@@ -236,7 +265,7 @@ fn fnmatch(call: &mut Call<'_>) -> Outcome {
     if pattern.len().max(name.len()) > MAX_TEXT
         || flags & EXTENDED_GLOBS != 0 && pattern.contains(&b'(')
     {
-        return unsupported("a match of a pattern that could take very long");
+        return call.call_glibc("fnmatch", call.arguments);
     }
     call.machine.charge((pattern.len() as u64 + 1) * (name.len() as u64 + 1));
     call.machine.notify(Event::Compared([&name, &pattern]));

@@ -86,6 +86,10 @@ fn to_standard_output(call: &mut Call<'_>, values: Values) -> Outcome {
 }
 
 fn to_stream(call: &mut Call<'_>, values: Values) -> Outcome {
+    if call.machine.memory.is_foreign(call.argument(0)) {
+        let text = call.format(1, values)?;
+        return call.print_to_foreign_stream(call.argument(0), &text);
+    }
     call.stream(call.argument(0))?;
     let text = call.format(1, values)?;
     call.put(call.argument(0), &text).map(|()| text.len() as u64)

@@ -13,6 +13,7 @@ use cfa_passes::World;
 use cfa_vm::{
     Address, Checkpoint, Code, Event, FailureKind, Machine, Resource, SharedObserver, Stop,
 };
+use confined_libs::Libraries;
 use test_case::{Bytes, EntryKind, Part, TestCase};
 
 use crate::call::{Call, Error, Outcome};
@@ -52,12 +53,14 @@ pub enum Entry {
 }
 
 /// The settings that all runs of a process share.
-#[derive(Clone, Copy, Default, Debug)]
+#[derive(Clone, Default, Debug)]
 pub struct Options {
     /// The function at which the runs start.
     pub entry: Entry,
     /// Whether an allocation may fail although it fits into the address space.
     pub may_allocation_fail: bool,
+    /// The installed libraries. Without them, a run ends where it needs one.
+    pub libraries: Option<Arc<Libraries>>,
 }
 
 /// How a run has ended.
@@ -397,6 +400,7 @@ impl Call<'_> {
             return Ok(());
         }
         self.libc.errno = self.create("`errno`", 4)?;
+        self.initialise_installed();
         self.open_standard_streams()?;
         self.create_character_tables()?;
         self.initialise_drivers()?;

@@ -12,6 +12,7 @@
 
 use c_spec::{Clause, Entry, Expr, Extent, Operand, Operator, Place};
 use cfa::Fault;
+use cfa_passes::InstalledSymbols;
 use cfa_vm::{Address, InvalidAccess, Stop};
 
 use crate::call::{Call, Error, Outcome};
@@ -38,6 +39,15 @@ impl Import {
                 .retain(|requirement| !matches!(requirement, Requirement::Accessible { .. }));
         }
         Some(Self { definition, requirements, is_repeatable: is_repeatable(definition) })
+    }
+
+    /// The import for a function of an installed library. Only those of the C library have entries.
+    pub(crate) fn of_installed(symbol: &str, installed: &InstalledSymbols) -> Option<Self> {
+        let is_glibc =
+            symbol != InstalledSymbols::POINTER && installed.addresses.get(symbol)?.is_none();
+        let clauses = entry_of(symbol).filter(|_| is_glibc).map_or(&[][..], |entry| &entry.clauses);
+        let requirements = requirements_of(clauses);
+        Some(Self { definition: &crate::installed::CALL, requirements, is_repeatable: false })
     }
 
     /// Checks the arguments against the function's specification entry, and runs the function. A

@@ -8,6 +8,7 @@ use libc::{EBADF, EINVAL, EIO, EMFILE, ENOMEM, ENOSPC};
 use crate::call::{Call, Errno, Error, MINUS_ONE, Outcome, error, unsupported};
 use crate::descriptors::{WORKING_DIRECTORY, flags};
 use crate::file_system::{Node, NodeKind};
+use crate::installed::FOREIGN_STREAM;
 use crate::library::{Definition, function};
 use crate::threads::StreamLock;
 
@@ -177,7 +178,7 @@ impl Stream {
 pub(crate) struct Streams {
     pub(crate) open: Vec<Stream>,
     /// The first values of `stdin`, `stdout` and `stderr`.
-    standard: [Address; 3],
+    pub(crate) standard: [Address; 3],
 }
 
 const STANDARD_NAMES: [&str; 3] = ["stdin", "stdout", "stderr"];
@@ -264,6 +265,9 @@ impl Call<'_> {
             }
             None => {
                 self.load(address, 1)?;
+                if self.machine.memory.is_foreign(address) {
+                    return unsupported(FOREIGN_STREAM);
+                }
                 self.violate(Fault::Precondition, "the pointer is no stream")
             }
         }

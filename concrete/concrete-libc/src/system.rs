@@ -85,7 +85,7 @@ pub(crate) const FUNCTIONS: &[Definition] = &[
         }
     }),
     function("arc4random_buf", |call| random_bytes(call).map(|()| 0)),
-    function("arc4random", |call| Ok(call.libc.calls.wrapping_mul(0x9e37_79b9))),
+    function("arc4random", |call| Ok(call.libc.nonce().wrapping_mul(0x9e37_79b9))),
 ];
 
 /// The `struct passwd` of the user, or a null pointer.
@@ -131,7 +131,7 @@ fn uname(call: &mut Call<'_>) -> Outcome {
 }
 
 fn random_bytes(call: &mut Call<'_>) -> Outcome<()> {
-    let ([buffer, size], seed) = (call.arguments(), call.libc.calls);
+    let ([buffer, size], seed) = (call.arguments(), call.libc.nonce());
     for (position, byte) in (seed..).zip(call.machine.memory.bytes_mut(buffer, size)?) {
         *byte = (position.wrapping_mul(0x9e37_79b9_7f4a_7c15) >> 56) as u8;
     }

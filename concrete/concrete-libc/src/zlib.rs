@@ -82,7 +82,7 @@ fn format(window_bits: i32) -> Outcome<DataFormat> {
     match window_bits {
         0 | 8..=15 => Ok(DataFormat::Zlib),
         -15..=-8 => Ok(DataFormat::Raw),
-        _ => unsupported("a stream of zlib with a header of gzip"),
+        _ => unsupported("a stream of zlib with a header of gzip, which needs the option -lz"),
     }
 }
 

@@ -20,6 +20,7 @@
 //! | `units`, `line_directives` | [`read_files`]: a program that consists of the named files |
 //! | `build` | [`read_build`]: a program whose files are chosen from a build |
 //! | `database`, `precompiled` | compilation databases |
+//! | `libraries` | the installed libraries that define what a program lacks |
 //! | `assembly` | the vector table in a start-up file |
 //! | `outline` | a lexical guess at what a file defines |
 //! | `paths` | the spellings of paths |
@@ -29,6 +30,7 @@ mod build;
 mod compiler;
 mod database;
 pub mod flags;
+mod libraries;
 mod line_directives;
 mod outline;
 mod paths;
@@ -44,6 +46,7 @@ use std::path::Path;
 
 pub use build::{Goal, read_build};
 pub use compiler::{Compiler, HEADER, Mode, first_error, is_built_in, is_clang, is_installed};
+pub use libraries::LinkOptions;
 pub use outline::defined_names;
 pub use settings::{Preprocess, PreprocessorCache, Settings};
 pub use target::{Target, default_dialect};

@@ -26,7 +26,7 @@ use crate::link::{Kept, Linked, link, parse, with_unused_bodies};
 use crate::lower::Units;
 
 pub use c_libc::modelled_functions;
-pub use cfa_passes::{Executable, Loaded};
+pub use cfa_passes::{Executable, InstalledAddresses, Loaded};
 pub use error::LoadError;
 
 /// Parses, links and lowers preprocessed translation units, given in link order.
@@ -91,7 +91,7 @@ pub fn lower(linked: Linked<'_>) -> Result<Loaded, LoadError> {
 }
 
 /// Like [`lower()`], and also lowers the units for concrete execution with a C library that has the
-/// functions which `is_provided` accepts.
+/// functions which `is_provided` accepts, and with the `installed` libraries.
 ///
 /// # Errors
 ///
@@ -99,9 +99,10 @@ pub fn lower(linked: Linked<'_>) -> Result<Loaded, LoadError> {
 pub fn lower_with_executable(
     linked: Linked<'_>,
     is_provided: fn(&str) -> bool,
+    installed: &InstalledAddresses,
 ) -> Result<(Loaded, Executable), LoadError> {
     let model = SemanticModel::of_program(linked.sources, &linked.asts, linked.options);
-    let executable = executable(&linked, &model, is_provided)?;
+    let executable = executable(&linked, &model, is_provided, installed)?;
     Ok((lower_analysed(linked, model, load_lowered)?, executable))
 }
 
@@ -109,19 +110,20 @@ fn executable(
     Linked { sources, options, asts, symbols, .. }: &Linked<'_>,
     model: &SemanticModel<'_>,
     is_provided: fn(&str) -> bool,
+    installed: &InstalledAddresses,
 ) -> Result<Executable, LoadError> {
     let mut options = Options { loop_sites: false, ..Options::clone(options) };
     // An execution must end at a fault that the machine would not survive, even if that is not checked.
     options.faults.extend(Category::Memory.faults().chain(Category::Division.faults()));
     let units = Units { sources, asts, symbols, model, library: sources.len() };
     let Some(library) = c_libc::concrete_source(asts, symbols, &options, is_provided) else {
-        return lower::lower_for_execution(units, &options, is_provided);
+        return lower::lower_for_execution(units, &options, is_provided, installed);
     };
     let (sources, mut asts) = ([sources, std::slice::from_ref(&library)].concat(), asts.clone());
     asts.push(c_syntax::parse(&library.text).expect("the library can be read"));
     let model = SemanticModel::of_program(&sources, &asts, &options);
     let units = Units { sources: &sources, asts: &asts, model: &model, ..units };
-    lower::lower_for_execution(units, &options, is_provided)
+    lower::lower_for_execution(units, &options, is_provided, installed)
 }
 
 /// Lowers one preprocessed unit for concrete execution on x86-64, with the default
@@ -131,13 +133,26 @@ fn executable(
 ///
 /// Those of [`load`].
 pub fn load_executable(text: &str, is_provided: fn(&str) -> bool) -> Result<Executable, LoadError> {
+    load_executable_with(text, is_provided, &InstalledAddresses::new())
+}
+
+/// Like [`load_executable`], for a program that uses `installed` libraries.
+///
+/// # Errors
+///
+/// Those of [`load`].
+pub fn load_executable_with(
+    text: &str,
+    is_provided: fn(&str) -> bool,
+    installed: &InstalledAddresses,
+) -> Result<Executable, LoadError> {
     let sources = [Source { name: "program.c".into(), text: text.into() }];
     let faults = Category::DEFAULT.into_iter().flat_map(Category::faults).collect();
     let options =
         Options { machine: MachineModel::LP64, faults, line_markers: true, ..Options::default() };
     let linked = link(&sources, &options, parse(&sources, &options, &[])?, Kept::All)?;
     let model = SemanticModel::of_program(&sources, &linked.asts, &options);
-    executable(&linked, &model, is_provided)
+    executable(&linked, &model, is_provided, installed)
 }
 
 fn load_lowered(

@@ -16,6 +16,8 @@
 //!
 //! Between [`parse`] and [`link`], a caller may change the trees, as for stubs and harnesses.
 
+use std::collections::BTreeMap;
+
 use c_sema::preanalysis::has_vector_table;
 use c_sema::{reachability, symbols};
 use c_syntax::annotations::{Annotation, Hook};
@@ -24,6 +26,7 @@ use c_syntax::error::{LoadError, ParseError};
 use c_syntax::lazy_parsing::{self, Skipped};
 use cfa::firmware::{Firmware, SYSTEM_INIT};
 use cfa::{Options, Source};
+use rustc_hash::FxHashMap;
 
 /// Extends `skipped`, the parts of each source that the parser ignores, by the function bodies that
 /// neither the entry function nor one of `roots` seems to reach. This is a guess: if [`link`] fails
@@ -226,7 +229,80 @@ fn mistake_in_body<'t>(ast: &'t ast::Ast<'_>, name: &str) -> Option<&'t ParseErr
     })
 }
 
+/// Whose header declares a symbol.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum Declarer {
+    /// The program declares it, or nothing does.
+    Program,
+    /// An installed library other than the C library.
+    OtherLibrary,
+    /// The C library.
+    CLibrary,
+}
+
+/// A symbol that a program names but does not define.
+#[derive(Clone, Copy)]
+pub struct UndefinedSymbol {
+    /// Whether it is a function rather than a variable.
+    pub is_function: bool,
+    /// Where it is declared.
+    pub declarer: Declarer,
+}
+
+/// The identifiers in the expressions of a unit, each with the offset of its first declaration at
+/// file scope.
+fn used_identifiers<'a>(ast: &ast::Ast<'a>) -> FxHashMap<&'a str, Option<u32>> {
+    let mut used = FxHashMap::default();
+    for (expr, _) in &ast.exprs {
+        if let ast::Expr::Ident(name) = *expr {
+            used.insert(name, None);
+        }
+    }
+    for item in &ast.items {
+        let ast::Item::Decl(decl) = item else { continue };
+        for (name, (at, _)) in decl.items.iter().filter_map(|(declarator, ..)| declarator.name()) {
+            used.entry(name).and_modify(|first| *first = first.or(Some(at)));
+        }
+    }
+    used
+}
+
 impl Linked<'_> {
+    /// The undefined symbols that `is_wanted` accepts, other than the usual variables of the C
+    /// library. A local variable with the name of a declared symbol counts as a use of that.
+    pub fn undefined_symbols(
+        &self,
+        is_wanted: impl Fn(&str) -> bool,
+    ) -> BTreeMap<String, UndefinedSymbol> {
+        let mut found = BTreeMap::new();
+        for (file, (source, ast)) in self.sources.iter().zip(&self.asts).enumerate() {
+            for (name, at) in used_identifiers(ast) {
+                let key = self.symbols.key(file, name);
+                let Some(&symbols::Symbol { definition: None, is_function, .. }) =
+                    self.symbols.get(key)
+                else {
+                    continue;
+                };
+                let symbol = cfa::plain_name(self.symbols.label(file, name).unwrap_or(name));
+                let is_usual = c_libc::names::GLOBALS.iter().any(|(global, _)| *global == symbol);
+                if key.unit.is_some() || is_usual || !is_wanted(symbol) {
+                    continue;
+                }
+                let new = UndefinedSymbol { is_function, declarer: Declarer::Program };
+                let known = found.entry(symbol.to_owned()).or_insert(new);
+                if known.declarer == Declarer::Program
+                    && let Some(header) =
+                        at.and_then(|at| symbols::system_header_at(&source.text, at))
+                {
+                    let is_standard = c_spec::library::has_header(header);
+                    known.declarer =
+                        if is_standard { Declarer::CLibrary } else { Declarer::OtherLibrary };
+                }
+            }
+        }
+        found
+    }
+
     /// The code that linking has dropped as unreachable.
     pub fn unreachable_code(&self) -> reachability::UnreachableCode {
         reachability::UnreachableCode::new(&self.asts, &self.symbols, self.removed.clone())

@@ -11,7 +11,7 @@ use std::sync::Arc;
 use cfa::lvalues::Lvalues;
 use cfa::{Fault, Faults, FuncId, Module, NodeId, ObjectId, Span, VarId};
 
-use crate::{Annotations, definite_assignment, lifetimes};
+use crate::{Annotations, InstalledSymbols, definite_assignment, lifetimes};
 
 /// A program that runs on test cases.
 ///
@@ -77,6 +77,8 @@ pub struct LinkedSymbols {
     pub constructors: Vec<FuncId>,
     /// The destructors, in the order in which they run.
     pub destructors: Vec<FuncId>,
+    /// What the program takes from installed libraries.
+    pub installed: InstalledSymbols,
 }
 
 /// Where a variable with static storage duration is.

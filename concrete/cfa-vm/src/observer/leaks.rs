@@ -35,6 +35,10 @@ impl Observer for Leaks {
 
     fn inspect(&mut self, machine: &Machine, library: &dyn Library, occasion: Occasion) -> u64 {
         let Occasion::LeakCheck { roots, is_end } = occasion else { return 0 };
+        // An installed library may hold a pointer to any block.
+        if machine.memory.foreign.as_ref().is_some_and(|foreign| foreign.is_used) {
+            return 0;
+        }
         // The stacks of other threads outlast `main`.
         let roots = if machine.has_other_threads() { Roots::StaticAndStack } else { roots };
         let (memory, pc) = (&machine.memory, machine.pc());

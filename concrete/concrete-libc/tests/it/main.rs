@@ -2,6 +2,8 @@
 //! Compares the concrete world with glibc. Each program in `programs` is run in both, on the same test case,
 //! and must write the same output and end in the same way.
 
+#[cfg(target_arch = "x86_64")]
+mod installed;
 mod processor;
 mod requirements;
 mod threads;
@@ -44,9 +46,9 @@ fn compile_with(compiler: &[&str], arguments: &[&str], source: &Path, output: &P
     assert!(status.unwrap().success());
 }
 
-fn run_natively(source: &Path, folder: &Path) -> (Ending, String) {
+fn run_natively(source: &Path, flags: &[&str], folder: &Path) -> (Ending, String) {
     let (case, program) = (case(), folder.join("native"));
-    compile(&["-fno-builtin", "-lm", "-lz"], source, &program);
+    compile(&[flags, &["-fno-builtin", "-lm", "-lz"]].concat(), source, &program);
     case.write_to(folder).unwrap();
     let text = |bytes: &test_case::Bytes| String::from_utf8(bytes.to_vec()).unwrap();
     let mut command = Command::new(program);
@@ -105,7 +107,7 @@ fn compare_surviving(name: &str, survived: Option<Fault>) {
 fn compare_preprocessed(compiler: &[&str], name: &str, survived: Option<Fault>) {
     let source = Path::new(env!("CARGO_MANIFEST_DIR")).join(format!("tests/it/programs/{name}.c"));
     let folder = tempfile::tempdir().unwrap();
-    let (native_ending, native) = run_natively(&source, folder.path());
+    let (native_ending, native) = run_natively(&source, &[], folder.path());
     let (ending, concrete) = run_concretely(compiler, &source, folder.path(), survived);
     for (number, (line, expected)) in (1..).zip(concrete.lines().zip(native.lines())) {
         assert_eq!(line, expected, "in line {number} of the output");
@@ -183,16 +185,6 @@ fn the_bits_of_nans() {
 #[test]
 fn wide_and_multibyte_characters() {
     compare("wide");
-}
-
-#[test]
-fn conversions_between_encodings() {
-    compare("iconv");
-}
-
-#[test]
-fn patterns_of_paths() {
-    compare("glob");
 }
 
 #[test]

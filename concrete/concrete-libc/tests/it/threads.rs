@@ -26,7 +26,7 @@ fn a_correct_program_behaves_as_with_glibc_under_each_schedule() {
     let source = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/it/programs/threads.c");
     let folder = tempfile::tempdir().unwrap();
     let (native, preprocessed) =
-        (run_natively(&source, folder.path()), folder.path().join("program.i"));
+        (run_natively(&source, &[], folder.path()), folder.path().join("program.i"));
     compile(&["-E"], &source, &preprocessed);
     let mut process = observed(&std::fs::read_to_string(preprocessed).unwrap());
     for distance in (1..100).rev() {

@@ -201,6 +201,8 @@ impl<'a> Lower<'a> {
         if self.calls_foreign_pointers() {
             self.foreign_call(result.as_ref(), &ty.ret, range);
             self.after_library_call(call);
+        } else if self.may_call_installed_pointer() {
+            self.call_installed_pointer(pointer, ty, &values, result.as_ref(), range);
         } else {
             self.refuse_callee(&values, range);
         }

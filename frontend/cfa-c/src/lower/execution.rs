@@ -6,7 +6,9 @@ use c_libc::names::GLOBALS;
 use c_spec::Fact;
 use cfa::ir::{Function, Linkage, Op, Span};
 use cfa::{Compiler, Construct, ExprId, FuncId, HavocOrigin, plain_name};
-use cfa_passes::{Executable, LinkedSymbols, Observed, Storage};
+use cfa_passes::{
+    Executable, InstalledAddresses, InstalledSymbols, LinkedSymbols, Observed, Storage,
+};
 use rustc_hash::FxHashMap;
 
 use crate::ast::{Expr, ExprRef, Range};
@@ -30,11 +32,13 @@ pub(super) struct Execution {
     imports: FxHashMap<String, FuncId>,
     /// By position, the variables in which functions leave their `va_list` parameters.
     pub(super) returned_lists: Vec<cfa::VarId>,
+    pub(super) installed: InstalledSymbols,
 }
 
 impl Execution {
-    pub(super) fn new(is_provided: fn(&str) -> bool) -> Self {
-        Self { is_provided, imports: FxHashMap::default(), returned_lists: Vec::new() }
+    pub(super) fn new(is_provided: fn(&str) -> bool, addresses: InstalledAddresses) -> Self {
+        let installed = InstalledSymbols { addresses, ..InstalledSymbols::default() };
+        Self { is_provided, imports: FxHashMap::default(), returned_lists: Vec::new(), installed }
     }
 }
 
@@ -49,7 +53,8 @@ impl<'a> Lower<'a> {
         let is_provided = self.execution.as_ref()?.is_provided;
         let Call { name, range, .. } = *call;
         let symbol = plain_name(self.symbols.label(self.file, name).unwrap_or(name));
-        if !is_provided(symbol) || !self.is_evaluated() || self.is_users_function(call) {
+        let is_provided = is_provided(symbol) && self.installed_symbol(name).is_none();
+        if !is_provided || !self.is_evaluated() || self.is_users_function(call) {
             return None;
         }
         let (params, result_type) = self.type_of_import(call);
@@ -89,7 +94,7 @@ impl<'a> Lower<'a> {
 
     /// Whether a function without a body is the user's own although the library has one of that name, as for
     /// `void error(const char *, int)` in another file. The same holds if the user has specified it.
-    fn is_users_function(&self, call: &Call<'_, 'a>) -> bool {
+    pub(super) fn is_users_function(&self, call: &Call<'_, 'a>) -> bool {
         if self.libc.specifications.describes(call.name) {
             return true;
         }
@@ -103,7 +108,7 @@ impl<'a> Lower<'a> {
     }
 
     /// The types of the parameters and of the result, as far as the program or the compiler declares them.
-    fn type_of_import(&self, call: &Call<'_, 'a>) -> (Vec<Type>, Type) {
+    pub(super) fn type_of_import(&self, call: &Call<'_, 'a>) -> (Vec<Type>, Type) {
         let counterpart = match self.externals.get(plain_name(call.name)) {
             Some(Binding::Func(func)) => Some(*func),
             _ => None,
@@ -117,7 +122,7 @@ impl<'a> Lower<'a> {
     }
 
     /// An argument after the default promotions, unless it has several words.
-    fn scalar_argument(&mut self, value: Val, range: Range) -> Option<ExprId> {
+    pub(super) fn scalar_argument(&mut self, value: Val, range: Range) -> Option<ExprId> {
         match value {
             Val::Int(_, Type::Float(..)) => {
                 Some(self.convert_int(value, &Type::double(self.machine), range))
@@ -129,7 +134,7 @@ impl<'a> Lower<'a> {
 
     /// The bodyless function that stands for `symbol` of the concrete library, created on first
     /// use.
-    fn import(&mut self, symbol: &str, span: Span) -> FuncId {
+    pub(super) fn import(&mut self, symbol: &str, span: Span) -> FuncId {
         let imports = &mut self.execution.as_mut().expect("the module is for execution").imports;
         if let Some(&func) = imports.get(symbol) {
             return func;
@@ -157,7 +162,7 @@ impl<'a> Lower<'a> {
     }
 
     /// Lowers a call of a function that has no body, and that the concrete library lacks. Only builtins
-    /// that compute on their operands can be executed.
+    /// that compute on their operands, and the functions of installed libraries, can be executed.
     pub(super) fn call_without_library(&mut self, call: &Call<'_, 'a>) -> Val {
         if call.name == "__builtin_unreachable" || call.name == "__builtin_prefetch" {
             return self.call_without_values(call, None);
@@ -171,6 +176,9 @@ impl<'a> Lower<'a> {
         }
         let (mut out, description) = self.library_call(call);
         if let Some(value) = c_libc::expand_computation(&mut out, &description) {
+            return value;
+        }
+        if let Some(value) = self.call_installed(call) {
             return value;
         }
         let construct = match c_libc::names::is_function(call.name) {
@@ -303,7 +311,8 @@ impl<'a> Lower<'a> {
     }
 
     fn linked_symbols(&mut self) -> LinkedSymbols {
-        let mut symbols = LinkedSymbols::default();
+        let mut symbols =
+            LinkedSymbols { installed: self.installed_symbols(), ..LinkedSymbols::default() };
         for (&name, binding) in &self.externals {
             let storage = match binding {
                 Binding::Func(func) => {

@@ -158,6 +158,9 @@ impl<'a> Lower<'a> {
             return self.bind(id, Binding::Place(place, ty), range.1);
         }
         let is_undefined = self.is_undefined_object(key);
+        if is_undefined && let Some(address) = self.installed_address(name) {
+            return self.bind(id, Binding::Place(Place::Memory(address), ty), range.1);
+        }
         if is_undefined && let Some(place) = self.linker_symbol(key, &ty) {
             return self.bind(id, Binding::Place(place, ty), range.1);
         }

@@ -31,6 +31,7 @@ mod function;
 mod globals;
 mod implicit_calls;
 mod init;
+mod installed;
 mod intrinsic;
 mod labels;
 mod libc;
@@ -81,7 +82,7 @@ use cfa::ir::{Function, Op, Span, Var};
 use cfa::names::{Declaration, LoopStatement};
 use cfa::objects::UniqueNames;
 use cfa::{Options, Source};
-use cfa_passes::{Annotations, Executable, Lowered};
+use cfa_passes::{Annotations, Executable, InstalledAddresses, Lowered};
 use rustc_hash::FxHashMap;
 
 use crate::ast::{Ast, ExprRef, Item, Param, Range, StmtRef};
@@ -306,13 +307,15 @@ pub(crate) fn lower<'a>(
 }
 
 /// Lowers all translation units for execution with a library that has the functions which `is_provided`
-/// accepts.
+/// accepts, and with the `installed` libraries.
 pub(crate) fn lower_for_execution<'a>(
     units: Units<'a>,
     options: &'a Options,
     is_provided: fn(&str) -> bool,
+    installed: &InstalledAddresses,
 ) -> Result<Executable, LoadError> {
-    let mut lowering = begin(units, options, false, Some(execution::Execution::new(is_provided)))?;
+    let execution = execution::Execution::new(is_provided, installed.clone());
+    let mut lowering = begin(units, options, false, Some(execution))?;
     let main = lowering.program()?;
     Ok(lowering.into_executable(main))
 }

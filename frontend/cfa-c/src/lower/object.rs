@@ -134,6 +134,11 @@ impl<'a> Lower<'a> {
             return addr;
         }
         let name = self.funcs[func.index()].name.clone();
+        if self.funcs[func.index()].linkage == cfa::ir::Linkage::External
+            && let Some(address) = self.installed_address(&name)
+        {
+            return address;
+        }
         let Some(addr) = self.object(name, (0, 1), VarScope::Global, true) else {
             return self.exprs.constant(self.machine.size_type(), 0);
         };

@@ -1,0 +1,121 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The values that cross over, in calls and callbacks (System V ABI for x86-64, 3.2.3 and 3.5.7).
+
+use std::sync::Arc;
+
+use cfa::{Construct, FuncId};
+use cfa_passes::{Executable, InstalledSymbols, Passing, Prototype};
+use cfa_vm::{Address, Kind};
+use confined_libs::protocol::{Action, Frame, Shape, Target, Value};
+
+use super::trouble;
+use crate::call::{Call, Outcome, unsupported};
+use crate::library::{Definition, function};
+
+/// What runs for each call of an installed library.
+pub(crate) const CALL: Definition = function(InstalledSymbols::POINTER, call_installed);
+
+const LONG_DOUBLE_SIZE: u64 = 16;
+/// The first word of a `va_list` whose values are all on the stack: both kinds of registers are used up.
+const NO_REGISTERS_LEFT: u64 = 48 | 176 << 32;
+/// The size in bytes of a `va_list`.
+const LIST_SIZE: u64 = 24;
+/// In the program's own lists, the greatest tag of a value that fits into a word.
+const LAST_SCALAR_TAG: u64 = 4;
+
+/// The shape of a value, and its size if the module passes its address.
+fn shape_of(passing: &Passing) -> (Shape, Option<u64>) {
+    match passing {
+        Passing::Integer | Passing::List => (Shape::Integer, None),
+        Passing::Real => (Shape::Real, None),
+        Passing::LongDouble => (Shape::LongDouble, Some(LONG_DOUBLE_SIZE)),
+        Passing::Record { size, are_real } => (Shape::Record(are_real.clone()), Some(*size)),
+    }
+}
+
+fn call_installed(call: &mut Call<'_>) -> Outcome {
+    let executable = Arc::clone(call.machine.code().executable());
+    let installed = &executable.symbols.installed;
+    let (&number, given) = call.arguments.split_last().expect("the call names its prototype");
+    let Prototype { symbol, parameters, result } = &installed.prototypes[number as usize];
+    let memory = &call.machine.memory;
+    let is_stream =
+        |&word: &u64| memory.extent(word).is_some_and(|(.., kind)| kind == Kind::STREAM);
+    let is_opened = |word: &u64| is_stream(word) && !call.libc.streams.standard.contains(word);
+    let (name, target) = match (installed.addresses.get(&**symbol), given.last()) {
+        (Some(&Some(address)), _) => (&**symbol, Target::Address(address)),
+        // Within glibc, no hook stands between a function and the members of a `FILE`.
+        (Some(None), _) if given.iter().any(is_opened) && !symbol.ends_with("printf_chk") => {
+            return trouble(symbol, "is run only on the standard streams");
+        }
+        (Some(None), _) => (&**symbol, Target::Linked(symbol.to_string())),
+        (None, Some(&pointer)) if memory.is_foreign(pointer) => ("", Target::Address(pointer)),
+        (None, _) => return unsupported(&Construct::InvalidCallee.to_string()),
+    };
+    let (mut arguments, mut lists) = (Vec::new(), Vec::new());
+    for (passing, mut word) in parameters.iter().zip(given.iter().copied()) {
+        if let Passing::List = passing {
+            word = native_list(call, word)?;
+            lists.push(word);
+        }
+        let (shape, size) = shape_of(passing);
+        let words = match size {
+            Some(size) => call.machine.memory.peek(word, size)?.chunks(8).map(word_of).collect(),
+            None => vec![word],
+        };
+        arguments.push(Value { shape, words });
+    }
+    let (result, size) = shape_of(result);
+    let words = call.call_confined(name, Action::Call { target, arguments, result })?;
+    lists.into_iter().for_each(|list| call.machine.memory.release(list));
+    if let Some(size) = size {
+        let bytes = words.iter().flat_map(|word| word.to_le_bytes()).take(size as usize);
+        call.machine.memory.write(given[parameters.len()], &Vec::from_iter(bytes))?;
+    }
+    Ok(words.first().copied().unwrap_or(0))
+}
+
+fn word_of(bytes: &[u8]) -> u64 {
+    bytes.iter().rfold(0, |word, &byte| word << 8 | u64::from(byte))
+}
+
+/// Creates a real `va_list` with the remaining values of the program's `list`, in which a tag
+/// precedes each value, and the tag 0 ends them.
+fn native_list(call: &mut Call<'_>, list: Address) -> Outcome {
+    if call.machine.memory.extent(list).is_none() {
+        return unsupported("a variable argument list that is not valid");
+    }
+    let mut values = Vec::new();
+    for cell in (list..).step_by(16) {
+        match call.load(cell, 8)? {
+            0 => break,
+            1..=LAST_SCALAR_TAG => values.push(word_of(call.machine.memory.peek(cell + 8, 8)?)),
+            _ => {
+                return unsupported(
+                    "a variable argument of several words for an installed library",
+                );
+            }
+        }
+    }
+    let native = call.create("a variable argument list", LIST_SIZE + 8 * values.len() as u64)?;
+    call.store_words(native, &[NO_REGISTERS_LEFT, native + LIST_SIZE])?;
+    call.store_words(native + LIST_SIZE, &values)?;
+    Ok(native)
+}
+
+/// The arguments with which a library has called `function`; `None` unless `frame` tells them.
+pub(super) fn of_callback(
+    executable: &Executable,
+    function: FuncId,
+    frame: &Frame,
+) -> Option<Vec<u64>> {
+    executable.symbols.installed.callbacks.get(&function)?;
+    let (mut integers, mut reals) = (frame.integers.iter(), frame.reals.iter());
+    let (mut stack, mut arguments) = (frame.stack.iter(), Vec::new());
+    for parameter in &executable.module.funcs[function.index()].params {
+        let is_real = executable.module.vars[parameter.index()].float.is_some();
+        let registers = if is_real { &mut reals } else { &mut integers };
+        arguments.push(*registers.next().or_else(|| stack.next())?);
+    }
+    Some(arguments)
+}

@@ -1,0 +1,127 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The system calls that the installed glibc makes by itself, as in `nftw` or `iconv_open`. The
+//! functions of this crate serve them, so they concern the simulated system.
+
+use confined_libs::protocol::Action;
+
+use super::trouble;
+use crate::call::{Call, Errno, Error, Outcome, error};
+use crate::descriptors::WORKING_DIRECTORY;
+use crate::library::definition;
+
+/// The system calls of x86-64 that take and return the same as the function of their name.
+const PLAIN: &str = "\
+    0=read 1=write 2=open 3=close 4=stat 5=fstat 6=lstat 7=poll 8=lseek 16=ioctl 17=pread64 \
+    18=pwrite64 19=readv 20=writev 21=access 22=pipe 23=select 24=sched_yield 28=madvise 32=dup \
+    33=dup2 35=nanosleep 37=alarm 39=getpid 41=socket 42=connect 43=accept 44=sendto 45=recvfrom \
+    46=sendmsg 47=recvmsg 48=shutdown 49=bind 50=listen 51=getsockname 52=getpeername \
+    53=socketpair 54=setsockopt 55=getsockopt 63=uname 72=fcntl 73=flock 74=fsync 75=fdatasync \
+    77=ftruncate 80=chdir 81=fchdir 82=rename 83=mkdir 84=rmdir 86=link 87=unlink 88=symlink \
+    89=readlink 90=chmod 91=fchmod 92=chown 93=fchown 95=umask 96=gettimeofday 98=getrusage \
+    102=getuid 104=getgid 107=geteuid 108=getegid 110=getppid 111=getpgrp 115=getgroups \
+    228=clock_gettime 257=openat 263=unlinkat 269=faccessat 280=utimensat 292=dup3 293=pipe2 \
+    318=getrandom";
+/// Further system calls that are translated, or at least named in a message.
+const OTHERS: &str = "\
+    9=mmap 10=mprotect 11=munmap 13=rt_sigaction 14=rt_sigprocmask 25=mremap 56=clone 57=fork \
+    58=vfork 59=execve 62=kill 76=truncate 79=getcwd 99=sysinfo 137=statfs 138=fstatfs 149=mlock \
+    150=munlock 157=prctl 186=gettid 202=futex 204=sched_getaffinity 217=getdents64 \
+    229=clock_getres 230=clock_nanosleep 231=exit_group 234=tgkill 258=mkdirat 262=newfstatat \
+    264=renameat 267=readlinkat 268=fchmodat 302=prlimit64 435=clone3";
+
+/// The bytes of memory that the system claims to have.
+const TOTAL_MEMORY: u64 = 16 << 30;
+
+fn name_in(table: &'static str, number: i64) -> Option<&'static str> {
+    let prefix = format!("{number}=");
+    table.split(' ').find_map(|entry| entry.strip_prefix(&prefix))
+}
+
+impl Call<'_> {
+    /// Performs a system call that is made within a call of `caller`.
+    pub(super) fn serve_system_call(
+        &mut self,
+        caller: &str,
+        number: i64,
+        arguments: [u64; 6],
+    ) -> Outcome<Action> {
+        let result = match (name_in(PLAIN, number), name_in(OTHERS, number)) {
+            (Some(name), _) => self.run_function(caller, name, &arguments),
+            (_, Some(name)) => self.translate(caller, name, arguments),
+            (None, None) => trouble(caller, format!("makes the system call {number}")),
+        };
+        match result {
+            Err(Error::Errno(Errno(code))) => Ok(Action::Return(i64::from(-code) as u64)),
+            other => other.map(Action::Return),
+        }
+    }
+
+    fn run_function(&mut self, caller: &str, name: &str, arguments: &[u64]) -> Outcome {
+        match definition(name) {
+            Some(definition) => self.run_for_library(definition, arguments),
+            None => trouble(caller, format!("makes the system call '{name}'")),
+        }
+    }
+
+    fn translate(&mut self, caller: &str, name: &str, arguments: [u64; 6]) -> Outcome {
+        let [first, second, third, fourth, ..] = arguments;
+        let is_relative = first as i32 == WORKING_DIRECTORY;
+        let has_empty_path = name == "newfstatat"
+            && fourth as i32 & libc::AT_EMPTY_PATH != 0
+            && self.string(second)?.is_empty();
+        let mut run = |name, arguments: &[u64]| self.run_function(caller, name, arguments);
+        match name {
+            "newfstatat" if has_empty_path => run("fstat", &[first, third]),
+            "newfstatat" => run("fstatat", &arguments),
+            "mkdirat" if is_relative => run("mkdir", &arguments[1..]),
+            "readlinkat" if is_relative => run("readlink", &arguments[1..]),
+            "fchmodat" if is_relative => run("chmod", &arguments[1..]),
+            "renameat" if is_relative && third as i32 == WORKING_DIRECTORY => {
+                run("rename", &[second, fourth])
+            }
+            "rt_sigprocmask" => run("sigprocmask", &arguments),
+            "prlimit64" if first == 0 && third == 0 => run("getrlimit", &[second, fourth]),
+            "clock_nanosleep" if second as i32 == 0 => run("nanosleep", &[third, fourth]),
+            // glibc gets here from its own calls of `exit`, as in `argp_parse`.
+            "exit_group" => run("exit", &arguments),
+            "gettid" => Ok(run("getpid", &[])? + self.machine.thread().index() as u64),
+            "getcwd" => {
+                run(name, &arguments)?;
+                Ok(self.string(first)?.len() as u64 + 1)
+            }
+            "truncate" => {
+                let descriptor = run("open", &[first, libc::O_WRONLY as u64])?;
+                let result = run("ftruncate", &[descriptor, second]);
+                run("close", &[descriptor]).and(result)
+            }
+            "getdents64" => self.read_entries(first as i32, second, third),
+            "clock_getres"
+                if (libc::CLOCK_REALTIME..=libc::CLOCK_BOOTTIME).contains(&(first as i32)) =>
+            {
+                if second != 0 {
+                    self.store_words(second, &[0, 1])?;
+                }
+                Ok(0)
+            }
+            // There is one processor.
+            "sched_getaffinity" if second >= 8 => Ok(self.store(third, 8, 1).map(|()| 8)?),
+            "sysinfo" => {
+                let (uptime, free, processes, unit) = (1, TOTAL_MEMORY / 2, 1, 1);
+                let members =
+                    [uptime, 0, 0, 0, TOTAL_MEMORY, free, 0, 0, 0, 0, processes, 0, 0, unit];
+                Ok(self.store_words(first, &members).map(|()| 0)?)
+            }
+            // No page is ever swapped out.
+            "mlock" | "munlock" if first == 0 && second > 0 => error(libc::ENOMEM),
+            "mlock" | "munlock" => Ok(0),
+            "tgkill" if third as i32 == libc::SIGABRT => trouble(caller, "aborts"),
+            "futex" => trouble(caller, "waits for another thread"),
+            // glibc claims a signal of its own before it starts the first thread.
+            "rt_sigaction" if first as i32 > libc::SIGSYS => trouble(caller, "starts a thread"),
+            "clone" | "clone3" | "fork" | "vfork" | "execve" => {
+                trouble(caller, "starts a thread or a program")
+            }
+            _ => trouble(caller, format!("makes the system call '{name}'")),
+        }
+    }
+}
