@@ -7,7 +7,7 @@ use std::sync::{Arc, OnceLock};
 use c_build::{Compiler, LinkOptions};
 use cfa_c::InstalledAddresses;
 use cfa_c::link::{Declarer, Linked};
-use concrete_libc::{may_run_installed, provides, yields_to_installed};
+use concrete_libc::{is_decompression, may_run_installed, provides};
 use confined_libs::{Libraries, Linking};
 use itertools::Itertools;
 
@@ -62,7 +62,11 @@ impl InstalledLibraries {
     }
 
     fn resolve(&self, linked: &Linked<'_>, compiler: &str) -> Resolution {
-        let mut wanted = linked.undefined_symbols(|it| !provides(it) || yields_to_installed(it));
+        let mut wanted = linked.undefined_symbols(|it| !provides(it) || is_decompression(it));
+        let needs_more = wanted.keys().any(|symbol| is_decompression(symbol) && !provides(symbol));
+        if self.given.names.is_empty() && !needs_more {
+            wanted.retain(|symbol, _| !provides(symbol));
+        }
         // Most runs never get to a rare function of the C library, so nothing is loaded for them yet.
         let of_glibc =
             wanted.extract_if(.., |_, it| it.is_function && it.declarer == Declarer::CLibrary);

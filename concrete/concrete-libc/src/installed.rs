@@ -29,8 +29,8 @@ use confined_libs::protocol::{
 
 pub(crate) use self::arguments::CALL;
 use self::lending::{Loans, Owner};
-pub use self::symbols::{hooks, may_run_installed, yields_to_installed};
-use crate::call::{Call, Error, MINUS_ONE, Outcome, unsupported};
+pub use self::symbols::{hooks, may_run_installed};
+use crate::call::{Call, Errno, Error, MINUS_ONE, Outcome, unsupported};
 use crate::library::Definition;
 
 /// The work of a message and its reply on this side, in instructions.
@@ -265,7 +265,15 @@ impl Call<'_> {
         if hook == "abort" || hook.starts_with("__assert") {
             return trouble(name, "aborts");
         }
-        match self.run_for_library(definition, &[&frame.integers[..], &frame.stack].concat()) {
+        // Libraries probe for optional settings of the kernel, such as that of FIPS. This one has none.
+        let is_probe = matches!(definition.names, "open" | "fopen")
+            && self.string(frame.integers[0])?.starts_with(b"/proc/sys/");
+        let result = if is_probe {
+            Err(Errno(libc::ENOENT).into())
+        } else {
+            self.run_for_library(definition, &[&frame.integers[..], &frame.stack].concat())
+        };
+        match result {
             Ok(value) => Ok(Action::Return(value)),
             Err(Error::Errno(errno)) => {
                 self.set_errno(errno)?;

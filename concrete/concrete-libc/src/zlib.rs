@@ -2,6 +2,7 @@
 //! The decompression and the checksums of zlib, for a program that does not bring zlib's sources.
 //!
 //! `miniz_oxide` decompresses. It may consume input a little earlier than zlib does.
+//! Decoders call these functions for each row or chunk, which would take far longer in the installed zlib.
 
 use std::rc::Rc;
 
@@ -58,7 +59,16 @@ pub(crate) const FUNCTIONS: &[Definition] = &[
     }),
     function("inflate", inflate),
     function("inflateEnd", end),
+    function("inflateValidate", |_| {
+        unsupported("call of 'inflateValidate', which needs the option -lz")
+    }),
 ];
+
+/// Whether a function of zlib works on the state of `inflate`. A program must take all of those from
+/// this crate, or all from the installed library.
+pub fn is_decompression(symbol: &str) -> bool {
+    symbol.starts_with("inflate")
+}
 
 /// The library's state for one zlib `z_stream` that has been initialised for decompression.
 #[derive(Clone)]

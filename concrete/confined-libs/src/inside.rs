@@ -71,6 +71,7 @@ fn start(setup: Setup) -> Loaded {
     guard::close_inherited().map_err(unconfined)?;
     let shim = loader::file_in_memory(&setup.shim).map_err(failed)?;
     let maps = File::open("/proc/self/maps").map_err(failed)?;
+    loader::forget_vdso().map_err(failed)?;
     space::reserve().and_then(|()| traps::install(setup.hooks)).map_err(failed)?;
 
     guard::confine_for_loading(&setup.folders).map_err(unconfined)?;

@@ -226,7 +226,7 @@ pub struct Report {
     pub written: Vec<Patch>,
     /// The fetched blocks that are freed or no longer watched.
     pub dropped: Vec<u64>,
-    /// The number of allocations, which hints at the work.
+    /// The number of allocations and of their pages, which hints at the work.
     pub allocations: u32,
     /// The value of `errno`.
     pub errno: i32,

@@ -1,4 +1,5 @@
 // expect: UNKNOWN
+// run: --no-test-cases
 // output: 'rand_r' repeats its sequence
 // The new state does not follow from the result.
 #include <assert.h>

@@ -1,4 +1,5 @@
 // expect: UNKNOWN
+// run: --no-test-cases
 // output: blocked [out-of-bounds-read]
 #include <stdio.h>
 int main(void) {

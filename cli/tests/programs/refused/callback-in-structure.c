@@ -1,5 +1,5 @@
 // expect: UNKNOWN
-// run: --verbose
+// run: --verbose --no-test-cases
 // output: call of 'argp_parse'
 // output: proved [out-of-bounds-read] `table[own]`
 // no-output: proved [out-of-bounds-read] `table[key]`

@@ -1,5 +1,5 @@
 // expect: UNKNOWN
-// run: --verbose
+// run: --verbose --no-test-cases
 // output: call of 'fopencookie'
 // no-output: proved [out-of-bounds-read] `table[written]`
 // no-output: unreachable [

@@ -1,4 +1,5 @@
 // expect: UNKNOWN
+// run: --no-test-cases
 // output: unknown [use-after-free] `first[0]`
 // The call frees a vector that becomes empty. The program itself frees nothing.
 #define _GNU_SOURCE

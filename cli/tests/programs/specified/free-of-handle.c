@@ -1,4 +1,5 @@
 // expect: UNKNOWN
+// run: --no-test-cases
 // output: free-of-handle.c:9
 // Only `freelocale` releases a locale.
 #include <locale.h>

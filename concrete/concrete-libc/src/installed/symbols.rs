@@ -7,7 +7,7 @@
 use std::collections::BTreeMap;
 use std::sync::LazyLock;
 
-use crate::library::{Definition, definition, definitions};
+use crate::library::{Definition, definitions};
 use crate::{
     catalogues, characters, drivers, heap, long_double, math, messages, multibyte, numbers,
     operations, options, patterns, printf, scanf, sorting, streams, strings, wide_strings, zlib,
@@ -49,7 +49,7 @@ const BOUND_TO_PROCESS: [&str; 7] = [
     // The stack, the code, and the end of the process.
     "*context *jmp* backtrace* dl* _dl* *exit __cxa_* *fork* clone getauxval",
     // The heap and the pages.
-    "mall* *brk mcheck* mprobe m*trace pvalloc *mprotect mremap",
+    "mallinfo* malloc_info malloc_stats *brk mcheck* mprobe m*trace pvalloc *mprotect mremap",
     // The floating-point environment, and `signgam`.
     "fe*except* fe*round fe*env fe*mode lgamma lgammaf lgammal gamma*",
     // Generators of random numbers.
@@ -109,12 +109,6 @@ pub(super) fn hooked(name: &str) -> Option<&'static Definition> {
 /// Whether a program may call a function of the installed glibc.
 pub fn may_run_installed(symbol: &str) -> bool {
     !BOUND_TO_PROCESS.iter().any(|patterns| matches(patterns, symbol))
-}
-
-/// Whether a function of this crate gives way to a linked library that defines it. The functions on
-/// a stream of zlib must all come from the same side.
-pub fn yields_to_installed(symbol: &str) -> bool {
-    matches("inflate* zlibVersion", symbol) && definition(symbol).is_some()
 }
 
 /// Whether a function looks at its stream before it has any effect, and glibc takes the same arguments.

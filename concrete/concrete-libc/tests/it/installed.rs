@@ -117,7 +117,7 @@ fn values_memory_callbacks_and_jumps_cross_over() {
 
 #[test]
 fn the_rarer_functions_of_glibc() {
-    let symbols = "tsearch twalk nftw ldiv _obstack_begin _obstack_newchunk obstack_free fmemopen open_memstream";
+    let symbols = "tsearch twalk nftw ldiv posix_fallocate _obstack_begin _obstack_newchunk obstack_free fmemopen open_memstream";
     Setting::of_glibc(symbols).compare("installed-glibc.c");
 }
 
@@ -129,6 +129,22 @@ fn conversions_between_encodings() {
 #[test]
 fn patterns_of_paths() {
     Setting::of_glibc("glob globfree").compare("glob.c");
+}
+
+#[test]
+fn the_real_clock_gets_into_no_run() {
+    let setting = Setting::of_glibc("mkstemps");
+    let path = setting.folder.path().join("program.c");
+    let text = r#"int mkstemps(char *, int), puts(const char *);
+        int main(void) { char name[] = "XXXXXX.c"; return mkstemps(name, 2) + puts(name); }"#;
+    fs::write(&path, text).unwrap();
+    let [one, other] = [(); 2].map(|()| {
+        let mut process = setting.load(&path);
+        process.observe(true);
+        assert_eq!(process.run(&case().into(), MAX_WORK), Ending::Exit(3 + 9));
+        process.observations().output.clone()
+    });
+    assert_eq!(one, other);
 }
 
 #[test]

@@ -43,7 +43,7 @@ struct Heap {
     /// The positions of the reusable blocks by their capacity, the oldest first.
     freed: BTreeMap<u64, VecDeque<usize>>,
     end: u64,
-    /// The number of allocations since the last report.
+    /// The number of allocations and of their pages since the last report.
     count: u32,
 }
 
@@ -60,7 +60,7 @@ impl Heap {
         if size.max(alignment) > HEAP.end - HEAP.start {
             return None;
         }
-        self.count = self.count.saturating_add(1);
+        self.count = self.count.saturating_add(1 + (size / PAGE) as u32);
         let capacity = capacity_for(size);
         let alignment = alignment.max(if capacity < LARGE { ALIGNMENT } else { PAGE });
         let fits = |position: &mut usize| self.blocks[*position].address.is_multiple_of(alignment);
@@ -128,7 +128,7 @@ pub(super) fn used() -> Range<u64> {
     HEAP.start..borrow(&STATE).end
 }
 
-/// The number of allocations since the last call.
+/// The number of allocations and of their pages since the last call.
 pub(super) fn take_count() -> u32 {
     std::mem::take(&mut borrow(&STATE).count)
 }

@@ -44,6 +44,35 @@ pub(super) fn file_in_memory(bytes: &[u8]) -> io::Result<File> {
     Ok(file)
 }
 
+/// Makes glibc read the clock by system calls, as on a kernel without a vDSO. Otherwise the real
+/// time would get into a run, for example as the name from `mkstemps`.
+pub(super) fn forget_vdso() -> io::Result<()> {
+    /// The request of `dladdr1` for the entry of a symbol, and a bound on the size of the vDSO.
+    const SYMBOL_ENTRY: c_int = 1;
+    const VDSO_SIZE: u64 = 2 * space::PAGE;
+    // SAFETY: the variable has the size that its symbol says. Its only pointers behind the start of the
+    // vDSO are those to the functions there, which glibc tests for null.
+    unsafe {
+        let settings = libc::dlsym(libc::RTLD_DEFAULT, c"_rtld_global_ro".as_ptr());
+        let (mut place, mut entry) = (std::mem::zeroed(), std::ptr::null_mut());
+        let vdso = libc::getauxval(libc::AT_SYSINFO_EHDR);
+        if vdso == 0
+            || libc::dladdr1(settings, &mut place, &mut entry, SYMBOL_ENTRY) == 0
+            || entry.is_null()
+        {
+            return Ok(());
+        }
+        let size = (*entry.cast::<libc::Elf64_Sym>()).st_size;
+        space::protect(space::pages_of(settings as u64, size), space::READ_WRITE)?;
+        for word in std::slice::from_raw_parts_mut(settings.cast::<u64>(), size as usize / 8) {
+            if (vdso + 1..vdso + VDSO_SIZE).contains(word) {
+                *word = 0;
+            }
+        }
+    }
+    Ok(())
+}
+
 /// Loads the shim with all that it is linked to, and runs their constructors.
 pub(super) fn load(file: File) -> Result<(), String> {
     let path = CString::new(format!("/proc/self/fd/{}", file.as_raw_fd())).expect("it is a text");

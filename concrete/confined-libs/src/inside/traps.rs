@@ -189,6 +189,11 @@ fn while_loading(number: i64, arguments: [u64; 6]) -> i64 {
             };
             if result == -1 { code_of(&io::Error::last_os_error()) } else { result }
         }
+        libc::SYS_clock_gettime => {
+            // SAFETY: the caller has passed the place for the time.
+            unsafe { *(arguments[1] as *mut _) = libc::timespec { tv_sec: 1, tv_nsec: 0 } };
+            0
+        }
         // Seeds are the same in each helper.
         libc::SYS_getrandom => {
             for position in 0..length {

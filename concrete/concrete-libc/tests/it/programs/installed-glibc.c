@@ -1,3 +1,4 @@
+#include <fcntl.h>
 #include <ftw.h>
 #include <obstack.h>
 #include <regex.h>
@@ -33,6 +34,7 @@ int main(void) {
   const char *words[] = {"pear", "apple", "quince"};
   for (int i = 0; i < 3; i++) tsearch(words[i], &tree, (comparison_fn_t)strcmp);
   twalk(tree, show);
+  posix_fallocate(creat("docs/new", 0600), 100, 20);
   nftw("docs", count, 4, FTW_PHYS);
   printf("%d %ld\n", files, ldiv(17, 5).rem);
 
