@@ -3,10 +3,12 @@
 //! or with the other sanitizer that its fault needs.
 //!
 //! The build has no harness and uses the real C library. A test case may name any path, so Landlock confines the
-//! process: it can change only its temporary folder, and has no TCP connections.
+//! process: it can change only its temporary folder, and has no TCP connections. A test case with peers or with
+//! several processes is started by its [player](TestCase::player), in a private network.
 
 use std::ffi::{OsStr, OsString};
 use std::fs::File;
+use std::os::fd::AsRawFd;
 use std::os::unix::ffi::OsStrExt;
 use std::os::unix::process::CommandExt;
 use std::path::{Path, PathBuf};
@@ -25,7 +27,7 @@ use landlock::{
 };
 use report::sanitizers;
 use report::violation::Violation;
-use test_case::{EntryKind, INPUT_FILE, TestCase, WORKING_DIRECTORY};
+use test_case::{EntryKind, INPUT_FILE, PLAYER_BUILDS, TestCase, WORKING_DIRECTORY};
 
 use crate::confirm::{ExpectedPlace, LIMIT, Toolchain, WorkDir, run, run_until};
 use crate::entry::{Caller, MARKER};
@@ -64,6 +66,18 @@ const RUN_LIMIT: Duration = Duration::from_secs(5);
 /// files that the sanitizers need.
 const READABLE: [&str; 8] =
     ["/usr", "/lib", "/lib64", "/etc/ld.so.cache", "/proc", "/sys", "/dev/zero", "/dev/urandom"];
+
+/// What a run with a player may also read: the names of hosts, services and users.
+const NAME_FILES: [&str; 6] = [
+    "/etc/hosts",
+    "/etc/services",
+    "/etc/protocols",
+    "/etc/passwd",
+    "/etc/group",
+    "/etc/nsswitch.conf",
+];
+/// The start of the message with which a player gives up.
+const PLAYER_ERROR: &str = "peers: cannot ";
 
 /// The program compiled with sanitizers, as object files in a temporary folder. `--confirm` links
 /// and runs them to reproduce failing test cases.
@@ -221,10 +235,16 @@ impl SanitizerBuild {
             None => case.environment.push(REPORT_ABORT.into()),
         }
         let libraries = self.linking.as_ref().map_or(&[][..], |linking| &linking.folders);
-        let (status, messages) =
-            run_confined(&self.link(&case, values)?, libraries, &case, &|messages| {
-                observed(messages).is_some()
-            })?;
+        let (status, messages) = run_confined(
+            &self.link(&case, values)?,
+            &self.toolchain.compiler,
+            libraries,
+            &case,
+            &|messages| observed(messages).is_some(),
+        )?;
+        if let Some(what) = messages.lines().find_map(|line| line.strip_prefix(PLAYER_ERROR)) {
+            return Err(format!("the player of its peers cannot {what}"));
+        }
         let hangs = fault == Some(Fault::Deadlock) && status.is_none();
         if let Some(failure) = observed(&messages).or(hangs.then(|| "hangs".into())) {
             return Ok(format!(
@@ -257,6 +277,7 @@ impl SanitizerBuild {
 /// Runs an executable on a test case in a new folder, until its standard error `is_enough`. Returns its status (`None` on timeout) and its standard error.
 fn run_confined(
     executable: &Path,
+    compiler: &str,
     library_folders: &[PathBuf],
     case: &TestCase,
     is_enough: &(dyn Fn(&str) -> bool + Sync),
@@ -265,11 +286,21 @@ fn run_confined(
     let input =
         case.write_to(folder.path()).and_then(|()| File::open(folder.path().join(INPUT_FILE)));
     let input = input.map_err(|error| format!("cannot write the test case: {error}"))?;
+    let (input, devices) = if case.peers.has_terminal {
+        open_terminal().ok_or("cannot open a terminal")?
+    } else {
+        (input, Vec::new())
+    };
 
     let mut command = Command::new(executable);
-    command.current_dir(folder.path().join(WORKING_DIRECTORY)).env_clear();
     let mut arguments = case.arguments.iter().map(|argument| OsStr::from_bytes(argument));
-    command.arg0(arguments.next().unwrap_or_default()).args(arguments);
+    if case.acts.is_some() {
+        command = Command::new(build_player(compiler, &folder)?);
+        command.arg(executable).args(arguments);
+    } else {
+        command.arg0(arguments.next().unwrap_or_default()).args(arguments);
+    }
+    command.current_dir(folder.path().join(WORKING_DIRECTORY)).env_clear();
     for variable in &case.environment {
         let mut parts = variable.splitn(2, |&byte| byte == b'=').map(OsStr::from_bytes);
         command.env(parts.next().unwrap_or_default(), parts.next().unwrap_or_default());
@@ -278,9 +309,10 @@ fn run_confined(
     let mut readable = Vec::from_iter(files.map(|(path, _)| Path::new(OsStr::from_bytes(path))));
     readable.extend(READABLE.map(Path::new).into_iter().chain([executable]));
     readable.extend(library_folders.iter().map(PathBuf::as_path));
+    readable.extend(NAME_FILES.iter().filter(|_| case.acts.is_some()).map(Path::new));
     // Landlock restricts the calling thread for good, and the processes that it starts.
     std::thread::scope(|scope| {
-        let confined = scope.spawn(|| match confine(folder.path(), &readable) {
+        let confined = scope.spawn(|| match confine(folder.path(), &readable, &devices, case) {
             Ok(RulesetStatus::NotEnforced) | Err(_) => {
                 Err("the kernel lacks Landlock, which confines the run".into())
             }
@@ -290,16 +322,47 @@ fn run_confined(
     })
 }
 
+/// Opens a pseudo-terminal for a player, which may reach no other. Returns its master and the paths of its other side.
+fn open_terminal() -> Option<(File, Vec<PathBuf>)> {
+    let master = File::options().read(true).write(true).open("/dev/ptmx").ok()?;
+    let details =
+        std::fs::read_to_string(format!("/proc/self/fdinfo/{}", master.as_raw_fd())).ok()?;
+    let number = details.lines().find_map(|line| line.strip_prefix("tty-index:"))?;
+    Some((master, vec![Path::new("/dev/pts").join(number.trim()), "/dev/tty".into()]))
+}
+
+/// Compiles the player in the `folder` of a test case, and returns its path.
+fn build_player(compiler: &str, folder: &WorkDir) -> Result<PathBuf, String> {
+    for arguments in PLAYER_BUILDS {
+        let mut command = Command::new(compiler);
+        command.current_dir(folder.path()).args(arguments.split(' ')).arg("-DMUST_BE_PRIVATE");
+        let (status, messages) = run(command, folder, LIMIT)?;
+        if !status.is_some_and(|status| status.success()) {
+            return Err(format!("{compiler}: {}", first_error(&messages)));
+        }
+    }
+    Ok(folder.path().join(test_case::PLAYER_FILE).with_extension(""))
+}
+
 /// Sandboxes the calling thread and its future children with Landlock: they may write only to
-/// `folder` and `/dev/null`, and additionally read `readable`. Returns how far the kernel enforces
+/// `folder`, `devices` and `/dev/null`, and additionally read `readable`. Returns how far the kernel enforces
 /// the rules.
-fn confine(folder: &Path, readable: &[&Path]) -> Result<RulesetStatus, RulesetError> {
+fn confine(
+    folder: &Path,
+    readable: &[&Path],
+    devices: &[PathBuf],
+    case: &TestCase,
+) -> Result<RulesetStatus, RulesetError> {
     let abi = ABI::V6;
-    let ruleset = Ruleset::default()
-        .handle_access(AccessFs::from_all(abi))?
-        .handle_access(AccessNet::from_all(abi))?
+    let mut ruleset = Ruleset::default().handle_access(AccessFs::from_all(abi))?;
+    // A player starts nothing unless it has a private network.
+    if case.acts.is_none() {
+        ruleset = ruleset.handle_access(AccessNet::from_all(abi))?;
+    }
+    let ruleset = ruleset
         .scope(Scope::from_all(abi))?
         .create()?
+        .add_rules(path_beneath_rules(devices, AccessFs::from_all(abi)))?
         .add_rules(path_beneath_rules(readable, AccessFs::from_read(abi)))?
         .add_rules(path_beneath_rules([folder, Path::new("/dev/null")], AccessFs::from_all(abi)))?;
     Ok(ruleset.restrict_self()?.ruleset)

@@ -95,6 +95,7 @@ impl Results<'_> {
         match ending {
             Ending::Exit(status) => format!("exits with status {status}"),
             Ending::Signal(number) => format!("is killed by signal {number}"),
+            Ending::Waiting => "has finished, and waits for the next client or key".into(),
             Ending::Failed => "fails a check".into(),
             Ending::Unsupported(what, span) => {
                 format!("stops{} ({what})", at(span))

@@ -11,6 +11,7 @@ mod last_screen;
 mod layouts;
 mod output;
 mod patches;
+mod peers;
 mod project_cache;
 mod report;
 mod review;

@@ -801,7 +801,11 @@ impl Campaign {
         let has_working_directory = matches!(origin, Origin::Sample(_));
         let real_files = self.read_entry.map(|read| RealFiles { read, has_working_directory });
         let watch = Stopwatch::start();
-        let ending = self.complete.run_with_real_files(&case, max_work, real_files).0;
+        let ending = if let Origin::Sample(_) = origin {
+            self.complete.run_sample(&case, max_work, real_files)
+        } else {
+            self.complete.run_with_real_files(&case, max_work, real_files).0
+        };
         let case = self.complete.completed_case();
         charge(&self.complete, &case, watch);
         self.runs += 1;
@@ -830,8 +834,11 @@ impl Campaign {
             && !is_redundant
             && (ends_well || is_sample || origin == Origin::Start)
         {
-            let variants =
+            let mut variants =
                 self.prober.variants(&case, observations, &mut self.dictionary, is_sample);
+            if origin == Origin::Start || self.complete.has_required_terminal() {
+                variants.splice(0..0, self.complete.other_surroundings(&ending));
+            }
             let failing_calls =
                 self.prober.failing_calls(observations).map(|(_, call)| call.clone()).collect();
             let is_contents = |part: &&Part| {
@@ -851,6 +858,8 @@ impl Campaign {
                     calls_before_contents: self.complete.calls_before_contents(),
                     missing_paths: observations.missing_paths.clone(),
                     listed_directories: observations.listed_directories.clone(),
+                    sockets: observations.sockets,
+                    started_programs: observations.started_programs,
                 },
             };
             let seed = Seed {
@@ -921,6 +930,7 @@ impl Campaign {
             if self.choosing.is_some() { work + RUN_WORK } else { 2 * work + MUTANT_WORK };
         let (deadline, process) = (Deadline::after(steps), &mut self.complete);
         let is_worthwhile = INSTRUCTION_COST.of(work as usize) < steps;
+        let mut acts = finding.case.acts.take();
         finding.case = minimise(finding.case.clone(), |case| {
             if !is_worthwhile || deadline.is_over() || self.limits.check().is_err() {
                 return Verdict::GiveUp;
@@ -938,8 +948,10 @@ impl Campaign {
             finding.earlier_failure = failures[..position].first().cloned();
             finding.failed_call = process.observations().failed_call;
             finding.choices = transcript(process);
+            acts.clone_from(&process.observations().acts);
             Verdict::Kept
         });
+        finding.case.acts = acts;
     }
 
     /// The environment variables that must be unset for `finding` to occur, and that a user's shell

@@ -41,6 +41,8 @@ pub(crate) struct Requests {
     pub(crate) calls_before_contents: Option<u64>,
     pub(crate) missing_paths: Vec<(Bytes, EntryKind)>,
     pub(crate) listed_directories: Vec<Bytes>,
+    pub(crate) sockets: usize,
+    pub(crate) started_programs: usize,
 }
 
 /// A test case in the corpus, with what its run has asked for.
@@ -122,8 +124,7 @@ impl Probe {
 
     /// Whether the change is known to affect only standard input or the contents of a file.
     pub(crate) fn changes_contents(&self) -> bool {
-        let is_contents =
-            |part: &Part| matches!(part, Part::Input | Part::File(_) | Part::Stream(_));
+        let is_contents = |part: &Part| !matches!(part, Part::Argument(_) | Part::Variable(_));
         match self {
             Self::Splice { part, .. } => is_contents(part),
             Self::Bytes(candidate) => candidate.parts().all(is_contents),

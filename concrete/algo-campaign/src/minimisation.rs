@@ -6,6 +6,7 @@
 //! replaces the bytes that do not matter by one letter, so that they can be shown as a run.
 
 mod iterations;
+mod peers;
 
 use test_case::{Bytes, EntryKind, Part, Source, Stream, TestCase};
 
@@ -143,6 +144,8 @@ impl<F: FnMut(&TestCase) -> Verdict> Minimiser<TestCase, F> {
             .iter()
             .filter(|(_, entry)| entry.kind == EntryKind::File && !entry.contents.is_empty());
         let mut parts = vec![Part::Input];
+        parts.extend((0..self.case.peers.messages.len()).map(Part::Message));
+        parts.extend((0..self.case.peers.programs.len()).map(Part::Output));
         parts.extend(files.map(|(path, _)| Part::File(path.clone())));
         parts.extend((1..self.case.arguments.len()).map(Part::Argument));
         parts.extend((0..self.case.environment.len()).map(Part::Variable));
@@ -180,6 +183,7 @@ impl<F: FnMut(&TestCase) -> Verdict> Minimiser<TestCase, F> {
 
     fn shrink(&mut self) {
         self.shrink_streams();
+        self.shrink_peers();
         let whole = self.case.clone();
         self.reduce(Vec::from_iter(whole.files.keys().cloned()), |kept: &[Bytes]| {
             let mut case = TestCase { files: Default::default(), ..whole.clone() };

@@ -2,6 +2,8 @@
 //! Random changes of a test case: of its contents, or of its *setting*, which is its arguments, its
 //! environment and its tree of files.
 
+pub(crate) mod peers;
+
 use rand::prelude::*;
 use rand_pcg::Pcg64Mcg;
 use test_case::{Bytes, Entry, EntryKind, Part, TestCase};
@@ -35,8 +37,11 @@ impl Mutator<'_> {
         Havoc { random: self.random, dictionary: self.dictionary, replacements, other }
     }
 
-    /// Changes the input or a file that the seed has read.
+    /// Changes the input, a file or the messages that the seed has read.
     pub(crate) fn mutate_contents(&mut self) -> TestCase {
+        if let Some(mutant) = self.mutate_peers() {
+            return mutant;
+        }
         let (seed, other) = (self.seed, self.other);
         let part = seed.requests.contents.choose(self.random).unwrap_or(&Part::Input);
         let related = other.case.part(other.requests.contents.choose(self.random).unwrap_or(part));

@@ -48,6 +48,9 @@ impl Prober {
         if !case.input.is_empty() && !std::mem::replace(&mut self.has_tried_full_lines, true) {
             variants.extend(with_full_lines(case));
         }
+        if is_sample {
+            variants.extend(crate::mutation::peers::variants(case, observations));
+        }
         for (site, call) in self.failing_calls(observations) {
             if self.failed_sites.insert(*site) || is_sample {
                 variants.push(TestCase { failure: Some(call.clone()), ..case.clone() });

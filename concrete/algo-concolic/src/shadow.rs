@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Follows the instructions of a run, and keeps a symbol for each value that depends on the input.
 
+use std::any::Any;
+
 use cfa::{BinOp, CmpOp, IntTy};
 use cfa_vm::{
     Address, Arguments, Binary, Counter, Event, Global, InputId, Instruction, Interval, Kind,
@@ -49,7 +51,7 @@ enum Source {
     Part(Symbol, u32),
 }
 
-#[derive(Default)]
+#[derive(Clone, Default)]
 struct Frame {
     registers: FxHashMap<Register, Symbol>,
     /// The register that receives the result of this frame's current call of a function with a
@@ -187,6 +189,28 @@ impl Observer for Shadow {
             | Instruction::Jump { .. }
             | Instruction::Unsupported => {}
         }
+    }
+
+    fn fork(&self) -> Box<dyn Any> {
+        let Self { frames, other_frames, globals, memory, sizes, .. } = self;
+        Box::new((
+            frames.clone(),
+            other_frames.clone(),
+            globals.clone(),
+            memory.clone(),
+            sizes.clone(),
+        ))
+    }
+
+    fn exchange_process(&mut self, other: &mut dyn Any) {
+        let (frames, other_frames, globals, memory, sizes) =
+            other.downcast_mut().expect("it is this observer's copy");
+        std::mem::swap(&mut self.frames, frames);
+        std::mem::swap(&mut self.other_frames, other_frames);
+        std::mem::swap(&mut self.globals, globals);
+        std::mem::swap(&mut self.memory, memory);
+        std::mem::swap(&mut self.sizes, sizes);
+        self.call = None;
     }
 
     fn thread_event(&mut self, event: ThreadEvent) {

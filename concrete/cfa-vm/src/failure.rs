@@ -18,6 +18,8 @@ pub enum Stop {
     Exit(i32),
     /// The process is killed by a signal.
     Signal(i32),
+    /// The program waits for a further client or key, and there is none.
+    Idle,
     /// The execution has come to a construct that cannot be executed, which a noun phrase names.
     Unsupported(Arc<str>),
     /// The execution has exceeded its limit for a resource.

@@ -158,6 +158,9 @@ impl Machine {
                     match result {
                         Ok(value) => self.finish_call(&code, pc, value),
                         Err(Stop::Jump) => self.land(&code, self.state.threads.floor())?,
+                        Err(Stop::Paused) if self.state.threads.is_blocked(self.thread()) => {
+                            self.pass_switch_point(library)?
+                        }
                         Err(stop) => return Err(self.explain(stop)),
                     }
                 }

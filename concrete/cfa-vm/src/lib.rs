@@ -32,7 +32,7 @@
 //! | `instruction`, `code` | the bytecode of a register machine, and its basic blocks |
 //! | `compile` | from control-flow automata to bytecode |
 //! | `memory`, `layout` | objects, addresses that name them, and checkpoints; the memory of installed libraries |
-//! | `machine`, `interpreter` | the stack, calls and long jumps; the loop over instructions |
+//! | `machine`, `interpreter` | the stack, calls, long jumps and processes; the loop over instructions |
 //! | `threads` | threads, their primitives and their schedule |
 //! | `failure`, `explanation` | why an execution stops; what the user is told about a failed check |
 //! | `observer` | the analyses that watch an execution: their interface, initialisation, leaks, races, repeated states |
@@ -55,10 +55,10 @@ pub use failure::{Failure, FailureKind, Resource, Stop};
 pub use instruction::{
     Arguments, Binary, Counter, Global, Instruction, Interval, Pc, Place, Register, Relation, Width,
 };
-pub use machine::{Checkpoint, Library, Machine, POLL_INTERVAL, Position};
+pub use machine::{Checkpoint, ImageId, Library, Machine, POLL_INTERVAL, Position};
 pub use memory::{Address, Contents, ForeignOwner, ForeignPiece, InvalidAccess, Kind, Memory};
 pub use observer::{
     Alarm, Event, Initialisation, InputId, MemoryEvent, Observer, Occasion, Races, SharedObserver,
     Step, Uses,
 };
-pub use threads::{Channel, ThreadEvent, ThreadId, Turn, TurnEnd};
+pub use threads::{Channel, ThreadEvent, ThreadId, Turn, TurnEnd, endless_wait};

@@ -1,17 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The state of an execution: its stack, its variables and its memory.
 
+mod processes;
+
 use std::any::Any;
 use std::sync::Arc;
 
 use cfa::{Fault, FuncId, Role, Span};
 use cfa_passes::Storage;
 
+pub use self::processes::ImageId;
 use crate::code::{Code, LibraryFunction};
 use crate::failure::{Failure, FailureKind, Resource, Stop};
 use crate::instruction::{Instruction, Pc, Register, Width};
 use crate::memory::{Address, Contents, Foreign, Kind, Memory, MemoryCheckpoint};
-use crate::threads::{ThreadEvent, ThreadId, Threads};
+use crate::threads::{ThreadEvent, Threads};
 
 /// The maximum number of active calls. `MAX_REGISTERS` limits the total number of their registers.
 const MAX_DEPTH: usize = 20_000;
@@ -153,6 +156,8 @@ pub struct Machine {
     pub(crate) thread_local_values: Vec<Vec<u8>>,
     /// The number of active calls of [`Machine::call`].
     nesting: usize,
+    /// The processes that are not running.
+    images: Vec<Option<processes::Image>>,
 }
 
 impl Machine {
@@ -175,6 +180,7 @@ impl Machine {
             jump: None,
             thread_local_values: Vec::new(),
             nesting: 0,
+            images: Vec::new(),
         }
     }
 
@@ -231,7 +237,8 @@ impl Machine {
     /// # Errors
     /// Those of [`Self::call`].
     pub fn resume(&mut self, library: &mut dyn Library) -> Result<u64, Stop> {
-        let result = self.within_library(ThreadId::MAIN, 0, |this| this.run_nested(library))?;
+        let (thread, floor) = self.state.threads.innermost_call();
+        let result = self.within_library(thread, floor, |this| this.run_nested(library))?;
         self.state.pc = None;
         Ok(result)
     }
@@ -571,5 +578,6 @@ impl Machine {
         state.failed_at.clone_from(&saved.failed_at);
         (state.pc, state.work, state.activations) = (saved.pc, saved.work, saved.activations);
         self.jump = None;
+        self.images.clear();
     }
 }

@@ -13,6 +13,7 @@
 //! program uses of it. An undo log takes memory back to a checkpoint.
 
 mod foreign;
+mod processes;
 
 use std::cell::RefCell;
 use std::collections::VecDeque;
@@ -23,6 +24,7 @@ use cfa_passes::{Executable, Storage, World};
 
 pub(crate) use self::foreign::Foreign;
 pub use self::foreign::{ForeignOwner, ForeignPiece};
+pub(crate) use self::processes::MemoryImage;
 use crate::code::Code;
 use crate::failure::{Resource, Stop};
 use crate::instruction::Pc;
@@ -157,6 +159,8 @@ pub struct Memory {
     undo_log: Vec<(usize, Object)>,
     /// The number of windows at the latest checkpoint.
     old_windows: usize,
+    /// The length of the undo log at the latest checkpoint.
+    old_log_length: usize,
     stored_bytes: usize,
     /// The instruction on whose behalf objects are created and ended.
     pub(crate) site: Option<Pc>,
@@ -229,6 +233,7 @@ impl Memory {
             dead_blocks: VecDeque::new(),
             undo_log: Vec::new(),
             old_windows: 0,
+            old_log_length: 0,
             site: None,
             moved_bytes: 0,
             members: Vec::new(),
@@ -769,6 +774,7 @@ impl Memory {
         self.dead_locals.clear();
         self.dead_blocks.clear();
         self.old_windows = self.windows;
+        self.old_log_length = self.undo_log.len();
         self.moved_bytes += 16 * self.windows as u64;
         MemoryCheckpoint {
             windows: self.windows,
@@ -790,6 +796,7 @@ impl Memory {
         self.dead_blocks.clear();
         (self.windows, self.old_windows) = (checkpoint.windows, checkpoint.windows);
         self.stored_bytes = checkpoint.stored_bytes;
+        self.old_log_length = checkpoint.log_length;
     }
 }
 

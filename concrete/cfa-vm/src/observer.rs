@@ -73,6 +73,14 @@ pub trait Observer: Any {
     /// Called for each operation on threads. An observer that follows registers needs a stack for each thread.
     fn thread_event(&mut self, _event: ThreadEvent) {}
 
+    /// Returns a copy of what the observer knows about the running process, for its new child.
+    fn fork(&self) -> Box<dyn Any> {
+        Box::new(())
+    }
+
+    /// Exchanges what the observer knows about the running process with a result of [`Self::fork`].
+    fn exchange_process(&mut self, _other: &mut dyn Any) {}
+
     /// Returns what [`Self::roll_back`] needs to restore the current state.
     fn checkpoint(&mut self) -> Box<dyn Any> {
         Box::new(())

@@ -10,6 +10,7 @@
 //! round gets its turn. A schedule is a list of deviations from that, as in Emmi, Qadeer and
 //! Rakamarić, *Delay-Bounded Scheduling*, 2011.
 
+mod blocking;
 mod primitives;
 mod priorities;
 
@@ -131,6 +132,8 @@ enum Status {
     /// The thread waits until it is woken, or until the time of its deadline, at which the
     /// register `is_woken` becomes 0.
     Sleeping { queue: Address, deadline: Option<u64>, is_woken: Register },
+    /// The thread waits in a call of the library, which it repeats at its deadline at the latest.
+    Blocked { deadline: Option<u64> },
     /// The thread waits for something outside the process.
     Suspended,
     /// The thread has ended with a result.
@@ -298,11 +301,11 @@ impl Machine {
         }
     }
 
-    /// Lets the current thread wait for a signal that never comes, once the call of the library has returned.
+    /// Lets the current thread wait for ever from its next switch point on.
     ///
     /// # Errors
     /// If there is no other thread.
-    pub fn suspend(&mut self) -> Result<(), Stop> {
+    pub(crate) fn suspend(&mut self) -> Result<(), Stop> {
         self.wait(Status::Suspended);
         if self.has_started_threads() { Ok(()) } else { Err(endless_wait()) }
     }
@@ -373,7 +376,9 @@ impl Machine {
             Status::Joining { thread, .. } => {
                 matches!(threads.all[thread.index()].status, Status::Ended(_))
             }
-            Status::Sleeping { deadline, .. } => deadline.is_some_and(|due| due <= threads.time),
+            Status::Sleeping { deadline, .. } | Status::Blocked { deadline } => {
+                deadline.is_some_and(|due| due <= threads.time)
+            }
             Status::Suspended | Status::Ended(_) => false,
         }
     }
@@ -383,6 +388,9 @@ impl Machine {
     pub(crate) fn pass_switch_point(&mut self, library: &mut dyn Library) -> Result<Pc, Stop> {
         self.record_alarms()?;
         let (current, mut next) = (self.thread(), Pc::new(self.pc().index() + 1));
+        if self.state.threads.is_blocked(current) {
+            next = self.pc();
+        }
         let can_go_on = self.can_run(current);
         let threads = &mut self.state.threads;
         let is_indivisible = threads.own().indivisible > 0;
@@ -449,6 +457,7 @@ impl Machine {
         }
         let ready = self.state.threads.round().find(|&id| self.can_run(id));
         let threads = &self.state.threads;
+        let ready = ready.or_else(|| threads.round().find(|&id| threads.is_blocked(id)));
         let sleeping = threads.round().filter(|&id| threads.deadline(id).is_some());
         Some((ready.or_else(|| sleeping.min_by_key(|&id| threads.deadline(id)))?, end))
     }
@@ -545,6 +554,7 @@ impl Machine {
     }
 }
 
-fn endless_wait() -> Stop {
+/// The end of a run in which nothing will ever end a wait.
+pub fn endless_wait() -> Stop {
     Stop::unsupported("a wait for a signal or for another process")
 }

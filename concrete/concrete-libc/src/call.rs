@@ -50,6 +50,14 @@ pub(crate) fn unsupported<T>(what: &str) -> Outcome<T> {
     Err(Stop::unsupported(what).into())
 }
 
+/// The result of a function that returns its error instead of setting `errno`.
+pub(crate) fn returning_errno(outcome: Outcome) -> Outcome {
+    match outcome {
+        Err(Error::Errno(Errno(number))) => Ok(number as u64),
+        outcome => outcome,
+    }
+}
+
 /// -1 as a result.
 pub(crate) const MINUS_ONE: u64 = u64::MAX;
 
@@ -130,6 +138,13 @@ impl Call<'_> {
         self.machine
             .memory
             .write(address, &Vec::from_iter(words.iter().flat_map(|word| word.to_le_bytes())))
+    }
+
+    /// Stores consecutive numbers of 32 bits.
+    pub(crate) fn store_ints(&mut self, address: Address, ints: &[i32]) -> Result<(), Stop> {
+        self.machine
+            .memory
+            .write(address, &Vec::from_iter(ints.iter().flat_map(|int| int.to_le_bytes())))
     }
 
     pub(crate) fn errno(&mut self) -> Result<Errno, Stop> {

@@ -1,17 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 //! File descriptors, and the POSIX functions on them.
 
+mod sharing;
+
 use std::rc::Rc;
 
 use cfa_vm::{Address, Contents, Event, InputId, Kind, Resource, Stop};
-use libc::{EACCES, EBADF, EEXIST, EINVAL, EIO, EISDIR, ELOOP, EMFILE, ENOSPC, ENOTDIR, ENOTTY};
+use libc::{EACCES, EBADF, EEXIST, EINVAL, EIO, EISDIR, ELOOP, EMFILE, ENOSPC, ENOTDIR};
 use test_case::EntryKind;
 
 use crate::call::{Call, Errno, MINUS_ONE, Outcome, error, unsupported};
 use crate::file_system::{Node, NodeId, NodeKind, Path};
+use crate::kernel::channels::{PIPE_CAPACITY, Special};
 use crate::library::{Definition, Libc, function};
 use crate::limits;
-use crate::locks::{Lock, lock_range};
+use crate::locks::{Lock, control_lock};
 
 /// The flags of `open` on x86-64.
 pub(crate) mod flags {
@@ -27,6 +30,8 @@ pub(crate) mod flags {
     pub(crate) const CLOSE_ON_EXEC: i32 = 0o2_000_000;
     pub(crate) const DIRECTORY: i32 = 0o200_000;
     pub(crate) const NO_FOLLOW: i32 = 0o400_000;
+    /// No flag of Linux: marks an open file that has no descriptor.
+    pub(crate) const HIDDEN: i32 = 1 << 30;
 }
 
 /// The byte offset of `c_cflag` in `struct termios`. That member holds the baud rate.
@@ -58,10 +63,9 @@ pub(crate) const FUNCTIONS: &[Definition] = &[
         .may_fail(ENOSPC),
     function("pread", |call| at_offset(call, Call::read)).may_fail(EIO),
     function("pwrite", |call| at_offset(call, Call::write_from)).may_fail(ENOSPC),
-    function("writev", writev),
     function("lseek", |call| call.libc.seek(call.int(0), call.argument(1) as i64, call.int(2)))
         .repeatable(),
-    function("ftruncate", ftruncate),
+    function("ftruncate", |call| resize(call, call.argument(1) as i64)),
     function("dup", |call| duplicate(call, 0, false)),
     function("dup2", |call| duplicate_to(call, false)),
     function("dup3", |call| {
@@ -71,10 +75,7 @@ pub(crate) const FUNCTIONS: &[Definition] = &[
         duplicate_to(call, call.int(2) != 0)
     }),
     function("fcntl", fcntl),
-    function("isatty", not_a_terminal).null_on_error(),
-    function("ttyname", not_a_terminal).null_on_error(),
     function("ioctl", ioctl),
-    function("tcgetattr tcsetattr tcgetpgrp tcsetpgrp tcflush tcdrain tcflow", not_a_terminal),
     function("cfgetispeed cfgetospeed", |call| {
         Ok(call.load(call.argument(0) + CONTROL_FLAGS, 4)? & SPEED_BITS)
     }),
@@ -84,7 +85,7 @@ pub(crate) const FUNCTIONS: &[Definition] = &[
         let node = call.libc.descriptors.file(call.int(0))?.node;
         // The standard output may be a real file.
         let is_device = call.int(0) > 2 && call.libc.files.node(node).kind == NodeKind::Device;
-        if is_device { error(EINVAL) } else { Ok(0) }
+        if is_device || call.libc.special(call.int(0)).is_some() { error(EINVAL) } else { Ok(0) }
     }),
     function("posix_fadvise", |call| {
         if call.libc.descriptors.file(call.int(0)).is_err() {
@@ -113,6 +114,8 @@ pub(crate) struct OpenFile {
     /// The path of the open file, if the file is a directory.
     pub(crate) directory: Option<Rc<Path>>,
     pub(crate) lock: Option<Lock>,
+    /// The number of its descriptors in all processes.
+    pub(crate) references: u32,
 }
 
 /// What belongs to one open descriptor, and not to its duplicates.
@@ -133,11 +136,16 @@ pub(crate) struct Descriptors {
     pub(crate) changed_limit: Option<u64>,
     /// The device behind standard output at the start.
     pub(crate) standard_output: Option<NodeId>,
+    /// The open files that have just lost a descriptor; `None` while the kernel is inactive.
+    pub(crate) closed: Option<Vec<usize>>,
 }
 
 impl Descriptors {
-    fn index_of(&self, descriptor: i32) -> Result<usize, Errno> {
-        Ok(self.table.get(descriptor as usize).copied().flatten().ok_or(Errno(EBADF))?.file)
+    pub(crate) fn index_of(&self, descriptor: i32) -> Result<usize, Errno> {
+        match self.table.get(descriptor as usize) {
+            Some(Some(slot)) => Ok(slot.file),
+            _ => self.index_of_hidden(descriptor),
+        }
     }
 
     fn slot(&mut self, descriptor: i32) -> Result<&mut Slot, Errno> {
@@ -149,9 +157,9 @@ impl Descriptors {
         self.changed_limit.unwrap_or(limits::DESCRIPTORS.soft)
     }
 
-    /// The file of each open descriptor.
+    /// The files that any process has open.
     pub(crate) fn open_files(&self) -> impl Iterator<Item = &OpenFile> {
-        self.table.iter().flatten().map(|slot| &self.files[slot.file])
+        self.files.iter().filter(|file| file.references > 0)
     }
 
     pub(crate) fn file(&mut self, descriptor: i32) -> Result<&mut OpenFile, Errno> {
@@ -172,7 +180,14 @@ impl Descriptors {
     ) -> Result<i32, Errno> {
         let closes_on_exec = flags & flags::CLOSE_ON_EXEC != 0;
         let directory = directory.map(Rc::new);
-        self.files.push(OpenFile { node, position: 0, flags, directory, lock: None });
+        self.files.push(OpenFile {
+            node,
+            position: 0,
+            flags,
+            directory,
+            lock: None,
+            references: 0,
+        });
         self.bind_first_free(0, Slot { file: self.files.len() - 1, closes_on_exec })
     }
 
@@ -188,12 +203,16 @@ impl Descriptors {
             .filter(|&it| it < self.limit() as usize)
             .ok_or(Errno(EBADF))?;
         self.table.resize(self.table.len().max(descriptor + 1), None);
-        self.table[descriptor] = Some(slot);
+        self.files[slot.file].references += 1;
+        if let Some(replaced) = self.table[descriptor].replace(slot) {
+            self.drop_reference(replaced.file);
+        }
         Ok(())
     }
 
     pub(crate) fn close(&mut self, descriptor: i32) -> Result<(), Errno> {
-        self.index_of(descriptor)?;
+        let file = self.slot(descriptor)?.file;
+        self.drop_reference(file);
         self.table[descriptor as usize] = None;
         Ok(())
     }
@@ -253,15 +272,24 @@ impl Libc {
             _ if has(flags::DIRECTORY) => self.existing(&path, EntryKind::Directory)?,
             _ => self.existing(&path, EntryKind::File)?,
         };
-        let node = self.files.node(id);
-        match node.kind {
+        let kind = self.files.node(id).kind;
+        match kind {
             NodeKind::Link => return Err(Errno(ELOOP)),
             NodeKind::Directory if is_written => return Err(Errno(EISDIR)),
-            _ if is_read && node.permissions & libc::S_IRUSR == 0 => return Err(Errno(EACCES)),
+            _ if is_read && !self.permits(id, libc::R_OK) => return Err(Errno(EACCES)),
             NodeKind::Directory => return self.descriptors.add(id, mode, Some(path)),
             _ if has(flags::DIRECTORY) => return Err(Errno(ENOTDIR)),
-            _ if is_written && node.permissions & 0o200 == 0 => return Err(Errno(EACCES)),
+            _ if is_written && !self.permits(id, libc::W_OK) => return Err(Errno(EACCES)),
             NodeKind::File if is_written && has(flags::TRUNCATE) => self.clear(id),
+            NodeKind::Special(Special::Pipe(queue))
+                if is_read
+                    || !has(flags::NON_BLOCKING)
+                    || self.has_pipe_end(queue, flags::READ_ONLY) =>
+            {
+                self.kernel.changes += 1
+            }
+            NodeKind::Special(Special::Terminal(_)) => {}
+            NodeKind::Special(_) => return Err(Errno(libc::ENXIO)),
             NodeKind::File | NodeKind::Device => {}
         }
         self.descriptors.add(id, mode, None)
@@ -276,6 +304,9 @@ impl Libc {
             return Err(Errno(EISDIR));
         }
         let (node, mut position) = (file.node, file.position);
+        if let NodeKind::Special(special) = self.files.node(node).kind {
+            return self.kernel.unread(special);
+        }
         let is_device = self.files.node(node).kind == NodeKind::Device;
         let (bytes, input) = self.contents(node);
         if is_device && !bytes.is_empty() {
@@ -289,7 +320,7 @@ impl Libc {
     }
 
     /// Ends the run unless a change of a file up to the offset `end` can be simulated.
-    fn permit_change(&self, node: NodeId, end: usize) -> Outcome<()> {
+    pub(crate) fn permit_change(&self, node: NodeId, end: usize) -> Outcome<()> {
         if end > MAX_FILE_SIZE {
             Err(Stop::Exhausted(Resource::Memory).into())
         } else if end as u64 > self.limits.of(libc::RLIMIT_FSIZE).soft {
@@ -307,7 +338,9 @@ impl Libc {
             self.descriptors.file(descriptor)?;
         if mode & flags::ACCESS_MODE == flags::READ_ONLY {
             return error(EBADF);
-        } else if self.files.node(node).kind == NodeKind::Device {
+        } else if let NodeKind::Device | NodeKind::Special(Special::Terminal(_)) =
+            self.files.node(node).kind
+        {
             let observations = &mut self.observations;
             if observations.is_detailed
                 && self.descriptors.standard_output == Some(node)
@@ -336,6 +369,9 @@ impl Libc {
         if origin == libc::SEEK_END && self.files.node(node).kind == NodeKind::Directory {
             return unsupported("the end of a directory, which depends on the file system");
         }
+        if self.special(descriptor).is_some() {
+            return error(libc::ESPIPE);
+        }
         let start = match origin {
             libc::SEEK_SET => 0,
             libc::SEEK_CUR => position,
@@ -345,7 +381,8 @@ impl Libc {
         // File systems refuse an offset beyond their largest file, which is 16 TiB on ext4.
         let target =
             offset.checked_add(start as i64).filter(|target| (0..1 << 44).contains(target));
-        let target = target.ok_or(Errno(EINVAL))?;
+        let end = self.end_of_buffer(descriptor).unwrap_or(u64::MAX);
+        let target = target.filter(|&it| it as u64 <= end).ok_or(Errno(EINVAL))?;
         self.descriptors.file(descriptor)?.position = target as usize;
         Ok(target as u64)
     }
@@ -354,6 +391,9 @@ impl Libc {
 impl Call<'_> {
     /// Reads at most `size` bytes into memory, and returns their number.
     pub(crate) fn read(&mut self, descriptor: i32, to: Address, size: u64) -> Outcome {
+        if let Some(special) = self.libc.special(descriptor) {
+            return self.read_special(descriptor, special, &[(to, size)]);
+        }
         let mut count = self.read_available(descriptor, to, size)?;
         let node = self.libc.descriptors.file(descriptor)?.node;
         // A device that has any bytes has no end.
@@ -379,6 +419,10 @@ impl Call<'_> {
     }
 
     pub(crate) fn write_from(&mut self, descriptor: i32, from: Address, size: u64) -> Outcome {
+        if descriptor < 0 || self.libc.special(descriptor).is_some() {
+            let bytes = self.machine.memory.read(from, size)?.to_vec();
+            return self.write(descriptor, &bytes);
+        }
         self.libc.write(descriptor, self.machine.memory.read(from, size)?)?;
         Ok(size)
     }
@@ -389,7 +433,7 @@ impl Call<'_> {
 fn open(call: &mut Call<'_>, directory: i32, position: usize) -> Outcome {
     let name = call.path_argument(position)?;
     let (mode, permissions) = (call.int(position + 1), call.argument(position + 2) as u32);
-    Ok(call.libc.open(directory, &name, mode, permissions)? as u64)
+    call.open_and_wait(directory, &name, mode, permissions)
 }
 
 /// Implements `pread` and `pwrite`: runs `transfer` at the file offset in the fourth argument, and
@@ -406,18 +450,9 @@ fn at_offset<'a>(
     result
 }
 
-fn writev(call: &mut Call<'_>) -> Outcome {
-    let mut total = 0;
-    for position in 0..call.int(2).max(0) as u64 {
-        let vector = call.argument(1) + 16 * position;
-        let (from, size) = (call.load(vector, 8)?, call.load(vector + 8, 8)?);
-        total += call.write_from(call.int(0), from, size)?;
-    }
-    Ok(total)
-}
-
-fn ftruncate(call: &mut Call<'_>) -> Outcome {
-    let (length, file) = (call.argument(1) as i64, call.libc.descriptors.file(call.int(0))?);
+/// Sets the length of the file in the first argument.
+pub(crate) fn resize(call: &mut Call<'_>, length: i64) -> Outcome {
+    let file = call.libc.descriptors.file(call.int(0))?;
     let node = file.node;
     if length < 0
         || file.flags & flags::ACCESS_MODE == flags::READ_ONLY
@@ -451,7 +486,7 @@ fn set_close_on_exec(call: &mut Call<'_>, closes: bool) -> Outcome {
     Ok(0)
 }
 
-/// Implements the requests of `ioctl` that apply to every file. No device here knows any other.
+/// Implements `ioctl`.
 fn ioctl(call: &mut Call<'_>) -> Outcome {
     let (descriptor, address) = (call.int(0), call.argument(2));
     let &mut OpenFile { node, position, .. } = call.libc.descriptors.file(descriptor)?;
@@ -468,7 +503,14 @@ fn ioctl(call: &mut Call<'_>) -> Outcome {
             let rest = call.libc.contents(node).0.len().wrapping_sub(position);
             Ok(call.store(address, 4, rest as u64).map(|()| 0)?)
         }
-        _ => error(ENOTTY),
+        libc::FIONREAD if let Some(special) = call.libc.special(descriptor) => {
+            let count = call.libc.kernel.unread(special)?.bytes.len();
+            Ok(call.store(address, 4, count as u64).map(|()| 0)?)
+        }
+        request if let Some(Special::Socket(_)) = call.libc.special(descriptor) => {
+            call.control_interface(request, address)
+        }
+        request => call.control_terminal(request, address),
     }
 }
 
@@ -500,17 +542,13 @@ fn fcntl(call: &mut Call<'_>) -> Outcome {
         }
         libc::F_GETFD => Ok(call.libc.descriptors.slot(call.int(0))?.closes_on_exec.into()),
         libc::F_SETFD => set_close_on_exec(call, value & libc::FD_CLOEXEC != 0),
-        libc::F_SETLK | libc::F_SETLKW => {
-            let kind = call.load(call.argument(2), 2)?;
-            lock_range(call, kind as i32)
-        }
+        libc::F_GETLK | libc::F_SETLK | libc::F_SETLKW => control_lock(call),
+        libc::F_GETPIPE_SZ => match call.libc.special(call.int(0)) {
+            Some(Special::Pipe(_)) => Ok(PIPE_CAPACITY as u64),
+            _ => error(EBADF),
+        },
         _ => unsupported("this command of 'fcntl'"),
     }
-}
-
-fn not_a_terminal(call: &mut Call<'_>) -> Outcome {
-    call.libc.descriptors.file(call.int(0))?;
-    error(ENOTTY)
 }
 
 fn mmap(call: &mut Call<'_>) -> Outcome {
@@ -552,6 +590,8 @@ fn mmap(call: &mut Call<'_>) -> Outcome {
     }
     if !is_writable {
         call.machine.memory.protect(to);
+    } else if mode & libc::MAP_SHARED != 0 {
+        call.share_mapping(to);
     }
     Ok(to)
 }
@@ -562,6 +602,7 @@ fn munmap(call: &mut Call<'_>) -> Outcome {
     if call.machine.memory.extent(address) != Some((address, size, MAPPING)) {
         return unsupported("'munmap' of anything but a whole mapping");
     }
+    call.libc.task.shared_mappings.retain(|&(start, _)| start != address);
     call.libc.mappings.retain(|&(start, _)| start != address);
     call.machine.memory.release(address);
     Ok(0)

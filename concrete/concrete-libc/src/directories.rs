@@ -57,7 +57,7 @@ pub(crate) struct Directory {
 impl Call<'_> {
     /// The names in a directory, including `.` and `..`.
     pub(crate) fn names_in(&mut self, path: &[u8]) -> Outcome<Rc<[Vec<u8>]>> {
-        if !is_own_directory(path) {
+        if !is_own_directory(path) && !crate::file_system::DESCRIPTOR_LISTS.contains(&path) {
             return unsupported("the listing of a directory that is no part of the test case");
         }
         let names: Rc<[_]> =
@@ -143,6 +143,7 @@ fn store_entry(
         NodeKind::Directory => libc::DT_DIR,
         NodeKind::Link => libc::DT_LNK,
         NodeKind::Device => libc::DT_CHR,
+        NodeKind::Special(special) => (special.format() >> libc::S_IFMT.trailing_zeros()) as u8,
     };
     call.store_words(entry, &[inode_of(node), position as u64])?;
     call.store(entry + LENGTH_OFFSET, 2, length_of_entry(name))?;

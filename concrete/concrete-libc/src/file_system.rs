@@ -16,11 +16,15 @@ use libc::{EACCES, EEXIST, ELOOP, ENAMETOOLONG, ENOENT, ENOTDIR};
 use test_case::{Bytes, Entry, EntryKind, Part, START_TIME};
 
 use crate::call::Errno;
+use crate::kernel::channels::Special;
 use crate::library::Libc;
+use crate::observations::Demand;
 
 /// The working directory at the start.
 pub(crate) const HOME: &[u8] = b"/home/user";
 const TEMPORARY: &[u8] = b"/tmp";
+/// The directories that list the open descriptors.
+pub(crate) const DESCRIPTOR_LISTS: [&[u8]; 2] = [b"/proc/self/fd", b"/dev/fd"];
 const MAX_LINKS: usize = 40;
 const MAX_NAME: usize = 255;
 const MAX_PATH: usize = 4095;
@@ -53,6 +57,11 @@ pub struct RealFiles {
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) struct NodeId(pub(crate) usize);
 
+impl NodeId {
+    /// The file with the input of the test case.
+    pub(crate) const INPUT: Self = Self(0);
+}
+
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum NodeKind {
     File,
@@ -60,6 +69,7 @@ pub(crate) enum NodeKind {
     Link,
     /// A device that discards what is written.
     Device,
+    Special(Special),
 }
 
 #[derive(Clone)]
@@ -82,6 +92,8 @@ pub(crate) struct Node {
     pub(crate) modified: Timestamp,
     /// The number of paths that lead to the node.
     pub(crate) links: u64,
+    /// The user and the group, unless they are those that have started the program.
+    pub(crate) owner: Option<[u32; 2]>,
 }
 
 /// A time of a file, since 1970.
@@ -100,7 +112,7 @@ impl From<i64> for Timestamp {
 impl Node {
     pub(crate) fn new(kind: NodeKind, contents: &[u8], permissions: u32) -> Self {
         let (data, time) = (Data::Shared(contents.into(), None), START_TIME.into());
-        Self { kind, data, permissions, accessed: time, modified: time, links: 1 }
+        Self { kind, data, permissions, accessed: time, modified: time, links: 1, owner: None }
     }
 
     /// Sets both times of the node.
@@ -131,6 +143,7 @@ impl Node {
             accessed: time,
             modified: time,
             links: 1,
+            owner: None,
         }
     }
 }
@@ -144,6 +157,8 @@ pub(crate) struct FileSystem {
     /// The working directory; `None` until the process changes the directory.
     working_directory: Option<Path>,
     pub(crate) creation_mask: u32,
+    /// The directory that `chroot` has made the root.
+    pub(crate) root: Path,
 }
 
 impl Default for FileSystem {
@@ -153,11 +168,18 @@ impl Default for FileSystem {
             paths: BTreeMap::new(),
             working_directory: None,
             creation_mask: 0o022,
+            root: Path::new(),
         }
     }
 }
 
 impl FileSystem {
+    /// Exchanges the part that all processes share.
+    pub(crate) fn exchange_tree(&mut self, other: &mut Self) {
+        std::mem::swap(&mut self.nodes, &mut other.nodes);
+        std::mem::swap(&mut self.paths, &mut other.paths);
+    }
+
     pub(crate) fn add(&mut self, node: Node) -> NodeId {
         self.nodes.push(node);
         NodeId(self.nodes.len() - 1)
@@ -183,7 +205,7 @@ impl FileSystem {
 
 /// Makes the absolute `path` relative to `HOME`, the directory of the test case. The result is
 /// empty for `HOME` itself, and `None` for a path outside it.
-fn relative(path: &[u8]) -> Option<&[u8]> {
+pub(crate) fn relative(path: &[u8]) -> Option<&[u8]> {
     match path.strip_prefix(HOME)? {
         [] => Some(&[]),
         rest => rest.strip_prefix(b"/"),
@@ -197,19 +219,25 @@ pub(crate) fn is_own_directory(path: &[u8]) -> bool {
         || path.strip_prefix(TEMPORARY).is_some_and(|rest| rest.starts_with(b"/"))
 }
 
-/// Fails unless the process may create or remove an entry.
-pub(crate) fn require_writable(path: &[u8]) -> Result<(), Errno> {
-    if is_own_directory(path) && path != HOME { Ok(()) } else { Err(Errno(EACCES)) }
-}
-
 impl Libc {
+    /// Fails unless the process may create or remove an entry.
+    pub(crate) fn require_writable(&mut self, path: &[u8]) -> Result<(), Errno> {
+        self.observations.asks_for_root |= path.starts_with(b"/var/") || path.starts_with(b"/run/");
+        if is_own_directory(path) && path != HOME || self.is_root() {
+            Ok(())
+        } else {
+            Err(Errno(EACCES))
+        }
+    }
+
     /// The node at a path.
     pub(crate) fn lookup(&mut self, path: &[u8]) -> Option<NodeId> {
         if let Some(&known) = self.files.paths.get(path) {
             return known;
         }
         let node = match path {
-            b"" | b"/home" | b"/dev" => Node::new(NodeKind::Directory, &[], 0o755),
+            b"" | b"/home" | b"/dev" | b"/dev/pts" | b"/dev/fd" | b"/proc" | b"/proc/self"
+            | b"/proc/self/fd" => Node::new(NodeKind::Directory, &[], 0o755),
             HOME => Node {
                 accessed: self.case.directory_modified.into(),
                 modified: self.case.directory_modified.into(),
@@ -225,6 +253,15 @@ impl Libc {
                 data: Data::Shared(ZEROS.clone(), None),
                 ..Node::new(NodeKind::Device, &[], 0o666)
             },
+            b"/dev/tty" => {
+                self.observations.terminal = self.observations.terminal.max(Demand::Asked);
+                return None;
+            }
+            _ if let Some(number) =
+                path.strip_prefix(b"/dev/fd/").or(path.strip_prefix(b"/proc/self/fd/")) =>
+            {
+                return self.descriptors.node_of(str::from_utf8(number).ok()?.parse().ok()?);
+            }
             b"/dev/stdin" => return self.descriptors.node_of(0),
             b"/dev/stdout" => return self.descriptors.node_of(1),
             b"/dev/stderr" => return self.descriptors.node_of(2),
@@ -275,7 +312,8 @@ impl Libc {
         } else if name.len() > MAX_PATH {
             return Err(Errno(ENAMETOOLONG));
         }
-        let mut path = if name.starts_with(b"/") { Path::new() } else { directory.to_vec() };
+        let mut path =
+            if name.starts_with(b"/") { self.files.root.clone() } else { directory.to_vec() };
         let (mut rest, mut links) = (name.to_vec(), 0);
         while !rest.is_empty() {
             let end = rest.iter().position(|&byte| byte == b'/');
@@ -285,6 +323,7 @@ impl Libc {
             let parent_length = path.len();
             match &component[..] {
                 b"" | b"." => continue,
+                b".." if path == self.files.root => continue,
                 b".." => {
                     path.truncate(path.iter().rposition(|&byte| byte == b'/').unwrap_or(0));
                     continue;
@@ -298,12 +337,12 @@ impl Libc {
                     if links > MAX_LINKS {
                         return Err(Errno(ELOOP));
                     }
-                    let target = self.contents(id).0;
-                    path.truncate(if target.starts_with(b"/") { 0 } else { parent_length });
+                    let (root, target) = (self.files.root.len(), self.contents(id).0);
+                    path.truncate(if target.starts_with(b"/") { root } else { parent_length });
                     rest = [target, if is_last { b"" } else { b"/" }, &rest].concat();
                 }
                 Some((id, NodeKind::Directory)) => {
-                    if !rest.is_empty() && self.files.node(id).permissions & libc::S_IXUSR == 0 {
+                    if !rest.is_empty() && !self.permits(id, libc::X_OK) {
                         return Err(Errno(EACCES));
                     }
                 }
@@ -337,10 +376,10 @@ impl Libc {
 
     /// Records in its directory that the entry at `path` is created or removed, if the process may do so.
     pub(crate) fn change_entry(&mut self, path: &[u8]) -> Result<(), Errno> {
-        require_writable(path)?;
+        self.require_writable(path)?;
         let end = path.iter().rposition(|&byte| byte == b'/').unwrap_or(0);
         let parent = self.lookup(&path[..end]).ok_or(Errno(ENOENT))?;
-        if self.files.node(parent).permissions & libc::S_IWUSR == 0 {
+        if !self.permits(parent, libc::W_OK) {
             return Err(Errno(EACCES));
         }
         self.files.node(parent).modified = self.time_of_day();
@@ -354,6 +393,8 @@ impl Libc {
         }
         self.change_entry(&path)?;
         node.touch(self.time_of_day());
+        node.owner =
+            Some([self.task.credentials.users.effective, self.task.credentials.groups.effective]);
         node.permissions &= 0o7777 & !self.files.creation_mask;
         let id = self.files.add(node);
         self.files.bind(path, Some(id));
@@ -362,6 +403,9 @@ impl Libc {
 
     /// The names in a directory, in ascending order.
     pub(crate) fn list(&mut self, directory: &[u8]) -> Vec<Vec<u8>> {
+        if DESCRIPTOR_LISTS.contains(&directory) {
+            return self.descriptors.numbers().iter().map(|it| it.to_string().into()).collect();
+        }
         let mut names = BTreeMap::new();
         let child = |path: &[u8], prefix: &[u8]| {
             path.strip_prefix(prefix).filter(|name| !name.contains(&b'/')).map(<[u8]>::to_vec)
@@ -384,9 +428,14 @@ impl Libc {
         names.into_iter().filter(|&(_, exists)| exists).map(|(name, _)| name).collect()
     }
 
+    /// Records that the run depends on contents or on peers from the current call on.
+    pub(crate) fn note_dependence_on_contents(&mut self) {
+        self.observations.calls_before_contents.get_or_insert(self.calls.saturating_sub(1));
+    }
+
     /// Records that the process looks at the contents of a part.
     pub(crate) fn note_contents(&mut self, part: Part) -> InputId {
-        self.observations.calls_before_contents.get_or_insert(self.calls.saturating_sub(1));
+        self.note_dependence_on_contents();
         self.observations.add_input(part)
     }
 

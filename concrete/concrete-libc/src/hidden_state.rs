@@ -25,7 +25,11 @@ pub(crate) fn is_repeatable(definition: &Definition) -> bool {
 impl Libc {
     /// Implements [`cfa_vm::Library::state`].
     pub(crate) fn changing_state(&self) -> Option<Vec<u64>> {
-        if self.case.failure.is_some() || self.alarm.is_some() || self.signals.has_handlers() {
+        if self.case.failure.is_some()
+            || self.alarm.is_some()
+            || self.signals.has_handlers()
+            || !self.is_alone()
+        {
             return None;
         }
         let mut state = vec![self.lasting_changes, self.next_token];
@@ -41,6 +45,7 @@ impl Libc {
     pub(crate) fn pointers(&self) -> Vec<Address> {
         let blocks = self.inflations.iter().flat_map(|inflation| &inflation.blocks);
         let own = [self.next_token, self.environment, self.scanner.next_letter];
-        self.kept.iter().chain(blocks).copied().chain(own).collect()
+        let buffers = self.streams.open.iter().filter_map(|it| Some(it.backing?.buffer));
+        self.kept.iter().chain(blocks).copied().chain(own).chain(buffers).collect()
     }
 }

@@ -94,7 +94,7 @@ impl Call<'_> {
         }
     }
 
-    /// Leaves a call to glibc if its `definition` has `failed` at a stream such as one of `fmemopen`.
+    /// Leaves a call to glibc if its `definition` has `failed` at a stream such as one of `fopencookie`.
     #[cold]
     pub(crate) fn retry_in_glibc(&mut self, definition: &Definition, failed: Error) -> Outcome {
         let is_foreign =
@@ -291,6 +291,10 @@ impl Call<'_> {
     fn run_for_library(&mut self, definition: &Definition, arguments: &[u64]) -> Outcome {
         self.libc.calls_by_libraries += 1;
         let mut call = Call { machine: self.machine, libc: self.libc, arguments };
-        (definition.run)(&mut call).or_else(|error| call.retry_in_glibc(definition, error))
+        let was_pinned = std::mem::replace(&mut call.libc.task.is_pinned, true);
+        let result =
+            (definition.run)(&mut call).or_else(|error| call.retry_in_glibc(definition, error));
+        call.libc.task.is_pinned = was_pinned;
+        result
     }
 }

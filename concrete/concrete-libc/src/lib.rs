@@ -3,7 +3,7 @@
 //!
 //! A proof needs a library that stands for all environments, and a bug needs one real environment. This
 //! library is the second kind: it has no choices. It behaves like glibc on x86-64 Linux in the locale "C"
-//! and the time zone UTC. Its files are in memory, and it has neither a network nor other processes, so the
+//! and the time zone UTC. Its files are in memory, and its network and its processes are simulated, so the
 //! program can change nothing real. Each access to the program's memory is checked.
 //!
 //! A function has each effect that the program can observe, or ends the run. It never just succeeds.
@@ -40,6 +40,7 @@
 //! | `wide_strings`, `multibyte` | wide characters and encodings |
 //! | `options`, `environment`, `system`, `time`, `signals`, `drivers` | the process and its surroundings |
 //! | `limits`, `locks`, `catalogues` | limits on resources; locks on files; the domains of `gettext` |
+//! | `kernel` | processes, pipes, sockets, the terminal and users |
 //! | `threads` | what each thread has of its own, and what the C models of `<pthread.h>` call |
 //! | `installed` | all other functions, which run as machine code in a confined process |
 //! | `host` | the pure functions that are taken from the C library of this machine |
@@ -58,6 +59,7 @@ mod heap;
 mod hidden_state;
 mod host;
 mod installed;
+mod kernel;
 mod library;
 mod limits;
 mod locks;

@@ -17,6 +17,7 @@ use crate::choices::Choices;
 use crate::descriptors::Descriptors;
 use crate::directories::Directory;
 use crate::file_system::{FileSystem, NodeId, RealFiles};
+use crate::kernel::{self, Kernel, Task};
 use crate::observations::Observations;
 use crate::options::Scanner;
 use crate::patterns::Patterns;
@@ -155,8 +156,10 @@ static DEFINITIONS: LazyLock<FxHashMap<&str, &Definition>> = LazyLock::new(|| {
         process::FUNCTIONS,
         scanf::FUNCTIONS,
         signals::FUNCTIONS,
+        signals::delivery::FUNCTIONS,
         sorting::FUNCTIONS,
         streams::FUNCTIONS,
+        streams::memory::FUNCTIONS,
         strings::FUNCTIONS,
         system::FUNCTIONS,
         threads::FUNCTIONS,
@@ -165,7 +168,7 @@ static DEFINITIONS: LazyLock<FxHashMap<&str, &Definition>> = LazyLock::new(|| {
         zlib::FUNCTIONS,
         &[MEMBER],
     ];
-    let all = tables.into_iter().flatten();
+    let all = tables.into_iter().chain(kernel::TABLES).flatten();
     all.flat_map(|definition| definition.names.split(' ').map(move |name| (name, definition)))
         .collect()
 });
@@ -195,7 +198,12 @@ pub fn takes_input(executable: &Executable, entry: Entry) -> bool {
         };
         match executable.symbols.installed.addresses.get(symbol) {
             Some(address) => address.is_some() || Fact::ReadsTestCase.holds_for(symbol),
-            None => Fact::ReadsTestCase.functions().iter().copied().any(is_same),
+            None => Fact::ReadsTestCase
+                .functions()
+                .iter()
+                .copied()
+                .chain(kernel::MEETS_PEERS)
+                .any(is_same),
         }
     };
     let module = &executable.module;
@@ -261,6 +269,10 @@ pub(crate) struct Libc {
     pub(crate) members: Vec<Range<Address>>,
     pub(crate) scanner: Scanner,
     pub(crate) signals: Signals,
+    pub(crate) kernel: Kernel,
+    pub(crate) task: Task,
+    /// Whether the run would be repeated with a terminal, so that it need not go on without one.
+    pub(crate) may_change_surroundings: bool,
     pub(crate) threads: Vec<threads::Thread>,
     pub(crate) limits: limits::Limits,
     pub(crate) catalogues: catalogues::Catalogues,
@@ -316,7 +328,7 @@ impl Library for Libc {
     }
 
     fn expects_signals(&self) -> bool {
-        self.alarm.is_some() || self.signals.has_handlers()
+        self.alarm.is_some() || self.signals.has_handlers() || self.kernel.processes.len() > 1
     }
 
     fn call(
@@ -325,9 +337,16 @@ impl Library for Libc {
         function: LibraryFunction,
         arguments: &[u64],
     ) -> Result<u64, Stop> {
-        if self.pause_before == Some(self.calls) && machine.may_pause() {
+        if self.pause_before == Some(self.calls)
+            && machine.may_pause()
+            && self.task.is_resumable
+            && self.is_alone()
+        {
             self.pause_before = None;
             return Err(Stop::Paused);
+        }
+        if self.kernel.is_active() {
+            self.begin_call(machine.thread(), function);
         }
         self.calls += 1;
         self.occurrences[function.index()] += 1;
@@ -344,9 +363,13 @@ impl Library for Libc {
         let mut call = Call { machine, libc: self, arguments };
         let result =
             call.inject_failure(function, definition).and_then(|()| import.call(&mut call));
-        let result = result.or_else(|error| call.retry_in_glibc(definition, error));
+        let mut result = result.or_else(|error| call.retry_in_glibc(definition, error));
         if has_members {
             call.machine.check_members(result.is_ok());
+        }
+        if call.libc.kernel.is_active() {
+            let is_interruptible = ![MEMBER.names, Code::DELEGATED].contains(&definition.names);
+            result = call.end_call(result, is_interruptible);
         }
         let value = match result {
             Ok(value) => value,

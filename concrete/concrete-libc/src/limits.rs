@@ -3,7 +3,7 @@
 //!
 //! The limit on descriptors is enforced, and a run ends where a file would outgrow its limit. Memory and
 //! time are not measured as Linux does, so a run ends if it lowers those limits to where they may matter.
-//! The other resources, such as processes and core files, do not exist here.
+//! The other resources, such as the number of processes, are not limited.
 
 use libc::{EINVAL, EPERM};
 
@@ -16,6 +16,8 @@ const UNLIMITED: u64 = u64::MAX;
 const STACK_SIZE: u64 = 8 << 20;
 /// A limit on memory that no run reaches with the bytes that it uses.
 const AMPLE_MEMORY: u64 = 1 << 30;
+/// The most descriptors that even root may allow.
+const MAX_DESCRIPTORS: u64 = 1 << 20;
 /// The limit on descriptors at the start.
 pub(crate) const DESCRIPTORS: Limit = Limit { soft: 1024, hard: 4096 };
 
@@ -63,7 +65,9 @@ fn setrlimit(call: &mut Call<'_>) -> Outcome {
     let limit = Limit { soft: call.load(address, 8)?, hard: call.load(address + 8, 8)? };
     if limit.soft > limit.hard {
         return error(EINVAL);
-    } else if limit.hard > call.libc.limits.of(resource).hard {
+    } else if limit.hard > call.libc.limits.of(resource).hard && !call.libc.needs_root()
+        || resource == libc::RLIMIT_NOFILE && limit.hard > MAX_DESCRIPTORS
+    {
         return error(EPERM);
     }
     let least = match resource {

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use cfa::{EdgeId, Span};
 use cfa_vm::{Address, InputId};
-use test_case::{Arrival, Bytes, EntryKind, FailingCall, Part};
+use test_case::{Act, Arrival, Bytes, EntryKind, FailingCall, Part};
 
 /// The maximum length of each list of details in the observations of a run, such as the missing
 /// paths.
@@ -43,6 +43,26 @@ pub struct Observations {
     pub possible_arrivals: BTreeMap<ArrivalSite, Arrival>,
     /// The source span of the call that has been made to fail, or after which a signal has arrived.
     pub failed_call: Option<Span>,
+    /// See [`test_case::TestCase::acts`].
+    pub acts: Option<Vec<Act>>,
+    /// The greatest number of sockets among which a peer could choose.
+    pub sockets: usize,
+    /// The number of other programs that have been started.
+    pub started_programs: usize,
+    pub(crate) terminal: Demand,
+    /// Whether the process has looked at its user, or has tried what only root may do.
+    pub(crate) asks_for_root: bool,
+}
+
+/// How much a run without a terminal has wanted one.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Default)]
+pub(crate) enum Demand {
+    #[default]
+    None,
+    /// It has looked for one.
+    Asked,
+    /// It has tried to set its modes before it has read any input.
+    Required,
 }
 
 /// A call with its two innermost callers, so that the users of a wrapper such as `xmalloc` count apart.
@@ -64,6 +84,16 @@ pub struct CommandOption {
 }
 
 impl Observations {
+    pub(crate) fn has_read_input(&self) -> bool {
+        self.inputs.contains(&Part::Input)
+    }
+
+    pub(crate) fn note_act(&mut self, act: impl FnOnce() -> Act) {
+        if self.is_detailed {
+            self.acts.get_or_insert_default().push(act());
+        }
+    }
+
     /// Records that the process gets a part, and returns its number.
     pub(crate) fn add_input(&mut self, part: Part) -> InputId {
         self.inputs.push(part);

@@ -7,16 +7,16 @@ use test_case::EntryKind;
 
 use crate::call::{Call, Errno, Outcome, error, unsupported};
 use crate::descriptors::{PAGE_SIZE, WORKING_DIRECTORY, flags};
-use crate::file_system::{Node, NodeId, NodeKind, Path, Timestamp, require_writable};
+use crate::file_system::{DESCRIPTOR_LISTS, Node, NodeId, NodeKind, Path, Timestamp};
+use crate::kernel::users::UNCHANGED;
 use crate::library::{Definition, function};
-use crate::system::USER_ID;
 use crate::time::SECOND;
 
 /// The work of resolving a path, in instructions.
 const LOOKUP_WORK: u64 = 250;
 
 /// The prefixes of the paths that every real system has, and that the simulated file system lacks.
-const SYSTEM_STATE: [&[u8]; 4] = [b"/proc/", b"/sys/", b"/dev/full", b"/dev/fd/"];
+const SYSTEM_STATE: [&[u8]; 4] = [b"/proc/", b"/sys/", b"/dev/full", b"/dev/ptmx"];
 
 pub(crate) const FUNCTIONS: &[Definition] = &[
     function("stat", |call| stat(call, WORKING_DIRECTORY, 0, true)).may_fail(EIO),
@@ -34,7 +34,7 @@ pub(crate) const FUNCTIONS: &[Definition] = &[
     function("faccessat", |call| access(call, call.int(0), 1)),
     function("chmod", |call| {
         let (path, node) = call.named_node(WORKING_DIRECTORY, 0, true)?;
-        require_writable(&path)?;
+        call.libc.require_writable(&path)?;
         call.libc.files.node(node).permissions = call.argument(1) as u32 & 0o7777;
         Ok(0)
     }),
@@ -91,11 +91,33 @@ pub(crate) const FUNCTIONS: &[Definition] = &[
         remove(call, call.int(0), 1, Some(call.int(2) & libc::AT_REMOVEDIR != 0))
     }),
     function("mkdir", |call| {
-        create(call, 0, Node::new(NodeKind::Directory, &[], call.argument(1) as u32))
+        create(
+            call,
+            WORKING_DIRECTORY,
+            0,
+            Node::new(NodeKind::Directory, &[], call.argument(1) as u32),
+        )
     }),
     function("symlink", |call| {
         let target = call.string_argument(0)?;
-        create(call, 1, Node::new(NodeKind::Link, &target, 0o777))
+        create(call, WORKING_DIRECTORY, 1, Node::new(NodeKind::Link, &target, 0o777))
+    }),
+    function("mkdirat", |call| {
+        create(call, call.int(0), 1, Node::new(NodeKind::Directory, &[], call.argument(2) as u32))
+    }),
+    function("symlinkat", |call| {
+        let target = call.string_argument(0)?;
+        create(call, call.int(1), 2, Node::new(NodeKind::Link, &target, 0o777))
+    }),
+    function("chroot", |call| {
+        let (path, node) = call.named_node(WORKING_DIRECTORY, 0, true)?;
+        if call.libc.files.node(node).kind != NodeKind::Directory {
+            return error(ENOTDIR);
+        } else if !call.libc.needs_root() {
+            return error(EPERM);
+        }
+        call.libc.files.root = path;
+        Ok(0)
     }),
     function("link", link),
     function("rename", rename),
@@ -123,7 +145,8 @@ pub(crate) const FUNCTIONS: &[Definition] = &[
     function("mktemp", |call| unique_name(call).map(|_| call.argument(0))).null_on_error(),
     function("mkdtemp", |call| {
         unique_name(call)?;
-        create(call, 0, Node::new(NodeKind::Directory, &[], 0o700)).map(|_| call.argument(0))
+        create(call, WORKING_DIRECTORY, 0, Node::new(NodeKind::Directory, &[], 0o700))
+            .map(|_| call.argument(0))
     })
     .null_on_error(),
 ];
@@ -143,7 +166,9 @@ impl Call<'_> {
             return error(libc::EFAULT);
         }
         let name = self.string_argument(position)?;
-        if SYSTEM_STATE.iter().any(|prefix| name.starts_with(prefix)) {
+        if SYSTEM_STATE.iter().any(|prefix| name.starts_with(prefix))
+            && !DESCRIPTOR_LISTS.contains(&&name[..])
+        {
             return unsupported("a file that shows the state of the system");
         }
         self.machine.charge(LOOKUP_WORK + 8 * name.len() as u64);
@@ -152,7 +177,7 @@ impl Call<'_> {
 
     /// Looks up the path in the argument at `position`, relative to the descriptor `directory`.
     /// Returns the absolute path and its node, or fails if nothing exists there.
-    fn named_node(
+    pub(crate) fn named_node(
         &mut self,
         directory: i32,
         position: usize,
@@ -167,11 +192,15 @@ impl Call<'_> {
     /// Gives `node` the user and the group in the arguments from `position` on. An ordinary user
     /// cannot give a file away.
     fn change_owner(&mut self, node: NodeId, position: usize) -> Outcome {
-        let stays = |identifier: i32| identifier == -1 || identifier as u64 == USER_ID;
-        if !stays(self.int(position)) || !stays(self.int(position + 1)) {
+        let old = self.libc.owner(node);
+        let new = [0, 1].map(|at| {
+            Some(self.int(position + at) as u32).filter(|&it| it != UNCHANGED).unwrap_or(old[at])
+        });
+        if new != old && !self.libc.needs_root() {
             return error(EPERM);
         }
         let node = self.libc.files.node(node);
+        node.owner = Some(new);
         if node.kind == NodeKind::File {
             node.permissions &= !libc::S_ISUID;
             if node.permissions & libc::S_IXGRP != 0 {
@@ -225,11 +254,13 @@ impl Call<'_> {
             NodeKind::Link => (libc::S_IFLNK, self.libc.contents(id).0.len() as u64, links),
             NodeKind::Directory => (libc::S_IFDIR, PAGE_SIZE, 2),
             NodeKind::Device => (libc::S_IFCHR, 0, 1),
+            NodeKind::Special(special) => (special.format(), 0, 1),
         };
         let (device, inode, blocks) = (1, inode_of(id), size.div_ceil(PAGE_SIZE) * 8);
         let times = [accessed, modified, modified].map(|it| [it.seconds as u64, it.nanoseconds]);
-        let mode_and_user = u64::from(format | permissions) | USER_ID << 32;
-        let head = [device, inode, links, mode_and_user, USER_ID, 0, size, PAGE_SIZE, blocks];
+        let [user, group] = self.libc.owner(id).map(u64::from);
+        let mode_and_user = u64::from(format | permissions) | user << 32;
+        let head = [device, inode, links, mode_and_user, group, 0, size, PAGE_SIZE, blocks];
         self.store_words(address, &[&head[..], times.as_flattened(), &[0; 3]].concat())?;
         Ok(0)
     }
@@ -246,12 +277,7 @@ fn stat(call: &mut Call<'_>, directory: i32, position: usize, follows_link: bool
 
 fn access(call: &mut Call<'_>, directory: i32, position: usize) -> Outcome {
     let (_, node) = call.named_node(directory, position, true)?;
-    let wanted = call.argument(position + 1) as u32 & 7;
-    if call.libc.files.node(node).permissions >> 6 & wanted == wanted {
-        Ok(0)
-    } else {
-        error(EACCES)
-    }
+    if call.libc.permits(node, call.int(position + 1) & 7) { Ok(0) } else { error(EACCES) }
 }
 
 /// Implements `unlink`, `rmdir` and `remove` for the path in the argument at `position`.
@@ -274,9 +300,9 @@ fn remove(
     Ok(0)
 }
 
-fn create(call: &mut Call<'_>, position: usize, node: Node) -> Outcome {
+pub(crate) fn create(call: &mut Call<'_>, directory: i32, position: usize, node: Node) -> Outcome {
     let name = call.path_argument(position)?;
-    let path = call.libc.resolve_at(WORKING_DIRECTORY, &name, false)?;
+    let path = call.libc.resolve_at(directory, &name, false)?;
     call.libc.create_node(path, node)?;
     Ok(0)
 }
@@ -287,7 +313,7 @@ fn source_and_target(call: &mut Call<'_>) -> Outcome<(Path, NodeId, Path)> {
     let (source, node) = call.named_node(WORKING_DIRECTORY, 0, false)?;
     let name = call.path_argument(1)?;
     let target = call.libc.resolve_at(WORKING_DIRECTORY, &name, false)?;
-    require_writable(&source)?;
+    call.libc.require_writable(&source)?;
     call.libc.change_entry(&target)?;
     Ok((source, node, target))
 }
@@ -340,21 +366,22 @@ fn readlink(call: &mut Call<'_>) -> Outcome {
 
 /// Converts an internal absolute path, in which the root is empty, to the usual form, in which the
 /// root is `/`.
-fn text_of(path: &[u8]) -> &[u8] {
+fn text_of<'p>(call: &Call<'_>, path: &'p [u8]) -> &'p [u8] {
+    let path = path.strip_prefix(&call.libc.files.root[..]).unwrap_or(path);
     if path.is_empty() { b"/" } else { path }
 }
 
 fn realpath(call: &mut Call<'_>) -> Outcome {
     let (path, _) = call.named_node(WORKING_DIRECTORY, 0, true)?;
     match call.argument(1) {
-        0 => call.allocate_string(text_of(&path)),
-        buffer => Ok(call.write_string(buffer, text_of(&path)).map(|()| buffer)?),
+        0 => call.allocate_string(text_of(call, &path)),
+        buffer => Ok(call.write_string(buffer, text_of(call, &path)).map(|()| buffer)?),
     }
 }
 
 fn getcwd(call: &mut Call<'_>) -> Outcome {
     let ([mut buffer, size], path) =
-        (call.arguments(), text_of(call.libc.files.working_directory()).to_vec());
+        (call.arguments(), text_of(call, call.libc.files.working_directory()).to_vec());
     match (buffer, size) {
         (0, 0) => return call.allocate_string(&path),
         (_, 0) => return error(EINVAL),

@@ -97,7 +97,7 @@ fn to_stream(call: &mut Call<'_>, values: Values) -> Outcome {
 
 fn to_descriptor(call: &mut Call<'_>, values: Values) -> Outcome {
     let text = call.format(1, values)?;
-    call.libc.write(call.int(0), &text).map(|()| text.len() as u64)
+    call.write(call.int(0), &text)
 }
 
 fn to_buffer(call: &mut Call<'_>, format_position: usize, size: u64, values: Values) -> Outcome {

@@ -4,6 +4,8 @@
 //! Each run starts from the state after the static initialisers. A series of runs that differ only in
 //! the contents of their files starts later still, before the first call that looks at any contents.
 
+mod surroundings;
+
 use std::cell::RefCell;
 use std::rc::Rc;
 use std::sync::Arc;
@@ -70,6 +72,8 @@ pub enum Ending {
     Exit(u8),
     /// By a signal, as after `abort`.
     Signal(i32),
+    /// In a wait for a further client or key, after the last of the test case.
+    Waiting,
     /// At a failed check.
     Failed,
     /// At a construct that cannot be executed, which a noun phrase names.
@@ -130,7 +134,7 @@ impl Process {
         let initialised = machine.initialise(&mut libc).and_then(|()| {
             Call { machine: &mut machine, libc: &mut libc, arguments: &[] }.initialise()
         });
-        initialised.map_err(|stop| ending(&machine, stop))?;
+        initialised.map_err(|stop| ending(machine.span(), stop))?;
         let initial = Snapshot { machine: machine.checkpoint(), libc: libc.clone() };
         Ok(Self {
             initial_work: machine.work(),
@@ -200,7 +204,11 @@ impl Process {
     /// The test case of the latest run, with exactly the nondeterministic values that the run has got.
     pub fn completed_case(&self) -> Rc<TestCase> {
         let streams = self.libc.choices.taken().into();
-        Rc::new(TestCase { streams, ..TestCase::clone(&self.libc.case) })
+        Rc::new(TestCase {
+            streams,
+            acts: self.libc.observations.acts.clone(),
+            ..TestCase::clone(&self.libc.case)
+        })
     }
 
     /// The [size](TestCase::size) of the [completed test case](Self::completed_case).
@@ -236,12 +244,7 @@ impl Process {
                 self.finish(status)
             }
         };
-        // The module of the modelled world has checks for leaks of its own.
-        let is_concrete = self.machine.code().executable().world == World::Concrete;
-        if is_concrete && matches!(result, Stop::Exit(_) | Stop::Signal(libc::SIGABRT)) {
-            self.check_leaks();
-        }
-        ending(&self.machine, result)
+        ending(self.libc.kernel.stopped_at.or_else(|| self.machine.span()), result)
     }
 
     /// Lets the observers look for leaks at the end of a run.
@@ -280,7 +283,12 @@ impl Process {
             self.skipped_work = self.machine.work();
             return true;
         }
-        if self.start(case, max_work, Some(calls)) == Err(Stop::Paused)
+        let mut status = self.start(case, max_work, Some(calls));
+        if !self.libc.is_alone() {
+            // A daemon goes on in a child.
+            status = Err(self.finish(status));
+        }
+        if status == Err(Stop::Paused)
             && self.libc.observations.calls_before_contents.is_none()
             && self.work() > WORK_FOR_SNAPSHOT
         {
@@ -333,6 +341,7 @@ impl Process {
         }
         if call.libc.options.entry == Entry::Main {
             call.libc.pause_before = pause_before;
+            call.libc.task.is_resumable = true;
             return call.machine.call(call.libc, self.entry, &arguments);
         }
         if let Some(&initialiser) = symbols.definitions.get(FUZZ_INITIALISER) {
@@ -344,29 +353,36 @@ impl Process {
         Err(Stop::Exit(0))
     }
 
-    /// Ends a run whose entry function has the result `status`. A return from `main` is treated as
-    /// a call of `exit`.
+    /// Ends a run whose entry function has the result `status`.
     fn finish(&mut self, status: Result<u64, Stop>) -> Stop {
-        self.libc.pause_before = None;
-        let mut call = Call { machine: &mut self.machine, libc: &mut self.libc, arguments: &[] };
-        match status.map(|status| call.exit(status as i32)) {
-            Err(stop) | Ok(Err(Error::Stop(stop))) => stop,
-            Ok(Ok(_) | Err(Error::Errno(_))) => {
-                Stop::unsupported("an exit handler of the library that fails")
-            }
+        let stop = Call { machine: &mut self.machine, libc: &mut self.libc, arguments: &[] }
+            .conclude(status);
+        // The module of the modelled world has checks for leaks of its own.
+        let is_concrete = self.machine.code().executable().world == World::Concrete;
+        if is_concrete
+            && self.libc.is_original()
+            && matches!(stop, Stop::Exit(_) | Stop::Signal(libc::SIGABRT))
+        {
+            self.check_leaks();
         }
+        if self.libc.kernel.processes.len() <= 1 {
+            return stop;
+        }
+        Call { machine: &mut self.machine, libc: &mut self.libc, arguments: &[] }
+            .run_survivors(stop)
     }
 }
 
-fn ending(machine: &Machine, stop: Stop) -> Ending {
+fn ending(span: Option<Span>, stop: Stop) -> Ending {
     match stop {
         Stop::Exit(status) => Ending::Exit(status as u8),
         Stop::Signal(signal) => Ending::Signal(signal),
+        Stop::Idle => Ending::Waiting,
         Stop::Failed => Ending::Failed,
-        Stop::Unsupported(what) => Ending::Unsupported(what, machine.span()),
-        Stop::Exhausted(resource) => Ending::Exhausted(resource, machine.span()),
+        Stop::Unsupported(what) => Ending::Unsupported(what, span),
+        Stop::Exhausted(resource) => Ending::Exhausted(resource, span),
         Stop::Paused | Stop::Jump | Stop::Access(_) => {
-            Ending::Unsupported("an invalid access or jump outside 'main'".into(), machine.span())
+            Ending::Unsupported("an invalid access or jump outside 'main'".into(), span)
         }
     }
 }
@@ -388,6 +404,8 @@ fn differ_only_in_contents(one: &TestCase, other: &TestCase) -> bool {
         && (one.input_modified, one.directory_modified)
             == (other.input_modified, other.directory_modified)
         && one.schedule == other.schedule
+        && (one.peers.has_terminal, one.peers.is_root)
+            == (other.peers.has_terminal, other.peers.is_root)
         && Arc::ptr_eq(&one.system_files, &other.system_files)
         && (Arc::ptr_eq(&one.files, &other.files) || have_same_entries())
 }
@@ -422,6 +440,7 @@ impl Call<'_> {
         if let Some(input) = self.libc.descriptors.node_of(0) {
             self.libc.files.node(input).touch(case.input_modified.into());
         }
+        self.libc.log_in();
         let vector = self.create_vector("the argument vector", &case.arguments, Part::Argument)?;
         let environment =
             self.create_vector("the environment", &case.environment, Part::Variable)?;
@@ -461,6 +480,21 @@ impl Call<'_> {
             }
         }
         Ok(vector)
+    }
+
+    /// Ends a process whose entry function has the result `status`. A return from `main` is treated as
+    /// a call of `exit`.
+    pub(crate) fn conclude(&mut self, status: Result<u64, Stop>) -> Stop {
+        if self.libc.lacks_caller() && matches!(status, Ok(_) | Err(Stop::Jump)) {
+            return Stop::unsupported("a child process that leaves the call in which it must end");
+        }
+        self.libc.task.is_resumable &= status.is_err();
+        match status.map(|status| self.exit(status as i32)) {
+            Err(stop) | Ok(Err(Error::Stop(stop))) => stop,
+            Ok(Ok(_) | Err(Error::Errno(_))) => {
+                Stop::unsupported("an exit handler of the library that fails")
+            }
+        }
     }
 
     /// Runs the exit handlers and the destructors, and ends the process.

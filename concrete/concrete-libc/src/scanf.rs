@@ -10,7 +10,7 @@ use crate::library::{Definition, function};
 use crate::long_double::LongDouble;
 use crate::numbers::Integer;
 use crate::printf::{Length, ValueReader, Values, take_number, take_position};
-use crate::streams::{END_INDICATOR, Standard};
+use crate::streams::Standard;
 
 /// The fixed work that is charged for a call of a `scanf` function, in instructions.
 const WORK: u64 = 100;
@@ -257,10 +257,11 @@ fn from_stream(
     values: Values,
 ) -> Outcome {
     let format = call.string_argument(format_position)?;
+    call.fill(stream, &|text| !Scan::of(text, &format).has_seen_end)?;
     let scan = call.peek(stream, |text| Scan::of(text, &format))?;
     call.skip(stream, scan.consumed)?;
     if scan.has_seen_end {
-        call.set_indicator(stream, END_INDICATOR)?;
+        call.note_end(stream)?;
     }
     assign(call, scan, ValueReader::new(values, format_position))
 }

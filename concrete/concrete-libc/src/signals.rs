@@ -1,16 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Signals and long jumps. A handler runs if the process raises its signal. The test case may also
+//! Signals and long jumps. A handler runs if a process sends its signal. The test case may also
 //! let one signal arrive from outside: in `sigwait`, or in a thread whose call of the library returns.
+
+pub(crate) mod delivery;
 
 use cfa::Fault;
 use cfa_vm::{Address, LibraryFunction, Stop};
 use libc::EINVAL;
 use test_case::Arrival;
 
-use crate::call::{Call, Errno, Error, Outcome, error, unsupported};
+use crate::call::{Call, Errno, Error, Outcome, error, returning_errno, unsupported};
+use crate::kernel::waiting::OnSignal;
 use crate::library::{Definition, function};
 use crate::observations::ArrivalSite;
-use crate::system::PROCESS_ID;
 
 /// The sizes of `sigset_t` and of `struct sigaction`, which starts with the handler and the set.
 const SET_SIZE: u64 = 128;
@@ -57,10 +59,7 @@ pub(crate) const FUNCTIONS: &[Definition] = &[
         Ok((call.load(call.argument(0), 8)? & bit_of(call.int(1))? != 0).into())
     }),
     function("sigprocmask", sigprocmask),
-    function("pthread_sigmask", |call| match sigprocmask(call) {
-        Err(Error::Errno(Errno(number))) => Ok(number as u64),
-        outcome => outcome,
-    }),
+    function("pthread_sigmask", |call| returning_errno(sigprocmask(call))),
     function("sigsetmask", |call| {
         let earlier = call.libc.signals.own.blocked;
         set_mask(call, (call.argument(0) as u32).into()).map(|()| earlier)
@@ -75,14 +74,6 @@ pub(crate) const FUNCTIONS: &[Definition] = &[
         Err(Stop::Signal(libc::SIGABRT).into())
     }),
     function("raise", |call| raise(call, call.int(0))),
-    function("kill", |call| match call.argument(0) {
-        PROCESS_ID if call.machine.has_started_threads() => {
-            unsupported("a signal to a process with several threads")
-        }
-        PROCESS_ID => raise(call, call.int(1)),
-        _ => unsupported("a signal to another process"),
-    }),
-    function("pause", pause),
     function("sigwait", sigwait),
     // The macro `setjmp` calls `_setjmp`.
     function("setjmp", |call| setjmp(call, true)),
@@ -107,6 +98,8 @@ pub(crate) struct Signals {
     actions: Vec<Action>,
     /// The signals for which `signal` is not to restart system calls.
     interrupting: u64,
+    /// Where the signal that is being delivered comes from, unless the thread has raised it.
+    cause: Option<delivery::Cause>,
     pub(crate) own: ThreadSignals,
 }
 
@@ -138,7 +131,7 @@ impl Call<'_> {
         occurrence: u32,
     ) -> bool {
         let (code, libc) = (self.machine.code(), &mut *self.libc);
-        // A run has no child processes, and no timer but that of `alarm`.
+        // Only children send their signal, and there is no timer but that of `alarm`.
         let has_cause = match signal {
             libc::SIGALRM => libc.alarm.is_some(),
             libc::SIGVTALRM | libc::SIGPROF | libc::SIGCHLD => false,
@@ -240,19 +233,11 @@ fn changeable_signal(call: &Call<'_>) -> Outcome<i32> {
 fn install(call: &mut Call<'_>, flags: i32, mask: u64) -> Outcome {
     let action =
         Action { signal: changeable_signal(call)?, handler: call.argument(1), flags, mask };
+    call.libc.discard_if_ignored(action);
     Ok(call.libc.signals.replace(action).handler)
 }
 
-/// Lets the thread wait for a signal from outside, which never comes.
-fn pause(call: &mut Call<'_>) -> Outcome {
-    if call.libc.signals.own.pending != 0 {
-        return unsupported("a wait while a signal is pending");
-    }
-    call.machine.suspend()?;
-    Ok(0)
-}
-
-/// Takes a blocked signal of the set that is pending or that the test case sends, or else waits for ever.
+/// Takes a blocked signal of the set that is pending or that the test case sends, or else waits for one.
 fn sigwait(call: &mut Call<'_>) -> Outcome {
     let awaited = call.load(call.argument(0), 8)? & call.libc.signals.own.blocked;
     if let Some(access) = call.machine.memory.probe(call.argument(1), 4, true) {
@@ -272,11 +257,9 @@ fn sigwait(call: &mut Call<'_>) -> Outcome {
             }
         }
     }
-    if !due.is_power_of_two() {
-        return pause(call);
-    }
-    call.libc.signals.own.pending &= !due;
-    call.store(call.argument(1), 4, (due.trailing_zeros() + 1).into())?;
+    call.libc.signals.own.pending |= due;
+    let cause = call.await_signal(awaited, None, OnSignal::Continue)?;
+    call.store(call.argument(1), 4, cause.signal as u64)?;
     Ok(0)
 }
 
@@ -342,8 +325,8 @@ fn set_mask(call: &mut Call<'_>, mask: u64) -> Outcome<()> {
 /// Runs the handler of `action`, under the mask that the action asks for.
 fn run_handler(call: &mut Call<'_>, action: Action) -> Outcome {
     let (signals, has) = (&mut call.libc.signals, |flag: i32| action.flags & flag != 0);
-    if has(libc::SA_SIGINFO) || has(libc::SA_ONSTACK) && signals.own.alternate_stack.is_some() {
-        return unsupported("a handler that takes three arguments, or has a stack of its own");
+    if has(libc::SA_ONSTACK) && signals.own.alternate_stack.is_some() {
+        return unsupported("a handler that has a stack of its own");
     }
     if has(libc::SA_RESETHAND) {
         signals.replace(Action { handler: DEFAULT, ..action });
@@ -353,7 +336,8 @@ fn run_handler(call: &mut Call<'_>, action: Action) -> Outcome {
     if !has(libc::SA_NODEFER) {
         signals.own.blocked |= bit_of(action.signal)?;
     }
-    call.call_back(action.handler, &[action.signal as u64])?;
+    let arguments = call.handler_arguments(action.signal, action.flags)?;
+    call.call_back(action.handler, &arguments)?;
     // Handlers that raise signals for each other might never come to an end.
     let signals = &call.libc.signals;
     let is_due = |action: &Action| (signals.own.pending & !earlier) >> (action.signal - 1) & 1 != 0;
@@ -371,7 +355,9 @@ fn sigaction(call: &mut Call<'_>) -> Outcome {
         let (handler, flags) = (call.load(new, 8)?, call.load(new + FLAGS_OFFSET, 4)? as i32);
         let mask = call.load(new + MASK_OFFSET, 8)? & !UNBLOCKABLE;
         let signal = changeable_signal(call)?;
-        call.libc.signals.replace(Action { signal, handler, flags, mask });
+        let action = Action { signal, handler, flags, mask };
+        call.libc.discard_if_ignored(action);
+        call.libc.signals.replace(action);
     }
     if old != 0 {
         call.machine.memory.fill(old, 0, ACTION_SIZE)?;
@@ -405,7 +391,7 @@ fn sigprocmask(call: &mut Call<'_>) -> Outcome {
     Ok(0)
 }
 
-fn raise(call: &mut Call<'_>, signal: i32) -> Outcome {
+pub(crate) fn raise(call: &mut Call<'_>, signal: i32) -> Outcome {
     if signal == 0 {
         return Ok(0);
     }
@@ -419,11 +405,8 @@ fn raise(call: &mut Call<'_>, signal: i32) -> Outcome {
     }
     match action.handler {
         IGNORE => Ok(0),
-        DEFAULT
-            if matches!(signal, libc::SIGCHLD | libc::SIGCONT | libc::SIGURG | libc::SIGWINCH) =>
-        {
-            Ok(0)
-        }
+        DEFAULT if delivery::is_stopping(signal) => unsupported("a signal that stops the process"),
+        DEFAULT if !delivery::is_fatal(signal) => Ok(0),
         DEFAULT => Err(Stop::Signal(signal).into()),
         _ => run_handler(call, action),
     }

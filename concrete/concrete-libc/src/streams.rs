@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The streams of `<stdio.h>`. They have no buffers: each operation goes to the descriptor at once.
 
+pub(crate) mod memory;
+
 use cfa::Fault;
 use cfa_vm::{Address, Contents, Event, Kind, Stop};
 use libc::{EBADF, EINVAL, EIO, EMFILE, ENOMEM, ENOSPC};
@@ -52,11 +54,11 @@ pub(crate) const FUNCTIONS: &[Definition] = &[
     })
     .null_on_error()
     .may_fail(EMFILE),
-    function("fclose", fclose),
+    function("fclose pclose", |call| call.close_and_wait(fclose)),
     // glibc only flushes the streams.
     function("fcloseall", |_| Ok(0)),
     function("fflush", |call| {
-        if call.argument(0) == 0 { Ok(0) } else { call.stream(call.argument(0)).map(|_| 0) }
+        if call.argument(0) == 0 { Ok(0) } else { call.flush(call.argument(0), false) }
     })
     .repeatable(),
     // A stream may pass its data on at any time, and the contents of its buffer are indeterminate.
@@ -81,7 +83,7 @@ pub(crate) const FUNCTIONS: &[Definition] = &[
     function("__fwritable", |call| Ok(call.stream(call.argument(0))?.may_write().into())),
     function("__freading", |call| Ok((!call.stream(call.argument(0))?.may_write()).into())),
     function("__fwriting", |call| Ok((!call.stream(call.argument(0))?.may_read()).into())),
-    function("fileno", |call| Ok(call.stream(call.argument(0))?.descriptor as u64)),
+    function("fileno", |call| Ok(call.stream(call.argument(0))?.descriptor.max(-1) as u64)),
     function("feof", |call| has_indicator(call, END_INDICATOR)).repeatable(),
     function("ferror", |call| has_indicator(call, ERROR_INDICATOR)).repeatable(),
     function("clearerr", |call| {
@@ -156,12 +158,13 @@ pub(crate) struct Stream {
     /// read next.
     pub(crate) pushed: Vec<u8>,
     pub(crate) lock: Option<StreamLock>,
+    pub(crate) backing: Option<memory::Backing>,
 }
 
 impl Stream {
     fn new(address: Address, descriptor: i32, mode: i32) -> Self {
         let access = mode & flags::ACCESS_MODE;
-        Self { address, descriptor, access, pushed: Vec::new(), lock: None }
+        Self { address, descriptor, access, pushed: Vec::new(), lock: None, backing: None }
     }
 
     fn may_read(&self) -> bool {
@@ -213,7 +216,7 @@ impl Call<'_> {
             .unwrap_or(self.libc.streams.standard[which as usize]))
     }
 
-    fn add_stream(&mut self, descriptor: i32, mode: i32) -> Result<Address, Stop> {
+    pub(crate) fn add_stream(&mut self, descriptor: i32, mode: i32) -> Result<Address, Stop> {
         let address =
             self.machine.memory.allocate(STREAM_SIZE, 16, Kind::STREAM, Contents::Zeroed)?;
         self.libc.streams.open.push(Stream::new(address, descriptor, mode));
@@ -294,11 +297,54 @@ impl Call<'_> {
     /// Writes bytes to a stream.
     pub(crate) fn put(&mut self, address: Address, bytes: &[u8]) -> Outcome<()> {
         let descriptor = self.descriptor_for(address, flags::READ_ONLY)?;
-        let result = self.libc.write(descriptor, bytes);
+        let result = self.write(descriptor, bytes).and_then(|count| {
+            if count == bytes.len() as u64 { Ok(()) } else { error(libc::EAGAIN) }
+        });
         self.noting_error(address, result)
     }
 
+    /// Waits until the unread bytes of a stream are enough, or no more will come.
+    #[inline]
+    pub(crate) fn fill(
+        &mut self,
+        address: Address,
+        is_enough: &dyn Fn(&[u8]) -> bool,
+    ) -> Outcome<()> {
+        if !self.libc.kernel.is_active() {
+            return Ok(());
+        }
+        let descriptor = self.descriptor_for(address, flags::WRITE_ONLY)?;
+        let Some(special) = self.libc.special(descriptor) else {
+            return self.load_memory(descriptor, false);
+        };
+        if self.peek(address, is_enough)? {
+            self.machine.announce(cfa_vm::ThreadEvent::Acquire(crate::kernel::waiting::KERNEL));
+            return Ok(());
+        }
+        let pushed = Vec::from_iter(self.stream(address)?.pushed.iter().rev().copied());
+        match self
+            .await_bytes(descriptor, special, 0, &|bytes| is_enough(&[&pushed, bytes].concat()))
+        {
+            Err(Error::Errno(errno)) => {
+                self.libc.task.attempt.is_cut_short = true;
+                Ok(self.set_errno(errno)?)
+            }
+            result => result,
+        }
+    }
+
+    /// Sets the indicator that says why a stream has had too few bytes.
+    pub(crate) fn note_end(&mut self, address: Address) -> Outcome<()> {
+        let descriptor = self.stream(address)?.descriptor;
+        if let Some(special) = self.libc.special(descriptor) {
+            self.libc.kernel.pass_end(special);
+        }
+        let has_failed = std::mem::take(&mut self.libc.task.attempt.is_cut_short);
+        self.set_indicator(address, if has_failed { ERROR_INDICATOR } else { END_INDICATOR })
+    }
+
     fn get_byte(&mut self, address: Address) -> Outcome {
+        self.fill(address, &|bytes| !bytes.is_empty())?;
         let descriptor = self.descriptor_for(address, flags::WRITE_ONLY)?;
         if let Some(byte) = self.stream(address)?.pushed.pop() {
             return Ok(byte.into());
@@ -308,10 +354,10 @@ impl Call<'_> {
             .unread(descriptor)
             .map(|unread| (unread.bytes.first().copied(), unread.input));
         let (Some(byte), input) = self.noting_error(address, next.map_err(Error::from))? else {
-            self.set_indicator(address, END_INDICATOR)?;
+            self.note_end(address)?;
             return Ok(EOF);
         };
-        self.libc.descriptors.file(descriptor)?.position += 1;
+        self.libc.advance(descriptor, 1)?;
         if let Some((input, offset)) = input {
             self.machine.notify(Event::Returns { input, offset, bytes: &[byte] });
         }
@@ -339,7 +385,9 @@ impl Call<'_> {
         let stream = self.stream(address)?;
         let (descriptor, pushed) = (stream.descriptor, stream.pushed.len().min(count));
         stream.pushed.truncate(stream.pushed.len() - pushed);
-        self.libc.descriptors.file(descriptor)?.position += count - pushed;
+        if count > pushed {
+            self.libc.advance(descriptor, count - pushed)?;
+        }
         Ok(())
     }
 
@@ -352,13 +400,17 @@ impl Call<'_> {
             self.store(to + count, 1, byte.into())?;
             count += 1;
         }
-        let result = self.read(descriptor, to + count, size - count);
+        let result = match self.libc.special(descriptor) {
+            Some(special) => self.take_queued(special, &[(to + count, size - count)]),
+            None => self.read(descriptor, to + count, size - count),
+        };
         Ok(count + self.noting_error(address, result)?)
     }
 
     /// The length of the stream's next line including its `delimiter`, but at most `limit`.
     /// Consumes nothing, but sets the end-of-file indicator if the stream ends first.
     fn line_length(&mut self, address: Address, delimiter: u8, limit: usize) -> Outcome {
+        self.fill(address, &|bytes| bytes.len() >= limit || bytes.contains(&delimiter))?;
         let (length, is_at_end) = self.peek(address, |bytes| {
             match bytes.iter().take(limit).position(|&byte| byte == delimiter) {
                 Some(position) => (position + 1, false),
@@ -367,7 +419,7 @@ impl Call<'_> {
         })?;
         self.machine.charge(length as u64 / 4);
         if is_at_end {
-            self.set_indicator(address, END_INDICATOR)?;
+            self.note_end(address)?;
         }
         Ok(length as u64)
     }
@@ -380,6 +432,7 @@ impl Call<'_> {
         }
         let descriptor = stream.descriptor;
         self.libc.seek(descriptor, offset, origin)?;
+        self.load_memory(descriptor, true)?;
         self.stream(self.argument(0))?.pushed.clear();
         self.clear_indicator(self.argument(0), END_INDICATOR)?;
         Ok(0)
@@ -390,9 +443,9 @@ fn has_indicator(call: &mut Call<'_>, indicator: u64) -> Outcome {
     Ok((call.stream_flags(call.argument(0))? & indicator != 0).into())
 }
 
-/// The flags of `open` for the mode in the second argument.
-fn mode_argument(call: &mut Call<'_>) -> Outcome<i32> {
-    let text = call.string_argument(1)?;
+/// The flags of `open` for the mode in the argument at `position`.
+fn mode_argument(call: &mut Call<'_>, position: usize) -> Outcome<i32> {
+    let text = call.string_argument(position)?;
     let mut mode = match text.first() {
         Some(b'r') => flags::READ_ONLY,
         Some(b'w') => flags::WRITE_ONLY | flags::CREATE | flags::TRUNCATE,
@@ -410,16 +463,19 @@ fn mode_argument(call: &mut Call<'_>) -> Outcome<i32> {
 
 /// Opens the file that the first two arguments describe. Returns the descriptor and its flags.
 fn open_file(call: &mut Call<'_>) -> Outcome<(i32, i32)> {
-    let (name, mode) = (call.path_argument(0)?, mode_argument(call)?);
-    let descriptor = call.libc.open(WORKING_DIRECTORY, &name, mode, 0o666)?;
-    if mode & flags::APPEND != 0 && mode & flags::ACCESS_MODE == flags::WRITE_ONLY {
+    let (name, mode) = (call.path_argument(0)?, mode_argument(call, 1)?);
+    let descriptor = call.open_and_wait(WORKING_DIRECTORY, &name, mode, 0o666)? as i32;
+    if call.libc.special(descriptor).is_none()
+        && mode & flags::APPEND != 0
+        && mode & flags::ACCESS_MODE == flags::WRITE_ONLY
+    {
         call.libc.seek(descriptor, 0, libc::SEEK_END)?;
     }
     Ok((descriptor, mode))
 }
 
 fn fdopen(call: &mut Call<'_>) -> Outcome {
-    let (descriptor, mode) = (call.int(0), mode_argument(call)?);
+    let (descriptor, mode) = (call.int(0), mode_argument(call, 1)?);
     let file = call.libc.descriptors.file(descriptor)?;
     if ![flags::READ_WRITE, mode & flags::ACCESS_MODE].contains(&(file.flags & flags::ACCESS_MODE))
     {
@@ -431,10 +487,10 @@ fn fdopen(call: &mut Call<'_>) -> Outcome {
 
 /// Like [`open_file`], for the file that is open as `descriptor`.
 fn open_again(call: &mut Call<'_>, descriptor: i32) -> Outcome<(i32, i32)> {
-    let (mode, node) = (mode_argument(call)?, call.libc.descriptors.file(descriptor)?.node);
+    let (mode, node) = (mode_argument(call, 1)?, call.libc.descriptors.file(descriptor)?.node);
     match call.libc.files.node(node).kind {
         NodeKind::File if mode & flags::TRUNCATE != 0 => call.libc.clear(node),
-        NodeKind::File | NodeKind::Device => {}
+        NodeKind::File | NodeKind::Device | NodeKind::Special(_) => {}
         NodeKind::Directory | NodeKind::Link => return unsupported("'freopen' of a directory"),
     }
     Ok((call.libc.descriptors.add(node, mode, None)?, mode))
@@ -444,6 +500,9 @@ fn freopen(call: &mut Call<'_>) -> Outcome {
     let address = call.argument(2);
     let descriptor = call.stream(address)?.descriptor;
     let opened = if call.argument(0) == 0 { open_again(call, descriptor) } else { open_file(call) };
+    if let Err(Error::Stop(stop)) = opened {
+        return Err(stop.into());
+    }
     let _ = call.libc.descriptors.close(descriptor);
     let (new, mode) = opened?;
     call.libc.descriptors.renumber(new, descriptor)?;
@@ -455,6 +514,7 @@ fn freopen(call: &mut Call<'_>) -> Outcome {
 fn fclose(call: &mut Call<'_>) -> Outcome {
     let address = call.argument(0);
     let descriptor = call.stream(address)?.descriptor;
+    let flushed = call.libc.is_memory_stream(descriptor).then(|| call.flush(address, true));
     if call.libc.streams.standard.contains(&address) {
         // glibc keeps these objects, and later operations on them fail.
         call.stream(address)?.descriptor = -1;
@@ -462,8 +522,7 @@ fn fclose(call: &mut Call<'_>) -> Outcome {
         call.libc.streams.open.retain(|stream| stream.address != address);
         call.machine.memory.release(address);
     }
-    call.libc.descriptors.close(descriptor)?;
-    Ok(0)
+    flushed.unwrap_or_else(|| Ok(call.libc.descriptors.close(descriptor).map(|()| 0)?))
 }
 
 fn ungetc(call: &mut Call<'_>) -> Outcome {
@@ -543,11 +602,12 @@ fn fread(call: &mut Call<'_>) -> Outcome {
     if wanted == 0 {
         return Ok(0);
     }
+    call.fill(address, &|bytes| bytes.len() as u64 >= wanted)?;
     let taken = call.take(address, buffer, wanted)?;
     if taken == wanted {
         return Ok(count);
     }
-    call.set_indicator(address, END_INDICATOR)?;
+    call.note_end(address)?;
     Ok(taken / size)
 }
 
@@ -560,7 +620,8 @@ fn fwrite(call: &mut Call<'_>) -> Outcome {
     }
     let descriptor = call.descriptor_for(address, flags::READ_ONLY)?;
     let result = call.write_from(descriptor, buffer, total);
-    call.noting_error(address, result).map(|_| count)
+    call.noting_error(address, result)
+        .map(|written| if written == total { count } else { written / size })
 }
 
 fn put_byte(call: &mut Call<'_>, character: u64, address: Address) -> Outcome {
@@ -570,6 +631,6 @@ fn put_byte(call: &mut Call<'_>, character: u64, address: Address) -> Outcome {
 fn position(call: &mut Call<'_>) -> Outcome {
     let stream = call.stream(call.argument(0))?;
     let (descriptor, pushed) = (stream.descriptor, stream.pushed.len());
-    let position = call.libc.descriptors.file(descriptor)?.position;
+    let position = call.libc.seek(descriptor, 0, libc::SEEK_CUR)? as usize;
     Ok(position.checked_sub(pushed).ok_or(Errno(EIO))? as u64)
 }

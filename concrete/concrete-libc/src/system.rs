@@ -1,49 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The identity of the process and the properties of the system. It has one user, who is not root.
-
-use cfa_vm::Address;
+//! The properties of the system.
 
 use crate::call::{Call, Outcome, error, unsupported};
 use crate::descriptors::PAGE_SIZE;
-use crate::file_system::HOME;
 use crate::library::{Definition, function};
 use crate::time::processor_time;
 
-/// The user ID and group ID of the simulated process.
-pub(crate) const USER_ID: u64 = 1000;
+/// The number of the first process.
 pub(crate) const PROCESS_ID: u64 = 4242;
-const USER_NAME: &[u8] = b"user";
-const HOST_NAME: &[u8] = b"localhost";
+pub(crate) const HOST_NAME: &[u8] = b"localhost";
 /// The most bytes that one call of `getentropy` yields.
 const MAX_ENTROPY: u64 = 256;
 
 pub(crate) const FUNCTIONS: &[Definition] = &[
-    function("getuid geteuid getgid getegid", |_| Ok(USER_ID)),
-    function("setuid seteuid setgid setegid", |call| {
-        if u64::from(call.argument(0) as u32) == USER_ID { Ok(0) } else { error(libc::EPERM) }
-    }),
-    function("getpid getpgrp", |_| Ok(PROCESS_ID)),
-    function("getpgid getsid", |call| match call.int(0) as u64 {
-        0 | PROCESS_ID => Ok(PROCESS_ID),
-        _ => unsupported("the group or session of another process"),
-    }),
-    function("getppid", |_| Ok(PROCESS_ID - 1)),
-    // The user has no further groups.
-    function("getgroups", |call| if call.int(0) < 0 { error(libc::EINVAL) } else { Ok(0) }),
-    function("wait waitpid wait3 wait4", |_| error(libc::ECHILD)),
-    function("getlogin", |call| Ok(call.constant_string(USER_NAME)?)),
-    function("getpwuid", |call| user(call, u64::from(call.argument(0) as u32) == USER_ID)),
-    function("getpwnam", |call| {
-        let exists = call.string(call.argument(0))? == USER_NAME;
-        user(call, exists)
-    }),
-    function("getgrgid", |call| group(call, u64::from(call.argument(0) as u32) == USER_ID)),
-    function("getgrnam", |call| {
-        let exists = call.string(call.argument(0))? == USER_NAME;
-        group(call, exists)
-    }),
-    // Only `getpwent` and `getgrent` could tell, and they end a run.
-    function("setpwent endpwent setgrent endgrent", |_| Ok(0)),
     function("gethostname", |call| {
         if call.argument(1) <= HOST_NAME.len() as u64 {
             return error(libc::ENAMETOOLONG);
@@ -58,6 +27,9 @@ pub(crate) const FUNCTIONS: &[Definition] = &[
         libc::_SC_OPEN_MAX => Ok(call.libc.descriptors.limit()),
         libc::_SC_ARG_MAX => Ok(2 << 20),
         libc::_SC_LINE_MAX => Ok(2048),
+        libc::_SC_GETPW_R_SIZE_MAX | libc::_SC_GETGR_R_SIZE_MAX | libc::_SC_IOV_MAX => Ok(1024),
+        libc::_SC_HOST_NAME_MAX => Ok(64),
+        libc::_SC_NGROUPS_MAX => Ok(1 << 16),
         libc::_SC_NPROCESSORS_CONF | libc::_SC_NPROCESSORS_ONLN => Ok(1),
         _ => unsupported("this property of 'sysconf'"),
     }),
@@ -87,38 +59,6 @@ pub(crate) const FUNCTIONS: &[Definition] = &[
     function("arc4random_buf", |call| random_bytes(call).map(|()| 0)),
     function("arc4random", |call| Ok(call.libc.nonce().wrapping_mul(0x9e37_79b9))),
 ];
-
-/// The `struct passwd` of the user, or a null pointer.
-fn user(call: &mut Call<'_>, exists: bool) -> Outcome {
-    if !exists {
-        return Ok(0);
-    }
-    let [name, password, home, shell] = strings(call, [USER_NAME, b"x", HOME, b"/bin/sh"])?;
-    let entry = call.static_object("the entry of a user", 48)?;
-    call.store_words(entry, &[name, password, USER_ID | USER_ID << 32, name, home, shell])?;
-    Ok(entry)
-}
-
-/// The `struct group` of the user's group, which lists no members; a null pointer unless the group
-/// `exists`.
-fn group(call: &mut Call<'_>, exists: bool) -> Outcome {
-    if !exists {
-        return Ok(0);
-    }
-    let ([name, password], members) =
-        (strings(call, [USER_NAME, b"x"])?, call.static_object("the members of a group", 8)?);
-    let entry = call.static_object("the entry of a group", 32)?;
-    call.store_words(entry, &[name, password, USER_ID, members])?;
-    Ok(entry)
-}
-
-fn strings<const N: usize>(call: &mut Call<'_>, texts: [&[u8]; N]) -> Outcome<[Address; N]> {
-    let mut addresses = [0; N];
-    for (address, text) in addresses.iter_mut().zip(texts) {
-        *address = call.create_string("a string of the library", text)?;
-    }
-    Ok(addresses)
-}
 
 fn uname(call: &mut Call<'_>) -> Outcome {
     const FIELD_SIZE: u64 = 65;

@@ -30,7 +30,7 @@ pub(crate) const FUNCTIONS: &[Definition] = &[
 #[derive(Clone, Copy, Default)]
 pub(crate) struct Thread {
     errno: Address,
-    signals: ThreadSignals,
+    pub(crate) signals: ThreadSignals,
 }
 
 /// The lock of a stream that the program has taken at some time.

@@ -8,17 +8,21 @@ use cfa_vm::{Address, Resource, Stop};
 use libc::EOVERFLOW;
 use test_case::{START_TIME, TestCase};
 
-use crate::call::{Call, Errno, Outcome, error, unsupported};
+use crate::call::{Call, Errno, Error, MINUS_ONE, Outcome, error, returning_errno, unsupported};
 use crate::file_system::Timestamp;
 use crate::host::{self, CalendarTime};
+use crate::kernel::waiting::OnSignal;
 use crate::library::{Definition, Libc, function};
 
 /// A second, in nanoseconds.
 pub(crate) const SECOND: u64 = 1_000_000_000;
+pub(crate) const MILLISECOND: u64 = 1_000_000;
+pub(crate) const MICROSECOND: u64 = 1_000;
+pub(crate) const NANOSECOND: u64 = 1;
 /// The latest start time of a process, in seconds since 1970. The nanoseconds of a later time might
 /// not fit into 64 bits.
 const LATEST_START: i64 = 1 << 33;
-const MAX_SLEEP: u64 = 60 * SECOND;
+pub(crate) const MAX_SLEEP: u64 = 60 * SECOND;
 const TIME_UTC: i32 = 1;
 const TICK: u64 = 1_000_000;
 /// The size of `struct tm` in bytes.
@@ -63,15 +67,21 @@ pub(crate) const FUNCTIONS: &[Definition] = &[
         }
         Ok(call.libc.clock / (SECOND / 100))
     }),
-    function("sleep", |call| sleep(call, u64::from(call.argument(0) as u32) * SECOND)),
-    function("usleep", |call| sleep(call, u64::from(call.argument(0) as u32) * 1000)),
-    function("nanosleep", |call| match duration(call)? {
-        Some(nanoseconds) => sleep(call, nanoseconds),
-        None => error(libc::EINVAL),
+    function("sleep", |call| match sleep(call, u64::from(call.argument(0) as u32) * SECOND) {
+        Err(Error::Errno(errno)) => {
+            Ok(call.set_errno(errno).map(|()| call.time_left() / SECOND)?)
+        }
+        outcome => outcome,
     }),
-    function("thrd_sleep", |call| match duration(call)? {
-        Some(nanoseconds) => sleep(call, nanoseconds),
-        None => Ok(-2_i64 as u64),
+    function("usleep", |call| sleep(call, u64::from(call.argument(0) as u32) * MICROSECOND)),
+    function("nanosleep", |call| nanosleep(call, 0, false)),
+    function("clock_nanosleep", |call| {
+        returning_errno(nanosleep(call, 2, call.int(1) & libc::TIMER_ABSTIME != 0))
+    }),
+    function("thrd_sleep", |call| match nanosleep(call, 0, false) {
+        Err(Error::Errno(Errno(libc::EINTR))) => Ok(MINUS_ONE),
+        Err(Error::Errno(_)) => Ok(-2_i64 as u64),
+        outcome => outcome,
     }),
     function("difftime", |call| {
         Ok((call.argument(0) as i64 as f64 - call.argument(1) as i64 as f64).to_bits())
@@ -102,7 +112,7 @@ pub(crate) const FUNCTIONS: &[Definition] = &[
 ];
 
 /// Advances the simulated clock, and returns the nanoseconds since the start of the process.
-fn advance(call: &mut Call<'_>, nanoseconds: u64) -> Outcome {
+pub(crate) fn advance(call: &mut Call<'_>, nanoseconds: u64) -> Outcome {
     let slept = call.machine.time();
     // A native run of the test case does have to wait.
     if slept > MAX_SLEEP {
@@ -110,7 +120,10 @@ fn advance(call: &mut Call<'_>, nanoseconds: u64) -> Outcome {
     }
     call.libc.clock += nanoseconds + slept - std::mem::replace(&mut call.libc.slept, slept);
     if call.libc.alarm.is_some_and(|due| due <= call.libc.clock) {
-        return unsupported("an alarm that goes off");
+        if !call.libc.signals.has_handler(libc::SIGALRM) {
+            return unsupported("an alarm that ends a computation");
+        }
+        call.ring_alarm();
     }
     if (call.libc.clock - call.libc.slept) / SECOND >= call.libc.limits.of(libc::RLIMIT_CPU).soft {
         return unsupported("the end of the time that the process has allowed itself");
@@ -142,26 +155,60 @@ fn now(call: &mut Call<'_>) -> Outcome {
     Ok(seconds as u64 * SECOND + nanoseconds)
 }
 
-/// The nanoseconds of the `struct timespec` in the first argument; `None` if it is invalid.
-fn duration(call: &mut Call<'_>) -> Outcome<Option<u64>> {
-    let (seconds, nanoseconds) =
-        (call.load(call.argument(0), 8)?, call.load(call.argument(0) + 8, 8)?);
-    let is_valid = seconds as i64 >= 0 && nanoseconds < SECOND;
-    Ok(is_valid.then(|| seconds.saturating_mul(SECOND).saturating_add(nanoseconds)))
+impl Call<'_> {
+    /// The nanoseconds of a `struct timespec` or `struct timeval`, whose fraction has the given `unit`.
+    pub(crate) fn load_duration(&mut self, address: Address, unit: u64) -> Outcome {
+        let (seconds, fraction) = (self.load(address, 8)?, self.load(address + 8, 8)?);
+        if ((seconds | fraction) as i64) < 0 || unit == NANOSECOND && fraction >= SECOND {
+            return error(libc::EINVAL);
+        }
+        Ok(seconds.saturating_mul(SECOND).saturating_add(fraction.saturating_mul(unit)))
+    }
+
+    /// Like [`Self::load_duration`]; `None` for a null pointer.
+    pub(crate) fn load_timeout(&mut self, address: Address, unit: u64) -> Outcome<Option<u64>> {
+        (address != 0).then(|| self.load_duration(address, unit)).transpose()
+    }
+
+    pub(crate) fn store_duration(
+        &mut self,
+        address: Address,
+        nanoseconds: u64,
+        unit: u64,
+    ) -> Result<(), Stop> {
+        self.store_words(address, &[nanoseconds / SECOND, nanoseconds % SECOND / unit])
+    }
+
+    /// The nanoseconds until the clock shows a `time` since 1970.
+    pub(crate) fn time_until(&self, time: u64) -> u64 {
+        let start = self.libc.time_of_day().seconds as u64 - self.libc.clock / SECOND;
+        time.saturating_sub(start * SECOND).saturating_sub(self.elapsed())
+    }
 }
 
-/// Lets the simulated clock advance without waiting. Other threads run meanwhile.
+/// Sleeps for or until the time in the argument at `position`. The next argument may ask for the rest.
+fn nanosleep(call: &mut Call<'_>, position: usize, is_absolute: bool) -> Outcome {
+    let (time, rest) =
+        (call.load_duration(call.argument(position), NANOSECOND)?, call.argument(position + 1));
+    let result = sleep(call, if is_absolute { call.time_until(time) } else { time });
+    if matches!(result, Err(Error::Errno(_))) && rest != 0 && !is_absolute {
+        call.store_duration(rest, call.time_left(), NANOSECOND)?;
+    }
+    result
+}
+
+/// Lets the simulated clock advance without waiting. Other threads and processes run meanwhile.
 fn sleep(call: &mut Call<'_>, nanoseconds: u64) -> Outcome {
-    // With other threads, the clock learns of the sleep only when it is read.
-    if call.libc.alarm.is_some_and(|due| due <= call.libc.clock.saturating_add(nanoseconds)) {
-        return unsupported("an alarm that goes off");
+    if call.libc.alarm.is_some() || call.libc.kernel.has_activity() {
+        return call.wait_until(Some(nanoseconds), OnSignal::Fail, |_| Ok(false)).map(|_| 0);
     }
     call.machine.sleep(nanoseconds);
     advance(call, 0).map(|_| 0)
 }
 
 fn alarm(call: &mut Call<'_>) -> Outcome {
-    let (now, seconds) = (call.libc.clock, u64::from(call.argument(0) as u32));
+    call.libc.task.alarm_interval = 0;
+    let (now, seconds) = (call.elapsed(), u64::from(call.argument(0) as u32));
     let earlier =
         std::mem::replace(&mut call.libc.alarm, (seconds > 0).then_some(now + seconds * SECOND));
     Ok(earlier.map_or(0, |due| due.saturating_sub(now).div_ceil(SECOND)))

@@ -31,14 +31,20 @@ impl TestCase {
         }
         words.extend(self.environment.iter().map(|variable| assignment(variable)));
         words.extend(self.arguments.iter().map(|argument| word(argument)));
-        if self.input.is_empty() {
+        commands.extend(self.preconditions());
+        if self.peers.has_terminal {
+            words.push("< /dev/tty".into());
+        } else if self.input.is_empty() {
             words.push("< /dev/null".into());
         } else {
             let file = format!("../{INPUT_FILE}");
             commands.push(writing(&self.input, &file));
             words.push(format!("< {file}"));
         }
+        let peers = self.peer_commands();
+        words.extend((!peers.is_empty()).then(|| "&".into()));
         commands.push(words.join(" "));
+        commands.extend(peers);
         commands
     }
 
@@ -110,7 +116,7 @@ fn printing(piece: &Piece<'_>) -> String {
     }
 }
 
-fn writing(bytes: &[u8], file: &str) -> String {
+pub(crate) fn writing(bytes: &[u8], file: &str) -> String {
     let commands = Vec::from_iter(pieces(bytes).iter().map(printing));
     let command = match &commands[..] {
         [] => format!(": > {file}"),

@@ -10,7 +10,7 @@ use std::path::{Component, Path};
 use std::time::{Duration, SystemTime};
 
 use crate::commands::{assignment, word};
-use crate::{EntryKind, TestCase};
+use crate::{EntryKind, PLAYER_BUILDS, PLAYER_FILE, TestCase};
 
 /// The name of the file with standard input, in the folder of a test case.
 pub const INPUT_FILE: &str = "input";
@@ -33,6 +33,9 @@ impl TestCase {
         File::open(folder.join(INPUT_FILE))?.set_modified(time(self.input_modified))?;
         fs::write(folder.join(SCRIPT), self.script())?;
         fs::set_permissions(folder.join(SCRIPT), Permissions::from_mode(0o755))?;
+        if let Some(source) = self.player() {
+            fs::write(folder.join(PLAYER_FILE), source)?;
+        }
         for (name, entry) in self.files.iter() {
             let relative = Path::new(OsStr::from_bytes(name));
             let is_directory = |parent: &Path| {
@@ -65,6 +68,15 @@ impl TestCase {
     fn script(&self) -> String {
         let variables = String::from_iter(self.environment.iter().map(|it| assignment(it) + " "));
         let arguments = String::from_iter(self.arguments.iter().skip(1).map(|it| word(it) + " "));
+        let name = self.arguments.first().map_or("program".into(), |name| word(name));
+        let (mut builds, mut start) = (String::new(), format!("-a {name} \"$program\""));
+        if self.acts.is_some() {
+            builds = format!(
+                "# {PLAYER_FILE} starts the program, and plays its clients, its user and other programs.\n"
+            );
+            builds.extend(PLAYER_BUILDS.map(|it| format!("(cd .. && ${{CC:-cc}} {it}) || exit\n")));
+            start = format!("../peers \"$program\" {name}");
+        }
         format!(
             "#!/usr/bin/env bash\n\
              # Runs a build of the program on this test case: {SCRIPT} PROGRAM\n\
@@ -74,12 +86,12 @@ impl TestCase {
              copy=$(mktemp -d) || exit\n\
              trap 'rm -rf \"$copy\"' EXIT\n\
              cp -a \"$(dirname \"$0\")/.\" \"$copy\" && cd \"$copy/{WORKING_DIRECTORY}\" || exit\n\
+             {builds}\
              # It gets no variables but those of the test case, of the sanitizers and of the dynamic linker.\n\
              for name in $(compgen -e); do\n  \
              case $name in *SAN_* | LD_*) ;; *) export -n \"$name\" ;; esac\n\
              done\n\
-             ({variables}exec -a {} \"$program\" {arguments}< ../{INPUT_FILE})\n",
-            self.arguments.first().map_or("program".into(), |name| word(name)),
+             ({variables}exec {start} {arguments}< ../{INPUT_FILE})\n",
         )
     }
 }

@@ -18,6 +18,7 @@
 //! |---|---|
 //! | `sample` | from a command line, and the files that it names, to a test case |
 //! | `commands`, `folder` | from a test case to shell commands, and to real files |
+//! | `peers`, `player` | clients, the terminal and other programs; how a real run gets them |
 //! | `schedule` | the changes of threads, and the signal from outside |
 //! | `streams` | the nondeterministic values that a harness or a model chooses |
 //! | [`dictionary`] | the dictionaries of libFuzzer and AFL++ |
@@ -26,6 +27,8 @@ mod bytes;
 mod commands;
 pub mod dictionary;
 mod folder;
+mod peers;
+mod player;
 mod sample;
 mod schedule;
 mod streams;
@@ -37,6 +40,8 @@ use serde::{Deserialize, Serialize};
 
 pub use bytes::Bytes;
 pub use folder::{INPUT_FILE, WORKING_DIRECTORY};
+pub use peers::{Act, Endpoint, Message, PeerId, Peers, ProgramResult, Transport};
+pub use player::{PLAYER_BUILDS, PLAYER_FILE};
 pub use sample::{SampleError, read_entry};
 pub use schedule::{Arrival, Schedule, Switch};
 pub use streams::{Source, Stream, StreamId};
@@ -73,6 +78,13 @@ pub struct TestCase {
     /// When threads change, and when a signal arrives.
     #[serde(default)]
     pub schedule: Schedule,
+    /// Clients, servers, the terminal and other programs.
+    #[serde(default)]
+    pub peers: Peers,
+    /// What the peers have done in the run of this test case; `None` if that run has involved neither
+    /// peers nor other processes. It is a result, on which no run depends.
+    #[serde(skip)]
+    pub acts: Option<Vec<Act>>,
 }
 
 /// A file, a directory or a symbolic link.
@@ -121,6 +133,10 @@ pub enum Part {
     File(Bytes),
     /// The nondeterministic values of one operation.
     Stream(StreamId),
+    /// The message at a position.
+    Message(usize),
+    /// The output of the program that is started after so many others.
+    Output(usize),
 }
 
 impl Entry {
@@ -149,6 +165,8 @@ impl Default for TestCase {
             directory_modified: START_TIME,
             failure: None,
             schedule: Schedule::default(),
+            peers: Peers::default(),
+            acts: None,
         }
     }
 }
@@ -160,6 +178,8 @@ impl TestCase {
             Part::Argument(position) => self.arguments.get(*position),
             Part::Variable(position) => self.environment.get(*position),
             Part::Input => Some(&self.input),
+            Part::Message(position) => self.peers.messages.get(*position).map(|it| &it.bytes),
+            Part::Output(position) => Some(&self.peers.program(*position).output),
             Part::Stream(id) => self.stream(*id).map(|stream| &stream.bytes),
             Part::File(path) => {
                 self.files.get(path).filter(|it| it.kind == EntryKind::File).map(|it| &it.contents)
@@ -177,6 +197,8 @@ impl TestCase {
             Part::Argument(position) => copy.arguments[*position] = string(),
             Part::Variable(position) => copy.environment[*position] = string(),
             Part::Input => copy.input = bytes.into(),
+            Part::Message(position) => copy.peers.messages[*position].bytes = bytes.into(),
+            Part::Output(position) => copy.peers.program_mut(*position).output = bytes.into(),
             Part::Stream(id) => copy.set_stream(*id, bytes),
             Part::File(path) => {
                 if let Some(entry) = Arc::make_mut(&mut copy.files).get_mut(path) {
@@ -240,6 +262,6 @@ impl TestCase {
         let strings = self.arguments.iter().chain(&self.environment).map(|string| string.len() + 1);
         let files = self.files.iter().map(|(path, entry)| path.len() + entry.contents.len() + 1);
         let streams = self.streams.iter().map(|stream| stream.bytes.len());
-        self.input.len() + strings.chain(files).chain(streams).sum::<usize>()
+        self.input.len() + self.peers.size() + strings.chain(files).chain(streams).sum::<usize>()
     }
 }

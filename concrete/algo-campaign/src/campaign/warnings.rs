@@ -57,6 +57,7 @@ impl Campaign {
         let Some(mut failure) = self.first_new_use(case, MAX_WORK) else { return };
         let max_work = 2 * self.complete.work() + MUTANT_WORK;
         let deadline = Deadline::after(SHORT_MINIMISATION_STEPS);
+        let mut acts = self.complete.observations().acts.clone();
         let case = minimise(case.clone(), |case| {
             if deadline.is_over() || self.limits.check().is_err() {
                 return Verdict::GiveUp;
@@ -64,6 +65,7 @@ impl Campaign {
             match self.first_new_use(case, max_work) {
                 Some(found) if found.span == failure.span => {
                     failure = found;
+                    acts.clone_from(&self.complete.observations().acts);
                     Verdict::Kept
                 }
                 _ => Verdict::Lost,
@@ -73,7 +75,7 @@ impl Campaign {
         let schedule_need =
             if failure.turns.is_empty() { ScheduleNeed::NoThreads } else { ScheduleNeed::Unknown };
         self.findings.push(Finding {
-            case,
+            case: TestCase { acts, ..case },
             choices: super::transcript(&self.complete),
             failure,
             earlier_failure: None,

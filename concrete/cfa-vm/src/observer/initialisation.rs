@@ -11,7 +11,7 @@ use std::ops::Range;
 
 use cfa::{CmpOp, Fault, IntTy};
 
-use self::shadow_memory::ShadowMemory;
+use self::shadow_memory::{ShadowImage, ShadowMemory};
 use super::{Alarm, MemoryEvent, Observer, Step};
 use crate::code::Code;
 use crate::instruction::{
@@ -142,6 +142,17 @@ impl Observer for Initialisation {
         for global in &self.thread_globals {
             globals[global.index()] = Poison::NONE;
         }
+    }
+
+    fn fork(&self) -> Box<dyn Any> {
+        Box::new((self.scalars.clone(), self.memory.fork()))
+    }
+
+    fn exchange_process(&mut self, other: &mut dyn Any) {
+        let (scalars, memory): &mut (Scalars, ShadowImage) =
+            other.downcast_mut().expect("it is this observer's copy");
+        std::mem::swap(&mut self.scalars, scalars);
+        self.memory.exchange(memory);
     }
 
     fn checkpoint(&mut self) -> Box<dyn Any> {

@@ -297,6 +297,15 @@ impl Observer for Races {
         }
     }
 
+    fn fork(&self) -> Box<dyn Any> {
+        // The other threads do not exist in the child, so nothing races with their accesses.
+        Box::new(Self { objects: FxHashMap::default(), ..self.clone() })
+    }
+
+    fn exchange_process(&mut self, other: &mut dyn Any) {
+        std::mem::swap(self, other.downcast_mut().expect("it is this observer's copy"));
+    }
+
     fn checkpoint(&mut self) -> Box<dyn Any> {
         Box::new(self.clone())
     }

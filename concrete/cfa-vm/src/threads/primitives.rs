@@ -143,10 +143,14 @@ impl Machine {
         width.wrap(FIRST_IDENTIFIER + IDENTIFIER_DISTANCE * u64::from(id.0))
     }
 
+    /// The thread whose `pthread_t` is `identifier`.
+    pub fn thread_with(&self, identifier: u64) -> Option<ThreadId> {
+        self.state.threads.round().find(|&id| self.identifier(id) == identifier)
+    }
+
     /// The thread with an `identifier`, which nobody else may join or detach from now on.
     fn claim(&mut self, identifier: u64) -> Result<ThreadId, Stop> {
-        let Some(id) = self.state.threads.round().find(|&id| self.identifier(id) == identifier)
-        else {
+        let Some(id) = self.thread_with(identifier) else {
             return Err(Stop::unsupported("the identifier of a thread that has not been created"));
         };
         if std::mem::replace(&mut self.state.threads.all[id.index()].is_claimed, true) {

@@ -21,16 +21,16 @@ const PLAIN: &str = "\
     89=readlink 90=chmod 91=fchmod 92=chown 93=fchown 95=umask 96=gettimeofday 98=getrusage \
     102=getuid 104=getgid 107=geteuid 108=getegid 110=getppid 111=getpgrp 115=getgroups \
     228=clock_gettime 257=openat 263=unlinkat 269=faccessat 280=utimensat 292=dup3 293=pipe2 \
-    318=getrandom";
+    318=getrandom 62=kill 125=capget 126=capset 137=statfs 138=fstatfs 157=prctl 186=gettid \
+    258=mkdirat 288=accept4 290=eventfd2 319=memfd_create 436=close_range 285=fallocate \
+    191=getxattr 192=lgetxattr 193=fgetxattr 194=listxattr 195=llistxattr 196=flistxattr";
 /// Further system calls that are translated, or at least named in a message.
 const OTHERS: &str = "\
     9=mmap 10=mprotect 11=munmap 13=rt_sigaction 14=rt_sigprocmask 25=mremap 56=clone 57=fork \
-    58=vfork 59=execve 62=kill 76=truncate 79=getcwd 99=sysinfo 137=statfs 138=fstatfs 149=mlock \
-    150=munlock 157=prctl 186=gettid 202=futex 204=sched_getaffinity 217=getdents64 \
-    229=clock_getres 230=clock_nanosleep 231=exit_group 234=tgkill 258=mkdirat 262=newfstatat \
-    264=renameat 267=readlinkat 268=fchmodat 302=prlimit64 435=clone3 \
-    191=getxattr 192=lgetxattr 193=fgetxattr 194=listxattr 195=llistxattr 196=flistxattr \
-    285=fallocate 332=statx";
+    58=vfork 59=execve 76=truncate 79=getcwd 99=sysinfo 149=mlock \
+    150=munlock 202=futex 204=sched_getaffinity 217=getdents64 \
+    229=clock_getres 230=clock_nanosleep 231=exit_group 234=tgkill 262=newfstatat \
+    264=renameat 267=readlinkat 268=fchmodat 302=prlimit64 435=clone3 332=statx";
 
 /// The bytes of memory that the system claims to have.
 const TOTAL_MEMORY: u64 = 16 << 30;
@@ -105,7 +105,6 @@ impl Call<'_> {
         match name {
             "newfstatat" if has_empty_path => run("fstat", &[first, third]),
             "newfstatat" => run("fstatat", &arguments),
-            "mkdirat" if is_relative => run("mkdir", &arguments[1..]),
             "readlinkat" if is_relative => run("readlink", &arguments[1..]),
             "fchmodat" if is_relative => run("chmod", &arguments[1..]),
             "renameat" if is_relative && third as i32 == WORKING_DIRECTORY => {
@@ -116,7 +115,6 @@ impl Call<'_> {
             "clock_nanosleep" if second as i32 == 0 => run("nanosleep", &[third, fourth]),
             // glibc gets here from its own calls of `exit`, as in `argp_parse`.
             "exit_group" => run("exit", &arguments),
-            "gettid" => Ok(run("getpid", &[])? + self.machine.thread().index() as u64),
             "getcwd" => {
                 run(name, &arguments)?;
                 Ok(self.string(first)?.len() as u64 + 1)

@@ -178,6 +178,16 @@ fn a_run_ends_at_an_effect_that_is_not_simulated() {
 }
 
 #[test]
+fn processes_pipes_signals_and_locks() {
+    compare("children");
+}
+
+#[test]
+fn sockets_events_and_streams_on_memory() {
+    compare("channels");
+}
+
+#[test]
 fn the_bits_of_nans() {
     compare("nans");
 }

@@ -20,7 +20,8 @@ const PRELUDE: &str = r#"
 
 /// The functions for which zeroed blocks and small numbers are unsuitable arguments.
 const NEEDS_OTHER_ARGUMENTS: &str = "mbsrtowcs wcsrtombs mbsnrtowcs wcsnrtombs free_sized bsearch \
-    scandir scandir64 alphasort alphasort64 versionsort versionsort64 regexec";
+    scandir scandir64 alphasort alphasort64 versionsort versionsort64 regexec getsockname \
+    getpeername getsockopt getaddrinfo getgrouplist";
 
 /// Runs each call in a process of its own, and returns its first failure.
 fn failures_of(calls: &[&str]) -> Vec<Option<Failure>> {

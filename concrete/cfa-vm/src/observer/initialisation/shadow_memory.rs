@@ -57,7 +57,13 @@ pub(super) struct ShadowMemory {
     /// The shadow of the object in each window.
     objects: Vec<Shadow>,
     undo_log: Vec<(usize, Shadow)>,
+    /// The length of the undo log at the latest checkpoint.
+    old_log_length: usize,
 }
+
+/// The shadows of a process that is not running, for the first entries of the undo log since the
+/// latest checkpoint. Its other shadows are those of the checkpoint.
+pub(super) struct ShadowImage(Vec<Shadow>);
 
 /// The window and the offsets of `size` bytes at `address`, if they lie within an object.
 #[inline(always)]
@@ -179,15 +185,33 @@ impl ShadowMemory {
         shadow.origins[range].copy_from_slice(&origins);
     }
 
+    pub(super) fn fork(&self) -> ShadowImage {
+        let logged = self.undo_log[self.old_log_length..].iter();
+        ShadowImage(logged.map(|&(window, _)| self.objects[window].clone()).collect())
+    }
+
+    pub(super) fn exchange(&mut self, ShadowImage(shadows): &mut ShadowImage) {
+        for (position, (window, original)) in
+            self.undo_log[self.old_log_length..].iter().enumerate()
+        {
+            if position == shadows.len() {
+                shadows.push(Shadow { is_logged: true, ..original.clone() });
+            }
+            std::mem::swap(&mut self.objects[*window], &mut shadows[position]);
+        }
+    }
+
     /// Returns the argument with which [`Self::roll_back`] restores the current state.
     pub(super) fn checkpoint(&mut self) -> usize {
         for &(window, _) in &self.undo_log {
             self.objects[window].is_logged = false;
         }
-        self.undo_log.len()
+        self.old_log_length = self.undo_log.len();
+        self.old_log_length
     }
 
     pub(super) fn roll_back(&mut self, checkpoint: usize) {
+        self.old_log_length = checkpoint;
         for (window, shadow) in self.undo_log.drain(checkpoint..).rev() {
             self.objects[window] = shadow;
         }

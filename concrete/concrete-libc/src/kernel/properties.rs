@@ -1,0 +1,158 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The priority and the settings of a process, and the properties of the file system.
+
+use cfa_vm::Address;
+
+use crate::call::{Call, Outcome, error, returning_errno, unsupported};
+use crate::descriptors::{PAGE_SIZE, WORKING_DIRECTORY, flags};
+use crate::file_system::{Node, NodeKind};
+use crate::library::{Definition, function};
+
+/// The numbers of blocks and of nodes of the file system, of which half are free.
+const BLOCKS: u64 = 1 << 24;
+const NODES: u64 = 1 << 22;
+/// The bit of `f_flags` which says that the other bits are valid.
+const HAS_FLAGS: u64 = 0x20;
+/// The size of the name of a process, with its terminator.
+const NAME_SIZE: usize = 16;
+
+pub(super) const FUNCTIONS: &[Definition] = &[
+    function("getpriority", |call| {
+        require_own(call).map(|()| call.libc.task.properties.niceness as u64)
+    }),
+    function("setpriority", |call| {
+        require_own(call)?;
+        set_niceness(call, call.int(2), libc::EACCES).map(|_| 0)
+    }),
+    function("nice", |call| {
+        set_niceness(
+            call,
+            call.libc.task.properties.niceness.saturating_add(call.int(0)),
+            libc::EPERM,
+        )
+    }),
+    function("prctl", prctl),
+    // The machine is idle.
+    function("getloadavg", |call| {
+        let count = call.int(1).clamp(0, 3) as u64;
+        Ok(call.machine.memory.fill(call.argument(0), 0, 8 * count).map(|()| count)?)
+    }),
+    function("statfs", |call| {
+        call.named_node(WORKING_DIRECTORY, 0, true)
+            .and_then(|_| describe_file_system(call, call.argument(1)))
+    }),
+    function("fstatfs", |call| {
+        call.libc.descriptors.file(call.int(0))?;
+        describe_file_system(call, call.argument(1))
+    }),
+    // No file has extended attributes.
+    function("getxattr", |call| {
+        call.named_node(WORKING_DIRECTORY, 0, true).and(error(libc::ENODATA))
+    }),
+    function("lgetxattr", |call| {
+        call.named_node(WORKING_DIRECTORY, 0, false).and(error(libc::ENODATA))
+    }),
+    function("fgetxattr", |call| {
+        call.libc.descriptors.file(call.int(0)).map(|_| error(libc::ENODATA))?
+    }),
+    function("listxattr", |call| call.named_node(WORKING_DIRECTORY, 0, true).map(|_| 0)),
+    function("llistxattr", |call| call.named_node(WORKING_DIRECTORY, 0, false).map(|_| 0)),
+    function("flistxattr", |call| Ok(call.libc.descriptors.file(call.int(0)).map(|_| 0)?)),
+    function("posix_fallocate", |call| returning_errno(reserve(call, 1))),
+    function("fallocate", |call| {
+        if call.int(1) == 0 { reserve(call, 2) } else { unsupported("this mode of 'fallocate'") }
+    }),
+    function("memfd_create", |call| {
+        let node = call.libc.files.add(Node::new(NodeKind::File, &[], 0o777));
+        let mode =
+            if call.int(1) as u32 & libc::MFD_CLOEXEC == 0 { 0 } else { flags::CLOSE_ON_EXEC };
+        Ok(call.libc.descriptors.add(node, mode | flags::READ_WRITE, None)? as u64)
+    }),
+    function("closefrom", |call| {
+        call.libc.descriptors.close_all(call.int(0)..=i32::MAX);
+        Ok(0)
+    }),
+    function("close_range", |call| {
+        if call.int(2) != 0 {
+            return unsupported("this flag of 'close_range'");
+        }
+        let [first, last] = call.arguments().map(|it| i32::try_from(it as u32).unwrap_or(i32::MAX));
+        call.libc.descriptors.close_all(first..=last);
+        if first <= last { Ok(0) } else { error(libc::EINVAL) }
+    }),
+];
+
+#[derive(Clone, Default)]
+pub(super) struct Properties {
+    niceness: i32,
+    name: Option<Vec<u8>>,
+}
+
+fn require_own(call: &Call<'_>) -> Outcome<()> {
+    let is_own = call.int(0) == libc::PRIO_PROCESS as i32
+        && [0, call.libc.task.id.number()].contains(&(call.int(1) as u64));
+    if is_own { Ok(()) } else { unsupported("the priority of another process") }
+}
+
+fn set_niceness(call: &mut Call<'_>, wanted: i32, refusal: i32) -> Outcome {
+    let wanted = wanted.clamp(-20, 19);
+    if wanted < call.libc.task.properties.niceness && !call.libc.needs_root() {
+        return error(refusal);
+    }
+    call.libc.task.properties.niceness = wanted;
+    Ok(wanted as u64)
+}
+
+fn prctl(call: &mut Call<'_>) -> Outcome {
+    match call.int(0) {
+        libc::PR_SET_NAME => {
+            call.libc.task.properties.name =
+                Some(call.bounded_string(call.argument(1), NAME_SIZE as u64 - 1)?.into())
+        }
+        libc::PR_GET_NAME if let Some(mut name) = call.libc.task.properties.name.clone() => {
+            name.resize(NAME_SIZE, 0);
+            call.machine.memory.write(call.argument(1), &name)?;
+        }
+        // Only the operations that read these settings could tell, and they end a run.
+        libc::PR_SET_DUMPABLE
+        | libc::PR_SET_KEEPCAPS
+        | libc::PR_SET_NO_NEW_PRIVS
+        | libc::PR_SET_TIMERSLACK => {}
+        _ => return unsupported("this operation of 'prctl'"),
+    }
+    Ok(0)
+}
+
+/// Fills a `struct statfs`.
+fn describe_file_system(call: &mut Call<'_>, address: Address) -> Outcome {
+    let (kind, identifier, longest_name) = (libc::EXT4_SUPER_MAGIC as u64, 1, 255);
+    let words = [
+        kind,
+        PAGE_SIZE,
+        BLOCKS,
+        BLOCKS / 2,
+        BLOCKS / 2,
+        NODES,
+        NODES / 2,
+        identifier,
+        longest_name,
+        PAGE_SIZE,
+        HAS_FLAGS,
+        0,
+        0,
+        0,
+        0,
+    ];
+    Ok(call.store_words(address, &words).map(|()| 0)?)
+}
+
+/// Extends a file to the range whose offset and length are the arguments from `position` on.
+fn reserve(call: &mut Call<'_>, position: usize) -> Outcome {
+    let (offset, length) = (call.argument(position) as i64, call.argument(position + 1) as i64);
+    let node = call.libc.descriptors.file(call.int(0))?.node;
+    if offset < 0 || length <= 0 {
+        return error(libc::EINVAL);
+    }
+    let size = call.libc.contents(node).0.len() as i64;
+    crate::descriptors::resize(call, size.max(offset.saturating_add(length)))
+}
