@@ -49,8 +49,7 @@ fn a_daemon_gets_a_sequence_of_datagrams() {
         "{commands}"
     );
     let script = "cc -no-pie -fsanitize=address p.c -o p && found/*/run.sh p";
-    let output =
-        Command::new("bash").args(["-c", script]).current_dir(&*folder).output().unwrap();
+    let output = Command::new("bash").args(["-c", script]).current_dir(&*folder).output().unwrap();
     assert!(
         String::from_utf8_lossy(&output.stderr).contains("global-buffer-overflow"),
         "{output:?}"

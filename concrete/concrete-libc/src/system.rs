@@ -31,6 +31,8 @@ pub(crate) const FUNCTIONS: &[Definition] = &[
         libc::_SC_HOST_NAME_MAX => Ok(64),
         libc::_SC_NGROUPS_MAX => Ok(1 << 16),
         libc::_SC_NPROCESSORS_CONF | libc::_SC_NPROCESSORS_ONLN => Ok(1),
+        libc::_SC_THREAD_THREADS_MAX => Ok(crate::call::MINUS_ONE),
+        _ if !call.libc.task.is_pinned => call.call_glibc("sysconf", call.arguments),
         _ => unsupported("this property of 'sysconf'"),
     }),
     function("pathconf fpathconf", |call| match call.int(1) {

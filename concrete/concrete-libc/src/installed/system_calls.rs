@@ -6,8 +6,7 @@ use confined_libs::protocol::Action;
 
 use super::trouble;
 use crate::call::{Call, Errno, Error, Outcome, error};
-use crate::descriptors::{PAGE_SIZE, WORKING_DIRECTORY, flags};
-use crate::file_system::NodeKind;
+use crate::descriptors::WORKING_DIRECTORY;
 use crate::library::definition;
 
 /// The system calls of x86-64 that take and return the same as the function of their name.
@@ -66,35 +65,6 @@ impl Call<'_> {
         }
     }
 
-    /// Implements `fallocate` in its default mode.
-    fn extend_file(&mut self, caller: &str, descriptor: u64, offset: i64, length: i64) -> Outcome {
-        let file = self.libc.descriptors.file(descriptor as i32)?;
-        let (node, end) = (file.node, offset.saturating_add(length) as u64);
-        if offset < 0 || length <= 0 {
-            error(libc::EINVAL)
-        } else if file.flags & flags::ACCESS_MODE == flags::READ_ONLY {
-            error(libc::EBADF)
-        } else if self.libc.files.node(node).kind != NodeKind::File {
-            trouble(caller, "reserves room in what is no regular file")
-        } else if end > self.libc.contents(node).0.len() as u64 {
-            self.run_function(caller, "ftruncate", &[descriptor, end])
-        } else {
-            Ok(0)
-        }
-    }
-
-    /// Fills a `struct statfs`, as for a half-empty ext4.
-    fn describe_file_system(&mut self, address: u64) -> Outcome {
-        const BLOCKS: u64 = 1 << 24;
-        const MAX_NAME: u64 = 255;
-        const ST_VALID: u64 = 0x20;
-        let (kind, free, id) = (libc::EXT4_SUPER_MAGIC as u64, BLOCKS / 2, 1);
-        let members =
-            [kind, PAGE_SIZE, BLOCKS, free, free, BLOCKS, free, id, MAX_NAME, PAGE_SIZE, ST_VALID];
-        self.store_words(address, &[&members[..], &[0; 4]].concat())?;
-        Ok(0)
-    }
-
     fn translate(&mut self, caller: &str, name: &str, arguments: [u64; 6]) -> Outcome {
         let [first, second, third, fourth, ..] = arguments;
         let is_relative = first as i32 == WORKING_DIRECTORY;
@@ -124,19 +94,8 @@ impl Call<'_> {
                 let result = run("ftruncate", &[descriptor, second]);
                 run("close", &[descriptor]).and(result)
             }
-            "fallocate" if second as i32 == 0 => {
-                self.extend_file(caller, first, third as i64, fourth as i64)
-            }
             // glibc then uses `fstatat`, as on an older kernel.
             "statx" => error(libc::ENOSYS),
-            // No file has extended attributes.
-            "getxattr" | "lgetxattr" => run("access", &[first, 0]).and(error(libc::ENODATA)),
-            "listxattr" | "llistxattr" => run("access", &[first, 0]),
-            "fgetxattr" => run("fcntl", &[first, libc::F_GETFD as u64]).and(error(libc::ENODATA)),
-            "flistxattr" => run("fcntl", &[first, libc::F_GETFD as u64]).and(Ok(0)),
-            "statfs" => run("access", &[first, 0]).and_then(|_| self.describe_file_system(second)),
-            "fstatfs" => run("fcntl", &[first, libc::F_GETFD as u64])
-                .and_then(|_| self.describe_file_system(second)),
             "getdents64" => self.read_entries(first as i32, second, third),
             "clock_getres"
                 if (libc::CLOCK_REALTIME..=libc::CLOCK_BOOTTIME).contains(&(first as i32)) =>
