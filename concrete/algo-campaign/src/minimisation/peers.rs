@@ -31,6 +31,9 @@ impl<F: FnMut(&TestCase) -> Verdict> Minimiser<TestCase, F> {
         self.attempt_change(|case| {
             case.peers.messages.iter_mut().for_each(|it| it.peer = PeerId(0))
         });
+        if !self.case.peers.messages.is_empty() {
+            self.attempt_change(|case| case.input = case.peers.messages.remove(0).bytes);
+        }
         // Each message is appended to the one before, and the first to standard input.
         for position in (0..self.case.peers.messages.len()).rev() {
             self.attempt_change(|case| {
