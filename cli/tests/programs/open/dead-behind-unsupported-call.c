@@ -1,5 +1,5 @@
 // expect: UNKNOWN
-// run: --verbose
+// run: --no-test-cases --verbose
 // output: blocked [out-of-bounds-write]
 // no-output: unreachable [out-of-bounds-write]
 #include <stdio.h>

@@ -1,5 +1,5 @@
 // expect: UNKNOWN
-// run: --steplimit 100M --verbose
+// run: --no-test-cases --steplimit 100M --verbose
 // output: child of 'vfork'
 // no-output: proved [out-of-bounds-read] `reasons[failure]`
 // The child may change the variables of the function that calls `vfork`.

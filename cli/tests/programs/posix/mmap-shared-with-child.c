@@ -1,4 +1,5 @@
 // expect: UNKNOWN
+// run: --no-test-cases
 // output: a shared mapping
 #include <assert.h>
 #include <sys/mman.h>

@@ -1,4 +1,5 @@
 // expect: UNKNOWN
+// run: --no-test-cases
 // output: child of 'vfork'
 #include <assert.h>
 #include <unistd.h>
