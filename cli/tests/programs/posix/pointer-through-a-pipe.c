@@ -1,5 +1,5 @@
 // expect: UNKNOWN
-// run: --steplimit 300M --verbose
+// run: --no-test-cases --steplimit 300M --verbose
 // output: [use-after-free] `*block`
 // no-output: proved [use-after-free] `*block`
 // The address leaves the program as bytes, and comes back as a number.
