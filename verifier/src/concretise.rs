@@ -21,7 +21,7 @@ const MAX_BYTES: usize = 1 << 30;
 const BATCH: u64 = 1 << 16;
 /// The maximum number of batches for replaying a counterexample that is probably spurious.
 /// `LONG_RUN` applies to an exact one.
-const SHORT_RUN: u64 = 1 << 6;
+const SHORT_RUN: u64 = 1 << 4;
 const LONG_RUN: u64 = 1 << 15;
 
 /// A counterexample of a transformed program, to be reproduced on the original.

@@ -64,7 +64,7 @@ pub(crate) struct State {
     pub(crate) memory: Memory,
     steps: Vec<Step>,
     pub(crate) step_count: u64,
-    /// The number of consecutive edges without an operation.
+    /// The number of consecutive edges without an operation or an alternative.
     skips: usize,
     /// The fuel that the run has consumed.
     jumps: u64,
@@ -283,8 +283,9 @@ impl Interpreter {
             }
         };
         let edge = program.edge(id);
-        self.state.skips = if matches!(edge.op, Op::Skip) { self.state.skips + 1 } else { 0 };
-        if self.state.skips > program.edges.len() && node.leaving.len() == 1 {
+        let is_idle = matches!(edge.op, Op::Skip) && node.leaving.len() == 1;
+        self.state.skips = if is_idle { self.state.skips + 1 } else { 0 };
+        if self.state.skips > program.edges.len() {
             return Err(End::Diverges);
         }
         if let Op::Call { callee, args, .. } = &edge.op {

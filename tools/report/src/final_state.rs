@@ -12,7 +12,7 @@ use cpa_core::Counterexample;
 /// report.
 const MEMORY: usize = 1 << 30;
 /// The limit on backward jumps and calls.
-const FUEL: u64 = 20_000_000;
+const FUEL: u64 = 8_000_000;
 
 /// Replays `run` and returns the interpreter in its final state, at the violation; `None` if the
 /// replay exceeds its limits.

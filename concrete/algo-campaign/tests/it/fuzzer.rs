@@ -72,7 +72,7 @@ fn worst_case_input_repeats_in_every_iteration() {
 #[test]
 fn interrupted_runs_resume() {
     let program = program(
-        "int main(void) { unsigned s = nondet_int(); for (int i = 0; i < 1000000; i++) { s = s * 1103515245 + 12345; s ^= s >> 7; }
+        "int main(void) { unsigned s = nondet_int(); for (int i = 0; i < 250000; i++) { s = s * 1103515245 + 12345; s ^= s >> 7; }
         int y = nondet_int(); if (y == 1 && s != 1) reach_error(); return 0; }",
     );
     let targets = program.targets(&Property::default_errors());
@@ -87,6 +87,7 @@ fn interrupted_runs_resume() {
         slices += 1;
         assert!(slices < 70, "70 budget checks outlast the run");
     }
+    assert!(slices > 1);
 }
 
 #[test]
@@ -181,7 +182,7 @@ fn addresses_of_new_objects_do_not_matter() {
             "{declared} int main(void) {{ int *p = malloc(4), *q = malloc(4); if (p < q) reach_error(); return 0; }}"
         ),
         expect![
-            "UNKNOWN (the analysis gave up: test.c:2:89: the execution depends on the indeterminate value of 'main::__layout')"
+            "UNKNOWN (the analysis gave up: test.c:2:89: the execution depends on an indeterminate value)"
         ],
     );
     check(

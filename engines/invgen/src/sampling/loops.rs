@@ -32,7 +32,7 @@ const STALE: u32 = 100;
 /// The numbers of the executions that may run long enough to get past loops over large arrays.
 const LONG: std::ops::Range<u32> = 20..30;
 /// The total steps of all long executions. Multiplied by `WITH_ARRAYS` for programs with arrays.
-const LONG_STEPS: u32 = 6_000_000;
+const LONG_STEPS: u32 = 1_500_000;
 const WITH_ARRAYS: u32 = 3;
 /// The number of index expressions around which elements are sampled.
 const USES: usize = 6;

@@ -165,14 +165,17 @@ fn accesses_to_memory_are_checked() {
     );
     check("s[1] = 'a'; return 0;", expect!["s[1] = 'a': write to a constant object"]);
     check("return read(leak());", expect!["return *p;: access outside of all objects"]);
-    check("int *p = malloc(8); return *p;", expect!["return *p;: None has no value"]);
     check(
-        "struct { int x, y; } p, q, *h = malloc(8); p.x = 1; q = p; *h = q; return h->x;",
+        "int *p = malloc(8), x = *p; if (x) free(p);",
+        expect![[r#"x: Some("main::x") has no value"#]],
+    );
+    check(
+        "struct { int x, y; } p, q, *h = malloc(8); p.x = 1; q = p; *h = q; int x = h->x; if (x) free(h);",
         expect!["Returned"],
     );
     check(
-        "struct { int x, y; } p, q, *h = malloc(8); p.x = 1; q = p; *h = q; return h->y;",
-        expect!["return h->y;: None has no value"],
+        "struct { int x, y; } p, q, *h = malloc(8); p.x = 1; q = p; *h = q; int y = h->y; if (y) free(h);",
+        expect![[r#"y: Some("main::y") has no value"#]],
     );
 }
 
