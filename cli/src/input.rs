@@ -178,7 +178,7 @@ impl Input {
                 ));
             }
             remarks.assumptions.insert(format!(
-                "in place of a literal, '{function}' may get any text of the same length (the input 0 \
+                "where an argument is itself a literal, '{function}' may get any text of the same length (the input 0 \
                  keeps a byte), after which the test ends"
             ));
         }

@@ -14,46 +14,59 @@ use itertools::Itertools;
 const VARIED_TEXT: &str = "__extension__ ({ char __VERIFIER_nondet_char(void); \
     static char text[] = LITERAL; for (unsigned i = 0; i + 1 < sizeof text; i++) \
     { char change = __VERIFIER_nondet_char(); if (change) text[i] = change; } text; })";
-/// What precedes a call. `CALL` is its varied copy.
+/// What precedes a call. `CALL` is its varied copy. An `exit` after it would report its result as a leak.
 const VARIED_CALL: &str = "(__extension__ ({ _Bool __VERIFIER_nondet_bool(void); \
-    void _Exit(int); if (__VERIFIER_nondet_bool()) { CALL; _Exit(0); } }), ";
+    void __VERIFIER_assume(int); if (__VERIFIER_nondet_bool()) { CALL; __VERIFIER_assume(0); } }), ";
 
 /// The preprocessed `text` with each call of `function` varied; `None` if no call passes a literal.
 pub(super) fn vary_calls(text: &str, function: &str) -> Option<String> {
     let mut tokens = tokenize(text);
     tokens.retain(|token| token.directive().is_none());
-    let (mut result, mut copied) = (String::new(), 0);
+    let mut insertions = Vec::new();
     for (position, [before, name, open]) in tokens.array_windows().enumerate() {
         if (name.text, open.text) == (function, "(")
             && !matches!(before.text, "." | "->")
-            && name.start >= copied
             && let Some((arguments, end)) = varied_arguments(&tokens[position + 3..])
         {
             let varied = VARIED_CALL.replace("CALL", &format!("{function}({arguments})"));
-            result.extend([&text[copied..name.start], &varied, &text[name.start..end], ")"]);
-            copied = end;
+            insertions.extend([(name.start, varied), (end, ")".into())]);
         }
     }
-    (copied > 0).then(|| result + &text[copied..])
+    let mut result = text.to_owned();
+    for (offset, insertion) in insertions.iter().sorted().rev() {
+        result.insert_str(*offset, insertion);
+    }
+    (!insertions.is_empty()).then_some(result)
+}
+
+/// An argument with its text varied, if it is a literal within casts and parentheses.
+fn varied_argument(tokens: &[Token<'_>]) -> Option<String> {
+    let is_string = |token: &Token<'_>| token.text.trim_start_matches("u8").starts_with('"');
+    let end = tokens.iter().rposition(|token| token.text != ")")? + 1;
+    let start = end - tokens[..end].iter().rev().take_while(|it| is_string(it)).count();
+    let mut before = tokens[..start].iter().rev().map(|token| token.text);
+    if start == end || before.find(|&text| text != "(").is_some_and(|text| text != ")") {
+        return None;
+    }
+    let varied = VARIED_TEXT.replace("LITERAL", &spell(&tokens[start..end]));
+    Some([spell(&tokens[..start]), varied, spell(&tokens[end..])].concat())
+}
+
+fn spell(tokens: &[Token<'_>]) -> String {
+    tokens.iter().map(|token| token.text).join(" ")
 }
 
 /// The arguments with which `tokens` start, with their literals varied, and the offset after the closing
 /// parenthesis. `None` if no argument is a literal, or a cast of one.
 fn varied_arguments(tokens: &[Token<'_>]) -> Option<(String, usize)> {
     let (mut arguments, mut start, mut depth, mut has_literal) = (Vec::new(), 0, 0, false);
-    let spell = |tokens: &[Token<'_>]| tokens.iter().map(|token| token.text).join(" ");
     for (position, token) in tokens.iter().enumerate() {
         match token.text {
             "," | ")" if depth == 0 => {
                 let argument = &tokens[start..position];
-                let strings = argument.iter().rev().take_while(|it| it.text.starts_with('"'));
-                let (cast, literal) = argument.split_at(argument.len() - strings.count());
-                if !literal.is_empty() && cast.last().is_none_or(|last| last.text == ")") {
-                    has_literal = true;
-                    arguments.push(spell(cast) + &VARIED_TEXT.replace("LITERAL", &spell(literal)));
-                } else {
-                    arguments.push(spell(argument));
-                }
+                let varied = varied_argument(argument);
+                has_literal |= varied.is_some();
+                arguments.push(varied.unwrap_or_else(|| spell(argument)));
                 if token.text == ")" {
                     return has_literal.then(|| (arguments.join(", "), token.start + 1));
                 }

@@ -48,9 +48,22 @@ fn sarif_and_the_report_have_one_entry_for_each_cause() {
 
 #[test]
 fn a_wrong_declaration_is_one_finding() {
-    let folder =
-        Folder::with_program("long twice(long);\nint main(void) {\ntwice(1);\ntwice(2);\n}");
+    let folder = Folder::with_program(
+        "long twice(long);\nint main(int argc, char **argv) {\nif (argc > 1) twice(1);\nelse twice(2);\n}",
+    );
     folder.file("twice.c", "int twice(int number) { return 2 * number; }");
     let text = output(&folder, &["twice.c"]);
-    assert!(text.contains("same cause (the declaration of `twice`): p.c:4"), "{text}");
+    assert!(text.contains("same cause (the declaration of `twice`): p.c:"), "{text}");
+}
+
+#[test]
+fn members_at_equal_offsets_are_different_causes() {
+    let folder = Folder::with_program(
+        "struct clock { int rate; }; struct image { int width; }; int input(void);
+        int period(struct clock *clock) { return 1000 / clock->rate; }
+        int rows(struct image *image) { return 1000 / image->width; }
+        int main(void) { return period(&(struct clock){input()}) + rows(&(struct image){input()}); }",
+    );
+    let text = output(&folder, &[]);
+    assert!(text.contains("2 violations:"), "{text}");
 }

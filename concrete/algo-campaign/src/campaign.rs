@@ -791,6 +791,10 @@ impl Campaign {
     }
 
     fn is_new(&self, failure: &Failure, case: &TestCase) -> bool {
+        // The detector of races knows neither `sig_atomic_t` nor the order that installs a handler.
+        if failure.kind == FailureKind::Fault(Fault::DataRace) && case.schedule.arrival.is_some() {
+            return false;
+        }
         self.failed
             .get(&symptom(failure))
             .is_none_or(|&has_needed_call| has_needed_call && !case.is_disturbed())

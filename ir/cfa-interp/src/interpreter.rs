@@ -216,10 +216,8 @@ impl Interpreter {
         let State { location, variables, saved, calls, memory, .. } = &self.state;
         let point = (*location, memory.version, calls.clone());
         let values = (variables.clone(), saved.clone());
-        for _ in 0..fuel {
-            if self.run(program, inputs, 0).is_some() {
-                break;
-            }
+        let last = self.state.jumps.saturating_add(fuel);
+        while self.state.jumps < last && self.run(program, inputs, 0).is_none() {
             let State { location, variables, saved, calls, memory, .. } = &self.state;
             if (*location, memory.version, calls) == (point.0, point.1, &point.2)
                 && (variables, saved) == (&values.0, &values.1)

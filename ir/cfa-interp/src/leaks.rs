@@ -11,7 +11,8 @@ impl Interpreter {
     /// The address of the first heap object that is unreachable from `roots`.
     pub(crate) fn find_leak(&mut self, program: &Program, roots: Roots) -> Option<u64> {
         let State { variables, saved, activations, memory, .. } = &self.state;
-        self.work += (program.edges.len() + variables.len() + saved.len()) / 4;
+        self.work +=
+            (program.edges.len() + variables.len() + saved.len()) / 4 + 8 * memory.objects.len();
         let is_root = |scope: Scope| match scope {
             Scope::Global => roots != Roots::None,
             Scope::Local(it) => roots == Roots::StaticAndStack && activations[it.index()] > 0,

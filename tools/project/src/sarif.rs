@@ -33,8 +33,11 @@ pub(crate) fn log(outcomes: &[Outcome<'_>]) -> String {
         rules.extend(own_rules.map(|rule| (rule["id"].to_string(), rule)));
         for mut result in items(&output.run["results"]).cloned() {
             rebase(&mut result, &root.join(&outcome.proof.directory), &root);
-            let places = with_same_cause(&result).map(|it| &it["locations"][0]["physicalLocation"]);
-            let key = places.chain([&result["ruleId"], &result["kind"]]).join(" ");
+            let key = with_same_cause(&result)
+                .flat_map(|it| {
+                    [&it["locations"][0]["physicalLocation"], &it["ruleId"], &it["kind"]]
+                })
+                .join(" ");
             result["properties"]["proofs"] = json!([]);
             let proofs = &mut results.entry(key).or_insert(result)["properties"]["proofs"];
             let proofs = proofs.as_array_mut().expect("it has been set");

@@ -1,4 +1,5 @@
 // expect: UNKNOWN
+// run: --steplimit 500M
 // output: use of a pointer whose object is unknown
 // no-output: internal error
 int __VERIFIER_nondet_int(void);

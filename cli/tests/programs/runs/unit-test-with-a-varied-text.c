@@ -13,4 +13,4 @@ static int count_names(const char *list) {
   return count;
 }
 
-int main(void) { assert(count_names("a,bc") == 2); }
+int main(void) { assert(count_names(("a,bc")) == 2); }

@@ -3,7 +3,7 @@
 //!
 //! Most bugs of threads need few preemptions, near the operations that synchronise (Musuvathi and
 //! Qadeer, 2007). So a mutant gets one to three further switches, mostly there. In the modelled world,
-//! a thread is also preempted once at each new switch point. A signal is sent once
+//! a thread is also preempted once at each new switch point, and many threads are gathered at each place. A signal is sent once
 //! for each handler and each call of the library.
 
 use std::cell::RefCell;
@@ -11,7 +11,7 @@ use std::collections::VecDeque;
 use std::rc::Rc;
 
 use algo_concolic::INSTRUCTION_COST;
-use cfa_vm::{Instruction, Machine, Observer, Pc, Step};
+use cfa_vm::{Instruction, Machine, Observer, Pc, Step, ThreadEvent};
 use concrete_libc::ArrivalSite;
 use rand::prelude::*;
 use rand_pcg::Pcg64Mcg;
@@ -36,6 +36,8 @@ const NEAR: u64 = 8;
 /// The number of threads that each get to run at a new switch point, and the share of that in the steps.
 const PREEMPTING_THREADS: u8 = 3;
 const PREEMPTION_SHARE: u32 = 4;
+/// The most threads that are gathered at one place.
+const MAX_GATHERED: usize = 32;
 /// The most switches of a random schedule.
 const MAX_RANDOM_SWITCHES: usize = 1024;
 /// The longest turn of a schedule in which the threads take equal turns, in switch points.
@@ -120,6 +122,29 @@ impl Observer for NewSwitchPoints {
     }
 }
 
+/// Lists the first switch point of each operation of the program, which may lie in a model.
+#[derive(Default)]
+struct Visits {
+    operation: Option<Pc>,
+    points: Vec<(Pc, u64)>,
+    started_threads: usize,
+}
+
+impl Observer for Visits {
+    fn step(&mut self, step: &Step<'_>) {
+        if step.code.is_in_program(step.pc) {
+            self.operation = Some(step.pc);
+        }
+        if let Instruction::SwitchPoint { .. } | Instruction::Primitive { .. } = step.instruction {
+            self.points.extend(self.operation.take().map(|pc| (pc, step.switch_points + 1)));
+        }
+    }
+
+    fn thread_event(&mut self, event: ThreadEvent) {
+        self.started_threads += usize::from(matches!(event, ThreadEvent::Spawn(_)));
+    }
+}
+
 /// The schedules that a test case has yet to get.
 enum Variation {
     Signal(Arrival),
@@ -135,6 +160,9 @@ pub(super) struct Schedules {
     new_points: Rc<RefCell<NewSwitchPoints>>,
     /// Test cases, each with its work and a switch that it has yet to get. The next one is last.
     preemptions: Vec<(Rc<TestCase>, u64, Switch)>,
+    /// Test cases, each with its work and the operation at which its threads are to be stopped.
+    gatherings: Vec<(Rc<TestCase>, u64, Pc)>,
+    gathered_at: FxHashSet<Pc>,
     preemption_steps: Steps,
     steps: Steps,
 }
@@ -168,7 +196,8 @@ impl Schedules {
 impl Campaign {
     /// Plans preemptions at the new switch points of `case`, which has just run and started threads.
     pub(super) fn plan_preemptions(&mut self, case: &Rc<TestCase>, work: u64) {
-        let Schedules { new_points, preemptions, .. } = &mut self.schedules;
+        let Schedules { new_points, preemptions, gatherings, gathered_at, .. } =
+            &mut self.schedules;
         let Some(&start) = self.complete.machine().synchronisations().first() else { return };
         new_points.borrow_mut().start = start;
         run_traced(&mut self.complete, case, new_points.clone(), work);
@@ -177,18 +206,46 @@ impl Campaign {
                 preemptions.push((Rc::clone(case), work, Switch { point, choice }));
             }
         }
+        let visits = Rc::new(RefCell::new(Visits::default()));
+        run_traced(&mut self.complete, case, visits.clone(), work);
+        let Visits { points, started_threads, .. } = visits.take();
+        if started_threads > PREEMPTING_THREADS.into() {
+            let new = points.iter().filter(|&&(pc, point)| point > start && gathered_at.insert(pc));
+            gatherings.extend(new.map(|&(pc, _)| (Rc::clone(case), work, pc)));
+        }
+    }
+
+    /// Stops one thread after the other before an `operation`. A cycle of many locks needs that, and so
+    /// does a section that admits too many threads.
+    fn gather(&mut self, case: &TestCase, work: u64, operation: Pc) {
+        let (mut mutant, mut last) = (case.clone(), 0);
+        mutant.schedule.switches.clear();
+        for _ in 0..=MAX_GATHERED {
+            let visits = Rc::new(RefCell::new(Visits::default()));
+            self.try_within(mutant.clone().into(), 2 * work + SHORTEST_WORK, Some(visits.clone()));
+            let mut points = visits.take().points.into_iter();
+            let Some((_, point)) = points.find(|&(pc, at)| pc == operation && at > last) else {
+                break;
+            };
+            mutant.schedule.switches.push(Switch { point, choice: 0 });
+            last = point;
+        }
     }
 
     /// Runs a test case with a planned preemption, if one is due. Returns whether it has.
     pub(super) fn try_preemption(&mut self) -> bool {
         let is_due = self.schedules.preemption_steps * PREEMPTION_SHARE < self.steps;
-        let Some((case, work, switch)) = self.schedules.preemptions.pop_if(|_| is_due) else {
+        let watch = Stopwatch::start();
+        if let Some((case, work, switch)) = self.schedules.preemptions.pop_if(|_| is_due) {
+            let mut mutant = TestCase::clone(&case);
+            mutant.schedule.switches.retain(|it| it.point < switch.point);
+            mutant.schedule.switches.push(switch);
+            self.try_within(mutant.into(), work + SHORTEST_WORK, None);
+        } else if let Some((case, work, operation)) = self.schedules.gatherings.pop_if(|_| is_due) {
+            self.gather(&case, work, operation);
+        } else {
             return false;
-        };
-        let (watch, mut mutant) = (Stopwatch::start(), TestCase::clone(&case));
-        mutant.schedule.switches.retain(|it| it.point < switch.point);
-        mutant.schedule.switches.push(switch);
-        self.try_within(mutant.into(), work + SHORTEST_WORK, None);
+        }
         self.schedules.preemption_steps += watch.elapsed();
         true
     }

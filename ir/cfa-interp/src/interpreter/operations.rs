@@ -14,6 +14,8 @@ const MAX_ARGUMENTS: u64 = 1 << 6;
 const MAX_CHARACTERS: usize = 1 << 8;
 /// The units of work of an access to memory.
 const ACCESS_WORK: usize = 4;
+/// The units of work of a typical iteration, which takes one unit of fuel.
+const WORK_PER_FUEL: usize = 8;
 
 impl Interpreter {
     /// Evaluates an operand of `edge`. If `may_be_poison` is false, or if the expression may be
@@ -129,7 +131,12 @@ impl Interpreter {
             ForeignTarget => None,
             NanBits => self.nans.map(|sign| i128::from(sign == NanSign::Negative) << (ty.bits - 1)),
             Placement | Padding => Some(0),
-            LeakedObject(roots) => Some(self.find_leak(program, *roots).unwrap_or(0).into()),
+            LeakedObject(roots) => {
+                let (before, leaked) = (self.work, self.find_leak(program, *roots));
+                // A search may take long, so the run must pause sooner.
+                self.state.jumps += ((self.work - before) / WORK_PER_FUEL) as u64;
+                Some(leaked.unwrap_or(0).into())
+            }
             Nondet { .. } | Output { .. } | External(_) | Uninitialised | Unmodelled { .. } => {
                 Some(inputs.value(request, ty).ok_or(End::NeedsInput(request.edge))?)
             }

@@ -13,14 +13,14 @@ use cfa::{
 use cpa_core::{Check, CheckKind};
 
 /// Where a slice ends.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub(super) enum Origin {
     /// A global variable or a parameter.
     Variable(VarId),
     /// A declared object, with an offset in bytes.
     Object(ObjectId, i64),
-    /// A member in any structure of one size. Both numbers are in bytes.
-    Member { structure_size: u32, offset: u32 },
+    /// A member in any structure of one size, with the last word of the text that reads it. Both numbers are in bytes.
+    Member { structure_size: u32, offset: u32, name: String },
     /// The result of a call.
     Call(Span),
     /// Any other definition, such as the assignment of a constant.
@@ -76,7 +76,13 @@ impl Slice {
                     Op::Assign { value, .. } if module.exprs.as_const(value).is_none() => {
                         slice.follow(module, (edge.src, is_direct), value, &mut pending);
                     }
-                    _ => _ = slice.origins.insert(origin(module, edge)),
+                    _ => {
+                        let origin = origin(checked, edge);
+                        if is_direct && let Origin::Member { name, .. } = &origin {
+                            slice.names.insert(name.clone());
+                        }
+                        slice.origins.insert(origin);
+                    }
                 }
             }
         }
@@ -101,14 +107,19 @@ impl Slice {
 }
 
 /// The origin of the value that `edge` writes.
-fn origin(module: &Module, edge: &Edge) -> Origin {
+fn origin(checked: &CheckedModule, edge: &Edge) -> Origin {
+    let module = &checked.module;
     match edge.op {
         Op::Call { .. } => Origin::Call(edge.span),
         Op::Load { addr, .. } if let Some((object, offset)) = module.exprs.as_address(addr) => {
             Origin::Object(object, offset)
         }
         Op::Load { addr, .. } if let Some(member) = module.members.at(addr, edge.span) => {
-            Origin::Member { structure_size: member.structure_size, offset: member.offset }
+            let Span { file, start, end } = edge.span;
+            let text = &checked.sources[file as usize].text[start as usize..end as usize];
+            let name = text.rsplit(|it| !crate::source::is_word(it)).find(|word| !word.is_empty());
+            let name = name.unwrap_or_default().into();
+            Origin::Member { structure_size: member.structure_size, offset: member.offset, name }
         }
         _ => Origin::Definition(edge.span),
     }

@@ -87,15 +87,20 @@ impl Summary {
             next.others.is_empty() && describe(next.first) == describe(one.first)
         });
         let mut lines = Vec::from_iter(heading(&findings));
-        for (shown, finding) in findings.iter().enumerate() {
+        let mut omitted = 0;
+        for (position, finding) in findings.iter().enumerate() {
             // The count of the omitted entries takes a line too.
-            let omitted = findings.len() - shown;
-            if shown >= MIN_VIOLATIONS && lines.len() + 1 >= room && omitted > 1 {
-                lines.push(format!("  ... and {omitted} more, which are explained above"));
-                break;
+            let fits = lines.len() + 1 < room || omitted == 0 && position + 1 == findings.len();
+            // No diagnostic has shown the other lines of a finding.
+            if position < MIN_VIOLATIONS || fits || !finding.others.is_empty() {
+                lines.push(describe(finding.first));
+                lines.extend(other_lines(finding));
+            } else {
+                omitted += 1;
             }
-            lines.push(describe(finding.first));
-            lines.extend(other_lines(finding));
+        }
+        if omitted > 0 {
+            lines.push(format!("  ... and {omitted} more, which are explained above"));
         }
         lines
     }
