@@ -169,6 +169,9 @@ impl<'a> Run<'a> {
         }
         findings.into_iter().for_each(|finding| self.accept(cx, finding));
         if let Some(report) = report {
+            if self.verifier.testing.as_ref().is_some_and(|testing| testing.plan.has_samples()) {
+                self.queue[Kind::Campaign].account.end_probe();
+            }
             self.campaign.results.report = Some(report.into());
             self.verifier.observer.tested(&self.campaign.results);
         }

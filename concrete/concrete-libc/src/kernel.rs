@@ -55,10 +55,6 @@ pub(crate) const TABLES: [&[Definition]; 13] = [
     users::FUNCTIONS,
 ];
 
-/// The functions through which a program may depend on the peers of its test case without reading a file.
-pub(crate) const MEETS_PEERS: [&str; 7] =
-    ["socket", "readv", "system", "popen", "posix_spawn", "posix_spawnp", "fork"];
-
 /// The state that all processes share, apart from their files.
 #[derive(Clone, Default)]
 pub(crate) struct Kernel {

@@ -198,12 +198,7 @@ pub fn takes_input(executable: &Executable, entry: Entry) -> bool {
         };
         match executable.symbols.installed.addresses.get(symbol) {
             Some(address) => address.is_some() || Fact::ReadsTestCase.holds_for(symbol),
-            None => Fact::ReadsTestCase
-                .functions()
-                .iter()
-                .copied()
-                .chain(kernel::MEETS_PEERS)
-                .any(is_same),
+            None => Fact::ReadsTestCase.functions().iter().copied().any(is_same),
         }
     };
     let module = &executable.module;

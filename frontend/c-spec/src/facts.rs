@@ -132,8 +132,16 @@ facts! {
     OpensFileForStream,
     /// Prints its variable arguments to a stream or a descriptor.
     PrintsToFile,
-    /// Lets a program depend on the input, the files or the environment of a test case.
+    /// Lets a program depend on the input, the files, the peers or the environment of a test case.
     ReadsTestCase,
+
+    // Installed libraries. In these names, `*` stands for any text.
+    /// Computes, but has a state, so a library must share the program's function.
+    ComputesWithState,
+    /// Computes, or concerns the caller's own stack and memory, so a library may take it from glibc.
+    NeedsNoWorld,
+    /// In the installed glibc, it would miss or bypass a state of the simulated process.
+    BoundToProcess,
 
     // Frames
     /// Writes nothing, though no declaration says so.
@@ -258,7 +266,7 @@ static TABLE: LazyLock<Vec<Functions>> = LazyLock::new(|| {
         let strings = words.by_ref().take_while(|&token| token != ":");
         let text = Vec::from_iter(strings.map(|string| string.trim_matches('"'))).join(" ");
         let functions = &mut table[fact as usize];
-        for name in words {
+        for name in words.map(|word| word.trim_matches('"')) {
             functions.names.push(name);
             functions.texts.insert(name, text.clone());
         }
@@ -298,7 +306,10 @@ mod tests {
     fn every_fact_lists_distinct_functions() {
         for (Functions { names, texts }, (_, fact)) in TABLE.iter().zip(FACTS) {
             assert!(!names.is_empty(), "{fact} has no row");
-            assert!(names.iter().all(|name| is_word(name)), "{fact} lists more than names");
+            assert!(
+                names.iter().all(|name| is_word(&name.replace('*', ""))),
+                "{fact} lists more than names"
+            );
             assert_eq!(names.len(), texts.len(), "{fact} lists a function twice");
         }
     }
