@@ -294,7 +294,10 @@ fn obstacle(args: &Args, options: &Options) -> Option<&'static str> {
         (has_devices, "it has devices or interrupts"),
         (options.has_contracts, "contracts stand for parts of it"),
         (options.nondet_static, "its static objects start with any values"),
-        (options.has_fast_math, "its floating-point operations need not follow IEEE 754"),
+        (
+            options.has_fast_math,
+            "with -ffast-math, its floating-point operations need not follow IEEE 754",
+        ),
     ];
     reasons.into_iter().find(|&(applies, _)| applies).map(|(_, why)| why)
 }

@@ -128,6 +128,9 @@ impl Results<'_> {
                     .warnings
                     .push(format!("the sample {command:?} {}", self.phrase(&run.ending)));
             }
+            if let Ending::Exit(1..) = run.ending {
+                summary.notes.push(format!("the sample {command:?} {}", self.phrase(&run.ending)));
+            }
             let (exit_code, ending) = match &run.ending {
                 Ending::Exit(status) => (Some(*status), None),
                 other => (None, Some(self.phrase(other))),

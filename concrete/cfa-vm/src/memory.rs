@@ -81,6 +81,8 @@ pub enum Kind {
 impl Kind {
     /// A `FILE`, which can leak like a block of the heap.
     pub const STREAM: Self = Self::Library("a stream");
+    /// Stands for a `va_list` of an installed library. It has no bytes, and an access ends the run.
+    pub const FOREIGN_LIST: Self = Self::Library("a list of arguments");
 }
 
 /// What a new object holds.
@@ -412,6 +414,9 @@ impl Memory {
         let object = &self.objects[window];
         let offset = address.wrapping_sub(object.address);
         let fault = match object.kind {
+            Kind::FOREIGN_LIST => {
+                return Err(Stop::unsupported("'va_arg' on the arguments from a library"));
+            }
             Kind::Undefined(_) => return Err(Stop::unsupported("a variable that no file defines")),
             _ if !self.is_near(pointer, self.layout.window_size() / 16) => {
                 return Err(invalid(outside, None));

@@ -8,11 +8,13 @@
 //! |---|---|
 //! | `symbols` | which functions run on which side |
 //! | `arguments` | the values that cross over, in calls and callbacks |
+//! | `lists` | the variable arguments of callbacks |
 //! | `lending` | the program's memory in the library, and the library's in the program |
 //! | `system_calls` | those that glibc makes by itself |
 
 mod arguments;
 mod lending;
+mod lists;
 mod symbols;
 mod system_calls;
 
@@ -29,6 +31,7 @@ use confined_libs::protocol::{
 
 pub(crate) use self::arguments::CALL;
 use self::lending::{Loans, Owner};
+pub(crate) use self::lists::NativeList;
 pub use self::symbols::{hooks, may_run_installed};
 use crate::call::{Call, Errno, Error, MINUS_ONE, Outcome, unsupported};
 use crate::library::Definition;
@@ -45,6 +48,8 @@ pub(crate) struct Installed {
     /// Their state at the start; `None` if none may run.
     start: Option<Dialogue>,
     loans: Loans,
+    /// The variable arguments of the active callbacks, by their handles.
+    lists: Vec<(Address, NativeList)>,
     /// The number of their active calls.
     depth: usize,
     /// An event with the depth of its call, while a long jump of a library leaves deeper calls.
@@ -242,12 +247,13 @@ impl Call<'_> {
 
     fn serve_callback(&mut self, name: &str, pointer: Address, frame: &Frame) -> Outcome<Action> {
         if let Some(function) = self.machine.function_at(pointer) {
-            let Some(arguments) =
-                arguments::of_callback(self.machine.code().executable(), function, frame)
-            else {
-                return trouble(name, "calls back with a structure or with variable arguments");
+            let outer_lists = self.libc.installed.lists.len();
+            let Some(arguments) = arguments::of_callback(self, function, frame)? else {
+                return trouble(name, "calls back with a structure or with many arguments");
             };
-            return Ok(Action::Return(self.machine.call(self.libc, function, &arguments)?));
+            let result = self.machine.call(self.libc, function, &arguments);
+            self.libc.installed.lists.truncate(outer_lists);
+            return Ok(Action::Return(result?));
         }
         match self.machine.function_name(pointer).map(plain_name) {
             // The program has filled the buffer.

@@ -48,16 +48,36 @@ pub(crate) struct ValueReader {
     values: Values,
     format_position: usize,
     taken: usize,
+    /// What is left of the list, if it comes from an installed library.
+    native: Option<crate::installed::NativeList>,
 }
 
 impl ValueReader {
     pub(crate) fn new(values: Values, format_position: usize) -> Self {
-        Self { values, format_position, taken: 0 }
+        Self { values, format_position, taken: 0, native: None }
     }
 
     /// Takes the value at the position `number`, counted from 1 as in `%2$d`, or the next value if
     /// `number` is `None`.
     pub(crate) fn take(&mut self, call: &mut Call<'_>, number: Option<usize>) -> Outcome {
+        self.take_as(call, number, None)
+    }
+
+    /// Like [`Self::take`]. A floating-point number has its length modifier in `real`.
+    fn take_as(
+        &mut self,
+        call: &mut Call<'_>,
+        number: Option<usize>,
+        real: Option<Length>,
+    ) -> Outcome {
+        if let Values::List = self.values
+            && let Some(list) = call.list_behind(call.argument(self.format_position + 1))
+        {
+            if number.is_some() || real == Some(Length::LongDouble) {
+                return unsupported("this conversion of the arguments from a library");
+            }
+            return self.native.get_or_insert(list).take(call, real.is_some());
+        }
         let index = number.map_or(self.taken, |number| number - 1);
         self.taken += usize::from(number.is_none());
         let value = match self.values {
@@ -337,7 +357,8 @@ impl Call<'_> {
             }
             _ => {}
         }
-        let value = values.take(self, conversion.position)?;
+        let real = b"aAeEfFgG".contains(&specifier).then_some(length);
+        let value = values.take_as(self, conversion.position, real)?;
         let is_wide = length == Length::Long || specifier.is_ascii_uppercase();
         Ok(match specifier {
             b'a' | b'A' | b'e' | b'E' | b'f' | b'F' | b'g' | b'G' => {

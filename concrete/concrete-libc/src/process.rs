@@ -423,14 +423,17 @@ impl Call<'_> {
         self.create_character_tables()?;
         self.initialise_drivers()?;
         for (name, value) in [("optind", 1), ("opterr", 1), ("optopt", b'?')] {
-            // A program that defines such a variable also gives it its first value.
-            let symbols = &self.machine.code().executable().symbols;
-            if symbols.library_variables.get(name).is_some_and(|it| symbols.undefined.contains(it))
-            {
+            if self.is_left_to_library(name) {
                 self.set_variable(name, 4, value.into())?;
             }
         }
         Ok(())
+    }
+
+    /// Whether the program only declares a variable. One that defines it also gives it its first value.
+    fn is_left_to_library(&self, name: &str) -> bool {
+        let symbols = &self.machine.code().executable().symbols;
+        symbols.library_variables.get(name).is_some_and(|it| symbols.undefined.contains(it))
     }
 
     /// Copies the arguments and the environment of the test case into the program's memory. Returns
@@ -450,11 +453,11 @@ impl Call<'_> {
             case.arguments.first().and_then(|name| name.iter().rposition(|&byte| byte == b'/'));
         self.libc.program_name = name;
         self.set_variable("program_invocation_name", 8, name)?;
-        self.set_variable(
-            "program_invocation_short_name",
-            8,
-            name + slash.map_or(0, |at| at as u64 + 1),
-        )?;
+        for variable in ["program_invocation_short_name", "__progname"] {
+            if self.is_left_to_library(variable) {
+                self.set_variable(variable, 8, name + slash.map_or(0, |at| at as u64 + 1))?;
+            }
+        }
         Ok([case.arguments.len() as u64, vector, environment])
     }
 

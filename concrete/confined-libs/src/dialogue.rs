@@ -23,6 +23,8 @@ const RESET_COST: Cost = Cost::new(150_000);
 /// A request whose reply is awaited, and one of a replay.
 const EXCHANGE_COST: Cost = Cost::new(30_000);
 const REPLAY_COST: Cost = Cost::new(10_000);
+/// A byte of a request or of its reply.
+const BYTE_COST: Cost = Cost::new(1);
 /// An allocation by a library, with the work that typically surrounds it.
 const ALLOCATION_COST: Cost = Cost::new(300);
 const HANG_COST: Cost = Cost::new(60_000_000);
@@ -148,6 +150,7 @@ impl Connection {
         replay(&mut helper, &history[current.map_or(0, |position| position + 1)..])?;
         helper.send(request)?;
         let (reply, length) = receive(&mut helper, limit, EXCHANGE_COST)?;
+        steps::charge(BYTE_COST, request.len() + length);
         self.latest.0 += 1;
         self.helper = Some((helper, self.latest));
         let size = (request.len() + length).next_multiple_of(SIZE_UNIT);

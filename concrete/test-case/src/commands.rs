@@ -44,7 +44,10 @@ impl TestCase {
         let peers = self.peer_commands();
         words.extend((!peers.is_empty()).then(|| "&".into()));
         commands.push(words.join(" "));
-        commands.extend(peers);
+        if !peers.is_empty() {
+            commands.extend(peers);
+            commands.push("kill $!  # until then, other machines may reach the program".into());
+        }
         commands
     }
 

@@ -65,6 +65,11 @@ pub(crate) fn after(run: &mut Run, pid: Pid, call: SystemCall, result: u64) {
         libc::SYS_recvmsg if !peeks(2) => {
             receive(&|| gather(pid, word(pid, address + VECTORS_IN_MESSAGE), result));
         }
+        libc::SYS_write | libc::SYS_writev | libc::SYS_sendto | libc::SYS_sendmsg => {
+            if let Some(channel) = open_file(pid, descriptor as i32) {
+                run.answer(&channel);
+            }
+        }
         libc::SYS_accept | libc::SYS_accept4 => run.add_channel(open_file(pid, result as i32)),
         libc::SYS_bind => run.add_channel(open_file(pid, descriptor as i32)),
         _ => {}

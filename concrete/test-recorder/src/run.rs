@@ -12,7 +12,7 @@ use std::path::{Component, Path, PathBuf};
 use std::rc::Rc;
 use std::sync::Arc;
 
-use test_case::{Bytes, Entry, TestCase};
+use test_case::{Bytes, Entry, Message, PeerId, TestCase};
 
 use crate::calls::open_file;
 use crate::ptrace::Pid;
@@ -30,8 +30,9 @@ pub(crate) struct Run {
     directory: PathBuf,
     /// What was at each absolute path when the run first looked there.
     entries: BTreeMap<PathBuf, Option<Entry>>,
-    /// Standard input and then the sockets of a server, each with its name and what was read from it.
-    channels: Vec<(Option<PathBuf>, Vec<u8>)>,
+    /// Standard input and then the sockets of a server, each with its name and the messages that were read
+    /// from it. An answer of the program ends a message.
+    channels: Vec<(Option<PathBuf>, Vec<Vec<u8>>)>,
     /// The size of all that has been recorded.
     pub(crate) bytes: usize,
 }
@@ -66,7 +67,7 @@ impl Run {
             directory: open_file(pid, libc::AT_FDCWD)?,
             entries: BTreeMap::new(),
             bytes: input.1.len(),
-            channels: vec![input],
+            channels: vec![(input.0, vec![input.1])],
         })
     }
 
@@ -93,7 +94,7 @@ impl Run {
 
     /// Starts to record what is read from the socket with this name.
     pub(crate) fn add_channel(&mut self, name: Option<PathBuf>) {
-        self.channels.push((name, Vec::new()));
+        self.channels.push((name, vec![Vec::new()]));
     }
 
     /// Records the bytes that `read` returns, if `name` is that of a channel.
@@ -104,11 +105,21 @@ impl Run {
         {
             let bytes = read();
             self.bytes += bytes.len();
-            all.extend(bytes);
+            all.last_mut().expect("a channel has a message").extend(bytes);
         }
     }
 
-    /// One test case for standard input, and one for each client that has sent anything.
+    /// Notes that the program writes to the file with this name.
+    pub(crate) fn answer(&mut self, name: &Path) {
+        if let Some((_, all)) =
+            self.channels[1..].iter_mut().rfind(|it| it.0.as_deref() == Some(name))
+            && all.last().is_some_and(|message| !message.is_empty())
+        {
+            all.push(Vec::new());
+        }
+    }
+
+    /// One test case for each client that has sent anything, or else one for standard input.
     pub(crate) fn test_cases(&self) -> Vec<TestCase> {
         let mut folders = vec![(self.directory.clone(), PathBuf::new())];
         let mut relocate = |word: &Bytes| self.relocate(word, &mut folders).unwrap_or(word.clone());
@@ -130,9 +141,17 @@ impl Run {
                 Arc::make_mut(&mut case.system_files).insert(bytes(path).into(), entry.clone());
             }
         }
-        let clients = self.channels[1..].iter().filter(|(_, input)| !input.is_empty());
-        let inputs = self.channels[..1].iter().chain(clients);
-        inputs.map(|(_, input)| TestCase { input: input[..].into(), ..case.clone() }).collect()
+        let with_messages = |(_, messages): &(_, Vec<Vec<u8>>)| {
+            let mut case = TestCase { input: messages[0][..].into(), ..case.clone() };
+            for bytes in messages[1..].iter().filter(|bytes| !bytes.is_empty()) {
+                let message = Message { peer: PeerId(0), bytes: bytes[..].into() };
+                case.peers.messages.push(message);
+            }
+            case
+        };
+        let clients = self.channels[1..].iter().filter(|(_, messages)| !messages[0].is_empty());
+        let cases = Vec::from_iter(clients.map(with_messages));
+        if cases.is_empty() { vec![with_messages(&self.channels[0])] } else { cases }
     }
 
     fn absolute(&self, name: &[u8]) -> PathBuf {

@@ -2,7 +2,7 @@
 //! What an [`Executable`](crate::Executable) takes from installed libraries, whose machine code runs
 //! as it is.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use cfa::FuncId;
@@ -18,8 +18,9 @@ pub struct InstalledSymbols {
     pub addresses: InstalledAddresses,
     /// The types in each call of a library.
     pub prototypes: Vec<Prototype>,
-    /// The functions of the program that a library can call: they take and return only scalars.
-    pub callbacks: BTreeSet<FuncId>,
+    /// The functions of the program that a library can call: they take and return no structures. Each has
+    /// its declared parameters; a further one in the module is for its variable arguments.
+    pub callbacks: BTreeMap<FuncId, Vec<Passing>>,
 }
 
 impl InstalledSymbols {

@@ -4,10 +4,11 @@
 use std::sync::Arc;
 
 use cfa::{Construct, FuncId};
-use cfa_passes::{Executable, InstalledSymbols, Passing, Prototype};
+use cfa_passes::{InstalledSymbols, Passing, Prototype};
 use cfa_vm::{Address, Kind};
 use confined_libs::protocol::{Action, Frame, Shape, Target, Value};
 
+use super::lists::{LIST_SIZE, NativeList};
 use super::trouble;
 use crate::call::{Call, Outcome, unsupported};
 use crate::library::{Definition, function};
@@ -16,10 +17,6 @@ use crate::library::{Definition, function};
 pub(crate) const CALL: Definition = function(InstalledSymbols::POINTER, call_installed);
 
 const LONG_DOUBLE_SIZE: u64 = 16;
-/// The first word of a `va_list` whose values are all on the stack: both kinds of registers are used up.
-const NO_REGISTERS_LEFT: u64 = 48 | 176 << 32;
-/// The size in bytes of a `va_list`.
-const LIST_SIZE: u64 = 24;
 /// In the program's own lists, the greatest tag of a value that fits into a word.
 const LAST_SCALAR_TAG: u64 = 4;
 
@@ -52,6 +49,10 @@ fn call_installed(call: &mut Call<'_>) -> Outcome {
         (None, Some(&pointer)) if memory.is_foreign(pointer) => ("", Target::Address(pointer)),
         (None, _) => return unsupported(&Construct::InvalidCallee.to_string()),
     };
+    // glibc's own variables stand in for those of the program, such as `argp_program_version`.
+    if name == "argp_parse" && call.libc.case.arguments.iter().any(|it| asks_for_version(it)) {
+        return trouble(name, "does not see the version of the program");
+    }
     let (mut arguments, mut lists) = (Vec::new(), Vec::new());
     for (passing, mut word) in parameters.iter().zip(given.iter().copied()) {
         if let Passing::List = passing {
@@ -75,6 +76,10 @@ fn call_installed(call: &mut Call<'_>) -> Outcome {
     Ok(words.first().copied().unwrap_or(0))
 }
 
+fn asks_for_version(argument: &[u8]) -> bool {
+    argument.starts_with(b"-V") || argument.len() > 2 && b"--version".starts_with(argument)
+}
+
 fn word_of(bytes: &[u8]) -> u64 {
     bytes.iter().rfold(0, |word, &byte| word << 8 | u64::from(byte))
 }
@@ -82,7 +87,11 @@ fn word_of(bytes: &[u8]) -> u64 {
 /// Creates a real `va_list` with the remaining values of the program's `list`, in which a tag
 /// precedes each value, and the tag 0 ends them.
 fn native_list(call: &mut Call<'_>, list: Address) -> Outcome {
-    if call.machine.memory.extent(list).is_none() {
+    if let Some(original) = call.list_behind(list) {
+        let native = call.create("a variable argument list", LIST_SIZE)?;
+        call.store_words(native, &original.words())?;
+        return Ok(native);
+    } else if call.machine.memory.extent(list).is_none() {
         return unsupported("a variable argument list that is not valid");
     }
     let mut values = Vec::new();
@@ -98,24 +107,37 @@ fn native_list(call: &mut Call<'_>, list: Address) -> Outcome {
         }
     }
     let native = call.create("a variable argument list", LIST_SIZE + 8 * values.len() as u64)?;
-    call.store_words(native, &[NO_REGISTERS_LEFT, native + LIST_SIZE])?;
+    call.store_words(native, &NativeList::on_stack(native + LIST_SIZE).words())?;
     call.store_words(native + LIST_SIZE, &values)?;
     Ok(native)
 }
 
 /// The arguments with which a library has called `function`; `None` unless `frame` tells them.
 pub(super) fn of_callback(
-    executable: &Executable,
+    call: &mut Call<'_>,
     function: FuncId,
     frame: &Frame,
-) -> Option<Vec<u64>> {
-    executable.symbols.installed.callbacks.get(&function)?;
+) -> Outcome<Option<Vec<u64>>> {
+    let executable = Arc::clone(call.machine.code().executable());
+    let Some(parameters) = executable.symbols.installed.callbacks.get(&function) else {
+        return Ok(None);
+    };
     let (mut integers, mut reals) = (frame.integers.iter(), frame.reals.iter());
     let (mut stack, mut arguments) = (frame.stack.iter(), Vec::new());
-    for parameter in &executable.module.funcs[function.index()].params {
-        let is_real = executable.module.vars[parameter.index()].float.is_some();
-        let registers = if is_real { &mut reals } else { &mut integers };
-        arguments.push(*registers.next().or_else(|| stack.next())?);
+    for passing in parameters {
+        let registers = if let Passing::Real = passing { &mut reals } else { &mut integers };
+        let Some(mut word) = registers.next().or_else(|| stack.next()).copied() else {
+            return Ok(None);
+        };
+        if let Passing::List = passing {
+            let list = NativeList::load(call, word)?;
+            word = call.handle_of(list)?;
+        }
+        arguments.push(word);
     }
-    Some(arguments)
+    if executable.module.funcs[function.index()].params.len() > parameters.len() {
+        let list = NativeList::of_rest(call, [integers, reals, stack].map(|rest| rest.as_slice()))?;
+        arguments.push(call.handle_of(list)?);
+    }
+    Ok(Some(arguments))
 }

@@ -6,7 +6,7 @@ use confined_libs::protocol::Action;
 
 use super::trouble;
 use crate::call::{Call, Errno, Error, Outcome, error};
-use crate::descriptors::WORKING_DIRECTORY;
+use crate::descriptors::{PAGE_SIZE, WORKING_DIRECTORY};
 use crate::library::definition;
 
 /// The system calls of x86-64 that take and return the same as the function of their name.
@@ -29,7 +29,8 @@ const OTHERS: &str = "\
     58=vfork 59=execve 76=truncate 79=getcwd 99=sysinfo 149=mlock \
     150=munlock 202=futex 204=sched_getaffinity 217=getdents64 \
     229=clock_getres 230=clock_nanosleep 231=exit_group 234=tgkill 262=newfstatat \
-    264=renameat 267=readlinkat 268=fchmodat 302=prlimit64 435=clone3 332=statx";
+    264=renameat 267=readlinkat 268=fchmodat 302=prlimit64 435=clone3 332=statx \
+    444=landlock_create_ruleset";
 
 /// The bytes of memory that the system claims to have.
 const TOTAL_MEMORY: u64 = 16 << 30;
@@ -94,8 +95,22 @@ impl Call<'_> {
                 let result = run("ftruncate", &[descriptor, second]);
                 run("close", &[descriptor]).and(result)
             }
-            // glibc then uses `fstatat`, as on an older kernel.
-            "statx" => error(libc::ENOSYS),
+            // A large file is mapped on this side, so that only the parts in use are lent.
+            "mmap" if fourth as i32 & libc::MAP_ANONYMOUS == 0 => run(name, &arguments),
+            "munmap" => run(name, &arguments),
+            "mprotect" if third as i32 == libc::PROT_READ => {
+                match self.machine.memory.extent(first) {
+                    Some((start, size, _))
+                        if start == first && size.abs_diff(second) < PAGE_SIZE =>
+                    {
+                        self.machine.memory.protect(start);
+                        Ok(0)
+                    }
+                    _ => trouble(caller, "protects a part of an object"),
+                }
+            }
+            // As on an older kernel. For the first, glibc then uses `fstatat`.
+            "statx" | "landlock_create_ruleset" => error(libc::ENOSYS),
             "getdents64" => self.read_entries(first as i32, second, third),
             "clock_getres"
                 if (libc::CLOCK_REALTIME..=libc::CLOCK_BOOTTIME).contains(&(first as i32)) =>

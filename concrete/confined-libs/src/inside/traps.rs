@@ -116,17 +116,24 @@ unsafe extern "C" fn handle(signal: c_int, details: *const siginfo_t, context: *
     }
 }
 
+/// A mapping of so many bytes of a file is not copied, but lent in parts.
+const LARGE_FILE: u64 = 1 << 20;
+
 /// The result of a system call that the filter has stopped.
 fn system_call(number: i64, arguments: [u64; 6]) -> i64 {
     let [address, length, protection, ..] = arguments;
     let (pages, mapped) = (space::pages_of(address, length), space::mappings_of_run());
     let is_mapped = mapped.start <= pages.start && pages.end <= mapped.end;
+    let is_large_data = length >= LARGE_FILE
+        && matches!(arguments[3] as i32, libc::MAP_PRIVATE | libc::MAP_SHARED)
+        && protection as i32 & libc::PROT_EXEC == 0;
     match number {
         // No thread is waiting.
         libc::SYS_futex if arguments[1] as i32 & libc::FUTEX_CMD_MASK == libc::FUTEX_WAKE => 0,
         // Only the helper's own allocator asks so, when it is exhausted.
         libc::SYS_brk => quit(),
         _ if !snapshot::is_taken() => while_loading(number, arguments),
+        libc::SYS_mmap if is_large_data => ask_parent(number, arguments),
         libc::SYS_mmap if arguments[3] as i32 & libc::MAP_FIXED == 0 => {
             let pages = space::place_mapping(length).unwrap_or_else(|| give_up(Event::Exhausted));
             map(pages.start, arguments)

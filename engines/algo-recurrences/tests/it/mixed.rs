@@ -118,7 +118,7 @@ fn result(program: &cfa::Program, machine: &mut Interpreter, inputs: [i128; 2]) 
         let guess = least + (most - least) / 2;
         machine.reset(program);
         match machine.run(
-            &program,
+            program,
             &mut Tape(vec![inputs[0], inputs[1], guess.into()], 0),
             u64::MAX,
         ) {

@@ -19,8 +19,8 @@ use super::checks::Use;
 use super::lvalue::{Lvalue, Place};
 use super::{Binding, Lower, Rank, Val};
 
-/// The variables that the macros of AFL++ take from its runtime.
-const DRIVER_VARIABLES: [&str; 2] = ["__afl_fuzz_ptr", "__afl_fuzz_len"];
+/// The variables that the macros of AFL++ take from its runtime, and one that no header of glibc declares.
+const RUNTIME_VARIABLES: [&str; 3] = ["__progname", "__afl_fuzz_ptr", "__afl_fuzz_len"];
 /// The variables of the library whose values the concrete world lacks.
 const MISSING_VARIABLES: [&str; 2] = ["tzname", "in6addr_loopback"];
 
@@ -328,7 +328,7 @@ impl<'a> Lower<'a> {
                 _ => binding.vars().into_iter().map(Storage::Variable).collect(),
             };
             if (GLOBALS.iter().any(|(global, _)| *global == name)
-                || DRIVER_VARIABLES.contains(&name))
+                || RUNTIME_VARIABLES.contains(&name))
                 && !MISSING_VARIABLES.contains(&name)
                 && let [storage] = storage[..]
             {

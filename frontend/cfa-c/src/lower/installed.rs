@@ -189,16 +189,16 @@ impl<'a> Lower<'a> {
 
     /// What a run must know about the installed libraries, once all functions are lowered.
     pub(super) fn installed_symbols(&self) -> InstalledSymbols {
-        let is_scalar =
-            |ty: &Type| matches!(self.passing(ty), Some(Passing::Integer | Passing::Real));
-        let is_callable = |func: &FuncId| {
+        let is_word = |it: &Passing| matches!(it, Passing::Integer | Passing::Real | Passing::List);
+        let as_word = |ty: &Type| self.passing(ty).filter(is_word);
+        let callback = |func: FuncId| {
             let signature = &self.signatures[func.index()];
-            signature.arguments.is_none()
-                && signature.params.iter().chain([&signature.ret]).all(is_scalar)
+            as_word(&signature.ret)?;
+            Some((func, signature.params.iter().map(as_word).collect::<Option<_>>()?))
         };
         let taken = self.annotations.callbacks.functions.values().copied();
         InstalledSymbols {
-            callbacks: taken.filter(is_callable).collect(),
+            callbacks: taken.filter_map(callback).collect(),
             ..self.installed().cloned().unwrap_or_default()
         }
     }

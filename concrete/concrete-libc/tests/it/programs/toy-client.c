@@ -76,7 +76,18 @@ static void world(void) {
   printf("%ld %d\n", (long)result, *toy_own_variable());
 }
 
+static void log_list(const char *format, va_list list) { vprintf(format, list); }
+
+static void log_values(const char *format, ...) {
+  va_list list;
+  va_start(list, format);
+  log_list(format, list);
+  va_end(list);
+}
+
 int main(void) {
+  toy_log(log_list, "%s %g %d %d %d %d\n", "start", 0.5, 1, 2, 3, 4);
+  toy_complain(log_values);
   values();
   memory();
   control();

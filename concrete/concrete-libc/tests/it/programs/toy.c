@@ -114,3 +114,12 @@ __attribute__((constructor)) static void try_to_escape(void) {
   execl("/usr/bin/true", "true", NULL);
 }
 #endif
+
+void toy_log(void (*handler)(const char *, va_list), const char *format, ...) {
+  va_list list;
+  va_start(list, format);
+  handler(format, list);
+  va_end(list);
+}
+
+void toy_complain(void (*handler)(const char *, ...)) { handler("%d %g %d %d %d %d %s\n", 1, 2.5, 3, 4, 5, 6, "end"); }

@@ -23,6 +23,8 @@ void toy_shout(struct node *);
 void toy_dispose(void *block, void (*dispose)(void *));
 void toy_fill(char *buffer, long size);
 double toy_apply(double (*)(int, double, long, long, long, long, long, char, float));
+void toy_log(void (*handler)(const char *, va_list), const char *format, ...);
+void toy_complain(void (*handler)(const char *, ...));
 void toy_greet(void);
 void toy_jump(void (*jump)(jmp_buf, int), jmp_buf);
 int toy_try(void (*body)(void));
