@@ -602,7 +602,7 @@ fn munmap(call: &mut Call<'_>) -> Outcome {
     if call.machine.memory.extent(address) != Some((address, size, MAPPING)) {
         return unsupported("'munmap' of anything but a whole mapping");
     }
-    call.libc.task.shared_mappings.retain(|&(start, _)| start != address);
+    call.unshare_mapping(address, size)?;
     call.libc.mappings.retain(|&(start, _)| start != address);
     call.machine.memory.release(address);
     Ok(0)

@@ -33,6 +33,10 @@ impl Call<'_> {
         {
             return Ok(());
         }
+        // Such a call learns of a refusal only after it has returned.
+        if definition.names == "connect" && self.libc.defers_connection(self.int(0)) {
+            return Ok(());
+        }
         let code = self.machine.code();
         let (name, occurrence) =
             (&code.imports()[function.index()], self.libc.occurrences[function.index()]);

@@ -63,13 +63,13 @@ pub(crate) const FUNCTIONS: &[Definition] = &[
     .repeatable(),
     // A stream may pass its data on at any time, and the contents of its buffer are indeterminate.
     function("setvbuf", |call| {
-        call.stream(call.argument(0))?;
+        set_buffering(call, call.int(2) == libc::_IOFBF)?;
         let is_valid = matches!(call.int(2), libc::_IOFBF | libc::_IOLBF | libc::_IONBF);
         Ok(if is_valid { 0 } else { EOF })
     }),
-    function("setbuf setbuffer setlinebuf __fpending", |call| {
-        call.stream(call.argument(0)).map(|_| 0)
-    }),
+    function("setbuf setbuffer", |call| set_buffering(call, call.argument(1) != 0)),
+    function("setlinebuf", |call| set_buffering(call, false)),
+    function("__fpending", |call| call.stream(call.argument(0)).map(|_| 0)),
     function("__fpurge", |call| {
         let stream = call.stream(call.argument(0))?;
         stream.pushed.clear();
@@ -159,12 +159,25 @@ pub(crate) struct Stream {
     pub(crate) pushed: Vec<u8>,
     pub(crate) lock: Option<StreamLock>,
     pub(crate) backing: Option<memory::Backing>,
+    /// Whether glibc would keep what is written until the stream is flushed.
+    is_fully_buffered: bool,
+    /// Whether bytes that glibc would still keep have met a broken pipe.
+    has_broken_pipe: bool,
 }
 
 impl Stream {
     fn new(address: Address, descriptor: i32, mode: i32) -> Self {
         let access = mode & flags::ACCESS_MODE;
-        Self { address, descriptor, access, pushed: Vec::new(), lock: None, backing: None }
+        Self {
+            address,
+            descriptor,
+            access,
+            pushed: Vec::new(),
+            lock: None,
+            backing: None,
+            is_fully_buffered: descriptor != libc::STDERR_FILENO,
+            has_broken_pipe: false,
+        }
     }
 
     fn may_read(&self) -> bool {
@@ -294,13 +307,45 @@ impl Call<'_> {
         Ok(stream.descriptor)
     }
 
+    /// The descriptor to which a stream writes.
+    fn output_descriptor(&mut self, address: Address) -> Outcome<i32> {
+        let descriptor = self.descriptor_for(address, flags::READ_ONLY)?;
+        if self.libc.keeps_boundaries(descriptor) {
+            return unsupported("a stream that writes datagrams");
+        }
+        Ok(descriptor)
+    }
+
+    /// Like [`Self::noting_error`] for a write. The next flush reports a broken pipe too.
+    fn noting_write_error<T>(&mut self, address: Address, result: Outcome<T>) -> Outcome<T> {
+        if let Err(Error::Errno(Errno(libc::EPIPE))) = result {
+            let stream = self.stream(address)?;
+            stream.has_broken_pipe = stream.is_fully_buffered;
+        }
+        self.noting_error(address, result)
+    }
+
+    /// Why a descriptor has taken only a part of some bytes.
+    fn cause_of_short_write(&mut self, descriptor: i32) -> Errno {
+        let may_wait = self
+            .libc
+            .descriptors
+            .file(descriptor)
+            .is_ok_and(|it| it.flags & flags::NON_BLOCKING == 0);
+        Errno(if may_wait { libc::EPIPE } else { libc::EAGAIN })
+    }
+
     /// Writes bytes to a stream.
     pub(crate) fn put(&mut self, address: Address, bytes: &[u8]) -> Outcome<()> {
-        let descriptor = self.descriptor_for(address, flags::READ_ONLY)?;
+        let descriptor = self.output_descriptor(address)?;
         let result = self.write(descriptor, bytes).and_then(|count| {
-            if count == bytes.len() as u64 { Ok(()) } else { error(libc::EAGAIN) }
+            if count == bytes.len() as u64 {
+                Ok(())
+            } else {
+                Err(self.cause_of_short_write(descriptor).into())
+            }
         });
-        self.noting_error(address, result)
+        self.noting_write_error(address, result)
     }
 
     /// Waits until the unread bytes of a stream are enough, or no more will come.
@@ -439,6 +484,11 @@ impl Call<'_> {
     }
 }
 
+fn set_buffering(call: &mut Call<'_>, is_full: bool) -> Outcome {
+    call.stream(call.argument(0))?.is_fully_buffered = is_full;
+    Ok(0)
+}
+
 fn has_indicator(call: &mut Call<'_>, indicator: u64) -> Outcome {
     Ok((call.stream_flags(call.argument(0))? & indicator != 0).into())
 }
@@ -513,7 +563,7 @@ fn freopen(call: &mut Call<'_>) -> Outcome {
 
 fn fclose(call: &mut Call<'_>) -> Outcome {
     let address = call.argument(0);
-    let descriptor = call.stream(address)?.descriptor;
+    let Stream { descriptor, has_broken_pipe, .. } = *call.stream(address)?;
     let flushed = call.libc.is_memory_stream(descriptor).then(|| call.flush(address, true));
     if call.libc.streams.standard.contains(&address) {
         // glibc keeps these objects, and later operations on them fail.
@@ -522,7 +572,10 @@ fn fclose(call: &mut Call<'_>) -> Outcome {
         call.libc.streams.open.retain(|stream| stream.address != address);
         call.machine.memory.release(address);
     }
-    flushed.unwrap_or_else(|| Ok(call.libc.descriptors.close(descriptor).map(|()| 0)?))
+    flushed.unwrap_or_else(|| {
+        call.libc.descriptors.close(descriptor)?;
+        if has_broken_pipe { error(libc::EPIPE) } else { Ok(0) }
+    })
 }
 
 fn ungetc(call: &mut Call<'_>) -> Outcome {
@@ -618,10 +671,16 @@ fn fwrite(call: &mut Call<'_>) -> Outcome {
     if total == 0 {
         return Ok(0);
     }
-    let descriptor = call.descriptor_for(address, flags::READ_ONLY)?;
+    let descriptor = call.output_descriptor(address)?;
     let result = call.write_from(descriptor, buffer, total);
-    call.noting_error(address, result)
-        .map(|written| if written == total { count } else { written / size })
+    let written = call.noting_write_error(address, result)?;
+    if written == total {
+        return Ok(count);
+    }
+    let cause = call.cause_of_short_write(descriptor);
+    call.set_errno(cause)?;
+    call.set_indicator(address, ERROR_INDICATOR)?;
+    Ok(written / size)
 }
 
 fn put_byte(call: &mut Call<'_>, character: u64, address: Address) -> Outcome {

@@ -8,13 +8,25 @@ use cfa::Fault;
 use cfa_vm::{Address, Channel, Stop, ThreadEvent, ThreadId};
 
 use crate::call::{Call, Errno, Outcome, unsupported};
+use crate::kernel::waiting::OnSignal;
 use crate::library::{Definition, function};
 use crate::signals::ThreadSignals;
+use crate::time::MILLISECOND;
 
 pub(crate) const FUNCTIONS: &[Definition] = &[
     function("sched_yield pthread_yield thrd_yield", |call| {
+        if call.libc.has_other_processes() {
+            return call
+                .wait_until(Some(MILLISECOND), OnSignal::Continue, |_| Ok(false))
+                .map(|_| 0);
+        }
         call.machine.sleep(0);
         Ok(0)
+    }),
+    // Neither a handler nor another process runs while a model waits.
+    function("__is_timeout_uncertain", |call| {
+        let is_signalled = call.libc.kernel.is_active() && call.has_due_signal();
+        Ok((is_signalled || call.libc.has_other_processes()).into())
     }),
     function("flockfile ftrylockfile", lock_stream),
     function("funlockfile", unlock_stream),

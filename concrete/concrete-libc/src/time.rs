@@ -181,8 +181,13 @@ impl Call<'_> {
 
     /// The nanoseconds until the clock shows a `time` since 1970.
     pub(crate) fn time_until(&self, time: u64) -> u64 {
+        self.since_start(time).saturating_sub(self.elapsed())
+    }
+
+    /// The nanoseconds from the start of the run to an absolute `time`; 0 if that is earlier.
+    pub(crate) fn since_start(&self, time: u64) -> u64 {
         let start = self.libc.time_of_day().seconds as u64 - self.libc.clock / SECOND;
-        time.saturating_sub(start * SECOND).saturating_sub(self.elapsed())
+        time.saturating_sub(start * SECOND)
     }
 }
 

@@ -84,6 +84,8 @@ pub(super) struct Queue {
     pub(super) is_ended: bool,
     /// Whether another program takes all bytes at once.
     pub(super) is_drained: bool,
+    /// The open files from this index on have seen no writer leave a named pipe, and thus no hang-up.
+    pub(super) first_unaware_file: usize,
     /// How often something has arrived, and how often a full queue has been read.
     pub(super) arrivals: u64,
     pub(super) reliefs: u64,
@@ -97,6 +99,11 @@ impl Queue {
     /// The number of further bytes that fit; `None` if a writer waits with bytes that do not.
     pub(super) fn room(&self) -> Option<usize> {
         (self.capacity + self.claimed).checked_sub(self.unread().len())
+    }
+
+    /// The number of bytes with which writers wait.
+    fn excess(&self) -> usize {
+        self.unread().len().saturating_sub(self.capacity + self.claimed)
     }
 
     pub(super) fn is_full(&self) -> bool {
@@ -212,24 +219,33 @@ impl Libc {
     /// Returns the descriptors for reading and for writing of a new pipe.
     pub(super) fn open_pipe(&mut self, mode: i32) -> Result<[i32; 2], Errno> {
         self.activate();
-        let kind = NodeKind::Special(Special::Pipe(self.kernel.new_queue(PIPE_CAPACITY)));
+        let queue = self.kernel.new_queue(PIPE_CAPACITY);
+        self.kernel.queue(queue).first_unaware_file = usize::MAX;
+        let kind = NodeKind::Special(Special::Pipe(queue));
         let node = self.files.add(Node::new(kind, &[], 0o600));
         let reading = self.descriptors.add(node, mode | flags::READ_ONLY, None)?;
         let writing = self.descriptors.add(node, mode | flags::WRITE_ONLY, None);
         Ok([reading, writing.inspect_err(|_| _ = self.descriptors.close(reading))?])
     }
 
-    /// For each time that a pipe has been opened for some `access`, whether it still is.
-    pub(super) fn pipe_ends(&self, queue: QueueId, access: i32) -> impl Iterator<Item = bool> {
-        let ends = self.descriptors.files.iter().rev().filter(move |file| {
-            [access, flags::READ_WRITE].contains(&(file.flags & flags::ACCESS_MODE))
+    /// Whether a pipe is open for some `access`.
+    pub(crate) fn has_pipe_end(&self, queue: QueueId, access: i32) -> bool {
+        self.descriptors.files.iter().rev().any(|file| {
+            file.references > 0
+                && [access, flags::READ_WRITE].contains(&(file.flags & flags::ACCESS_MODE))
                 && self.files.nodes[file.node.0].kind == NodeKind::Special(Special::Pipe(queue))
-        });
-        ends.map(|file| file.references > 0)
+        })
     }
 
-    pub(crate) fn has_pipe_end(&self, queue: QueueId, access: i32) -> bool {
-        self.pipe_ends(queue, access).any(|is_open| is_open)
+    /// Completes the closing of an open `file` on a pipe. The unread bytes go with the last one.
+    fn close_pipe_end(&mut self, id: QueueId, file: usize) {
+        if self.descriptors.files[file].flags & flags::ACCESS_MODE != flags::READ_ONLY {
+            let queue = self.kernel.queue(id);
+            queue.first_unaware_file = queue.first_unaware_file.max(self.descriptors.files.len());
+        }
+        if !self.has_pipe_end(id, flags::READ_ONLY) && !self.has_pipe_end(id, flags::WRITE_ONLY) {
+            self.kernel.consume(id, usize::MAX);
+        }
     }
 
     /// Completes the closing of a descriptor of the open `file`.
@@ -238,10 +254,10 @@ impl Libc {
             (self.descriptors.files[file].node, self.descriptors.files[file].references);
         self.kernel.changes += 1;
         self.kernel.locks.retain(|lock| (lock.node, lock.owner) != (node, self.task.id));
-        if let (0, NodeKind::Special(Special::Socket(id))) =
-            (references, self.files.node(node).kind)
-        {
-            self.kernel.close_socket(id);
+        match (references, self.files.node(node).kind) {
+            (0, NodeKind::Special(Special::Socket(id))) => self.kernel.close_socket(id),
+            (0, NodeKind::Special(Special::Pipe(id))) => self.close_pipe_end(id, file),
+            _ => {}
         }
     }
 
@@ -459,7 +475,17 @@ impl Call<'_> {
             call.wait_until(None, OnSignal::Continue, |call| {
                 Ok(fits(call) || !has_reader(call.libc))
             })?;
-            if fits(call) { Ok(count) } else { call.break_pipe(options) }
+            if fits(call) {
+                return Ok(count);
+            }
+            // The reader has gone. A long write reports the part that has fitted.
+            let written = count.saturating_sub(call.libc.kernel.queue(queue).excess() as u64);
+            if written == 0 || bytes.len() <= libc::PIPE_BUF {
+                return call.break_pipe(options);
+            } else if let Some(Special::Pipe(_)) = call.libc.special(descriptor) {
+                crate::signals::raise(call, libc::SIGPIPE)?;
+            }
+            Ok(written)
         })
     }
 

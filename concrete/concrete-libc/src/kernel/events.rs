@@ -84,8 +84,12 @@ impl Timer {
     fn load(call: &mut Call<'_>, address: Address, unit: u64, is_absolute: bool) -> Outcome<Self> {
         let (interval, value) =
             (call.load_duration(address, unit)?, call.load_duration(address + VALUE_OFFSET, unit)?);
-        let left = if is_absolute { call.time_until(value) } else { value };
-        Ok(Self { due: (value > 0).then(|| call.elapsed().saturating_add(left)), interval })
+        let due = if is_absolute {
+            call.since_start(value)
+        } else {
+            call.elapsed().saturating_add(value)
+        };
+        Ok(Self { due: (value > 0).then_some(due), interval })
     }
 
     /// Stores the interval and the time that is left, unless the address is null.
@@ -183,7 +187,7 @@ impl Call<'_> {
     /// Implements `read` on the files of this module.
     pub(super) fn read_event(&mut self, descriptor: i32, to: Address, size: u64) -> Outcome {
         let is_signal = matches!(self.libc.special(descriptor), Some(Special::Signals(_)));
-        let length = if is_signal { INFORMATION_SIZE } else { 8 };
+        let mut length = if is_signal { INFORMATION_SIZE } else { 8 };
         if size < length {
             return error(EINVAL);
         }
@@ -203,11 +207,20 @@ impl Call<'_> {
             }
             Special::Timer(timer) => self.store(to, 8, timer.expire(self.elapsed()))?,
             Special::Signals(set) => {
-                let Cause { signal, code, sender, status } =
-                    self.libc.take_signal(*set).unwrap_or_default();
                 let user = self.libc.task.credentials.users.real as i32;
-                self.machine.memory.fill(to, 0, length)?;
-                self.store_ints(to, &[signal, 0, code, sender, user, 0, 0, 0, 0, 0, status])?;
+                length = 0;
+                while length + INFORMATION_SIZE <= size
+                    && let Some(Cause { signal, code, sender, status }) =
+                        self.libc.take_signal(*set)
+                {
+                    let entry = to + length;
+                    self.machine.memory.fill(entry, 0, INFORMATION_SIZE)?;
+                    self.store_ints(
+                        entry,
+                        &[signal, 0, code, sender, user, 0, 0, 0, 0, 0, status],
+                    )?;
+                    length += INFORMATION_SIZE;
+                }
             }
             _ => return error(EINVAL),
         }

@@ -3,14 +3,15 @@
 
 use std::net::SocketAddr;
 
-use cfa_vm::Address;
+use cfa_vm::{Address, ThreadEvent};
 use libc::{ECONNRESET, EINVAL, IPPROTO_IP, IPPROTO_IPV6, MSG_PEEK, MSG_TRUNC, SOL_SOCKET};
 use test_case::{Endpoint, Transport};
 
 use super::channels::{Packet, Special};
 use super::interfaces::LOOPBACK_INDEX;
 use super::sockets::{Link, Socket, SocketId, as_seen_in};
-use crate::call::{Call, Errno, Outcome, error, unsupported};
+use super::waiting::{KERNEL, is_paused};
+use crate::call::{Call, Errno, Error, Outcome, error, unsupported};
 use crate::file_system::NodeKind;
 use crate::library::{Definition, Libc, function};
 
@@ -87,7 +88,7 @@ impl Call<'_> {
         options: i32,
     ) -> Outcome<Received> {
         let id = self.libc.socket_of(descriptor)?;
-        let Socket { transport, incoming, .. } = *self.libc.kernel.socket(id);
+        let Socket { transport, incoming, family, .. } = *self.libc.kernel.socket(id);
         if options & libc::MSG_OOB != 0 {
             return error(EINVAL);
         } else if options & libc::MSG_ERRQUEUE != 0 {
@@ -97,10 +98,19 @@ impl Call<'_> {
         let room = buffers.iter().fold(0, |sum: usize, it| sum.saturating_add(it.1 as usize));
         let wants_all = is_stream
             && options & libc::MSG_WAITALL != 0
-            && self.libc.patience(descriptor, options)?.is_none();
-        self.await_bytes(descriptor, Special::Socket(id), options, &|bytes| {
+            && self.libc.patience(descriptor, options)? != Some(0);
+        let waited = self.await_bytes(descriptor, Special::Socket(id), options, &|bytes| {
             !wants_all || bytes.len() >= room
-        })?;
+        });
+        // After a timeout or a signal, the call returns the bytes that have come.
+        let is_partial = wants_all
+            && matches!(waited, Err(Error::Errno(_)))
+            && !self.libc.kernel.queue(incoming).packets.is_empty();
+        if is_partial {
+            self.machine.announce(ThreadEvent::Acquire(KERNEL));
+        } else {
+            waited?;
+        }
         let (mut length, mut sender, mut files) = (0, None, Vec::new());
         for packet in &mut self.libc.kernel.queue(incoming).packets {
             length += packet.length;
@@ -112,7 +122,9 @@ impl Call<'_> {
                 break;
             }
         }
-        let count = self.copy_out(incoming, buffers, length)?;
+        let is_discarded = is_stream && family != libc::AF_UNIX && options & MSG_TRUNC != 0;
+        let count =
+            if is_discarded { length.min(room) } else { self.copy_out(incoming, buffers, length)? };
         let length = if is_stream { count } else { length };
         if is_taken && (length > 0 || !is_stream) {
             self.libc.kernel.consume(incoming, length);
@@ -142,6 +154,7 @@ impl Call<'_> {
         let packet = Packet { files, ..Packet::default() };
         self.libc.lasting_changes += 1;
         let kernel = &mut self.libc.kernel;
+        kernel.socket(id).report_refusal()?;
         let Socket { transport, is_shut, family, ref link, .. } = *kernel.socket(id);
         match *link {
             _ if is_shut => return self.break_pipe(options),
@@ -200,8 +213,15 @@ impl Libc {
             }
             return Ok(());
         };
-        let Socket { incoming, is_open, family, .. } = *self.kernel.socket(receiver);
-        match (is_open, self.kernel.queue(incoming).is_full()) {
+        let Socket { incoming, is_open, family, ref remote, .. } = *self.kernel.socket(receiver);
+        // A connected socket of UDP takes datagrams only from its partner.
+        let is_stranger = match (remote, socket.name()) {
+            (Some(Endpoint::Internet(partner)), Endpoint::Internet(own)) => {
+                partner.port() != own.port()
+            }
+            _ => false,
+        };
+        match (is_open && !is_stranger, self.kernel.queue(incoming).is_full()) {
             (false, _) if is_local => return error(libc::ECONNREFUSED),
             (_, true) if is_local => return unsupported("a datagram for a full socket"),
             (true, false) => self.kernel.push(
@@ -209,6 +229,7 @@ impl Libc {
                 bytes,
                 Packet { sender: Some(as_seen_in(family, socket.name())), ..packet },
             ),
+            (false, _) if socket.remote == Some(target) => self.kernel.refuse(id),
             // UDP loses the datagram.
             _ => {}
         }
@@ -291,12 +312,22 @@ fn sendmsg(call: &mut Call<'_>) -> Outcome {
         {
             for position in 0..(length - CONTROL_HEADER) / 4 {
                 let descriptor = call.load(control + CONTROL_HEADER + 4 * position, 4)?;
-                files.push(call.libc.descriptors.add_reference(descriptor as i32)?);
+                files.push(call.libc.descriptors.index_of(descriptor as i32)?);
             }
         }
         offset += length.next_multiple_of(8);
     }
-    call.send(call.int(0), &bytes, call.int(2), target, files)
+    for &file in &files {
+        call.libc.descriptors.files[file].references += 1;
+    }
+    let result = call.send(call.int(0), &bytes, call.int(2), target, files.clone());
+    let starts_anew = is_paused(&result) && call.libc.task.attempt.done.is_none();
+    if starts_anew || matches!(result, Err(Error::Errno(_))) {
+        for file in files {
+            call.libc.descriptors.drop_reference(file);
+        }
+    }
+    result
 }
 
 /// The level, the type and the data of the control message that says where a datagram has arrived.

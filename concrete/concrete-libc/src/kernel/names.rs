@@ -40,16 +40,19 @@ pub(super) const FUNCTIONS: &[Definition] = &[
     }),
     function("getnameinfo", |call| getnameinfo(call).map(|code| code as u64)),
     function("gethostbyname", |call| {
-        host_by_name(call, AF_INET).and_then(|host| static_host(call, host))
+        host_by_name(call, AF_INET)
+            .and_then(|host| static_host(call, host, "the result of `gethostbyname`"))
     }),
     function("gethostbyname2", |call| {
-        host_by_name(call, call.int(1)).and_then(|host| static_host(call, host))
+        host_by_name(call, call.int(1))
+            .and_then(|host| static_host(call, host, "the result of `gethostbyname2`"))
     }),
     function("gethostbyname_r", |call| {
         host_by_name(call, AF_INET).and_then(|host| reentrant_host(call, host, 1))
     }),
     function("gethostbyaddr", |call| {
-        host_by_address(call).and_then(|host| static_host(call, host))
+        host_by_address(call)
+            .and_then(|host| static_host(call, host, "the result of `gethostbyaddr`"))
     }),
     function("gethostbyaddr_r", |call| {
         host_by_address(call).and_then(|host| reentrant_host(call, host, 3))
@@ -267,15 +270,13 @@ fn store_host(
     Ok(entry)
 }
 
-fn static_host(call: &mut Call<'_>, host: Option<Host>) -> Outcome {
+/// Returns a host in the static object that `what` describes.
+fn static_host(call: &mut Call<'_>, host: Option<Host>, what: &'static str) -> Outcome {
     let Some(host) = host else {
         let error = host_error(call)?;
         return Ok(call.store(error, 4, HOST_NOT_FOUND).map(|()| 0)?);
     };
-    let entry = call.static_object(
-        "the entry of a host",
-        HOST_SIZE + HOST_DATA_SIZE + MAX_HOST_NAME as u64 + 1,
-    )?;
+    let entry = call.static_object(what, HOST_SIZE + HOST_DATA_SIZE + MAX_HOST_NAME as u64 + 1)?;
     store_host(call, &host, entry, entry + HOST_SIZE)
 }
 

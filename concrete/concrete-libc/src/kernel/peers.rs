@@ -80,6 +80,21 @@ impl Kernel {
         self.peers.latest.is_some_and(|queue| !self.queue(queue).packets.is_empty())
     }
 
+    /// Whether the program has waited for a client at a port that the kernel has chosen.
+    pub(super) fn awaits_client_in_vain(&self) -> bool {
+        let is_hidden = |it: &Socket| {
+            let has_port =
+                matches!(&it.local, Some(Endpoint::Internet(own)) if !own.ip().is_multicast());
+            let is_receiver = it.transport == Transport::Datagrams
+                && it.remote.is_none()
+                && self.peers.peers.is_empty();
+            has_port
+                && it.service.is_none()
+                && (is_receiver || matches!(it.link, Link::Listening(_)))
+        };
+        !self.awaiting(is_hidden).is_empty()
+    }
+
     /// The sockets that wait for a peer, and that `accepts` accepts.
     fn awaiting(&self, accepts: impl Fn(&Socket) -> bool) -> Vec<SocketId> {
         let found = self

@@ -82,7 +82,8 @@ impl Call<'_> {
         };
         let events = match special {
             Special::Pipe(id) => {
-                let has_hung_up = libc.pipe_ends(id, flags::WRITE_ONLY).max() == Some(false);
+                let has_hung_up = !libc.has_pipe_end(id, flags::WRITE_ONLY)
+                    && file < libc.kernel.queue(id).first_unaware_file;
                 let is_broken = !libc.has_pipe_end(id, flags::READ_ONLY);
                 let queue = libc.kernel.queue(id);
                 events_if(access != flags::WRITE_ONLY && !queue.packets.is_empty(), READABLE)

@@ -10,7 +10,7 @@ use cfa_vm::{Address, ImageId, Resource, Stop};
 use libc::{ECHILD, EINVAL, EPERM, ESRCH};
 
 use super::programs::StandIn;
-use super::waiting::{Attempt, OnSignal};
+use super::waiting::{Attempt, OnSignal, unknown_port};
 use crate::call::{Call, Errno, Outcome, error, unsupported};
 use crate::descriptors::{WORKING_DIRECTORY, flags};
 use crate::library::{Definition, Libc, function};
@@ -135,6 +135,12 @@ impl Libc {
         !self.task.is_guest && !self.kernel.processes.iter().any(is_suspended)
     }
 
+    /// Whether a process beside the running one has not ended yet.
+    pub(crate) fn has_other_processes(&self) -> bool {
+        let is_live = |it: &&Record| !matches!(it.state, State::Ended(_) | State::Reaped);
+        self.kernel.processes.iter().filter(is_live).count() > 1
+    }
+
     /// Whether the running process cannot return from its outermost call.
     pub(crate) fn lacks_caller(&self) -> bool {
         self.task.lacks_caller || self.task.lender.is_some()
@@ -253,6 +259,19 @@ impl Call<'_> {
         self.libc.kernel.shared_memory.push(Vec::new());
     }
 
+    /// Leaves the contents of a mapping that is about to end to the processes that share it, if any do.
+    pub(crate) fn unshare_mapping(&mut self, address: Address, size: u64) -> Result<(), Stop> {
+        let mappings = &mut self.libc.task.shared_mappings;
+        if let Some(index) = mappings.iter().position(|&(start, _)| start == address) {
+            let (_, position) = mappings.remove(index);
+            if self.libc.has_other_processes() {
+                self.libc.kernel.shared_memory[position] =
+                    self.machine.memory.peek(address, size)?.to_vec();
+            }
+        }
+        Ok(())
+    }
+
     /// Exchanges the running process with a suspended one.
     fn exchange(&mut self, image: ImageId, other: &mut Libc) -> Result<(), Stop> {
         let memory = &mut self.machine.memory;
@@ -326,7 +345,7 @@ impl Call<'_> {
 
     /// Runs the processes that outlive the host, which has come to `stop`. Returns the end of the run.
     pub(crate) fn run_survivors(&mut self, mut stop: Stop) -> Stop {
-        while self.end_process(&stop) || stop == cfa_vm::endless_wait() {
+        while self.end_process(&stop) || [cfa_vm::endless_wait(), unknown_port()].contains(&stop) {
             let mut positions = 0..self.libc.kernel.processes.len();
             let Some((image, mut successor)) = positions.find_map(|it| self.take_runnable(it))
             else {

@@ -2,8 +2,8 @@
 //! Other programs. None is started: a *stand-in* prints what the test case says, reads a pipe on its
 //! standard input to the end, and exits with the status of the test case.
 //!
-//! A program in the directories of the test case must be an executable file. Any other one is taken
-//! to be installed.
+//! A program in the directories of the system, or one that is searched for, is taken to be installed.
+//! Any other one must be an executable file.
 
 use cfa_vm::{Address, Stop};
 use libc::{EACCES, EINVAL, ENOENT};
@@ -14,7 +14,7 @@ use super::processes::{ProcessId, State};
 use super::waiting::OnSignal;
 use crate::call::{Call, Error, Outcome, error, returning_errno, unsupported};
 use crate::descriptors::{WORKING_DIRECTORY, flags};
-use crate::file_system::{HOME, NodeKind};
+use crate::file_system::NodeKind;
 use crate::library::{Definition, Libc, function};
 use crate::signals::delivery::is_fatal;
 
@@ -24,6 +24,9 @@ const GROUP_OFFSET: u64 = 4;
 const DEFAULTS_OFFSET: u64 = 8;
 const MASK_OFFSET: u64 = 136;
 const NEW_SESSION: i32 = 0x80;
+/// How the paths of installed programs start.
+const SYSTEM_PREFIXES: [&str; 8] =
+    ["/bin/", "/sbin/", "/usr/", "/lib", "/opt/", "/etc/", "/proc/", "/dev/fd/"];
 
 pub(super) const FUNCTIONS: &[Definition] = &[
     function("execv execve", |call| exec(call, false, call.argument(1))).may_fail(ENOENT),
@@ -168,7 +171,14 @@ impl Call<'_> {
         else {
             return close(self);
         };
-        let result = self.once_then(close, |call, _| status_of(call, child.number()));
+        // A failed flush counts only if the program has succeeded.
+        let result = self.once_then(
+            |call| returning_errno(close(call)),
+            |call, errno| match status_of(call, child.number())? {
+                0 if errno != 0 => error(errno as i32),
+                status => Ok(status),
+            },
+        );
         if !matches!(result, Err(Error::Stop(_))) {
             self.libc.task.programs.streams.retain(|it| it.0 != stream);
         }
@@ -195,7 +205,7 @@ fn program_argument(
         vector += 8;
     }
     let is_installed = if name.starts_with(b"/") {
-        !name.starts_with(HOME)
+        SYSTEM_PREFIXES.iter().any(|it| name.starts_with(it.as_bytes()))
     } else {
         searches && !name.is_empty() && !name.contains(&b'/')
     };

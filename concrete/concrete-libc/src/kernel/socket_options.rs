@@ -77,6 +77,17 @@ fn set(call: &mut Call<'_>) -> Outcome {
         (SOL_SOCKET, libc::SO_SNDBUF | libc::SO_RCVBUF) => {
             value = (2 * number.clamp(MIN_BUFFER / 2, SOCKET_CAPACITY as i32)).to_le_bytes().into();
         }
+        (SOL_SOCKET, libc::SO_RCVTIMEO | libc::SO_SNDTIMEO)
+            if u64::from_le_bytes(value.as_chunks().0[1]) >= SECOND / MICROSECOND =>
+        {
+            return error(libc::EDOM);
+        }
+        (
+            SOL_SOCKET,
+            libc::SO_REUSEADDR | libc::SO_REUSEPORT | libc::SO_KEEPALIVE | libc::SO_BROADCAST,
+        )
+        | (IPPROTO_TCP, libc::TCP_NODELAY | libc::TCP_CORK)
+        | (IPPROTO_IPV6, libc::IPV6_V6ONLY) => value = i32::from(number != 0).to_le_bytes().into(),
         _ => {}
     }
     let options = &mut call.socket_argument()?.options;

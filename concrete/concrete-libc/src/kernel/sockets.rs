@@ -128,6 +128,11 @@ impl Socket {
         })
     }
 
+    /// Fails, only once, if an earlier connection or datagram has been refused.
+    pub(super) fn report_refusal(&mut self) -> Result<(), Errno> {
+        self.error.take_if(|it| it.0 == ECONNREFUSED).map_or(Ok(()), Err)
+    }
+
     /// Whether this socket would get what is sent to `target` if it were bound to `own`.
     fn covers(&self, own: &Endpoint, target: &Endpoint) -> bool {
         let (Endpoint::Internet(own), Endpoint::Internet(target)) = (own, target) else {
@@ -170,6 +175,14 @@ impl Kernel {
         id
     }
 
+    /// Lets a socket learn afterwards that nobody has taken its connection or its datagram.
+    pub(super) fn refuse(&mut self, id: SocketId) {
+        self.socket(id).error = Some(Errno(ECONNREFUSED));
+        let incoming = self.socket(id).incoming;
+        self.queue(incoming).arrivals += 1;
+        self.changes += 1;
+    }
+
     pub(super) fn close_socket(&mut self, id: SocketId) {
         self.socket(id).is_open = false;
         let Socket { link, incoming, transport, family, .. } = self.socket(id).clone();
@@ -189,6 +202,7 @@ impl Kernel {
 
     /// Whether nothing more will arrive. Fails with the socket's error once all bytes have been read.
     pub(super) fn has_input_ended(&mut self, id: SocketId) -> Result<bool, Errno> {
+        self.socket(id).report_refusal()?;
         let Socket { incoming, transport, ref remote, .. } = *self.socket(id);
         if transport != Transport::Datagrams && remote.is_none() {
             return Err(Errno(ENOTCONN));
@@ -205,7 +219,10 @@ impl Kernel {
         let Socket { incoming, is_shut, error, transport, ref link, .. } = *self.socket(id);
         match link {
             Link::Listening(waiting) => return events_if(!waiting.is_empty(), READABLE),
-            Link::None if transport != Transport::Datagrams => return WRITABLE | EPOLLHUP,
+            Link::None if transport != Transport::Datagrams => {
+                let refusal = READABLE | libc::EPOLLRDHUP | libc::EPOLLERR;
+                return WRITABLE | EPOLLHUP | events_if(error.is_some(), refusal);
+            }
             Link::None | Link::Inside(_) | Link::Outside => {}
         }
         let is_full = self.outgoing(Special::Socket(id)).is_some_and(|it| self.queue(it).is_full());
@@ -240,6 +257,21 @@ impl Libc {
         } else {
             Err(Errno(libc::ENOTSOCK))
         }
+    }
+
+    /// Whether `connect` on a descriptor returns before its result is known.
+    pub(crate) fn defers_connection(&mut self, descriptor: i32) -> bool {
+        let Some(Special::Socket(id)) = self.special(descriptor) else { return false };
+        let Socket { transport, family, .. } = *self.kernel.socket(id);
+        transport == Transport::Stream
+            && family != AF_UNIX
+            && self.patience(descriptor, 0) == Ok(Some(0))
+    }
+
+    /// Whether each write to a descriptor is a message of its own.
+    pub(crate) fn keeps_boundaries(&self, descriptor: i32) -> bool {
+        let Some(Special::Socket(id)) = self.special(descriptor) else { return false };
+        self.kernel.sockets[id.0].transport != Transport::Stream
     }
 
     /// The socket of the program, perhaps a closed one, that is bound to `target`; `None` if that is outside.
@@ -403,6 +435,9 @@ fn socketpair(call: &mut Call<'_>) -> Outcome {
 
 fn bind(call: &mut Call<'_>) -> Outcome {
     let (id, socket) = (call.libc.socket_of(call.int(0))?, call.socket_argument()?.clone());
+    if socket.family == AF_UNIX && call.int(2) == 2 {
+        return unsupported("a local socket whose name the kernel chooses");
+    }
     let name = call.load_endpoint(socket.family, call.argument(1), call.argument(2))?;
     let libc = &mut *call.libc;
     let conflicts = |other: &Socket| {
@@ -483,7 +518,10 @@ fn connect(call: &mut Call<'_>) -> Outcome {
     let Socket { family, transport, ref link, .. } = *call.libc.kernel.socket(id);
     if transport != Transport::Datagrams && *link != Link::None {
         return error(libc::EISCONN);
+    } else if transport == Transport::Stream {
+        call.libc.kernel.socket(id).report_refusal()?;
     }
+    let is_deferred = call.libc.defers_connection(call.int(0));
     let target =
         as_seen_in(family, call.load_endpoint(family, call.argument(1), call.argument(2))?);
     let (receiver, kernel) = (call.libc.route(transport, &target)?, &mut call.libc.kernel);
@@ -502,6 +540,10 @@ fn connect(call: &mut Call<'_>) -> Outcome {
                 Link::Inside(id),
             ))
         }
+        Some(_) if is_deferred => {
+            kernel.refuse(id);
+            return error(libc::EINPROGRESS);
+        }
         Some(_) => return error(ECONNREFUSED),
         None => {
             call.libc.turn_to_server(id, target.clone());
@@ -511,12 +553,7 @@ fn connect(call: &mut Call<'_>) -> Outcome {
     let socket = call.libc.kernel.socket(id);
     (socket.local, socket.remote, socket.link, socket.service) =
         (Some(own), Some(target), link, None);
-    let takes_time = transport == Transport::Stream && family != AF_UNIX;
-    if takes_time && call.libc.patience(call.int(0), 0)? == Some(0) {
-        error(libc::EINPROGRESS)
-    } else {
-        Ok(0)
-    }
+    if is_deferred { error(libc::EINPROGRESS) } else { Ok(0) }
 }
 
 fn shutdown(call: &mut Call<'_>) -> Outcome {

@@ -138,8 +138,12 @@ impl Call<'_> {
             self.machine.charge_and_poll(WAIT_WORK)?;
             self.ring_alarm();
             self.settle();
-            if is_ready(self)? {
+            let readiness = is_ready(self);
+            // An error may be the work of another thread too.
+            if matches!(readiness, Ok(true) | Err(Error::Errno(_))) {
                 self.machine.announce(ThreadEvent::Acquire(KERNEL));
+            }
+            if readiness? {
                 return Ok(true);
             }
             self.libc.lasting_changes += 1;
@@ -219,10 +223,20 @@ impl Call<'_> {
         } else if is_awaited {
             return Err(Stop::Idle.into());
         } else if !self.libc.end_stand_ins(true) {
-            return Err(endless_wait().into());
+            let stop = if self.libc.kernel.awaits_client_in_vain() {
+                unknown_port()
+            } else {
+                endless_wait()
+            };
+            return Err(stop.into());
         }
         Ok(())
     }
+}
+
+/// The end of a run that waits at a port which no peer knows.
+pub(super) fn unknown_port() -> Stop {
+    Stop::unsupported("a wait for a client at a port that the kernel has chosen")
 }
 
 fn earliest(times: impl IntoIterator<Item = Option<u64>>) -> Option<u64> {

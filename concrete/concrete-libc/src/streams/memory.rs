@@ -135,8 +135,13 @@ impl Call<'_> {
         self.libc.write(descriptor, kept).map(|()| bytes.len() as u64)
     }
 
-    /// Implements `fflush` on one stream. Only one on memory has anything left to do.
+    /// Implements `fflush` on one stream. Only one on memory has anything left to write.
     pub(super) fn flush(&mut self, address: Address, is_closing: bool) -> Outcome {
+        if std::mem::take(&mut self.stream(address)?.has_broken_pipe) {
+            self.libc.lasting_changes += 1;
+            self.set_indicator(address, ERROR_INDICATOR)?;
+            return error(libc::EPIPE);
+        }
         let &mut super::Stream { descriptor, backing: Some(mut backing), .. } =
             self.stream(address)?
         else {

@@ -6,7 +6,7 @@ int __choose_spurious_wake_up(void) { return 0; }
 
 int __choose_woken_thread(void) { return 0; }
 
-// A run ends where it comes to a pipe or the like, so it has nothing to approximate.
+// A run simulates pipes and the like, so it has nothing to approximate.
 void __over_approximate(const char *what) { return; }
 
 // glibc runs the function again if it has been left by a jump or an exit, so a long wait is no deadlock.
@@ -87,6 +87,7 @@ int pthread_rwlock_timedwrlock(unsigned *lock, const long *deadline) { return __
 int sem_timedwait(unsigned *semaphore, const long *deadline) {
   int error = __is_invalid_deadline(deadline) ? 22 : 0;
   while (!error && semaphore[0] == 0) error = __wait_for_attempt(deadline);
+  if (error == 110 && __is_timeout_uncertain()) __unsupported("a timed wait for a semaphore that a handler or another process may post");
   return error ? __fail_with(error) : __take_semaphore(semaphore);
 }
 
@@ -119,17 +120,22 @@ int pthread_mutexattr_gettype(const int *attributes, int *type) {
   return 0;
 }
 
-// A run ends at each call that could observe what the following functions set, such as `fork` and `pthread_cancel`.
-int pthread_mutexattr_setpshared(int *attributes, int is_shared) { return is_shared & ~1 ? 22 : 0; }
+// The models know the owners and the waiters of one process only.
+int pthread_mutexattr_setpshared(int *attributes, int is_shared) {
+  if (is_shared == 1) __unsupported("a mutex that processes share");
+  return is_shared ? 22 : 0;
+}
 
-int pthread_condattr_setpshared(int *attributes, int is_shared) { return is_shared & ~1 ? 22 : 0; }
+int pthread_condattr_setpshared(int *attributes, int is_shared) {
+  if (is_shared == 1) __unsupported("a condition variable that processes share");
+  return is_shared ? 22 : 0;
+}
 
 int pthread_rwlockattr_init(int *attributes) { return pthread_condattr_init(attributes); }
 
 int pthread_rwlockattr_destroy(int *attributes) { return 0; }
 
-int pthread_atfork(void (*prepare)(void), void (*parent)(void), void (*child)(void)) { return 0; }
-
+// A run ends at `pthread_cancel`, so no request is ever pending.
 void pthread_testcancel(void) { return; }
 
 // The error is ERANGE.

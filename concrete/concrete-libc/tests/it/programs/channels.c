@@ -10,6 +10,7 @@
 #include <sys/eventfd.h>
 #include <sys/sendfile.h>
 #include <sys/signalfd.h>
+#include <sys/stat.h>
 #include <sys/timerfd.h>
 #include <sys/un.h>
 #include <unistd.h>
@@ -62,6 +63,44 @@ static void datagrams(void) {
   SHOW(read(control.file, text, sizeof text));
   SHOW(recv(pair[1], text, 9, 0));
   SHOW(recv(pair[1], text, 9, MSG_DONTWAIT));
+}
+
+static void refusals(int type) {
+  struct sockaddr_in name = {AF_INET, 0, {htonl(INADDR_LOOPBACK)}};
+  socklen_t size = sizeof name;
+  int gone = socket(AF_INET, type, 0), client = socket(AF_INET, type | SOCK_NONBLOCK, 0), error;
+  bind(gone, &name, size);
+  getsockname(gone, &name, &size);
+  close(gone);
+  SHOW(connect(client, &name, size));
+  if (type == SOCK_DGRAM) send(client, "x", 1, 0);
+  poll(&(struct pollfd){client, POLLIN}, 1, 1000);
+  SHOW(events(client));
+  SHOW((getsockopt(client, SOL_SOCKET, SO_ERROR, &error, &(socklen_t){4}), error));
+}
+
+static void leftovers(void) {
+  mkfifo("line", 0600);
+  int both = open("line", O_RDWR), pair[2];
+  write(both, "old", 3);
+  close(both);
+  int reader = open("line", O_RDONLY | O_NONBLOCK);
+  SHOW(events(reader));
+  close(open("line", O_WRONLY));
+  SHOW(events(reader));
+  socketpair(AF_UNIX, SOCK_STREAM, 0, pair);
+  SHOW(setsockopt(pair[0], SOL_SOCKET, SO_RCVTIMEO, &(struct timeval){0, 1000000}, 16));
+  setsockopt(pair[0], SOL_SOCKET, SO_RCVTIMEO, &(struct timeval){0, 1000}, 16);
+  write(pair[1], "abc", 3);
+  SHOW(recv(pair[0], text, 9, MSG_WAITALL));
+  close(pair[0]);
+  signal(SIGPIPE, SIG_IGN);
+  FILE *stream = fdopen(pair[1], "w");
+  fputs("lost", stream);
+  SHOW(fflush(stream));
+  SHOW(fflush(stream));
+  fputs("lost", stream);
+  SHOW(fclose(stream));
 }
 
 static void waits(void) {
@@ -121,6 +160,9 @@ static void memory(void) {
 int main(void) {
   connections();
   datagrams();
+  refusals(SOCK_STREAM);
+  refusals(SOCK_DGRAM);
+  leftovers();
   waits();
   names();
   memory();

@@ -95,6 +95,10 @@ int main(void) {
   SHOW(status_of(child));
   SHOW(system("true") + pclose(popen("true", "r")));
   SHOW(execl("./absent", "absent", NULL));
+  SHOW(execl("/absent/absent", "absent", NULL));
+  if (!(child = fork())) return *shared = 8, munmap(shared, 4);
+  while (*(volatile int *)shared != 8) sched_yield();
+  SHOW(status_of(child));
 
   struct sigaction action = {.sa_sigaction = note, .sa_flags = SA_SIGINFO};
   sigset_t all, none;
