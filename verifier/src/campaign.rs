@@ -136,6 +136,10 @@ impl<'a> Run<'a> {
         let Some(testing) = self.verifier.testing.clone().filter(|_| index == 0 || may_join) else {
             return Ok(());
         };
+        if index == 0 && testing.plan.has_samples() {
+            // A sample earns nothing until it has ended. The first batch sets the usual share.
+            self.queue[Kind::Campaign].account.expect(Convergence::Converging);
+        }
         let (sender, messages) = mpsc::channel();
         self.campaign.workers.push(sender);
         self.campaign.deliver(index);
@@ -169,9 +173,6 @@ impl<'a> Run<'a> {
         }
         findings.into_iter().for_each(|finding| self.accept(cx, finding));
         if let Some(report) = report {
-            if self.verifier.testing.as_ref().is_some_and(|testing| testing.plan.has_samples()) {
-                self.queue[Kind::Campaign].account.end_probe();
-            }
             self.campaign.results.report = Some(report.into());
             self.verifier.observer.tested(&self.campaign.results);
         }

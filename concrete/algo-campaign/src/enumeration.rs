@@ -82,10 +82,10 @@ pub(crate) fn reason(end: &End, program: &Program) -> Reason {
     let depends = |edge, what: &str| format!("{}: the execution depends on {what}", location(edge));
     Reason::Stopped(Stop::GaveUp(match end {
         End::NeedsInput(edge) => depends(edge, "an input"),
-        End::NeedsValue(edge, Some(var)) if !program.var(*var).temporary => {
+        End::NeedsValue(edge, Some(var)) if !holds_loaded_bytes(program, *var) => {
             depends(edge, &format!("the indeterminate value of '{}'", program.var(*var).name))
         }
-        End::NeedsValue(edge, _) => depends(edge, "an indeterminate value"),
+        End::NeedsValue(edge, _) => depends(edge, "uninitialised memory"),
         End::Undefined(edge, fault) => {
             format!("{}: undefined behaviour: {fault}", location(edge))
         }
@@ -103,6 +103,12 @@ pub(crate) fn reason(end: &End, program: &Program) -> Reason {
             "the execution ended".into()
         }
     }))
+}
+
+/// Whether a variable is a temporary that receives the result of a load.
+fn holds_loaded_bytes(program: &Program, wanted: cfa::VarId) -> bool {
+    let is_load = |op: &Op| matches!(*op, Op::Load { var, .. } if var == wanted);
+    program.var(wanted).temporary && program.edges.iter().any(|edge| is_load(&edge.op))
 }
 
 /// A depth-first enumeration of which allocations fail, which supplies the choices of the current

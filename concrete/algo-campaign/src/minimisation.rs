@@ -263,5 +263,16 @@ impl<F: FnMut(&TestCase) -> Verdict> Minimiser<TestCase, F> {
                 None => {}
             }
         }
+        // What directly follows a row of letters is no word of its own.
+        for position in 0..bytes.len() {
+            if bytes[position] != FILLERS[0] && bytes[..position].ends_with(&[FILLERS[0]; 4]) {
+                let old = std::mem::replace(&mut bytes[position], FILLERS[0]);
+                if self.has_given_up
+                    || !self.attempt(whole.with_part(part, &[&prefix[..], &bytes].concat()))
+                {
+                    bytes[position] = old;
+                }
+            }
+        }
     }
 }

@@ -129,14 +129,6 @@ impl Account {
         self.left_of_slice = self.left_of_slice.saturating_sub(billed);
     }
 
-    /// Lets an unfinished probe go on as an ordinary first time slice.
-    pub(crate) fn end_probe(&mut self) {
-        if !std::mem::take(&mut self.left_of_probe).is_zero() {
-            self.left_of_slice = self.next_slice().saturating_sub(self.steps);
-            self.rounds += self.rounds_for(self.steps);
-        }
-    }
-
     /// Whether the stage has started a time slice and not used it up.
     pub(crate) fn is_in_slice(&self) -> bool {
         !self.left_of_slice.is_zero()

@@ -1,5 +1,5 @@
 // expect: UNKNOWN
-// run: --verbose --steplimit 300M
+// run: --verbose --steplimit 300M --no-test-cases
 // output: [data-race] `request.l_len
 #include <fcntl.h>
 #include <pthread.h>

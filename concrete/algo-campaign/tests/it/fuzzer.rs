@@ -182,7 +182,7 @@ fn addresses_of_new_objects_do_not_matter() {
             "{declared} int main(void) {{ int *p = malloc(4), *q = malloc(4); if (p < q) reach_error(); return 0; }}"
         ),
         expect![
-            "UNKNOWN (the analysis gave up: test.c:2:89: the execution depends on an indeterminate value)"
+            "UNKNOWN (the analysis gave up: test.c:2:89: the execution depends on the indeterminate value of 'main::__layout')"
         ],
     );
     check(

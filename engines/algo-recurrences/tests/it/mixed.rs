@@ -117,11 +117,8 @@ fn result(program: &cfa::Program, machine: &mut Interpreter, inputs: [i128; 2]) 
     while least < most {
         let guess = least + (most - least) / 2;
         machine.reset(program);
-        match machine.run(
-            program,
-            &mut Tape(vec![inputs[0], inputs[1], guess.into()], 0),
-            u64::MAX,
-        ) {
+        match machine.run(program, &mut Tape(vec![inputs[0], inputs[1], guess.into()], 0), u64::MAX)
+        {
             Some(End::Target(_)) => most = guess,
             Some(End::Returned) => least = guess + 1,
             other => panic!("the run ends with {other:?}"),
