@@ -238,7 +238,7 @@ fn the_tracefile_has_the_functions_and_the_lines_that_are_cut_off() {
         }
         int main(int argc, char **argv) {
           if (argc > 1) {
-            __asm__ volatile("rdtsc" ::: "rax", "rdx");
+            void missing(void); missing();
             state = 2;
           }
           exit(0);

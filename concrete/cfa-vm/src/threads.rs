@@ -156,6 +156,8 @@ struct Thread {
     status: Status,
     /// Whether the thread has been joined or detached.
     is_claimed: bool,
+    /// Whether a turn of the thread has ended.
+    has_run: bool,
     /// The number of indivisible operations that the thread is in.
     indivisible: u32,
     /// The number of activations below the innermost call that the library has made in this thread.
@@ -401,6 +403,7 @@ impl Machine {
             let (chosen, end) = self.choose(can_go_on).ok_or_else(|| self.standstill(library))?;
             if chosen != current {
                 self.note_turn(end);
+                self.state.threads.own().has_run = true;
                 self.state.pc = Some(next);
                 self.exchange_stacks(chosen);
                 library.thread_event(self, ThreadEvent::Switch { from: current, to: chosen })?;
@@ -455,8 +458,11 @@ impl Machine {
         if can_go_on && !has_expired {
             return Some((current, end));
         }
-        let ready = self.state.threads.round().find(|&id| self.can_run(id));
         let threads = &self.state.threads;
+        // In the modelled world new threads come first, so the preempted ones stay where they are.
+        let is_new = |id: &ThreadId| !threads.all[id.index()].has_run && *id != current;
+        let new = threads.round().filter(|id| self.code.is_modelled() && is_new(id));
+        let ready = new.chain(threads.round()).find(|&id| self.can_run(id));
         let ready = ready.or_else(|| threads.round().find(|&id| threads.is_blocked(id)));
         let sleeping = threads.round().filter(|&id| threads.deadline(id).is_some());
         Some((ready.or_else(|| sleeping.min_by_key(|&id| threads.deadline(id)))?, end))
