@@ -14,6 +14,8 @@ use crate::streams::Standard;
 
 /// The fixed work that is charged for a call of a `scanf` function, in instructions.
 const WORK: u64 = 100;
+/// The greatest width of a string that the search is told to fill.
+const MAX_SUGGESTED_WIDTH: usize = 256;
 
 pub(crate) const FUNCTIONS: &[Definition] = &[
     function("sscanf", |call| from_string(call, Values::Following)),
@@ -52,7 +54,7 @@ struct Scan {
     has_seen_end: bool,
     failure: Option<Failure>,
     /// If literal characters of the format did not match, the text that was found and the expected
-    /// characters.
+    /// characters. Otherwise the last string that is shorter than its width, and one that fills the width.
     mismatch: Option<[Vec<u8>; 2]>,
 }
 
@@ -146,6 +148,13 @@ impl Scan {
             }
             _ => return Err(Failure::Unsupported),
         };
+        if matches!(specifier, b's' | b'[')
+            && let [field @ .., _terminator] = &bytes[..]
+            && (field.len() + 1..=MAX_SUGGESTED_WIDTH).contains(&limit)
+        {
+            let longest = field.iter().copied().cycle().take(limit).collect();
+            self.mismatch = Some([field.to_vec(), longest]);
+        }
         if !is_suppressed {
             self.converted += u64::from(specifier != b'n');
             self.assignments.push(Assignment { position, bytes, allocates });

@@ -50,7 +50,7 @@ fn call_installed(call: &mut Call<'_>) -> Outcome {
         (None, _) => return unsupported(&Construct::InvalidCallee.to_string()),
     };
     // glibc's own variables stand in for those of the program, such as `argp_program_version`.
-    if name == "argp_parse" && call.libc.case.arguments.iter().any(|it| asks_for_version(it)) {
+    if name == "argp_parse" && asks_for_version(call)? {
         return trouble(name, "does not see the version of the program");
     }
     let (mut arguments, mut lists) = (Vec::new(), Vec::new());
@@ -76,8 +76,16 @@ fn call_installed(call: &mut Call<'_>) -> Outcome {
     Ok(words.first().copied().unwrap_or(0))
 }
 
-fn asks_for_version(argument: &[u8]) -> bool {
-    argument.starts_with(b"-V") || argument.len() > 2 && b"--version".starts_with(argument)
+/// Whether the command line that a call of `argp_parse` passes has `-V` or `--version`.
+fn asks_for_version(call: &mut Call<'_>) -> Outcome<bool> {
+    for position in 1..call.int(1).max(0) as u64 {
+        let pointer = call.load(call.argument(2) + 8 * position, 8)?;
+        let word = call.string(pointer)?;
+        if word.starts_with(b"-V") || word.len() > 2 && b"--version".starts_with(word) {
+            return Ok(true);
+        }
+    }
+    Ok(false)
 }
 
 fn word_of(bytes: &[u8]) -> u64 {
