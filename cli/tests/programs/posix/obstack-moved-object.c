@@ -1,5 +1,5 @@
 // expect: UNKNOWN
-// run: --steplimit 300M --verbose
+// run: --steplimit 300M --verbose --no-test-cases
 // output: unknown [use-after-free] `*start`
 // An object that grows may move to another chunk.
 #include <obstack.h>

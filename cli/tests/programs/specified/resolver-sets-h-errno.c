@@ -1,4 +1,5 @@
 // expect: UNKNOWN
+// run: --no-test-cases
 // output: h_errno
 #include <assert.h>
 #include <netdb.h>
