@@ -12,6 +12,7 @@
 //! | `waiting`, `peers` | calls that wait; what the world outside does meanwhile |
 //! | `processes`, `programs` | `fork` and `wait`; the stand-ins for other programs |
 //! | `channels`, `polling`, `events` | pipes, and the transfers of all special files; `select`, `poll` and `epoll`; counters and timers |
+//! | `unflushed` | the bytes in pipes and sockets that a real stream would still buffer |
 //! | `sockets`, `socket_options`, `messages` | connections; their settings; `send` and `recv` |
 //! | `names`, `interfaces` | name lookup; the loopback interface, also through netlink |
 //! | `terminal`, `users`, `properties` | `<termios.h>`; identities and permissions; further properties of the system |
@@ -29,6 +30,7 @@ mod properties;
 mod socket_options;
 mod sockets;
 mod terminal;
+mod unflushed;
 pub(crate) mod users;
 pub(crate) mod waiting;
 
@@ -63,6 +65,7 @@ pub(crate) struct Kernel {
     /// All processes that there have been; none while the kernel is inactive.
     pub(crate) processes: Vec<Record>,
     queues: Vec<channels::Queue>,
+    unflushed: Vec<unflushed::Unflushed>,
     sockets: Vec<sockets::Socket>,
     pollers: Vec<Vec<polling::Interest>>,
     pub(crate) terminal: Option<terminal::Terminal>,

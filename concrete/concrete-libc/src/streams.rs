@@ -56,9 +56,9 @@ pub(crate) const FUNCTIONS: &[Definition] = &[
     .may_fail(EMFILE),
     function("fclose pclose", |call| call.close_and_wait(fclose)),
     // glibc only flushes the streams.
-    function("fcloseall", |_| Ok(0)),
+    function("fcloseall", flush_all),
     function("fflush", |call| {
-        if call.argument(0) == 0 { Ok(0) } else { call.flush(call.argument(0), false) }
+        if call.argument(0) == 0 { flush_all(call) } else { call.flush(call.argument(0), false) }
     })
     .repeatable(),
     // A stream may pass its data on at any time, and the contents of its buffer are indeterminate.
@@ -307,11 +307,14 @@ impl Call<'_> {
         Ok(stream.descriptor)
     }
 
-    /// The descriptor to which a stream writes.
-    fn output_descriptor(&mut self, address: Address) -> Outcome<i32> {
+    /// The descriptor to which a stream is about to write `length` bytes.
+    fn output_descriptor(&mut self, address: Address, length: u64) -> Outcome<i32> {
         let descriptor = self.descriptor_for(address, flags::READ_ONLY)?;
         if self.libc.keeps_boundaries(descriptor) {
             return unsupported("a stream that writes datagrams");
+        }
+        if self.libc.kernel.is_active() && self.stream(address)?.is_fully_buffered {
+            self.libc.note_buffered_write(address, descriptor, length);
         }
         Ok(descriptor)
     }
@@ -337,7 +340,7 @@ impl Call<'_> {
 
     /// Writes bytes to a stream.
     pub(crate) fn put(&mut self, address: Address, bytes: &[u8]) -> Outcome<()> {
-        let descriptor = self.output_descriptor(address)?;
+        let descriptor = self.output_descriptor(address, bytes.len() as u64)?;
         let result = self.write(descriptor, bytes).and_then(|count| {
             if count == bytes.len() as u64 {
                 Ok(())
@@ -484,6 +487,11 @@ impl Call<'_> {
     }
 }
 
+fn flush_all(call: &mut Call<'_>) -> Outcome {
+    call.libc.note_flush_of_all_streams();
+    Ok(0)
+}
+
 fn set_buffering(call: &mut Call<'_>, is_full: bool) -> Outcome {
     call.stream(call.argument(0))?.is_fully_buffered = is_full;
     Ok(0)
@@ -553,6 +561,7 @@ fn freopen(call: &mut Call<'_>) -> Outcome {
     if let Err(Error::Stop(stop)) = opened {
         return Err(stop.into());
     }
+    call.libc.note_flush(address);
     let _ = call.libc.descriptors.close(descriptor);
     let (new, mode) = opened?;
     call.libc.descriptors.renumber(new, descriptor)?;
@@ -564,6 +573,7 @@ fn freopen(call: &mut Call<'_>) -> Outcome {
 fn fclose(call: &mut Call<'_>) -> Outcome {
     let address = call.argument(0);
     let Stream { descriptor, has_broken_pipe, .. } = *call.stream(address)?;
+    call.libc.note_flush(address);
     let flushed = call.libc.is_memory_stream(descriptor).then(|| call.flush(address, true));
     if call.libc.streams.standard.contains(&address) {
         // glibc keeps these objects, and later operations on them fail.
@@ -671,7 +681,7 @@ fn fwrite(call: &mut Call<'_>) -> Outcome {
     if total == 0 {
         return Ok(0);
     }
-    let descriptor = call.output_descriptor(address)?;
+    let descriptor = call.output_descriptor(address, total)?;
     let result = call.write_from(descriptor, buffer, total);
     let written = call.noting_write_error(address, result)?;
     if written == total {

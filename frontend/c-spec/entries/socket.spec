@@ -24,12 +24,15 @@ getsockopt(socket, level, name, value, length): updates *length; may write value
 setsockopt(socket, level, name, value, length): reads value[length]?; returns -1..0
 sockatmark(socket): returns -1..1
 
-# With MSG_TRUNC, which is 32, the result is the length of the whole datagram.
-recv(socket, buffer, size, flags): writes buffer[size]?;
-    when (flags & 32) == 0 { returns -1..size }; otherwise { returns -1.. }
-recvfrom(socket, buffer, size, flags, address, length): writes buffer[size]?;
+# With MSG_TRUNC, which is 32, the result is the length of the whole datagram. TCP discards the
+# bytes, and needs no buffer.
+recv(socket, buffer, size, flags):
+    when (flags & 32) == 0 { writes buffer[size]?; returns -1..size };
+    otherwise { writes buffer?[size]?; returns -1.. }
+recvfrom(socket, buffer, size, flags, address, length):
     when address != 0 { updates *length; may write address[*length bytes]; returns -1.. };
-    when (flags & 32) == 0 { returns -1..size }; otherwise { returns -1.. }
+    when (flags & 32) == 0 { writes buffer[size]?; returns -1..size };
+    otherwise { writes buffer?[size]?; returns -1.. }
 recvmsg(socket, message, flags): reads *message; reads message->msg_iov[message->msg_iovlen]?;
     writes each message->msg_iov[message->msg_iovlen].iov_base[.iov_len];
     may write message->msg_name?[message->msg_namelen];

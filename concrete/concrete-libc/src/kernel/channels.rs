@@ -11,7 +11,7 @@ use super::Kernel;
 use super::events::{Counter, Timer};
 use super::sockets::{Link, SocketId};
 use super::waiting::OnSignal;
-use crate::call::{Call, Errno, Outcome, error};
+use crate::call::{Call, Errno, Outcome, error, unsupported};
 use crate::descriptors::{Unread, WORKING_DIRECTORY, flags};
 use crate::file_system::{Node, NodeKind};
 use crate::library::{Definition, Libc, function};
@@ -355,6 +355,11 @@ impl Call<'_> {
         buffers: &[(Address, u64)],
         limit: usize,
     ) -> Outcome<usize> {
+        let room = buffers.iter().map(|&(_, size)| size).fold(0, u64::saturating_add);
+        let is_short = (self.libc.kernel.queue(id).unread().len() as u64) < room;
+        if is_short && self.libc.kernel.awaits_flush(id) {
+            return unsupported("a read of bytes that a stream has not flushed");
+        }
         let (queue, mut count) = (self.libc.kernel.queue(id), 0);
         let bytes = &queue.unread()[..limit.min(queue.unread().len())];
         for &(address, size) in buffers {

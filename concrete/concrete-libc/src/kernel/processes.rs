@@ -331,6 +331,7 @@ impl Call<'_> {
             Stop::Signal(signal) => signal,
             _ => return false,
         };
+        self.libc.note_flush_of_all_streams();
         self.libc.descriptors.close_all(0..=i32::MAX);
         self.settle();
         if self.libc.task.id == ProcessId::FIRST {

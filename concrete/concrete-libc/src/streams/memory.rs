@@ -137,6 +137,7 @@ impl Call<'_> {
 
     /// Implements `fflush` on one stream. Only one on memory has anything left to write.
     pub(super) fn flush(&mut self, address: Address, is_closing: bool) -> Outcome {
+        self.libc.note_flush(address);
         if std::mem::take(&mut self.stream(address)?.has_broken_pipe) {
             self.libc.lasting_changes += 1;
             self.set_indicator(address, ERROR_INDICATOR)?;

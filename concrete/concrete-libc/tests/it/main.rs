@@ -178,6 +178,28 @@ fn a_run_ends_at_an_effect_that_is_not_simulated() {
 }
 
 #[test]
+fn a_short_read_needs_a_flushed_stream() {
+    let ending_after = |code: &str| {
+        let text = format!(
+            r#"int pipe(int *), fputs(char *, void *), fflush(void *), fclose(void *), ends[2];
+            void *fdopen(int, char *); long read(int, void *, long); char bytes[4];
+            int main(void) {{
+                pipe(ends);
+                void *stream = fdopen(ends[1], "w");
+                fputs("ab", stream);
+                {code};
+                return read(ends[0], bytes, 4);
+            }}"#
+        );
+        load(&text).run(&case().into(), 1_000_000)
+    };
+    assert!(matches!(ending_after(""), Ending::Unsupported(..)));
+    for code in ["fflush(stream)", "fflush(0)", "fclose(stream)"] {
+        assert_eq!(ending_after(code), Ending::Exit(2), "{code}");
+    }
+}
+
+#[test]
 fn processes_pipes_signals_and_locks() {
     compare("children");
 }

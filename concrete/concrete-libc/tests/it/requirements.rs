@@ -175,3 +175,10 @@ fn sizes_overlaps_and_conditions() {
         assert_eq!(failure.map(|failure| (failure.kind, failure.is_survived)), expected, "{call}");
     }
 }
+
+#[test]
+fn only_a_receive_that_discards_needs_no_buffer() {
+    // MSG_TRUNC is 32.
+    let failures = failures_of(&["recv(99, 0L, 4L, 32)", "recv(99, 0L, 4L, 0)"]);
+    assert!(matches!(failures[..], [None, Some(_)]), "{failures:?}");
+}

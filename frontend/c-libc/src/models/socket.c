@@ -143,6 +143,11 @@ int getsockopt(int file, int level, int name, void *value, uint32_t *size) {
 
 // With MSG_TRUNC the result is the length of the whole datagram. MSG_PEEK is 2.
 ssize_t recv(int file, void *buffer, size_t count, int flags) {
+  // Under MSG_TRUNC, TCP discards the bytes and needs no buffer. Other sockets fail without one.
+  if (flags & 0x20 && !buffer && count > 0) {
+    __over_approximate("result of 'recv' without a buffer");
+    count = 0;
+  }
   ssize_t length = __receive(file, buffer, count);
   if (length >= 0) __expect_socket(file);
   if (length > 0 && flags & 2) *__has_peeked() = 1;
