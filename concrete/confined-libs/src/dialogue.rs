@@ -9,7 +9,7 @@ use std::cell::RefCell;
 use std::mem::discriminant;
 use std::rc::Rc;
 use std::sync::Arc;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use rustc_hash::FxHashMap;
 use steps::Cost;
@@ -32,6 +32,10 @@ const HANG_COST: Cost = Cost::new(60_000_000);
 /// The CPU time for a reply in a [thorough](Dialogue::is_thorough) dialogue, and in others.
 const LONG_LIMIT: Duration = Duration::from_secs(1);
 const SHORT_LIMIT: Duration = Duration::from_millis(50);
+/// All replies of a run together may take this many times the limit of one.
+const REPLIES_AT_LIMIT: u32 = 10;
+/// The CPU time of a faster reply is not worth measuring.
+const NEGLIGIBLE_TIME: Duration = Duration::from_millis(1);
 
 /// The most bytes of the history of one run, and of all remembered exchanges.
 const MAX_HISTORY: usize = 256 << 20;
@@ -55,6 +59,8 @@ struct Exchange {
     state: StateId,
     /// The bytes of memory that it takes.
     size: usize,
+    /// About how much CPU time this reply and all earlier ones have taken.
+    total_time: Duration,
 }
 
 /// A state of the libraries. Its clones develop independently, and share one helper.
@@ -149,12 +155,27 @@ impl Connection {
         }
         replay(&mut helper, &history[current.map_or(0, |position| position + 1)..])?;
         helper.send(request)?;
+        let start = Instant::now();
         let (reply, length) = receive(&mut helper, limit, EXCHANGE_COST)?;
+        let mut total_time = history.last().map(|last| last.total_time).unwrap_or_default();
+        if start.elapsed() > NEGLIGIBLE_TIME {
+            total_time += helper.take_cpu_time().min(start.elapsed());
+        }
+        if total_time > limit * REPLIES_AT_LIMIT {
+            steps::charge(HANG_COST, REPLIES_AT_LIMIT as usize);
+            return Err(Error::Hang);
+        }
         steps::charge(BYTE_COST, request.len() + length);
         self.latest.0 += 1;
         self.helper = Some((helper, self.latest));
         let size = (request.len() + length).next_multiple_of(SIZE_UNIT);
-        Ok(Exchange { request: Rc::clone(request), reply: reply.into(), state: self.latest, size })
+        Ok(Exchange {
+            request: Rc::clone(request),
+            reply: reply.into(),
+            state: self.latest,
+            size,
+            total_time,
+        })
     }
 
     fn take_helper(&mut self) -> Result<(Helper, StateId), String> {

@@ -51,6 +51,8 @@ fn cpu_time(process: u32) -> Duration {
 /// A running helper. It ends with this value, or with the thread that has started it.
 pub(crate) struct Helper {
     process: Child,
+    /// The CPU time that [`Self::take_cpu_time`] has returned so far.
+    taken_time: Duration,
     requests: UnixStream,
     replies: BufReader<UnixStream>,
 }
@@ -69,7 +71,7 @@ impl Helper {
         command.stdin(OwnedFd::from(input)).stdout(OwnedFd::from(output)).stderr(Stdio::null());
         let process = command.spawn()?;
         running().push(process.id());
-        Ok(Self { process, requests, replies: BufReader::new(replies) })
+        Ok(Self { process, taken_time: Duration::ZERO, requests, replies: BufReader::new(replies) })
     }
 
     /// Lets a new helper load the libraries.
@@ -99,6 +101,12 @@ impl Helper {
         let mut bytes = vec![0; length];
         self.fill(&mut bytes, limit)?;
         Ok((postcard::from_bytes(&bytes).or(Err(Error::Crash))?, length))
+    }
+
+    /// The CPU time that the helper has used since the last call.
+    pub(crate) fn take_cpu_time(&mut self) -> Duration {
+        let used = cpu_time(self.process.id());
+        used.saturating_sub(std::mem::replace(&mut self.taken_time, used))
     }
 
     fn fill(&mut self, mut buffer: &mut [u8], limit: Duration) -> Result<(), Error> {

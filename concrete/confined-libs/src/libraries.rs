@@ -38,17 +38,20 @@ impl Linking {
     pub fn flags(&self) -> Vec<String> {
         let mut flags = Vec::new();
         for folder in self.folders.iter().map(|folder| folder.display()) {
-            flags.extend([
-                format!("-L{folder}"),
-                format!("-Wl,--disable-new-dtags,-rpath,{folder}"),
-            ]);
+            // Unlike `-Wl`, `-Xlinker` passes exactly one argument, whatever the folder is named.
+            flags.extend([format!("-L{folder}"), "-Xlinker".into(), format!("-rpath={folder}")]);
         }
+        flags.extend((!self.folders.is_empty()).then(|| "-Wl,--disable-new-dtags".into()));
         flags.extend(self.names.iter().map(|name| format!("-l{name}")));
         flags
     }
 
     /// The contents of the shim's shared object.
     fn link(&self) -> io::Result<Vec<u8>> {
+        if let Some(name) = self.names.iter().find(|it| !is_plain_name(it.trim_start_matches(':')))
+        {
+            return Err(io::Error::other(format!("'{name}' is not the name of a library")));
+        }
         let mut text = format!("#define HELPER_START {HELPER_START}ul\n{SHIM}");
         for (address, name) in (FIRST_HOOK..).zip((self.hooks)()) {
             text += &format!("HOOK({name}, {address})\n");
@@ -60,7 +63,8 @@ impl Linking {
         command.env("LC_ALL", "C").stdin(Stdio::null());
         command.args(SHIM_FLAGS.split(' ')).arg(source).arg("-o").arg(&object);
         // An archive gives only the members that are asked for.
-        command.args(self.symbols.iter().flat_map(|symbol| ["-u", symbol]));
+        let symbols = self.symbols.iter().filter(|symbol| is_plain_name(symbol));
+        command.args(symbols.flat_map(|symbol| ["-u", symbol]));
         let output = command.args(self.flags()).arg("-lm").output()?;
         if !output.status.success() {
             let messages = String::from_utf8_lossy(&output.stderr);
@@ -68,6 +72,13 @@ impl Linking {
         }
         fs::read(object)
     }
+}
+
+/// Whether the compiler takes the name of a symbol or library for nothing else. The analysed program
+/// chooses these names, and the compiler is not confined.
+fn is_plain_name(name: &str) -> bool {
+    name.starts_with(|first: char| first.is_alphanumeric() || first == '_')
+        && name.chars().all(|it| it.is_alphanumeric() || "_.$+-".contains(it))
 }
 
 /// The libraries of a program. They are linked when they are first needed.
@@ -93,7 +104,7 @@ impl Libraries {
     /// # Errors
     /// The reason why the libraries cannot be run.
     pub fn exports(&self) -> Result<BTreeMap<String, Export>, String> {
-        if self.linking.symbols.is_empty() {
+        if self.linking.symbols.is_empty() && self.linking.names.is_empty() {
             return Ok(BTreeMap::new());
         }
         let pairs = self.linking.symbols.iter().zip(self.start()?.1);
@@ -114,5 +125,24 @@ impl Libraries {
             Err(Error::Unavailable(reason)) => Err(reason),
             Err(error) => Err(format!("the constructor of a library {error}")),
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn names_from_the_program_are_no_options_of_the_linker() {
+        assert!(["_start", "stdc++", "glib-2.0"].into_iter().all(is_plain_name));
+        assert!(!["", "-a", "@a", "a b", "a,b"].into_iter().any(is_plain_name));
+        let linking = Linking {
+            compiler: "cc".into(),
+            names: Vec::new(),
+            folders: vec!["/one,two".into()],
+            symbols: Vec::new(),
+            hooks: Vec::new,
+        };
+        assert_eq!(linking.flags()[..3], ["-L/one,two", "-Xlinker", "-rpath=/one,two"]);
     }
 }

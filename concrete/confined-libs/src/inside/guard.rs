@@ -37,7 +37,8 @@ pub(super) fn detach() -> io::Result<()> {
     let limit = |value| libc::rlimit { rlim_cur: value, rlim_max: value };
     // SAFETY: nothing owns a descriptor yet, and the calls only read the limits.
     let is_done = unsafe {
-        // This fails only if the inherited limit is lower.
+        // These two fail only if the inherited hard limits are lower.
+        libc::setrlimit(libc::RLIMIT_NOFILE, &limit(REPLIES as u64 + 1));
         libc::setrlimit(libc::RLIMIT_AS, &limit(MAX_MEMORY));
         libc::setrlimit(libc::RLIMIT_CORE, &limit(0)) == 0
             && libc::prctl(libc::PR_SET_DUMPABLE, 0_u64) == 0
