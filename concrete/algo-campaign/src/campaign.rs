@@ -36,14 +36,14 @@ use self::schedules::Schedules;
 use self::warnings::Warnings;
 use crate::checksums::MismatchFinder;
 use crate::comparisons::{Recorder, Replacement};
-use crate::corpus::{Corpus, Novelty, Probe, Requests, Seed, SeedId, cost};
+use crate::corpus::{Corpus, Novelty, Probe, Requests, Seed, SeedId, StartUp, cost};
 use crate::dictionary::Dictionary;
 use crate::guidance::Guidance;
 use crate::minimisation::{Verdict, minimise};
 use crate::mutation::Mutator;
 use crate::probes::{Prober, with_variable};
 use crate::report::{Finding, RecordedRuns, Report, SampleRun, ScheduleNeed};
-use crate::{Plan, Transcript};
+use crate::{Plan, Transcript, fields};
 
 // All amounts of work are in instructions.
 /// The instruction limit for running a sample, or any other test case that is not a mutant.
@@ -93,6 +93,8 @@ const FAILURE_SHARE: u32 = 4;
 const RETRY_SHARE: u32 = 8;
 /// The runs of a test suite that reach nothing new get one in this many steps.
 const REDUNDANT_SHARE: u32 = 2;
+/// The probes of the messages to a server precede other work for one in this many steps.
+const MESSAGE_SHARE: u32 = 2;
 /// The most checksums that are repaired in one mutant.
 const MAX_REPAIRS: usize = 3;
 /// The maximum number of instructions that concolic execution follows in the run of a sample.
@@ -194,6 +196,8 @@ pub struct Campaign {
     failure_steps: Steps,
     /// The part of `steps` that went to running mutants again with a higher instruction limit.
     retry_steps: Steps,
+    /// The part of `steps` that went to series of probes of messages.
+    message_steps: Steps,
     /// What this worker has found since it last told the others.
     discoveries: Discoveries,
     /// The runs and the solver queries of each other worker, by its number.
@@ -237,7 +241,7 @@ fn transcript(process: &Process) -> Transcript {
         noise_seed: None,
         executable: Arc::clone(process.machine().code().executable()),
         values: process.observations().choices.clone(),
-        work: process.work(),
+        work: process.work_from_start(),
     }
 }
 
@@ -349,6 +353,7 @@ impl Campaign {
             repair_steps: Steps::ZERO,
             failure_steps: Steps::ZERO,
             retry_steps: Steps::ZERO,
+            message_steps: Steps::ZERO,
             discoveries: Discoveries::default(),
             efforts_of_others: FxHashMap::default(),
             number,
@@ -457,6 +462,14 @@ impl Campaign {
             self.examine(Rc::new(case.clone()), FIRST_WORK, Origin::Recorded);
             return true;
         }
+        if self.message_steps * MESSAGE_SHARE <= self.steps
+            && let Some(id) = self.corpus.next_with_messages_to_probe()
+        {
+            let watch = Stopwatch::start();
+            self.probe_messages(id);
+            self.message_steps += watch.elapsed();
+            return true;
+        }
         if self.schedules.is_due(self.steps) && self.try_schedule() {
             return true;
         }
@@ -536,6 +549,40 @@ impl Campaign {
         self.corpus[id].probes = waiting;
     }
 
+    /// Runs a long series of the probes of a server's messages. They all start from one snapshot, which
+    /// the turn of any other seed would discard.
+    fn probe_messages(&mut self, id: SeedId) {
+        self.record_comparisons(id);
+        self.take_snapshot(id);
+        let work = SLOW_WORK.max(MUTANT_FACTOR * self.corpus[id].work);
+        let deadline = Deadline::after(INSTRUCTION_COST.of(work as usize));
+        while !deadline.is_over()
+            && let Some(probe) = self.corpus[id].take_probe_of_contents()
+        {
+            self.try_probe(probe, id);
+        }
+    }
+
+    /// Runs the next probe of the seed `id`, and returns whether one was due. The probes that repeat a
+    /// long start-up get only the share of the setting.
+    fn try_next_probe(&mut self, id: SeedId) -> bool {
+        let (seed, watch) = (&mut self.corpus[id], Stopwatch::start());
+        let is_rationed = seed.start_up == StartUp::Long;
+        let probe = if is_rationed && self.setting_steps * SETTING_SHARE >= self.steps {
+            seed.take_probe_of_contents()
+        } else {
+            seed.probes.pop_front()
+        };
+        let Some(probe) = probe else { return false };
+        let repeats_start_up = !probe.changes_contents();
+        self.try_probe(probe, id);
+        if is_rationed && repeats_start_up {
+            // The snapshot is lost too, and has to be taken again.
+            self.setting_steps += watch.elapsed() * 2;
+        }
+        true
+    }
+
     fn try_probe(&mut self, probe: Probe, id: SeedId) {
         if probe.changes_contents() {
             self.take_snapshot(id);
@@ -563,8 +610,7 @@ impl Campaign {
         if !self.corpus[id].probes.is_empty()
             && (!self.takes_input || self.random.random_ratio(3, 4))
         {
-            while let Some(probe) = self.corpus[id].probes.pop_front() {
-                self.try_probe(probe, id);
+            while self.try_next_probe(id) {
                 if deadline.is_over() {
                     return true;
                 }
@@ -602,11 +648,17 @@ impl Campaign {
     /// skip the start-up of the program.
     fn take_snapshot(&mut self, id: SeedId) {
         let seed = &self.corpus[id];
-        if let Some(calls) = seed.requests.calls_before_contents.filter(|_| !seed.has_short_start) {
+        if let Some(calls) =
+            seed.requests.calls_before_contents.filter(|_| seed.start_up != StartUp::Short)
+        {
             let watch = Stopwatch::start();
             let has_snapshot = self.focused.prepare(&seed.case, calls, seed.work);
             charge_rest(self.focused.work(), watch);
-            self.corpus[id].has_short_start = !has_snapshot;
+            if !has_snapshot {
+                self.corpus[id].start_up = StartUp::Short;
+            } else if self.focused.long_start().is_some() {
+                self.corpus[id].start_up = StartUp::Long;
+            }
         }
     }
 
@@ -638,6 +690,9 @@ impl Campaign {
         let (recorder, parts) = (recorder.borrow(), &self.focused.observations().inputs);
         let texts = Vec::from_iter(parts.iter().filter(|it| is_text(&seed.case, it)).cloned());
         let mut probes = Vec::new();
+        if seed.is_sample && !seed.is_adopted && seed.requests.contents.contains(&Part::Input) {
+            seed.probes.extend(fields::probes(&seed.case, &Part::Input));
+        }
         // Random changes seldom make an input that fills a large buffer.
         let capacity = recorder.sizes.iter().filter(|&&size| self.dictionary.add_size(size)).max();
         if let (Some(capacity), Some(part)) = (capacity, seed.requests.contents.first())
@@ -772,7 +827,7 @@ impl Campaign {
                 self.guidance.has_new_block(machine.counts())
             }
             _ => {
-                let cost = cost(machine.work() - self.focused.initial_work(), size);
+                let cost = cost(self.focused.work_from_start(), size);
                 self.corpus.observe(machine.counts(), cost) > Novelty::None
             }
         };
@@ -782,9 +837,14 @@ impl Campaign {
             *self.obstacles.entry((what, span)).or_default() += 1;
         }
         if is_interesting {
-            let work = machine.work() - self.focused.initial_work();
+            let work = self.focused.work_from_start();
             // All guards take more work. The modelled world has only those that are needed.
             let max_work = if self.is_modelled { work } else { 3 * work + MUTANT_WORK };
+            if let Some((start, calls)) = self.focused.long_start() {
+                let watch = Stopwatch::start();
+                self.complete.prepare(start, calls, max_work);
+                charge_rest(self.complete.work(), watch);
+            }
             self.examine(self.focused.completed_case(), max_work, Origin::Mutant { work });
         }
         ending
@@ -805,7 +865,7 @@ impl Campaign {
         let has_working_directory = matches!(origin, Origin::Sample(_));
         let real_files = self.read_entry.map(|read| RealFiles { read, has_working_directory });
         let watch = Stopwatch::start();
-        let ending = if let Origin::Sample(_) = origin {
+        let ending = if let Origin::Sample(_) | Origin::Recorded = origin {
             self.complete.run_sample(&case, max_work, real_files)
         } else {
             self.complete.run_with_real_files(&case, max_work, real_files).0
@@ -816,7 +876,7 @@ impl Campaign {
         let has_new_block = self.guidance.cover(self.complete.machine().counts());
         self.discoveries.is_progress |= has_new_block;
         if has_new_block {
-            self.note_for_replay(&case, self.complete.work());
+            self.note_for_replay(&case, self.complete.work_from_start());
         }
         let (machine, observations) = (self.complete.machine(), self.complete.observations());
         let (has_choices, features) = (self.choosing.is_some(), self.corpus.features());
@@ -833,7 +893,7 @@ impl Campaign {
             self.samples
                 .push(SampleRun { ending: ending.clone(), output: observations.output[..].into() });
         }
-        let (failures, work) = (machine.failures().to_vec(), self.complete.work());
+        let (failures, work) = (machine.failures().to_vec(), self.complete.work_from_start());
         if !case.is_disturbed()
             && !is_redundant
             && (ends_well || is_sample || origin == Origin::Start)
@@ -848,8 +908,11 @@ impl Campaign {
             let is_contents = |part: &&Part| {
                 !matches!(part, Part::Argument(_) | Part::Variable(_)) && is_text(&case, part)
             };
-            let compared_work =
-                if let Origin::Mutant { work } = origin { work } else { self.complete.work() };
+            let compared_work = if let Origin::Mutant { work: focused_work } = origin {
+                focused_work
+            } else {
+                work
+            };
             let kept = KeptRun {
                 case: TestCase::clone(&case),
                 work: if is_cut_off { compared_work } else { work },

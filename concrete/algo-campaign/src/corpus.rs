@@ -45,6 +45,17 @@ pub(crate) struct Requests {
     pub(crate) started_programs: usize,
 }
 
+/// How much a run does before it first reads its input.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum StartUp {
+    /// So little that a snapshot is of no use.
+    Short,
+    /// Enough for a snapshot, as far as is known.
+    Ordinary,
+    /// So much that a change of anything but the contents is expensive.
+    Long,
+}
+
 /// A test case in the corpus, with what its run has asked for.
 pub(crate) struct Seed {
     pub(crate) case: Rc<TestCase>,
@@ -55,8 +66,7 @@ pub(crate) struct Seed {
     pub(crate) is_sample: bool,
     pub(crate) has_arguments_of_sample: bool,
     pub(crate) requests: Requests,
-    /// Whether the run does so little before it first reads its input that a snapshot is of no use.
-    pub(crate) has_short_start: bool,
+    pub(crate) start_up: StartUp,
     /// The library calls of the seed's run into which a failure has yet to be injected. What
     /// follows a failure depends on the rest of the test case.
     pub(crate) failing_calls: Vec<FailingCall>,
@@ -78,6 +88,12 @@ impl Seed {
     /// The instructions for which the test case has values, if the run was cut off; otherwise no limit.
     pub(crate) fn known_work(&self) -> u64 {
         if self.is_cut_off { self.work } else { u64::MAX }
+    }
+
+    /// Removes and returns the first probe that can start from a snapshot.
+    pub(crate) fn take_probe_of_contents(&mut self) -> Option<Probe> {
+        let position = self.probes.iter().position(Probe::changes_contents)?;
+        self.probes.remove(position)
     }
 
     /// Removes and returns the first probe that makes a library call fail.
@@ -284,6 +300,17 @@ impl Corpus {
         let are_samples_due = self.are_samples_due(|seed| seed.spent);
         self.least_by(are_samples_due, |seed, weight| {
             Some((seed.spent + seed.work.max(batch)) as f32 / weight)
+        })
+    }
+
+    /// The weightiest seed that runs a server as a sample does, and may have probes of its messages.
+    pub(crate) fn next_with_messages_to_probe(&self) -> Option<SeedId> {
+        self.least_by(false, |seed, weight| {
+            let is_served = seed.requests.sockets > 0 && !seed.requests.contents.is_empty();
+            let is_due = is_served
+                && seed.has_arguments_of_sample
+                && (seed.replacements.is_none() || seed.probes.iter().any(Probe::changes_contents));
+            is_due.then_some(-weight)
         })
     }
 

@@ -26,7 +26,7 @@
 //! |---|---|
 //! | `campaign` | the main loop, and what it does with each run; other schedules; how workers share their results |
 //! | `corpus`, `guidance` | the test cases that are kept and their schedule; the distance to open checks |
-//! | `comparisons`, `probes` | changes that the comparisons and the requests of a run suggest |
+//! | `comparisons`, `probes`, `fields` | changes that the comparisons and the requests of a run suggest, and the fields of a sample |
 //! | `checksums` | repairs the checksums that a mutation has broken |
 //! | `mutation`, `havoc`, `dictionary` | random changes of test cases and of bytes; tokens and sizes for them |
 //! | `generation`, `restarts`, `margins` | for nondeterministic values: random ones; the lengths of runs; near misses |
@@ -41,6 +41,7 @@ mod corpus;
 mod dictionary;
 mod engine;
 mod enumeration;
+mod fields;
 mod generation;
 mod guidance;
 mod havoc;

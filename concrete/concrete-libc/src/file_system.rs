@@ -235,7 +235,7 @@ impl Libc {
         if let Some(&known) = self.files.paths.get(path) {
             return known;
         }
-        let node = match path {
+        let mut node = match path {
             b"" | b"/home" | b"/dev" | b"/dev/pts" | b"/dev/fd" | b"/proc" | b"/proc/self"
             | b"/proc/self/fd" => Node::new(NodeKind::Directory, &[], 0o755),
             HOME => Node {
@@ -273,6 +273,11 @@ impl Libc {
                 }
             }
         };
+        // Root owns the public files of the system. A private one is known only if the user can read it.
+        let is_of_system = matches!(path.split(|&byte| byte == b'/').nth(1), Some(b"etc" | b"usr"));
+        if is_of_system && node.permissions & 0o004 != 0 {
+            node.owner = Some([0; 2]);
+        }
         let id = self.files.add(node);
         self.files.bind(path.to_vec(), Some(id));
         Some(id)

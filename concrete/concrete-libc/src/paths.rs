@@ -9,6 +9,7 @@ use crate::call::{Call, Errno, Outcome, error, unsupported};
 use crate::descriptors::{PAGE_SIZE, WORKING_DIRECTORY, flags};
 use crate::file_system::{DESCRIPTOR_LISTS, Node, NodeId, NodeKind, Path, Timestamp};
 use crate::kernel::users::UNCHANGED;
+use crate::kernel::users::as_real_user;
 use crate::library::{Definition, function};
 use crate::time::SECOND;
 
@@ -30,8 +31,15 @@ pub(crate) const FUNCTIONS: &[Definition] = &[
         call.describe(node, call.argument(1))
     })
     .may_fail(EIO),
-    function("access eaccess euidaccess", |call| access(call, WORKING_DIRECTORY, 0)),
-    function("faccessat", |call| access(call, call.int(0), 1)),
+    function("access", |call| as_real_user(call, |call| access(call, WORKING_DIRECTORY, 0))),
+    function("eaccess euidaccess", |call| access(call, WORKING_DIRECTORY, 0)),
+    function("faccessat", |call| {
+        if call.int(3) & libc::AT_EACCESS == 0 {
+            as_real_user(call, |call| access(call, call.int(0), 1))
+        } else {
+            access(call, call.int(0), 1)
+        }
+    }),
     function("chmod", |call| {
         let (path, node) = call.named_node(WORKING_DIRECTORY, 0, true)?;
         call.libc.require_writable(&path)?;

@@ -27,6 +27,8 @@ use crate::observations::Observations;
 
 /// The least work, in instructions, that is worth a snapshot.
 const WORK_FOR_SNAPSHOT: u64 = 2_000;
+/// A start-up is long if it takes more instructions than this.
+const LONG_START_WORK: u64 = 1_000_000;
 /// The most work of the static initialisers.
 const INITIALISATION_WORK: u64 = 1 << 30;
 
@@ -93,6 +95,8 @@ struct Paused {
     snapshot: Snapshot,
     /// The number of instructions that the run took to reach this state.
     work: u64,
+    /// The number of library calls before this state.
+    calls: u64,
 }
 
 /// A simulated process, made of the interpreter and the C library. The process runs one test case
@@ -164,9 +168,9 @@ impl Process {
         self.machine.work() - self.skipped_work
     }
 
-    /// The work of the static initialisers, which the [total](Machine::work) of each run includes.
-    pub fn initial_work(&self) -> u64 {
-        self.initial_work
+    /// The work of the latest run, in instructions, as if it had not started from a snapshot.
+    pub fn work_from_start(&self) -> u64 {
+        self.machine.work() - self.initial_work
     }
 
     /// Decides whether the following runs fill all of their [`Observations`], which makes them slower.
@@ -189,6 +193,10 @@ impl Process {
         case: &Rc<TestCase>,
         max_work: u64,
     ) -> Ending {
+        if self.is_observed {
+            // The observer may keep facts about memory, which it must have seen from the start.
+            self.paused = None;
+        }
         self.machine.attach(observer);
         let ending = self.run(case, max_work);
         self.machine.detach();
@@ -227,7 +235,8 @@ impl Process {
     pub fn run(&mut self, case: &Rc<TestCase>, max_work: u64) -> Ending {
         // A trace is to show the arguments too, unless it would not get beyond the start-up.
         let may_skip = |paused: &Paused| {
-            !self.is_observed && (!self.machine.is_traced() || paused.work > max_work / 2)
+            paused.snapshot.libc.observations.is_detailed == self.is_observed
+                && (!self.machine.is_traced() || paused.work > max_work / 2)
         };
         let result = match &self.paused {
             Some(paused @ Paused { snapshot, .. })
@@ -235,6 +244,7 @@ impl Process {
             {
                 self.machine.roll_back(&snapshot.machine);
                 self.libc = Libc { case: Rc::clone(case), ..snapshot.libc.clone() };
+                self.libc.real_files = self.initial.libc.real_files;
                 self.begin_run(max_work);
                 let status = self.machine.resume(&mut self.libc);
                 self.finish(status)
@@ -264,7 +274,7 @@ impl Process {
         max_work: u64,
         real_files: Option<RealFiles>,
     ) -> (Ending, Rc<TestCase>) {
-        (self.paused, self.initial.libc.real_files) = (None, real_files);
+        self.initial.libc.real_files = real_files;
         let ending = self.run(case, max_work);
         self.initial.libc.real_files = None;
         (ending, Rc::clone(&self.libc.case))
@@ -294,9 +304,16 @@ impl Process {
         {
             let work = self.work();
             let snapshot = Snapshot { machine: self.machine.checkpoint(), libc: self.libc.clone() };
-            self.paused = Some(Paused { snapshot, work });
+            self.paused = Some(Paused { snapshot, work, calls });
         }
         self.paused.is_some()
+    }
+
+    /// If there is a snapshot after a long start-up, the test case and the `calls` with which it was
+    /// [prepared](Self::prepare).
+    pub fn long_start(&self) -> Option<(&Rc<TestCase>, u64)> {
+        let paused = self.paused.as_ref().filter(|paused| paused.work > LONG_START_WORK)?;
+        Some((&paused.snapshot.libc.case, paused.calls))
     }
 
     /// The number of library calls before the latest run first read a file or standard input;

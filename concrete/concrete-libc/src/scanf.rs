@@ -16,6 +16,8 @@ use crate::streams::Standard;
 const WORK: u64 = 100;
 /// The greatest width of a string that the search is told to fill.
 const MAX_SUGGESTED_WIDTH: usize = 256;
+/// An ordinary number and the limits of `int`, which the search is told to try for a conversion.
+const SUGGESTED_NUMBERS: [&[u8]; 3] = [b"1", b"2147483647", b"-2147483648"];
 
 pub(crate) const FUNCTIONS: &[Definition] = &[
     function("sscanf", |call| from_string(call, Values::Following)),
@@ -56,13 +58,23 @@ struct Scan {
     /// If literal characters of the format did not match, the text that was found and the expected
     /// characters. Otherwise the last string that is shorter than its width, and one that fills the width.
     mismatch: Option<[Vec<u8>; 2]>,
+    /// The rest of the format, from the directive that has failed.
+    unmatched_format: Vec<u8>,
+    /// The rest of the line at which that directive has failed.
+    unmatched_text: Vec<u8>,
 }
 
 impl Scan {
     fn of(text: &[u8], mut format: &[u8]) -> Self {
         let mut scan = Self::default();
         while !format.is_empty() && scan.failure.is_none() {
+            let (rest_of_format, rest_of_text) = (format, &text[scan.consumed..]);
             scan.failure = scan.directive(text, &mut format).err();
+            if scan.failure.is_some() {
+                let line = rest_of_text.iter().take_while(|byte| !b"\r\n".contains(byte));
+                scan.unmatched_text = line.take(MAX_SUGGESTED_WIDTH).copied().collect();
+                scan.unmatched_format = rest_of_format.to_vec();
+            }
         }
         scan
     }
@@ -228,11 +240,48 @@ fn take_set(format: &mut &[u8]) -> Option<[bool; 256]> {
     }
 }
 
+/// A text that matches `format`, with `number` for each numeric conversion. For example,
+/// `"%d:%s"` and `"1"` give `"1:a"`. A scan that fails covers no new code until all its
+/// conversions match, so the search cannot find them one by one.
+fn matching_text(mut format: &[u8], number: &[u8]) -> Option<Vec<u8>> {
+    let mut text = Vec::new();
+    while let Some(&byte) = format.split_off_first() {
+        if byte != b'%' {
+            text.push(byte);
+            continue;
+        }
+        take_position(&mut format);
+        format = format.strip_prefix(b"*").unwrap_or(format);
+        let width = take_number(&mut format);
+        format = format.strip_prefix(b"m").unwrap_or(format);
+        Length::take(&mut format);
+        match *format.split_off_first()? {
+            b'%' => text.push(b'%'),
+            b'n' => {}
+            b'c' => text.extend(vec![b'a'; width.unwrap_or(1).min(MAX_SUGGESTED_WIDTH)]),
+            b's' => text.push(b'a'),
+            b'[' => {
+                let set = take_set(&mut format)?;
+                text.push((b'a'..=b'z').chain(1..=u8::MAX).find(|&it| set[usize::from(it)])?);
+            }
+            _ => text.extend(number.iter().take(width.unwrap_or(usize::MAX))),
+        }
+    }
+    Some(text)
+}
+
 /// Stores the results of a scan, and returns the result of the function.
 fn assign(call: &mut Call<'_>, scan: Scan, mut values: ValueReader) -> Outcome {
     call.machine.charge(WORK + 2 * scan.consumed as u64);
     if let Some([found, expected]) = &scan.mismatch {
         call.machine.notify(Event::Compared([found, expected]));
+    }
+    if scan.failure.is_some() && call.machine.is_traced() {
+        for number in SUGGESTED_NUMBERS {
+            if let Some(text) = matching_text(&scan.unmatched_format, number) {
+                call.machine.notify(Event::Compared([&scan.unmatched_text, &text]));
+            }
+        }
     }
     for Assignment { position, bytes, allocates } in scan.assignments {
         let mut to = values.take(call, position)?;
@@ -273,4 +322,18 @@ fn from_stream(
         call.note_end(stream)?;
     }
     assign(call, scan, ValueReader::new(values, format_position))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_suggested_text_matches_its_format() {
+        for format in ["%d:%s", "%2hhx-%*3c%n %[^a-z],%lf%%", "to %ms %[0-9]"] {
+            let text = matching_text(format.as_bytes(), b"2147483647").unwrap();
+            let scan = Scan::of(&text, format.as_bytes());
+            assert!(scan.failure.is_none() && scan.consumed == text.len(), "{format}");
+        }
+    }
 }

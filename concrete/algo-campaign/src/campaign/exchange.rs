@@ -11,7 +11,7 @@ use rustc_hash::FxHashMap;
 use test_case::TestCase;
 
 use super::{Campaign, Symptom};
-use crate::corpus::{Novelty, Requests, Seed};
+use crate::corpus::{Novelty, Requests, Seed, StartUp};
 use crate::dictionary::Dictionary;
 
 /// A test case that a worker has added to its corpus. The fields mean the same as those of a [`Seed`].
@@ -87,7 +87,7 @@ impl Campaign {
             requests: run.requests.clone(),
             probes: VecDeque::new(),
             failing_calls: Vec::new(),
-            has_short_start: false,
+            start_up: StartUp::Ordinary,
             replacements: None,
             is_explored: true,
             is_adopted: true,

@@ -170,7 +170,7 @@ pub(super) struct Schedules {
 impl Schedules {
     /// Plans other schedules for `case`, which `process` has just run.
     pub(super) fn add(&mut self, case: &Rc<TestCase>, process: &concrete_libc::Process) {
-        let entry = |variation| (Rc::clone(case), process.work(), variation);
+        let entry = |variation| (Rc::clone(case), process.work_from_start(), variation);
         for (&site, arrival) in &process.observations().possible_arrivals {
             if self.signalled.insert(site) {
                 self.queue.push_back(entry(Variation::Signal(arrival.clone())));
@@ -183,7 +183,7 @@ impl Schedules {
         if let Some(points) = SwitchPoints::of(process.machine()) {
             let remaining = SCHEDULES_PER_OPERATION * points.synchronisations.len();
             let variation = Variation::Switches { points, remaining };
-            self.queue.push_front((Rc::clone(case), process.work(), variation));
+            self.queue.push_front((Rc::clone(case), process.work_from_start(), variation));
         }
     }
 

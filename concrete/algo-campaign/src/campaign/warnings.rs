@@ -55,7 +55,7 @@ impl Campaign {
 
     fn warn_about(&mut self, case: &TestCase) {
         let Some(mut failure) = self.first_new_use(case, MAX_WORK) else { return };
-        let max_work = 2 * self.complete.work() + MUTANT_WORK;
+        let max_work = 2 * self.complete.work_from_start() + MUTANT_WORK;
         let deadline = Deadline::after(SHORT_MINIMISATION_STEPS);
         let mut acts = self.complete.observations().acts.clone();
         let case = minimise(case.clone(), |case| {

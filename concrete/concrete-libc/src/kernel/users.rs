@@ -173,13 +173,26 @@ impl Libc {
         }
         let shift = if user == own.users.effective {
             6
-        } else if group == own.groups.effective {
+        } else if group == own.groups.effective || own.further_groups.contains(&(group as i32)) {
             3
         } else {
             0
         };
         (node.permissions >> shift) as i32 & access == access
     }
+}
+
+/// Performs an operation with the real user and group as the effective ones, as `access` does.
+pub(crate) fn as_real_user(
+    call: &mut Call<'_>,
+    operation: fn(&mut Call<'_>) -> Outcome,
+) -> Outcome {
+    let own = &mut call.libc.task.credentials;
+    let saved = own.clone();
+    (own.users.effective, own.groups.effective) = (own.users.real, own.groups.real);
+    let outcome = operation(call);
+    call.libc.task.credentials = saved;
+    outcome
 }
 
 fn identifiers<'c>(call: &'c mut Call<'_>, kind: Kind) -> &'c mut Identifiers {

@@ -63,6 +63,7 @@ impl Process {
         max_work: u64,
         real_files: Option<RealFiles>,
     ) -> Ending {
+        self.paused = None;
         self.initial.libc.may_change_surroundings = true;
         let first = self.run_with_real_files(sample, max_work, real_files).0;
         self.initial.libc.may_change_surroundings = false;

@@ -178,6 +178,21 @@ fn a_run_ends_at_an_effect_that_is_not_simulated() {
 }
 
 #[test]
+fn permissions_follow_further_groups_and_the_real_user() {
+    let text = r#"int open(char *, int, ...), fchown(int, int, int), setgroups(long, int *);
+        int setgid(int), seteuid(int), access(char *, int), eaccess(char *, int), group = 33;
+        int main(void) {
+            fchown(open("file", 0101, 0640), 0, group);
+            if (setgroups(1, &group) || setgid(1) || seteuid(1)) return 1;
+            if (open("file", 0) < 0) return 2;
+            return access("file", 2) == 0 && eaccess("file", 2) < 0 ? 0 : 3;
+        }"#;
+    let mut case = case();
+    case.peers.is_root = true;
+    assert_eq!(load(text).run(&case.into(), 1_000_000), Ending::Exit(0));
+}
+
+#[test]
 fn a_short_read_needs_a_flushed_stream() {
     let ending_after = |code: &str| {
         let text = format!(

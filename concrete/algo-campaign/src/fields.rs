@@ -1,0 +1,74 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Systematic changes of the fields of a sample that is text.
+//!
+//! A parser of lines most often fails on a field that is missing, empty or very long. Random changes
+//! need thousands of runs to try those, and a server with a slow start-up gets only hundreds. So each
+//! field of a sample is tried once in each way, as by a block-based fuzzer (Aitel, *The Advantages of
+//! Block-Based Protocol Analysis for Security Testing*, 2002).
+
+use std::ops::Range;
+
+use test_case::{Part, TestCase};
+
+use crate::corpus::Probe;
+
+/// The number of fields, from the start of the text, that are changed.
+const MAX_FIELDS: usize = 24;
+/// Lengths that exceed the usual buffers for a name and for a path.
+const LONG_FIELDS: [usize; 2] = [300, 4200];
+const SEPARATORS: &[u8] = b" \t\r\n:=,;";
+
+/// The maximal ranges without a separator.
+fn fields(text: &[u8]) -> impl Iterator<Item = Range<usize>> {
+    let mut start = 0;
+    text.split(|byte| SEPARATORS.contains(byte)).filter_map(move |field| {
+        let range = start..start + field.len();
+        start = range.end + 1;
+        (!field.is_empty()).then_some(range)
+    })
+}
+
+/// For each field of a `part`, the changes that remove the field, lengthen it, or end its line or
+/// the whole text after it. There are none if the part is not text.
+pub(crate) fn probes(case: &TestCase, part: &Part) -> Vec<Probe> {
+    let Some(text) = case.part(part).filter(|text| !text.contains(&0)) else { return Vec::new() };
+    let replace = |range: Range<usize>, bytes: &[u8]| Probe::Splice {
+        part: part.clone(),
+        offset: range.start,
+        length: range.len(),
+        bytes: bytes.into(),
+    };
+    // The line breaks at the end stay, since they often mark the end of a message.
+    let text_end = text.trim_ascii_end().len();
+    let mut probes = Vec::new();
+    for field in fields(text).take(MAX_FIELDS) {
+        let rest_of_line = text[field.end..].iter().take_while(|byte| !b"\r\n".contains(byte));
+        let line_end = field.end + rest_of_line.count();
+        if field.end < line_end {
+            probes.push(replace(field.end..line_end, b""));
+        }
+        if line_end < text_end {
+            probes.push(replace(field.end..text_end, b""));
+        }
+        for length in LONG_FIELDS {
+            probes.push(replace(field.end..field.end, &vec![text[field.end - 1]; length]));
+        }
+        probes.push(replace(field, b""));
+    }
+    probes
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn each_field_is_missing_empty_and_long() {
+        let case = TestCase::default().with_part(&Part::Input, b"a=1\nb\n");
+        let inputs = probes(&case, &Part::Input).into_iter().map(|it| it.apply(&case).input);
+        let texts = inputs.map(|input| String::from_utf8_lossy(&input).into_owned());
+        let (long, short): (Vec<_>, Vec<_>) = texts.partition(|text| text.len() > LONG_FIELDS[0]);
+        assert_eq!(short, ["a\nb\n", "a\n", "=1\nb\n", "a=1\n", "a=\nb\n", "a=1\n\n"]);
+        assert_eq!(long.len(), 3 * LONG_FIELDS.len());
+    }
+}
