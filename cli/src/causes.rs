@@ -28,6 +28,8 @@ macro_rules! causes {
 
 // Evidence of a bug comes first. Otherwise a cause that tends to entail others comes before them.
 causes! {
+    QUESTION: "question", "a check fails on a call that the library may forbid",
+        "answer the questions: add one of the two lines of each to the named file, and verify again.";
     POSSIBLE_VIOLATION: "possible-violation", "an execution fails if unmodelled values are as it needs them",
         "decide whether the real functions can behave so. --confirm runs the program with them, \
          and gives FALSE if the check fails there.";
@@ -205,6 +207,11 @@ fn of_stop(stop: &Stop) -> &'static Cause {
         Stop::GaveUp(_) | Stop::ShareUsed => &IMPRECISE,
         Stop::Internal(_) => &INTERNAL,
     }
+}
+
+/// The cause of a check that a guess of the generated driver may have violated.
+pub(crate) fn of_question() -> &'static Cause {
+    &QUESTION
 }
 
 #[cfg(test)]

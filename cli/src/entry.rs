@@ -5,6 +5,7 @@ use std::borrow::Cow;
 use std::path::{Path, PathBuf};
 
 use c_build::{REPLACES, Unit};
+pub(crate) use c_harness::library::execution::MARKER;
 use c_harness::{Bounds, FUZZ_TARGET, Harness, Trees};
 use c_sema::substitution::Decisions;
 use cfa::{Options, Program, Source};
@@ -17,9 +18,6 @@ use test_case::TestCase;
 use crate::args::Args;
 use crate::input::{Input, Parsed};
 use crate::{Failure, library, output};
-
-/// The line marker that precedes a generated harness in the text of its unit.
-pub(crate) const MARKER: &str = "\n# 1 \"<harness>\"\n";
 
 /// The file name that a line marker gives to a generated harness.
 pub(crate) const HARNESS_FILE: &str = "<harness>";
@@ -165,7 +163,7 @@ impl<'a> Entry<'a> {
     /// source file. Returns a message that tells the user how to verify that file.
     pub(crate) fn write(&self, path: &Path) -> Result<String, Failure> {
         if let Some(driver) = &self.input.driver {
-            return library::write(driver, &self.input.units, path);
+            return library::write(driver, self.input, path);
         }
         let harness = self.harness.as_ref().expect("`new` rejects --write-harness without one");
         require_new_file(path, &self.input.units)?;

@@ -52,6 +52,8 @@ pub(crate) struct Input {
     pub(crate) libraries: libraries::InstalledLibraries,
     /// The generated `main` of a library, which is a part of one of the sources.
     pub(crate) driver: Option<Arc<Driver>>,
+    /// The files of answers for that driver. The first takes new answers, and need not exist.
+    pub(crate) answers: Vec<PathBuf>,
     /// The preprocessed text of each unit.
     pub(crate) sources: Vec<Source>,
     /// For each source, the parts that need not be parsed.
@@ -182,11 +184,19 @@ impl Input {
                  keeps a byte), after which the test ends"
             ));
         }
-        let mut driver = None;
+        let (mut driver, mut answers) = (None, Vec::new());
         if let Some(library) = library {
             driver = library.add_driver(&units, &mut sources, &options)?;
             match &driver {
-                Some(driver) => (trees[driver.unit], options.line_markers) = (None, true),
+                Some(driver) => {
+                    let edited = driver.used_clauses.iter().map(|clause| clause.file as usize);
+                    edited.chain([driver.host.unit]).for_each(|unit| trees[unit] = None);
+                    options.line_markers = true;
+                    let read = library.answers.iter().map(|path| path.display());
+                    remarks.assumptions.extend(read.map(|path| format!("callers keep to {path}")));
+                    answers.push(library.answers_file());
+                    answers.extend(library.answers.iter().skip(1).cloned());
+                }
                 None => remarks.notes.extend(library.unused_headers()),
             }
         }
@@ -298,6 +308,7 @@ impl Input {
             contracts,
             contract_notes: OnceLock::new(),
             driver: driver.map(Arc::new),
+            answers,
             substitutions,
             libraries: libraries::InstalledLibraries::new(args),
             remarks,

@@ -30,6 +30,7 @@ use crate::causes::{self, cause};
 use crate::efforts::Efforts;
 use crate::entry::Caller;
 use crate::input::Input;
+use crate::library::questions;
 use crate::patience::{Patience, stall};
 use crate::stated_assumptions::{self, Assumption};
 use crate::testing::findings;
@@ -84,6 +85,9 @@ pub(crate) struct Ledger {
     pub(crate) caller: Caller,
     /// The generated driver, if the program is a library.
     pub(crate) driver: Option<Arc<c_harness::library::Driver>>,
+    pub(crate) judge: Arc<questions::Judge>,
+    /// The checks that fail only if a guess of the driver is right.
+    pub(crate) questions: BTreeMap<CheckId, c_harness::library::Question>,
     pub(crate) reviews: Comments,
     pub(crate) outlook: Outlook,
     pub(crate) facts: Facts,
@@ -137,6 +141,8 @@ impl Ledger {
             campaign: CampaignResults::default(),
             caller: Caller::Startup,
             driver: None,
+            judge: Arc::default(),
+            questions: BTreeMap::new(),
             reviews: Comments::default(),
             outlook: Outlook::default(),
             facts: Facts::default(),
@@ -288,6 +294,10 @@ impl Ledger {
     /// Why the verdict is unknown, given the `reason` of the search and the `summary` of the checks.
     /// The time limit is named only if it is the reason for some check.
     pub(crate) fn explain(&self, reason: &Reason, summary: &Summary) -> Explanation {
+        if !summary.questions.is_empty() {
+            let (text, cause) = (questions::REASON.into(), causes::of_question());
+            return Explanation { text, cause, is_from_checks: true };
+        }
         let (text, cause) = (reason.to_string(), causes::of_reason(reason));
         if let (
             Some((check, possible)),
@@ -386,6 +396,14 @@ impl Ledger {
                 Verdict::False(_) if self.is_confirmed_natively(check.id) => {
                     Status::Violated(self.describe_possible(sources, check))
                 }
+                Verdict::Unknown(why) if let Some(question) = self.questions.get(&check.id) => {
+                    Status::Unknown(Doubt {
+                        cause: causes::of_question(),
+                        reason: question.text.clone(),
+                        is_own: true,
+                        ..self.doubt(sources, check, why)
+                    })
+                }
                 Verdict::Unknown(why) if self.possible.contains_key(&check.id) => {
                     Status::Unknown(Doubt {
                         cause: causes::of_possible_violation(),
@@ -453,6 +471,9 @@ impl Ledger {
             count_masked(&mut results);
         }
         summary.set_checks(results);
+        summary
+            .questions
+            .extend(input.answers.first().into_iter().flat_map(|it| questions::list(self, it)));
         summary.drafts = self.drafts(&summary.checks);
         let distinct = self
             .outcomes

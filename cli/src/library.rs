@@ -1,16 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 //! A program without an entry function is a library, and gets a generated driver as its `main`.
 //!
-//! The driver is appended to one source file before that is preprocessed, so it is verified exactly
-//! as the file that `--write-harness` writes.
+//! The headers and the answers are appended to one source file before that is preprocessed, and the driver
+//! afterwards. The file that `--write-harness` writes has the same code.
 
 mod adequacy;
+pub(crate) mod questions;
+mod trials;
 
 use std::path::{Path, PathBuf};
 use std::thread;
 
 use c_build::{REPLACES, Unit};
-use c_harness::library::{Driver, Event, LeftOut, Public};
+use c_harness::library::execution::MARKER;
+use c_harness::library::{ANSWERS_SUFFIX, Driver, Event, Host, LeftOut, Public, Refusal};
 use c_harness::{FUZZ_TARGET, Trees};
 use cfa::{Choice, EdgeId, Options, Program, Source};
 use cpa_core::{Check, Counterexample};
@@ -23,6 +26,7 @@ use verifier::resources::stack_size;
 pub(crate) use self::adequacy::shortfall;
 use crate::args::{Args, InputArgs, Preprocess};
 use crate::entry::{HARNESS_FILE, include_path, require_new_file};
+use crate::input::Input;
 use crate::{Failure, output};
 
 /// The functions at which a program may start.
@@ -37,6 +41,8 @@ pub(crate) struct Request<'a> {
     pub(crate) headers: Vec<PathBuf>,
     /// The files to compile. Headers are among them only if there is nothing else.
     pub(crate) files: Vec<PathBuf>,
+    /// The files of answers: those that are named, or else those beside the headers or the files.
+    pub(crate) answers: Vec<PathBuf>,
 }
 
 impl<'a> Request<'a> {
@@ -52,12 +58,24 @@ impl<'a> Request<'a> {
         {
             return None;
         }
-        let (headers, mut files): (Vec<_>, Vec<_>) =
+        let (mut headers, mut files): (Vec<_>, Vec<_>) =
             paths.iter().cloned().partition(|path| has_extension(path, "h"));
+        let mut answers = Vec::from_iter(headers.extract_if(.., |path| is_answers(path)));
         if files.is_empty() && args.compile_commands.is_none() {
             files.clone_from(&headers);
         }
-        Some(Self { args, max_length: *max_len, headers, files })
+        if answers.is_empty() {
+            let beside = headers.iter().chain(&files).map(|path| answers_beside(path));
+            answers.extend(beside.filter(|path| path.is_file()).unique());
+        }
+        Some(Self { args, max_length: *max_len, headers, files, answers })
+    }
+
+    /// The file to which the user is asked to add answers.
+    pub(crate) fn answers_file(&self) -> PathBuf {
+        let first = self.headers.iter().chain(&self.files).find(|path| path.is_file());
+        let default = || answers_beside(first.map_or(Path::new("library"), PathBuf::as_path));
+        self.answers.first().cloned().unwrap_or_else(default)
     }
 
     /// Generates a driver and appends it to one of the `sources`, unless they have an entry
@@ -68,10 +86,7 @@ impl<'a> Request<'a> {
         sources: &mut [Source],
         options: &Options,
     ) -> Result<Option<Driver>, String> {
-        let locate = |path: &PathBuf| {
-            path.canonicalize().map_err(|error| format!("cannot read {}: {error}", path.display()))
-        };
-        let headers: Vec<_> = self.headers.iter().map(locate).try_collect()?;
+        let headers: Vec<_> = self.headers.iter().map(|it| locate(it)).try_collect()?;
         if sources.iter().any(seems_to_define_entry)
             || units.iter().any(|it| has_extension(&it.path, "i"))
         {
@@ -85,17 +100,34 @@ impl<'a> Request<'a> {
             let worker = worker.map_err(|error| verifier::Error::Thread(error).to_string())?;
             worker.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic))
         });
-        let Some(driver) = generated? else { return Ok(None) };
-        let mut appendix = format!("\n#line 1 \"{HARNESS_FILE}\"\n");
-        for header in &driver.headers {
-            appendix += &format!("#include \"{}\"\n", locate(&header.into())?.display());
+        let Some((driver, text)) = generated? else { return Ok(None) };
+        sources[driver.host.unit].text = [&text, MARKER, &driver.appendix.text].concat();
+        for clause in &driver.used_clauses {
+            blank(
+                &mut sources[clause.file as usize].text,
+                clause.start as usize..clause.end as usize,
+            );
         }
-        sources[driver.unit].text = units[driver.unit].preprocess_with(&(appendix + &driver.text())).map_err(|error| {
-            format!("there is no function 'main', and no driver can be compiled: {error}; name the entry with --function")
-        })?;
         Ok(Some(driver))
     }
 
+    /// The text of the `host` with all that the driver needs.
+    fn extend_host(&self, host: &Host, units: &[Unit]) -> Result<String, String> {
+        let mut includes = format!("\n#line 1 \"{HARNESS_FILE}\"\n#include <cpa.h>\n");
+        for header in host
+            .missing_headers
+            .iter()
+            .map(Path::new)
+            .chain(self.answers.iter().map(PathBuf::as_path))
+        {
+            includes += &format!("#include \"{}\"\n", locate(header)?.display());
+        }
+        units[host.unit].preprocess_with(&includes).map_err(|error| {
+            format!("there is no function 'main', and no driver can be compiled: {error}; name the entry with --function")
+        })
+    }
+
+    /// The driver, and the text of the unit to which it belongs.
     /// `headers` has the canonical paths of the public headers.
     fn generate(
         &self,
@@ -103,7 +135,7 @@ impl<'a> Request<'a> {
         units: &[Unit],
         sources: &[Source],
         options: &Options,
-    ) -> Result<Option<Driver>, String> {
+    ) -> Result<Option<(Driver, String)>, String> {
         // An error in the program is reported later, when the program is loaded.
         let Ok(asts) = cfa_c::link::parse(sources, options, &[]) else { return Ok(None) };
         if asts.iter().any(|ast| ENTRY_FUNCTIONS.iter().any(|name| ast.declares_function(name))) {
@@ -117,18 +149,31 @@ impl<'a> Request<'a> {
         } else {
             Public::DeclaredIn(&is_header)
         };
-        match Driver::generate(Trees { sources, asts: &asts, options }, public, self.max_length) {
-            Ok(driver) => Ok(Some(driver)),
-            Err(left_out) if !left_out.is_empty() => Err(format!(
-                "there is no function 'main', and a generated driver could call nothing; pass all \
-                 source files, write a harness, or name the entry with --function\n  {}",
-                reasons(&left_out).join("\n  ")
-            )),
-            Err(_) if headers.is_empty() => Ok(None),
-            Err(_) => Err(format!(
+        let Some(host) = Host::find(Trees { sources, asts: &asts, options }, public) else {
+            if headers.is_empty() {
+                return Ok(None);
+            }
+            return Err(format!(
                 "no function is declared in {}, or no source file includes it; name the headers \
                  with the prototypes, and the files that define them",
                 self.headers.iter().map(|path| path.display()).join(" or ")
+            ));
+        };
+        let (mut sources, unit) = (sources.to_vec(), host.unit);
+        sources[unit].text = self.extend_host(&host, units)?;
+        let options = &Options { line_markers: true, ..options.clone() };
+        // The trees may now borrow from the new text too.
+        let mut asts = asts;
+        let extended = cfa_c::link::parse(&sources[unit..=unit], options, &[]);
+        asts.splice(unit..=unit, extended.map_err(|error| format!("Parsing failed: {error}"))?);
+        let trees = Trees { sources: &sources, asts: &asts, options };
+        match Driver::generate(trees, public, host, self.max_length, &trials::Lowering(trees)) {
+            Ok(driver) => Ok(Some((driver, sources[unit].text.clone()))),
+            Err(Refusal::InvalidAnswer(message)) => Err(message),
+            Err(Refusal::NothingToCall(left_out)) => Err(format!(
+                "there is no function 'main', and a generated driver could call nothing; pass all \
+                 source files, write a harness, or name the entry with --function\n  {}",
+                reasons(&left_out).join("\n  ")
             )),
         }
     }
@@ -148,6 +193,28 @@ impl<'a> Request<'a> {
             format!("{} gets no driver, since the program has an entry function", it.display())
         })
     }
+}
+
+fn locate(path: &Path) -> Result<PathBuf, String> {
+    path.canonicalize().map_err(|error| format!("cannot read {}: {error}", path.display()))
+}
+
+fn is_answers(path: &Path) -> bool {
+    path.to_string_lossy().ends_with(ANSWERS_SUFFIX)
+}
+
+/// `ring.cpa.h` for `ring.h` or `ring.c`.
+fn answers_beside(path: &Path) -> PathBuf {
+    path.with_extension(ANSWERS_SUFFIX.trim_start_matches('.'))
+}
+
+/// Replaces a `range` of a preprocessed text by spaces. Its lines and line markers stay.
+fn blank(text: &mut String, range: std::ops::Range<usize>) {
+    let lines = text[range.clone()].split('\n');
+    let blanks = lines
+        .map(|it| if it.starts_with('#') { it.into() } else { " ".repeat(it.len()) })
+        .join("\n");
+    text.replace_range(range, &blanks);
 }
 
 fn has_extension(path: &Path, extension: &str) -> bool {
@@ -185,7 +252,12 @@ fn reasons(left_out: &[LeftOut]) -> Vec<String> {
 }
 
 /// Writes the driver to `path`. Returns a message that tells the user how to verify that file.
-pub(crate) fn write(driver: &Driver, units: &[Unit], path: &Path) -> Result<String, Failure> {
+/// If `path` is named like a file of answers, adds the guesses of the driver to that file instead.
+pub(crate) fn write(driver: &Driver, input: &Input, path: &Path) -> Result<String, Failure> {
+    let units = &input.units;
+    if is_answers(path) {
+        return write_answers(driver, path);
+    }
     require_new_file(path, units)?;
     let mut text =
         "/* A driver, written by cpa-verify. Verify it together with the files of the library.\n"
@@ -193,15 +265,30 @@ pub(crate) fn write(driver: &Driver, units: &[Unit], path: &Path) -> Result<Stri
     for line in driver.assumptions.iter().chain(&warnings(driver)) {
         text += &comment(line);
     }
-    text += &format!(
-        "*/\n\n#include \"{}\" {REPLACES}\n",
-        include_path(&units[driver.unit].path, path)?.display()
-    );
-    for header in &driver.headers {
-        text += &format!("#include \"{}\"\n", include_path(header.as_ref(), path)?.display());
+    text += "   With -DCPA_FUZZ -fsanitize=fuzzer, it compiles as a fuzz target. */\n\n";
+    let host = include_path(&units[driver.host.unit].path, path)?;
+    text += &format!("#include \"{}\" {REPLACES}\n#include <cpa.h>\n", host.display());
+    let answers = input.answers.iter().map(PathBuf::as_path).filter(|it| it.is_file());
+    for header in driver.host.missing_headers.iter().map(Path::new).chain(answers) {
+        text += &format!("#include \"{}\"\n", include_path(header, path)?.display());
     }
     output::write(path, &cfa::encoding::encode(&(text + &driver.text())))?;
     Ok(format!("Wrote {}. To verify it, add it to the source files.", path.display()))
+}
+
+fn write_answers(driver: &Driver, path: &Path) -> Result<String, Failure> {
+    let mut text = if path.exists() {
+        c_build::read(path)?.trim_end().to_owned() + "\n"
+    } else {
+        "/* How this library may be called. cpa-verify reads this file after the header. */\n"
+            .into()
+    };
+    text.extend(driver.proposed_answers.iter().map(|answer| format!("{answer}\n")));
+    output::write(path, &cfa::encoding::encode(&text))?;
+    Ok(format!(
+        "Wrote {}. Compare it with the library's documentation, and correct it.",
+        path.display()
+    ))
 }
 
 /// An item of a list in a C comment, broken into lines.
@@ -220,13 +307,18 @@ fn comment(text: &str) -> String {
 
 /// The edge that decides whether the driver makes a further call, if `run` gets there.
 fn loop_test(program: &Program, sources: &SourceMap<'_>, run: &Counterexample) -> Option<EdgeId> {
-    inputs(program, run).into_iter().map(|input| input.edge).unique().find(|&edge| {
-        let span = program.edge(edge).span;
-        let code = program.is_users(span).then(|| sources.excerpt(span));
-        code.is_some_and(|it| {
-            it.location.file == HARNESS_FILE && it.line.trim_start().starts_with("while")
+    inputs(program, run)
+        .into_iter()
+        .map(|input| input.edge)
+        .unique()
+        .filter(|&edge| {
+            let span = program.edge(edge).span;
+            let code = program.is_users(span).then(|| sources.excerpt(span));
+            code.is_some_and(|it| {
+                it.location.file == HARNESS_FILE && it.line.trim_start().starts_with("while")
+            })
         })
-    })
+        .last()
 }
 
 /// Explains the counterexample `run` by a short program of calls, in place of the driver's inputs
@@ -252,10 +344,20 @@ pub(crate) fn show_calls(
     run: &Counterexample,
     violation: &mut Violation,
 ) {
+    violation.calls = driver.replay(&events(driver, program, run));
+    violation.inputs.retain(|line| !line.split(':').next().is_some_and(c_build::is_built_in));
+    let before_error = violation.steps.len().saturating_sub(1);
+    for step in &mut violation.steps[..before_error] {
+        step.matters &= !step.place.as_ref().is_some_and(|place| c_build::is_built_in(&place.file));
+    }
+}
+
+/// What the execution `run` of a driver depends on.
+fn events(driver: &Driver, program: &Program, run: &Counterexample) -> Vec<Event> {
     let events = inputs(program, run).into_iter().filter_map(|input| match &input.origin {
         Origin::Function(_) => {
-            let caller = &program.func(program.node(program.edge(input.edge).src).func).name;
-            Some(Event::Choice { caller: cfa::plain_name(caller).into(), value: input.value })
+            let line = driver.appendix.line_at(program.edge(input.edge).span)?;
+            Some(Event::Choice { line, value: input.value })
         }
         Origin::Library(_) if input.value == 0 => None,
         Origin::Library(Choice::AllocationFailure) => {
@@ -264,10 +366,5 @@ pub(crate) fn show_calls(
         Origin::Library(choice) => Some(Event::Remark(choice.describe(input.value))),
         Origin::Output(_) | Origin::External(_) | Origin::Uninitialised => None,
     });
-    violation.calls = driver.replay(&Vec::from_iter(events));
-    violation.inputs.retain(|line| !line.split(':').next().is_some_and(c_build::is_built_in));
-    let before_error = violation.steps.len().saturating_sub(1);
-    for step in &mut violation.steps[..before_error] {
-        step.matters &= !step.place.as_ref().is_some_and(|place| c_build::is_built_in(&place.file));
-    }
+    events.collect()
 }

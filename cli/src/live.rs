@@ -35,7 +35,10 @@ pub(crate) fn print_violations(
     let mut extended = printed.clone();
     let explain = || {
         let sources = SourceMap::new(ledger.loaded.checked());
-        let results = checks.iter().map(|check| ledger.result(&sources, check, true));
+        let mut ledger = ledger.clone();
+        crate::library::questions::raise(&mut ledger);
+        let violated = checks.iter().filter(|check| !ledger.questions.contains_key(&check.id));
+        let results = violated.map(|check| ledger.result(&sources, check, true));
         Vec::from_iter(results.flat_map(|result| extended.add(&result, style(args))))
     };
     // The replay of a path takes steps. On this thread they would count for the analysis, whose

@@ -74,6 +74,9 @@ impl Results<'_> {
             summary.assumptions = outcome.assumptions().to_vec();
         }
         match outcome.verdict() {
+            Verdict::True if !summary.questions.is_empty() => {
+                summary.reason = Some(library::questions::REASON.into());
+            }
             Verdict::True
                 if let Some(driver) = &self.input.driver
                     && let Some(reason) = library::shortfall(driver, self.ledger, &summary) =>

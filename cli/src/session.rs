@@ -72,6 +72,13 @@ pub(crate) struct Session {
     incremental: OnceLock<Arc<IncrementalRun>>,
 }
 
+/// The report of a `search` after the outcomes of some checks in the `ledger` have changed.
+fn search_for(ledger: &Ledger, search: &SearchReport) -> SearchReport {
+    let outcome = ledger.outcome().unwrap_or_else(|| search.outcome.clone());
+    let (stages, log) = (search.stages.clone(), search.log.clone());
+    SearchReport { stages, log, ..SearchReport::new(Default::default(), outcome) }
+}
+
 impl Session {
     pub(crate) fn new(args: &Args, config: Config) -> Result<Self, Failure> {
         let mut limits = Limits::new(&config);
@@ -363,7 +370,8 @@ impl Session {
     /// A summary of the checks decided so far, for a run that must end without writing its output
     /// files.
     pub(crate) fn abandon(&self) -> Summary {
-        let ledger = self.monitor.ledger().clone();
+        let mut ledger = self.monitor.ledger().clone();
+        ledger.iter_mut().for_each(library::questions::raise);
         let mut summary = match &ledger {
             Some(ledger) => ledger.summary(&self.input, !self.args.quiet),
             None => self.input.summary(),
@@ -409,6 +417,7 @@ impl Session {
         let mut ledger = Ledger::new(loaded, Check::all(checked, &input.property));
         ledger.caller = self.caller();
         ledger.driver.clone_from(&input.driver);
+        ledger.judge = library::questions::Judge::new(self.executable.get().cloned()).into();
         ledger.identifies_findings = args.sarif
             || args.write_sarif.is_some()
             || args.baseline.is_some()
@@ -502,16 +511,22 @@ impl Session {
             caller,
             substituted,
         };
+        let (mut questioned, reopened);
+        if input.driver.is_some() && ledger.violations > 0 {
+            questioned = ledger.clone();
+            library::questions::raise(&mut questioned);
+            reopened = search_for(&questioned, search);
+            results.ledger = &questioned;
+            if !questioned.questions.is_empty() {
+                results.search = &reopened;
+            }
+        }
         let (settled, confirmed);
         if args.confirm {
             self.begin_phase(Phase::Confirmation, "confirming the violations");
             settled = results.settle();
-            if settled.violations > ledger.violations
-                && let Some(outcome) = settled.outcome()
-            {
-                let (stages, log) = (search.stages.clone(), search.log.clone());
-                confirmed =
-                    SearchReport { stages, log, ..SearchReport::new(Default::default(), outcome) };
+            if settled.violations > results.ledger.violations {
+                confirmed = search_for(&settled, search);
                 results.search = &confirmed;
             }
             results.ledger = &settled;

@@ -164,6 +164,7 @@ const ALLOWED: &[(&str, &[&str])] = &[
         ],
     ),
     ("algo-schedules", &["cfa", "cpa-core", "cfa-replay", "steps"]),
+    ("driver-runs", &["c-harness", "cfa", "cfa-passes", "cfa-vm", "concrete-libc", "test-case"]),
     ("algo-concolic", &["sat-circuit", "cfa", "cfa-vm", "concrete-libc", "test-case", "steps"]),
     (
         "algo-campaign",
@@ -251,6 +252,7 @@ const ALLOWED: &[(&str, &[&str])] = &[
             "c-syntax",
             "c-sema",
             "c-harness",
+            "driver-runs",
             "c-contracts",
             "project",
             "c-libc",

@@ -10,6 +10,10 @@
 #if defined __CPA_VERIFY__
 void __VERIFIER_assume(int);
 #define cpa_assume(condition) __VERIFIER_assume(!!(condition))
+#elif defined CPA_FUZZ
+#include <setjmp.h>
+__attribute__((__weak__)) jmp_buf cpa_discarded_;
+#define cpa_assume(condition) ((condition) ? (void)0 : longjmp(cpa_discarded_, 1))
 #elif defined __GNUC__ && defined __ELF__
 void __VERIFIER_assume(int) __attribute__((__weak__));
 #define cpa_assume(condition) ((condition) || !__VERIFIER_assume ? (void)0 : __VERIFIER_assume(0))
@@ -55,6 +59,10 @@ void __assert_fail(const char *, const char *, unsigned, const char *) __attribu
 #define cpa_numbered_(number, ...) cpa_declare_invariant_(number, __VA_ARGS__)
 #define cpa_declare_invariant_(number, parameter, ...) \
   void __CPROVER_type_invariant_##number(parameter) __CPROVER_requires(__VA_ARGS__);
+#define cpa_is_kept(pointer) __CPROVER_is_kept(pointer)
+#define cpa_protocol(...) cpa_numbered_protocol_(__COUNTER__, __VA_ARGS__)
+#define cpa_numbered_protocol_(number, ...) cpa_declare_protocol_(number, #__VA_ARGS__)
+#define cpa_declare_protocol_(number, text) static const char __CPROVER_protocol_##number[] = text;
 #define cpa_from_(from) ((from) < 0 ? (__cpa_unsupported("quantifier with a negative index"), (size_t)0) : (size_t)(from))
 #define cpa_to_(to) ((to) < 0 ? (size_t)0 : (size_t)(to))
 #define cpa_forall(i, from, to, holds) __CPROVER_forall { size_t i; (cpa_from_(from) <= i && i < cpa_to_(to)) ==> (holds) }
@@ -68,6 +76,7 @@ void __assert_fail(const char *, const char *, unsigned, const char *) __attribu
 #define cpa_invariant(...)
 #define cpa_decreases(...)
 #define cpa_type_invariant(...)
+#define cpa_protocol(...)
 #endif
 
 /* CPA_STATIC(list_c, grow) names the static function grow of list.c. Declare it before use. */
@@ -132,5 +141,52 @@ static __inline__ char *cpa_nondet_string(size_t max_length) {
   string[length] = 0;
   return string;
 }
+
+/* With -DCPA_FUZZ, a harness or driver with `int main(void)` is a fuzz target for libFuzzer or AFL++.
+   The choices are taken from the fuzzer's input, and are 0 after its end. */
+#if defined CPA_FUZZ && !defined __CPA_VERIFY__
+__attribute__((__weak__)) const unsigned char *cpa_next_, *cpa_end_;
+static unsigned char cpa_byte_(void) { return cpa_next_ < cpa_end_ ? *cpa_next_++ : 0; }
+
+/* Most bytes stand for small numbers. The others are followed by all `size` bytes of the number. */
+static unsigned long long cpa_number_(size_t size) {
+  unsigned long long number = cpa_byte_();
+  if (number < 224) return number < 128 ? number % 32 : number - 128;
+  for (number = 0; size > 0; size--) number = number << 8 | cpa_byte_();
+  return number;
+}
+
+#define cpa_define_(name, type, value) \
+  __attribute__((__weak__)) type __VERIFIER_nondet_##name(void) { return (type)(value); }
+#define cpa_define_number_(name, type) cpa_define_(name, type, cpa_number_(sizeof(type)))
+cpa_define_(bool, _Bool, cpa_byte_() % 4 != 0)
+cpa_define_(char, char, cpa_byte_())
+cpa_define_(uchar, unsigned char, cpa_byte_())
+cpa_define_number_(short, short)
+cpa_define_number_(ushort, unsigned short)
+cpa_define_number_(int, int)
+cpa_define_number_(uint, unsigned int)
+cpa_define_number_(long, long)
+cpa_define_number_(ulong, unsigned long)
+cpa_define_number_(longlong, long long)
+cpa_define_number_(ulonglong, unsigned long long)
+cpa_define_number_(size_t, size_t)
+cpa_define_(float, float, cpa_nondet_int() / 16.0)
+cpa_define_(double, double, cpa_nondet_longlong() / 16.0)
+
+/* A discarded execution frees nothing, and an allocation may be too large. */
+__attribute__((__weak__)) const char *__asan_default_options(void) {
+  return "detect_leaks=0:allocator_may_return_null=1:max_allocation_size_mb=256";
+}
+
+#define main cpa_main_
+int main(void);
+__attribute__((__weak__)) int LLVMFuzzerTestOneInput(const unsigned char *data, size_t size) {
+  cpa_next_ = data;
+  cpa_end_ = data + size;
+  if (!setjmp(cpa_discarded_)) main();
+  return 0;
+}
+#endif
 
 #endif

@@ -5,20 +5,31 @@
 //! analyses tell the objects apart without a calling context.
 
 mod arrays;
+mod callbacks;
+mod context;
 mod pointers;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use cfa::IntTy;
+use cfa::{FloatTy, IntTy};
 use itertools::Itertools;
 
+pub(crate) use self::arrays::UNKNOWN_LENGTH;
+pub(crate) use self::callbacks::can_stub;
+pub(crate) use self::context::{CallContext, Release, TRIAL_ROOM};
 use crate::code::Code;
+use crate::listing::{Input, LineKind, Purpose, Scalar};
 use crate::names::Name;
 use crate::place::Place;
-use crate::roles::{self, Role, Slot, Usage};
+use crate::roles::{self, Array, Extent, Role, Slot, Usage};
 use crate::types::{Kind, Record, Type};
 use crate::unit::{Member, Unit, is_member};
 use crate::{Bounds, Unsupported, declared};
+
+/// The start of each assumption about an input.
+pub(crate) const INPUT: &str = "input: ";
+/// The greatest magnitude of a floating-point number that a driver passes.
+const MAX_MAGNITUDE: u32 = 65_535;
 
 /// The variable that holds a length, and how assumptions refer to it.
 #[derive(Clone)]
@@ -49,7 +60,12 @@ struct Built {
 }
 
 pub(crate) struct Builder<'u, 'a> {
-    unit: &'u Unit<'a>,
+    /// The unit that declares the types of the inputs.
+    pub(crate) unit: &'u Unit<'a>,
+    /// Set while the arguments of one of a driver's calls are built.
+    pub(crate) context: Option<CallContext>,
+    /// The name of the array whose elements a driver passes as opaque pointers, once it is defined.
+    items: Option<String>,
     pub(crate) code: Code<'u, 'a>,
     bounds: Bounds,
     max_depth: u32,
@@ -82,6 +98,8 @@ impl<'u, 'a> Builder<'u, 'a> {
         let indexed = members.filter(|at| Usage::at(tokens, *at) == Usage::Indexed);
         Self {
             unit,
+            context: None,
+            items: None,
             code,
             bounds,
             max_depth,
@@ -96,7 +114,7 @@ impl<'u, 'a> Builder<'u, 'a> {
     }
 
     fn state(&mut self, place: &Place<'_>, predicate: &str) {
-        let sentence = format!("input: {} {predicate}", place.subject);
+        let sentence = format!("{INPUT}{} {predicate}", place.subject);
         if !self.assumptions.contains(&sentence) {
             self.assumptions.push(sentence);
         }
@@ -118,8 +136,19 @@ impl<'u, 'a> Builder<'u, 'a> {
                 self.state(&places[at], "is a length other than 0");
             }
         }
-        for (at, (place, role)) in places.iter().zip(roles).enumerate() {
-            if place.is_new {
+        let roles =
+            Vec::from_iter(places.iter().zip(roles).map(|(it, role)| self.stated(it, role)));
+        // The size in a contract may be computed from any other argument.
+        let is_late = |&at: &usize| match roles[at] {
+            Role::End(array) | Role::Within(array) => has_declared_extent(&roles[array]),
+            ref role => has_declared_extent(role),
+        };
+        for at in (0..places.len()).sorted_by_key(|at| self.context.is_some() && is_late(at)) {
+            let (place, role) = (&places[at], &roles[at]);
+            if *role == Role::Given || self.fill_as_stated(place)? {
+                continue;
+            }
+            if place.is_new && self.context.is_none() {
                 self.code.paragraph();
             }
             self.fill_as(place, role, at, &mut siblings)?;
@@ -192,6 +221,7 @@ impl<'u, 'a> Builder<'u, 'a> {
                 siblings.arrays.insert(at, built);
                 self.publish(place, &cell)
             }
+            _ if self.context.is_some() => self.item(place),
             _ => self.opaque(place, ""),
         }
     }
@@ -220,7 +250,11 @@ impl<'u, 'a> Builder<'u, 'a> {
             Kind::Integer(integer) => match (integer.ty, &place.width) {
                 // The shift keeps the sign, and leaves a value that fits.
                 (ty, Some(width)) => {
-                    format!("{} >> ({} - ({width}))", self.code.nondet_integer(ty), ty.bits)
+                    let call = self.code.nondet_integer(ty);
+                    self.store(place, &format!("{call} >> ({} - ({width}))", ty.bits))?;
+                    let place = Place { is_new: false, ..place.clone() };
+                    self.mark_input(&place, call, Scalar::Integer(ty));
+                    return Ok(());
                 }
                 (IntTy { bits: 8, .. }, _) if integer.is_character => {
                     self.code.nondet("char", "char")
@@ -230,23 +264,63 @@ impl<'u, 'a> Builder<'u, 'a> {
                 }
                 (ty, _) => self.code.nondet_integer(ty),
             },
-            Kind::Enum(items) => {
+            Kind::Enum(mut items) => {
+                if let [valid @ .., (last, _)] = items
+                    && valid.len() > 1
+                    && self.context.is_some()
+                    && Name::new(last).is_sentinel()
+                {
+                    self.state(place, &format!("is not {last}"));
+                    items = valid;
+                }
                 let is_dense = items.iter().all(|(_, value)| value.is_none());
                 let name = self.code.fresh(&format!("{}_value", place.stem));
                 let (suffix, ty) =
                     if is_dense { ("uint", "unsigned int") } else { ("longlong", "long long") };
                 let value = self.code.nondet(suffix, ty);
                 self.code.line(format!("{ty} {name} = {value};"));
+                let variable = Place {
+                    text: name.clone(),
+                    is_new: true,
+                    purpose: Purpose::Enumerator(items.len()),
+                    ..place.clone()
+                };
+                self.mark_input(
+                    &variable,
+                    value,
+                    Scalar::Integer(IntTy { bits: 64, signed: true }),
+                );
                 self.code.assume(match items.last().filter(|_| is_dense) {
                     Some((last, _)) => format!("{name} <= {last}"),
                     None => items.iter().map(|(item, _)| format!("{name} == {item}")).join(" || "),
                 });
                 self.state(place, "is one of its enumerators");
-                name
+                return self.store(place, &name);
             }
             _ => return self.aggregate(place),
         };
-        self.store(place, &value)
+        self.store(place, &value)?;
+        let ty = match place.ty.kind {
+            Kind::Float => Scalar::Float(FloatTy::F32),
+            Kind::Double => Scalar::Float(FloatTy::F64),
+            Kind::Integer(integer) => Scalar::Integer(integer.ty),
+            _ => Scalar::Truth,
+        };
+        self.mark_input(place, value, ty);
+        if let (Scalar::Float(_), Some(context)) = (ty, &self.context)
+            && !context.answered.covers(&place.path)
+        {
+            let text = &place.text;
+            self.code.assume(format!("{text} >= -{MAX_MAGNITUDE} && {text} <= {MAX_MAGNITUDE}"));
+            self.state(place, &format!("is -{MAX_MAGNITUDE} to {MAX_MAGNITUDE}"));
+        }
+        Ok(())
+    }
+
+    /// Says that the latest line gives `place` the value that `call` chooses.
+    fn mark_input(&mut self, place: &Place<'a>, call: String, ty: Scalar) {
+        let (path, variable) = (place.path.clone(), place.is_new.then(|| place.text.clone()));
+        self.code.mark(LineKind::Input(Input { call, path, variable, ty, purpose: place.purpose }));
     }
 
     fn aggregate(&mut self, place: &Place<'a>) -> Result<(), Unsupported> {
@@ -281,6 +355,8 @@ impl<'u, 'a> Builder<'u, 'a> {
         let (text, value) = (&place.text, self.code.nondet("uchar", "unsigned char"));
         let index = self.code.open_loop(&format!("sizeof {text}"));
         self.code.line(format!("((unsigned char *)&{text})[{index}] = {value};"));
+        let byte = Place { is_new: false, purpose: Purpose::Contents, ..place.clone() };
+        self.mark_input(&byte, value, Scalar::Integer(IntTy { bits: 8, signed: false }));
         self.code.close_loop();
     }
 
@@ -298,7 +374,7 @@ impl<'u, 'a> Builder<'u, 'a> {
 
     /// Emits code that initialises the members of the structure `place`, except for those at the
     /// positions `skipped`.
-    fn structure(
+    pub(crate) fn structure(
         &mut self,
         place: &Place<'a>,
         record: Record<'a>,
@@ -333,6 +409,10 @@ impl<'u, 'a> Builder<'u, 'a> {
         self.records.pop();
         Ok(())
     }
+}
+
+fn has_declared_extent(role: &Role) -> bool {
+    matches!(role, Role::Array(Array { extent: Extent::Declared(_), .. }))
 }
 
 /// The type with which the harness allocates and fills the target of a pointer: `target` without

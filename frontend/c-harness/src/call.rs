@@ -127,8 +127,8 @@ impl<'u, 'a> Callee<'u, 'a> {
 
     fn finish(&self, mut builder: Builder<'_, '_>, unit: usize, is_needed: bool) -> Harness {
         let entry = builder.code.fresh("cpa_harness");
-        builder.code.define(&format!("void {entry}(void)"));
-        let (text, assumptions) = (builder.code.finish(), builder.assumptions);
+        builder.code.define(&entry, &format!("void {entry}(void)"));
+        let (text, assumptions) = (builder.code.finish().text(), builder.assumptions);
         Harness { unit, text, entry, assumptions, is_needed }
     }
 

@@ -23,7 +23,7 @@
 //! | `unit`, `types` | the file scope; types as the program spells them |
 //! | `declared`, `roles`, `names` | which pointers are arrays, strings or single objects, and their lengths |
 //! | `preconditions`, `purity` | the leading assertions; the functions that they may call |
-//! | `builder`, `place`, `code` | the statements that build the inputs, and their assumptions |
+//! | `builder`, `place`, `code`, `listing` | the statements that build the inputs of harnesses and drivers, and their assumptions |
 //! | `call` | the harness function |
 //! | [`library`] | the driver of a whole library, which calls its functions in any order |
 
@@ -32,6 +32,7 @@ mod call;
 mod code;
 mod declared;
 pub mod library;
+mod listing;
 mod names;
 mod place;
 mod preconditions;

@@ -16,43 +16,62 @@
 //! }
 //! ```
 //!
-//! The protocol is a guess, which [`Driver::assumptions`] states. No proof relies on the analyses
-//! here, since the driver is verified like any other code. A wrong guess gives a violation that no
-//! real caller causes, so a function whose rules are unclear is [left out](Driver::left_out).
+//! What the user's *answers* leave open is guessed from the source text. *Trials* then run a draft of
+//! the driver, and correct the guess. No proof relies on either, since the driver is verified like any
+//! other code, and [`Driver::assumptions`] states what it does. If a check fails, and a remaining guess
+//! may be to blame, the user gets a [`Question`] in place of a violation.
 //!
 //! | Modules | Role |
 //! |---|---|
-//! | `interface`, `extent`, `conditions` | the public functions; the code behind them; what must hold before a call |
+//! | `interface`, `extent`, `conditions` | the public functions; the code behind them; what they assert |
 //! | `effects`, `status`, `words` | what a body does; how it reports failure; what a name suggests |
-//! | `handles`, `calls`, `arguments`, `callbacks` | the types of objects; what is passed for each parameter |
-//! | `protocol`, `description` | constructors, operations and destructors; the same in words |
-//! | `writer`, `statements` | the driver as a tree; the tree as C |
-//! | `replay` | one execution of the driver as a C program |
+//! | `knowledge`, `answers` | what is known beyond the source text; the contracts that state it |
+//! | `execution`, `trials` | the interface to a machine that runs drivers; the runs that test guesses |
+//! | `handles`, `records`, `calls`, `arguments` | the types of objects; other structures; what is passed |
+//! | `protocol`, `description`, `writer` | the order of calls; the same in words; the same in C |
+//! | `questions`, `replay` | whether a guess explains a failure; one execution as a C program |
 
+mod answers;
 mod arguments;
-mod callbacks;
 mod calls;
 mod conditions;
 mod description;
 mod effects;
+pub mod execution;
 mod extent;
 mod handles;
 mod interface;
+mod knowledge;
 mod protocol;
+mod questions;
+mod records;
 mod replay;
-mod statements;
 mod status;
+mod trials;
 mod words;
 mod writer;
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
-pub use replay::Event;
+use cfa::Span;
 
+pub use self::answers::ANSWERS_SUFFIX;
+use self::execution::{Appendix, Compiler, Runner};
+use self::handles::Handle;
+pub use self::interface::Host;
+use self::interface::Interface;
+pub(crate) use self::knowledge::Answered;
+use self::knowledge::Knowledge;
+use self::protocol::{Library, Protocol};
+use self::questions::Guesses;
+pub use self::questions::{Counterexample, Question};
+pub use self::replay::Event;
+use self::writer::Program;
 use crate::Trees;
 use crate::unit::Unit;
 
-/// The greatest length, size or index that a driver passes, unless the user chooses another.
+/// The greatest length of an array that a driver passes, unless the user chooses another.
 const DEFAULT_MAX_LENGTH: u32 = 65_535;
 
 /// The start of those [assumptions](Driver::assumptions) that state the order of calls.
@@ -76,65 +95,151 @@ pub struct LeftOut {
     pub reason: String,
 }
 
+/// Why a library gets no driver.
+#[derive(Debug)]
+pub enum Refusal {
+    /// None of these public functions can be called.
+    NothingToCall(Vec<LeftOut>),
+    /// An answer makes no sense. The text has its location, and says what to do.
+    InvalidAnswer(String),
+}
+
 /// A generated driver.
 pub struct Driver {
-    /// The index of the unit whose source file must precede the driver.
-    pub unit: usize,
-    /// The headers that must precede the driver too, because that unit does not include them.
-    pub headers: Vec<String>,
+    /// The unit whose source file must precede the driver.
+    pub host: Host,
+    /// The code, which is to be appended to the text of that unit.
+    pub appendix: Arc<Appendix>,
+    /// The clauses of contracts that the driver follows.
+    pub used_clauses: Vec<Span>,
     /// Phrases that tell the user the protocol and the arguments.
     pub assumptions: Vec<String>,
+    /// The answers that would confirm all that is guessed or learnt.
+    pub proposed_answers: Vec<String>,
+    /// What the user must answer before a proof under this driver is a proof of the library.
+    pub questions: Vec<Question>,
     /// The public functions that the driver calls.
     pub called: BTreeSet<String>,
     /// The number of lines with code of each public function, and of each function that one may call.
     pub code: BTreeMap<String, usize>,
     /// The public functions that the driver does not call.
     pub left_out: Vec<LeftOut>,
-    program: statements::Program,
+    guesses: Guesses,
+}
+
+fn with_units<T>(trees: Trees<'_>, then: impl for<'a> FnOnce(&'a [Unit<'a>]) -> T) -> T {
+    let models = Vec::from_iter((0..trees.asts.len()).map(|unit| trees.model(unit)));
+    let units = models.iter().zip(trees.asts);
+    then(&Vec::from_iter(units.map(|(model, ast)| Unit::new(model.unit(0, ast), trees))))
+}
+
+impl Host {
+    /// Chooses the unit. `None` if no function is public.
+    pub fn find(trees: Trees<'_>, public: Public<'_>) -> Option<Self> {
+        with_units(trees, |units| Self::among(units, public))
+    }
 }
 
 impl Driver {
-    /// Guesses the protocol of a library. `max_length` bounds lengths, sizes and indices.
+    /// Finds out how to call a library. The text of the `host` must end with its missing headers,
+    /// `<cpa.h>` and the answers. `max_length` bounds lengths, sizes and indices.
     ///
     /// # Errors
     ///
-    /// No function can be called. The error lists all public functions, of which there may be none.
+    /// No function can be called, or an answer is invalid.
     pub fn generate(
         trees: Trees<'_>,
         public: Public<'_>,
+        host: Host,
         max_length: Option<u32>,
-    ) -> Result<Self, Vec<LeftOut>> {
-        let models = Vec::from_iter((0..trees.asts.len()).map(|unit| trees.model(unit)));
-        let units = models.iter().zip(trees.asts);
-        let units = Vec::from_iter(units.map(|(model, ast)| Unit::new(model.unit(0, ast), trees)));
-        let interface = interface::Interface::new(&units, public);
-        let protocol = protocol::Protocol::guess(&interface);
-        let left_out = [&interface.left_out[..], &protocol.left_out].concat();
-        if protocol.calls().next().is_none() {
-            return Err(left_out);
-        }
-        let max_length = max_length.unwrap_or(DEFAULT_MAX_LENGTH);
-        let called = BTreeSet::from_iter(protocol.calls().map(|it| it.function.name.to_owned()));
-        let public = called.iter().chain(left_out.iter().map(|it| &it.function));
-        Ok(Self {
-            unit: interface.host,
-            headers: interface.missing_headers.clone(),
-            assumptions: description::of(&protocol, max_length),
-            code: extent::of(trees, public.map(String::as_str).collect()),
-            called,
-            left_out,
-            program: writer::write(&units[interface.host], &protocol, max_length),
+        compiler: &dyn Compiler,
+    ) -> Result<Self, Refusal> {
+        with_units(trees, |units| {
+            let interface = &Interface::new(units, public, host.unit);
+            let (answers, used_clauses) =
+                answers::read(interface).map_err(Refusal::InvalidAnswer)?;
+            let knowledge =
+                with_plan(interface, answers, None, true, |library, protocol, program| {
+                    trials::learn(library, protocol, program, compiler)
+                });
+            with_plan(interface, knowledge, max_length, false, |library, protocol, program| {
+                let left_out = [&interface.left_out[..], &protocol.left_out].concat();
+                let called =
+                    BTreeSet::from_iter(protocol.calls().map(|it| it.function.name.to_owned()));
+                if called.is_empty() {
+                    return Err(Refusal::NothingToCall(left_out));
+                }
+                let public = called.iter().chain(left_out.iter().map(|it| &it.function));
+                Ok(Self {
+                    host,
+                    used_clauses,
+                    assumptions: description::of(
+                        protocol,
+                        &program,
+                        max_length.unwrap_or(DEFAULT_MAX_LENGTH),
+                    ),
+                    proposed_answers: answers::write(protocol),
+                    questions: questions::about_omissions(library, protocol),
+                    code: extent::of(trees, public.map(String::as_str).collect()),
+                    called,
+                    left_out,
+                    guesses: Guesses::new(protocol),
+                    appendix: Appendix::new(interface, program.listing).into(),
+                })
+            })
         })
     }
 
-    /// The driver as C code that uses `<cpa.h>`.
+    /// The driver in the vocabulary of `<cpa.h>`, for a file.
     pub fn text(&self) -> String {
-        self.program.text()
+        let spell = |line: &str| {
+            let line = line
+                .replace("__VERIFIER_nondet_", "cpa_nondet_")
+                .replace("__VERIFIER_assume", "cpa_assume");
+            match line.strip_suffix("));").filter(|it| it.contains("cpa_assume(!!(")) {
+                Some(start) => start.replacen("(!!(", "(", 1) + ");\n",
+                None => line + "\n",
+            }
+        };
+        self.appendix.text.lines().map(spell).collect()
     }
 
     /// The lines of a C program without choices that does what the driver does, given the `events`
     /// of one execution.
     pub fn replay(&self, events: &[Event]) -> Vec<String> {
-        replay::program(&self.program, events)
+        replay::program(&self.appendix.listing, events)
+    }
+
+    /// What to ask if a guess may explain a `counterexample`; `None` if the library is at fault. With a
+    /// `runner` of this driver, variants of the execution show what the failure depends on.
+    pub fn question(
+        &self,
+        counterexample: &Counterexample,
+        runner: Option<&mut (dyn Runner + 'static)>,
+    ) -> Option<Question> {
+        self.guesses.question(&self.appendix, counterexample, runner)
+    }
+}
+
+/// Plans and writes a driver, without the functions whose arguments cannot be built.
+fn with_plan<T>(
+    interface: &Interface<'_>,
+    mut knowledge: Knowledge,
+    max_length: Option<u32>,
+    is_trial: bool,
+    then: impl for<'a> FnOnce(&Library<'a>, &Protocol<'a>, Program) -> T,
+) -> T {
+    loop {
+        let LeftOut { function, reason } = {
+            let handles = Handle::all(&interface.functions, &knowledge);
+            let library =
+                Library { interface, knowledge: &knowledge, handles, max_length, is_trial };
+            let protocol = Protocol::plan(&library);
+            match writer::write(&library, &protocol, max_length.unwrap_or(DEFAULT_MAX_LENGTH)) {
+                Ok(program) => return then(&library, &protocol, program),
+                Err(left_out) => left_out,
+            }
+        };
+        knowledge.about(&function).objection = Some(reason);
     }
 }

@@ -31,6 +31,7 @@ const HANDLES: &[&str] = &[
     "state", "stream", "ud", "user", "userdata",
 ];
 const TEXTS: &[&str] = &["filename", "fmt", "format", "mode", "name", "path"];
+const SENTINELS: &[&str] = &["count", "last", "max", "num"];
 /// The words that are often appended without a separator, as in `buflen`.
 const SUFFIXES: [&str; 5] = ["length", "len", "size", "count", "end"];
 
@@ -77,6 +78,11 @@ impl Name {
         self.has(POSITIONS) && !self.is_length()
     }
 
+    /// Whether the name suggests that a last enumerator counts the others, and is no valid value.
+    pub(crate) fn is_sentinel(&self) -> bool {
+        self.has(SENTINELS)
+    }
+
     pub(crate) fn is_end(&self) -> bool {
         self.has(ENDS)
     }
@@ -110,5 +116,30 @@ impl Name {
         let is_quantity = self.is_length() || self.is_position();
         stem.strip_prefix('n') == Some(&whole)
             || (is_quantity && !stem.is_empty() && array.0.iter().chain([&whole]).any(matches))
+    }
+}
+
+/// What a function without a body does with the heap.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum HeapFunction {
+    Allocate,
+    Reallocate,
+    Free,
+}
+
+impl HeapFunction {
+    /// Judges a function or a function pointer by its name, such as `xmalloc` or `free_fn`.
+    pub(crate) fn named(name: &str) -> Option<Self> {
+        let name = name.to_lowercase();
+        let has = |parts: &[&str]| parts.iter().any(|part| name.contains(part));
+        if has(&["realloc"]) {
+            Some(Self::Reallocate)
+        } else if has(&["free", "dealloc", "destroy", "destruct", "dtor", "release", "fclose"]) {
+            Some(Self::Free)
+        } else if has(&["alloc", "strdup", "strndup"]) && !name.ends_with("alloca") {
+            Some(Self::Allocate)
+        } else {
+            None
+        }
     }
 }

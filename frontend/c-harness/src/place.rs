@@ -1,12 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The lvalues that a harness fills.
 
+use crate::listing::Purpose;
 use crate::types::{Kind, Record, Type};
 
 #[derive(Clone)]
 pub(crate) struct Place<'a> {
     /// The lvalue in C.
     pub(crate) text: String,
+    /// The lvalue in terms of the parameters of the called function, as a contract names it.
+    pub(crate) path: String,
+    /// What a number in this place is for.
+    pub(crate) purpose: Purpose,
+    /// Whether the called function only writes the array that this pointer points to.
+    pub(crate) is_output: bool,
     pub(crate) ty: Type<'a>,
     /// How the text of assumptions refers to the place.
     pub(crate) subject: String,
@@ -27,6 +34,9 @@ impl<'a> Place<'a> {
     pub(crate) fn variable(name: &str, ty: &Type<'a>, subject: String) -> Self {
         Self {
             text: name.into(),
+            path: name.into(),
+            purpose: Purpose::Number,
+            is_output: false,
             ty: ty.writable(),
             subject,
             stem: name.into(),
@@ -37,11 +47,20 @@ impl<'a> Place<'a> {
         }
     }
 
-    fn part(&self, text: String, ty: &Type<'a>, subject: String) -> Self {
+    /// This place under another path.
+    pub(crate) fn at_path(self, path: &str) -> Self {
+        Self { path: path.into(), ..self }
+    }
+
+    /// The part whose lvalue `select` makes from the lvalue of the whole.
+    fn part(&self, select: impl Fn(&str) -> String, ty: &Type<'a>, subject: String) -> Self {
         let is_constant = self.is_constant || ty.qualifiers.constant;
         let stem = self.stem.clone();
         Self {
-            text,
+            text: select(&self.text),
+            path: select(&self.path),
+            purpose: Purpose::Number,
+            is_output: false,
             ty: ty.clone(),
             subject,
             stem,
@@ -54,13 +73,13 @@ impl<'a> Place<'a> {
 
     /// The text as an operand of a postfix operator.
     pub(crate) fn operand(&self) -> String {
-        if self.text.starts_with('*') { format!("({})", self.text) } else { self.text.clone() }
+        operand(&self.text)
     }
 
     /// What this pointer points to.
     pub(crate) fn target(&self, ty: &Type<'a>) -> Self {
         let mut place =
-            self.part(format!("*{}", self.text), ty, format!("the target of {}", self.subject));
+            self.part(|it| format!("*{it}"), ty, format!("the target of {}", self.subject));
         place.stem += "_target";
         place
     }
@@ -68,7 +87,8 @@ impl<'a> Place<'a> {
     /// An element of this array, or of the array that this pointer points to.
     pub(crate) fn element(&self, index: &str, ty: &Type<'a>) -> Self {
         let subject = format!("each element of {}", self.subject);
-        let mut place = self.part(format!("{}[{index}]", self.operand()), ty, subject);
+        let mut place = self.part(|it| format!("{}[{index}]", operand(it)), ty, subject);
+        place.purpose = Purpose::Contents;
         place.stem += "_element";
         place
     }
@@ -77,9 +97,9 @@ impl<'a> Place<'a> {
     /// objects of a named type are built alike, so assumptions describe the member once for the
     /// whole type.
     pub(crate) fn member(&self, name: &str, ty: &Type<'a>, width: Option<String>) -> Self {
-        let text = match self.text.strip_prefix('*') {
+        let select = |whole: &str| match whole.strip_prefix('*') {
             Some(pointer) => format!("{pointer}->{name}"),
-            None => format!("{}.{name}", self.text),
+            None => format!("{whole}.{name}"),
         };
         let tagged = match self.ty.kind {
             Kind::Record(Record { tag: Some(tag), is_union: false, .. }) => {
@@ -92,6 +112,16 @@ impl<'a> Place<'a> {
             None => format!("'{name}' of {}", self.subject),
         };
         let stem = format!("{}_{name}", self.stem.trim_end_matches("_target"));
-        Self { stem, width, ..self.part(text, ty, subject) }
+        Self { stem, width, ..self.part(select, ty, subject) }
     }
+}
+
+fn operand(lvalue: &str) -> String {
+    if lvalue.starts_with('*') { format!("({lvalue})") } else { lvalue.into() }
+}
+
+/// The parameter from which a path starts: `list` for `(*list)->items`.
+pub(crate) fn root(path: &str) -> &str {
+    let mut names = path.split(|it: char| !it.is_alphanumeric() && it != '_');
+    names.find(|name| !name.is_empty()).unwrap_or_default()
 }

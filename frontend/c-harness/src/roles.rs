@@ -38,6 +38,8 @@ pub(crate) enum Role {
     Stream,
     /// A pointer to an object of which nothing is known.
     Opaque,
+    /// Something that is not built here, such as the object of a library.
+    Given,
 }
 
 #[derive(Clone, PartialEq, Debug)]
@@ -54,7 +56,7 @@ pub(crate) enum Extent {
     Length(usize),
     /// As many elements as fit into the length at this position, which counts bytes.
     Bytes(usize),
-    /// The expression in the declarator.
+    /// An expression, such as the one in the declarator.
     Declared(String),
     /// Nothing tells the number of elements. If the length of another array is given, by its
     /// position, the number exceeds that length.
@@ -146,7 +148,7 @@ impl<'a> Slot<'a> {
             })
     }
 
-    fn is_length(&self) -> bool {
+    pub(crate) fn is_length(&self) -> bool {
         self.is_length_value() || self.is_length_pointer()
     }
 

@@ -132,6 +132,19 @@ impl<'a> Type<'a> {
         if let Kind::Array(element, _) = &self.kind { Some(element) } else { self.target() }
     }
 
+    /// The type of the function that this pointer points to.
+    pub(crate) fn signature(&self) -> Option<&Function<'a>> {
+        if let Kind::Function(function) = &self.target()?.kind { Some(function) } else { None }
+    }
+
+    pub(crate) fn record(&self) -> Option<Record<'a>> {
+        if let Kind::Record(record) = self.kind { Some(record) } else { None }
+    }
+
+    pub(crate) fn is_void_pointer(&self) -> bool {
+        self.target().is_some_and(|target| matches!(target.kind, Kind::Void))
+    }
+
     pub(crate) fn integer(&self) -> Option<Integer> {
         if let Kind::Integer(integer) = self.kind { Some(integer) } else { None }
     }

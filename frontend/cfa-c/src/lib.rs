@@ -151,8 +151,21 @@ pub fn load_executable_with(
     let options =
         Options { machine: MachineModel::LP64, faults, line_markers: true, ..Options::default() };
     let linked = link(&sources, &options, parse(&sources, &options, &[])?, Kept::All)?;
-    let model = SemanticModel::of_program(&sources, &linked.asts, &options);
-    executable(&linked, &model, is_provided, installed)
+    lower_executable(&linked, is_provided, installed)
+}
+
+/// Like [`lower_with_executable`], for a program that is only executed.
+///
+/// # Errors
+///
+/// Those of [`lower()`].
+pub fn lower_executable(
+    linked: &Linked<'_>,
+    is_provided: fn(&str) -> bool,
+    installed: &InstalledAddresses,
+) -> Result<Executable, LoadError> {
+    let model = SemanticModel::of_program(linked.sources, &linked.asts, linked.options);
+    executable(linked, &model, is_provided, installed)
 }
 
 fn load_lowered(

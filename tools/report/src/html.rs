@@ -164,6 +164,8 @@ fn result(summary: &Summary) -> String {
     if let Some(stage) = &summary.found_by {
         let _ = write!(out, "<p>Found by: {}</p>", escape(stage));
     }
+    let questions = summary.questions.iter().map(|it| it.lines().join(" "));
+    out += &list("Questions", &Vec::from_iter(questions));
     out += &list("Warnings", &summary.warnings);
     out += &list("Assumptions", &summary.assumptions);
     out += &list("Notes", &summary.notes);

@@ -141,6 +141,7 @@ impl Summary {
             "data_model": self.data_model.map(|model| model.to_string()),
             "signed_overflow_wraps": self.wraps,
             "warnings": self.warnings,
+            "questions": Vec::from_iter(self.questions.iter().map(|it| it.json())),
             "reason": self.reason,
             "advice": self.advice,
             "found_by": self.found_by,

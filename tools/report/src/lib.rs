@@ -54,6 +54,7 @@ pub mod needs;
 mod objects;
 pub mod observer;
 pub mod path;
+pub mod questions;
 pub mod review;
 pub mod reviewed;
 pub mod root_cause;

@@ -27,6 +27,8 @@ pub struct Summary {
     pub dialect: Option<cfa::Dialect>,
     /// Why the verdict may mean less than the user expects.
     pub warnings: Vec<String>,
+    /// What the user has to say about the use of a library.
+    pub questions: Vec<crate::questions::OpenQuestion>,
     /// The reason for UNKNOWN.
     pub reason: Option<String>,
     /// Which analysis did not end, as a sentence, if many lines are open for that reason.

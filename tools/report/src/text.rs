@@ -144,6 +144,7 @@ impl Summary {
     /// The warnings, the reason for UNKNOWN, and the text of `--explain-unknown`.
     fn warnings_and_reason(&self) -> Vec<String> {
         let mut lines = Vec::from_iter(self.warnings.iter().map(|it| format!("Warning: {it}")));
+        lines.extend(self.questions.iter().flat_map(crate::questions::OpenQuestion::lines));
         lines.extend(self.reason.iter().map(|reason| format!("Reason: {reason}")));
         lines.extend(self.advice.iter().map(|advice| format!("  {advice}")));
         lines.extend(self.time_table());

@@ -5,9 +5,11 @@
 //! arbitrary too, so it may end before its object does; no fault is lost, since it may also fill
 //! it.
 
+use cfa::IntTy;
 use itertools::Itertools;
 
 use super::{Builder, Built, Length, Siblings, spell, storage};
+use crate::listing::{Purpose, Scalar};
 use crate::names::Name;
 use crate::place::Place;
 use crate::roles::{Array, Extent};
@@ -16,7 +18,7 @@ use crate::unit::{Member, Unit};
 use crate::{Unsupported, declared};
 
 /// The number of elements of an array whose size nothing tells.
-const UNKNOWN_LENGTH: u32 = 256;
+pub(crate) const UNKNOWN_LENGTH: u32 = 256;
 /// A size in bytes that no object reaches.
 const TOO_LARGE: &str = "(size_t)-1 / 2";
 
@@ -42,10 +44,24 @@ impl<'a> Builder<'_, 'a> {
     /// `max_length` if that bound is set.
     fn new_length(&mut self, variable: &Place<'a>) -> Result<Length, Unsupported> {
         self.has_lengths = true;
-        self.value(variable)?;
+        let variable = &Place { purpose: Purpose::Length, ..variable.clone() };
         let (name, ty) = (&variable.text, variable.ty.integer().expect("lengths are integers").ty);
-        let least = ty.signed.then(|| format!("{name} >= 0"));
-        let most = self.bounds.max_length.map(|most| format!("{name} <= {most}"));
+        let (mut chosen, mut most) = (ty, self.bounds.max_length);
+        // A narrow choice spares a fuzzer the values that the assumption would discard.
+        let is_enough = |narrow: &IntTy| {
+            most.is_some_and(|most| (most.into()..=ty.max()).contains(&IntTy::max(*narrow)))
+        };
+        let narrow = [8, 16].map(|bits| IntTy { bits, signed: false }).into_iter().find(is_enough);
+        if let (Some(narrow), Some(_), None) = (narrow, &self.context, &variable.width) {
+            let call = self.code.nondet_integer(narrow);
+            self.store(variable, &call)?;
+            self.mark_input(variable, call, Scalar::Integer(narrow));
+            (chosen, most) = (narrow, most.filter(|&most| i128::from(most) < narrow.max()));
+        } else {
+            self.value(variable)?;
+        }
+        let least = chosen.signed.then(|| format!("{name} >= 0"));
+        let most = most.map(|most| format!("{name} <= {most}"));
         let limits = least.into_iter().chain(most).join(" && ");
         if !limits.is_empty() {
             self.code.assume(limits);
@@ -57,11 +73,11 @@ impl<'a> Builder<'_, 'a> {
     /// parameter or member holds.
     fn any_length(&mut self, array: &Place<'a>) -> Result<Length, Unsupported> {
         let name = self.code.fresh(&format!("{}_length", array.stem));
-        self.new_length(&Place::variable(
-            &name,
-            &Type::size(self.unit.size_type()),
-            "any number of".into(),
-        ))
+        let (path, ty) = (format!("strlen({})", array.path), Type::size(self.unit.size_type()));
+        if let Some(context) = &mut self.context {
+            context.string_lengths.insert(path.clone(), name.clone());
+        }
+        self.new_length(&Place::variable(&name, &ty, "any number of".into()).at_path(&path))
     }
 
     /// Fills a place that holds a length or points to one.
@@ -79,7 +95,7 @@ impl<'a> Builder<'_, 'a> {
         let subject = place.subject.split(" of ").next().unwrap_or_default().to_owned();
         let variable =
             Place { width: place.width.clone(), ..Place::variable(&name, &place.ty, subject) };
-        let length = self.new_length(&variable)?;
+        let length = self.new_length(&variable.at_path(&place.path))?;
         self.store(place, &name)?;
         Ok(length)
     }
@@ -180,13 +196,38 @@ impl<'a> Builder<'_, 'a> {
             (true, false) => format!("({count} + 1) * sizeof({each})"),
         };
         let variable = self.allocate(pointer, element, Some(size))?;
-        self.elements(&variable, element, &count)?;
+        if array.is_terminated && array.extent == Extent::Any && self.context.is_some() {
+            self.characters(&variable, element, &count)?;
+        } else if !pointer.is_output {
+            self.elements(&variable, element, &count)?;
+        }
         if array.is_terminated {
-            self.code.line(format!("{}[{count}] = 0;", variable.text));
+            let zero =
+                if element.record().is_some() { format!("({each}){{0}}") } else { "0".into() };
+            self.code.line(format!("{}[{count}] = {zero};", variable.text));
         }
         self.publish(pointer, &variable)?;
         let end = format!("{} + {count}", variable.text);
         Ok(Built { end, room: count, subject: pointer.subject.clone() })
+    }
+
+    /// Fills a string whose length is exactly `count`, so that a contract can refer to the length.
+    fn characters(
+        &mut self,
+        string: &Place<'a>,
+        ty: &Type<'a>,
+        count: &str,
+    ) -> Result<(), Unsupported> {
+        let index = self.code.open_loop(count);
+        let element = string.element(&index, ty);
+        // A proof knows more about a variable than about an element of an array.
+        let name = self.code.fresh("character");
+        let variable = Place::variable(&name, ty, String::new()).at_path(&element.path);
+        self.value(&Place { purpose: Purpose::Character, ..variable })?;
+        self.code.assume(format!("{name} != 0"));
+        self.store(&element, &name)?;
+        self.code.close_loop();
+        Ok(())
     }
 
     /// Lets a pointer point into an array or to its end, but not before the earlier such pointers.
@@ -234,7 +275,8 @@ impl<'a> Builder<'_, 'a> {
                 return Ok(Count { code: text.clone(), words: text.clone() });
             }
             Extent::Declared(text) => {
-                let code = format!("(size_t)({text})");
+                let in_c = self.context.as_ref().map_or(text.clone(), |it| it.translate(text));
+                let code = format!("(size_t)({in_c})");
                 self.code.assume(format!("{code} < {limit}"));
                 return Ok(Count { code, words: format!("'{text}'") });
             }

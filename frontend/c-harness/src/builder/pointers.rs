@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Pointers to single objects, to functions, and to what is unknown.
+//! Pointers to single objects, and to what is unknown.
 
-use super::{Builder, spell, storage, unnamed};
+use super::{Builder, TRIAL_ROOM, spell, storage};
 use crate::Unsupported;
+use crate::listing::LineKind;
 use crate::place::Place;
-use crate::types::{Function, Kind, Record, Type};
+use crate::types::{Kind, Record, Type};
 use crate::unit::Member;
 
 /// The most allocation sites of a harness.
@@ -27,10 +28,17 @@ impl<'a> Builder<'_, 'a> {
         }
         let name =
             if pointer.is_new { pointer.text.clone() } else { self.code.fresh(&pointer.stem) };
-        let variable = Place::variable(&name, &storage(element).pointer(), pointer.subject.clone());
+        let variable = Place::variable(&name, &storage(element).pointer(), pointer.subject.clone())
+            .at_path(&pointer.path);
         let size = size.unwrap_or_else(|| format!("sizeof *{name}"));
         self.code.import("malloc", "void *malloc(size_t)");
-        self.store(&variable, &format!("malloc({size})"))?;
+        if self.is_trial() {
+            self.store(&variable, &format!("calloc({TRIAL_ROOM}, sizeof *{name})"))?;
+        } else {
+            self.store(&variable, &format!("malloc({size})"))?;
+        }
+        self.code.mark(LineKind::Allocation { path: pointer.path.clone() });
+        self.release_later("free", pointer, &name);
         self.code.assume(format!("{name} != 0"));
         self.keep(&variable)?;
         self.objects += 1;
@@ -134,40 +142,7 @@ impl<'a> Builder<'_, 'a> {
         self.code.import("fopen", "FILE *fopen(const char *, const char *)");
         self.store(place, r#"fopen("input", "r+")"#)?;
         self.code.assume(format!("{} != 0", place.text));
+        self.release_later("fclose", place, &place.text);
         self.keep(place)
-    }
-
-    /// Lets a function pointer point to a stub.
-    pub(super) fn callback(
-        &mut self,
-        place: &Place<'a>,
-        function: &Function<'a>,
-    ) -> Result<(), Unsupported> {
-        if let Some(name) = self.stubs.get(&place.subject).cloned() {
-            return self.store(place, &name);
-        }
-        let name = self.code.fresh(&format!("{}_stub", place.stem));
-        self.stubs.insert(place.subject.clone(), name.clone());
-        let head = function.declare(&name, |at| format!("argument_{}", at + 1));
-        let head = head.ok_or_else(|| unnamed(place))?;
-        self.code.begin();
-        let result = match function.result.kind {
-            Kind::Void => "",
-            Kind::Pointer(_) => {
-                let value = self.code.nondet("pointer", "void *");
-                self.code.line(format!("return {value};"));
-                " and returns any pointer; accesses through that are not decided"
-            }
-            _ => {
-                let variable = self.code.fresh("result");
-                let subject = format!("the result of {}", place.subject);
-                self.value(&Place::variable(&variable, &function.result, subject))?;
-                self.code.line(format!("return {variable};"));
-                " and returns any value"
-            }
-        };
-        self.code.define(&format!("static {head}"));
-        self.state(place, &format!("points to a function that changes nothing{result}"));
-        self.store(place, &name)
     }
 }

@@ -1,65 +1,43 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The plan of one call: its arguments, its conditions, and the fate of its result.
 
-use super::callbacks::Callback;
 use super::conditions::Condition;
 use super::handles::Creation;
 use super::interface::Function;
+use super::knowledge::{Facts, Step};
+use super::status::Failure;
+use crate::builder::UNKNOWN_LENGTH;
+use crate::roles::{Extent, Role};
 
-/// The size in bytes of the elements of a generic container.
-pub(super) const ELEMENT_SIZE: u32 = 4;
-/// The greatest count by which the `int` 1 can be shifted to the left.
-pub(super) const MAX_SHIFT: u32 = 30;
-/// An output of unknown size has this many elements for each element of the input...
-pub(super) const ROOM_FACTOR: u32 = 8;
-/// ...and this many more.
-pub(super) const ROOM_EXTRA: u32 = 256;
+/// An output of unknown size has this many elements for each element of the input.
+pub(super) const ROOM_FACTOR: u64 = 8;
 
-/// The values of a number.
-#[derive(Clone, PartialEq)]
-pub(super) enum Values<'a> {
-    Any,
-    /// From 0 or 1 up to the greatest length.
-    Quantity {
-        is_positive: bool,
-    },
-    /// A floating-point number whose magnitude is at most the greatest length.
-    Moderate,
-    ShiftCount,
-    Enumerators(Vec<&'a str>),
+/// A generous number of elements for an output that is made from an input with this `length`, and
+/// that has been seen to need `extra` elements beyond what the input accounts for.
+pub(super) fn ample_room(length: Option<&str>, extra: u64) -> String {
+    let extra = (2 * extra).next_power_of_two().max(UNKNOWN_LENGTH.into());
+    length.map_or(extra.to_string(), |length| format!("{ROOM_FACTOR} * {length} + {extra}"))
 }
 
-/// The number of elements of a buffer. A `usize` is the position of a parameter.
-#[derive(Clone, PartialEq)]
-pub(super) enum Count {
-    Any,
-    Fixed(u32),
-    Parameter(usize),
-    /// The buffer is a string of any length.
-    String,
-    /// Ample room for the output from an input with this length, or from this string.
-    RoomFor(usize),
-}
-
-/// How long a buffer lives.
-#[derive(Clone, Copy, PartialEq)]
+/// How long the memory of an argument lives.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Lifetime {
     Call,
-    /// The driver frees the buffer after the destructor.
+    /// The driver frees the memory after the destructor.
     Object,
-    /// The library frees the buffer, unless the call fails.
+    /// The library frees the memory, unless the call fails.
     Transferred,
 }
 
+/// An argument that the builder makes.
 #[derive(Clone)]
-pub(super) struct Buffer {
-    pub(super) count: Count,
-    /// The size of an element in bytes; `None` for elements that are zeroed, such as structures.
-    pub(super) element_size: Option<u32>,
-    pub(super) is_terminated: bool,
-    /// Whether the function gets the address of a pointer to the buffer, which it advances.
-    pub(super) is_cursor: bool,
+pub(super) struct Built {
+    pub(super) role: Role,
     pub(super) lifetime: Lifetime,
+    /// Whether the function does not read the array.
+    pub(super) is_output: bool,
+    /// Whether a caller might have to pass more memory than the driver does.
+    pub(super) is_size_guessed: bool,
 }
 
 /// What is passed for a parameter.
@@ -69,27 +47,21 @@ pub(super) enum Argument<'a> {
     Object,
     /// Another object of the same type.
     SecondObject,
-    /// A number, or the address of a variable that holds it.
-    Number(Values<'a>),
     Constant(u32),
-    Buffer(Buffer),
-    /// The end of the buffer at this position.
-    End(usize),
-    /// The address of a zeroed variable. The function may store a new object there.
+    /// The address of a zeroed pointer or structure. The function may store a new object there.
     Output {
         is_allocated: bool,
     },
-    /// A pointer that the library only stores or passes on.
-    Item,
-    Callback(Callback<'a>),
-    Table(Vec<Callback<'a>>),
-    Stream,
+    /// A structure that this function returns or initialises, or its address.
+    ProducedBy(&'a Function<'a>),
+    Built(Built),
 }
 
 /// What a driver does with the result of a call.
 #[derive(Clone, Copy, PartialEq)]
 pub(super) enum Outcome<'a> {
-    Ignored,
+    /// The result is a number, or belongs to the library.
+    Borrowed,
     Creates(Creation),
     /// The result takes the place of the object unless it is null, as with `realloc`.
     Replaces,
@@ -101,14 +73,44 @@ pub(super) enum Outcome<'a> {
 #[derive(Clone)]
 pub(super) struct Call<'a> {
     pub(super) function: &'a Function<'a>,
+    pub(super) facts: &'a Facts,
     pub(super) arguments: Vec<Argument<'a>>,
     pub(super) conditions: Vec<Condition>,
     pub(super) outcome: Outcome<'a>,
+    pub(super) failure: Failure,
+    /// Whether no operation follows a failure of this call.
+    pub(super) must_succeed: bool,
+    /// Whether the callbacks that are named like `free` do free.
+    pub(super) callbacks_free: bool,
 }
 
 impl Call<'_> {
+    pub(super) fn built(&self, at: usize) -> Option<&Built> {
+        if let Argument::Built(built) = &self.arguments[at] { Some(built) } else { None }
+    }
+
+    /// The position of the object among the parameters.
+    pub(super) fn object(&self) -> Option<usize> {
+        self.arguments.iter().position(|it| matches!(it, Argument::Object))
+    }
+
     pub(super) fn has_second_object(&self) -> bool {
         self.arguments.iter().any(|it| matches!(it, Argument::SecondObject))
+    }
+
+    pub(super) fn is_size_guessed(&self, at: usize) -> bool {
+        self.built(at).is_some_and(|built| built.is_size_guessed)
+    }
+
+    /// The number of elements of the array at a position, as an expression over the parameters.
+    pub(super) fn elements(&self, at: usize) -> Option<String> {
+        let Role::Array(array) = &self.built(at)?.role else { return None };
+        let count = match &array.extent {
+            Extent::Declared(count) => count.clone(),
+            &Extent::Length(length) => self.function.value_of(length),
+            Extent::Any | Extent::Bytes(_) | Extent::Unknown(_) => return None,
+        };
+        (!array.is_terminated).then_some(count)
     }
 
     /// Whether it depends on the success of the call who frees one of the arguments.
@@ -116,9 +118,17 @@ impl Call<'_> {
         self.arguments.iter().any(|argument| {
             matches!(
                 argument,
-                Argument::Buffer(Buffer { lifetime: Lifetime::Transferred, .. })
+                Argument::Built(Built { lifetime: Lifetime::Transferred, .. })
                     | Argument::Output { is_allocated: true }
             )
         })
+    }
+
+    /// The call as a protocol states it.
+    pub(super) fn step(&self) -> Step {
+        Step {
+            function: self.function.name.into(),
+            failure: self.must_succeed.then_some(self.failure),
+        }
     }
 }

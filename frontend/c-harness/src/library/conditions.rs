@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
-//! What must hold before a call: what the function asserts, and what convention demands.
+//! What must hold before a call: what the function asserts, and where other conditions come from.
 
 use c_syntax::ast::{Expr, Stmt, StmtRef, Storage};
 use c_syntax::tokens::tokenize;
 
 use super::effects::Use;
 use super::interface::{Function, Parameter};
-use super::words;
-use crate::names::Name;
+use super::knowledge::Basis;
+use crate::code::mentions;
 use crate::preconditions;
 use crate::unit::{Renaming, Unit, is_member};
 
@@ -15,19 +15,17 @@ use crate::unit::{Renaming, Unit, is_member};
 #[derive(Clone)]
 pub(super) struct Condition {
     pub(super) text: String,
-    /// Whether the function asserts the condition. Otherwise it is a guess.
-    pub(super) is_asserted: bool,
+    pub(super) basis: Basis,
 }
 
 impl Condition {
     pub(super) fn mentions(&self, name: &str) -> bool {
-        let tokens = tokenize(&self.text);
-        (0..tokens.len()).any(|at| tokens[at].text == name && !is_member(&tokens, at))
+        mentions(&self.text, name)
     }
 
     /// Whether the caller of `function` seems to be responsible for this assertion, as for
-    /// `assert(s->count > 0)` in a `stack_pop`. Any other assertion about the state of the `object`
-    /// alone is an invariant of the library, which must be proved.
+    /// `assert(s->count > 0)` in a `stack_pop` if another function tells the count. Any other assertion
+    /// about the state of the `object` alone is an invariant of the library, which must be proved.
     pub(super) fn binds_caller(
         &self,
         function: &Function<'_>,
@@ -35,13 +33,18 @@ impl Condition {
         family: &[&Function<'_>],
     ) -> bool {
         let mut others = function.params.iter().enumerate().filter(|&(at, _)| at != object);
-        let has_query = |words| family.iter().any(|it| it.is_named(words));
+        let tokens = tokenize(&self.text);
+        let reads = |member| {
+            (0..tokens.len()).any(|at| tokens[at].text == member && is_member(&tokens, at))
+        };
+        let is_observable = family
+            .iter()
+            .any(|it| it.name != function.name && it.is_query() && it.needed_members(0).any(reads));
+        // An invariant such as `count <= capacity` includes its limit, and a precondition leaves room.
+        let leaves_room = !tokens.iter().any(|token| matches!(token.text, "<=" | ">=" | "=="));
         others.any(|(_, param)| self.mentions(param.name))
             || family.iter().any(|it| self.mentions(it.name))
-            || function.is_named(words::REMOVING)
-            || function.is_named(words::PEEKING)
-            || function.is_named(words::ADDING)
-                && (has_query(words::FULL) || has_query(words::COUNTING))
+            || is_observable && leaves_room
     }
 
     /// Whether another unit seems to know all the names in this condition of `function`.
@@ -67,7 +70,7 @@ pub(super) fn asserted<'a>(
     let names = Vec::from_iter(params.iter().map(|it| it.name));
     let locals = Vec::from_iter(aliases.keys().copied());
     let found = preconditions::find(unit, body, &names, &locals).into_iter();
-    let found = found.map(|it| Condition { text: it.text(unit, &aliases), is_asserted: true });
+    let found = found.map(|it| Condition { text: it.text(unit, &aliases), basis: Basis::Asserted });
     let is_about_null = |condition: &Condition| {
         let text = condition.text.replace(' ', "").replace("void*", "");
         tokenize(&text).iter().all(|token| {
@@ -99,44 +102,6 @@ fn aliases<'a>(unit: &Unit<'a>, body: StmtRef) -> Renaming<'a> {
         }
     }
     aliases
-}
-
-/// The conditions that an operation leaves to its caller, in terms of the other functions of its
-/// `family`: `!stack_empty(s)` for a `stack_pop` that tests nothing, and `i < vector_size(v)` for
-/// an untested index. `object` is the position of the handle.
-pub(super) fn conventional(
-    function: &Function<'_>,
-    object: usize,
-    family: &[&Function<'_>],
-) -> Vec<Condition> {
-    if !function.preconditions.is_empty() {
-        return Vec::new();
-    }
-    let query = |words: &[&str]| {
-        let is_query = |it: &Function<'_>| {
-            matches!(&it.params[..], [only] if only.ty.target().is_some())
-                && it.result.is_number()
-                && !it.changes(0)
-        };
-        let found = family.iter().filter(|it| is_query(it) && it.is_named(words));
-        let found = found.min_by_key(|it| it.name.len())?;
-        Some(format!("{}({})", found.name, function.params[object].name))
-    };
-    let (count, mut texts) = (query(words::COUNTING), Vec::new());
-    if !function.effects.has_branches {
-        if function.is_named(words::ADDING) {
-            texts.extend(query(words::FULL).map(|full| format!("!{full}")));
-        } else if function.is_named(words::REMOVING) || function.is_named(words::PEEKING) {
-            let has_items = query(&["empty", "isempty"]).map(|empty| format!("!{empty}"));
-            texts.extend(has_items.or(count.as_ref().map(|count| format!("{count} > 0"))));
-        }
-    }
-    for (at, param) in function.params.iter().enumerate() {
-        if Name::new(param.name).is_position() && is_untested_offset(function, at) {
-            texts.extend(count.as_ref().map(|count| format!("{} < {count}", param.name)));
-        }
-    }
-    texts.into_iter().map(|text| Condition { text, is_asserted: false }).collect()
 }
 
 /// Whether a function accesses memory at an offset that its caller must keep in range.

@@ -60,7 +60,9 @@ pub(super) enum Use<'a> {
     Freed,
     /// The pointer is given to a function pointer that is named like `free`.
     FreedByCallback,
-    /// A new object is stored in the target.
+    /// Something is stored in the cell.
+    Assigned,
+    /// A new object is stored in the target, or in the cell.
     ReceivesAllocation,
     /// The value is stored in memory that outlives the call.
     Kept,
@@ -77,8 +79,6 @@ pub(super) enum Use<'a> {
     Masked,
     /// The number is a subscript, is added to a pointer, or is the length of a copy.
     Offset,
-    /// The number is multiplied by another parameter.
-    Factor,
     /// The number is an operand of signed arithmetic that may overflow.
     Arithmetic,
     AllocationSize,
@@ -88,10 +88,10 @@ pub(super) enum Use<'a> {
     ReleaseFlag,
 }
 
-impl Use<'_> {
-    /// Whether the value is stored in a member itself, and not in an element of an array.
-    pub(super) fn is_store_in_member(&self) -> bool {
-        matches!(self, Self::StoredIn(Cell { dereferences: 0, .. }))
+impl<'a> Cell<'a> {
+    /// The member or global variable `name` itself.
+    pub(super) fn named(name: &'a str) -> Self {
+        Self { name, dereferences: 0 }
     }
 }
 
@@ -103,6 +103,8 @@ pub(super) struct Effects<'a> {
     pub(super) failure: Failure,
     pub(super) allocates: bool,
     pub(super) has_branches: bool,
+    /// The constants with which a parameter, or something that it leads to, is compared.
+    pub(super) constants: BTreeSet<i128>,
 }
 
 impl<'a> Effects<'a> {

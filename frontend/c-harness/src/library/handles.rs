@@ -3,9 +3,10 @@
 
 use itertools::Itertools;
 
-use super::callbacks;
 use super::effects::{Origin, Use};
 use super::interface::Function;
+use super::knowledge::Knowledge;
+use super::records;
 use super::words;
 use crate::names::Name;
 use crate::types::{Kind, Type};
@@ -44,12 +45,13 @@ pub(super) struct Handle<'a> {
     pub(super) ty: Type<'a>,
     /// The functions that take or return the type.
     pub(super) family: Vec<&'a Function<'a>>,
+    knowledge: &'a Knowledge,
 }
 
 impl<'a> Handle<'a> {
     /// The pointers to structures among the parameters and results, and the other pointers that
     /// have a typedef name and that the library allocates.
-    pub(super) fn all(functions: &'a [Function<'a>]) -> Vec<Self> {
+    pub(super) fn all(functions: &'a [Function<'a>], knowledge: &'a Knowledge) -> Vec<Self> {
         let mut handles = Vec::<Self>::new();
         for function in functions {
             let params = function.params.iter().map(|param| &param.ty);
@@ -63,22 +65,22 @@ impl<'a> Handle<'a> {
                 types.push(result);
             }
             for ty in types {
-                if !handles.iter().any(|it| it.is(ty)) && !callbacks::is_table(function.unit, ty) {
-                    handles.push(Self::new(ty, functions));
+                if !handles.iter().any(|it| it.is(ty)) && !records::is_table(function.unit, ty) {
+                    handles.push(Self::new(ty, functions, knowledge));
                 }
             }
         }
         handles
     }
 
-    fn new(ty: &Type<'a>, functions: &'a [Function<'a>]) -> Self {
+    fn new(ty: &Type<'a>, functions: &'a [Function<'a>], knowledge: &'a Knowledge) -> Self {
         let ty = match ty.target() {
             Some(target) if target.qualifiers.constant && is_structure_pointer(ty) => {
                 target.writable().pointer()
             }
             _ => ty.writable(),
         };
-        let mut handle = Self { ty, family: Vec::new() };
+        let mut handle = Self { ty, family: Vec::new(), knowledge };
         let belongs = |it: &&Function<'a>| {
             handle.position(it).is_some()
                 || handle.is(&it.result)
@@ -137,6 +139,7 @@ impl<'a> Handle<'a> {
     pub(super) fn constructors(&self) -> Vec<(&'a Function<'a>, Creation)> {
         let mut found =
             Vec::from_iter(self.family.iter().filter_map(|&it| Some((it, self.creation(it)?))));
+        found.retain(|(function, _)| !self.knowledge.of(function.name).needs_constructor);
         // Beside a proper constructor, a function that sets all members is an operation.
         let is_proper = |&(function, creation): &(&Function<'_>, Creation)| {
             !matches!(creation, Creation::Initialises(_)) || function.is_named(words::CREATING)
@@ -145,6 +148,16 @@ impl<'a> Handle<'a> {
             found.retain(is_proper);
         }
         found
+    }
+
+    /// How a function delivers the object, given that it is a constructor.
+    pub(super) fn delivery(&self, function: &Function<'a>) -> Creation {
+        match self.position(function) {
+            None if self.is(&function.result) => Creation::ReturnsPointer,
+            None => Creation::ReturnsValue,
+            Some(at) if self.is(&function.params[at].ty) => Creation::Initialises(at),
+            Some(at) => Creation::StoresPointer(at),
+        }
     }
 
     fn creation(&self, function: &Function<'a>) -> Option<Creation> {
@@ -187,25 +200,12 @@ impl<'a> Handle<'a> {
                 && needed.flatten().all(|member| function.uses(at, Use::SetsMember(member)))
     }
 
-    /// A pointer member that `function` needs and that the library leaves to its caller to set.
-    pub(super) fn unset_member(&self, function: &Function<'a>) -> Option<&'a str> {
-        let Kind::Record(record) = self.ty.target()?.kind else { return None };
-        let members = self.family[0].unit.members(record);
-        let is_pointer =
-            |name| members.iter().any(|it| it.name == Some(name) && it.ty.target().is_some());
-        let sets = |other: &Function<'a>, name| {
-            self.position(other).is_none_or(|at| {
-                other.uses(at, Use::SetsMember(name)) || other.uses(at, Use::SetsAll)
-            })
-        };
-        let mut needed = function.needed_members(self.position(function)?);
-        needed.find(|&name| is_pointer(name) && !self.family.iter().any(|other| sets(other, name)))
-    }
-
     /// Whether `function` may free the object itself, and returns no replacement.
     pub(super) fn is_freed_by(&self, function: &Function<'a>) -> bool {
         let Some(at) = self.position(function) else { return false };
-        if self.is(&function.params[at].ty) {
+        if self.knowledge.of(function.name).frees_object {
+            true
+        } else if self.is(&function.params[at].ty) {
             let replaces = self.is(&function.result) && !function.effects.result.is_empty();
             function.effects.frees(Origin::Parameter(at)) && !replaces
         } else {
@@ -220,7 +220,7 @@ impl<'a> Handle<'a> {
         let Some(at) = self.position(function) else { return false };
         let frees_parts = function.effects.frees(Origin::Inside(at));
         let destroys = function.is_named(words::DESTROYING)
-            && !function.is_named(words::PEEKING)
+            && !function.is_named(words::ENDS)
             && (frees_parts
                 || function.changes(at) && Name::new(function.name).ends_with(words::DESTROYING))
             && self.takes_only_object(function);
@@ -232,19 +232,25 @@ impl<'a> Handle<'a> {
     }
 
     /// Whether all other parameters only say how to free things.
-    fn takes_only_object(&self, function: &Function<'a>) -> bool {
+    pub(super) fn takes_only_object(&self, function: &Function<'a>) -> bool {
+        let has_callback = function.params.iter().any(|it| it.ty.signature().is_some());
         function.params.iter().enumerate().all(|(at, param)| {
             self.position(function) == Some(at)
                 || param.ty.is_number() && function.uses(at, Use::ReleaseFlag)
-                || callbacks::signature(&param.ty).is_some()
-                || callbacks::is_table(function.unit, &param.ty)
+                || param.ty.signature().is_some()
+                || has_callback && param.ty.is_void_pointer()
+                || records::is_table(function.unit, &param.ty)
         })
     }
 
-    /// The functions that end the life of an object. Of several, those that free the most.
-    pub(super) fn destructors(&self, memory: Memory) -> Vec<&'a Function<'a>> {
+    /// The functions among the `candidates` that end the life of an object. Of several, those that free the most.
+    pub(super) fn destructors(
+        &self,
+        memory: Memory,
+        candidates: &[&'a Function<'a>],
+    ) -> Vec<&'a Function<'a>> {
         let select = |is_wanted: &dyn Fn(&Function<'a>) -> bool| {
-            let found = self.family.iter().copied().filter(|it| is_wanted(it));
+            let found = candidates.iter().copied().filter(|it| is_wanted(it));
             found.max_set_by_key(|it| (it.effects.freed_cells(), it.is_named(words::DESTROYING)))
         };
         let mut found = Vec::new();
@@ -259,7 +265,9 @@ impl<'a> Handle<'a> {
         }
         if found.is_empty() {
             found = select(&|it| {
-                it.is_named(&["clear", "reset"])
+                !it.effects.allocates
+                    && it.result.target().is_none()
+                    && self.position(it).is_some()
                     && it.effects.freed_cells() > 0
                     && self.takes_only_object(it)
                     && !self.is_freed_by(it)

@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
 use c_sema::model::DeclarationKind;
+use c_syntax::annotations::Annotation;
 use c_syntax::ast::Storage;
 use cfa::location::LineTable;
 use itertools::Itertools;
@@ -13,7 +14,7 @@ use super::conditions::{self, Condition};
 use super::effects::{Analysis, Definition, Effects, Origin, Use};
 use super::{LeftOut, Public};
 use crate::names::Name;
-use crate::types::{Kind, Type};
+use crate::types::{Kind, Record, Type};
 use crate::unit::{Renaming, Unit};
 
 pub(super) struct Parameter<'a> {
@@ -102,6 +103,26 @@ impl<'a> Function<'a> {
         })
     }
 
+    /// Whether the function only tells a number about the one object that it gets.
+    pub(super) fn is_query(&self) -> bool {
+        matches!(&self.params[..], [only] if only.ty.target().is_some())
+            && matches!(self.result.kind, Kind::Bool | Kind::Integer(_))
+            && !self.changes(0)
+    }
+
+    /// The number that the parameter at a position is or points to, as an expression.
+    pub(super) fn value_of(&self, at: usize) -> String {
+        let Parameter { name, ty, .. } = &self.params[at];
+        if ty.target().is_some() { format!("*{name}") } else { (*name).into() }
+    }
+
+    /// The declaration of the function, without a semicolon.
+    pub(super) fn prototype(&self) -> String {
+        let params = self.params.iter().filter_map(|it| it.ty.declare(it.name)).join(", ");
+        let params = if params.is_empty() { "void" } else { &params };
+        self.result.declare(&format!("{}({params})", self.name)).expect("`new` has named the types")
+    }
+
     pub(super) fn writes_globals(&self) -> bool {
         self.effects.has(Origin::Global, Use::Written) || self.effects.frees(Origin::Global)
     }
@@ -111,28 +132,70 @@ pub(super) struct Interface<'a> {
     /// In the order of their declarations.
     pub(super) functions: Vec<Function<'a>>,
     pub(super) left_out: Vec<LeftOut>,
-    /// The index of the unit that defines most of the functions. The driver is appended to it.
+    pub(super) units: &'a [Unit<'a>],
+    /// The index of the unit to which the driver is appended.
     pub(super) host: usize,
-    /// The headers of the functions that the host does not declare.
-    pub(super) missing_headers: Vec<String>,
+    has_headers: bool,
+    /// The lines of each unit.
+    lines: Vec<LineTable>,
+}
+
+/// The unit to which a driver is appended, which is the one that defines most of the public functions.
+#[derive(Clone)]
+pub struct Host {
+    /// The index of the unit.
+    pub unit: usize,
+    /// The headers of the public functions that the unit does not declare.
+    pub missing_headers: Vec<String>,
+}
+
+impl Host {
+    pub(super) fn among<'a>(units: &'a [Unit<'a>], public: Public<'_>) -> Option<Self> {
+        let all = all_declared(units, public, &Analysis::new(units));
+        let counts = all.iter().filter_map(|it| it.definition).counts_by(|it| it.unit);
+        let unit = (0..units.len()).rev().max_by_key(|unit| counts.get(unit))?;
+        let missing =
+            all.iter().filter(|it| it.definition.is_some() && !units[unit].declares(it.name));
+        let missing_headers = missing.filter_map(|it| it.header.clone()).unique().collect();
+        (!all.is_empty()).then_some(Self { unit, missing_headers })
+    }
 }
 
 impl<'a> Interface<'a> {
-    pub(super) fn new(units: &'a [Unit<'a>], public: Public<'_>) -> Self {
+    pub(super) fn new(units: &'a [Unit<'a>], public: Public<'_>, host: usize) -> Self {
         let mut analysis = Analysis::new(units);
-        let all =
-            units.iter().enumerate().flat_map(|(at, unit)| declared(unit, at, public, &analysis));
-        let all = Vec::from_iter(all.unique_by(|it| it.name));
-        let counts = all.iter().filter_map(|it| it.definition).counts_by(|it| it.unit);
-        let host = (0..units.len()).rev().max_by_key(|unit| counts.get(unit)).unwrap_or(0);
-        let mut interface =
-            Self { functions: Vec::new(), left_out: Vec::new(), host, missing_headers: Vec::new() };
-        for declared in all {
+        let mut interface = Self {
+            functions: Vec::new(),
+            left_out: Vec::new(),
+            units,
+            host,
+            has_headers: matches!(public, Public::DeclaredIn(_)),
+            lines: units.iter().map(|unit| LineTable::new(unit.model.text(), true)).collect(),
+        };
+        for declared in all_declared(units, public, &analysis) {
             if let Err(reason) = interface.add(units, &declared, &mut analysis) {
                 interface.left_out.push(LeftOut { function: declared.name.into(), reason });
             }
         }
         interface
+    }
+
+    pub(super) fn function(&self, name: &str) -> Option<&Function<'a>> {
+        self.functions.iter().find(|function| function.name == name)
+    }
+
+    /// The place in the user's files of an `offset` in a `unit`.
+    pub(super) fn location(&self, unit: &Unit<'a>, offset: u32) -> cfa::Location {
+        let index = self.units.iter().position(|it| std::ptr::eq(it, unit)).expect("it is a unit");
+        self.lines[index].location(&unit.program.sources[index].name, offset)
+    }
+
+    /// Whether callers and the driver see the members of a `record` of a `unit`.
+    pub(super) fn is_visible(&self, unit: &Unit<'a>, record: Record<'a>) -> bool {
+        let host = &self.units[self.host];
+        let is_known = record.tag.is_none_or(|tag| host.model.tag_definition(tag).is_some());
+        is_known && self.location(unit, record.at).file.ends_with(".h")
+            || std::ptr::eq(unit, host) && !self.has_headers
     }
 
     fn add(
@@ -149,11 +212,7 @@ impl<'a> Interface<'a> {
             return Err("its precondition is private to its file; verify that file alone".into());
         }
         if !host.declares(declared.name) {
-            let header =
-                declared.header.as_ref().ok_or("no header declares it; verify its file alone")?;
-            if !self.missing_headers.contains(header) {
-                self.missing_headers.push(header.clone());
-            }
+            return Err("no header declares it; verify its file alone".into());
         }
         self.functions.push(function);
         Ok(())
@@ -166,6 +225,16 @@ struct Declared<'a> {
     /// The file with the declaration, if that is a header.
     header: Option<String>,
     definition: Option<Definition<'a>>,
+}
+
+/// The first declaration of each public function.
+fn all_declared<'a>(
+    units: &[Unit<'a>],
+    public: Public<'_>,
+    analysis: &Analysis<'a>,
+) -> Vec<Declared<'a>> {
+    let all = units.iter().enumerate().flat_map(|(at, unit)| declared(unit, at, public, analysis));
+    all.unique_by(|it| it.name).collect()
 }
 
 /// The declarations of public functions in the `unit` with the given `index`.
@@ -198,9 +267,16 @@ fn declared<'a>(
                 !is_helper && *is_public_file.entry(file).or_insert_with(|| is_header(file))
             }
             Public::ExportedBy(units) => {
+                // A header of the system may define functions, such as intrinsics, only for inlining.
+                let is_inlined = |it: Definition<'_>| {
+                    let at = it.declarator.name().map_or(0, |(_, (at, _))| at);
+                    let mut annotations = unit.ast.annotations.get(&at).into_iter().flatten();
+                    annotations.any(|it| matches!(it, Annotation::Inline))
+                        && lines.place(at).0.is_some_and(|file| file.ends_with(".h"))
+                };
                 units.contains(&index)
                     && !statics.contains(name)
-                    && definition.is_some_and(|it| it.unit == index)
+                    && definition.is_some_and(|it| it.unit == index && !is_inlined(it))
             }
         };
         if is_public {

@@ -1,17 +1,66 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Guesses the order in which the functions of a library may be called.
+//! The order in which the functions of a library are called, as stated or as guessed.
 
 use std::collections::{BTreeMap, BTreeSet};
+
+use itertools::Itertools;
 
 use super::arguments::Context;
 use super::calls::{Call, Outcome};
 use super::effects::{Origin, Use};
 use super::handles::{Creation, Handle, Memory};
 use super::interface::{Function, Interface};
+use super::knowledge::{Knowledge, Order, Step};
+use super::records::CallerMembers;
+use super::status::Failure;
 use super::{LeftOut, words};
 use crate::types::Type;
 
-/// The life of an object: one constructor, any sequence of operations, and one destructor.
+/// All from which a protocol is planned.
+pub(super) struct Library<'a> {
+    pub(super) interface: &'a Interface<'a>,
+    pub(super) knowledge: &'a Knowledge,
+    pub(super) handles: Vec<Handle<'a>>,
+    /// The user's bound on lengths and sizes.
+    pub(super) max_length: Option<u32>,
+    /// Whether the protocol is for trials, and so keeps all candidates.
+    pub(super) is_trial: bool,
+}
+
+/// The calls in the life of an object, or of the global state.
+#[derive(Default)]
+pub(super) struct Phases<'a> {
+    /// One of these comes first. Without any, an object starts zeroed.
+    pub(super) constructors: Vec<Call<'a>>,
+    /// Each of these follows once.
+    pub(super) preparations: Vec<Call<'a>>,
+    /// These follow in any order.
+    pub(super) operations: Vec<Call<'a>>,
+    /// One of these comes last.
+    pub(super) destructors: Vec<Call<'a>>,
+    /// Whether the user has stated the order.
+    pub(super) is_stated: bool,
+}
+
+impl<'a> Phases<'a> {
+    pub(super) fn calls(&self) -> impl Iterator<Item = &Call<'a>> {
+        [&self.constructors, &self.preparations, &self.operations, &self.destructors]
+            .into_iter()
+            .flatten()
+    }
+
+    pub(super) fn order(&self) -> Order {
+        let steps = |calls: &[Call<'_>]| calls.iter().map(Call::step).collect();
+        Order {
+            constructors: steps(&self.constructors),
+            preparations: steps(&self.preparations),
+            operations: steps(&self.operations),
+            destructors: steps(&self.destructors),
+        }
+    }
+}
+
+/// The life of an object.
 pub(super) struct Lifecycle<'a> {
     /// The type of a pointer to the object.
     pub(super) ty: Type<'a>,
@@ -20,69 +69,82 @@ pub(super) struct Lifecycle<'a> {
     /// A name for the object.
     pub(super) variable: &'a str,
     pub(super) memory: Memory,
-    /// Empty if the object starts zeroed.
-    pub(super) constructors: Vec<Call<'a>>,
-    pub(super) operations: Vec<Call<'a>>,
-    pub(super) destructors: Vec<Call<'a>>,
+    /// Whether the unit of the driver defines the structure.
+    pub(super) has_known_members: bool,
+    pub(super) members: Option<CallerMembers<'a>>,
+    pub(super) phases: Phases<'a>,
     /// Whether the library allocates the object, and leaves it to the caller to `free` it.
     pub(super) needs_free: bool,
 }
 
-impl<'a> Lifecycle<'a> {
-    /// Whether the object is zeroed first, because no constructor sets all that it reads.
+impl Lifecycle<'_> {
+    /// Whether the object is zeroed first, because no constructor sets all that is read.
     pub(super) fn starts_zeroed(&self) -> bool {
         let reads_object = |call: &Call<'_>| match call.outcome {
             Outcome::Creates(Creation::Initialises(at)) => {
-                call.function.needed_members(at).next().is_some()
+                call.function.needed_members(at).next().is_some() || self.members.is_some()
             }
             _ => false,
         };
-        self.constructors.is_empty() || self.constructors.iter().any(reads_object)
-    }
-
-    pub(super) fn has_second_object(&self) -> bool {
-        self.operations.iter().any(Call::has_second_object)
-    }
-
-    fn calls(&self) -> impl Iterator<Item = &Call<'a>> {
-        self.constructors.iter().chain(&self.operations).chain(&self.destructors)
+        self.phases.constructors.is_empty() || self.phases.constructors.iter().any(reads_object)
     }
 }
 
 #[derive(Default)]
 pub(super) struct Protocol<'a> {
-    /// The calls that prepare the library's global state, before all others.
-    pub(super) setup: Vec<Call<'a>>,
+    /// The calls that need no object. The lives of objects lie among its operations.
+    pub(super) global: Phases<'a>,
     pub(super) lifecycles: Vec<Lifecycle<'a>>,
-    /// The calls that need no object.
-    pub(super) independent: Vec<Call<'a>>,
-    /// The call that releases the global state, after all others.
-    pub(super) teardown: Option<Call<'a>>,
     pub(super) left_out: Vec<LeftOut>,
     /// The first reason that was found against each function. It may still be called in another role.
     objections: BTreeMap<&'a str, String>,
 }
 
 impl<'a> Protocol<'a> {
-    pub(super) fn guess(interface: &'a Interface<'a>) -> Self {
-        let handles = Handle::all(&interface.functions);
-        let mut protocol = Self::default();
-        let mut assigned = BTreeSet::new();
-        for handle in &handles {
-            for memory in [Memory::Library, Memory::Caller] {
-                if let Some(lifecycle) = protocol.lifecycle(handle, &handles, memory) {
-                    let users = handle.family.iter().filter(|it| handle.position(it).is_some());
-                    assigned.extend(users.map(|it| it.name));
-                    assigned.extend(handle.constructors().iter().map(|(it, _)| it.name));
-                    protocol.lifecycles.push(lifecycle);
-                }
+    pub(super) fn plan(library: &Library<'a>) -> Self {
+        let (functions, mut protocol) = (&library.interface.functions, Self::default());
+        let (mut assigned, mut orders) =
+            (BTreeSet::new(), Vec::from_iter(&library.knowledge.orders));
+        for handle in &library.handles {
+            let before = protocol.lifecycles.len();
+            let stated =
+                Vec::from_iter(orders.extract_if(.., |order| is_about(library, order, handle)));
+            for order in &stated {
+                let context = Context::new(library, Some(handle), &handle.family);
+                let phases = protocol.stated_phases(library, &context, Some(handle), order);
+                protocol.add_lifecycle(library, handle, phases);
+                protocol.object_to_unlisted(&handle.family);
+            }
+            if stated.is_empty() {
+                protocol.guess_lifecycles(library, handle, Memory::Library);
+                protocol.guess_lifecycles(library, handle, Memory::Caller);
+            }
+            if protocol.lifecycles.len() > before || !stated.is_empty() {
+                let users = handle.family.iter().filter(|it| handle.position(it).is_some());
+                assigned.extend(users.map(|it| it.name));
+                assigned.extend(handle.constructors().iter().map(|(it, _)| it.name));
             }
         }
-        let others = interface.functions.iter().filter(|it| !assigned.contains(it.name));
-        protocol.add_independent(&Vec::from_iter(others), &handles);
+        assigned.extend(protocol.calls().map(|call| call.function.name));
+        let others = Vec::from_iter(functions.iter().filter(|it| !assigned.contains(it.name)));
+        let context = Context::new(library, None, &others);
+        for order in &orders {
+            let phases = protocol.stated_phases(library, &context, None, order);
+            protocol
+                .global
+                .preparations
+                .extend(phases.constructors.into_iter().chain(phases.preparations));
+            protocol.global.operations.extend(phases.operations);
+            protocol.global.destructors.extend(phases.destructors);
+            protocol.global.is_stated = true;
+            protocol.object_to_unlisted(&others);
+        }
+        if orders.is_empty() {
+            protocol.guess_global(&context, &others);
+        }
 
         let called = BTreeSet::from_iter(protocol.calls().map(|call| call.function.name));
-        for function in interface.functions.iter().filter(|it| !called.contains(it.name)) {
+        for function in functions.iter().filter(|it| !called.contains(it.name)) {
             let reason = protocol.objections.remove(function.name);
             let reason =
                 reason.unwrap_or_else(|| "its place in the life of an object is unclear".into());
@@ -91,17 +153,39 @@ impl<'a> Protocol<'a> {
         protocol
     }
 
+    pub(super) fn phases(&self) -> impl Iterator<Item = &Phases<'a>> {
+        self.lifecycles.iter().map(|lifecycle| &lifecycle.phases).chain([&self.global])
+    }
+
     pub(super) fn calls(&self) -> impl Iterator<Item = &Call<'a>> {
-        let on_objects = self.lifecycles.iter().flat_map(Lifecycle::calls);
-        self.setup.iter().chain(on_objects).chain(&self.independent).chain(&self.teardown)
+        self.phases().flat_map(Phases::calls)
+    }
+
+    /// The orders that the user has not stated.
+    pub(super) fn guessed_orders(&self) -> Vec<Order> {
+        let guessed = self.phases().filter(|it| !it.is_stated && it.calls().next().is_some());
+        guessed.map(Phases::order).collect()
+    }
+
+    /// Whether one life of an object may influence the next. Otherwise one life stands for all.
+    pub(super) fn has_several_lives(&self) -> bool {
+        let on_objects = self.lifecycles.iter().flat_map(|lifecycle| lifecycle.phases.calls());
+        !self.lifecycles.is_empty()
+            && on_objects.chain(&self.global.operations).any(|call| call.function.writes_globals())
     }
 
     fn object_to(&mut self, function: &Function<'a>, reason: impl Into<String>) {
         self.objections.entry(function.name).or_insert(reason.into());
     }
 
+    fn object_to_unlisted(&mut self, functions: &[&'a Function<'a>]) {
+        for function in functions {
+            self.object_to(function, "cpa_protocol does not list it");
+        }
+    }
+
     /// Plans a call, or records why there is none.
-    fn plan(
+    fn call(
         &mut self,
         context: &Context<'_, 'a>,
         function: &'a Function<'a>,
@@ -110,82 +194,176 @@ impl<'a> Protocol<'a> {
         context.call(function, creation).map_err(|reason| self.object_to(function, reason)).ok()
     }
 
-    /// The life of the objects of one type in one kind of memory, if they can be created.
-    fn lifecycle(
+    fn stated_phases(
         &mut self,
-        handle: &Handle<'a>,
-        all: &[Handle<'a>],
-        memory: Memory,
-    ) -> Option<Lifecycle<'a>> {
-        let context = Context::new(Some(handle), all, &handle.family);
-        let (creating, destroying) = (handle.constructors(), handle.destructors(memory));
-        let own = creating.iter().filter(|(_, creation)| creation.memory() == memory);
-        let constructors =
-            Vec::from_iter(own.filter_map(|&(it, how)| self.plan(&context, it, Some(how))));
-        let starts_zeroed = memory == Memory::Caller
+        library: &Library<'a>,
+        context: &Context<'_, 'a>,
+        handle: Option<&Handle<'a>>,
+        order: &Order,
+    ) -> Phases<'a> {
+        let mut calls = |steps: &[Step], creates: bool, must_succeed: bool| {
+            Vec::from_iter(steps.iter().filter_map(|step| {
+                let function = library.interface.function(&step.function)?;
+                let creation = handle.filter(|_| creates).map(|handle| handle.delivery(function));
+                let must_succeed = must_succeed || step.failure.is_some();
+                Some(Call { must_succeed, ..self.call(context, function, creation)? })
+            }))
+        };
+        let phases = Phases {
+            constructors: calls(&order.constructors, true, true),
+            preparations: calls(&order.preparations, false, true),
+            operations: calls(&order.operations, false, false),
+            destructors: calls(&order.destructors, false, false),
+            is_stated: true,
+        };
+        if phases.constructors.is_empty() == order.constructors.is_empty()
+            && phases.preparations.len() == order.preparations.len()
+        {
+            return phases;
+        }
+        for call in phases.calls() {
+            self.object_to(call.function, "a function that must precede it is not called");
+        }
+        Phases::default()
+    }
+
+    /// Adds the lives of the objects of one type in one kind of memory, if they can be created. Constructors
+    /// share a life if the same functions can use their objects.
+    fn guess_lifecycles(&mut self, library: &Library<'a>, handle: &Handle<'a>, memory: Memory) {
+        let (context, creating) =
+            (Context::new(library, Some(handle), &handle.family), handle.constructors());
+        let mut users = handle.family.clone();
+        users.retain(|it| {
+            handle.position(it).is_some() && creating.iter().all(|(own, _)| own.name != it.name)
+        });
+        let mut groups = BTreeMap::<Vec<usize>, Vec<Call<'a>>>::new();
+        for &(constructor, creation) in creating.iter().filter(|(_, it)| it.memory() == memory) {
+            let Some(call) = self.call(&context, constructor, Some(creation)) else { continue };
+            let fits = |user: &&Function<'a>| {
+                // An encoder and a decoder may share a type, and hang different states from it.
+                let is_rival = |(other, how): &(&Function<'a>, Creation)| {
+                    matches!(how, Creation::Initialises(_))
+                        && other.effects.allocates
+                        && std::ptr::eq(other.unit, user.unit)
+                };
+                let is_foreign = memory == Memory::Caller
+                    && !std::ptr::eq(constructor.unit, user.unit)
+                    && creating.iter().any(is_rival);
+                !is_foreign
+                    && !library.knowledge.of(user.name).incompatible.contains(constructor.name)
+            };
+            groups.entry(users.iter().positions(fits).collect()).or_default().push(call);
+        }
+        if memory == Memory::Caller
             && creating.is_empty()
             && handle.can_be_declared()
-            && destroying.iter().any(|it| it.effects.freed_cells() > 0);
-        if constructors.is_empty() && !starts_zeroed {
-            return None;
+            && handle.destructors(memory, &users).iter().any(|it| it.effects.freed_cells() > 0)
+        {
+            groups.insert((0..users.len()).collect(), Vec::new());
         }
-        let mut destructors =
-            Vec::from_iter(destroying.iter().filter_map(|it| self.plan(&context, it, None)));
-        destructors.retain(|call| !call.has_second_object());
-        let mut operations = Vec::new();
-        for &function in &handle.family {
-            let Some(at) = handle.position(function) else { continue };
-            if creating.iter().any(|(it, _)| it.name == function.name) {
-                continue;
-            }
+        for (fitting, constructors) in groups {
+            let users = Vec::from_iter(fitting.into_iter().map(|at| users[at]));
+            let phases = self.guess_phases(&context, handle, memory, &users);
+            self.add_lifecycle(library, handle, Phases { constructors, ..phases });
+        }
+    }
+
+    /// Divides the `users` of an object into operations and destructors.
+    fn guess_phases(
+        &mut self,
+        context: &Context<'_, 'a>,
+        handle: &Handle<'a>,
+        memory: Memory,
+        users: &[&'a Function<'a>],
+    ) -> Phases<'a> {
+        let mut calls = Vec::from_iter(users.iter().filter_map(|it| self.call(context, it, None)));
+        let single = calls.iter().filter(|it| !it.has_second_object()).map(|it| it.function);
+        let destroying = handle.destructors(memory, &Vec::from_iter(single));
+        let is_destructor =
+            |call: &&Call<'a>| destroying.iter().any(|it| it.name == call.function.name);
+        let destructors = calls.iter().filter(is_destructor).cloned().collect();
+        calls.retain(|&Call { function, facts, .. }| {
+            let at = handle.position(function).expect("a user takes the object");
             let may_move = !handle.is(&function.params[at].ty)
                 || function.effects.frees(Origin::Parameter(at));
-            if handle.is_freed_by(function) || handle.is_finalised_by(function) {
+            if handle.is_freed_by(function)
+                || handle.is_finalised_by(function)
+                || facts.spoils_object
+            {
                 self.object_to(
                     function,
                     "it may end the life of the object, but is not its destructor",
                 );
+                false
             } else if function.is_named(words::RETAINING) && function.uses(at, Use::Written) {
                 self.object_to(function, "it seems to count references");
-            } else if memory == Memory::Caller
-                && let Some(member) = handle.unset_member(function)
-            {
-                self.object_to(
-                    function,
-                    format!("it needs the member '{member}', which no function sets"),
-                );
-            } else if memory == Memory::Library || !may_move {
-                operations.extend(self.plan(&context, function, None));
+                false
+            } else {
+                memory == Memory::Library || !may_move
+            }
+        });
+        Phases { operations: calls, destructors, ..Phases::default() }
+    }
+
+    fn add_lifecycle(
+        &mut self,
+        library: &Library<'a>,
+        handle: &Handle<'a>,
+        mut phases: Phases<'a>,
+    ) {
+        if phases.calls().next().is_none() {
+            return;
+        }
+        let constructors = Vec::from_iter(phases.constructors.iter().map(|call| call.function));
+        let memory = constructors.first().map_or(Memory::Caller, |it| handle.delivery(it).memory());
+        for call in
+            phases.constructors.extract_if(.., |it| handle.delivery(it.function).memory() != memory)
+        {
+            self.object_to(
+                call.function,
+                "its object lies in other memory, so it needs a protocol of its own",
+            );
+        }
+        let members = CallerMembers::of(library.interface, handle, &constructors, memory);
+        if !phases.is_stated && members.as_ref().is_some_and(|it| !it.buffers.is_empty()) {
+            // A stream is of no use after an error.
+            for call in &mut phases.operations {
+                call.must_succeed = call.failure == Failure::Negative;
             }
         }
         let needs_free = memory == Memory::Library
-            && !destructors.iter().any(|call| handle.is_freed_by(call.function))
-            && constructors.iter().all(|call| {
-                let effects = &call.function.effects;
-                effects.returns_ownership()
-                    || call.outcome != Outcome::Creates(Creation::ReturnsPointer)
+            && !phases.destructors.iter().any(|call| handle.is_freed_by(call.function))
+            && phases.constructors.iter().all(|call| {
+                call.facts.gives_result_away != Some(false)
+                    && (call.function.effects.returns_ownership()
+                        || call.outcome != Outcome::Creates(Creation::ReturnsPointer))
             });
-        Some(Lifecycle {
-            ty: handle.ty.clone(),
-            name: handle.name(),
-            variable: handle.variable(),
+        let (ty, name, variable) = (handle.ty.clone(), handle.name(), handle.variable());
+        let (interface, unit) = (library.interface, handle.family[0].unit);
+        let has_known_members = ty.target().and_then(Type::record).is_some_and(|record| {
+            std::ptr::eq(unit, &interface.units[interface.host])
+                || interface.is_visible(unit, record)
+        });
+        self.lifecycles.push(Lifecycle {
+            ty,
+            name,
+            variable,
             memory,
-            constructors,
-            operations,
-            destructors,
+            has_known_members,
+            members,
+            phases,
             needs_free,
-        })
+        });
     }
 
-    fn add_independent(&mut self, functions: &[&'a Function<'a>], handles: &[Handle<'a>]) {
-        let context = Context::new(None, handles, functions);
+    fn guess_global(&mut self, context: &Context<'_, 'a>, functions: &[&'a Function<'a>]) {
         let sets_up = |it: &Function<'_>| {
             it.writes_globals() && it.is_named(words::CREATING) && it.result.target().is_none()
         };
         let is_unprepared =
             functions.iter().find(|it| sets_up(it) && context.call(it, None).is_err());
         for &function in functions {
-            let Some(call) = self.plan(&context, function, None) else { continue };
+            let Some(call) = self.call(context, function, None) else { continue };
             let tears_down = function.writes_globals()
                 && function.is_named(words::DESTROYING)
                 && function.params.is_empty();
@@ -194,12 +372,28 @@ impl<'a> Protocol<'a> {
             {
                 self.object_to(function, format!("it may need '{}'", setup.name));
             } else if sets_up(function) {
-                self.setup.push(call);
+                self.global.preparations.push(Call { must_succeed: true, ..call });
             } else if tears_down {
-                self.teardown.get_or_insert(call);
+                self.global.destructors.push(call);
             } else {
-                self.independent.push(call);
+                self.global.operations.push(call);
             }
         }
     }
+}
+
+/// Whether a stated `order` is the life of an object with this `handle`.
+fn is_about<'a>(library: &Library<'a>, order: &Order, handle: &Handle<'a>) -> bool {
+    let function =
+        |step: &Step| library.interface.function(&step.function).expect("it has been checked");
+    let belongs = |step: &Step| handle.family.iter().any(|it| it.name == step.function);
+    let takes_object = |step: &Step| handle.position(function(step)).is_some();
+    let creates = |step: &Step| {
+        belongs(step) && handle.position(function(step)).is_none_or(|at| function(step).changes(at))
+    };
+    let mut later = order.steps().skip(order.constructors.len()).peekable();
+    let has_life = !order.constructors.is_empty() || !order.destructors.is_empty();
+    has_life
+        && order.constructors.iter().all(creates)
+        && (later.peek().is_none() || later.any(takes_object))
 }

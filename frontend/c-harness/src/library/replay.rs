@@ -2,25 +2,23 @@
 //! Specialises a driver to one execution: loops are unrolled, and choices become constants.
 
 use std::collections::{BTreeMap, VecDeque};
+use std::ops::Range;
 
-use c_syntax::tokens::tokenize;
-use cfa::FloatTy;
 use itertools::Itertools;
 
-use super::statements::{self, Helper, Number, Program, Size, Statement, substitute};
+use crate::code::{mentions, substitute};
+use crate::listing::{Input, LineId, LineKind, Listing, Scalar};
 
-/// The functions of `<cpa.h>` that choose values for a driver.
-const INPUT_FUNCTIONS: [&str; 2] = ["cpa_make_symbolic", "cpa_nondet_string"];
 /// From this length on, a run of equal bytes is written as a call of `memset`.
 const LONG_RUN: usize = 16;
 
 /// Something that an execution depends on.
 #[derive(Clone, Debug)]
 pub enum Event {
-    /// A `cpa_nondet_` function returns a value.
+    /// The driver chooses a value.
     Choice {
-        /// The function that has asked for the value.
-        caller: String,
+        /// The line that has asked for the value.
+        line: LineId,
         /// The value; for a floating-point number, its bits.
         value: i128,
     },
@@ -28,144 +26,208 @@ pub enum Event {
     Remark(String),
 }
 
+impl Event {
+    pub(super) fn line(&self) -> Option<LineId> {
+        if let Self::Choice { line, .. } = self { Some(*line) } else { None }
+    }
+}
+
 /// The lines of a program that makes the calls of the execution with these `events`.
-pub(super) fn program(driver: &Program, events: &[Event]) -> Vec<String> {
-    let is_in_scenario = |event: &&Event| match event {
-        Event::Choice { caller, .. } => {
-            caller == "main"
-                || INPUT_FUNCTIONS.contains(&caller.as_str())
-                || driver.scenarios.iter().any(|it| it.name == *caller)
-        }
-        Event::Remark(_) => true,
-    };
-    let own = events.iter().filter(is_in_scenario).collect();
-    let mut replay = Replay { events: own, numbers: BTreeMap::new(), has_ended: false };
-    let scenario = match &driver.scenarios[..] {
-        [only] => Some(only),
-        several => replay.select(several),
-    };
-    let body = scenario.map(|it| replay.block(&it.body)).unwrap_or_default();
-    let mut text = statements::function("int main(void)", &body);
-    for helper in driver.helpers.iter().rev() {
-        if tokenize(&text).iter().any(|token| token.text == helper.name) {
-            text = format!("{}\n{text}", definition(helper, events));
-        }
-    }
-    text.lines().map(String::from).collect()
-}
-
-/// The definition of a helper, which repeats its results if it chooses them.
-fn definition(helper: &Helper, events: &[Event]) -> String {
-    let Some(least) = helper.least_result else { return helper.text.clone() };
-    let results = events.iter().filter_map(|event| match event {
-        Event::Choice { caller, value } if *caller == helper.name => {
-            Some((*value).clamp(least.into(), 1))
-        }
-        Event::Choice { .. } | Event::Remark(_) => None,
+pub(super) fn program(listing: &Listing, events: &[Event]) -> Vec<String> {
+    let definitions = listing.lines().filter_map(|(LineId(at), line)| match &line.kind {
+        LineKind::Definition(name) => Some((name.as_str(), at)),
+        _ => None,
     });
-    let results = Vec::from_iter(results);
-    if results.iter().all_equal() {
-        return format!("{} {{ return {}; }}", helper.text, results.first().unwrap_or(&0));
+    let definitions = BTreeMap::from_iter(definitions);
+    let is_scenario =
+        |name: &str| listing.0.iter().any(|it| it.kind == LineKind::Scenario(name.into()));
+    let helpers = Vec::from_iter(
+        definitions.iter().filter(|(name, _)| **name != "main" && !is_scenario(name)),
+    );
+    let bodies = Vec::from_iter(helpers.iter().map(|(_, at)| listing.body(**at)));
+    let is_in_helper = |event: &Event| {
+        event.line().is_some_and(|it| bodies.iter().any(|body| body.contains(&it.0)))
+    };
+    let mut replay = Replay {
+        listing,
+        definitions: &definitions,
+        events: events.iter().filter(|event| !is_in_helper(event)).collect(),
+        constants: BTreeMap::new(),
+        has_left: false,
+    };
+    let mut body = replay.function("main");
+    body.push("return 0;".into());
+    let main = braced("int main(void) ", body);
+    let used = helpers.iter().filter(|(name, _)| main.iter().any(|line| mentions(line, name)));
+    used.flat_map(|(_, at)| helper(listing, **at, events)).chain(main.iter().cloned()).collect()
+}
+
+/// The definition at `head`, which repeats its results if it chooses them.
+fn helper(listing: &Listing, head: usize, events: &[Event]) -> Vec<String> {
+    let Some(start) = listing.0[head].text.strip_suffix('{') else {
+        return vec![listing.0[head].text.clone()];
+    };
+    let mut body = Vec::new();
+    for (at, line) in listing.body(head).map(|at| (at, &listing.0[at])) {
+        let LineKind::Input(input) = &line.kind else {
+            body.extend((line.kind != LineKind::Assumption).then(|| line.text.clone()));
+            continue;
+        };
+        let results = Vec::from_iter(events.iter().filter_map(|event| match *event {
+            Event::Choice { line, value } if line.0 == at => Some(literal(input, value)),
+            _ => None,
+        }));
+        if results.iter().all_equal() {
+            body.push(line.text.replace(&input.call, results.first().map_or("0", String::as_str)));
+        } else {
+            let ty = if let Scalar::Float(_) = input.ty { "double" } else { "long long" };
+            body.push(format!(
+                "static const {ty} results[] = {{{}}}, *next = results;",
+                results.join(", ")
+            ));
+            body.push(line.text.replace(&input.call, "*next++"));
+        }
     }
-    let results = results.iter().join(", ");
-    format!(
-        "{} {{\n  static int calls, results[] = {{{results}}};\n  return results[calls++];\n}}",
-        helper.text
-    )
+    braced(start, body)
 }
 
-/// The value of a variable of the driver.
-#[derive(Clone)]
-struct Value {
-    number: i128,
-    /// The constant that replaces the variable, unless its address is taken.
-    literal: Option<String>,
-}
-
-struct Replay<'e> {
-    events: VecDeque<&'e Event>,
-    numbers: BTreeMap<String, Value>,
-    /// Whether the driver has needed a value that the execution no longer chose.
-    has_ended: bool,
+struct Replay<'r> {
+    listing: &'r Listing,
+    /// The first line of each definition.
+    definitions: &'r BTreeMap<&'r str, usize>,
+    events: VecDeque<&'r Event>,
+    /// The literals that replace variables.
+    constants: BTreeMap<String, String>,
+    /// Whether the current function has needed a value that the execution did not choose there.
+    has_left: bool,
 }
 
 impl Replay<'_> {
-    fn next_value(&mut self) -> Option<i128> {
-        loop {
-            if let Event::Choice { value, .. } = self.events.pop_front()? {
+    fn next_line(&self) -> Option<usize> {
+        self.events.iter().find_map(|event| event.line()).map(|line| line.0)
+    }
+
+    /// The value that the line `at` chooses, if it makes the next choice.
+    fn value(&mut self, at: usize) -> Option<i128> {
+        while self.next_line() == Some(at) {
+            if let Some(Event::Choice { value, .. }) = self.events.pop_front() {
                 return Some(*value);
             }
         }
+        None
     }
 
-    /// The case that a `switch` takes. The last is the default.
-    fn select<'c, T>(&mut self, cases: &'c [T]) -> Option<&'c T> {
-        usize::try_from(self.next_value()?).ok().and_then(|at| cases.get(at)).or(cases.last())
-    }
-
-    fn block(&mut self, body: &[Statement]) -> Vec<Statement> {
-        let (outer, mut result) = (self.numbers.clone(), Vec::new());
-        for statement in body {
-            if self.has_ended || self.statement(statement, &mut result).is_none() {
-                self.has_ended = true;
-                break;
-            }
+    /// What a function does, without its last `return`.
+    fn function(&mut self, name: &str) -> Vec<String> {
+        let Range { start, end } = self.listing.body(self.definitions[name]);
+        let mut lines = self.block(start..end - 1);
+        if let LineKind::Counters(counters) = &self.listing.0[start].kind
+            && lines.iter().any(|line| counters.iter().any(|it| mentions(line, it)))
+        {
+            lines.insert(0, self.listing.0[start].text.clone());
         }
-        self.numbers = outer;
-        result
+        self.has_left = false;
+        lines
     }
 
-    /// Appends what `statement` does to `result`. `None` if the execution has ended before.
-    fn statement(&mut self, statement: &Statement, result: &mut Vec<Statement>) -> Option<()> {
-        match statement {
-            Statement::Assume(_) => {}
-            Statement::Line(text) => result.push(Statement::Line(self.with_values(text))),
-            Statement::Call(text) => {
-                result.push(Statement::Line(self.with_values(text) + &self.remarks()))
+    fn block(&mut self, range: Range<usize>) -> Vec<String> {
+        let (outer, mut lines, mut at) = (self.constants.clone(), Vec::new(), range.start);
+        while at < range.end && !self.has_left {
+            let body = self.listing.body(at);
+            let next = if self.listing.0[at].text.ends_with('{') { body.end + 1 } else { at + 1 };
+            match self.statement(at, body) {
+                Some(more) => lines.extend(more),
+                None => self.has_left = true,
             }
-            Statement::Number(variable) => {
-                let number = self.next_value()?;
-                let mut literal = Some(literal(variable, number));
-                if let Some(value) = literal.take_if(|_| variable.is_address_taken) {
-                    result.push(Statement::Line(format!("{} = {value};", variable.declaration)));
-                }
-                self.numbers.insert(variable.name.clone(), Value { number, literal });
+            at = next;
+        }
+        self.constants = outer;
+        lines
+    }
+
+    /// What the statement that starts in the line `at` does. `None` if the execution has not got there.
+    fn statement(&mut self, at: usize, body: Range<usize>) -> Option<Vec<String>> {
+        let line = &self.listing.0[at];
+        let text = || substitute(&line.text, |name| self.constants.get(name).cloned());
+        Some(match &line.kind {
+            LineKind::Assumption | LineKind::Counters(_) => Vec::new(),
+            _ if line.text.is_empty() => Vec::new(),
+            LineKind::Call => vec![text() + &self.remarks()],
+            LineKind::Input(input) => {
+                let value = literal(input, self.value(at)?);
+                let Some(variable) = &input.variable else {
+                    return Some(vec![line.text.replace(&input.call, &value)]);
+                };
+                self.constants.insert(variable.clone(), value);
+                Vec::new()
             }
-            Statement::Bytes { target, size } => {
-                let bytes = self.bytes(self.size(size)?)?;
-                result.push(Statement::Line(format!("{target} = {};", buffer(&bytes))));
+            LineKind::Scenario(name) => self.function(name),
+            LineKind::Switch(_) => {
+                let is_case = |&it: &usize| self.listing.0[it].kind == LineKind::Case;
+                let cases = Vec::from_iter(body.filter(is_case));
+                let case = usize::try_from(self.value(at)?)
+                    .ok()
+                    .and_then(|it| cases.get(it))
+                    .or(cases.last())?;
+                let Range { start, end } = self.listing.body(*case);
+                scoped(self.block(start..end - 1))
             }
-            Statement::String { target, .. } => {
-                let length = self.next_value()?;
-                result
-                    .push(Statement::Line(format!("{target} = {};", string(&self.bytes(length)?))));
-            }
-            Statement::Block(body) => result.push(Statement::Block(self.block(body))),
-            Statement::Choice(cases) => {
-                let case = self.select(cases)?;
-                result.push(Statement::Block(self.block(case)));
-            }
-            Statement::Loop(body) => {
+            LineKind::Repeat(_) => {
                 let mut iterations = Vec::new();
-                while self.next_value().is_some_and(|again| again != 0) {
-                    iterations.push(self.block(body));
+                while self.value(at).is_some_and(|again| again != 0) {
+                    iterations.push(self.block(body.clone()));
                 }
-                result.extend(iterations.into_iter().dedup_with_count().map(|(count, body)| {
-                    match count {
-                        1 => Statement::Block(body),
-                        _ => Statement::Repeat { count, body },
-                    }
-                }));
+                let series =
+                    iterations.into_iter().dedup_with_count().flat_map(
+                        |(count, body)| match count {
+                            1 => scoped(body),
+                            _ => braced(
+                                &format!("for (int times = 0; times < {count}; times++) "),
+                                body,
+                            ),
+                        },
+                    );
+                series.collect()
             }
-            Statement::Repeat { .. } => {
-                unreachable!("only a replay repeats a fixed number of times")
-            }
-        }
-        Some(())
+            LineKind::Fill { counter } => self.fill(counter, body),
+            _ => vec![text()],
+        })
     }
 
-    fn with_values(&self, code: &str) -> String {
-        substitute(code, |name| self.numbers.get(name)?.literal.clone())
+    /// The statements that give the elements of an array their values.
+    fn fill(&mut self, counter: &str, body: Range<usize>) -> Vec<String> {
+        let lines = &self.listing.0[body.clone()];
+        let inputs = lines.iter().filter(|it| matches!(it.kind, LineKind::Input(_))).count();
+        if let [first, .., last] | [first @ last] = lines
+            && matches!(&first.kind, LineKind::Input(Input { ty: Scalar::Integer(ty), .. }) if ty.bits == 8)
+            && let (1, Some((array, _))) =
+                (inputs, last.text.split_once(&format!("[{counter}] = ")))
+        {
+            let bytes = std::iter::from_fn(|| self.value(body.start).map(|value| value as u8));
+            return copy(array, &Vec::from_iter(bytes));
+        }
+        let mut iterations = Vec::new();
+        while !self.has_left && self.next_line().is_some_and(|line| body.contains(&line)) {
+            iterations.push(self.block(body.clone()));
+        }
+        let (mut result, mut start) = (Vec::new(), 0);
+        for (count, lines) in iterations.into_iter().dedup_with_count() {
+            let at_start = |line: &String| {
+                substitute(line, |name| (name == counter).then(|| start.to_string()))
+            };
+            result.extend(match count {
+                1 => scoped(lines.iter().map(at_start).collect()),
+                _ => braced(
+                    &format!(
+                        "for ({counter} = {start}; {counter} < {}; {counter}++) ",
+                        start + count
+                    ),
+                    lines,
+                ),
+            });
+            start += count;
+        }
+        result
     }
 
     /// A comment on what the environment does before the next choice; empty if it does nothing.
@@ -181,56 +243,45 @@ impl Replay<'_> {
             format!(" // {}", remarks.iter().unique().join(", "))
         }
     }
-
-    fn size(&self, size: &Size) -> Option<i128> {
-        let count = match &size.variable {
-            Some(name) => self.numbers.get(name)?.number,
-            None => 1,
-        };
-        Some(i128::from(size.factor) * count + i128::from(size.extra))
-    }
-
-    fn bytes(&mut self, count: i128) -> Option<Vec<u8>> {
-        (0..count).map(|_| self.next_value().map(|value| value as u8)).collect()
-    }
 }
 
-fn literal(variable: &Number, value: i128) -> String {
-    match variable.source {
-        "float" => cfa::floats::decimal(FloatTy::F32, value),
-        "double" => cfa::floats::decimal(FloatTy::F64, value),
+fn braced(head: &str, body: Vec<String>) -> Vec<String> {
+    let mut lines = vec![format!("{head}{{")];
+    lines.extend(body.into_iter().map(|line| format!("  {line}")));
+    lines.push("}".into());
+    lines
+}
+
+/// Some statements, in a block of their own if they may declare a variable.
+fn scoped(lines: Vec<String>) -> Vec<String> {
+    let is_declaration = |line: &String| {
+        let start = line.split(['=', '(']).next().unwrap_or_default();
+        !line.starts_with(' ') && (start.trim_end().contains(' ') || line.contains(" (*"))
+    };
+    if lines.iter().any(is_declaration) { braced("", lines) } else { lines }
+}
+
+fn literal(input: &Input, value: i128) -> String {
+    match input.ty {
+        Scalar::Float(ty) => cfa::floats::decimal(ty, value),
         _ if value > i64::MAX.into() => format!("{value}u"),
         _ if value == i64::MIN.into() => format!("({} - 1)", value + 1),
         _ => value.to_string(),
     }
 }
 
-/// An expression that allocates exactly these bytes.
-fn buffer(bytes: &[u8]) -> String {
-    let size = bytes.len();
+/// The statements that store `bytes` in an `array`.
+fn copy(array: &str, bytes: &[u8]) -> Vec<String> {
     let run = bytes.iter().rev().take_while(|&byte| Some(byte) == bytes.last()).count();
-    let (memory, start) = match bytes.last() {
-        Some(0) => (format!("calloc({size}, 1)"), &bytes[..size - run]),
-        Some(byte) if run >= LONG_RUN => {
-            (format!("memset(malloc({size}), {byte}, {size})"), &bytes[..size - run])
-        }
-        _ => (format!("malloc({size})"), bytes),
-    };
-    if start.is_empty() {
-        memory
-    } else {
-        format!("memcpy({memory}, {}, {})", quoted(start), start.len())
+    let (mut lines, mut start) = (Vec::new(), bytes);
+    if let Some(byte) = bytes.last().filter(|_| run >= LONG_RUN) {
+        lines.push(format!("memset({array}, {byte}, {});", bytes.len()));
+        start = &bytes[..bytes.len() - run];
     }
-}
-
-/// An expression that allocates these characters and a terminator.
-fn string(characters: &[u8]) -> String {
-    let length = characters.len();
-    if length >= LONG_RUN && characters.iter().all_equal() {
-        format!("memset(calloc({}, 1), {}, {length})", length + 1, characters[0])
-    } else {
-        format!("strdup({})", quoted(characters))
+    if !start.is_empty() {
+        lines.push(format!("memcpy({array}, {}, {});", quoted(start), start.len()));
     }
+    lines
 }
 
 fn quoted(bytes: &[u8]) -> String {

@@ -2,7 +2,7 @@
 //! Guesses how a function reports failure, from the values that it returns.
 //!
 //! A driver must not use an object whose initialiser has failed, and must itself free an item that
-//! a container has refused.
+//! a container has refused. Trials test the guess for a constructor, and correct it.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -11,6 +11,9 @@ use c_syntax::ast::{Binary, Expr, ExprRef, Stmt};
 use super::effects::{Body, Definition};
 use crate::types::Kind;
 use crate::unit::{Renaming, Unit};
+
+/// The greatest error number that may be returned in a pointer, as in Linux.
+const MAX_ERROR: i128 = 4095;
 
 /// The results by which a function reports failure.
 #[derive(Clone, Copy, PartialEq, Eq, Default)]
@@ -21,6 +24,9 @@ pub(super) enum Failure {
     /// Zero, false or the null pointer.
     Zero,
     Negative,
+    NotPositive,
+    /// A null pointer, or a negative error number that is converted to a pointer.
+    ErrorPointer,
     OtherThan(i128),
 }
 
@@ -31,17 +37,45 @@ impl Failure {
             Self::Unknown | Self::Never => None,
             Self::Zero => Some(format!("!{result}")),
             Self::Negative => Some(format!("{result} < 0")),
+            Self::NotPositive => Some(format!("{result} <= 0")),
+            Self::ErrorPointer => {
+                Some(format!("!{result} || (size_t){result} >= (size_t)-{MAX_ERROR}"))
+            }
             Self::OtherThan(success) => Some(format!("{result} != {success}")),
         }
     }
 
-    /// The negation of [`Failure::test`].
-    pub(super) fn test_success(self, result: &str) -> Option<String> {
+    /// The comparison by which a protocol states success, such as ` == 0`; empty if there is none.
+    pub(super) fn success(self) -> String {
         match self {
-            Self::Unknown | Self::Never => None,
-            Self::Zero => Some(result.into()),
-            Self::Negative => Some(format!("{result} >= 0")),
-            Self::OtherThan(success) => Some(format!("{result} == {success}")),
+            Self::Unknown | Self::Never => String::new(),
+            Self::Zero => " != 0".into(),
+            Self::Negative => " >= 0".into(),
+            Self::NotPositive | Self::ErrorPointer => " > 0".into(),
+            Self::OtherThan(success) => format!(" == {success}"),
+        }
+    }
+
+    /// The inverse of [`Failure::success`], for a result that may be a pointer.
+    pub(super) fn parse(comparison: &str, is_pointer: bool) -> Option<Self> {
+        Some(match comparison.replace(' ', "").as_str() {
+            "!=0" => Self::Zero,
+            ">=0" if !is_pointer => Self::Negative,
+            ">0" if is_pointer => Self::ErrorPointer,
+            ">0" => Self::NotPositive,
+            other => Self::OtherThan(other.strip_prefix("==")?.parse().ok()?),
+        })
+    }
+
+    /// Whether a `result` reports failure.
+    pub(super) fn matches(self, result: i128) -> bool {
+        match self {
+            Self::Unknown | Self::Never => false,
+            Self::Zero => result == 0,
+            Self::Negative => result < 0,
+            Self::NotPositive => result <= 0,
+            Self::ErrorPointer => (-MAX_ERROR..=0).contains(&result),
+            Self::OtherThan(success) => result != success,
         }
     }
 }

@@ -1,272 +1,277 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Turns a protocol into the statements of a driver.
+//! Turns a protocol into the lines of a driver.
+//!
+//! A *scenario* is the life of one object, or the calls that need none. The driver for trials has the
+//! same calls as the real one, but each array has ample room and is never freed, no result is tested,
+//! and a destructor may be called like an operation.
 
 mod call;
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
-use c_sema::model::DeclarationKind;
 use itertools::Itertools;
 
 use self::call::{OnFailure, Site};
-use super::callbacks::{Behaviour, Callback};
+use super::LeftOut;
 use super::calls::Call;
 use super::handles::Memory;
-use super::protocol::{Lifecycle, Protocol};
-use super::statements::{Helper, Program, Scenario, Statement, choice};
+use super::protocol::{Library, Lifecycle, Protocol};
+use crate::Bounds;
+use crate::builder::Builder;
+use crate::code::Code;
+use crate::listing::{LineKind, Listing};
 use crate::types::Type;
-use crate::unit::Unit;
 
-/// The names that drivers and their replays use for other things than variables.
-const RESERVED: [&str; 11] = [
-    "calloc", "fclose", "fopen", "free", "main", "malloc", "memcpy", "memset", "strdup", "strlen",
-    "times",
-];
+/// The names that drivers and their replays use, even if the unit does not declare them.
+const RESERVED: [&str; 7] = ["byte", "fclose", "fopen", "main", "memcpy", "memset", "times"];
+/// The longest chain of structures in an argument.
+const MAX_DEPTH: u32 = 2;
 
-/// The driver that is appended to the unit `host`.
+/// A written driver.
+pub(super) struct Program {
+    pub(super) listing: Listing,
+    /// The function of each lifecycle, and then that of the other calls, unless `main` is the only one.
+    pub(super) scenarios: Vec<String>,
+    /// What the builder says about the arguments of each function.
+    pub(super) inputs: BTreeMap<String, Vec<String>>,
+}
+
+/// Writes the driver. Fails with a function whose arguments cannot be built.
 pub(super) fn write<'a>(
-    host: &'a Unit<'a>,
-    protocol: &'a Protocol<'a>,
+    library: &Library<'a>,
+    protocol: &Protocol<'a>,
     max_length: u32,
-) -> Program {
-    let functions = protocol.calls().map(|call| call.function.name);
+) -> Result<Program, LeftOut> {
+    let host = &library.interface.units[library.interface.host];
+    let code = Code::new(host, BTreeSet::from(RESERVED.map(String::from)));
+    let bounds = Bounds { max_length: Some(max_length), ..Bounds::default() };
     let mut writer = Writer {
-        host,
+        builder: Builder::new(host, code, bounds, MAX_DEPTH),
         protocol,
-        max_length,
-        globals: functions.chain(RESERVED).map(String::from).collect(),
-        helpers: Vec::new(),
-        frame: Frame::default(),
+        is_trial: library.is_trial,
+        inputs: BTreeMap::new(),
+        kept: Vec::new(),
     };
-    let mut scenarios =
-        Vec::from_iter(protocol.lifecycles.iter().map(|it| writer.scenario(Some(it))));
-    if scenarios.is_empty() || !protocol.independent.is_empty() {
-        scenarios.push(writer.scenario(None));
-    }
-    Program { helpers: writer.helpers, scenarios }
+    let scenarios = writer.main()?;
+    Ok(Program { listing: writer.builder.code.finish(), scenarios, inputs: writer.inputs })
 }
 
 /// The variable that holds an object, or the pointer to it.
-struct Object {
+struct Object<'w, 'a> {
     name: String,
-    memory: Memory,
+    lifecycle: &'w Lifecycle<'a>,
 }
 
-/// What a scenario has in its outermost block.
-#[derive(Default)]
-struct Frame {
-    names: BTreeSet<String>,
-    /// The declarations of the buffers that constructors allocate and objects keep.
-    declarations: Vec<Statement>,
-    /// The allocations of the buffers that operations keep, which precede the loop.
-    allocations: Vec<Statement>,
-    /// The buffers that are freed last.
+struct Writer<'w, 'a> {
+    builder: Builder<'a, 'a>,
+    protocol: &'w Protocol<'a>,
+    is_trial: bool,
+    inputs: BTreeMap<String, Vec<String>>,
+    /// The statements that release what the current function keeps to its end, the last one first.
     kept: Vec<String>,
 }
 
-struct Writer<'a> {
-    host: &'a Unit<'a>,
-    protocol: &'a Protocol<'a>,
-    max_length: u32,
-    /// The names at file scope that the driver uses.
-    globals: BTreeSet<String>,
-    helpers: Vec<Helper>,
-    frame: Frame,
-}
-
-impl<'a> Writer<'a> {
-    /// The life of one object, or else the calls that need none.
-    fn scenario(&mut self, lifecycle: Option<&'a Lifecycle<'a>>) -> Scenario {
-        let protocol = self.protocol;
-        let mut start = Vec::new();
-        for call in &protocol.setup {
-            start.push(Statement::Block(
-                self.call(call, Site::before_loop(&[], OnFailure::Discard)),
-            ));
-        }
-        let (mut cases, mut end) = (Vec::new(), Vec::new());
-        if let Some(lifecycle) = lifecycle {
-            let objects = self.create_objects(lifecycle, &mut start);
-            cases = self.operations(lifecycle, &objects);
-            end = objects.iter().flat_map(|object| self.destroy(lifecycle, object)).collect();
-        }
-        for call in &protocol.independent {
-            if lifecycle.is_none() || call.function.writes_globals() {
-                cases.push(self.call(call, Site::on(&[])));
-            }
-        }
-        end.extend(
-            protocol.teardown.iter().map(|call| Statement::Block(self.call(call, Site::on(&[])))),
-        );
-
-        let Frame { declarations, allocations, kept, .. } = std::mem::take(&mut self.frame);
-        let mut body = [declarations, start, allocations].concat();
-        if !cases.is_empty() {
-            body.push(Statement::Loop(choice(cases)));
-        }
-        body.extend(end);
-        body.extend(kept.iter().map(|buffer| Statement::Line(format!("free({buffer});"))));
-        let subject = lifecycle.and_then(|it| it.name.rsplit(' ').next()).unwrap_or("functions");
-        Scenario { name: self.global_name(&format!("use_{subject}")), body }
+impl<'w, 'a> Writer<'w, 'a> {
+    fn code(&mut self) -> &mut Code<'a, 'a> {
+        &mut self.builder.code
     }
 
-    /// Appends the creation of the object to `code`, and of a second one if an operation needs it.
-    fn create_objects(
-        &mut self,
-        lifecycle: &'a Lifecycle<'a>,
-        code: &mut Vec<Statement>,
-    ) -> Vec<Object> {
-        let mut names = vec![lifecycle.variable];
-        names.extend(lifecycle.has_second_object().then_some("other"));
-        let mut objects = Vec::new();
-        for name in names {
-            let object = Object { name: self.outer_name(name), memory: lifecycle.memory };
-            // The driver can simply return only as long as there is nothing to destroy.
-            let is_first = objects.is_empty() && self.protocol.setup.is_empty();
-            code.extend(self.create(
-                lifecycle,
-                &object,
-                if is_first { OnFailure::Return } else { OnFailure::Discard },
-            ));
-            objects.push(object);
+    /// Writes all functions, and returns the names of the scenarios.
+    fn main(&mut self) -> Result<Vec<String>, LeftOut> {
+        let Protocol { global, lifecycles, .. } = self.protocol;
+        let mut subjects = Vec::from_iter(lifecycles.iter().map(Some));
+        if subjects.is_empty() || !global.operations.is_empty() {
+            subjects.push(None);
         }
-        objects
+        let repeats = self.protocol.has_several_lives() && !self.is_trial;
+        let is_single =
+            subjects.len() == 1 && !repeats && !self.is_trial && global.preparations.is_empty();
+        let mut scenarios = Vec::new();
+        for &subject in subjects.iter().filter(|_| !is_single) {
+            let noun = subject.and_then(|it| it.name.rsplit(' ').next()).unwrap_or("functions");
+            let name = self.code().fresh_global(&format!("use_{noun}"));
+            self.function(&name, "static ", |writer| writer.scenario(subject))?;
+            scenarios.push(name);
+        }
+        self.function("main", "", |writer| {
+            for call in &global.preparations {
+                writer.one_of(&[Site::new(call, &[], OnFailure::Discard)])?;
+            }
+            if is_single {
+                writer.scenario(subjects[0])?;
+            } else {
+                writer.call_scenarios(&scenarios, repeats)?;
+            }
+            let last = global.destructors.iter().filter(|_| !writer.is_trial);
+            writer
+                .one_of(&Vec::from_iter(last.map(|call| Site::new(call, &[], OnFailure::Continue))))
+        })?;
+        Ok(scenarios)
+    }
+
+    fn call_scenarios(&mut self, scenarios: &[String], repeats: bool) -> Result<(), LeftOut> {
+        if repeats {
+            self.open_loop("", scenarios.to_vec());
+        }
+        self.switch(scenarios.to_vec(), |writer, at| {
+            writer.code().line(format!("{}();", scenarios[at]));
+            writer.code().mark(LineKind::Scenario(scenarios[at].clone()));
+            Ok(())
+        })?;
+        if repeats {
+            self.code().close();
+        }
+        Ok(())
+    }
+
+    fn function(
+        &mut self,
+        name: &str,
+        storage: &str,
+        body: impl FnOnce(&mut Self) -> Result<(), LeftOut>,
+    ) -> Result<(), LeftOut> {
+        let outer = self.code().scope();
+        self.code().begin();
+        body(self)?;
+        while let Some(release) = self.kept.pop() {
+            self.code().line(release);
+        }
+        self.code().line("return 0;");
+        self.code().define(name, &format!("{storage}int {name}(void)"));
+        self.code().end_scope(&outer);
+        Ok(())
+    }
+
+    /// The life of one object, or else the calls that need none.
+    fn scenario(&mut self, lifecycle: Option<&'w Lifecycle<'a>>) -> Result<(), LeftOut> {
+        let mut objects = Vec::new();
+        let mut operations: Vec<&Call<'a>> = Vec::new();
+        if let Some(lifecycle @ Lifecycle { phases, .. }) = lifecycle {
+            // The driver can simply return only as long as there is nothing to destroy.
+            objects.push(self.create(lifecycle, lifecycle.variable, OnFailure::Return)?);
+            if phases.calls().any(Call::has_second_object) {
+                objects.push(self.create(lifecycle, "other", OnFailure::Discard)?);
+            }
+            operations.extend(&phases.operations);
+            operations.extend(phases.destructors.iter().filter(|_| self.is_trial));
+        }
+        let global = self.protocol.global.operations.iter();
+        operations.extend(global.filter(|it| lifecycle.is_none() || it.function.writes_globals()));
+        self.operate(operations.into_iter().unique_by(|it| it.function.name).collect(), &objects)?;
+        if self.is_trial {
+            return Ok(());
+        }
+        for object in &objects {
+            let destructors = object.lifecycle.phases.destructors.iter();
+            self.one_of(&Vec::from_iter(
+                destructors.map(|it| Site::new(it, &[object], OnFailure::Continue)),
+            ))?;
+            if object.lifecycle.needs_free {
+                self.code().line(format!("free({});", object.name));
+            }
+        }
+        Ok(())
     }
 
     fn create(
         &mut self,
-        lifecycle: &'a Lifecycle<'a>,
-        object: &Object,
+        lifecycle: &'w Lifecycle<'a>,
+        name: &str,
         on_failure: OnFailure,
-    ) -> Vec<Statement> {
-        let ty = match (lifecycle.memory, lifecycle.ty.target()) {
-            (Memory::Caller, Some(structure)) => structure,
-            _ => &lifecycle.ty,
+    ) -> Result<Object<'w, 'a>, LeftOut> {
+        let object = Object { name: self.code().fresh(name), lifecycle };
+        let (ty, initialiser) = match (lifecycle.memory, lifecycle.ty.target()) {
+            (Memory::Caller, Some(structure)) if lifecycle.starts_zeroed() => (structure, " = {0}"),
+            (Memory::Caller, Some(structure)) => (structure, ""),
+            _ => (&lifecycle.ty, " = 0"),
         };
-        let declaration = declare(ty, &object.name);
-        let objects = [object];
-        let is_outermost = lifecycle.constructors.len() == 1;
-        let site = Site { is_outermost, ..Site::before_loop(&objects, on_failure) };
-        let mut code =
-            choice(lifecycle.constructors.iter().map(|call| self.call(call, site)).collect());
-        for statement in &mut code {
-            if let Statement::Call(text) = statement
-                && let Some(value) = text.strip_prefix(&format!("{} = ", object.name))
-            {
-                *text = format!("{declaration} = {value}");
-                return code;
-            }
+        self.code().line(format!("{}{initialiser};", declare(ty, &object.name)));
+        let constructors = lifecycle.phases.constructors.iter();
+        self.one_of(&Vec::from_iter(
+            constructors.map(|it| Site::new(it, &[&object], on_failure.clone())),
+        ))?;
+        for call in &lifecycle.phases.preparations {
+            self.one_of(&[Site::new(call, &[&object], OnFailure::Discard)])?;
         }
-        let initialiser = match lifecycle.memory {
-            Memory::Library => " = NULL",
-            Memory::Caller if lifecycle.starts_zeroed() => " = {0}",
-            Memory::Caller => "",
-        };
-        code.insert(0, Statement::Line(format!("{declaration}{initialiser};")));
-        code
+        Ok(object)
     }
 
-    /// The cases of the loop. An operation on two objects gets them in both orders.
-    fn operations(
+    /// The loop over the `operations`. An operation on two objects gets them in both orders.
+    fn operate(
         &mut self,
-        lifecycle: &'a Lifecycle<'a>,
-        objects: &[Object],
-    ) -> Vec<Vec<Statement>> {
-        let (forwards, backwards) =
-            (objects.iter().collect_vec(), objects.iter().rev().collect_vec());
-        let mut cases = Vec::new();
-        for call in &lifecycle.operations {
-            cases.push(self.call(call, Site::on(&forwards)));
+        operations: Vec<&Call<'a>>,
+        objects: &[Object<'w, 'a>],
+    ) -> Result<(), LeftOut> {
+        if operations.is_empty() {
+            return Ok(());
+        }
+        let (mut guard, mut on_failure) = (String::new(), OnFailure::Continue);
+        if operations.iter().any(|call| call.must_succeed) {
+            let flag = self.code().fresh("has_failed");
+            self.code().line(format!("int {flag} = 0;"));
+            (guard, on_failure) = (format!("!{flag} && "), OnFailure::Set(flag));
+        }
+        let mut sites = Vec::new();
+        for call in operations {
+            let on_failure =
+                if call.must_succeed { on_failure.clone() } else { OnFailure::Continue };
+            sites.push(Site::new(call, &objects.iter().collect_vec(), on_failure.clone()));
             if call.has_second_object() {
-                cases.push(self.call(call, Site::on(&backwards)));
+                sites.push(Site::new(call, &objects.iter().rev().collect_vec(), on_failure));
             }
         }
-        cases
+        let prepared: Vec<_> = sites.iter().map(|site| self.prepare(site)).try_collect()?;
+        self.open_loop(&guard, names(&sites));
+        self.switch(names(&sites), |writer, at| writer.call(&sites[at], prepared[at].clone()))?;
+        self.code().close();
+        Ok(())
     }
 
-    fn destroy(&mut self, lifecycle: &'a Lifecycle<'a>, object: &Object) -> Vec<Statement> {
-        let cases = lifecycle.destructors.iter().map(|call| self.call(call, Site::on(&[object])));
-        let mut code = vec![Statement::Block(choice(cases.collect()))];
-        if lifecycle.needs_free {
-            code.push(Statement::Line(format!("free({});", object.name)));
-        }
-        code
+    /// Starts a loop in which each iteration calls one of the `functions`.
+    fn open_loop(&mut self, guard: &str, functions: Vec<String>) {
+        let again = self.code().nondet("bool", "_Bool");
+        self.code().open(&format!("while ({guard}{again})"));
+        self.code().mark(LineKind::Repeat(functions));
     }
 
-    fn call(&mut self, call: &'a Call<'a>, site: Site<'_>) -> Vec<Statement> {
-        call::write(self, call, site)
+    /// Makes any one of some calls, of which there may be just one or none.
+    fn one_of(&mut self, sites: &[Site<'_, 'a>]) -> Result<(), LeftOut> {
+        let prepared: Vec<_> = sites.iter().map(|site| self.prepare(site)).try_collect()?;
+        self.switch(names(sites), |writer, at| writer.call(&sites[at], prepared[at].clone()))
     }
 
-    /// Whether a new variable with this name would hide something that the driver may need.
-    fn is_taken(&self, name: &str) -> bool {
-        self.globals.contains(name)
-            || self.frame.names.contains(name)
-            || self.host.spelling(name, DeclarationKind::Typedef).is_some()
-    }
-
-    /// Reserves a name in the outermost block of the current scenario.
-    fn outer_name(&mut self, wanted: &str) -> String {
-        let name = unused_name(wanted, |name| self.is_taken(name));
-        self.frame.names.insert(name.clone());
-        name
-    }
-
-    /// Reserves a name at file scope.
-    fn global_name(&mut self, wanted: &str) -> String {
-        let name = unused_name(wanted, |name| self.is_taken(name) || self.host.declares(name));
-        self.globals.insert(name.clone());
-        name
-    }
-
-    /// The name of the helper whose text `define` makes from a name. Equal helpers are shared.
-    fn helper(
+    /// A choice among the calls of `functions`. The last case is the default.
+    fn switch(
         &mut self,
-        wanted: &str,
-        least_result: Option<i8>,
-        define: impl Fn(&str) -> String,
-    ) -> String {
-        if let Some(known) = self.helpers.iter().find(|it| it.text == define(&it.name)) {
-            return known.name.clone();
+        functions: Vec<String>,
+        case: impl Fn(&mut Self, usize) -> Result<(), LeftOut>,
+    ) -> Result<(), LeftOut> {
+        let count = functions.len();
+        if count <= 1 {
+            return (0..count).try_for_each(|at| case(self, at));
         }
-        let name = self.global_name(&format!("driver_{wanted}"));
-        self.helpers.push(Helper { name: name.clone(), text: define(&name), least_result });
-        name
-    }
-
-    /// The name of a function that does what `callback` is to do.
-    fn callback(&mut self, callback: &Callback<'_>) -> String {
-        let (body, least_result) = match &callback.behaviour {
-            Behaviour::Frees(_) if callback.head("") == "void (void *arg1)" => {
-                return "free".into();
-            }
-            Behaviour::Frees(object) => (format!(" {{ free((void *){object}); }}"), None),
-            Behaviour::Nothing => (" {}".into(), None),
-            Behaviour::ReturnsFrom(least) => (String::new(), Some(*least)),
-            Behaviour::Allocates(call) => (
-                format!(
-                    " {{\n  void *memory = {call};\n  if (!memory) abort();\n  return memory;\n}}"
-                ),
-                None,
-            ),
-        };
-        self.helper(callback.name, least_result, |name| {
-            format!("static {}{body}", callback.head(name))
-        })
-    }
-
-    /// The name of a structure of the type `ty` that holds the `callbacks`.
-    fn table(&mut self, ty: &Type<'_>, callbacks: &[Callback<'_>]) -> String {
-        let members =
-            callbacks.iter().map(|it| format!(".{} = {}", it.name, self.callback(it))).join(", ");
-        self.helper("table", None, |name| format!("static {} = {{{members}}};", declare(ty, name)))
+        let (choice, outer) = (self.code().nondet("int", "int"), self.code().scope());
+        self.code().open(&format!("switch ({choice})"));
+        self.code().mark(LineKind::Switch(functions));
+        for at in 0..count {
+            self.code().open(&if at + 1 == count {
+                "default:".into()
+            } else {
+                format!("case {at}:")
+            });
+            self.code().mark(LineKind::Case);
+            case(self, at)?;
+            self.code().line("break;");
+            self.code().close();
+            self.code().end_scope(&outer);
+        }
+        self.code().close();
+        Ok(())
     }
 }
 
-/// The first of `wanted`, `wanted_2`, `wanted_3` and so on that is not taken.
-fn unused_name(wanted: &str, is_taken: impl Fn(&str) -> bool) -> String {
-    let numbered = (2..).map(|number| format!("{wanted}_{number}"));
-    let mut names = std::iter::once(wanted.to_owned()).chain(numbered);
-    names.find(|name| !is_taken(name)).expect("finitely many names are taken")
+fn names(sites: &[Site<'_, '_>]) -> Vec<String> {
+    sites.iter().map(|site| site.call.function.name.to_owned()).collect()
 }
 
 /// The declaration of a variable that can be assigned. A type without a name is only ever reached

@@ -9,7 +9,7 @@ use c_syntax::ast::{Binary, Expr, ExprRef, Range, Stmt, Storage, Unary};
 
 use super::{Analysis, Body, Cell, Definition, Effects, Origin, Use, contains};
 use crate::library::status::{self, Failure};
-use crate::library::words::HeapFunction;
+use crate::names::HeapFunction;
 use crate::preconditions;
 use crate::unit::Unit;
 
@@ -213,7 +213,7 @@ impl<'a> Scan<'_, 'a> {
     }
 
     fn place(&self, lvalue: ExprRef) -> Place<'a> {
-        let named = |name| vec![Cell { name, dereferences: 0 }];
+        let named = |name| vec![Cell::named(name)];
         match *self.unit.ast.expr(lvalue) {
             Expr::Ident(name) if self.local(lvalue).is_none() => {
                 Place { base: [Origin::Global].into(), member: None, cells: named(name) }
@@ -281,6 +281,13 @@ impl<'a> Scan<'_, 'a> {
         }
         let (allocations, others): (Origins<'a>, Origins<'a>) =
             value.iter().partition(|it| matches!(it, Origin::Allocation(_)));
+        if !base.is_empty() {
+            let stored = cells.iter().copied().map(Origin::Cell).collect();
+            self.record(&stored, Use::Assigned);
+            if !allocations.is_empty() {
+                self.record(&stored, Use::ReceivesAllocation);
+            }
+        }
         let is_output = cells.is_empty()
             && base.iter().all(|it| matches!(it, Origin::Parameter(_)))
             && !matches!(self.unit.model.type_of(lvalue), Type::Record(..));
@@ -308,7 +315,6 @@ impl<'a> Scan<'_, 'a> {
             self.mark(left, Use::Arithmetic);
             self.mark(right, Use::Arithmetic);
         }
-        let is_given = |at| self.value(at).iter().any(|it| matches!(it, Origin::Parameter(_)));
         match operator {
             Binary::Or => return Origins::new(),
             // In `if (flag && item) free(item)`, the flag still decides.
@@ -323,10 +329,6 @@ impl<'a> Scan<'_, 'a> {
                 return self.value(left);
             }
             Binary::Add if self.is_pointer(right) => return self.binary(operator, right, left),
-            Binary::Mul if is_given(left) && is_given(right) => {
-                self.mark(left, Use::Factor);
-                self.mark(right, Use::Factor);
-            }
             Binary::Shl | Binary::Shr => self.mark(right, Use::ShiftCount),
             Binary::Div => self.mark(right, Use::Divisor),
             Binary::Rem => {
@@ -343,6 +345,13 @@ impl<'a> Scan<'_, 'a> {
     }
 
     fn compare(&mut self, operator: Binary, operand: ExprRef, other: ExprRef) {
+        if self
+            .value(operand)
+            .iter()
+            .any(|it| matches!(it, Origin::Parameter(_) | Origin::Inside(_)))
+        {
+            self.effects.constants.extend(self.unit.model.constant_value(other));
+        }
         if self.lies_in(&self.assertions, operand) {
             self.mark(operand, Use::Asserted);
         } else if !matches!(operator, Binary::Eq | Binary::Ne) {
@@ -442,6 +451,7 @@ impl<'a> Scan<'_, 'a> {
             }
         }
         self.failures.insert(call, summary.failure);
+        self.effects.constants.extend(&summary.constants);
         self.effects.allocates |= summary.allocates;
         self.effects.has_branches |= summary.has_branches;
         summary.result.iter().copied().flat_map(translate).collect()

@@ -1,424 +1,355 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Writes one call: it builds the arguments, calls the function, and releases what the driver owns.
+//! Writes one call: it has the arguments built, calls the function, uses the result, and releases what
+//! the driver owns.
 
 use std::collections::BTreeSet;
 
-use cfa::IntTy;
 use itertools::Itertools;
 
-use super::{Object, Writer, declare, unused_name};
+use super::{Object, Writer, declare};
+use crate::Unsupported;
+use crate::builder::{CallContext, INPUT, Release};
 use crate::call::statement_of_call;
-use crate::library::calls::{
-    Argument, Buffer, Call, Count, Lifetime, MAX_SHIFT, Outcome, ROOM_EXTRA, ROOM_FACTOR, Values,
-};
+use crate::code::{mentions, substitute};
+use crate::library::LeftOut;
+use crate::library::answers::RESULT;
+use crate::library::calls::{Argument, Call, Lifetime, Outcome};
+use crate::library::effects::Origin;
 use crate::library::handles::{Creation, Memory};
-use crate::library::statements::{Number, Size, Statement, substitute};
-use crate::types::{Kind, Type};
+use crate::library::records::CallerMembers;
+use crate::listing::LineKind;
+use crate::place::Place;
+use crate::roles::{Extent, Role};
+use crate::types::Type;
 
 /// What the driver does if a call reports failure.
-#[derive(Clone, Copy, PartialEq, Eq)]
+#[derive(Clone, PartialEq, Eq)]
 pub(super) enum OnFailure {
     Continue,
     Return,
     /// The execution is of no further interest.
     Discard,
+    /// This variable is set, which ends the loop.
+    Set(String),
 }
 
-/// Where in a scenario a call is made.
-#[derive(Clone, Copy)]
-pub(super) struct Site<'s> {
+/// A call at its place in a scenario.
+pub(super) struct Site<'s, 'a> {
+    pub(super) call: &'s Call<'a>,
     /// The object, and the second object if there is one.
-    pub(super) objects: &'s [&'s Object],
-    pub(super) on_failure: OnFailure,
-    /// Whether the statements are in the outermost block.
-    pub(super) is_outermost: bool,
+    objects: Vec<&'s Object<'s, 'a>>,
+    on_failure: OnFailure,
 }
 
-impl<'s> Site<'s> {
-    /// The site of an operation or a destructor.
-    pub(super) fn on(objects: &'s [&'s Object]) -> Self {
-        Self { objects, on_failure: OnFailure::Continue, is_outermost: false }
-    }
-
-    /// The site of a call on whose success all later calls rely.
-    pub(super) fn before_loop(objects: &'s [&'s Object], on_failure: OnFailure) -> Self {
-        Self { objects, on_failure, is_outermost: false }
+impl<'s, 'a> Site<'s, 'a> {
+    pub(super) fn new(
+        call: &'s Call<'a>,
+        objects: &[&'s Object<'s, 'a>],
+        on_failure: OnFailure,
+    ) -> Self {
+        Self { call, objects: objects.to_vec(), on_failure }
     }
 }
 
-pub(super) fn write<'a>(
-    writer: &mut Writer<'a>,
-    call: &'a Call<'a>,
-    site: Site<'_>,
-) -> Vec<Statement> {
-    let count = call.arguments.len();
-    let mut own = CallWriter {
-        writer,
-        call,
-        site,
-        names: BTreeSet::new(),
-        arguments: vec![String::new(); count],
-        lengths: vec![String::new(); count],
-        code: Vec::new(),
-        cleanup: Cleanup::default(),
-    };
-    // An argument is built after those that it is computed from.
-    let rank = |&at: &usize| match call.arguments[at] {
-        Argument::End(_) | Argument::Buffer(Buffer { count: Count::RoomFor(_), .. }) => 2,
-        Argument::Buffer(_) => 1,
-        _ => 0,
-    };
-    for at in (0..count).sorted_by_key(rank) {
-        let start = own.code.len();
-        own.arguments[at] = own.argument(at);
-        if own.is_built_once(at) {
-            own.writer.frame.allocations.extend(own.code.drain(start..));
-        }
+impl<'a> Writer<'_, 'a> {
+    fn context(&mut self) -> &mut CallContext {
+        self.builder.context.as_mut().expect("a call is being written")
     }
-    own.assume_conditions();
-    own.finish()
-}
 
-/// The statements that follow a call.
-#[derive(Default)]
-struct Cleanup {
-    always: Vec<String>,
-    on_success: Vec<String>,
-    on_failure: Vec<String>,
-}
+    /// Writes a part of a `call` in a `context`, and returns the changed context.
+    fn within(
+        &mut self,
+        call: &Call<'a>,
+        context: CallContext,
+        part: impl FnOnce(&mut Self) -> Result<(), Unsupported>,
+    ) -> Result<CallContext, LeftOut> {
+        let function = call.function.name.to_owned();
+        (self.builder.context, self.builder.unit) = (Some(context), call.function.unit);
+        self.code().function.clone_from(&function);
+        part(self).map_err(|Unsupported(reason)| LeftOut { function: function.clone(), reason })?;
+        self.code().function.clear();
+        let phrases =
+            self.builder.assumptions.drain(..).map(|it| it.trim_start_matches(INPUT).to_owned());
+        self.inputs.entry(function).or_default().extend(phrases);
+        Ok(std::mem::take(self.context()))
+    }
 
-/// Parameters are identified by their positions.
-struct CallWriter<'w, 'a> {
-    writer: &'w mut Writer<'a>,
-    call: &'a Call<'a>,
-    site: Site<'w>,
-    /// The variables in the block of the call.
-    names: BTreeSet<String>,
-    /// The expression that is passed for each parameter.
-    arguments: Vec<String>,
-    /// For a number, its variable; for a buffer or string, its length.
-    lengths: Vec<String>,
-    code: Vec<Statement>,
-    cleanup: Cleanup,
-}
-
-impl CallWriter<'_, '_> {
-    /// Whether the argument is built before the loop: a buffer that an operation keeps, or its length.
-    fn is_built_once(&self, at: usize) -> bool {
-        let needs_it = |(position, argument): (usize, &Argument<'_>)| match argument {
-            Argument::Buffer(Buffer { lifetime: Lifetime::Object, count, .. }) => {
-                position == at || *count == Count::Parameter(at)
-            }
-            _ => false,
+    /// Builds the arguments that the library keeps, which all executions of the call share.
+    pub(super) fn prepare(&mut self, site: &Site<'_, 'a>) -> Result<CallContext, LeftOut> {
+        let Call { function, facts, .. } = *site.call;
+        let mut context = CallContext {
+            is_trial: self.is_trial,
+            callbacks_free: site.call.callbacks_free,
+            answered: facts.answered.clone(),
+            sizes: facts
+                .sizes
+                .iter()
+                .map(|(path, it)| (path.clone(), it.elements.clone()))
+                .collect(),
+            values: facts.values.clone(),
+            ..CallContext::default()
         };
-        self.site.on_failure == OnFailure::Continue
-            && self.call.arguments.iter().enumerate().any(needs_it)
-    }
-
-    /// Reserves the name of a variable, in the outermost block if `is_outer`.
-    fn name(&mut self, wanted: &str, is_outer: bool) -> String {
-        let name =
-            unused_name(wanted, |name| self.names.contains(name) || self.writer.is_taken(name));
-        self.names.insert(name.clone());
-        if is_outer || self.site.is_outermost {
-            self.writer.frame.names.insert(name.clone());
-        }
-        name
-    }
-
-    fn line(&mut self, text: String) {
-        self.code.push(Statement::Line(text));
-    }
-
-    /// Builds an argument, and returns the expression to pass.
-    fn argument(&mut self, at: usize) -> String {
-        let param = &self.call.function.params[at];
-        let target = param.ty.target().unwrap_or(&param.ty);
-        match &self.call.arguments[at] {
-            Argument::Object => pass(self.site.objects[0], target),
-            Argument::SecondObject => pass(self.site.objects[1], target),
-            Argument::Constant(value) => value.to_string(),
-            Argument::Number(values) => {
-                let name = self.name(param.name, self.is_built_once(at));
-                self.number(&name, &param.ty, values);
-                self.lengths[at].clone_from(&name);
-                if param.ty.target().is_some() { format!("&{name}") } else { name }
-            }
-            Argument::Buffer(buffer) if buffer.is_cursor => {
-                let start = self.buffer(at, target.target().unwrap_or(target), buffer);
-                let cursor = self.name("cursor", self.is_built_once(at));
-                self.line(format!("{} = {start};", declare(target, &cursor)));
-                format!("&{cursor}")
-            }
-            Argument::Buffer(buffer) => self.buffer(at, target, buffer),
-            &Argument::End(buffer) => {
-                format!(
-                    "{} + {}",
-                    self.arguments[buffer].trim_start_matches('&'),
-                    self.lengths[buffer]
-                )
-            }
-            Argument::Output { is_allocated } => {
-                let name = self.name(param.name, false);
-                let zero =
-                    if target.is_number() || target.target().is_some() { "0" } else { "{0}" };
-                self.line(format!("{} = {zero};", declare(target, &name)));
-                if *is_allocated {
-                    self.cleanup.on_success.push(free(&name, target));
+        for (param, argument) in function.params.iter().zip(&site.call.arguments) {
+            let text = match argument {
+                Argument::Object => pass(site.objects[0], &param.ty),
+                Argument::SecondObject if let Some(second) = site.objects.get(1) => {
+                    pass(second, &param.ty)
                 }
-                format!("&{name}")
-            }
-            Argument::Item => {
-                let items =
-                    self.writer.helper("items", None, |name| format!("static int {name}[2];"));
-                let index = self.name(param.name, false);
-                let ty = Type { name: Some("int".into()), ..Type::unnamed(Kind::Bool) };
-                self.number(&index, &ty, &Values::Any);
-                format!("&{items}[{index}]")
-            }
-            Argument::Callback(callback) => self.writer.callback(callback),
-            Argument::Table(callbacks) => format!("&{}", self.writer.table(target, callbacks)),
-            Argument::Stream => {
-                let name = self.name(param.name, false);
-                self.line(format!(r#"FILE *{name} = fopen("file", "r+");"#));
-                self.code.push(Statement::Assume(name.clone()));
-                self.cleanup.always.push(format!("fclose({name});"));
-                name
-            }
-        }
-    }
-
-    /// Defines a number for a parameter of the type `passed`, which may be a pointer to it.
-    fn number(&mut self, name: &str, passed: &Type<'_>, values: &Values<'_>) {
-        let ty = passed.target().unwrap_or(passed);
-        let mut conditions = Vec::new();
-        let bounds = match values {
-            Values::Any => None,
-            Values::Quantity { is_positive } => {
-                Some((i128::from(*is_positive), self.writer.max_length))
-            }
-            Values::Moderate => {
-                let most = self.writer.max_length;
-                conditions.push(format!("{name} >= -{most}.0 && {name} <= {most}.0"));
-                None
-            }
-            Values::ShiftCount => Some((1, MAX_SHIFT)),
-            Values::Enumerators(all) => {
-                conditions.push(all.iter().map(|it| format!("{name} == {it}")).join(" || "));
-                None
-            }
-        };
-        let source = match (&ty.kind, bounds) {
-            (Kind::Integer(integer), Some((least, most))) => {
-                let most = i128::from(most).max(least);
-                let unsigned = [8, 16].map(|bits| IntTy { bits, signed: false });
-                let narrow = unsigned
-                    .into_iter()
-                    .find(|it| (most..=integer.ty.max()).contains(&IntTy::max(*it)));
-                let chosen = narrow.unwrap_or(integer.ty);
-                conditions.extend((chosen.min() < least).then(|| format!("{name} >= {least}")));
-                conditions.extend((chosen.max() > most).then(|| format!("{name} <= {most}")));
-                self.source(chosen)
-            }
-            (Kind::Integer(integer), None) => self.source(integer.ty),
-            (Kind::Bool, _) => "bool",
-            (Kind::Float, _) => "float",
-            (Kind::Double, _) => "double",
-            _ => "int",
-        };
-        self.code.push(Statement::Number(Number {
-            name: name.into(),
-            declaration: declare(ty, name),
-            source,
-            is_address_taken: passed.target().is_some(),
-        }));
-        if !conditions.is_empty() {
-            self.code.push(Statement::Assume(conditions.join(" && ")));
-        }
-    }
-
-    /// The end of the name of the `cpa_nondet_` function for an integer type.
-    fn source(&self, ty: IntTy) -> &'static str {
-        let (signed, unsigned) = match ty.bits {
-            8 => ("char", "uchar"),
-            16 => ("short", "ushort"),
-            32 if self.writer.host.size_type().bits < 32 => ("long", "ulong"),
-            32 => ("int", "uint"),
-            _ => ("longlong", "ulonglong"),
-        };
-        if ty.signed { signed } else { unsigned }
-    }
-
-    fn buffer(&mut self, at: usize, element: &Type<'_>, buffer: &Buffer) -> String {
-        let param = &self.call.function.params[at];
-        let name = self.name(param.name, buffer.lifetime == Lifetime::Object);
-        let is_text = buffer.count == Count::String || matches!(element.kind, Kind::Void);
-        let mut target = if is_text {
-            format!("char *{name}")
-        } else {
-            declare(&element.writable().pointer(), &name)
-        };
-        let release = format!("free({name});");
-        match buffer.lifetime {
-            Lifetime::Call => self.cleanup.always.push(release),
-            Lifetime::Transferred => self.cleanup.on_failure.push(release),
-            Lifetime::Object => {
-                self.writer.frame.kept.push(name.clone());
-                if self.site.on_failure == OnFailure::Return {
-                    self.cleanup.on_failure.push(release);
+                Argument::SecondObject => {
+                    let reason = "only an operation can get a second object".into();
+                    return Err(LeftOut { function: function.name.into(), reason });
                 }
-                if !self.is_built_once(at) && !self.site.is_outermost {
-                    self.writer
-                        .frame
-                        .declarations
-                        .push(Statement::Line(format!("{target} = NULL;")));
-                    target.clone_from(&name);
-                }
-            }
+                Argument::Constant(value) => value.to_string(),
+                _ => continue,
+            };
+            context.arguments.insert(param.name.into(), text);
         }
-        self.lengths[at] = self.length(at, &name, &buffer.count);
-        self.allocate(at, &name, target, buffer);
-        let needs_cast = is_text && !element.is_character() && element.is_number();
-        if needs_cast { format!("({}){name}", declare(&param.ty, "")) } else { name }
+        let early = if self.is_trial { BTreeSet::new() } else { kept_arguments(site.call) };
+        let mut context =
+            self.within(site.call, context, |writer| writer.build(site.call, &early))?;
+        self.kept.extend(context.releases.drain(..).map(|release| release.statement));
+        Ok(context)
     }
 
-    /// An expression for the number of elements of the buffer `name`.
-    fn length(&mut self, at: usize, name: &str, count: &Count) -> String {
-        match *count {
-            Count::String => format!("strlen({name})"),
-            Count::Fixed(count) => count.to_string(),
-            Count::Parameter(length) => self.lengths[length].clone(),
-            Count::RoomFor(input) => {
-                format!("{ROOM_FACTOR} * (size_t){} + {ROOM_EXTRA}", self.lengths[input])
+    /// Has the builder make the arguments at some `positions`.
+    fn build(&mut self, call: &Call<'a>, positions: &BTreeSet<usize>) -> Result<(), Unsupported> {
+        let (mut places, mut roles) = (Vec::new(), Vec::new());
+        for (at, param) in call.function.params.iter().enumerate() {
+            let built = call.built(at).filter(|_| positions.contains(&at));
+            let mut name = param.name.to_owned();
+            if built.is_some() {
+                name = self.code().fresh(param.name);
+                self.context().arguments.insert(param.name.into(), name.clone());
             }
-            Count::Any => {
-                let length = self.name("length", self.is_built_once(at));
-                let ty = Type::size(self.writer.host.size_type());
-                self.number(&length, &ty, &Values::Quantity { is_positive: false });
-                length
-            }
+            let place =
+                Place::variable(&name, &param.ty, format!("'{}'", param.name)).at_path(param.name);
+            places.push(Place { is_output: built.is_some_and(|it| it.is_output), ..place });
+            roles.push(built.map_or(Role::Given, |it| it.role.clone()));
         }
+        self.builder.fill_all(&places, &roles)
     }
 
-    fn allocate(&mut self, at: usize, name: &str, target: String, buffer: &Buffer) {
-        let length = self.lengths[at].clone();
-        match (&buffer.count, buffer.element_size) {
-            (Count::String, _) => {
-                self.code.push(Statement::String { target, max_length: self.writer.max_length })
+    /// Writes the rest of a call that has been [prepared](Self::prepare).
+    pub(super) fn call(
+        &mut self,
+        site: &Site<'_, 'a>,
+        prepared: CallContext,
+    ) -> Result<(), LeftOut> {
+        let call = site.call;
+        let is_missing = |param: &_| !prepared.arguments.contains_key(param);
+        let rest = call.function.params.iter().positions(|it| is_missing(it.name)).collect();
+        let is_constructor = matches!(call.outcome, Outcome::Creates(_));
+        let written = self.within(call, prepared, |writer| {
+            writer.declare_variables(site);
+            writer.build(call, &rest)?;
+            if is_constructor {
+                writer.set_members(site, |members| &members.settings)?;
+            } else if call.object().is_some() {
+                writer.set_members(site, |members| &members.buffers)?;
+                writer.set_starts(site.objects[0]);
             }
-            (Count::RoomFor(_), _) | (_, None) => {
-                self.line(format!("{target} = calloc({length}, sizeof *{name});"));
-                self.code.push(Statement::Assume(name.into()));
+            for condition in &call.conditions {
+                let text = writer.context().translate(&condition.text);
+                writer.code().assume(format!("!!({text})"));
             }
-            (Count::Fixed(count), Some(element)) => {
-                let size = Size { factor: count.saturating_mul(element), variable: None, extra: 0 };
-                self.code.push(Statement::Bytes { target, size });
+            writer.invoke(site);
+            if is_constructor {
+                writer.set_members(site, |members| &members.callbacks)?;
             }
-            (Count::Any | Count::Parameter(_), Some(factor)) => {
-                let size = Size {
-                    factor,
-                    variable: Some(length.clone()),
-                    extra: buffer.is_terminated.into(),
-                };
-                self.code.push(Statement::Bytes { target, size });
-                if buffer.is_terminated {
-                    self.line(format!("{name}[{length}] = 0;"));
-                }
-            }
-        }
-    }
-
-    fn assume_conditions(&mut self) {
-        let argument = |name: &str| {
-            let text =
-                &self.arguments[self.call.function.params.iter().position(|it| it.name == name)?];
-            Some(if text.contains(['&', '+', '(']) { format!("({text})") } else { text.clone() })
-        };
-        for condition in &self.call.conditions {
-            self.code.push(Statement::Assume(substitute(&condition.text, argument)));
-        }
-    }
-
-    /// Makes the call, and deals with its result.
-    fn finish(mut self) -> Vec<Statement> {
-        let result = self.invoke();
-        let Cleanup { always, on_success, mut on_failure } = std::mem::take(&mut self.cleanup);
-        let failure = self.call.function.effects.failure;
-        let (mut failed, mut succeeded) = (failure.test(&result), failure.test_success(&result));
-        self.code.extend(always.into_iter().map(Statement::Line));
-        if failed.is_none()
-            && matches!(self.call.outcome, Outcome::Creates(Creation::StoresPointer(_)))
-        {
-            let object = &self.site.objects[0].name;
-            (failed, succeeded) = (Some(format!("!{object}")), Some(object.clone()));
-        }
-
-        match self.site.on_failure {
-            OnFailure::Continue => {}
-            OnFailure::Return => on_failure.push("return 0;".into()),
-            OnFailure::Discard => {
-                self.code.extend(succeeded.take().map(Statement::Assume));
-                failed = None;
-            }
-        }
-        if let Some(failed) = failed {
-            self.when(&failed, &on_failure);
-        }
-        match succeeded {
-            Some(succeeded) => self.when(&succeeded, &on_success),
-            None => self.code.extend(on_success.into_iter().map(Statement::Line)),
-        }
-        self.code
-    }
-
-    /// Writes the call itself. Returns the variable with the result, which is empty if none is needed.
-    fn invoke(&mut self) -> String {
-        let Call { function, outcome, .. } = *self.call;
-        let call = format!("{}({})", function.name, self.arguments.join(", "));
-        if let Outcome::Creates(Creation::ReturnsPointer | Creation::ReturnsValue) = outcome {
-            let object = self.site.objects[0].name.clone();
-            self.code.push(Statement::Call(format!("{object} = {call};")));
-            return object;
-        }
-        let matters = outcome != Outcome::Ignored
-            || self.site.on_failure != OnFailure::Continue
-            || self.call.transfers_ownership();
-        if !matters || function.effects.failure.test("").is_none() {
-            self.code.push(Statement::Call(statement_of_call(&call, &function.result)));
-            return String::new();
-        }
-        let result = self.name("result", false);
-        self.code
-            .push(Statement::Call(format!("{} = {call};", declare(&function.result, &result))));
-        self.cleanup.on_success.extend(match outcome {
-            Outcome::Ignored | Outcome::Creates(_) => None,
-            Outcome::Replaces => Some(format!("{} = {result};", self.site.objects[0].name)),
-            Outcome::ReleasedBy("free") => Some(free(&result, &function.result)),
-            Outcome::ReleasedBy(destructor) => Some(format!("{destructor}({result});")),
+            Ok(())
         });
-        result
+        written.map(drop)
+    }
+
+    /// Declares the outputs, and the structures that other functions produce.
+    fn declare_variables(&mut self, site: &Site<'_, 'a>) {
+        for (param, argument) in site.call.function.params.iter().zip(&site.call.arguments) {
+            if !matches!(argument, Argument::Output { .. } | Argument::ProducedBy(_)) {
+                continue;
+            }
+            let (name, ty) =
+                (self.code().fresh(param.name), param.ty.target().unwrap_or(&param.ty));
+            let value = match argument {
+                Argument::ProducedBy(producer) if producer.result.record().is_some() => {
+                    let mut object = producer.params.iter().map(|it| pass(site.objects[0], &it.ty));
+                    format!("{}({})", producer.name, object.join(""))
+                }
+                Argument::ProducedBy(producer) => format!("{{0}}; {}(&{name})", producer.name),
+                _ if ty.target().is_some() => "0".into(),
+                _ => "{0}".into(),
+            };
+            self.code().line(format!("{} = {value};", declare(ty, &name)));
+            let passed = if param.ty.target().is_some() { format!("&{name}") } else { name };
+            self.context().arguments.insert(param.name.into(), passed);
+        }
+    }
+
+    /// Has the builder fill some of the members that the caller sets.
+    fn set_members(
+        &mut self,
+        site: &Site<'_, 'a>,
+        select: for<'m> fn(&'m CallerMembers<'a>) -> &'m Vec<usize>,
+    ) -> Result<(), Unsupported> {
+        let Object { name, lifecycle } = site.objects[0];
+        let (Some(members), Some(ty)) = (&lifecycle.members, lifecycle.ty.target()) else {
+            return Ok(());
+        };
+        let parameter =
+            site.call.object().map_or(lifecycle.variable, |at| site.call.function.params[at].name);
+        let pointer = Place::variable(name, &lifecycle.ty, String::new()).at_path(parameter);
+        let mut object = pointer.target(ty);
+        if lifecycle.memory == Memory::Caller {
+            object.text.clone_from(name);
+        }
+        let all = 0..members.unit.members(members.record).len();
+        let skipped = Vec::from_iter(all.filter(|at| !select(members).contains(at)));
+        self.builder.unit = members.unit;
+        self.builder.structure(&object, members.record, &skipped)
+    }
+
+    fn set_starts(&mut self, Object { name, lifecycle }: &Object<'_, 'a>) {
+        for (start, buffer) in lifecycle.members.iter().flat_map(|members| &members.starts) {
+            self.code().line(format!("{name}.{start} = {name}.{buffer};"));
+        }
+    }
+
+    /// Writes the call itself, and what follows it.
+    fn invoke(&mut self, site: &Site<'_, 'a>) {
+        let call @ Call { function, outcome, facts, .. } = site.call;
+        let arguments = &self.context().arguments;
+        let text = format!(
+            "{}({})",
+            function.name,
+            function.params.iter().map(|it| &arguments[it.name]).join(", ")
+        );
+        let is_tested = site.on_failure != OnFailure::Continue || call.transfers_ownership();
+        let is_needed = function.result.target().is_some()
+            || function.result.is_number() && (is_tested || self.is_trial)
+            || facts.postconditions.iter().any(|it| mentions(it, RESULT));
+        let mut result = String::new();
+        if let Outcome::Creates(Creation::ReturnsPointer | Creation::ReturnsValue) = outcome {
+            result.clone_from(&site.objects[0].name);
+            self.code().line(format!("{result} = {text};"));
+        } else if is_needed {
+            result = self.code().fresh("result");
+            self.code().line(format!("{} = {text};", declare(&function.result, &result)));
+        } else {
+            self.code().line(statement_of_call(&text, &function.result));
+        }
+        self.code().mark(LineKind::Call);
+        if *outcome == Outcome::Replaces {
+            self.code().line(format!("if ({result}) {} = {result};", site.objects[0].name));
+        }
+        if !self.is_trial {
+            self.use_result(call, &result);
+            self.clean_up(site, &result);
+        }
+    }
+
+    /// Asserts the postconditions. Without any, reads what the `result` points to.
+    fn use_result(&mut self, call: &Call<'a>, result: &str) {
+        for condition in &call.facts.postconditions {
+            let text = self.context().translate(condition);
+            let text = substitute(&text, |name| (name == RESULT).then(|| result.into()));
+            let failure =
+                format!("__assert_fail({condition:?}, \"\", 0, \"{}\")", call.function.name);
+            self.code().line(format!("if (!({text})) {failure};"));
+        }
+        let Some(target) = call.function.result.target() else { return };
+        // A pointer into an argument may be its end.
+        let is_position =
+            call.function.effects.result.iter().any(|it| matches!(it, Origin::Parameter(_)));
+        let is_scalar = target.is_number() || target.target().is_some();
+        if call.facts.postconditions.is_empty()
+            && matches!(call.outcome, Outcome::Borrowed | Outcome::ReleasedBy(_))
+            && (is_scalar || target.record().is_some())
+            && !is_position
+        {
+            let is_wide = is_scalar && !target.is_byte();
+            let offset = if is_wide { format!("sizeof *{result} - 1") } else { "0".into() };
+            self.builder.read(result, result, &offset, None);
+        }
+    }
+
+    /// Releases what the driver owns after the call, and reacts to a failure.
+    fn clean_up(&mut self, site: &Site<'_, 'a>, result: &str) {
+        let (call, params) = (site.call, &site.call.function.params);
+        let (mut on_success, mut on_failure) = (Vec::new(), Vec::new());
+        if let Outcome::ReleasedBy(function) = call.outcome {
+            on_success.push(format!("{function}((void *){result});"));
+        }
+        for at in call
+            .arguments
+            .iter()
+            .positions(|it| matches!(it, Argument::Output { is_allocated: true }))
+        {
+            let variable = self.context().arguments[params[at].name].trim_start_matches('&');
+            on_success.push(format!("free((void *){variable});"));
+        }
+        let mut failed = call.failure.test(result).filter(|_| !result.is_empty());
+        if failed.is_none() && matches!(call.outcome, Outcome::Creates(Creation::StoresPointer(_)))
+        {
+            failed = Some(format!("!{}", site.objects[0].name));
+        }
+        match &failed {
+            Some(failed) => self.when(&format!("!({failed})"), &on_success),
+            None => on_success.into_iter().for_each(|statement| self.code().line(statement)),
+        }
+        while let Some(Release { parameter, statement }) = self.context().releases.pop() {
+            let built =
+                params.iter().position(|it| it.name == parameter).and_then(|at| call.built(at));
+            if built.is_some_and(|it| it.lifetime == Lifetime::Transferred) {
+                on_failure.push(statement);
+            } else {
+                self.code().line(statement);
+            }
+        }
+        let Some(failed) = failed else { return };
+        match &site.on_failure {
+            OnFailure::Continue => {}
+            OnFailure::Discard => return self.code().assume(format!("!({failed})")),
+            OnFailure::Set(flag) => on_failure.push(format!("{flag} = 1;")),
+            OnFailure::Return => {
+                on_failure.extend(self.kept.iter().rev().cloned());
+                on_failure.push("return 0;".into());
+            }
+        }
+        self.when(&failed, &on_failure);
     }
 
     fn when(&mut self, condition: &str, statements: &[String]) {
         match statements {
             [] => {}
-            [only] => self.line(format!("if ({condition}) {only}")),
-            _ => self.line(format!("if ({condition}) {{ {} }}", statements.join(" "))),
+            [only] => self.code().line(format!("if ({condition}) {only}")),
+            _ => self.code().line(format!("if ({condition}) {{ {} }}", statements.join(" "))),
         }
     }
 }
 
-/// The argument for a parameter that points to `target`, which is the object or a pointer to it.
-fn pass(object: &Object, target: &Type<'_>) -> String {
-    if object.memory == Memory::Caller || target.target().is_some() {
+/// The positions of the arguments that the library keeps, and of those that are tied to one by a size.
+fn kept_arguments(call: &Call<'_>) -> BTreeSet<usize> {
+    let depends = |array: usize, other: usize| match call.built(array).map(|built| &built.role) {
+        Some(Role::Array(array) | Role::Cursor(array)) => match &array.extent {
+            Extent::Declared(size) => mentions(size, call.function.params[other].name),
+            extent => *extent == Extent::Length(other),
+        },
+        role => role == Some(&Role::End(other)),
+    };
+    let built = (0..call.arguments.len()).filter(|&at| call.built(at).is_some());
+    let kept = built
+        .clone()
+        .filter(|&at| call.built(at).is_some_and(|it| it.lifetime == Lifetime::Object));
+    let tied = |at: usize| {
+        Vec::from_iter(built.clone().filter(|&other| depends(at, other) || depends(other, at)))
+    };
+    cfa::reachable(Vec::from_iter(kept), tied).into_iter().collect()
+}
+
+/// The argument for a parameter of the type `ty`, which points to the object or to a pointer to it.
+fn pass(object: &Object<'_, '_>, ty: &Type<'_>) -> String {
+    if object.lifecycle.memory == Memory::Caller || ty.target().and_then(Type::target).is_some() {
         format!("&{}", object.name)
     } else {
         object.name.clone()
     }
-}
-
-/// The statement that frees a `pointer` of the type `ty`.
-fn free(pointer: &str, ty: &Type<'_>) -> String {
-    let is_constant = ty.target().is_some_and(|target| target.qualifiers.constant);
-    format!("free({}{pointer});", if is_constant { "(void *)" } else { "" })
 }

@@ -1,0 +1,89 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Turns the violations that a guess of the driver may explain into questions.
+
+use std::collections::BTreeMap;
+use std::path::Path;
+use std::sync::{Arc, Mutex, PoisonError};
+
+use c_harness::library::execution::Runner;
+use c_harness::library::{Counterexample, Question};
+use cfa_c::Executable;
+use cpa_core::{Check, CheckId, CheckKind, Outcome, Reason};
+use driver_runs::DriverProcess;
+use itertools::Itertools;
+use report::questions::OpenQuestion;
+
+use crate::ledger::Ledger;
+
+/// The reason for UNKNOWN if there is a question.
+pub(crate) const REASON: &str = "a question about the use of the library has no answer";
+
+/// Judges each violation once, for all copies of a ledger.
+#[derive(Default)]
+pub(crate) struct Judge {
+    /// The program, if it is run on test cases.
+    executable: Option<Arc<Executable>>,
+    judged: Mutex<BTreeMap<CheckId, Option<Question>>>,
+}
+
+impl Judge {
+    pub(crate) fn new(executable: Option<Arc<Executable>>) -> Self {
+        Self { executable, judged: Mutex::default() }
+    }
+}
+
+/// Reopens the violated checks of a `ledger` that a guess may explain, and records their questions.
+pub(crate) fn raise(ledger: &mut Ledger) {
+    let Some(driver) = ledger.driver.clone() else { return };
+    let (judge, checks, mut process) =
+        (Arc::clone(&ledger.judge), Arc::clone(&ledger.checks), None);
+    let mut judged = judge.judged.lock().unwrap_or_else(PoisonError::into_inner);
+    for check in checks.iter() {
+        if !ledger.outcomes[&check.id].is_violation() {
+            continue;
+        }
+        let question = judged.entry(check.id).or_insert_with(|| {
+            let run = ledger
+                .choices_of_finding(check)
+                .or_else(|| ledger.counterexample(check.id).cloned());
+            let events = run.map(|run| super::events(&driver, ledger.loaded.program(), &run));
+            let start =
+                || DriverProcess::new(judge.executable.clone()?, Arc::clone(&driver.appendix));
+            let runner = process.get_or_insert_with(start).as_mut().map(|it| it as &mut dyn Runner);
+            let fault = if let CheckKind::Fault(fault) = check.kind { Some(fault) } else { None };
+            driver.question(
+                &Counterexample { span: check.span, fault, events: events.unwrap_or_default() },
+                runner,
+            )
+        });
+        if let Some(question) = question {
+            ledger.questions.insert(check.id, question.clone());
+            ledger.campaign.findings.remove(&check.id);
+            ledger.possible.remove(&check.id);
+            let open = Outcome::unknown(Reason::NotPrecise(REASON.into()));
+            ledger.record([(check.id, &open)].into_iter());
+        }
+    }
+}
+
+/// One question for each topic, with the checks that depend on it. Answers belong in `file`.
+pub(crate) fn list(ledger: &Ledger, file: &Path) -> Vec<OpenQuestion> {
+    let all = ledger.questions.values().chain(ledger.driver.iter().flat_map(|it| &it.questions));
+    let open = |Question { topic, text, yes, no }: &Question| {
+        let depends =
+            |check: &&Check| ledger.questions.get(&check.id).is_some_and(|it| it.topic == *topic);
+        let places = ledger
+            .checks
+            .iter()
+            .filter(depends)
+            .map(|it| ledger.loaded.checked().location(it.span));
+        OpenQuestion {
+            text: text.clone(),
+            places: places.map(|it| format!("{}:{}", it.file, it.line)).unique().collect(),
+            file: file.display().to_string(),
+            yes: yes.clone(),
+            no: no.clone(),
+        }
+    };
+    all.unique_by(|question| &question.topic).map(open).collect()
+}

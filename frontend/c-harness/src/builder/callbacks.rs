@@ -1,0 +1,158 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The functions that are passed for function pointers.
+
+use itertools::Itertools;
+
+use super::{Builder, unnamed};
+use crate::Unsupported;
+use crate::listing::Purpose;
+use crate::names::HeapFunction;
+use crate::place::Place;
+use crate::types::{Function, Kind, Type};
+
+/// The name of a stub's parameter at a position.
+fn parameter(at: usize) -> String {
+    format!("argument_{}", at + 1)
+}
+
+/// The call of the C library that does the job of the callback `name`, if that manages memory.
+fn heap_call(name: &str, function: &Function<'_>) -> Option<String> {
+    let integers = Vec::from_iter(function.params.iter().positions(|it| it.integer().is_some()));
+    let is_size = |&at: &usize| function.params[at].integer().is_some_and(|it| it.is_size);
+    let has_sizes = integers.iter().any(is_size);
+    let sizes = integers.iter().copied().filter(|at| is_size(at) || !has_sizes);
+    let sizes = Vec::from_iter(sizes.map(parameter));
+    let object = function.params.iter().rposition(|it| it.target().is_some()).map(parameter);
+    Some(match (HeapFunction::named(name)?, &function.result.kind, &sizes[..]) {
+        (HeapFunction::Reallocate, Kind::Pointer(_), [.., size]) => {
+            format!("realloc({}, {size})", object?)
+        }
+        (HeapFunction::Allocate, Kind::Pointer(_), [count, size]) if !name.contains("align") => {
+            format!("calloc({count}, {size})")
+        }
+        // A further number may ask for zeros.
+        (HeapFunction::Allocate, Kind::Pointer(_), [size]) if integers.len() > 1 => {
+            format!("calloc(1, {size})")
+        }
+        (HeapFunction::Allocate, Kind::Pointer(_), [.., size]) => format!("malloc({size})"),
+        (HeapFunction::Free, Kind::Void, _) => format!("free((void *){})", object?),
+        _ => return None,
+    })
+}
+
+/// Whether a driver can stand in for the callback `name`. It cannot deliver pointers, other than new memory.
+pub(crate) fn can_stub(name: &str, function: &Function<'_>) -> bool {
+    let receives_pointer = |ty: &Type<'_>| {
+        ty.target().is_some_and(|it| it.target().is_some() && !it.qualifiers.constant)
+    };
+    let has_plain_result =
+        function.result.is_number() || matches!(function.result.kind, Kind::Void);
+    heap_call(name, function).is_some()
+        || has_plain_result && !function.params.iter().any(receives_pointer)
+}
+
+/// The position of the parameter that counts the bytes of the parameter `at`.
+fn length_of(function: &Function<'_>, at: usize) -> Option<usize> {
+    let target = function.params[at].target().filter(|target| target.is_byte())?;
+    let integer = function.params.get(at + 1)?.integer()?;
+    (integer.is_size || target.is_number() && integer.ty.bits > 8).then_some(at + 1)
+}
+
+impl<'a> Builder<'_, 'a> {
+    /// Lets a function pointer point to a stub.
+    pub(super) fn callback(
+        &mut self,
+        place: &Place<'a>,
+        function: &Function<'a>,
+    ) -> Result<(), Unsupported> {
+        let key = format!("{} {}", self.code.function, place.subject);
+        if let Some(name) = self.stubs.get(&key).cloned() {
+            return self.store(place, &name);
+        }
+        let name = self.code.fresh_global(&format!("{}_stub", place.stem));
+        self.stubs.insert(key, name.clone());
+        let head = function.declare(&name, parameter).ok_or_else(|| unnamed(place))?;
+        self.code.begin();
+        let behaviour = match self.manage_memory(place, function) {
+            Some(behaviour) => behaviour.to_owned(),
+            None => {
+                let reads = self.context.is_some() && self.read_arguments(place, function);
+                let effect = if reads { "reads its arguments" } else { "changes nothing" };
+                format!("{effect}{}", self.return_any(place, function)?)
+            }
+        };
+        self.code.define(&name, &format!("static {head}"));
+        self.state(place, &format!("points to a function that {behaviour}"));
+        self.store(place, &name)
+    }
+
+    /// Emits the body of a driver's allocator or deallocator, and returns what it does. `None` for
+    /// any other callback.
+    fn manage_memory(
+        &mut self,
+        place: &Place<'a>,
+        function: &Function<'a>,
+    ) -> Option<&'static str> {
+        let is_member = !place.is_new;
+        let frees = self.context.as_ref()?.callbacks_free || is_member;
+        let call = heap_call(place.path.rsplit(['.', '>']).next()?, function)?;
+        if function.result.target().is_some() {
+            self.code.line(format!("void *memory = {call};"));
+            self.code.assume("memory != 0");
+            self.code.line("return memory;");
+            Some("allocates without failing")
+        } else if frees {
+            self.code.line(format!("{call};"));
+            Some("frees")
+        } else {
+            None
+        }
+    }
+
+    /// Emits a read of the last byte of each buffer, and of the first byte of each other input.
+    /// Returns whether there is any.
+    fn read_arguments(&mut self, place: &Place<'a>, function: &Function<'a>) -> bool {
+        let mut has_read = false;
+        for (at, ty) in function.params.iter().enumerate() {
+            let (Some(target), pointer) = (ty.target(), parameter(at)) else { continue };
+            let is_data = target.is_number() || target.record().is_some();
+            let (condition, offset) = match length_of(function, at).map(parameter) {
+                Some(length) if is_data || target.qualifiers.constant => {
+                    (format!("{pointer} && {length} > 0"), format!("{length} - 1"))
+                }
+                None if is_data => (pointer.clone(), "0".into()),
+                _ => continue,
+            };
+            self.read(&condition, &pointer, &offset, Some(&place.path));
+            has_read = true;
+        }
+        has_read
+    }
+
+    /// Emits the `return` of a stub, and returns the end of the sentence that describes the stub.
+    fn return_any(
+        &mut self,
+        place: &Place<'a>,
+        function: &Function<'a>,
+    ) -> Result<&'static str, Unsupported> {
+        match function.result.kind {
+            Kind::Void => return Ok(""),
+            Kind::Pointer(_) => {
+                let value = self.code.nondet("pointer", "void *");
+                self.code.line(format!("return {value};"));
+                return Ok(" and returns any pointer; accesses through that are not decided");
+            }
+            _ => {}
+        }
+        let (variable, subject) =
+            (self.code.fresh("result"), format!("the result of {}", place.subject));
+        // Like `getc`, a function that gets at most a context can only be a source of input.
+        let is_source =
+            function.params.len() <= 1 && function.params.iter().all(Type::is_void_pointer);
+        let purpose = if is_source { Purpose::Contents } else { Purpose::CallbackResult };
+        let result = Place::variable(&variable, &function.result, subject).at_path(&place.path);
+        self.value(&Place { purpose, ..result })?;
+        self.code.line(format!("return {variable};"));
+        Ok(" and returns any value")
+    }
+}

@@ -1,0 +1,129 @@
+// SPDX-License-Identifier: Apache-2.0
+//! What the arguments of a driver need beyond those of a harness, which makes only one call.
+
+use std::collections::BTreeMap;
+
+use super::Builder;
+use crate::Unsupported;
+use crate::code::substitute;
+use crate::library::Answered;
+use crate::listing::{LineKind, Purpose, Scalar};
+use crate::place::{Place, root};
+use crate::roles::{Array, Extent, Role};
+use crate::types::Type;
+
+/// The number of elements that a trial allocates for an array, to see how many the library uses.
+pub(crate) const TRIAL_ROOM: u64 = 1 << 14;
+
+/// The surroundings of one call. The maps are keyed by [paths](Place::path).
+#[derive(Clone, Default)]
+pub(crate) struct CallContext {
+    pub(crate) is_trial: bool,
+    /// Whether a callback that is named like `free` frees its argument.
+    pub(crate) callbacks_free: bool,
+    pub(crate) answered: Answered,
+    /// The expression that is passed for each parameter.
+    pub(crate) arguments: BTreeMap<String, String>,
+    /// The numbers of elements that a contract gives to members.
+    pub(crate) sizes: BTreeMap<String, String>,
+    /// The values that a contract gives to pointers.
+    pub(crate) values: BTreeMap<String, String>,
+    /// The variable for each expression such as `strlen(name)`.
+    pub(crate) string_lengths: BTreeMap<String, String>,
+    /// How to release what has been built, in the order of creation.
+    pub(crate) releases: Vec<Release>,
+}
+
+#[derive(Clone)]
+pub(crate) struct Release {
+    /// The parameter that leads to the resource.
+    pub(crate) parameter: String,
+    pub(crate) statement: String,
+}
+
+impl CallContext {
+    /// Translates an expression over the parameters into one over the variables of the driver.
+    pub(crate) fn translate(&self, expression: &str) -> String {
+        let mut text = expression.to_owned();
+        for (length, variable) in &self.string_lengths {
+            text = text.replace(length, variable);
+        }
+        substitute(&text, |name| {
+            let argument = self.arguments.get(name)?;
+            Some(if root(argument) == argument {
+                argument.clone()
+            } else {
+                format!("({argument})")
+            })
+        })
+    }
+}
+
+impl<'a> Builder<'_, 'a> {
+    pub(super) fn is_trial(&self) -> bool {
+        self.context.as_ref().is_some_and(|context| context.is_trial)
+    }
+
+    /// The role of a member, whose size a contract may state.
+    pub(super) fn stated(&self, place: &Place<'a>, guessed: &Role) -> Role {
+        match self.context.as_ref().and_then(|context| context.sizes.get(&place.path)) {
+            Some(size) if !place.is_new => {
+                Role::Array(Array { extent: Extent::Declared(size.clone()), is_terminated: false })
+            }
+            _ => guessed.clone(),
+        }
+    }
+
+    /// Gives a pointer the value that a contract states. Returns whether there is one.
+    pub(super) fn fill_as_stated(&mut self, place: &Place<'a>) -> Result<bool, Unsupported> {
+        let stated = self.context.as_ref().and_then(|it| it.values.get(&place.path));
+        let Some(value) = stated.filter(|_| place.ty.target().is_some()).cloned() else {
+            return Ok(false);
+        };
+        self.store(place, &value)?;
+        Ok(true)
+    }
+
+    /// Notes that the driver has to pass `pointer`, of which `variable` is a copy, to `function`.
+    pub(super) fn release_later(&mut self, function: &str, pointer: &Place<'a>, variable: &str) {
+        let statement = match &self.code.loop_heads()[..] {
+            [] => format!("{function}({variable});"),
+            heads => format!("{} {function}((void *){});", heads.join(" "), pointer.text),
+        };
+        if let Some(context) = &mut self.context {
+            context.releases.push(Release { parameter: root(&pointer.path).into(), statement });
+        }
+    }
+
+    /// Fills a pointer that the library seems only to store, compare or pass on.
+    pub(super) fn item(&mut self, place: &Place<'a>) -> Result<(), Unsupported> {
+        if self.is_trial() && place.is_new {
+            return self.allocate(place, &Type::byte(), None).map(drop);
+        }
+        let items = self.items.clone().unwrap_or_else(|| {
+            let name = self.code.fresh_global("driver_items");
+            self.code.define_at_file_scope(&name, &format!("static int {name}[2];"));
+            self.items.insert(name).clone()
+        });
+        let choice = self.code.nondet("bool", "_Bool");
+        self.store(place, &format!("&{items}[{choice}]"))?;
+        let index = Place { is_new: false, purpose: Purpose::Enumerator(2), ..place.clone() };
+        self.mark_input(&index, choice, Scalar::Truth);
+        self.state(place, "is one of two fixed addresses");
+        Ok(())
+    }
+
+    /// Emits a read of the byte at `offset` from `pointer`, if the `condition` holds. The pointer is a
+    /// result of the library, or an argument of the callback `path`.
+    pub(crate) fn read(
+        &mut self,
+        condition: &str,
+        pointer: &str,
+        offset: &str,
+        path: Option<&str>,
+    ) {
+        let byte = format!("((const char *){pointer})[{offset}]");
+        self.code.line(format!("if ({condition}) {{ char byte = {byte}; (void)byte; }}"));
+        self.code.mark(LineKind::Read { path: path.map(String::from) });
+    }
+}

@@ -1,0 +1,400 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Decides whether a guess of the driver may explain a failed check, and if so, what to ask.
+//!
+//! | The failure | The question |
+//! |---|---|
+//! | lies just beyond an array whose size is a guess | must it have more elements? |
+//! | concerns memory that the driver has freed | does the library keep it, or free it? |
+//! | needs an extreme number, or one that the function does not test | must it lie in a range? |
+//! | is an assertion about an argument | the same |
+//! | needs particular results of a callback | does the callback have rules? |
+//! | has occurred in nearly all trials | must another call come first? |
+//!
+//! Nothing else excuses a failure. In particular, an input buffer may have any contents.
+
+mod experiments;
+
+use std::collections::BTreeMap;
+
+use cfa::{Fault, Span};
+
+use self::experiments::Experiments;
+use super::DEFAULT_MAX_LENGTH;
+use super::answers::{self, has_elements};
+use super::calls::Call;
+use super::effects::{Origin, Use};
+use super::execution::{Appendix, Runner};
+use super::knowledge::{Facts, Order};
+use super::protocol::{Library, Protocol};
+use super::replay::Event;
+use crate::listing::{Input, Line, LineId, LineKind, Purpose, Scalar};
+use crate::place::root;
+use crate::types::Type;
+
+/// The clause which says that a contract has no further precondition.
+const COMPLETE: &str = "cpa_requires(1)";
+
+/// An execution of the driver that fails a check.
+pub struct Counterexample {
+    /// The operation.
+    pub span: Span,
+    /// What the check forbids; `None` for an assertion.
+    pub fault: Option<Fault>,
+    /// What the execution depends on.
+    pub events: Vec<Event>,
+}
+
+/// What only the authors of a library can tell.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct Question {
+    /// The function and the argument that it concerns. One answer settles all questions on a topic.
+    pub topic: String,
+    /// The question, such as "must `dest` of `pack` have 16 bytes?".
+    pub text: String,
+    /// The line for the file of answers that says yes.
+    pub yes: String,
+    /// The line that says no.
+    pub no: String,
+}
+
+/// What is guessed about each function that the driver calls.
+pub(super) struct Guesses(BTreeMap<String, Subject>);
+
+struct Subject {
+    name: String,
+    prototype: String,
+    facts: Facts,
+    order: Order,
+    /// Whether the function changes its object without any test.
+    is_blind: bool,
+    params: BTreeMap<String, Parameter>,
+}
+
+struct Parameter {
+    elements: Option<String>,
+    has_bytes: bool,
+    is_size_guessed: bool,
+    /// Whether the function relies on the range of the number without testing it.
+    is_trusted: bool,
+    /// Whether an assertion looks at what the pointer points to.
+    has_asserted_contents: bool,
+}
+
+pub(super) fn is_overrun(fault: Option<Fault>) -> bool {
+    matches!(
+        fault,
+        Some(
+            Fault::OutOfBoundsRead
+                | Fault::OutOfBoundsWrite
+                | Fault::OutOfBoundsPointer
+                
+        )
+    )
+}
+
+fn overlap(one: Span, other: Span) -> bool {
+    one.file == other.file && one.start < other.end && other.start < one.end
+}
+
+/// The questions about the calls that the driver omits because they have crashed in trials, which may be bugs.
+pub(super) fn about_omissions(library: &Library<'_>, protocol: &Protocol<'_>) -> Vec<Question> {
+    let mut questions = Vec::new();
+    for function in &library.interface.functions {
+        let (name, facts) = (function.name, library.knowledge.of(function.name));
+        let contract = |clause| format!("{} {clause};", function.prototype());
+        let is_called = protocol.calls().any(|call| call.function.name == name);
+        if facts.spoils_object && !is_called {
+            let text =
+                format!("does `{name}` end the life of its object? Other calls fail after it");
+            questions.push(Question {
+                topic: name.into(),
+                text,
+                yes: contract("cpa_requires(0)"),
+                no: contract(COMPLETE),
+            });
+        } else if let Some(constructor) = facts.incompatible.first() {
+            questions.push(Question {
+                topic: constructor.clone(),
+                text: format!("is `{name}` forbidden if only `{constructor}` has set up the object? It fails then"),
+                yes: protocol.guessed_orders().iter().map(answers::protocol).collect::<Vec<_>>().join("\n"),
+                no: contract(COMPLETE),
+            });
+        }
+    }
+    questions
+}
+
+impl Subject {
+    fn new(call: &Call<'_>, order: Order) -> Self {
+        let function = call.function;
+        let parameter = |at: usize| {
+            let uses = |wanted: &[Use<'static>]| wanted.iter().any(|&it| function.uses(at, it));
+            let is_stored = uses(&[Use::Kept]) && !uses(&[Use::AllocationSize]);
+            Parameter {
+                elements: call.elements(at),
+                has_bytes: function.params[at].ty.target().is_some_and(Type::is_byte),
+                is_size_guessed: call.is_size_guessed(at),
+                is_trusted: !uses(&[Use::Tested])
+                    && (is_stored
+                        || uses(&[Use::Offset, Use::ShiftCount, Use::Divisor, Use::Arithmetic])),
+                has_asserted_contents: function.effects.has(Origin::Inside(at), Use::Asserted),
+            }
+        };
+        Self {
+            name: function.name.into(),
+            prototype: function.prototype(),
+            facts: call.facts.clone(),
+            order,
+            is_blind: !function.effects.has_branches
+                && call.object().is_some_and(|at| function.changes(at)),
+            params: function
+                .params
+                .iter()
+                .enumerate()
+                .map(|(at, it)| (it.name.into(), parameter(at)))
+                .collect(),
+        }
+    }
+
+    /// The question about a `path` to which a `clause` says yes; `None` if the contract is complete.
+    fn ask(&self, path: &str, text: String, clause: &str) -> Option<Question> {
+        let contract = |clause| format!("{} {clause};", self.prototype);
+        let topic = format!("{} {path}", self.name);
+        (!self.facts.answered.is_complete).then(|| Question {
+            topic,
+            text,
+            yes: contract(clause),
+            no: contract(COMPLETE),
+        })
+    }
+
+    /// Asks for a larger array, unless its size is evident. `bytes` are its size and what was needed.
+    fn ask_size(&self, path: &str, bytes: Option<(u64, u64)>) -> Option<Question> {
+        let (param, doubted) = (self.params.get(path), self.facts.doubted_sizes.get(path));
+        let is_guessed =
+            param.map_or(!self.facts.sizes.contains_key(path), |it| it.is_size_guessed);
+        if !is_guessed && doubted.is_none() {
+            return None;
+        }
+        let has_bytes = param.is_some_and(|it| it.has_bytes);
+        let given = param.and_then(|it| it.elements.as_ref());
+        let (elements, has_bytes) =
+            match (doubted, given, bytes.filter(|(size, needed)| needed > size)) {
+                (Some(elements), ..) => (elements.clone(), has_bytes),
+                (_, Some(given), Some((size, needed))) if given.parse::<u64>().is_err() => {
+                    (format!("{given} + {}", needed - size), has_bytes)
+                }
+                (.., Some((_, needed))) => (needed.to_string(), true),
+                (_, Some(given), None) => (format!("2 * ({given})"), has_bytes),
+                (None, None, None) => (DEFAULT_MAX_LENGTH.to_string(), true),
+            };
+        let unit = if has_bytes { "bytes" } else { "elements" };
+        let text = format!("must `{path}` of `{}` have {elements} {unit}, or more?", self.name);
+        self.ask(path, text, &format!("cpa_requires({})", has_elements(path, &elements, has_bytes)))
+    }
+
+    fn ask_ownership(&self, path: &str, fault: Option<Fault>) -> Option<Question> {
+        let (name, param) = (&self.name, root(path));
+        if self.facts.lifetimes.contains_key(param) {
+            None
+        } else if fault == Some(Fault::UseAfterFree) {
+            let text = format!("must `{param}` stay valid after `{name}` has returned?");
+            self.ask(param, text, &format!("cpa_requires(cpa_is_kept({param}))"))
+        } else {
+            self.ask(
+                param,
+                format!("does the library free `{param}` of `{name}`?"),
+                &format!("cpa_frees({param})"),
+            )
+        }
+    }
+
+    /// Asks whether a `condition` on `path` must hold, for an element in each place of the array.
+    fn ask_condition(&self, path: &str, condition: &str) -> Option<Question> {
+        let text = format!("does `{}` require `{condition}`?", self.name);
+        let mut clause = condition.to_owned();
+        if let Some((array, index)) = path.split_once('[') {
+            let length = match self.params.get(array) {
+                Some(param) => param.elements.clone().unwrap_or(format!("strlen({array})")),
+                None => format!("sizeof {array} / sizeof *{array}"),
+            };
+            clause = format!("cpa_forall({}, 0, {length}, {condition})", root(index));
+        }
+        self.ask(path, text, &format!("cpa_requires({clause})"))
+    }
+
+    fn ask_callback(&self, path: &str) -> Option<Question> {
+        let text = format!(
+            "does `{}` restrict what `{path}` may read or return? If so, write such a function",
+            self.name
+        );
+        self.ask(path, text, &format!("cpa_requires({path} == YOUR_FUNCTION)"))
+    }
+
+    /// Asks about the state in which the function is called.
+    fn ask_order(&self, remedy: Option<&String>, observation: &str) -> Option<Question> {
+        let (name, mut order) = (&self.name, self.order.clone());
+        let Some(earlier) = order.operations.iter().position(|it| Some(&it.function) == remedy)
+        else {
+            let text = format!(
+                "does `{name}` have a precondition? {observation}. State it in place of 0, which forbids all calls"
+            );
+            return self.ask("", text, "cpa_requires(0)");
+        };
+        order.preparations.push(order.operations.remove(earlier));
+        let text = format!("must `{}` be called before `{name}`?", remedy?);
+        Some(Question { yes: answers::protocol(&order), ..self.ask("", text, "")? })
+    }
+}
+
+impl Guesses {
+    pub(super) fn new(protocol: &Protocol<'_>) -> Self {
+        let subjects = protocol
+            .phases()
+            .flat_map(|phases| phases.calls().map(|call| Subject::new(call, phases.order())));
+        Self(subjects.map(|subject| (subject.name.clone(), subject)).collect())
+    }
+
+    pub(super) fn question(
+        &self,
+        driver: &Appendix,
+        counterexample: &Counterexample,
+        runner: Option<&mut (dyn Runner + 'static)>,
+    ) -> Option<Question> {
+        let Counterexample { span, fault, .. } = *counterexample;
+        let mut experiments = Experiments::new(driver, counterexample, runner);
+        let line = driver.line_at(span).map(|line| &driver.listing[line]);
+        line.and_then(|line| self.about_driver(line, fault))
+            .or_else(|| self.about_memory(driver, &experiments, fault))
+            .or_else(|| self.about_habit(&experiments, span))
+            .or_else(|| self.about_values(driver, &mut experiments, fault))
+            .or_else(|| self.about_repetition(&experiments))
+    }
+
+    /// The question about a failure in a `line` of the driver itself.
+    fn about_driver(&self, line: &Line, fault: Option<Fault>) -> Option<Question> {
+        let subject = self.0.get(&line.function)?;
+        let is_dangling = matches!(fault, Some(Fault::UseAfterFree | Fault::UseAfterScope));
+        match &line.kind {
+            LineKind::Read { .. } if is_dangling => None,
+            LineKind::Read { path: Some(path) } => subject.ask_callback(path),
+            LineKind::Read { path: None } => {
+                let text = format!(
+                    "may `{}` return a pointer that must not be read, such as an end?",
+                    subject.name
+                );
+                subject.ask("result", text, "cpa_ensures(1)")
+            }
+            _ if fault == Some(Fault::InvalidFree) => {
+                subject.ask_order(None, "The driver cannot free what it gets back")
+            }
+            _ => None,
+        }
+    }
+
+    /// The question about the size or the lifetime of an argument.
+    fn about_memory(
+        &self,
+        driver: &Appendix,
+        experiments: &Experiments<'_>,
+        fault: Option<Fault>,
+    ) -> Option<Question> {
+        experiments.concerned_blocks().into_iter().find_map(|(id, bytes)| {
+            let Line { function, kind: LineKind::Allocation { path }, .. } = &driver.listing[id]
+            else {
+                return None;
+            };
+            match fault {
+                _ if is_overrun(fault) => self.0[function].ask_size(path, bytes),
+                Some(Fault::UseAfterFree | Fault::DoubleFree) => {
+                    self.0[function].ask_ownership(path, fault)
+                }
+                _ => None,
+            }
+        })
+    }
+
+    fn about_habit(&self, experiments: &Experiments<'_>, span: Span) -> Option<Question> {
+        experiments.functions().into_iter().rev().find_map(|function| {
+            let subject = self.0.get(function)?;
+            let habit = subject.facts.habitual_failures.iter().find(|it| overlap(it.span, span))?;
+            subject.ask_order(habit.remedy.as_ref(), "It fails on nearly every input")
+        })
+    }
+
+    /// The question about a function that tests nothing, and fails when it is called too often.
+    fn about_repetition(&self, experiments: &Experiments<'_>) -> Option<Question> {
+        let functions = experiments.functions();
+        let (last, earlier) = functions.split_last()?;
+        let subject = self.0.get(*last).filter(|it| it.is_blind && earlier.contains(last))?;
+        let is_unguarded = subject.facts.conditions.is_empty() && is_overrun(experiments.fault());
+        subject
+            .ask_order(None, "It tests nothing, and fails when it is repeated")
+            .filter(|_| is_unguarded)
+    }
+
+    /// The question about the latest value on which the failure depends, and which a caller may have to avoid.
+    fn about_values(
+        &self,
+        driver: &Appendix,
+        experiments: &mut Experiments<'_>,
+        fault: Option<Fault>,
+    ) -> Option<Question> {
+        let mut inputs = Vec::<(LineId, &Input, &Subject)>::new();
+        for id in experiments.latest_lines() {
+            if let Line { function, kind: LineKind::Input(input), .. } = &driver.listing[id]
+                && !self.0[function].facts.answered.covers(&input.path)
+            {
+                inputs.push((id, input, &self.0[function]));
+            }
+        }
+        for &(id, input, subject) in &inputs {
+            if let Some(value) = experiments.needed_value(id, input, |it| is_extreme(input, it)) {
+                return match input.purpose {
+                    Purpose::CallbackResult => subject.ask_callback(&input.path),
+                    _ => subject.ask_condition(&input.path, &experiments.range(id, input, value)?),
+                };
+            }
+        }
+        inputs.into_iter().find_map(|(id, input, subject)| {
+            let is_assertion = fault.is_none();
+            // A member is set by the caller, whatever the library tests.
+            let is_trusted = subject
+                .params
+                .get(input.path.trim_start_matches('*'))
+                .is_none_or(|it| it.is_trusted);
+            let owner = subject.params.get(root(&input.path));
+            let condition = match input.purpose {
+                Purpose::CallbackResult if experiments.needs_variation(id) => {
+                    return subject.ask_callback(&input.path);
+                }
+                Purpose::Number if is_trusted || is_assertion => {
+                    experiments.passing_range(id, input)
+                }
+                Purpose::Enumerator(_) if is_assertion => experiments.passing_range(id, input),
+                Purpose::Contents | Purpose::Character
+                    if is_assertion
+                        && owner
+                            .is_some_and(|it| it.has_asserted_contents || it.is_size_guessed) =>
+                {
+                    experiments.passing_range(id, input)
+                }
+                Purpose::Length if is_assertion => experiments.passing_range(id, input),
+                _ => None,
+            };
+            subject.ask_condition(&input.path, &condition?)
+        })
+    }
+}
+
+/// Whether a library may well forbid a `value` without saying so.
+fn is_extreme(input: &Input, value: i128) -> bool {
+    match (input.purpose, input.ty) {
+        (Purpose::Number, Scalar::Integer(ty)) => {
+            value < 0 && ty.bits > 8 || value > DEFAULT_MAX_LENGTH.into() || value == 0
+        }
+        (Purpose::Length, _) => value == 0 && !input.path.starts_with("strlen"),
+        (Purpose::CallbackResult, Scalar::Integer(_)) => !(-1..=1).contains(&value),
+        _ => false,
+    }
+}

@@ -1,0 +1,264 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Runs variants of a counterexample, to see which of its values the failure needs.
+//!
+//! If the counterexample cannot be run, each of its extreme values and guessed sizes may be to blame.
+
+use itertools::Itertools;
+
+use cfa::Fault;
+
+use super::{Counterexample, overlap};
+use crate::library::DEFAULT_MAX_LENGTH;
+use crate::library::execution::{Appendix, Choices, FailedCheck, Runner, Trace};
+use crate::library::replay::Event;
+use crate::listing::{Input, LineId, LineKind, Purpose, Scalar};
+
+/// The instructions of one run, and of all runs for one counterexample.
+const RUN_WORK: u64 = 3_000_000;
+const TOTAL_WORK: u64 = 8_000_000;
+/// The values that take the place of an extreme one.
+const ORDINARY: [i128; 10] = [1, 2, 3, 4, 8, 16, 32, 64, 256, 1024];
+
+/// What a variant of the counterexample does.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Outcome {
+    FailsAlike,
+    /// It gets through the call that has failed.
+    Passes,
+    /// It ends in another way, or cannot be run.
+    Unclear,
+}
+
+pub(super) struct Experiments<'e> {
+    driver: &'e Appendix,
+    counterexample: &'e Counterexample,
+    runner: Option<&'e mut (dyn Runner + 'static)>,
+    /// The choices of a failing run. Their extreme values are replaced as far as possible.
+    choices: Choices,
+    /// The run of the counterexample and its failure; `None` if that could not be repeated.
+    original: Option<(Trace, FailedCheck)>,
+    work: u64,
+}
+
+impl<'e> Experiments<'e> {
+    pub(super) fn new(
+        driver: &'e Appendix,
+        counterexample: &'e Counterexample,
+        runner: Option<&'e mut (dyn Runner + 'static)>,
+    ) -> Self {
+        let mut choices = Choices::default();
+        for event in &counterexample.events {
+            if let Event::Choice { line, value } = *event {
+                choices.values.entry(line).or_default().push(value);
+            }
+        }
+        for (&line, values) in &mut choices.values {
+            if let LineKind::Repeat(_) = driver.listing[line].kind {
+                values.push(0);
+            }
+        }
+        let mut experiments =
+            Self { driver, counterexample, runner, choices, original: None, work: 0 };
+        experiments.repeat();
+        experiments
+    }
+
+    /// Runs the counterexample, if need be with each allocation failing.
+    fn repeat(&mut self) {
+        let mut trace = self.run(&self.choices.clone());
+        let mut allocations = trace.allocations.clone();
+        let has_remark = self.counterexample.events.iter().any(|it| matches!(it, Event::Remark(_)));
+        while has_remark && self.failure_in(&trace).is_none() && !allocations.is_empty() {
+            self.choices.failing = allocations.pop();
+            trace = self.run(&self.choices.clone());
+        }
+        self.original = self.failure_in(&trace).map(|failure| (trace, failure));
+    }
+
+    fn run(&mut self, choices: &Choices) -> Trace {
+        let runner = self.runner.as_mut().filter(|_| self.work < TOTAL_WORK);
+        let trace = runner.map(|runner| runner.run(choices, RUN_WORK)).unwrap_or_default();
+        self.work += trace.work;
+        trace
+    }
+
+    fn failure_in(&self, trace: &Trace) -> Option<FailedCheck> {
+        trace.failures.iter().copied().find(|it| overlap(it.span, self.counterexample.span))
+    }
+
+    pub(super) fn fault(&self) -> Option<Fault> {
+        self.counterexample.fault
+    }
+
+    /// What happens if a `line` chooses these `values`.
+    fn outcome(&mut self, line: LineId, values: Vec<i128>) -> Outcome {
+        let Some(calls) = self.original.as_ref().map(|(trace, _)| trace.calls.len()) else {
+            return Outcome::Unclear;
+        };
+        let mut choices = self.choices.clone();
+        choices.values.insert(line, values);
+        let trace = self.run(&choices);
+        if self.failure_in(&trace).is_some() {
+            Outcome::FailsAlike
+        } else if trace.calls.iter().filter(|call| call.result.is_some()).count() >= calls.max(1) {
+            Outcome::Passes
+        } else {
+            Outcome::Unclear
+        }
+    }
+
+    /// The lines that have made choices, the latest first.
+    pub(super) fn latest_lines(&self) -> Vec<LineId> {
+        let lines = self.counterexample.events.iter().rev().filter_map(Event::line);
+        lines.dedup().unique_by(|line| line.0).collect()
+    }
+
+    /// The functions that have been called, in their order.
+    pub(super) fn functions(&self) -> Vec<&'e str> {
+        let listing = &self.driver.listing;
+        if let Some((trace, _)) = &self.original {
+            return trace.calls.iter().map(|call| listing[call.line].function.as_str()).collect();
+        }
+        let chosen = self.counterexample.events.iter().filter_map(|event| {
+            let Event::Choice { line, value } = *event else { return None };
+            match &listing[line].kind {
+                LineKind::Switch(functions) => usize::try_from(value)
+                    .ok()
+                    .and_then(|at| functions.get(at))
+                    .or(functions.last()),
+                LineKind::Repeat(functions) => {
+                    functions.first().filter(|_| functions.len() == 1 && value != 0)
+                }
+                _ => Some(&listing[line].function),
+            }
+        });
+        chosen.map(String::as_str).dedup().collect()
+    }
+
+    /// The lines that allocate the blocks which the failure may concern. If they are known, each has
+    /// the size of its block and the bytes that the library wanted.
+    pub(super) fn concerned_blocks(&self) -> Vec<(LineId, Option<(u64, u64)>)> {
+        // A fault in the arithmetic of pointers does not name its block.
+        if let Some((trace, failure)) = &self.original
+            && failure.fault != Some(Fault::OutOfBoundsPointer)
+        {
+            let block = |line| trace.blocks.iter().rfind(|block| block.line == Some(line));
+            return Vec::from_iter(
+                failure.allocated_at.map(|line| (line, block(line).map(|it| (it.size, it.extent)))),
+            );
+        }
+        let functions = self.functions();
+        
+        let lines = self
+            .driver
+            .listing
+            .lines()
+            .filter(|(_, it)| functions.contains(&it.function.as_str()));
+        lines.map(|(line, _)| (line, None)).collect()
+    }
+
+    /// An extreme value of a `line`, unless the failure also occurs with ordinary values in their place.
+    pub(super) fn needed_value(
+        &mut self,
+        line: LineId,
+        input: &Input,
+        is_extreme: impl Fn(i128) -> bool,
+    ) -> Option<i128> {
+        let values = self.choices.values[&line].clone();
+        let extreme = values.iter().copied().rfind(|&value| is_extreme(value))?;
+        let mut has_passed = false;
+        let substitutes =
+            if input.purpose == Purpose::CallbackResult { &[1, 0, -1][..] } else { &ORDINARY };
+        for substitute in
+            substitutes.iter().map(|&it| input.ty.encode(it)).filter(|&it| !is_extreme(it))
+        {
+            let changed = Vec::from_iter(
+                values.iter().map(|&it| if is_extreme(it) { substitute } else { it }),
+            );
+            match self.outcome(line, changed.clone()) {
+                Outcome::FailsAlike => {
+                    self.choices.values.insert(line, changed);
+                    return None;
+                }
+                Outcome::Passes => has_passed = true,
+                Outcome::Unclear => {}
+            }
+        }
+        // A counterexample has 0 for most values that do not matter, and for a flag that is off.
+        let is_needed = |value: i128| value != 0 || has_passed && input.purpose == Purpose::Length;
+        values
+            .into_iter()
+            .rfind(|&it| is_extreme(it) && is_needed(it))
+            .or(Some(extreme).filter(|_| has_passed && self.is_zero_fatal()))
+    }
+
+    /// Whether the failure is typical of a size that is 0: a division by it, or an access to an empty block.
+    fn is_zero_fatal(&self) -> bool {
+        let has_empty_block = self.original.as_ref().is_some_and(|(trace, _)| {
+            trace.blocks.iter().any(|block| block.size == 0 && block.line.is_none())
+        });
+        has_empty_block || self.fault() == Some(Fault::DivisionByZero)
+    }
+
+    /// Whether the failure needs a callback whose results differ from call to call.
+    pub(super) fn needs_variation(&mut self, line: LineId) -> bool {
+        let values = Vec::from_iter(self.choices.values[&line].iter().copied().unique());
+        values.len() > 1
+            && values.into_iter().all(|it| self.outcome(line, vec![it]) != Outcome::FailsAlike)
+    }
+
+    /// A condition that excludes the extreme `value` of a `line`.
+    pub(super) fn range(&mut self, line: LineId, input: &Input, value: i128) -> Option<String> {
+        let Scalar::Integer(_) = input.ty else { return None };
+        let ordinary = || between(input, (value == 0).into(), DEFAULT_MAX_LENGTH.into());
+        Some(self.passing_range(line, input).unwrap_or_else(ordinary))
+    }
+
+    /// The range around a value of a `line` with which the run passes, as a condition; `None` if the
+    /// failure does not seem to depend on the line.
+    pub(super) fn passing_range(&mut self, line: LineId, input: &Input) -> Option<String> {
+        let failing = self.choices.values[&line].clone();
+        let mut candidates = ORDINARY.into_iter().chain([0, b'0'.into(), b'A'.into(), b'a'.into()]);
+        let mut outcome = |value| self.outcome(line, vec![input.ty.encode(value)]);
+        let greatest = match input.ty {
+            Scalar::Integer(ty) => ty.max().min(DEFAULT_MAX_LENGTH.into()),
+            Scalar::Float(_) => DEFAULT_MAX_LENGTH.into(),
+            Scalar::Truth => 1,
+        };
+        let passing = candidates.find(|&it| it <= greatest && outcome(it) == Outcome::Passes)?;
+        // The last value from `passing` towards `limit` that does not fail, by bisection.
+        let mut bound = |limit: i128| {
+            let (mut good, mut bad) = (passing, limit);
+            while good.abs_diff(bad) > 1 {
+                let middle = good.midpoint(bad);
+                let is_bad = outcome(middle) == Outcome::FailsAlike;
+                *if is_bad { &mut bad } else { &mut good } = middle;
+            }
+            good
+        };
+        let below = failing.last().copied().filter(|it| (0..passing).contains(it));
+        let above = failing.last().copied().filter(|it| (passing + 1..=greatest).contains(it));
+        let least = bound(below.unwrap_or(-1));
+        let most = if input.purpose == Purpose::Length && above.is_none() {
+            greatest
+        } else {
+            bound(above.unwrap_or(greatest + 1))
+        };
+        let excludes_one = failing.iter().any(|value| !(least..=most).contains(value));
+        excludes_one.then(|| between(input, least, most))
+    }
+}
+
+/// The condition that an `input` lies between two values.
+fn between(Input { path, ty, purpose, .. }: &Input, least: i128, most: i128) -> String {
+    let is_unsigned = matches!(ty, Scalar::Integer(ty) if !ty.signed);
+    if least == most {
+        format!("{path} == {least}")
+    } else if least == 0 && is_unsigned {
+        format!("{path} <= {most}")
+    } else if *purpose == Purpose::Length && most == DEFAULT_MAX_LENGTH.into() {
+        format!("{path} >= {least}")
+    } else {
+        format!("{least} <= {path} && {path} <= {most}")
+    }
+}
