@@ -10,6 +10,7 @@ use cpa_core::domain::{Cfg, Detail, Forkable, Interpretable, Persistent};
 use cpa_core::{Cx, Invariants, Stop, Workers};
 
 use rustc_hash::FxHashSet;
+use steps::Steps;
 
 use crate::blocks::Functions;
 use crate::erased::{AnyDomain, State};
@@ -22,6 +23,9 @@ use crate::saved::{AnyStore, FixpointStore};
 use crate::self_check::{Claims, SelfCheck};
 use crate::solver::Solver;
 use crate::{Extent, PRECISE, Precision};
+
+/// The steps after which an optional pass is given up, so that the later passes need not wait.
+const OPTIONAL_PASS_BUDGET: Steps = Steps::giga(3);
 
 /// The invariants and abstract states that a pass returns in answer to a [`Request`].
 pub(crate) struct Exports {
@@ -316,7 +320,10 @@ impl Analyser<dyn AnyDomain> {
         request: &Request,
     ) -> Result<Exports, Stop> {
         if precision.detail == Detail::Shapes {
-            return self.pass_with_shapes(cx, precision, request);
+            return self.optional_pass(cx, self.may_need_shapes(), precision, request);
+        }
+        if precision.unrolls_short_loops {
+            return self.optional_pass(cx, self.may_need_unrolling(), precision, request);
         }
         if let (Extent::OpenResumed, Some(resume), Some(fixpoint)) =
             (precision.extent, self.resume, self.fixpoint.take())
@@ -330,6 +337,24 @@ impl Analyser<dyn AnyDomain> {
             self.save(fixpoint);
         }
         Ok(exports)
+    }
+
+    /// Runs a pass that suits only some programs, if it `may_help`. If it gives up, it has no results.
+    fn optional_pass(
+        &mut self,
+        cx: &Cx,
+        may_help: bool,
+        precision: Precision,
+        request: &Request,
+    ) -> Result<Exports, Stop> {
+        if !may_help {
+            return Ok(Exports::nothing());
+        }
+        let solver = self.start(precision);
+        match self.solve(&cx.share(OPTIONAL_PASS_BUDGET), solver, precision, request) {
+            Err(Stop::GaveUp(_) | Stop::ShareUsed) => cx.check().map(|()| Exports::nothing()),
+            result => result,
+        }
     }
 
     /// Begins a pass, from a saved fixpoint if there is one for `precision`.

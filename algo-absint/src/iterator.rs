@@ -2,6 +2,7 @@
 //! The recursive iteration strategy (Bourdoncle, 1993) with a bounded number of states per location
 //! (Rival and Mauborgne, *The Trace Partitioning Abstract Domain*, 2007).
 
+use std::cell::OnceCell;
 use std::collections::BTreeMap;
 use std::ops::Range;
 
@@ -64,6 +65,8 @@ pub(crate) struct Pass<'p> {
     pub(crate) calls: Vec<EdgeId>,
     pub(crate) solver: &'p mut Solver,
     pub(crate) transfers: u64,
+    /// The edges at which earlier passes have left a check open, once they are needed.
+    pub(crate) open_edges: OnceCell<FxHashSet<EdgeId>>,
     next_poll: u64,
     /// The step at which the analysis gives up.
     pub(crate) last_step: u64,
@@ -92,6 +95,7 @@ impl<'p> Pass<'p> {
             calls: Vec::new(),
             solver,
             transfers: 0,
+            open_edges: OnceCell::new(),
             next_poll: 0,
             last_step: u64::MAX,
         }
@@ -413,6 +417,9 @@ impl<'p> Pass<'p> {
         blocks: Range<Position>,
         frontier: &mut Frontier,
     ) -> Result<(), Stop> {
+        if self.precision.unrolls_short_loops && self.unroll_completely(body, &blocks, frontier)? {
+            return Ok(());
+        }
         // Jumps may enter it anywhere.
         self.sweep(body, blocks.start + 1..blocks.end, frontier)?;
         let states = frontier.remove(&blocks.start).unwrap_or_default();

@@ -63,6 +63,7 @@ mod rounds;
 mod saved;
 mod self_check;
 mod shapes;
+mod short_loops;
 mod skeleton;
 mod solver;
 mod threads;
@@ -77,7 +78,7 @@ pub use floor::{Floor, Survey};
 pub use lines::{LineStates, Lines};
 pub use precision::{
     COARSE, Extent, INLINING, MODES, MODULAR, Nesting, OPEN_FUNCTIONS, PRECISE, PRECISIONS,
-    Precision,
+    Precision, SHORT_LOOPS,
 };
 pub use reachable::{Feasible, Reachable};
 pub use saved::{FixpointStore, SavedFixpoint};

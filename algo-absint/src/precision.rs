@@ -55,6 +55,8 @@ pub struct Precision {
     pub unrolled: u32,
     /// The steps after which a loop is not unrolled further.
     pub unrolling_steps: u64,
+    /// Whether the loops that promise to be short are unrolled completely, if they do end soon.
+    pub unrolls_short_loops: bool,
     /// How nested loops are treated.
     pub nesting: Nesting,
     /// The steps after which a pass over the whole program gives up.
@@ -104,6 +106,7 @@ pub const PRECISE: Precision = Precision {
     peeled: 0,
     unrolled: 0,
     unrolling_steps: 0,
+    unrolls_short_loops: false,
     nesting: Nesting::Shallow,
     max_steps: 20_000_000,
     max_steps_per_operation: u64::MAX,
@@ -117,6 +120,16 @@ pub const OPEN_FUNCTIONS: Precision = Precision {
     extent: Extent::OpenResumed,
     paths: 2,
     partitions: 8,
+    ..PRECISE
+};
+
+/// Unrolled loops, with the cheap joins of the precise pass.
+pub const SHORT_LOOPS: Precision = Precision {
+    name: "short loops",
+    extent: Extent::OpenAfresh,
+    inlined: 400,
+    paths: 5,
+    unrolls_short_loops: true,
     ..PRECISE
 };
 
@@ -162,8 +175,8 @@ const PATHS: Precision = Precision {
 };
 
 /// Precisions of increasing cost. A later one does not always prove what an earlier one does.
-pub const PRECISIONS: [Precision; 7] =
-    [MODULAR, COARSE, PRECISE, OPEN_FUNCTIONS, SHAPES, MODES, PATHS];
+pub const PRECISIONS: [Precision; 8] =
+    [MODULAR, COARSE, PRECISE, OPEN_FUNCTIONS, SHAPES, SHORT_LOOPS, MODES, PATHS];
 
 /// A precision for small programs, which inlines each function that is not recursive.
 pub const INLINING: Precision = Precision {

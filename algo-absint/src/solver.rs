@@ -61,6 +61,8 @@ pub(crate) struct Solver {
     /// next fixpoint computation can start from these invariants.
     pub(crate) seeds: FxHashMap<LoopSite, Seeds>,
     pub(crate) costs: Costs,
+    /// The heads of the loops that have not ended when they were unrolled, with their inlined calls.
+    pub(crate) long_loops: FxHashSet<(NodeId, Vec<EdgeId>)>,
     /// The precision of the units outside the focus.
     pub(crate) precision: Precision,
     pub(crate) focus: Option<Focus>,
@@ -80,6 +82,7 @@ impl Solver {
             active,
             seeds,
             costs,
+            long_loops: FxHashSet::default(),
             precision,
             focus,
             analyses,

@@ -37,6 +37,8 @@ const CHANGES_PER_ITEM: usize = 3;
 const PREPAID_ROUNDS: usize = 2;
 /// The number of widenings after which a loop invariant gets no further cells.
 const LAST_NEW_CELL: u32 = 3;
+/// The number of widenings after which a loop invariant remembers no further operations.
+const LAST_NEW_OPERATION: u32 = 8;
 
 /// What an object of a joined state corresponds to in one operand of the join.
 #[derive(Clone, Copy, PartialEq, Debug)]
@@ -231,7 +233,8 @@ pub(crate) fn effort(heap: &Heap) -> Effort {
     match heap.detail {
         Detail::Coarse => Effort::LOW,
         Detail::Full => Effort::MEDIUM,
-        Detail::Modes | Detail::Conditions => Effort::HIGH,
+        Detail::Modes => Effort::HIGH,
+        Detail::Conditions => Effort::AFFINE,
         Detail::Shapes => Effort::THOROUGH,
     }
 }
@@ -369,28 +372,52 @@ fn reconcile(heap: &mut Heap, sides: &mut [&mut State; 2], pairs: &[[Side; 2]], 
 impl Join<'_> {
     /// The products and quotients that both operands of the join remember for corresponding operands.
     fn operations(&mut self) -> Vec<Operation> {
-        let [ours, _] = self.sides;
-        let is_wanted = !self.purpose.is_interface() && !self.heap.is_coarse();
-        let is_kept = |it: &&Operation| {
-            is_wanted
-                && matches!(it.op, Some(BinOp::Mul | BinOp::Div))
-                && it.operands[1].as_constant().is_none()
+        let mut joined = Vec::new();
+        if self.purpose.is_interface() || self.heap.is_coarse() {
+            return joined;
+        }
+        // A loop that counts `n / 16` down needs that quotient in its equation.
+        let finds_equations = effort(self.heap).finds_equations;
+        let is_kept = |it: &&Operation| match it.operands[1].as_constant() {
+            None => matches!(it.op, Some(BinOp::Mul | BinOp::Div)),
+            Some(_) => finds_equations && matches!(it.op, Some(BinOp::Div | BinOp::Shr)),
         };
-        ours.operations.iter().filter(is_kept).filter_map(|it| self.operation(it)).collect()
+        let takes_new =
+            matches!(self.purpose, Purpose::Merge | Purpose::Widen(..LAST_NEW_OPERATION));
+        let sides = if finds_equations && takes_new { 2 } else { 1 };
+        for (side, state) in self.sides.into_iter().enumerate().take(sides) {
+            for own in state.operations.iter().filter(is_kept) {
+                let new = self.operation(side, own).filter(|it| !joined.contains(it));
+                joined.extend(new);
+            }
+        }
+        joined
     }
 
-    /// The counterpart of `ours`, an operation of the first operand of the join, if the second operand
-    /// remembers it too.
-    fn operation(&mut self, ours: &Operation) -> Option<Operation> {
-        let (left, their_left) = self.forms.translated(0, &ours.operands[0])?;
-        let (right, their_right) = self.forms.translated(0, &ours.operands[1])?;
+    /// The counterpart of `ours`, an operation of the operand `side` of the join, if the other operand
+    /// knows its result too.
+    fn operation(&mut self, side: usize, ours: &Operation) -> Option<Operation> {
+        let (right, their_right) = self.forms.translated(side, &ours.operands[1])?;
         let ordered = |a: Form, b: Form| {
             if ours.op == Some(BinOp::Mul) { [a.min(b), a.max(b)] } else { [a, b] }
         };
-        let wanted = (ours.op, ours.ty, ordered(their_left, their_right));
-        let theirs =
-            self.sides[1].operations.iter().find(|it| (it.op, it.ty, it.operands) == wanted)?;
-        let results = [Some(ours.result), Some(theirs.result)];
+        let other = self.sides[1 - side];
+        let their_result = |left: Form| {
+            let wanted = (ours.op, ours.ty, ordered(left, their_right));
+            let known = other.operations.iter().find(|it| (it.op, it.ty, it.operands) == wanted);
+            known.map(|it| it.result).or_else(|| {
+                // A result that is constant is not remembered.
+                let left = Some(other.numbers.interval(&left)).filter(|it| it.fits(ours.ty))?;
+                let results =
+                    left.binary(ours.op?, ours.ty, Interval::constant(right.as_constant()?));
+                results.ok()?.as_constant().map(Form::constant)
+            })
+        };
+        let mut lefts = self.forms.translations(side, &ours.operands[0]).into_iter();
+        let (left, theirs) =
+            lefts.find_map(|(left, theirs)| Some((left, their_result(theirs)?)))?;
+        let mut results = [Some(ours.result), Some(theirs)];
+        results.rotate_left(side);
         let result = self.forms.form(results, Interval::of_type(ours.ty), Witness::Least);
         Some(Operation { operands: ordered(left, right), result, ..*ours })
     }

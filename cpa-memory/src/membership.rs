@@ -363,7 +363,9 @@ impl Membership<'_> {
         }
         let is_in_range = form.as_symbol().is_none_or(|symbol| {
             let range = &self.state.numbers.ranges[symbol.index()];
-            least as u64 & !range.mask == 0 && (least != 0 || !range.excludes_zero)
+            least as u64 & !range.mask == 0
+                && (least != 0 || !range.excludes_zero)
+                && range.gap().is_none_or(|gap| !gap.contains(least))
         });
         least <= bounds.high
             && is_in_range

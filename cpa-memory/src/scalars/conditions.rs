@@ -11,6 +11,7 @@ use mem_values::hull::Values;
 use mem_values::targets::{Class, Offsets, Place, Target};
 use numeric::Interval;
 
+use super::floats::compares_floats;
 use crate::state::{Cell, Object, ObjectIndex, State, Value};
 
 /// The size of a condition beyond which its disjuncts are not analysed one by one.
@@ -49,9 +50,7 @@ impl State {
                     None => self.assume_either(heap, [left, right], truth),
                 }
             }
-            ExprKind::FloatCmp(..)
-                if heap.tables.is_arithmetic[cond.index()] && !heap.is_coarse() =>
-            {
+            _ if compares_floats(heap, cond) && !heap.is_coarse() => {
                 self.assume_float_comparison(heap, cond, truth)
             }
             ExprKind::Cmp(op, left, right) => {

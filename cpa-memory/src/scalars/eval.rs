@@ -10,6 +10,7 @@ use mem_values::flags::Flags;
 use mem_values::targets::Class;
 use numeric::Interval;
 
+use super::floats::is_float;
 use crate::state::{ObjectIndex, Operation, State, Value};
 
 /// The maximum number of nonlinear operations and conversions whose result symbols a state
@@ -177,6 +178,7 @@ impl State {
                 let value = self.evaluate(heap, operand)?;
                 return Ok(self.converted(heap, value, ty));
             }
+            ExprKind::Binary(..) if is_float(heap, id) => self.floating_point(heap, id)?,
             ExprKind::Binary(op, left, right) => {
                 let alignment = alignment_of_excess(heap, left, right).filter(|_| op == BinOp::Sub);
                 let left = self.evaluate(heap, left)?;
@@ -495,7 +497,7 @@ impl State {
         }
         let result = compute(self);
         if result.as_constant().is_none() {
-            if self.operations.len() == MAX_OPERATIONS {
+            if self.operations.len() >= MAX_OPERATIONS {
                 self.operations.remove(0);
             }
             self.operations.push(Operation { op, ty, operands, result });
@@ -593,9 +595,7 @@ impl State {
             }
             _ => {}
         }
-        if let Some(divisor) = divisor {
-            self.relate_division(Operation { op: Some(op), ty, operands: [a, b], result }, divisor);
-        }
+        self.relate_division(Operation { op: Some(op), ty, operands: [a, b], result });
         if let Some(divisor) = divisor.filter(|&divisor| op != BinOp::Rem && divisor <= MAX_DIVISOR)
         {
             let least = if op == BinOp::Shr || x.low >= 0 { 0 } else { 1 - divisor };

@@ -2,7 +2,7 @@
 //! Bounds on products, quotients and remainders, from the operations that a state remembers.
 
 use cfa::BinOp;
-use mem_numbers::form::Form;
+use mem_numbers::form::{Form, MAX_COEFFICIENT};
 use numeric::Interval;
 
 use crate::state::{Operation, State};
@@ -12,18 +12,28 @@ use crate::state::{Operation, State};
 const MAX_GAP: i128 = 16;
 
 impl State {
-    /// If `new` is a quotient or a remainder by the constant `divisor` and the state remembers the other of
-    /// the two, notes that they add up to the dividend.
-    pub(super) fn relate_division(&mut self, new: Operation, divisor: i128) {
-        let result_of = |op| {
-            self.operations
-                .iter()
-                .chain([&new])
-                .find(|it| (it.op, it.ty, it.operands) == (Some(op), new.ty, new.operands))
-                .map(|it| it.result)
+    /// If `new` is a quotient or a remainder by a constant and the state remembers the other of the two,
+    /// notes that they add up to the dividend. So do `n >> 4` and `n & 15`, which both round down.
+    pub(super) fn relate_division(&mut self, new: Operation) {
+        let [dividend, right] = new.operands;
+        let (divisor, parts) = match (new.op, right.as_constant()) {
+            (Some(BinOp::Div | BinOp::Rem), Some(divisor @ 1..)) => {
+                (divisor, [(BinOp::Div, divisor), (BinOp::Rem, divisor)])
+            }
+            (Some(BinOp::BitAnd), Some(mask @ 1..MAX_COEFFICIENT))
+                if mask & (mask + 1) == 0 && mask < new.ty.max() =>
+            {
+                (mask + 1, [(BinOp::Shr, mask.count_ones().into()), (BinOp::BitAnd, mask)])
+            }
+            _ => return,
         };
-        if let (Some(quotient), Some(remainder)) = (result_of(BinOp::Div), result_of(BinOp::Rem)) {
-            let rest = new.operands[0].plus(-divisor, &quotient);
+        let result_of = |(op, right)| {
+            let wanted = (Some(op), new.ty, [dividend, Form::constant(right)]);
+            let mut known = self.operations.iter().chain([&new]);
+            known.find(|it| (it.op, it.ty, it.operands) == wanted).map(|it| it.result)
+        };
+        if let [Some(quotient), Some(remainder)] = parts.map(result_of) {
+            let rest = dividend.plus(-divisor, &quotient);
             self.numbers.learn(rest.and_then(|it| it.minus(&remainder)), Interval::constant(0));
         }
     }

@@ -3,6 +3,7 @@
 
 mod forks;
 mod modular;
+mod numbers;
 mod ownership;
 mod proofs;
 mod saved;

@@ -6,11 +6,15 @@
 //! An inequality is kept if it holds for both instances, so the way in which one is guessed does not
 //! affect soundness.
 
+mod sums;
+
+use itertools::Itertools;
 use num_integer::{div_ceil, div_floor, gcd};
 use numeric::Interval;
 use rustc_hash::{FxBuildHasher, FxHashMap};
 use smallvec::SmallVec;
 
+use crate::equations::{AffineHull, Equation};
 use crate::form::{Form, MAX_COEFFICIENT, Symbol};
 use crate::numbers::{FAR, HUGE, MAX_RELATIONS, Numbers, Range};
 
@@ -24,8 +28,8 @@ const MAX_SLACK: i128 = 1 << 12;
 const MAX_STEP: i128 = 64;
 /// The number of widenings after which inequalities are only kept, or taken from thresholds.
 const LAST_NEW_RELATIONS: u32 = 4;
-/// The greatest summand for which a sum is related to the counter of its loop.
-const MAX_GROWTH: i128 = 1 << 16;
+/// The most symbols of a join that looks for equations.
+const MAX_EQUATED: usize = 16;
 
 /// How much work a join spends on inequalities, and how soon a widening gives them up.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -43,6 +47,8 @@ pub struct Effort {
     last_near_landmarks: u32,
     /// Whether the caller supplies thresholds for the orders between all values.
     has_thresholds: bool,
+    /// Whether the loops of small states get all their linear equations.
+    pub finds_equations: bool,
     /// The number of widenings after which inequalities are given up.
     pub last_relations: u32,
 }
@@ -59,6 +65,7 @@ impl Effort {
         last_landmarks: 4,
         last_near_landmarks: 4,
         has_thresholds: false,
+        finds_equations: false,
         last_relations: 12,
     };
     /// For loops whose variables begin to change one after the other, as in a state machine.
@@ -70,6 +77,8 @@ impl Effort {
         last_relations: 30,
         ..Self::MEDIUM
     };
+    /// For nested loops that share a cursor and divide a count among them.
+    pub const AFFINE: Self = Self { finds_equations: true, ..Self::HIGH };
     /// For loops in which the sizes of objects grow, and in which the bounds of parts of arrays must
     /// stay exact. The result bounds its forms by linear programming.
     pub const THOROUGH: Self = Self { last_near_landmarks: 1, ..Self::HIGH };
@@ -254,7 +263,20 @@ impl<'a> Generalisation<'a> {
     /// Rewrites a `form` of the joined state `side` over the new symbols so far. Returns the
     /// rewritten form and its meaning in the other state.
     pub fn translated(&self, side: usize, form: &Form) -> Option<(Form, Form)> {
-        let image = |symbol| (0..self.symbols.len()).find_map(|at| self.image(side, at, symbol));
+        self.translated_from(0, side, form)
+    }
+
+    /// Like [`Self::translated`], but with several results if several new symbols are equal in `side`.
+    pub fn translations(&self, side: usize, form: &Form) -> Vec<(Form, Form)> {
+        let all =
+            (0..self.symbols.len()).map_while(|first| self.translated_from(first, side, form));
+        all.dedup().collect()
+    }
+
+    /// Like [`Self::translated`], but only over the new symbols from the index `first` on.
+    fn translated_from(&self, first: usize, side: usize, form: &Form) -> Option<(Form, Form)> {
+        let image =
+            |symbol| (first..self.symbols.len()).find_map(|at| self.image(side, at, symbol));
         let general = form.substituted(image)?;
         Some((general, self.instance(1 - side, &general)?))
     }
@@ -291,6 +313,7 @@ impl<'a> Generalisation<'a> {
         let mut numbers = Numbers {
             ranges: Vec::with_capacity(self.symbols.len() + 16),
             relations: Vec::with_capacity(16),
+            equations: Vec::new(),
             is_thorough: self.effort == Effort::THOROUGH,
         };
         let mut changed = Vec::with_capacity(self.symbols.len());
@@ -343,6 +366,7 @@ impl<'a> Generalisation<'a> {
                 && range.interval.high - range.interval.low >= 254;
             if symbol.scale != 0
                 && !is_any_byte
+                && !range.is_float
                 && (!is_renamed
                     || (a.interval, a.tests) != (b.interval, b.tests)
                     || self.purpose.is_interface())
@@ -353,8 +377,40 @@ impl<'a> Generalisation<'a> {
         if self.purpose.widenings().is_none_or(|earlier| earlier < self.effort.last_relations) {
             self.bound_symbols(&mut numbers, &guesses.thresholds);
             self.relate(&mut numbers, &changed, guesses);
+            numbers.equations = self.equations();
+            numbers.is_thorough |= !numbers.equations.is_empty();
         }
         numbers
+    }
+
+    /// The equations between the new symbols that hold in both states, if they are worth their cost.
+    fn equations(&self) -> Vec<Equation> {
+        let is_wanted = match self.purpose {
+            Purpose::Widen(_) | Purpose::Merge => self.effort.finds_equations,
+            Purpose::Inclusion(_) => !self.sides[0].equations.is_empty(),
+            Purpose::Interface(_) => false,
+        };
+        if !is_wanted || self.symbols.len() > MAX_EQUATED {
+            return Vec::new();
+        }
+        let mut hull = AffineHull::new(self.symbols.len());
+        for (side, numbers) in self.sides.into_iter().enumerate() {
+            let instance = |symbol: &Generalised| {
+                (symbol.scale != 0 && symbol.witnessed.is_none()).then_some(symbol.instances[side])
+            };
+            hull.include(numbers, &Vec::from_iter(self.symbols.iter().map(instance)));
+        }
+        if matches!(self.purpose, Purpose::Inclusion(_)) {
+            return self.sides[0]
+                .equations
+                .iter()
+                .filter(|it| hull.satisfies(it))
+                .cloned()
+                .collect();
+        }
+        let equations = hull.equations();
+        // The inequalities suffice for pairs of symbols.
+        if equations.iter().any(|it| it.terms.len() > 2) { equations } else { Vec::new() }
     }
 
     /// Whether `form <= 0` holds in both joined states, but does not evidently follow from `numbers`.
@@ -438,7 +494,7 @@ impl<'a> Generalisation<'a> {
         }
         let may_weaken = self.purpose.widenings().is_none() && !only_keeps;
         let mut tried: Vec<Form> = Vec::with_capacity(candidates.len());
-        for (side, candidate) in candidates {
+        for &(side, candidate) in &candidates {
             // An inequality that has not held would come back with ever larger constants.
             let is_unstable =
                 |old: &Form| old.has_same_terms(&candidate) && old.constant > candidate.constant;
@@ -468,12 +524,12 @@ impl<'a> Generalisation<'a> {
             for (position, &one) in compared.iter().enumerate() {
                 for &other in &compared[..position] {
                     self.compare(numbers, [one, other], &tried);
-                    if self.effort.has_thresholds && self.purpose == Purpose::Widen(0) {
-                        self.compare_growth(numbers, one, other);
-                        self.compare_growth(numbers, other, one);
-                    }
                 }
             }
+        }
+        if matches!(self.purpose, Purpose::Widen(_)) && !only_keeps && self.effort != Effort::LOW {
+            let inherited = candidates.iter().filter(|it| it.0 == 0).map(|it| it.1);
+            self.bound_sums(numbers, changed, &Vec::from_iter(inherited));
         }
         for difference in guesses.differences.iter().map(|it| it.linear().normalised()) {
             self.try_relation(numbers, difference, None, true);
@@ -519,24 +575,6 @@ impl<'a> Generalisation<'a> {
                     self.try_relation(numbers, form, None, true);
                 }
             }
-        }
-    }
-
-    /// Guesses that the new symbol with the index `sum` keeps growing in proportion to the one with the
-    /// index `counter`, as it has in the first iteration of a loop such as `while (p < end) sum += *p++;`.
-    fn compare_growth(&self, numbers: &mut Numbers, sum: usize, counter: usize) {
-        let ranges = |at: usize| {
-            [0, 1].map(|side| self.sides[side].interval(&self.symbols[at].instances[side]))
-        };
-        let (sums, counters) = (ranges(sum), ranges(counter));
-        let (growth, step) = (sums[1].high - sums[0].high, counters[1].low - counters[0].low);
-        if step == 1
-            && (1..=MAX_GROWTH).contains(&growth)
-            && let Some(form) = Form::symbol(Symbol(sum as u32))
-                .plus(-growth, &Form::symbol(Symbol(counter as u32)))
-        {
-            // It holds for the corners of the ranges on both sides.
-            self.insert(numbers, form.shifted(growth * counters[0].low - sums[0].high));
         }
     }
 

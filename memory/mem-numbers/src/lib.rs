@@ -14,6 +14,8 @@
 //! assert!(numbers.is_at_most(&index, &length));
 //! ```
 
+mod equations;
+mod floats;
 pub mod form;
 pub mod generalisation;
 pub mod numbers;

@@ -4,12 +4,15 @@
 //! A form is bounded by up to two Fourier-Motzkin steps, or in a *thorough* state by linear
 //! programming. There is no closure.
 
+use std::num::NonZeroU64;
+
 use cfa::{EdgeId, IntTy};
 use itertools::Itertools;
 use num_integer::{div_floor, gcd};
 use numeric::Interval;
 use serde::{Deserialize, Serialize};
 
+use crate::equations::Equation;
 use crate::form::{Form, Symbol};
 use crate::{LINEAR_BOUND_COST, simplex};
 
@@ -40,6 +43,10 @@ pub struct Range {
     pub mask: u64,
     /// Whether 0 is excluded from the set, even if the interval contains 0.
     pub excludes_zero: bool,
+    /// The first number of the [gap](Self::gap), which is excluded from the set too.
+    pub gap_start: Option<NonZeroU64>,
+    /// Whether the elements are probably the bits of floating-point numbers. This only guides widenings.
+    pub is_float: bool,
     /// How often conditions have tested the value. A value that a loop tests may belong in the
     /// loop's invariant.
     pub tests: u32,
@@ -54,6 +61,7 @@ impl PartialEq for Range {
     fn eq(&self, other: &Self) -> bool {
         (self.interval, self.mask, self.excludes_zero)
             == (other.interval, other.mask, other.excludes_zero)
+            && self.gap() == other.gap()
     }
 }
 
@@ -76,6 +84,8 @@ impl Range {
             landmarks: Interval::TOP,
             mask: mask_of(interval),
             excludes_zero: !interval.contains(0),
+            gap_start: None,
+            is_float: false,
             tests: 0,
             store: None,
             is_assumed: false,
@@ -87,8 +97,11 @@ impl Range {
         // The side that reaches farther says how far the join may grow.
         let lowest = if other.interval.low <= self.interval.low { other } else { self };
         let highest = if other.interval.high >= self.interval.high { other } else { self };
+        let interval = self.interval.join(other.interval);
         Self {
-            interval: self.interval.join(other.interval),
+            interval,
+            gap_start: self.common_gap(other, interval),
+            is_float: self.is_float || other.is_float,
             landmarks: Interval::new(lowest.landmarks.low, highest.landmarks.high),
             mask: self.mask | other.mask,
             excludes_zero: self.excludes_zero && other.excludes_zero,
@@ -101,6 +114,12 @@ impl Range {
     /// An upper bound of both that moves an unstable bound to its landmark, or else to the end of `limits`.
     pub fn widen(&self, new: &Self, limits: Interval, uses_landmarks: bool) -> Self {
         let mut result = self.join(new);
+        if result.is_float && result.interval.fits(cfa::FloatTy::F64.bits()) {
+            return self.widen_floats(&Self { landmarks: new.landmarks, ..result }, uses_landmarks);
+        }
+        if result != *self {
+            result.gap_start = None;
+        }
         let marks = if uses_landmarks { new.landmarks } else { Interval::TOP };
         if new.interval.high > self.interval.high {
             let is_ahead = marks.high >= new.interval.high;
@@ -171,6 +190,8 @@ pub struct Numbers {
     pub ranges: Vec<Range>,
     /// The inequalities, each meaning `form <= 0`. The latest comes last.
     pub relations: Vec<Form>,
+    /// The equations that a join has found. Only a thorough state has any.
+    pub(crate) equations: Vec<Equation>,
     /// Whether bounds follow from all inequalities together, and not only from a few.
     pub(crate) is_thorough: bool,
 }
@@ -226,7 +247,8 @@ impl Numbers {
         }
         let signature = form.signature();
         if self.is_thorough && best > enough {
-            let is_limited = self.relations.iter().any(|it| signature & it.signature() != 0);
+            let is_limited = !self.equations.is_empty()
+                || self.relations.iter().any(|it| signature & it.signature() != 0);
             let is_hopeless = enough > i128::MIN && self.interval(form).low > enough;
             let stated = self
                 .relations
@@ -392,6 +414,9 @@ impl Numbers {
         {
             let own = &self.ranges[symbol.index()];
             range.excludes_zero |= own.excludes_zero;
+            if coefficient == 1 {
+                (range.gap_start, range.is_float) = (own.gap_start, own.is_float);
+            }
             if coefficient > 0 && coefficient.count_ones() == 1 {
                 range.mask &= own.mask << zeros;
             }
@@ -554,6 +579,25 @@ impl Numbers {
             self.assume(&form.shifted(-high))?;
         }
         range.lower().map_or(Ok(()), |low| self.assume(&form.negated().shifted(low)))
+    }
+
+    /// Restricts the state to where `form`, the bits of a floating-point number, lies in `range`. If
+    /// the number has been compared with one of the magnitude `landmark`, a widening tries that bound.
+    pub fn assume_floats(
+        &mut self,
+        form: &Form,
+        range: &Range,
+        landmark: Option<i128>,
+    ) -> Result<(), Infeasible> {
+        let Some(symbol) = form.as_symbol() else {
+            return self.assume_within(form, range.interval);
+        };
+        let own = &mut self.ranges[symbol.index()];
+        own.interval = own.interval.meet(range.interval).non_empty().ok_or(Infeasible)?;
+        own.gap_start = range.gap_start.or(own.gap_start);
+        own.landmarks.high = landmark.unwrap_or(own.landmarks.high);
+        own.is_float = true;
+        Ok(())
     }
 
     /// Restricts the state to `form != 0`, as far as that can be expressed.

@@ -67,9 +67,11 @@ impl Tableau {
     fn new(numbers: &Numbers, form: &Form) -> Self {
         let symbols = related_symbols(numbers, form);
         let column_of = |symbol| symbols.iter().position(|&known| known == symbol);
-        let row = |own: &Form| {
-            let mut row = Row { constant: own.constant, coefficients: smallvec![0; symbols.len()] };
-            for &(symbol, coefficient) in own.terms() {
+        let row = |terms: &[(Symbol, i32)], constant: i128, sign: i32| {
+            let constant = product(sign, constant)?;
+            let mut row = Row { constant, coefficients: smallvec![0; symbols.len()] };
+            for &(symbol, coefficient) in terms {
+                let coefficient = sign * coefficient;
                 let range = numbers.ranges[symbol.index()].interval;
                 let is_raised = form.terms().iter().any(|term| term.0 == symbol && term.1 > 0);
                 let (corner, direction) = if is_raised { (range.high, -1) } else { (range.low, 1) };
@@ -80,14 +82,18 @@ impl Tableau {
         };
         let mut constraints = Vec::with_capacity(numbers.relations.len() + symbols.len());
         constraints
-            .extend(numbers.relations.iter().filter_map(|relation| row(&relation.negated())));
+            .extend(numbers.relations.iter().filter_map(|it| row(it.terms(), it.constant, -1)));
+        for (equation, sign) in itertools::iproduct!(&numbers.equations, [1, -1]) {
+            constraints.extend(row(&equation.terms, equation.constant, sign));
+        }
         for (column, symbol) in symbols.iter().enumerate() {
             let range = numbers.ranges[symbol.index()].interval;
             let mut coefficients = smallvec![0; symbols.len()];
             coefficients[column] = -1;
             constraints.push(Row { constant: range.high - range.low, coefficients });
         }
-        Self { constraints, objective: row(form).expect("its symbols have columns"), scale: 1 }
+        let objective = row(form.terms(), form.constant, 1).expect("its symbols have columns");
+        Self { constraints, objective, scale: 1 }
     }
 
     /// The slack by which the constraint `violated` can be met at the least cost to the objective.
@@ -122,14 +128,15 @@ impl Tableau {
     }
 }
 
-/// The symbols of `form`, and those that inequalities connect to them.
+/// The symbols of `form`, and those that constraints connect to them.
 fn related_symbols(numbers: &Numbers, form: &Form) -> SmallVec<[Symbol; 16]> {
     let mut symbols = SmallVec::from_iter(form.terms().iter().map(|term| term.0));
     let mut is_found: SmallVec<[bool; 64]> = smallvec![false; numbers.ranges.len()];
     symbols.iter().for_each(|symbol: &Symbol| is_found[symbol.index()] = true);
     loop {
         let known = symbols.len();
-        for terms in numbers.relations.iter().map(Form::terms) {
+        let equations = numbers.equations.iter().map(|equation| &equation.terms[..]);
+        for terms in numbers.relations.iter().map(Form::terms).chain(equations) {
             if terms.iter().any(|term| is_found[term.0.index()]) {
                 let is_new =
                     |symbol: &Symbol| !std::mem::replace(&mut is_found[symbol.index()], true);

@@ -1,5 +1,5 @@
 // expect: UNKNOWN
-// run: --preset absint --option absint.precision=5 --self-check
+// run: --preset absint --option absint.precision=6 --self-check
 // output: null
 // In the widened iteration, both states at the back edge leave the loop at once. The narrowed
 // iteration has only one, which must not be lost.
