@@ -127,7 +127,7 @@ pub const OPEN_FUNCTIONS: Precision = Precision {
 pub const SHORT_LOOPS: Precision = Precision {
     name: "short loops",
     extent: Extent::OpenAfresh,
-    inlined: 400,
+    inlined: 200,
     paths: 5,
     unrolls_short_loops: true,
     ..PRECISE

@@ -530,7 +530,9 @@ impl Membership<'_> {
                     (0, bounds.if_null)
                 }
                 (Pointing::Nowhere, Compared::Numbers, Pointing::Nowhere) => {
-                    (number - template.types[1].wrap(greater.number), bounds.excess)
+                    let limit = template.types[1].wrap(greater.number);
+                    let bound = if limit > 0 { bounds.if_positive } else { Bound::Unbounded };
+                    (number - limit, bound.min(bounds.excess))
                 }
                 (
                     Pointing::Nowhere,

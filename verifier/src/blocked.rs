@@ -7,7 +7,7 @@
 
 use std::collections::{BTreeMap, BTreeSet, HashMap, VecDeque};
 
-use algo_absint::{PassResult, Reachable};
+use algo_absint::{INVARIANT_PASS, PassResult, Reachable};
 use cfa::{
     CheckedModule, Fault, FlowGraph, FuncId, Link, LinkKind, NodeId, Op, PointId, Span, Subject,
 };
@@ -76,6 +76,13 @@ impl<'a> Run<'a> {
         let after_access = self.after_unknown_accesses(&paths, &open);
         let results = Vec::from_iter(self.facts.results::<PassResult>());
         let is_left = |point: &&PointId| results.iter().all(|pass| pass.reachable.reaches(**point));
+        // A proof that did not rest on dead code stays when a later pass finds that code dead.
+        let precise = results.iter().find(|pass| pass.passes == INVARIANT_PASS);
+        let was_proved_live = |check: &Check| {
+            let is_reached =
+                |&point: &PointId| precise.is_some_and(|it| it.reachable.reaches(point));
+            check.tests.iter().any(is_reached) && !check.targets.iter().any(is_reached)
+        };
         let (mut doubtful, mut places) = (Vec::new(), BTreeMap::new());
         self.dead.clear();
         for check in proved {
@@ -92,6 +99,11 @@ impl<'a> Run<'a> {
                             self.dead.insert(check.id, DeadCode::IfChecksHold);
                         }
                         hider.map(|other| other.span)
+                    }
+                    (None, Some(blocker))
+                        if blocker.cause == Cause::Violation && was_proved_live(check) =>
+                    {
+                        hiding.get(&check.id).map(|other| other.span)
                     }
                     (None, Some(blocker)) => Some(blocker.span),
                     (None, None) => {

@@ -37,13 +37,22 @@ struct Link {
     fields: SmallVec<[[FieldId; 2]; 2]>,
 }
 
+/// Whether `field` counts elements for which a related pointer has room.
+fn is_capacity(heap: &Heap, field: FieldId) -> bool {
+    heap.relations_of(field).iter().any(|&id| {
+        let relation = heap.relation(id);
+        relation.fields[0] == field && relation.template.element().is_some()
+    })
+}
+
 impl State {
     fn quantity(&mut self, template: Template, side: usize, value: Value) -> Quantity {
         let value = self.resolved(value);
         if side == 0 || template.element().is_none() {
             let number =
                 value.object.is_none().then(|| self.exact(value.form, template.types[side]));
-            return Quantity { form: number, may_be_null: false };
+            let may_be_positive = number.is_some_and(|it| self.numbers.interval(&it).high > 0);
+            return Quantity { form: number, may_be_null: false, may_be_positive };
         }
         let object = value.object.map(|object| self.object(object));
         let object = object.filter(|object| !object.targets.is_empty());
@@ -51,6 +60,7 @@ impl State {
         Quantity {
             form: object.map(|object| room(object.room)),
             may_be_null: self.pointer_flags(&value).intersects(Flags::ZERO | Flags::WILD),
+            may_be_positive: false,
         }
     }
 
@@ -212,6 +222,29 @@ impl State {
         Ok(())
     }
 
+    /// If `pointer` may be null and is still in its field, assumes the relations of that field again. A
+    /// test since its load may have shown that the count of its elements is positive.
+    pub(crate) fn unpack_holder(
+        &mut self,
+        heap: &mut Heap,
+        pointer: ObjectIndex,
+    ) -> Result<(), Infeasible> {
+        if self.object(pointer).flags != Flags::ZERO
+            || heap.is_coarse()
+            || heap.threads.are_analysed
+        {
+            return Ok(());
+        }
+        let holds_it = |cell: &&Cell| {
+            cell.value.object == Some(pointer)
+                && !cell.is_dirty
+                && self.is_live(cell.object)
+                && self.object(cell.object).pending.is_none()
+        };
+        let holder = self.cells.iter().find(holds_it).map(Cell::location);
+        holder.map_or(Ok(()), |location| self.unpack(heap, location))
+    }
+
     /// The current flags of the fields on `side` of `link` (0 for the lesser, 1 for the greater),
     /// considering the pending contents of the object of `location`.
     fn flags_of_side(
@@ -291,7 +324,11 @@ impl State {
         if let Some(object) = pointer.object.filter(|_| has_quantity) {
             self.limit_room(heap, object);
         }
-        match bounds.excess {
+        let is_positive =
+            template.kind == Compared::Numbers && self.numbers.interval(&limit).low > 0;
+        let excess =
+            if is_positive { bounds.excess.min(bounds.if_positive) } else { bounds.excess };
+        match excess {
             Bound::Vacuous if has_quantity => Err(Infeasible),
             // The room of a pointer without an object must be able to satisfy it.
             Bound::AtMost(most)
@@ -432,6 +469,34 @@ impl State {
         }
     }
 
+    /// Guesses from a test such as `ring->next == ring->size`, whose operands have a `difference`, that
+    /// a member stays below a capacity of the same object.
+    pub(crate) fn guess_limit(&self, heap: &mut Heap, difference: &Form) {
+        let &[(one, _), (other, _)] = difference.terms() else { return };
+        if !heap.has_fields() || heap.is_coarse() || heap.tracks_shapes() {
+            return;
+        }
+        let cell_of = |symbol| {
+            let has_it = |cell: &&Cell| {
+                cell.value.object.is_none() && cell.value.form.as_term() == Some((symbol, 1))
+            };
+            self.cells.iter().rfind(has_it)
+        };
+        let (Some(one), Some(other)) = (cell_of(one), cell_of(other)) else { return };
+        for cells in [[one, other], [other, one]] {
+            let field = |cell: &Cell| heap.known_field(self.only_place(heap, cell.location())?);
+            if let [Some(count), Some(limit)] = cells.map(field)
+                && one.object == other.object
+                && !heap.field(count).place.overlaps(heap.field(limit).place)
+                && [count, limit].iter().all(|&it| heap.field(it).place.is_scalar())
+                && is_capacity(heap, limit)
+            {
+                let types = cells.map(|cell| cell.value.ty);
+                heap.propose([count, limit], Template { types, kind: Compared::Numbers });
+            }
+        }
+    }
+
     /// Guesses a relation between two cells: two pointers that look like cursors, a number that was
     /// written together with a pointer and depends on the pointer's room, or a number that is
     /// bounded by such a capacity, which lies at `place`.
@@ -469,12 +534,7 @@ impl State {
                 (Template { types, kind: Compared::Capacity(element) }, room)
             }
             None => {
-                let field = heap.known_field(place)?;
-                let is_capacity = |&id: &RelationId| {
-                    let relation = heap.relation(id);
-                    relation.fields[0] == field && relation.template.element().is_some()
-                };
-                heap.relations_of(field).iter().find(|id| is_capacity(id))?;
+                heap.known_field(place).filter(|&field| is_capacity(heap, field))?;
                 (Template { types, kind: Compared::Numbers }, greater.value.form)
             }
             Some(_) => return None,

@@ -181,6 +181,7 @@ impl State {
         alarms: &mut dyn Alarms,
     ) -> Result<(ObjectIndex, Form), Infeasible> {
         let (object, Value { form: offset, .. }) = self.as_pointer(heap, pointer);
+        self.unpack_holder(heap, object)?;
         self.note_access(heap, object);
         let flags = self.object(object).flags;
         let alarms: &mut dyn Alarms =

@@ -440,7 +440,10 @@ impl State {
             return if holds == Some(true) { Ok(()) } else { Err(Infeasible) };
         }
         match op {
-            CmpOp::Ne => self.numbers.assume_nonzero(difference)?,
+            CmpOp::Ne => {
+                self.guess_limit(heap, difference);
+                self.numbers.assume_nonzero(difference)?;
+            }
             CmpOp::Le => self.numbers.assume(difference)?,
             CmpOp::Lt => self.numbers.assume(&difference.shifted(1))?,
             CmpOp::Eq => {

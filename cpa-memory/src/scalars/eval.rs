@@ -593,6 +593,8 @@ impl State {
                     at_most(operand, 0);
                 }
             }
+            // The first step of `index = (index + 1) & (size - 1)` has a constant on the left.
+            BinOp::BitAnd if y.low >= 0 && b.constant == -1 => at_most(&b, 0),
             _ => {}
         }
         self.relate_division(Operation { op: Some(op), ty, operands: [a, b], result });

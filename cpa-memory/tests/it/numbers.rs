@@ -144,3 +144,45 @@ fn groups_and_their_rest_within_chunks() {
         }";
     check(PATHS, text, "part & 3", &["part & 7"]);
 }
+
+/// A pass that analyses each function from the invariants of the fields.
+const WITHOUT_INLINING: Precision = Precision { inlined: 0, ..PRECISE };
+
+#[test]
+fn index_of_a_ring_that_starts_as_zeros() {
+    let text = "struct ring { char *slots; unsigned size, next; } ring;
+        void open(struct ring *ring, char *slots, unsigned size) { ring->slots = slots, ring->size = size; }
+        void put(struct ring *ring) { ring->slots[ring->next] = 1; @; }
+        int main(void) {
+          unsigned size = 1 + (nondet_int() & 0xffff);
+          char *slots = malloc(size);
+          if (!slots) return 1;
+          open(&ring, slots, size);
+          for (;;) put(&ring);
+        }";
+    let faulty = [
+        "if (ring->next++ == ring->size) ring->next = 0",
+        "if ((ring->next += 2) == ring->size) ring->next = 0",
+        "if (++ring->next == ring->size) ring->next = ring->size = 0",
+    ];
+    check(WITHOUT_INLINING, text, "if (++ring->next == ring->size) ring->next = 0", &faulty);
+    let masked = "ring->next = (ring->next + 1) & (ring->size - 1)";
+    check(WITHOUT_INLINING, text, masked, &["ring->next = (ring->next + 1) & ring->size"]);
+}
+
+#[test]
+fn positive_count_excludes_null_after_the_load() {
+    let text = "struct text { char *bytes; size_t count; } text;
+        void fill(struct text *text, size_t count) {
+          char *bytes = calloc(count, 1);
+          if (bytes) text->bytes = bytes, text->count = count;
+        }
+        int main(void) {
+          while (nondet_int()) fill(&text, 1 + (nondet_int() & 63));
+          char *bytes = text.bytes;
+          size_t count = text.count;
+          @;
+          return count > 0 && bytes[0];
+        }";
+    check(WITHOUT_INLINING, text, "", &["count++", "fill(&text, 4), count = text.count"]);
+}

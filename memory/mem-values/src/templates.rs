@@ -74,6 +74,8 @@ pub struct Quantity {
     pub form: Option<Form>,
     /// Whether the field holds a pointer that may be null.
     pub may_be_null: bool,
+    /// Whether the field holds a number that may be positive.
+    pub may_be_positive: bool,
 }
 
 impl Quantity {
@@ -85,13 +87,14 @@ impl Quantity {
         if side == 1 && template.element().is_some() {
             let has_object = has_value && !values.hull.targets.is_empty();
             let form = has_object.then_some(Form::constant(values.hull.room));
-            return Self { form, may_be_null: has_zero };
+            return Self { form, may_be_null: has_zero, may_be_positive: false };
         }
         let numbers = values.hull.numbers.filter(|_| has_value);
         let numbers = numbers.map(|range| range.wrapped(template.types[side]).interval);
         let all = numbers.into_iter().chain(has_zero.then_some(Interval::constant(0)));
         let extreme = all.reduce(Interval::join).map(|all| [all.high, all.low][side]);
-        Self { form: extreme.map(Form::constant), may_be_null: false }
+        let may_be_positive = numbers.is_some_and(|numbers| numbers.high > 0);
+        Self { form: extreme.map(Form::constant), may_be_null: false, may_be_positive }
     }
 }
 
@@ -116,6 +119,9 @@ pub struct Bounds {
     /// A bound of the numeric field in objects whose pointer field is null. For two pointer fields,
     /// the bound is vacuous if they are only ever null together.
     pub if_null: Bound,
+    /// For two numbers, the excess in the objects whose greater field is positive. The index of a ring
+    /// is less than its size, except while both are still 0.
+    pub if_positive: Bound,
 }
 
 impl Bound {
@@ -135,7 +141,8 @@ impl Bound {
 
 impl Bounds {
     /// The bounds that hold while no object exists.
-    pub const VACUOUS: Self = Self { excess: Bound::Vacuous, if_null: Bound::Vacuous };
+    pub const VACUOUS: Self =
+        Self { excess: Bound::Vacuous, if_null: Bound::Vacuous, if_positive: Bound::Vacuous };
 
     /// The bounds for one object whose fields have the quantities `lesser` and `greater`. `numbers`
     /// constrains the symbols of the quantities.
@@ -149,8 +156,14 @@ impl Bounds {
             Some(form) => Bound::at_most(numbers.greatest(&form)),
             None => Bound::Unbounded,
         };
+        let excess = greater.form.map_or(Bound::Vacuous, |it| upper(template.excess(&number, &it)));
         Self {
-            excess: greater.form.map_or(Bound::Vacuous, |it| upper(template.excess(&number, &it))),
+            excess,
+            if_positive: if greater.may_be_positive {
+                excess.min(upper(Some(number.shifted(-1))))
+            } else {
+                Bound::Vacuous
+            },
             if_null: if greater.may_be_null { upper(Some(number)) } else { Bound::Vacuous },
         }
     }
@@ -173,12 +186,17 @@ impl Bounds {
         Self {
             excess: unbounded_if(may_point[0] && may_point[1]),
             if_null: unbounded_if(may_be_null[0] && may_point[1] || may_be_null[1] && may_point[0]),
+            ..Self::VACUOUS
         }
     }
 
     /// The bounds that hold for the objects of `self` as well as the objects of `other`.
     pub fn join(self, other: Self) -> Self {
-        Self { excess: self.excess.max(other.excess), if_null: self.if_null.max(other.if_null) }
+        Self {
+            excess: self.excess.max(other.excess),
+            if_null: self.if_null.max(other.if_null),
+            if_positive: self.if_positive.max(other.if_positive),
+        }
     }
 }
 
@@ -209,8 +227,11 @@ impl Relation {
         }
         self.growths += 1;
         if self.growths > MAX_GROWTHS {
-            for (old, grown) in [(old.excess, &mut grown.excess), (old.if_null, &mut grown.if_null)]
-            {
+            for (old, grown) in [
+                (old.excess, &mut grown.excess),
+                (old.if_null, &mut grown.if_null),
+                (old.if_positive, &mut grown.if_positive),
+            ] {
                 if old != *grown && old != Bound::Vacuous {
                     *grown = grown.widened();
                 }
