@@ -125,23 +125,19 @@ impl Functions {
         self.leaving(self.cfg.edge(edge).src).contains(&edge)
     }
 
-    /// Whether a small loop runs over the digits of a number: it divides or doubles a variable,
+    /// Whether a small loop runs over the digits of a number: it divides a variable, shifts it to the right,
     /// or adds to it at a growing position. The width of that variable then bounds the iterations, though the
     /// loop may exit in each.
     pub(crate) fn is_over_digits(&self, body: &Body, head: Position) -> bool {
         let Some(blocks) = body.small_loop(head) else { return false };
         let exprs = self.cfg.exprs();
-        let scales = |&edge: &EdgeId| {
+        let shrinks = |&edge: &EdgeId| {
             let Op::Assign { var, mut value } = self.cfg.edge(edge).op else { return false };
             while let ExprKind::Cast(inner) = exprs.get(value).kind {
                 value = inner;
             }
-            let ExprKind::Binary(op, left, right) = exprs.get(value).kind else { return false };
-            let is_scaled = matches!(
-                (op, exprs.as_const(right)),
-                (BinOp::Div | BinOp::Shr, _) | (BinOp::Mul, Some(2)) | (BinOp::Shl, Some(1))
-            );
-            is_scaled && exprs.converted_var(left) == Some(var)
+            matches!(exprs.get(value).kind, ExprKind::Binary(BinOp::Div | BinOp::Shr, left, _)
+                if exprs.converted_var(left) == Some(var))
         };
         let edges = body.blocks[blocks].iter().flat_map(|block| &block.edges);
         let written =
@@ -166,7 +162,7 @@ impl Functions {
             exprs.converted_var(sum) == Some(var)
                 && matches!(exprs.get(digit).kind, ExprKind::Binary(BinOp::Shl, _, count) if is_counter(count))
         };
-        edges.clone().any(scales) || edges.clone().any(adds_digit)
+        edges.clone().any(shrinks) || edges.clone().any(adds_digit)
     }
 
     /// Whether one of `blocks` has an unsupported construct other than a call, as each `va_arg` has for a

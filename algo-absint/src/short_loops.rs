@@ -30,19 +30,32 @@ const MAX_UNROLLING_STEPS: u64 = 20_000;
 /// The abstract steps of the earlier passes beyond which a program is too large for one more fixpoint.
 const MAX_EARLIER_STEPS: u64 = 250_000;
 
+/// A variable that a loop advances.
+#[derive(PartialEq)]
+enum Progression {
+    /// A constant is added to it.
+    Arithmetic(VarId),
+    /// It is multiplied by a constant.
+    Geometric(VarId),
+}
+
 impl Functions {
-    /// Whether the loop at `head` is small, and ends when a counter reaches a small constant.
+    /// Whether the loop at `head` is small, and ends when a counter reaches a small constant, or when
+    /// a doubled variable reaches any limit.
     fn has_small_limit(&self, body: &Body, head: Position) -> bool {
         let Some(positions) = body.small_loop(head) else { return false };
         let (exprs, blocks) = (self.cfg.exprs(), &body.blocks[positions.clone()]);
         let edges = blocks.iter().flat_map(|block| &block.edges);
-        let counters = Vec::from_iter(edges.filter_map(|&edge| self.incremented(edge)));
+        let counters = Vec::from_iter(edges.filter_map(|&edge| self.progression(edge)));
         let tests_counter = |[edge, _]: [EdgeId; 2]| {
             let Op::Assume { cond, .. } = self.cfg.edge(edge).op else { return false };
             let ExprKind::Cmp(_, left, right) = exprs.get(cond).kind else { return false };
             [(left, right), (right, left)].into_iter().any(|(counter, limit)| {
-                exprs.converted_var(counter).is_some_and(|var| counters.contains(&var))
-                    && exprs.as_const(limit).is_some_and(|limit| (1..=MAX_LIMIT).contains(&limit))
+                let Some(var) = exprs.converted_var(counter) else { return false };
+                let is_small =
+                    exprs.as_const(limit).is_some_and(|it| (1..=MAX_LIMIT).contains(&it));
+                counters.contains(&Progression::Geometric(var))
+                    || is_small && counters.contains(&Progression::Arithmetic(var))
             })
         };
         let may_exit = |block: &&Block| block.successors.iter().any(|it| !positions.contains(it));
@@ -61,15 +74,22 @@ impl Functions {
         !blocks.iter().flat_map(|block| &block.edges).filter_map(carried).all_equal()
     }
 
-    /// The variable to which `edge` adds a constant.
-    fn incremented(&self, edge: EdgeId) -> Option<VarId> {
+    /// How `edge` advances a variable, if it does so by a constant.
+    fn progression(&self, edge: EdgeId) -> Option<Progression> {
         let exprs = self.cfg.exprs();
         let Op::Assign { var, mut value } = self.cfg.edge(edge).op else { return None };
         while let ExprKind::Cast(inner) = exprs.get(value).kind {
             value = inner;
         }
-        let ExprKind::Binary(BinOp::Add, old, step) = exprs.get(value).kind else { return None };
-        (exprs.converted_var(old) == Some(var) && exprs.is_constant(step)).then_some(var)
+        let ExprKind::Binary(op, old, step) = exprs.get(value).kind else { return None };
+        if exprs.converted_var(old) != Some(var) || !exprs.is_constant(step) {
+            return None;
+        }
+        match op {
+            BinOp::Add => Some(Progression::Arithmetic(var)),
+            BinOp::Mul | BinOp::Shl => Some(Progression::Geometric(var)),
+            _ => None,
+        }
     }
 }
 

@@ -135,8 +135,8 @@ fn proves<D: Interpretable>(text: &str, holes: [&str; 2], categories: &[Category
         for &precision in &PRECISIONS {
             analyser.refine(&cx, precision).unwrap();
         }
-        // These domains have no shapes, so that pass does not run.
-        assert!(check.tested().passes >= PRECISIONS.len() as u64 - 1);
+        // These domains have no shapes, so that pass does not run. Nor need the one for short loops.
+        assert!(check.tested().passes >= PRECISIONS.len() as u64 - 2);
         let feasible = analyser.feasible(&program);
         !targets.iter().any(|&target| feasible.reaches(&program, target))
     })
