@@ -29,7 +29,7 @@ const SCHEDULING_STEPS: Steps = Steps::mega(100);
 /// The numbers of the passes whose states `--state-at` shows, each with its budget: the coarse pass,
 /// the precise one and, in a small program, "modes".
 const DESCRIBING_PASSES: [(usize, Steps); 3] =
-    [(2, Steps::MAX), (3, Steps::MAX), (6, Steps::mega(500))];
+    [(2, Steps::MAX), (3, Steps::MAX), (7, Steps::mega(500))];
 
 impl Verifier {
     /// Creates the value for [`Verifier::self_check`], by fuzzing `program` briefly to collect
