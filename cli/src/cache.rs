@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-//! What `--cache` keeps of a single run: the preprocessed units, the record of its analysis, and its corpus. The
-//! directory is the same in which a project keeps its results.
+//! What `--cache` keeps of a single run: the preprocessed units, the record of its analysis, the refuted
+//! queries of its induction, and its corpus. The directory is the same in which a project keeps its results.
 
 use std::fmt;
 use std::path::Path;
@@ -10,7 +10,7 @@ use std::time::SystemTime;
 use c_build::{Compiler, PreprocessorCache, Unit};
 use project::{Cache, Dependencies, Digests};
 use test_case::TestCase;
-use verifier::{Config, Record};
+use verifier::{Config, Record, Refutations};
 
 use crate::description::{add_compiler, read_files};
 use crate::input::Input;
@@ -83,6 +83,20 @@ impl RunCache {
     /// Stores `record` as the analysis record for `input` and `config`, replacing the previous one.
     pub(crate) fn keep_record(&self, input: &Input, config: &Config, record: &Record) {
         self.0.cache.put(&self.key_of_record(input, config), record);
+    }
+
+    fn key_of_refutations(&self, input: &Input, config: &Config) -> String {
+        self.0.cache.key(["refutations", &self.key_of_record(input, config)])
+    }
+
+    /// The queries that proofs by induction have refuted for any version of `input`.
+    pub(crate) fn refutations(&self, input: &Input, config: &Config) -> Refutations {
+        self.0.cache.get(&self.key_of_refutations(input, config)).unwrap_or_default()
+    }
+
+    /// Replaces the cached refutations for `input` and `config`.
+    pub(crate) fn keep_refutations(&self, input: &Input, config: &Config, all: &Refutations) {
+        self.0.cache.put(&self.key_of_refutations(input, config), all);
     }
 
     /// The cache key of the fuzzing corpus for `input`. The key depends only on the file paths and

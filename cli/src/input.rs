@@ -486,7 +486,7 @@ impl Input {
             property: checked.join(","),
             checked,
             notes: self.notes().into_iter().cloned().collect(),
-            warnings: self.driver.iter().flat_map(|it| library::warnings(it)).collect(),
+            warnings: self.driver.iter().filter_map(|it| library::functions::warning(it)).collect(),
             data_model: Some(self.options.machine),
             dialect: self.is_measured.then_some(self.options.dialect),
             wraps: !self.property.faults.contains(&Fault::SignedOverflow),

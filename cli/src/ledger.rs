@@ -340,21 +340,28 @@ impl Ledger {
         })
     }
 
-    /// Why the type invariants have not proved the first of the open checks.
+    /// Why the type invariants have not proved the first of the open checks, and what the induction has
+    /// taken from the cache.
     pub(crate) fn induction_notes(&self) -> Vec<String> {
-        let failures = self.facts.results::<verifier::InductionFailures>().next();
-        let Some(failures) = failures.filter(|_| self.open_checks > 0) else { return Vec::new() };
-        if let Some(obstacle) = &failures.obstacle {
-            return vec![format!(
-                "there is no proof by induction from the type invariants: {obstacle}"
-            )];
-        }
+        let Some(report) = self.facts.results::<verifier::InductionReport>().next() else {
+            return Vec::new();
+        };
+        let obstacles = report.obstacles.iter().filter(|_| self.open_checks > 0).map(|obstacle| {
+            format!("there is no proof by induction from the type invariants: {obstacle}")
+        });
         let open = self.checks.iter().filter(|check| is_open(&self.outcomes[&check.id]));
-        let notes = open.filter_map(|check| {
-            let step = failures.steps.get(&check.id)?;
+        let steps = open.filter_map(|check| {
+            let step = report.steps.get(&check.id)?;
             Some(describe_failed_step(self.loaded.checked(), check, &step.function, &step.state))
         });
-        notes.take(MAX_INDUCTION_NOTES).collect()
+        let mut notes = Vec::from_iter(obstacles.chain(steps).take(MAX_INDUCTION_NOTES));
+        if !report.reused.is_empty() {
+            let (reused, solved) = (report.reused.len(), report.solved.len());
+            notes.push(format!(
+                "the induction has proved {solved} of its conditions anew, and taken {reused} from the cache"
+            ));
+        }
+        notes
     }
 
     /// The counts for the status line.

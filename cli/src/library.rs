@@ -5,6 +5,7 @@
 //! afterwards. The file that `--write-harness` writes has the same code.
 
 mod adequacy;
+pub(crate) mod functions;
 pub(crate) mod questions;
 mod trials;
 

@@ -376,6 +376,9 @@ impl Session {
             Some(ledger) => ledger.summary(&self.input, !self.args.quiet),
             None => self.input.summary(),
         };
+        if let Some(ledger) = &ledger {
+            summary.functions = library::functions::rows(ledger, &summary);
+        }
         if self.args.self_check || summary.verdict == VerdictLine::Unknown {
             (summary.verdict, summary.reason) =
                 (VerdictLine::Unknown, Some(self.stop().to_string()));
@@ -432,7 +435,9 @@ impl Session {
             && checked.options.unwinding == cfa::Unwinding::default()
         {
             let earlier = cache.record(input, &self.config).filter(|it| self.can_resume_from(it));
-            let incremental = IncrementalRun::new(checked, &checks, &self.config, earlier);
+            let refutations = cache.refutations(input, &self.config);
+            let incremental =
+                IncrementalRun::new(checked, &checks, &self.config, earlier, refutations);
             self.incremental.get_or_init(|| Arc::new(incremental));
         }
         if args.self_check {
@@ -553,6 +558,11 @@ impl Session {
             self.begin_phase(Phase::Validation, "checking for vacuity");
             vacuity::check(self, loaded, ledger.efforts.steps(), &mut summary)?;
         }
+        if input.driver.is_some() {
+            self.begin_phase(Phase::Validation, "looking for dead calls");
+            summary.functions = library::functions::rows(ledger, &summary);
+            library::functions::mark_dead_calls(self, ledger, &mut summary)?;
+        }
         summary.resumption = self.incremental.get().and_then(|it| it.note()).map(String::from);
         summary.notes.extend(summary.resumption.clone());
         if let Some(check) = self.self_check.get() {
@@ -598,6 +608,7 @@ impl Session {
         summary.times = if args.explain_unknown && is_open { self.times() } else { Vec::new() };
         summary.advice.retain(|_| args.explain_unknown);
         self.keep_record(ledger);
+        self.keep_refutations(ledger);
         self.keep_corpus(ledger);
         Ok(Reply::Result(summary.into()))
     }
@@ -626,6 +637,15 @@ impl Session {
             && self.can_resume_from(&record)
         {
             cache.keep_record(&self.input, &self.config, &record);
+        }
+    }
+
+    /// Leaves the queries that the induction has refuted in the cache, however the run has ended.
+    fn keep_refutations(&self, ledger: &Ledger) {
+        if let (Some(cache), Some(incremental)) = (&self.args.input.cache, self.incremental.get())
+            && let Some(refutations) = incremental.refutations(&ledger.facts)
+        {
+            cache.keep_refutations(&self.input, &self.config, &refutations);
         }
     }
 

@@ -3,6 +3,7 @@
 //!
 //! Its passes start from the recorded fixpoints, and it ends as soon as it has decided all that the
 //! earlier run has decided. It takes over no proof, and of a violation only the inputs, so a record cannot make a result wrong.
+//! The [`Refutations`] of the induction are kept apart from the record, and are trusted.
 //!
 //! It may leave a check open that a run from nothing decides: the invariants of the earlier version still
 //! count as possible, and the checks that were open then get only a short search. So a run does not resume
@@ -22,13 +23,15 @@ use serde::{Deserialize, Serialize};
 use steps::Steps;
 
 use crate::concretise::SavedRun;
-use crate::{Alarm, Config};
+use crate::{Alarm, Config, InductionReport, Refutations};
 
 /// The maximum number of edited or added functions with which a run still resumes from a cached
 /// record. A changed structure type, for example, may affect more.
 const MAX_EDITED_FUNCTIONS: usize = 8;
 /// The most counterexamples in a record. Each costs a compilation of the program for the interpreter.
 const MAX_VIOLATIONS: usize = 16;
+/// With more cached refutations than this, those that a run has not used are dropped.
+const MAX_REFUTATIONS: usize = 20_000;
 
 /// The CPU time limit and the step limit of a run, saved to detect whether a later run may get
 /// further.
@@ -127,6 +130,8 @@ pub struct IncrementalRun {
     pub(crate) store: Arc<FixpointStore<MemoryDomain>>,
     /// What the earlier record says about the checks; `None` unless the run resumes.
     pub(crate) expectations: Option<Expectations>,
+    /// The queries of the induction that earlier runs have refuted.
+    pub(crate) refutations: Arc<Refutations>,
     note: Option<String>,
 }
 
@@ -138,6 +143,7 @@ impl IncrementalRun {
         checks: &[Check],
         config: &Config,
         earlier: Option<Record>,
+        refutations: Refutations,
     ) -> Self {
         let (definitions, mut namer) = (cfa::Definitions::of(checked), Namer::default());
         let name = |check: &Check| {
@@ -152,6 +158,7 @@ impl IncrementalRun {
             definitions,
             store: Arc::new(FixpointStore::empty(checked)),
             expectations: None,
+            refutations: refutations.into(),
             note: None,
         };
         if let Some(earlier) = earlier {
@@ -194,6 +201,16 @@ impl IncrementalRun {
     /// What the user should know about the use of an earlier run, if there was one.
     pub fn note(&self) -> Option<&str> {
         self.note.as_deref()
+    }
+
+    /// The refutations for later runs, given the `facts` of this one; `None` if it has found no new ones.
+    pub fn refutations(&self, facts: &Facts) -> Option<Refutations> {
+        let report = facts.results::<InductionReport>().find(|it| !it.solved.is_empty())?;
+        let is_full = self.refutations.len() > MAX_REFUTATIONS;
+        let mut kept =
+            if is_full { report.reused.clone() } else { Refutations::clone(&self.refutations) };
+        kept.extend(report.solved.clone());
+        Some(kept)
     }
 
     /// The record of the run, given the `outcome` of each of its `checks`, the `alarms` of the open

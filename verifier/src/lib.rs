@@ -84,16 +84,18 @@ mod verifier;
 pub use algo_absint::{
     Alarm, CallStatus, Cause as AlarmCause, LineStates, Lines, Reachable, SelfCheck, Tested,
 };
+pub use algo_bmc_sat::induction::Refutations;
 pub use campaign::{CampaignResults, Testing};
 pub use cfa_interp::{Need, PossibleViolation};
 pub use config::Config;
 pub use cpa_memory::debug_info;
 pub use error::Error;
 pub use incremental::{IncrementalRun, Record};
-pub use induction::InductionFailures;
+pub use induction::InductionReport;
 pub use observer::{Activity, Observer, QueryLog, Work};
 pub use results::{
-    DeadCode, Outlook, SearchReport, StageReport, Verification, object_invariants, rankings,
+    DeadCode, Outlook, SearchReport, StageReport, Verification, may_reach, object_invariants,
+    rankings,
 };
 pub use task::Task;
 pub use threads::shared_objects;

@@ -54,6 +54,8 @@ pub(crate) struct Job {
     /// Whether the job reports what it has found so far when it is cut off. Such a job never runs
     /// ahead, so that a step limit cuts it off at the same point in each run.
     pub(crate) has_partial_results: bool,
+    /// Whether the job waits for work from other jobs of its stage, and so gets no turn.
+    pub(crate) is_idle: bool,
     /// Why the job was cancelled, if it was.
     pub(crate) dropped: Option<Stop>,
     /// The thread of the job, from its start until its last event.
@@ -82,7 +84,9 @@ impl Job {
     }
 
     fn may_run_ahead(&self) -> bool {
-        !self.has_partial_results && self.coroutine.as_ref().is_some_and(|it| !it.has_grant())
+        !self.has_partial_results
+            && !self.is_idle
+            && self.coroutine.as_ref().is_some_and(|it| !it.has_grant())
     }
 
     /// Lets the job run its next quantum, unless it has been granted that quantum already.
@@ -177,11 +181,14 @@ impl<'a> Queue<'a> {
     }
 
     /// The job that gets the next quantum of a stage; `None` if all have ended. The engines of a search
-    /// have time slices, and other jobs simply take turns.
+    /// have time slices, the jobs of the induction get equal steps, and other jobs simply take turns.
     pub(crate) fn next_job(&self, stage: Kind) -> Option<JobId> {
+        let ready = self.jobs(stage).filter(|&job| self[job].is_alive() && !self[job].is_idle);
+        if stage == Kind::Induction {
+            return ready.min_by_key(|&job| self[job].account.steps);
+        }
         if stage != Kind::Search {
-            let alive = self.jobs(stage).filter(|&job| self[job].is_alive());
-            return alive.min_by_key(|&job| self[job].latest_turn);
+            return ready.min_by_key(|&job| self[job].latest_turn);
         }
         let accounts = Vec::from_iter(self[stage].jobs.iter().map(|job| job.account.clone()));
         policy::next(&accounts).map(|index| JobId { stage, index })

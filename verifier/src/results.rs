@@ -170,3 +170,8 @@ impl SearchReport {
         }
     }
 }
+
+/// Whether no pass of abstract interpretation in the `facts` of a run has excluded `point`.
+pub fn may_reach(facts: &Facts, point: cfa::PointId) -> bool {
+    facts.results::<algo_absint::PassResult>().all(|pass| pass.reachable.reaches(point))
+}

@@ -14,6 +14,7 @@ use crate::campaign::Tests;
 use crate::decisions::{Decisions, under_assumptions};
 use crate::features::{Feature, run_features};
 use crate::incremental::Expectations;
+use crate::induction::Induction;
 use crate::passes::Passes;
 use crate::queue::Queue;
 use crate::resources::Meter;
@@ -40,6 +41,7 @@ pub(crate) struct Run<'a> {
     pub(crate) wanted: Wanted,
     pub(crate) passes: Passes<'a>,
     pub(crate) campaign: Tests,
+    pub(crate) induction: Induction<'a>,
     pub(crate) search: Search<'a>,
     /// The events of the run, each with the wall time since its start.
     log: Vec<(Duration, String)>,
@@ -90,6 +92,7 @@ impl<'a> Run<'a> {
                 features.contains(&Feature::TestChoices),
                 queue.cores,
             ),
+            induction: Induction::default(),
             search: Search::default(),
             features,
             queue,
@@ -157,6 +160,7 @@ impl<'a> Run<'a> {
             self.complete_invariants(cx);
         }
         followed.and(self.shut_down(cx))?;
+        self.end_induction();
         self.explain_open_checks(cx);
         self.conclude(cx)
     }

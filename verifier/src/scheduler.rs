@@ -72,7 +72,7 @@ impl Run<'_> {
             match stage {
                 Kind::Passes => passes_have_work,
                 Kind::Campaign => may_start && self.has_work_for_campaign(),
-                Kind::Induction => may_start && !self.is_finished(),
+                Kind::Induction => may_start && self.has_work_for_induction(),
                 Kind::Search => may_start && self.has_work_for_search(cx),
                 Kind::Suggestions => false,
             }
@@ -131,7 +131,7 @@ impl Run<'_> {
         match job.stage {
             Kind::Passes => self.commit_passes(job, quantum.event)?,
             Kind::Campaign => self.commit_campaign(cx, job, quantum.event)?,
-            Kind::Induction => self.commit_induction(job, quantum.event)?,
+            Kind::Induction => self.commit_induction(cx, job, quantum.event)?,
             Kind::Search => self.commit_search(job, quantum.event),
             Kind::Suggestions => quantum.event.into_result()?,
         }
@@ -165,7 +165,7 @@ impl Run<'_> {
     }
 
     /// Does `work` on the scheduler's own thread, and charges its steps to `stage`.
-    fn on_behalf_of<T>(&mut self, stage: Kind, work: impl FnOnce(&mut Self) -> T) -> T {
+    pub(crate) fn on_behalf_of<T>(&mut self, stage: Kind, work: impl FnOnce(&mut Self) -> T) -> T {
         let (watch, before) = (Stopwatch::start(), self.queue[stage].account.steps);
         let result = work(self);
         let entry = &mut self.queue[stage];

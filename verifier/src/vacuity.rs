@@ -19,6 +19,8 @@ use crate::{Config, Error, Until, Verifier};
 const VACUITY_STEPS: Steps = Steps::giga(2);
 /// The part of that for finding a complete execution without a solver.
 const EXECUTION_STEPS: Steps = Steps::mega(20);
+/// The most work of a solver for finding the calls that no execution makes.
+const DEAD_CALL_STEPS: Steps = Steps::mega(100);
 
 /// The result of testing a proof for vacuity: whether its assumptions exclude all complete
 /// executions, and which assumptions can never hold.
@@ -141,6 +143,27 @@ impl Verifier {
             outcomes.next().is_some_and(|it| matches!(it.verdict(), Verdict::False(_)))
         });
         Ok(Vacuity { is_total, unsatisfiable: open })
+    }
+
+    /// Those of the `calls` to which a short search shows that no execution gets.
+    ///
+    /// # Errors
+    /// As for [`Verifier::verify`].
+    pub fn dead_calls(
+        &self,
+        loaded: &Loaded,
+        calls: &[PointId],
+        cancel: &CancelToken,
+    ) -> Result<BTreeSet<PointId>, Error> {
+        let program = loaded.program();
+        let located = calls.iter().filter_map(|&call| Some((call, vec![program.locate(call)?])));
+        let (calls, goals): (Vec<_>, Vec<_>) = located.unzip();
+        let verifier = Self { config: Config::preset("bmc-sat")?, ..self.clone() };
+        let (cx, meter) = self.start(cancel);
+        let cx = cx.share(DEAD_CALL_STEPS);
+        let outcomes = verifier.reach(&cx, &meter, loaded, goals, &Facts::default())?;
+        let dead = calls.into_iter().zip(outcomes).filter(|(_, outcome)| outcome.is_proof());
+        Ok(dead.map(|(call, _)| call).collect())
     }
 
     /// The coverage goals in source order. An outcome has a counterexample if that satisfies its goal,

@@ -126,6 +126,11 @@ fn the_guide_for_daily_use() {
 }
 
 #[test]
+fn proofs_of_single_functions() {
+    check(include_str!("functions.md"));
+}
+
+#[test]
 fn changes_that_add_files() {
     let action = concat!(env!("CARGO_MANIFEST_DIR"), "/../contrib/ci/action");
     check(&include_str!("since.md").replace("ACTION", action));

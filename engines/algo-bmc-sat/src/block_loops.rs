@@ -194,6 +194,7 @@ impl Executor<'_> {
                     return;
                 }
             }
+            sources.iter().for_each(|source| self.record_block_read(state, source.location));
             let source = |case: &crate::pointers::Case| {
                 let block = state.memory.get(&case.location).cloned().unwrap_or_default();
                 Source { cond: case.cond, location: case.location, block, start: case.offset }

@@ -387,6 +387,9 @@ impl<'e> Executor<'e> {
 
     /// Adds a state to the frontier at the destination of an edge.
     fn enqueue(&self, edge: EdgeId, mut state: State, frontier: &mut Frontier) {
+        if self.induction.as_ref().is_some_and(|induction| induction.excludes(edge)) {
+            return;
+        }
         let next = self.take(edge, &mut state);
         frontier.entry(self.key(next)).or_default().push(state);
     }

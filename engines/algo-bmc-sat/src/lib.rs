@@ -26,7 +26,7 @@
 //! | `engine`, `oracle` | queries, growing bounds, counterexamples |
 //! | `encoding` | the choice whether to partition |
 //! | `executor`, `loops` | unrolling |
-//! | `induction` | [`prove_by_induction`]: one arbitrary iteration in place of unrolling |
+//! | [`induction`] | one arbitrary iteration in place of unrolling |
 //! | `quantifiers`, `affine` | read-only loops, instantiated where their cells matter |
 //! | `operations`, `expressions` | the semantics of edges, as words |
 //! | `state`, `path_condition`, `cursors` | symbolic states, their merging and their partitioning |
@@ -39,7 +39,7 @@ mod encoding;
 mod engine;
 mod executor;
 mod expressions;
-mod induction;
+pub mod induction;
 mod loops;
 mod memory;
 mod operations;
@@ -50,4 +50,3 @@ mod quantifiers;
 mod state;
 
 pub use engine::SatBmc;
-pub use induction::{FailedStep, InductionResult, prove_by_induction};

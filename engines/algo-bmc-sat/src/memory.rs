@@ -390,8 +390,10 @@ impl Executor<'_> {
             let [a, b] = [a, b].map(|block| self.cell(location, block, at));
             (at, self.circuit.ite(selector, a, b))
         });
+        let mut cells = BTreeMap::from_iter(cells);
+        cells.extend(self.merge_pointer_fields(location, selector, [a, b]));
         Block {
-            cells: cells.collect(),
+            cells,
             rest: if a.rest == b.rest {
                 a.rest
             } else {

@@ -199,7 +199,9 @@ impl Executor<'_> {
         if self.induction.is_some() {
             // The state lacks some objects of earlier iterations, so no comparison would find them.
             let opaque = self.targets(address).opaque;
-            let is_lost = self.circuit.and(state.path.word(), opaque);
+            let is_null = self.circuit.apply_constant(Op::Eq, address, 0);
+            let is_unknown = self.circuit.ite(is_null, Word::FALSE, opaque);
+            let is_lost = self.circuit.and(state.path.word(), is_unknown);
             if is_lost != Word::FALSE {
                 self.unrolling.ends.push((End::OutOfObject, is_lost));
             }
@@ -314,7 +316,9 @@ impl Executor<'_> {
                 let cell = self.read(location, &block, offset);
                 state.path.simplify(self.circuit, cell)
             }));
-            values.push((cond, self.circuit.concat(&cells)));
+            let value = self.circuit.concat(&cells);
+            self.record_bytes_read(state, location, offset, value);
+            values.push((cond, value));
         }
         let value = self.choose(region, values, width);
         if self.induction.is_none() {
@@ -333,12 +337,12 @@ impl Executor<'_> {
         value: Word,
     ) {
         let width = self.cell_width(region);
-        if width < self.circuit.width(value) {
-            self.record_exposure(value);
-        }
         for case @ Case { cond, location, offset } in self.dereference(state, region, address, true)
         {
             self.find_cursor(edge, &case, self.circuit.width(value));
+            if width < self.circuit.width(value) {
+                self.record_field(location, offset, value);
+            }
             for byte in 0..self.circuit.width(value) / width {
                 let offset = self.circuit.apply_constant(Op::Add, offset, byte.into());
                 let data = Data::Value(self.circuit.extract(value, 8 * byte, width));

@@ -35,13 +35,14 @@
 //! | `reach`, `prototypes` | what a function and its callees may do; what one without a body may do |
 //! | `termination` | bounds on the loops and the recursion that checked clauses run |
 //! | `loops` | the clauses of loop contracts |
-//! | `type_invariants` | the invariants of types, and the loops of the driver that check them |
+//! | `type_invariants`, `driver_loops` | the invariants of types; the loops of the driver that check them |
 
 mod changes;
 mod clauses;
 mod code;
 mod conditions;
 mod definitions;
+mod driver_loops;
 mod frames;
 mod fresh_set;
 mod functions;

@@ -3,7 +3,7 @@
 //!
 //! `cpa_type_invariant(struct ring, r, A && B)` declares a function whose precondition is the
 //! invariant. It becomes a function that asserts `A` and `B`, and the driver calls that at the head of
-//! its loop:
+//! each of [its loops](crate::driver_loops):
 //!
 //! ```text
 //! struct ring ring;
@@ -15,9 +15,9 @@
 //! by induction finds its hypothesis in these assertions.
 
 use c_sema::SemanticModel;
-use c_sema::model::{Declaration, DeclarationKind};
+use c_sema::model::Declaration;
 use c_sema::types::Type;
-use c_syntax::ast::{Declarator, Expr, Item, Stmt, StmtRef, TypeSpec};
+use c_syntax::ast::{Declarator, Item, Stmt, TypeSpec};
 use c_syntax::error::{LoadError, ParseError};
 use cfa::assertions::FAILURE;
 use cfa::{FunctionRole, Source};
@@ -26,7 +26,7 @@ use itertools::Itertools;
 use crate::changes::{Changes, HeadCheck, UnitChanges};
 use crate::code::marker;
 use crate::conditions::conjuncts;
-use crate::region::Region;
+use crate::driver_loops::{self, Boundary};
 use crate::stand_ins::Contract;
 use crate::termination::bounded;
 use crate::unit::Unit;
@@ -138,43 +138,6 @@ fn is_declared_as(unit: &Unit<'_>, variable: &Declaration<'_>, typedef: &str) ->
         .any(|item| matches!(item.0, Declarator::Name(_, (at, _)) if at == variable.at))
 }
 
-/// The outermost loops of a function `body`, each with the variables that it uses and that are
-/// initialised or used before it.
-fn loop_variables<'a>(body: Region<'_, 'a>) -> Vec<(StmtRef, &'a Declaration<'a>)> {
-    let unit = body.unit;
-    let variables = |range| {
-        let named = unit.region(range).exprs().filter_map(|at| unit.model.referent(at));
-        named.filter(|it| matches!(it.kind, DeclarationKind::Object | DeclarationKind::Parameter))
-    };
-    let mut found = Vec::new();
-    let mut end_of_last = 0;
-    for stmt in body.stmts() {
-        let (first, end) = unit.ast.stmt_range(stmt);
-        let start = match *unit.ast.stmt(stmt) {
-            _ if first < end_of_last => continue,
-            Stmt::DoWhile(_, condition)
-                if matches!(unit.ast.expr(condition), Expr::Number("0")) =>
-            {
-                continue;
-            }
-            Stmt::For { init: Some(init), .. } => unit.ast.stmt_range(init).1,
-            Stmt::While(..) | Stmt::DoWhile(..) | Stmt::For { .. } => first,
-            _ => continue,
-        };
-        end_of_last = end;
-        for variable in variables((start, end)).unique_by(|variable| variable.at) {
-            let is_set_up = variable.initialiser.is_some()
-                || variable.kind == DeclarationKind::Parameter
-                || variable.has_file_scope()
-                || variables((body.range.0, start)).any(|other| other.at == variable.at);
-            if variable.at < start && is_set_up {
-                found.push((stmt, variable));
-            }
-        }
-    }
-    found
-}
-
 /// All type invariants with the indices of their units. One in a header is listed once.
 fn invariants<'u, 'a>(units: &'u [Unit<'a>]) -> Result<Vec<(usize, Invariant<'u, 'a>)>, LoadError> {
     let mut found = Vec::new();
@@ -195,7 +158,7 @@ fn invariants<'u, 'a>(units: &'u [Unit<'a>]) -> Result<Vec<(usize, Invariant<'u,
     Ok(found.into_iter().unique_by(|(_, it)| (it.name, it.contract.digest())).collect())
 }
 
-/// Adds to `own` a function for each type invariant, and its calls in the entry function.
+/// Adds to `own` a function for each type invariant, and its calls in the driver.
 ///
 /// # Errors
 /// If an invariant is malformed, or would never be checked.
@@ -206,30 +169,27 @@ pub(crate) fn apply(
     changes: &mut Changes<'_>,
 ) -> Result<(), LoadError> {
     let entry = changes.options.entry.clone();
-    let body_in = |unit: &Unit<'_>| unit.declarations(&entry).find_map(|function| function.body);
-    let Some((index, body)) =
-        units.iter().enumerate().find_map(|(at, unit)| Some((at, body_in(unit)?)))
-    else {
+    if !units.iter().any(|unit| unit.defines(&entry)) {
         return Err(LoadError::NoEntry(entry));
-    };
-    let driver = &units[index];
-    let variables = loop_variables(driver.region(driver.ast.stmt_range(body)));
+    }
+    let boundaries = driver_loops::boundaries(units, &entry);
     for (number, (home, invariant)) in invariants(units)?.into_iter().enumerate() {
         let Invariant { spelling, contract, .. } = &invariant;
         let callee = format!("__invariant{}_of_{}", number + 1, invariant.name);
-        let mut described = variables.clone();
-        described.retain(|(_, variable)| invariant.describes(model, driver, variable));
+        let mut described = boundaries.clone();
+        described.retain(|it| invariant.describes(model, &units[it.unit], it.variable));
         if described.is_empty() {
             let construct = format!("an invariant of '{spelling}' that is never checked");
             let remedy =
-                "let the entry function set up a variable of that type and use it in a loop";
+                "let the driver set up a variable of that type and pass it to calls in a loop";
             return Err(contract.unit.locate(ParseError::new(
                 contract.header.0,
                 construct,
                 remedy,
             )));
         }
-        for (stmt, Declaration { name, ty, .. }) in described {
+        for Boundary { unit: index, stmt, variable: Declaration { name, ty, .. } } in described {
+            let driver = &units[index];
             let place = driver.location(driver.ast.stmt_range(stmt).0);
             changes.notes.push(format!(
                 "the invariant of '{spelling}' is checked for '{name}' at the head of the loop at {place}"

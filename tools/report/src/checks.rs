@@ -201,7 +201,7 @@ impl CheckResult {
     }
 
     /// A noun phrase for the kind of check.
-    pub(crate) fn description(&self) -> &'static str {
+    pub fn description(&self) -> &'static str {
         match self.kind {
             CheckKind::Call(_) | CheckKind::Label(_) => "assertion failure",
             CheckKind::Fault(fault) => fault.description(),

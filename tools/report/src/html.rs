@@ -19,6 +19,7 @@ use serde::Serialize;
 use serde_json::{Value, json};
 
 use crate::checks::CheckResult;
+use crate::functions::{self, PublicFunction};
 use crate::graph::{Graph, draw};
 use crate::review::Review;
 use crate::schedule::{self, ScheduledStep};
@@ -88,6 +89,9 @@ pub fn report(
     if let Some(violation) = summary.execution().filter(|it| !it.schedule.is_empty()) {
         section(&mut page, "Schedule", &schedule(&violation.schedule));
     }
+    if !summary.functions.is_empty() {
+        section(&mut page, "Public functions", &public_functions(&summary.functions));
+    }
     section(&mut page, "Checks", &checks(summary));
     section(&mut page, "Control flow", &automata(program, summary, &has_time));
     if let Some(graph) = &extras.explored {
@@ -143,6 +147,16 @@ fn schedule(steps: &[ScheduledStep]) -> String {
         let _ = write!(rows, "<tr>{before}<td>{text}</td></tr>");
     }
     format!("<table>{rows}</table>")
+}
+
+/// A table with a row for each public function of a library.
+fn public_functions(all: &[PublicFunction]) -> String {
+    let mut rows = "<tr><th>Function</th><th>Status</th><th>Reason</th></tr>".to_owned();
+    for PublicFunction { name, status, reason, .. } in all {
+        let (name, reason) = (escape(name), escape(reason.as_deref().unwrap_or_default()));
+        let _ = write!(rows, "<tr><td>{name}</td><td>{}</td><td>{reason}</td></tr>", status.name());
+    }
+    format!("<p>{}</p><table>{rows}</table>", functions::heading(all))
 }
 
 /// The counts and diagnostics.

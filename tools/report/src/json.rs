@@ -7,6 +7,7 @@ use serde_json::{Map, Value, json};
 
 use crate::checks::{Call, CheckResult, Doubt};
 use crate::coverage::{Goal, GoalStatus};
+use crate::functions::PublicFunction;
 use crate::needs::Condition;
 use crate::review::{CauseGroup, Origin, Review};
 use crate::summary::Summary;
@@ -159,6 +160,7 @@ impl Summary {
             "obsolete": self.change.as_ref().map(|change| &change.obsolete),
             "lines": review.total(),
             "runs": self.runs.as_ref().map(|runs| runs.json(&self.checks)),
+            "public_functions": Value::from_iter(self.functions.iter().map(public_function)),
             "files": review.files,
             "origins": Vec::from_iter(review.origins.iter().map(origin)),
         });
@@ -176,6 +178,11 @@ fn origin(Origin { source, checks }: &Origin<'_>) -> Value {
     let mut entry = place(&source.location);
     entry["open_lines"] = checks.len().into();
     entry
+}
+
+fn public_function(PublicFunction { name, status, reason, checks }: &PublicFunction) -> Value {
+    let checks = Vec::from_iter(checks.iter().map(ToString::to_string));
+    json!({"name": name, "status": status.name(), "reason": reason, "checks": checks})
 }
 
 fn goal(goal: &Goal) -> Value {

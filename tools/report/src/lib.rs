@@ -12,6 +12,7 @@
 //!
 //! - [`summary`], [`checks`], [`verdict`]: the result of a run and of each check.
 //! - `review`: the same by file, function and cause.
+//! - [`functions`]: the result for each public function of a library.
 //! - [`identity`], [`change`]: its findings, and how they differ from a baseline.
 //! - [`reviewed`]: the comments that accept open checks.
 //! - [`text`], `json`, `sarif`: its renderings.
@@ -40,6 +41,7 @@ mod environment;
 pub mod external;
 mod fault_injection;
 mod final_state;
+pub mod functions;
 pub mod graph;
 pub mod graphml;
 pub mod harness;

@@ -321,7 +321,9 @@ impl<'a> Tracer<'a> {
         };
         self.execute(index, step, span, &mut event);
         let loaded = match edge.op {
-            Op::Load { var, .. } if self.last_call.is_checking && !program.is_shadow(&edge.op) => {
+            Op::Load { var, .. }
+                if self.last_call.check.is_some() && !program.is_shadow(&edge.op) =>
+            {
                 Some(self.value(var))
             }
             _ => None,

@@ -72,6 +72,8 @@ pub struct Summary {
     /// The results of the checks, in source order. Checks that only mark a limitation of the
     /// verifier, such as an unsupported construct, are listed only if they are unknown.
     pub checks: Vec<CheckResult>,
+    /// The public functions by status and name, if the program is a library with a generated driver.
+    pub functions: Vec<crate::functions::PublicFunction>,
     /// How the checks differ from a baseline, if there is one.
     pub change: Option<crate::change::Change>,
     /// Guessed specifications of the functions without a body that most open lines follow.

@@ -3,6 +3,7 @@
 
 mod assumptions;
 mod conclusion;
+mod functions;
 mod review;
 
 use std::collections::BTreeMap;

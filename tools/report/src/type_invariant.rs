@@ -4,6 +4,8 @@
 //! The generated function for an invariant asserts each conjunct on a line of its own:
 //! `if (!(CONJUNCT)) __assert_fail("type invariant", ...);`.
 
+use std::collections::BTreeMap;
+
 use cfa::assertions::FAILURE;
 use cfa::{CheckedModule, FuncId, FunctionRole, Op, Program, Span};
 use cpa_core::{Check, CheckKind, Step};
@@ -61,30 +63,36 @@ pub fn describe_failed_step(
 /// What an execution has done since the type invariants last held.
 #[derive(Default)]
 pub(crate) struct LastCall {
-    /// The last call that the entry function has made.
+    /// The last call that each function has made since it has checked an invariant.
+    unchecked: BTreeMap<FuncId, (Span, FuncId)>,
+    /// The last call of the driver before the latest check.
     call: Option<(Span, FuncId)>,
     /// What the invariants have read before that call, such as `r->size == 4`.
     before: Vec<String>,
     /// What they have read in their latest checks.
     latest: Vec<String>,
-    /// Whether an invariant is being checked.
-    pub(crate) is_checking: bool,
+    /// The generated call that is checking an invariant, if one is.
+    pub(crate) check: Option<Span>,
 }
 
 impl LastCall {
     /// Notes a step, which has read the value `loaded` if it is a load of an invariant.
     pub(crate) fn note(&mut self, program: &Program, step: Step, loaded: Option<String>) {
         let edge = program.edge(step.edge());
-        if let Op::Call { callee, .. } = edge.op
-            && program.node(edge.src).func == program.main
-        {
-            if let FunctionRole::Enforcement(_) = program.func(callee).role {
-                self.is_checking = matches!(step, Step::Enter(_)) && !program.options.has_frames;
-            } else {
-                self.call = Some((edge.span, callee));
-                if !self.latest.is_empty() {
+        if let Op::Call { callee, .. } = edge.op {
+            let (caller, function) = (program.node(edge.src).func, program.func(callee));
+            if let FunctionRole::Enforcement(_) = function.role {
+                let is_checking = matches!(step, Step::Enter(_)) && !program.options.has_frames;
+                self.check = is_checking.then_some(edge.span);
+                if let Some(call) = self.unchecked.remove(&caller) {
+                    self.call = Some(call);
                     self.before = std::mem::take(&mut self.latest);
                 }
+            } else if program.is_users(function.span) {
+                self.unchecked.insert(caller, (edge.span, callee));
+            } else {
+                // A call of the C library that only uses a result must not hide the call before it.
+                self.unchecked.entry(caller).or_insert((edge.span, callee));
             }
         }
         if let Some(value) = loaded {

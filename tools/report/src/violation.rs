@@ -96,10 +96,10 @@ impl Violation {
         for call in callers.unique().take(MAX_CALLERS) {
             related.push((call, CALLER_ROLE.into()));
         }
-        if tracer.last_call.is_checking && run.rest.is_none() {
-            // The outermost call is generated.
-            let check = tracer.own_callers().last();
-            related.retain(|&(span, _)| Some(span) != check);
+        if let Some(check) = tracer.last_call.check
+            && run.rest.is_none()
+        {
+            related.retain(|&(span, _)| span != check);
             related.extend(tracer.last_call.describe(program));
         }
         let interruptions = external::interruptions(program, run).into_iter().rev();

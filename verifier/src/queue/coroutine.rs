@@ -20,7 +20,7 @@ use std::sync::{Arc, OnceLock};
 use std::thread::{Builder, JoinHandle};
 use std::time::Duration;
 
-use algo_bmc_sat::InductionResult;
+use algo_bmc_sat::induction::{Conditions, Replies};
 use cfa::NodeId;
 use cpa_core::{
     Budget, CancelToken, Convergence, Counterexample, Cx, Engine, Invariants, Outcome, Progress,
@@ -70,8 +70,10 @@ pub(crate) enum Event {
     },
     /// A worker of the campaign has run a batch of test cases.
     Tested(Box<Batch>),
-    /// The proof by induction has ended.
-    Induction(InductionResult),
+    /// The conditions for a proof by induction are built, or cannot be.
+    Encoded(Result<Arc<Conditions>, Stop>),
+    /// A worker of the induction has answered some queries, and needs a new agenda.
+    Replied(Replies),
     /// The last event: the report, and the invariants of a proof. A violation in it is confirmed
     /// and leaves no target of interest.
     Ended(JobResult),
@@ -92,7 +94,8 @@ impl Event {
             | Event::Spurious
             | Event::PassResult { .. }
             | Event::Tested(_)
-            | Event::Induction(_)
+            | Event::Encoded(_)
+            | Event::Replied(_)
             | Event::Ended(Err(_)) => {
                 return None;
             }

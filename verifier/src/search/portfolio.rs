@@ -161,7 +161,8 @@ impl Portfolio {
             | Event::Violation { .. }
             | Event::PassResult { .. }
             | Event::Tested(_)
-            | Event::Induction(_) => {}
+            | Event::Encoded(_)
+            | Event::Replied(_) => {}
         }
         // An engine that has proved all targets is about to end, with its report and its invariants.
         if run.queue[id].account.is_in_slice() && self.is_proved() {

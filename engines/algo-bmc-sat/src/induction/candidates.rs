@@ -24,8 +24,10 @@ const MAX_THRESHOLDS: usize = 4;
 pub(crate) struct Candidate {
     /// It holds at the start of the arbitrary iteration.
     pub(super) assumed: Word,
-    /// It fails before the loop, or after the iteration.
-    pub(super) violated: Word,
+    /// The paths on which it fails before the loop, and after the iteration.
+    pub(super) violations: [Word; 2],
+    /// The input that is set on the paths through its loop.
+    pub(super) is_active: Word,
 }
 
 /// An integer or an offset that the loop changes.
@@ -126,11 +128,26 @@ impl Guesser<'_> {
         for (case, quantity) in iproduct!(cases, self.quantities) {
             self.equal_if(case, quantity.current, quantity.first);
             if quantity.is_metadata {
+                let is_assigned = self.is_assigned_constant(quantity);
+                self.guesses.push(implies(self.circuit, case, is_assigned));
                 for value in self.likely_values(quantity) {
                     self.equal_if(case, quantity.current, value);
                 }
             }
         }
+    }
+
+    /// Whether `metadata` has one of the constants that are assigned to it, other than the 0 of no
+    /// object. So an object is known to be live or freed, even if one function leaves it freed.
+    fn is_assigned_constant(&mut self, metadata: &Quantity) -> Word {
+        let mut values =
+            [metadata.first, metadata.next].map(|it| leaves(self.circuit, it)).concat();
+        values.retain(|&value| matches!(self.circuit.kind(value), Kind::Const(1..)));
+        values.sort_by_key(|&value| self.circuit.value(value));
+        values.into_iter().fold(Word::FALSE, |any, value| {
+            let is_equal = self.circuit.apply(Op::Eq, metadata.current, value);
+            self.circuit.or(any, is_equal)
+        })
     }
 
     /// The other quantities, the constants that the loop assigns to `metadata`, and for an assigned
@@ -192,8 +209,7 @@ impl Executor<'_> {
             {
                 let fails_before = self.circuit.ite(base, Word::FALSE, entry.path.word());
                 let fails_after = self.circuit.ite(step, Word::FALSE, arrival.path.word());
-                let violated = self.circuit.or(fails_before, fails_after);
-                self.add_candidate(havoc, guess, violated);
+                self.add_candidate(havoc, guess, [fails_before, fails_after]);
             }
         }
 
@@ -224,7 +240,9 @@ impl Executor<'_> {
                 if unknown.points_to.is_empty() { unknown.number } else { unknown.offset };
             let is_metadata = match unknown.slot {
                 Slot::Local(var) | Slot::Global(var) => self.program.var(var).ghost,
-                Slot::Cell(location, _) => self.program.region(location.region).shadow,
+                Slot::Cell(location, _) | Slot::Field(location, _) => {
+                    self.program.region(location.region).shadow
+                }
                 Slot::Metadata(..) => true,
             };
             if self.circuit.value(current).is_none()
@@ -254,11 +272,15 @@ impl Executor<'_> {
         let holds = implies(self.circuit, is_in_prefix, is_same);
         let violated = self.circuit.ite(holds, Word::FALSE, arrival.path.word());
         let guess = self.circuit.apply(Op::Eq, havoc.kept[&location], length);
-        self.add_candidate(havoc, guess, violated);
+        self.add_candidate(havoc, guess, [Word::FALSE, violated]);
     }
 
-    fn add_candidate(&mut self, havoc: &Havoc, guess: Word, violated: Word) {
+    fn add_candidate(&mut self, havoc: &Havoc, guess: Word, violations: [Word; 2]) {
         let assumed = implies(self.circuit, havoc.is_active, guess);
-        self.record(Event::Candidate(Candidate { assumed, violated }));
+        self.record(Event::Candidate(Candidate {
+            assumed,
+            violations,
+            is_active: havoc.is_active,
+        }));
     }
 }

@@ -1,133 +1,154 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Answers each query for each function alone.
+//! Divides the paths by the function that the driver chooses.
 //!
-//! A *case* is one way through the choices of the driver's loop, such as one branch of
-//! `switch (any())`. It has a solver of its own. The choices are constants there, which removes the
-//! functions of the other branches from all formulas.
+//! A *case* is one way through the choices of the driver, such as one branch of `switch (any())`.
+//! The choices are constants there, which removes the functions of the other branches from all
+//! formulas. The cases are the nodes of a decision tree. A path that ends before a choice, as in a
+//! constructor, belongs to an inner node, so it is not solved again for each function.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
+use std::rc::Rc;
 
-use cpa_core::Cx;
-use sat_circuit::{Answer, Circuit, Kind, Solver, Word};
+use itertools::Itertools;
+use rustc_hash::FxHashMap;
+use sat_circuit::{Circuit, Kind, Op, Word};
 
 use super::Event;
-use super::terms::{Substitution, subterms};
+use super::terms::{operands, subterms};
 
 /// With so many cases, further choices are ignored.
-const MAX_CASES: usize = 64;
+const MAX_CASES: usize = 512;
 /// The most words in the condition of a choice. A larger condition is computed by the library.
 const MAX_CHOICE_WORDS: usize = 6;
 
-/// Bits that hold together.
-type Cube = Vec<Word>;
+/// A node of the decision tree.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub(super) struct CaseId(usize);
 
-/// Replaces the bits of a `cube` by their values.
-fn simplifier(circuit: &Circuit, cube: &[Word]) -> Substitution {
-    let with_value = |&bit| match circuit.kind(bit) {
-        Kind::Not(inner) => (inner, Word::FALSE),
-        _ => (bit, Word::TRUE),
-    };
-    Substitution::of_words(cube.iter().map(with_value).collect())
+/// The values of some choices.
+pub(super) type Cube = BTreeMap<Word, bool>;
+
+/// How a word is related to the choices.
+#[derive(Default)]
+struct Dependence {
+    /// The last choice from which the word is computed.
+    latest: Option<Word>,
+    /// The values that choices must have if the word is a bit that holds.
+    implied: Rc<Cube>,
 }
 
-/// The leaves of the decision tree for the choices among the `events`.
-pub(super) fn cubes(circuit: &mut Circuit, events: &[Event]) -> Vec<Cube> {
-    let mut cubes = vec![Cube::new()];
-    for event in events {
-        let Event::Choice { path, condition } = *event else { continue };
-        if subterms(circuit, [condition], |_| true).len() > MAX_CHOICE_WORDS {
-            continue;
+#[derive(Default)]
+struct Node {
+    cube: Cube,
+    /// The next choice, with the cases in which it is false and true.
+    split: Option<(Word, [CaseId; 2])>,
+}
+
+pub(super) struct DecisionTree {
+    nodes: Vec<Node>,
+    words: FxHashMap<Word, Dependence>,
+}
+
+/// The bit of which `bit` is a literal, and the value that it has if `bit` holds.
+fn literal(circuit: &Circuit, bit: Word) -> (Word, bool) {
+    if let Kind::Not(inner) = circuit.kind(bit) { (inner, false) } else { (bit, true) }
+}
+
+fn dependences(
+    circuit: &Circuit,
+    choices: &BTreeSet<Word>,
+    roots: impl Iterator<Item = Word>,
+) -> FxHashMap<Word, Dependence> {
+    let mut found = FxHashMap::<Word, Dependence>::default();
+    for word in subterms(circuit, roots, |_| true) {
+        let kind = circuit.kind(word);
+        let latest = operands(kind).iter().filter_map(|it| found[it].latest).max();
+        let mut own = Dependence { latest, ..Dependence::default() };
+        let (atom, value) = literal(circuit, word);
+        if choices.contains(&atom) {
+            own = Dependence { latest: Some(atom), implied: Cube::from([(atom, value)]).into() };
+        } else if let Kind::Apply(Op::And, a, b) = kind {
+            for part in [a, b].map(|it| &found[&it].implied) {
+                if own.implied.is_empty() {
+                    own.implied = Rc::clone(part);
+                } else if !part.is_empty() {
+                    Rc::make_mut(&mut own.implied).extend(part.iter());
+                }
+            }
         }
-        for index in 0..cubes.len() {
-            let mut known = simplifier(circuit, &cubes[index]);
-            if cubes.len() < MAX_CASES
-                && known.rewrite(circuit, condition) == condition
-                && known.rewrite(circuit, path) != Word::FALSE
+        found.insert(word, own);
+    }
+    found
+}
+
+impl DecisionTree {
+    /// The tree for the choices among the `events`. It can be asked about their paths and about `paths`.
+    pub(super) fn new(
+        circuit: &Circuit,
+        events: &[Event],
+        paths: impl Iterator<Item = Word>,
+    ) -> Self {
+        let mut choices = Vec::new();
+        for event in events {
+            if let Event::Choice { path, condition } = *event
+                && subterms(circuit, [condition], |_| true).len() <= MAX_CHOICE_WORDS
             {
-                cubes.push([&cubes[index][..], &[circuit.not(condition)]].concat());
-                cubes[index].push(condition);
+                choices.push((path, literal(circuit, condition).0));
             }
         }
-    }
-    cubes
-}
-
-struct Case {
-    solver: Solver,
-    simplifier: Substitution,
-    /// The lemmas that no model has violated yet, and that the solver therefore lacks.
-    lemmas: Vec<Word>,
-}
-
-impl Case {
-    fn assert(&mut self, circuit: &mut Circuit, fact: Word) {
-        let fact = self.simplifier.rewrite(circuit, fact);
-        // If the solver is stopped, so is the next query.
-        _ = self.solver.assert(circuit, fact);
-    }
-
-    fn check(&mut self, circuit: &mut Circuit, bits: &[Word], conflicts: i32) -> Answer {
-        loop {
-            let mut answer = self.solver.check(circuit, bits, Some(conflicts));
-            let Answer::Sat(model) = &mut answer else { return answer };
-            let violated = self.lemmas.iter().position(|&lemma| model.value(circuit, lemma) == 0);
-            let Some(index) = violated else { return answer };
-            let lemma = self.lemmas.remove(index);
-            self.assert(circuit, lemma);
-        }
-    }
-}
-
-/// Cases that together cover all executions.
-pub(super) struct Cases<'c> {
-    pub(super) circuit: &'c mut Circuit,
-    cases: Vec<Case>,
-    /// After a refutation, the indices of the bits that some case has needed.
-    pub(super) core: BTreeSet<usize>,
-}
-
-impl<'c> Cases<'c> {
-    /// One case for each of the `cubes`. All models will satisfy the `lemmas`.
-    pub(super) fn new(cx: &Cx, circuit: &'c mut Circuit, cubes: &[Cube], lemmas: &[Word]) -> Self {
-        let mut cases = Vec::new();
-        for cube in cubes {
-            let mut solver = Solver::default();
-            for &bit in cube {
-                solver.assert(circuit, bit).expect("nothing stops the solver yet");
+        let atoms = choices.iter().map(|&(_, atom)| atom).collect();
+        let words =
+            dependences(circuit, &atoms, events.iter().filter_map(Event::path).chain(paths));
+        let mut tree = Self { nodes: vec![Node::default()], words };
+        for (path, choice) in choices.into_iter().unique_by(|&(_, atom)| atom) {
+            for leaf in tree.descend(path, |_| true) {
+                if tree.nodes.len() < MAX_CASES {
+                    tree.split(leaf, choice);
+                }
             }
-            let allowance = cx.allowance_probe();
-            solver.sat().stop_when(move || allowance().is_zero());
-            cases.push(Case {
-                solver,
-                simplifier: simplifier(circuit, cube),
-                lemmas: lemmas.into(),
-            });
         }
-        Self { circuit, cases, core: BTreeSet::new() }
+        tree
     }
 
-    /// Assumes `fact` in all later queries.
-    pub(super) fn assert(&mut self, fact: Word) {
-        for case in &mut self.cases {
-            case.assert(self.circuit, fact);
-        }
+    fn split(&mut self, leaf: CaseId, choice: Word) {
+        let children = [false, true].map(|value| {
+            let mut cube = self.cube(leaf).clone();
+            cube.insert(choice, value);
+            self.nodes.push(Node { cube, split: None });
+            CaseId(self.nodes.len() - 1)
+        });
+        self.nodes[leaf.0].split = Some((choice, children));
     }
 
-    /// Whether all `bits` can hold. Each case may take so many `conflicts`.
-    pub(super) fn check(&mut self, bits: &[Word], conflicts: i32) -> Answer {
-        self.core.clear();
-        for case in &mut self.cases {
-            let bits =
-                Vec::from_iter(bits.iter().map(|&bit| case.simplifier.rewrite(self.circuit, bit)));
-            if let Some(index) = bits.iter().rposition(|&bit| bit == Word::FALSE) {
-                self.core.insert(index);
+    pub(super) fn cube(&self, case: CaseId) -> &Cube {
+        &self.nodes[case.0].cube
+    }
+
+    /// Cases that together have all assignments under which `path` holds.
+    pub(super) fn cases_of(&self, path: Word) -> Vec<CaseId> {
+        self.descend(path, |choice| Some(choice) <= self.words[&path].latest)
+    }
+
+    /// Whether `path` may hold in `case`.
+    pub(super) fn permits(&self, case: CaseId, path: Word) -> bool {
+        let mut implied = self.words[&path].implied.iter();
+        implied.all(|(choice, value)| self.cube(case).get(choice).is_none_or(|own| own == value))
+    }
+
+    /// Follows the branches that `path` permits, as far as each choice `matters`.
+    fn descend(&self, path: Word, matters: impl Fn(Word) -> bool) -> Vec<CaseId> {
+        let (mut found, mut open) = (Vec::new(), vec![CaseId(0)]);
+        while let Some(case) = open.pop() {
+            let Some((choice, children)) = self.nodes[case.0].split.filter(|it| matters(it.0))
+            else {
+                found.push(case);
                 continue;
-            }
-            match case.check(self.circuit, &bits, conflicts) {
-                Answer::Unsat => self.core.extend(case.solver.core()),
-                answer => return answer,
+            };
+            match self.words[&path].implied.get(&choice) {
+                Some(&value) => open.push(children[usize::from(value)]),
+                None => open.extend(children),
             }
         }
-        Answer::Unsat
+        found
     }
 }

@@ -12,6 +12,7 @@ use cfa::{Op, Program, RegionId, Scope, VarId};
 use sat_circuit::Op::Eq;
 use sat_circuit::Word;
 
+use super::fields::Field;
 use crate::executor::Executor;
 use crate::memory::{Location, MAX_CASES};
 use crate::state::State;
@@ -22,6 +23,8 @@ pub(super) enum Slot {
     Local(VarId),
     /// The cell at an offset of an object that is older than the loop.
     Cell(Location, u64),
+    /// Several cells of such an object, which are the bytes of one word.
+    Field(Location, Field),
     Global(VarId),
     /// The entry of a representative in a table of metadata, such as its size.
     Metadata(Representative, RegionId),
@@ -143,9 +146,16 @@ impl Executor<'_> {
                 frame.slots.entry(slot).or_default();
             }
         }
-        frame
-            .slots
-            .retain(|slot, _| !matches!(slot, Slot::Cell(at, 1..) if frame.blocks.contains(at)));
+        let fields = Vec::from_iter(frame.slots.keys().filter_map(|slot| match *slot {
+            Slot::Field(location, field) => Some((location, field)),
+            _ => None,
+        }));
+        for (location, field) in fields {
+            field.bytes().for_each(|at| _ = frame.slots.remove(&Slot::Cell(location, at)));
+        }
+        frame.slots.retain(|slot, _| {
+            !matches!(slot, Slot::Cell(at, 1..) | Slot::Field(at, _) if frame.blocks.contains(at))
+        });
 
         let renamings = self.add_owners(&mut frame, after);
         for (slot, mut values) in frame.slots.clone() {
@@ -165,9 +175,13 @@ impl Executor<'_> {
             if frame.is_new(location.base) || Rc::ptr_eq(&old, new) {
                 continue;
             }
-            match old.differences(new) {
-                Some(offsets) if offsets.len() <= MAX_CASES && !self.has_ended(location.base) => {
-                    cells.extend(offsets.into_iter().map(|at| Slot::Cell(location, at)));
+            let slot_at = |at| match self.field_at(location, at) {
+                Some(field) => Slot::Field(location, field),
+                None => Slot::Cell(location, at),
+            };
+            match old.differences(new).map(|it| BTreeSet::from_iter(it.into_iter().map(slot_at))) {
+                Some(slots) if slots.len() <= MAX_CASES && !self.has_ended(location.base) => {
+                    cells.extend(slots);
                 }
                 _ => _ = frame.blocks.insert(location),
             }
@@ -235,10 +249,9 @@ impl Executor<'_> {
     pub(super) fn slot_value(&mut self, state: &State, slot: Slot, renamings: &[Renaming]) -> Word {
         match slot {
             Slot::Local(var) | Slot::Global(var) => self.get(state, var),
-            Slot::Cell(location, at) => {
-                let block = state.memory.get(&location).cloned().unwrap_or_default();
-                let value = self.cell(location, &block, at);
-                state.path.simplify(self.circuit, value)
+            Slot::Cell(location, at) => self.get_cells(state, location, &[at]),
+            Slot::Field(location, field) => {
+                self.get_cells(state, location, &Vec::from_iter(field.bytes()))
             }
             Slot::Metadata(representative, region) => {
                 let mut value = self.circuit.constant(0, self.cell_width(region));

@@ -66,6 +66,7 @@ impl Executor<'_> {
             match slot {
                 Slot::Local(var) | Slot::Global(var) => self.set(&mut state, var, value),
                 Slot::Cell(location, at) => state.set_cell(location, at, value),
+                Slot::Field(location, field) => self.set_field(&mut state, location, field, value),
                 Slot::Metadata(representative, region) => {
                     state.set_cell(Location { base: bases[representative.0], region }, 0, value);
                 }
@@ -89,6 +90,7 @@ impl Executor<'_> {
     fn unknown(&mut self, slot: Slot, values: &Values) -> Unknown {
         let width = match slot {
             Slot::Local(var) | Slot::Global(var) => self.program.var(var).ty.bits,
+            Slot::Field(_, field) => field.bits,
             Slot::Cell(Location { region, .. }, _) | Slot::Metadata(_, region) => {
                 self.cell_width(region)
             }

@@ -1,115 +1,223 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Queries under the inductive subset of the candidates (Flanagan and Leino, *Houdini*, 2001).
+//! Puts the answers for single functions together, under the inductive subset of the candidates
+//! (Flanagan and Leino, *Houdini*, 2001).
 //!
 //! Only the candidates in the unsatisfiable core of a query are proved, and then those in their own
-//! cores. A guess that is hard to prove thus costs nothing unless it is needed.
+//! cores. The queries are asked in rounds with growing budgets. A candidate that is too hard for one
+//! function is not assumed for the rest of the round, so it delays only the proofs that need it.
 
-use cpa_core::{Cx, Stop};
-use rustc_hash::FxHashSet;
-use sat_circuit::{Answer, Circuit, Model, Word};
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
-use super::candidates::Candidate;
-use super::cases::Cases;
+use cfa::NodeId;
+use steps::Cost;
+
+use super::cases::CaseId;
+use super::conditions::{CandidateId, Claim, Conditions, FailedStep, QueryId, Suspects};
+use super::worker::{Agenda, Replies, Reply, Standing};
 use crate::oracle::FEW_CONFLICTS;
 
-pub(super) struct Houdini<'c> {
-    cases: Cases<'c>,
-    /// The candidates that are neither refuted nor proved. The proved ones are clauses of the solver.
-    open: Vec<Candidate>,
+/// Looking at the state of a query.
+const QUERY_VISIT_COST: Cost = Cost::new(30);
+/// The factor by which the conflicts for a query grow from round to round.
+const GROWTH: i32 = 4;
+
+/// The state of the proof for one scenario. It hands out queries to [workers](super::Worker).
+pub struct Proof {
+    conditions: Arc<Conditions>,
+    queries: BTreeMap<Claim, Vec<QueryId>>,
+    /// The number of the worker that has the solver for each case.
+    owners: BTreeMap<CaseId, usize>,
+    workers: usize,
+    standings: Vec<Standing>,
+    /// For each query that is refuted, the candidates that the refutation assumes.
+    cores: Vec<Option<Vec<CandidateId>>>,
+    /// The queries that have a model.
+    failed: BTreeSet<QueryId>,
+    /// The queries that wait for the next round.
+    postponed: BTreeSet<QueryId>,
+    conflicts: i32,
+    /// The targets that a call reaches from a state which satisfies the type invariants.
+    pub failures: BTreeMap<NodeId, FailedStep>,
+    /// Why nothing can be proved, if that is known.
+    pub obstacle: Option<String>,
 }
 
-impl<'c> Houdini<'c> {
-    pub(super) fn new(cx: &Cx, cases: Cases<'c>, candidates: Vec<Candidate>) -> Self {
-        let mut this = Self { cases, open: candidates };
-        this.drop_easily_refuted(cx);
-        this
-    }
-
-    pub(super) fn circuit(&self) -> &Circuit {
-        self.cases.circuit
-    }
-
-    fn drop_easily_refuted(&mut self, cx: &Cx) {
-        let mut open = std::mem::take(&mut self.open);
-        while !open.is_empty() && cx.check().is_ok() {
-            let circuit = &mut *self.cases.circuit;
-            let any = open.iter().fold(Word::FALSE, |any, it| circuit.or(any, it.violated));
-            let Answer::Sat(mut model) = self.solve(any, &open, FEW_CONFLICTS / 4) else { break };
-            self.drop_violated(&mut open, &mut model);
+impl Proof {
+    /// A proof that has no answers yet, and that divides its cases among at most so many `workers`.
+    pub fn new(conditions: Arc<Conditions>, workers: usize) -> Self {
+        let mut queries = BTreeMap::<_, Vec<_>>::new();
+        for (id, query) in conditions.numbered_queries() {
+            queries.entry(query.claim).or_default().push(id);
         }
-        self.open = open;
-    }
-
-    fn drop_violated(&self, candidates: &mut Vec<Candidate>, model: &mut Model) {
-        candidates.retain(|candidate| model.value(self.circuit(), candidate.violated) == 0);
-    }
-
-    /// Whether the invariants exclude `path`, however long it takes to find out.
-    pub(super) fn excludes(&mut self, cx: &Cx, path: Word) -> Result<bool, Stop> {
-        let mut conflicts = FEW_CONFLICTS;
-        loop {
-            match self.check(cx, path, conflicts)? {
-                Answer::Unsat => return Ok(true),
-                Answer::Sat(_) => return Ok(false),
-                Answer::Unknown => conflicts = conflicts.saturating_mul(4),
-            }
+        let workers = workers.min(conditions.cubes.len());
+        Self {
+            queries,
+            owners: conditions.cubes.keys().copied().zip((0..workers).cycle()).collect(),
+            workers,
+            standings: vec![Standing::Assumed; conditions.candidates.len()],
+            cores: vec![None; conditions.queries.len()],
+            failed: BTreeSet::new(),
+            postponed: BTreeSet::new(),
+            conflicts: FEW_CONFLICTS,
+            failures: BTreeMap::new(),
+            obstacle: None,
+            conditions,
         }
     }
 
-    /// Whether `path` is feasible under the inductive candidates. Each query may take so many
-    /// `conflicts`.
-    pub(super) fn check(&mut self, cx: &Cx, path: Word, conflicts: i32) -> Result<Answer, Stop> {
-        let mut assumed = self.open.clone();
-        // Whether `assumed` lacks a candidate that may be inductive.
-        let mut is_weakened = false;
-        loop {
-            cx.check()?;
-            match self.refute_with_support(path, &assumed, conflicts) {
-                Ok(()) => return Ok(Answer::Unsat),
-                Err((query, answer)) if query == path => {
-                    return Ok(if is_weakened { Answer::Unknown } else { answer });
+    /// The number of workers that may get queries.
+    pub fn workers(&self) -> usize {
+        self.workers
+    }
+
+    /// Takes over what a worker has found out.
+    pub fn record(&mut self, replies: Replies) {
+        for reply in replies.list {
+            match reply {
+                Reply::Refuted(query, core) => self.cores[query.0] = Some(core),
+                Reply::Undecided(query) => _ = self.postponed.insert(query),
+                Reply::Demoted(candidate, standing) => {
+                    self.standings[candidate.0] = standing.max(self.standings[candidate.0]);
                 }
-                Err((_, Answer::Sat(mut model))) => self.drop_violated(&mut assumed, &mut model),
-                Err((query, _)) => {
-                    assumed.retain(|candidate| candidate.violated != query);
-                    is_weakened = true;
+                Reply::Feasible(query, step) => {
+                    self.failed.insert(query);
+                    match self.conditions.queries[query.0].claim {
+                        Claim::Goal(target) => self.failures.extend(step.map(|it| (target, it))),
+                        Claim::Obstacle(end) => {
+                            self.obstacle = Some(self.conditions.describe_obstacle(end));
+                        }
+                        Claim::Candidate(_) => unreachable!("a worker demotes such a candidate"),
+                    }
                 }
             }
-            if !is_weakened {
-                self.open.clone_from(&assumed);
+        }
+    }
+
+    /// What each worker should do next for the `wanted` targets, by its number. If no worker has an
+    /// agenda, the proof is over.
+    pub fn agendas(&mut self, wanted: &BTreeSet<NodeId>) -> BTreeMap<usize, Agenda> {
+        let mut due = self.due(wanted);
+        if due.is_empty() {
+            self.start_round();
+            due = self.due(wanted);
+        }
+        let mut agendas = BTreeMap::new();
+        for query in due {
+            let worker = self.owners[&self.conditions.queries[query.0].case];
+            let empty = || Agenda {
+                queries: Vec::new(),
+                standings: self.standings.clone(),
+                conflicts: self.conflicts,
+            };
+            agendas.entry(worker).or_insert_with(empty).queries.push(query);
+        }
+        agendas
+    }
+
+    fn start_round(&mut self) {
+        self.conflicts = self.conflicts.saturating_mul(GROWTH);
+        self.postponed.clear();
+        for standing in self.standings.iter_mut().filter(|it| **it == Standing::Postponed) {
+            *standing = Standing::Assumed;
+        }
+    }
+
+    fn queries_of(&self, claim: Claim) -> &[QueryId] {
+        self.queries.get(&claim).map_or(&[], Vec::as_slice)
+    }
+
+    fn obstacles(&self) -> impl Iterator<Item = QueryId> {
+        let own = self.queries.iter().filter(|(claim, _)| matches!(claim, Claim::Obstacle(_)));
+        own.flat_map(|(_, queries)| queries).copied()
+    }
+
+    /// The queries for the `wanted` targets that are worth asking, in the order of execution.
+    fn goals(&self, wanted: &BTreeSet<NodeId>) -> BTreeSet<QueryId> {
+        let mut goals = BTreeSet::new();
+        for queries in wanted.iter().map(|&target| self.queries_of(Claim::Goal(target))) {
+            // With type invariants, a target that one function reaches is still proved for the others.
+            if self.conditions.driver.has_invariants
+                || !queries.iter().any(|query| self.failed.contains(query))
+            {
+                goals.extend(queries);
+            }
+        }
+        goals
+    }
+
+    /// The queries that this round has yet to ask. Those of candidates come first, since a wrong
+    /// candidate spoils each refutation that assumes it.
+    fn due(&self, wanted: &BTreeSet<NodeId>) -> Vec<QueryId> {
+        if self.obstacle.is_some() || wanted.is_empty() {
+            return Vec::new();
+        }
+        let mut layer = Vec::from_iter(self.obstacles());
+        if !layer.iter().any(|query| self.postponed.contains(query)) {
+            layer.extend(self.goals(wanted));
+        }
+        let is_assumed = |it: &CandidateId| self.standings[it.0] == Standing::Assumed;
+        let (mut layers, mut needed) = (Vec::new(), BTreeSet::new());
+        while !layer.is_empty() {
+            steps::charge(QUERY_VISIT_COST, layer.len());
+            let mut due = Vec::new();
+            for query in std::mem::take(&mut layer) {
+                match &self.cores[query.0] {
+                    Some(core) if core.iter().all(is_assumed) => {
+                        for &candidate in core.iter().filter(|&&it| needed.insert(it)) {
+                            layer.extend(self.queries_of(Claim::Candidate(candidate)));
+                        }
+                    }
+                    _ if self.failed.contains(&query) || self.postponed.contains(&query) => {}
+                    _ => due.push(query),
+                }
+            }
+            layers.push(due);
+        }
+        layers.into_iter().rev().flatten().collect()
+    }
+
+    /// Whether `query` is refuted without the `unproved` candidates.
+    fn is_refuted(&self, query: QueryId, unproved: &BTreeSet<CandidateId>) -> bool {
+        self.cores[query.0]
+            .as_ref()
+            .is_some_and(|core| !core.iter().any(|it| unproved.contains(it)))
+    }
+
+    /// The candidates outside the largest set whose queries are refuted under that set itself.
+    fn unproved_candidates(&self) -> BTreeSet<CandidateId> {
+        let mut unproved = BTreeSet::new();
+        loop {
+            let known = unproved.len();
+            steps::charge(QUERY_VISIT_COST, self.queries.len());
+            for (&claim, queries) in &self.queries {
+                if let Claim::Candidate(candidate) = claim
+                    && !queries.iter().all(|&query| self.is_refuted(query, &unproved))
+                {
+                    unproved.insert(candidate);
+                }
+            }
+            if unproved.len() == known {
+                return unproved;
             }
         }
     }
 
-    /// Refutes `path`, and proves the `assumed` candidates on which that relies. The error is the
-    /// first query that is not refuted, with its answer.
-    fn refute_with_support(
-        &mut self,
-        path: Word,
-        assumed: &[Candidate],
-        conflicts: i32,
-    ) -> Result<(), (Word, Answer)> {
-        let mut refuted = FxHashSet::default();
-        let mut queries = vec![path];
-        while let Some(query) = queries.pop() {
-            if !refuted.insert(query) {
-                continue;
-            }
-            match self.solve(query, assumed, conflicts) {
-                Answer::Unsat => {}
-                answer => return Err((query, answer)),
-            }
-            let core = self.cases.core.iter();
-            queries.extend(core.filter_map(|&index| assumed.get(index)).map(|it| it.violated));
+    /// The targets that are not proved so far. No execution of the scenario reaches the other targets
+    /// of the conditions. `None` if nothing is proved.
+    pub fn open_targets(&self) -> Option<BTreeMap<NodeId, Suspects>> {
+        let unproved = self.unproved_candidates();
+        if !self.obstacles().all(|query| self.is_refuted(query, &unproved)) {
+            return None;
         }
-        let proved = self.open.extract_if(.., |it| refuted.contains(&it.violated));
-        proved.for_each(|candidate| self.cases.assert(candidate.assumed));
-        Ok(())
-    }
-
-    /// The indices in the core of this query are those of `assumed`, followed by `query`.
-    fn solve(&mut self, query: Word, assumed: &[Candidate], conflicts: i32) -> Answer {
-        let assumptions = assumed.iter().map(|candidate| candidate.assumed);
-        self.cases.check(&Vec::from_iter(assumptions.chain([query])), conflicts)
+        let mut open = BTreeMap::<_, Suspects>::new();
+        for (id, query) in self.conditions.numbered_queries() {
+            if let Claim::Goal(target) = query.claim
+                && !self.is_refuted(id, &unproved)
+            {
+                open.entry(target).or_default().add(&query.suspects);
+            }
+        }
+        Some(open)
     }
 }

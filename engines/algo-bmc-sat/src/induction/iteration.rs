@@ -8,12 +8,16 @@
 //! ```
 
 use std::collections::BTreeSet;
+use std::ops::Range;
+use std::sync::Arc;
 
-use cfa::{EdgeId, FuncId, FunctionRole, Loop, Op, Program, VarId};
+use cfa::{EdgeId, FuncId, Loop, NodeId, Op, Program, VarId};
 use cpa_core::Stop;
 use sat_circuit::{Kind, Word};
 
 use super::candidates::Candidate;
+use super::driver::{Scenario, is_checker};
+use super::fields::Fields;
 use super::frame::{Frame, result_metadata};
 use crate::executor::{End, Executor, Frontier};
 use crate::memory::Location;
@@ -27,11 +31,11 @@ const MAX_UNROLLED_WORDS: usize = 4000;
 const MAX_ROUNDS: usize = 16;
 
 /// What the executor records for a proof by induction.
-#[derive(Clone, Copy)]
+#[derive(Clone)]
 pub(crate) enum Event {
     /// A branch on this condition.
     Branch(Word),
-    /// A branch in a loop of the entry function.
+    /// The driver chooses among calls.
     Choice { path: Word, condition: Word },
     /// A write at an offset.
     Write(Location, Word),
@@ -39,10 +43,34 @@ pub(crate) enum Event {
     Exposure(u64),
     /// A type invariant reads an integer while it is assumed.
     Read { path: Word, edge: EdgeId, value: Word },
-    /// A loop of the entry function calls a function.
-    Call { path: Word, callee: FuncId },
+    /// An iteration starts, in which type invariants are assumed.
+    Hypothesis { path: Word },
+    /// The driver has called a function, within which the paths with these numbers have ended.
+    Call { path: Word, callee: FuncId, ends: Range<usize> },
+    /// Type invariants have been checked for the effects of the events from the position `since` on.
+    Check { since: usize, ends: Range<usize> },
+    /// The events from the position `since` on belong to a loop, which was entered on `path`.
+    Loop { since: usize, path: Word },
     /// A guess at the invariant of a loop.
     Candidate(Candidate),
+}
+
+impl Event {
+    /// The condition under which the event takes place, if it is recorded.
+    pub(super) fn path(&self) -> Option<Word> {
+        match *self {
+            Self::Choice { path, .. }
+            | Self::Read { path, .. }
+            | Self::Hypothesis { path }
+            | Self::Call { path, .. }
+            | Self::Loop { path, .. } => Some(path),
+            Self::Branch(_)
+            | Self::Write(..)
+            | Self::Exposure(_)
+            | Self::Check { .. }
+            | Self::Candidate(_) => None,
+        }
+    }
 }
 
 /// The meaning of the calls that check type invariants at the head of the current loop.
@@ -59,7 +87,9 @@ enum Checks {
 
 /// The additional state of an executor that proves by induction.
 pub(crate) struct Induction {
+    scenario: Arc<Scenario>,
     pub(super) events: Vec<Event>,
+    pub(super) fields: Fields,
     /// The globals that only carry the metadata of a result to the caller.
     pub(super) result_metadata: BTreeSet<VarId>,
     checks: Checks,
@@ -68,13 +98,30 @@ pub(crate) struct Induction {
 }
 
 impl Induction {
-    pub(super) fn new(program: &Program) -> Self {
+    pub(super) fn new(scenario: &Arc<Scenario>) -> Self {
         Self {
+            scenario: Arc::clone(scenario),
             events: Vec::new(),
-            result_metadata: result_metadata(program),
+            fields: Fields::new(),
+            result_metadata: result_metadata(&scenario.driver.program),
             checks: Checks::Executed,
             is_assuming: false,
         }
+    }
+
+    /// Whether a branch leads to another scenario.
+    pub(crate) fn excludes(&self, edge: EdgeId) -> bool {
+        self.scenario.excluded.contains(&edge)
+    }
+
+    fn is_choice(&self, node: NodeId) -> bool {
+        self.scenario.driver.choices.contains(&node)
+    }
+
+    /// Whether the functions with these `entries` all belong to the driver.
+    fn is_in_driver(&self, entries: &[NodeId]) -> bool {
+        let driver = &self.scenario.driver;
+        entries.iter().all(|&entry| driver.functions.contains(&driver.program.node(entry).func))
     }
 }
 
@@ -92,7 +139,7 @@ struct Trial {
 fn invariant_checks(program: &Program, it: &Loop) -> Vec<EdgeId> {
     let is_check = |edge: &EdgeId| {
         matches!(program.edge(*edge).op, Op::Call { callee, .. }
-            if matches!(program.func(callee).role, FunctionRole::Enforcement(_)))
+            if is_checker(program, callee))
     };
     // Each iteration runs the nodes before the first inner loop at most once, and in this order.
     let mut nodes = it.body.clone();
@@ -135,7 +182,11 @@ impl Executor<'_> {
         let is_wanted = self.induction.as_ref().is_some_and(|induction| !induction.is_assuming);
         if is_wanted && edges.iter().all(matters) {
             self.record(Event::Branch(condition));
-            if self.calls.len() == 1 && matches!(self.induction().checks, Checks::Assumed(_)) {
+            let node = self.program.edge(edges[0]).src;
+            // The choices of an unrolled loop would multiply.
+            let is_single =
+                self.heads.is_empty() || matches!(self.induction().checks, Checks::Assumed(_));
+            if is_single && self.induction().is_choice(node) {
                 self.record(Event::Choice { path, condition });
             }
         }
@@ -153,11 +204,15 @@ impl Executor<'_> {
         let is_assumed = matches!(&checks, Checks::Assumed(edges) if edges.contains(&edge));
         if is_assumed {
             induction.is_assuming = true;
-        } else if matches!(checks, Checks::Assumed(_)) && self.calls.len() == 1 {
-            self.record(Event::Call { path: state.path.word(), callee });
         }
-        let known = self.unrolling.ends.len();
+        let leaves_driver = induction.is_in_driver(&self.calls)
+            && !induction.scenario.driver.functions.contains(&callee)
+            && !is_checker(self.program, callee);
+        let (known, path) = (self.unrolling.ends.len(), state.path.word());
         let mut exits = self.call(callee, args, result, state)?;
+        if leaves_driver {
+            self.record(Event::Call { path, callee, ends: known..self.unrolling.ends.len() });
+        }
         if is_assumed {
             self.induction().is_assuming = false;
             let mut new = self.unrolling.ends.split_off(known);
@@ -201,16 +256,25 @@ impl Executor<'_> {
                 }
             }
         }
-        if self.calls.len() == 1 {
+        if !checks.is_empty() || self.is_loop_of_driver(it) {
             self.resolve_merges(&mut state);
         }
-        self.check_invariants(it, &checks, &state)?;
+        self.check_invariants(it, &checks, &state, 0)?;
         let step = self.arbitrary_iteration(it, &checks, &state)?;
         if let Some(arrival) = &step.arrival {
-            self.check_invariants(it, &checks, arrival)?;
+            self.check_invariants(it, &checks, arrival, step.events)?;
         }
+        self.record(Event::Loop { since: step.events, path: state.path.word() });
         add_exits(outer, step.exits);
         Ok(())
+    }
+
+    /// Whether the driver runs a loop, other than an inner one that builds an argument.
+    fn is_loop_of_driver(&self, it: &Loop) -> bool {
+        self.induction.as_ref().is_some_and(|induction| {
+            induction.is_in_driver(&self.calls)
+                && (it.parent.is_none() || it.body.iter().any(|&node| induction.is_choice(node)))
+        })
     }
 
     /// Adds to the path of `state` the conditions of merged values that the path implies. After
@@ -264,15 +328,18 @@ impl Executor<'_> {
         Err(Stop::GaveUp(format!("{place}: the loop writes to ever more places")))
     }
 
-    /// Records the ways in which the type invariants of a loop fail in `state`.
+    /// Records the ways in which the type invariants of a loop fail in `state`, to which the events from
+    /// the position `since` on have led.
     fn check_invariants(
         &mut self,
         it: &Loop,
         checks: &[EdgeId],
         state: &State,
+        since: usize,
     ) -> Result<(), Stop> {
         if let Some(&last) = checks.last() {
-            self.try_iteration(it, state.clone(), Checks::OnlyUpTo(last))?;
+            let trial = self.try_iteration(it, state.clone(), Checks::OnlyUpTo(last))?;
+            self.record(Event::Check { since, ends: trial.ends..self.unrolling.ends.len() });
         }
         Ok(())
     }
@@ -280,6 +347,9 @@ impl Executor<'_> {
     fn try_iteration(&mut self, it: &Loop, state: State, checks: Checks) -> Result<Trial, Stop> {
         let ends = self.unrolling.ends.len();
         let events = self.induction().events.len();
+        if matches!(&checks, Checks::Assumed(edges) if !edges.is_empty()) {
+            self.record(Event::Hypothesis { path: state.path.word() });
+        }
         let mut exits = Frontier::new();
         let enclosing = std::mem::replace(&mut self.induction().checks, checks);
         let arrivals = self.iterate_once(it, state, &mut exits)?;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Words as terms: their parts, and substitution.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use rustc_hash::FxHashMap;
 use sat_circuit::{Circuit, Kind, Op, Word};
@@ -10,7 +10,7 @@ use steps::Cost;
 /// A visit of a word of a circuit.
 const WORD_VISIT_COST: Cost = Cost::new(120);
 
-fn operands(kind: Kind) -> Vec<Word> {
+pub(super) fn operands(kind: Kind) -> Vec<Word> {
     match kind {
         Kind::Const(_) | Kind::Input(_) => vec![],
         Kind::Address(_, a) | Kind::Not(a) | Kind::Extract(a, _) | Kind::Extend(a, _) => vec![a],
@@ -90,20 +90,90 @@ impl Substitution {
     }
 
     fn rebuild(&self, circuit: &mut Circuit, word: Word) -> Option<Word> {
-        let width = circuit.width(word);
-        let of = |operand| self.image(operand);
-        Some(match circuit.kind(word) {
-            Kind::Const(_) => word,
-            Kind::Input(_) if self.keeps_inputs => word,
-            Kind::Input(_) => return None,
-            Kind::Address(base, offset) => circuit.address(base, of(offset)?),
-            Kind::Not(a) => circuit.not(of(a)?),
-            Kind::Apply(op, a, b) => circuit.apply(op, of(a)?, of(b)?),
-            Kind::Ite(cond, yes, no) => circuit.ite(of(cond)?, of(yes)?, of(no)?),
-            Kind::Extract(whole, from) => circuit.extract(of(whole)?, from, width),
-            Kind::Concat(high, low) => circuit.join(of(high)?, of(low)?),
-            Kind::Extend(a, signed) => circuit.resize(of(a)?, width, signed),
-        })
+        match circuit.kind(word) {
+            Kind::Const(_) => Some(word),
+            Kind::Input(_) => self.keeps_inputs.then_some(word),
+            kind => build(circuit, kind, circuit.width(word), |operand| self.image(operand)),
+        }
+    }
+}
+
+/// The word of a `kind` with the images `of` its operands; `None` if one has no image.
+fn build(
+    circuit: &mut Circuit,
+    kind: Kind,
+    width: u32,
+    of: impl Fn(Word) -> Option<Word>,
+) -> Option<Word> {
+    Some(match kind {
+        Kind::Const(value) => circuit.constant(value, width),
+        Kind::Input(number) => circuit.input(number, width),
+        Kind::Address(base, offset) => circuit.address(base, of(offset)?),
+        Kind::Not(a) => circuit.not(of(a)?),
+        Kind::Apply(op, a, b) => circuit.apply(op, of(a)?, of(b)?),
+        Kind::Ite(cond, yes, no) => circuit.ite(of(cond)?, of(yes)?, of(no)?),
+        Kind::Extract(whole, from) => circuit.extract(of(whole)?, from, width),
+        Kind::Concat(high, low) => circuit.join(of(high)?, of(low)?),
+        Kind::Extend(a, signed) => circuit.resize(of(a)?, width, signed),
+    })
+}
+
+/// Copies words into another circuit, in which some bits are constants. It does not visit the
+/// branches that these bits exclude.
+pub(super) struct Copier<'c> {
+    source: &'c Circuit,
+    copies: FxHashMap<Word, Word>,
+    /// The inputs that have been copied, each with its copy.
+    pub(super) inputs: Vec<(Word, Word)>,
+}
+
+impl<'c> Copier<'c> {
+    pub(super) fn new(source: &'c Circuit, known: &BTreeMap<Word, bool>) -> Self {
+        let constant = |value| if value { Word::TRUE } else { Word::FALSE };
+        let copies = known.iter().map(|(&bit, &value)| (bit, constant(value))).collect();
+        Self { source, copies, inputs: Vec::new() }
+    }
+
+    pub(super) fn has_copied(&self, word: Word) -> bool {
+        self.copies.contains_key(&word)
+    }
+
+    /// The copy of `root` in `target`, which must be the same circuit in each call.
+    pub(super) fn copy(&mut self, target: &mut Circuit, root: Word) -> Word {
+        let mut stack = vec![root];
+        while let Some(word) = stack.pop() {
+            if self.has_copied(word) {
+                continue;
+            }
+            match self.try_copy(target, word) {
+                Ok(copy) => {
+                    steps::charge(WORD_VISIT_COST, 1);
+                    self.copies.insert(word, copy);
+                    if let Kind::Input(_) = self.source.kind(word) {
+                        self.inputs.push((word, copy));
+                    }
+                }
+                Err(operand) => stack.extend([word, operand]),
+            }
+        }
+        self.copies[&root]
+    }
+
+    /// The copy of `word`, or an operand that must be copied first.
+    fn try_copy(&self, target: &mut Circuit, word: Word) -> Result<Word, Word> {
+        let of = |operand| self.copies.get(&operand).copied().ok_or(operand);
+        match self.source.kind(word) {
+            Kind::Ite(cond, yes, _) if of(cond)? == Word::TRUE => of(yes),
+            Kind::Ite(cond, _, no) if of(cond)? == Word::FALSE => of(no),
+            Kind::Apply(Op::And, a, _) if of(a)? == Word::FALSE => Ok(Word::FALSE),
+            kind => {
+                for operand in operands(kind) {
+                    of(operand)?;
+                }
+                let copy = build(target, kind, self.source.width(word), |it| of(it).ok());
+                Ok(copy.expect("each operand has a copy"))
+            }
+        }
     }
 }
 

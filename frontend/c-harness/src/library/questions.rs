@@ -83,12 +83,7 @@ struct Parameter {
 pub(super) fn is_overrun(fault: Option<Fault>) -> bool {
     matches!(
         fault,
-        Some(
-            Fault::OutOfBoundsRead
-                | Fault::OutOfBoundsWrite
-                | Fault::OutOfBoundsPointer
-                
-        )
+        Some(Fault::OutOfBoundsRead | Fault::OutOfBoundsWrite | Fault::OutOfBoundsPointer)
     )
 }
 

@@ -47,6 +47,7 @@ impl Summary {
         if !style.lists_open() {
             rest.extend(open_lines(review, &places));
         }
+        rest.extend(super::functions::lines(&self.functions, style));
         rest.extend(self.runs.iter().flat_map(|it| it.text(&self.checks, style.lists_open())));
         rest.extend(self.scope());
         rest.extend(self.notes.iter().map(|note| format!("Note: {note}")));

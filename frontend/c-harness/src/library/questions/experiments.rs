@@ -148,12 +148,9 @@ impl<'e> Experiments<'e> {
             );
         }
         let functions = self.functions();
-        
-        let lines = self
-            .driver
-            .listing
-            .lines()
-            .filter(|(_, it)| functions.contains(&it.function.as_str()));
+
+        let lines =
+            self.driver.listing.lines().filter(|(_, it)| functions.contains(&it.function.as_str()));
         lines.map(|(line, _)| (line, None)).collect()
     }
 
