@@ -149,7 +149,8 @@ pub(crate) struct Args {
     #[arg(help_heading = "What to check")]
     pub(crate) max_depth: Option<u32>,
     /// Write the proof harness that builds the arguments of the entry function, or the driver of a
-    /// library, for editing, and exit.
+    /// library, for editing, and exit. A file named NAME.cpa.h gets the guesses of the driver as
+    /// answers instead.
     #[arg(long, value_name = "FILE.c", conflicts_with_all = ["json", "sarif"])]
     #[arg(help_heading = "What to check")]
     pub(crate) write_harness: Option<PathBuf>,

@@ -105,13 +105,14 @@ impl Input {
         let settings = build_settings(args, config);
         let library = library.filter(|_| settings.entry == "main");
         let files = [library.map_or(paths, |it| &it.files), &args.stub].concat();
-        let Preprocessed { units, texts, target, entry, table } = match &args.compile_commands {
-            Some(path) => {
-                let goal = build_goal(args, settings.entry, purpose, library);
-                c_build::read_build(path, &files, &settings, goal, &mut remarks)?
-            }
-            None => c_build::read_files(&files, &settings, &mut remarks)?,
-        };
+        let Preprocessed { units, texts, target, entry, table, programs } =
+            match &args.compile_commands {
+                Some(path) => {
+                    let goal = build_goal(args, settings.entry, purpose, library);
+                    c_build::read_build(path, &files, &settings, goal, &mut remarks)?
+                }
+                None => c_build::read_files(&files, &settings, &mut remarks)?,
+            };
         let wrapv = units[0].compiler.wrapv;
         if wrapv && args.spec.is_some() {
             return Err("-fwrapv cannot be used with --spec; use --checks, or -fno-wrapv".into());
@@ -186,7 +187,7 @@ impl Input {
         }
         let (mut driver, mut answers) = (None, Vec::new());
         if let Some(library) = library {
-            driver = library.add_driver(&units, &mut sources, &options)?;
+            driver = library.add_driver(&units, &mut sources, &programs, &options)?;
             match &driver {
                 Some(driver) => {
                     let edited = driver.used_clauses.iter().map(|clause| clause.file as usize);

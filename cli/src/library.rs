@@ -80,11 +80,12 @@ impl<'a> Request<'a> {
     }
 
     /// Generates a driver and appends it to one of the `sources`, unless they have an entry
-    /// function or no public one.
+    /// function or no public one. The other `programs` of the build serve as examples.
     pub(crate) fn add_driver(
         &self,
         units: &[Unit],
         sources: &mut [Source],
+        programs: &[Source],
         options: &Options,
     ) -> Result<Option<Driver>, String> {
         let headers: Vec<_> = self.headers.iter().map(|it| locate(it)).try_collect()?;
@@ -96,8 +97,8 @@ impl<'a> Request<'a> {
         // The semantic analysis of deeply nested code needs more stack than the main thread has.
         let generated = thread::scope(|scope| {
             let builder = thread::Builder::new().stack_size(stack_size(1));
-            let worker =
-                builder.spawn_scoped(scope, || self.generate(&headers, units, sources, options));
+            let worker = builder
+                .spawn_scoped(scope, || self.generate(&headers, units, sources, programs, options));
             let worker = worker.map_err(|error| verifier::Error::Thread(error).to_string())?;
             worker.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic))
         });
@@ -135,6 +136,7 @@ impl<'a> Request<'a> {
         headers: &[PathBuf],
         units: &[Unit],
         sources: &[Source],
+        programs: &[Source],
         options: &Options,
     ) -> Result<Option<(Driver, String)>, String> {
         // An error in the program is reported later, when the program is loaded.
@@ -168,7 +170,13 @@ impl<'a> Request<'a> {
         let extended = cfa_c::link::parse(&sources[unit..=unit], options, &[]);
         asts.splice(unit..=unit, extended.map_err(|error| format!("Parsing failed: {error}"))?);
         let trees = Trees { sources: &sources, asts: &asts, options };
-        match Driver::generate(trees, public, host, self.max_length, &trials::Lowering(trees)) {
+        match Driver::generate(
+            trees,
+            public,
+            host,
+            self.max_length,
+            &trials::Lowering { trees, programs },
+        ) {
             Ok(driver) => Ok(Some((driver, sources[unit].text.clone()))),
             Err(Refusal::InvalidAnswer(message)) => Err(message),
             Err(Refusal::NothingToCall(left_out)) => Err(format!(
@@ -189,7 +197,8 @@ impl<'a> Request<'a> {
 
     /// The notes on the headers that have no effect if there is no driver.
     pub(crate) fn unused_headers(&self) -> impl Iterator<Item = String> {
-        let unused = self.headers.iter().filter(|header| !self.files.contains(header));
+        let unused =
+            self.headers.iter().filter(|header| !self.files.contains(header)).chain(&self.answers);
         unused.map(|it| {
             format!("{} gets no driver, since the program has an entry function", it.display())
         })

@@ -560,8 +560,8 @@ impl Session {
         }
         if input.driver.is_some() {
             self.begin_phase(Phase::Validation, "looking for dead calls");
-            summary.functions = library::functions::rows(ledger, &summary);
-            library::functions::mark_dead_calls(self, ledger, &mut summary)?;
+            summary.functions = library::functions::rows(results.ledger, &summary);
+            library::functions::mark_dead_calls(self, results.ledger, &mut summary)?;
         }
         summary.resumption = self.incremental.get().and_then(|it| it.note()).map(String::from);
         summary.notes.extend(summary.resumption.clone());

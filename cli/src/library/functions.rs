@@ -14,6 +14,7 @@ use report::checks::{CheckResult, Status};
 use report::functions::{FunctionStatus, PublicFunction};
 use report::summary::Summary;
 use report::text::some_of;
+use report::verdict::VerdictLine;
 use verifier::InductionReport;
 
 use self::calls::Calls;
@@ -70,7 +71,7 @@ pub(crate) fn rows(ledger: &Ledger, summary: &Summary) -> Vec<PublicFunction> {
 }
 
 /// Searches briefly for proved functions whose calls are dead although abstract interpretation has not
-/// shown it, if there is time. The verdict has not allowed for them, so they get a warning too.
+/// shown it, if there is time. With such a call, the library is not proved.
 pub(crate) fn mark_dead_calls(
     session: &Session,
     ledger: &Ledger,
@@ -92,7 +93,12 @@ pub(crate) fn mark_dead_calls(
         }
     }
     if !names.is_empty() {
-        summary.warnings.push(format!("{DEAD_CALL} of {}", some_of(&names, MAX_NAMED)));
+        let text = format!("{DEAD_CALL} of {}", some_of(&names, MAX_NAMED));
+        if summary.verdict == VerdictLine::True {
+            (summary.verdict, summary.reason) = (VerdictLine::Unknown, Some(text));
+        } else {
+            summary.warnings.push(text);
+        }
     }
     sort(rows);
     Ok(())

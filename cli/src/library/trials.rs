@@ -1,36 +1,67 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Compiles the drafts of a driver for the simulated process.
+//! Compiles the drafts of a driver, and the library's own tests, for the simulated process.
 
+use std::cmp::Reverse;
 use std::sync::Arc;
 
 use c_harness::Trees;
-use c_harness::library::execution::{Appendix, Compiler, MARKER, Runner};
-use cfa::{Category, MachineModel, Options};
-use cfa_c::InstalledAddresses;
-use cfa_c::link::{Kept, link};
-use driver_runs::DriverProcess;
+use c_harness::library::execution::{Appendix, Compiler, ExampleCall, MARKER, Runner};
+use c_syntax::ast::Ast;
+use cfa::{Category, MachineModel, Options, Source};
+use cfa_c::link::{Kept, link, parse};
+use cfa_c::{Executable, InstalledAddresses};
+use driver_runs::{DriverProcess, run_example};
+use itertools::Itertools;
 
-/// The units of a library, before a driver is appended.
-pub(super) struct Lowering<'a>(pub(super) Trees<'a>);
+/// The most tests and examples that are run.
+const MAX_EXAMPLES: usize = 4;
+
+pub(super) struct Lowering<'a> {
+    /// The units of a library, before a driver is appended.
+    pub(super) trees: Trees<'a>,
+    /// The files of the build that define `main`.
+    pub(super) programs: &'a [Source],
+}
+
+impl Lowering<'_> {
+    fn lower(&self, sources: &[Source], asts: Vec<Ast<'_>>) -> Option<Executable> {
+        let faults = Category::Assertions.faults().collect();
+        let mut options = Options { faults, ..self.trees.options.clone() };
+        // The simulated C library is that of x86-64. Runs only suggest guesses, so it serves all targets.
+        if !concrete_libc::supports(options.machine) {
+            options.machine = MachineModel::LP64;
+        }
+        let linked = link(sources, &options, asts, Kept::Reachable).ok()?;
+        cfa_c::lower_executable(&linked, concrete_libc::provides, &InstalledAddresses::new()).ok()
+    }
+
+    fn lower_example(&self, program: &Source) -> Option<Executable> {
+        let (Trees { sources, asts, options }, own) = (self.trees, std::slice::from_ref(program));
+        self.lower(&[sources, own].concat(), [asts, &parse(own, options, &[]).ok()?].concat())
+    }
+}
 
 impl Compiler for Lowering<'_> {
     fn compile(&self, driver: &Arc<Appendix>) -> Option<Box<dyn Runner>> {
-        let (Trees { sources: given, asts, options }, unit) = (self.0, driver.unit);
+        let (Trees { sources: given, asts, .. }, unit) = (self.trees, driver.unit);
         let mut sources = given.to_vec();
         sources[unit].text.extend([MARKER, &driver.text]);
         let mut asts = asts.to_vec();
         let host = std::mem::take(&mut asts[unit]);
         asts[unit] =
             c_syntax::parse_appended(host, &sources[unit].text, given[unit].text.len()).ok()?;
-        // The simulated C library is that of x86-64. Runs only suggest guesses, so it serves all targets.
-        let mut options =
-            Options { faults: Category::Assertions.faults().collect(), ..options.clone() };
-        if !concrete_libc::supports(options.machine) {
-            options.machine = MachineModel::LP64;
-        }
-        let linked = link(&sources, &options, asts, Kept::Reachable).ok()?;
-        let executable =
-            cfa_c::lower_executable(&linked, concrete_libc::provides, &InstalledAddresses::new());
-        Some(Box::new(DriverProcess::new(executable.ok()?.into(), Arc::clone(driver))?))
+        Some(Box::new(DriverProcess::new(self.lower(&sources, asts)?.into(), Arc::clone(driver))?))
+    }
+
+    fn run_examples(&self, functions: &[&str]) -> Vec<Vec<ExampleCall>> {
+        // The first occurrence of a name is its prototype.
+        let used = |it: &Source| {
+            functions.iter().filter(|&&name| it.text.matches(name).nth(1).is_some()).count()
+        };
+        let users = self.programs.iter().filter(|program| used(program) > 0);
+        let chosen =
+            users.sorted_by_cached_key(|program| Reverse(used(program))).take(MAX_EXAMPLES);
+        let executables = chosen.filter_map(|program| self.lower_example(program));
+        executables.map(|it| run_example(it, self.trees.sources.len(), functions)).collect()
     }
 }

@@ -74,6 +74,11 @@ fn the_guide_without_a_harness() {
 }
 
 #[test]
+fn the_guide_for_libraries() {
+    check_in("library", include_str!("../../../docs/guide-library.md"));
+}
+
+#[test]
 fn libraries_and_their_headers() {
     check(include_str!("libraries.md"));
 }

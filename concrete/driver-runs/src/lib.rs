@@ -4,6 +4,7 @@
 //! This is the machine behind the trials and questions of [`c_harness::library`]. It is the same
 //! simulated process that runs test cases, with one more observer.
 
+mod examples;
 mod tracer;
 
 use std::cell::RefCell;
@@ -20,6 +21,7 @@ use concrete_libc::{Generator, Options, Process, is_allocation};
 use rustc_hash::FxHashMap;
 use test_case::{FailingCall, Source, Stream, TestCase};
 
+pub use crate::examples::run_example;
 use crate::tracer::Tracer;
 
 /// The fixed cost of a run, in instructions.

@@ -121,6 +121,13 @@ pub fn read_build(
 
     // The named files come first, as on the command line of a linker.
     let position = |member: &Member| named.iter().position(|path| lies_in(&member.command, path));
+    let is_example =
+        |it: &&Member| !goal.headers.is_empty() && it.command.is_c && it.starts_a_program();
+    let source = |it: &Member| cfa::Source {
+        name: it.command.unit.path.display().to_string(),
+        text: it.text.text.clone(),
+    };
+    let programs = members.iter().filter(is_example).map(source).collect();
     let is_linked = Vec::from_iter(members.iter().map(|member| linker.contains(member)));
     let linked = members.into_iter().zip(is_linked).filter(|(_, is_linked)| *is_linked);
     let (mut units, mut texts) = (Vec::new(), Vec::new());
@@ -131,7 +138,7 @@ pub fn read_build(
     }
     units::require_agreement(&units)?;
     let target = target::decide(&mut units, settings, true, &mut reader.measurements, remarks)?;
-    Ok(Preprocessed { units, texts, target, entry, table })
+    Ok(Preprocessed { units, texts, target, entry, table, programs })
 }
 
 /// Treats the files that define the functions of a public `header` as if the user had named them.

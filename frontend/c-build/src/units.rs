@@ -43,6 +43,8 @@ pub struct Text {
 
 /// The units of a program in link order, with their texts.
 pub struct Preprocessed {
+    /// If public headers are named, the files of the build that start programs, such as tests.
+    pub programs: Vec<cfa::Source>,
     /// The translation units. There is at least one, and all agree on `-fwrapv`.
     pub units: Vec<Unit>,
     /// The text of each unit.
@@ -93,7 +95,7 @@ pub fn read_files(
         }
     }
     let entry = settings.entry.to_owned();
-    Ok(Preprocessed { units, texts, target, entry, table })
+    Ok(Preprocessed { units, texts, target, entry, table, programs: Vec::new() })
 }
 
 /// Fails if a path that should name a C file names a directory or a C++ file.

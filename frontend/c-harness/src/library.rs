@@ -26,7 +26,7 @@
 //! | `interface`, `extent`, `conditions` | the public functions; the code behind them; what they assert |
 //! | `effects`, `status`, `words` | what a body does; how it reports failure; what a name suggests |
 //! | `knowledge`, `answers` | what is known beyond the source text; the contracts that state it |
-//! | `execution`, `trials` | the interface to a machine that runs drivers; the runs that test guesses |
+//! | `execution`, `trials`, `examples` | the interface to a machine; the runs that test guesses; those of the library's tests |
 //! | `handles`, `records`, `calls`, `arguments` | the types of objects; other structures; what is passed |
 //! | `protocol`, `description`, `writer` | the order of calls; the same in words; the same in C |
 //! | `questions`, `replay` | whether a guess explains a failure; one execution as a C program |
@@ -37,6 +37,7 @@ mod calls;
 mod conditions;
 mod description;
 mod effects;
+mod examples;
 pub mod execution;
 mod extent;
 mod handles;
@@ -158,10 +159,7 @@ impl Driver {
             let interface = &Interface::new(units, public, host.unit);
             let (answers, used_clauses) =
                 answers::read(interface).map_err(Refusal::InvalidAnswer)?;
-            let knowledge =
-                with_plan(interface, answers, None, true, |library, protocol, program| {
-                    trials::learn(library, protocol, program, compiler)
-                });
+            let knowledge = learn(interface, answers, compiler);
             with_plan(interface, knowledge, max_length, false, |library, protocol, program| {
                 let left_out = [&interface.left_out[..], &protocol.left_out].concat();
                 let called =
@@ -218,6 +216,25 @@ impl Driver {
         runner: Option<&mut (dyn Runner + 'static)>,
     ) -> Option<Question> {
         self.guesses.question(&self.appendix, counterexample, runner)
+    }
+}
+
+/// Adds to the `given` knowledge what the runs of examples and trials show.
+fn learn(interface: &Interface<'_>, mut given: Knowledge, compiler: &dyn Compiler) -> Knowledge {
+    let names = Vec::from_iter(interface.functions.iter().map(|function| function.name));
+    examples::learn(interface, &compiler.run_examples(&names), &mut given);
+    loop {
+        let learnt =
+            with_plan(interface, given.clone(), None, true, |library, protocol, program| {
+                trials::learn(library, protocol, program, compiler)
+            });
+        // The functions that have lacked a preparation have shown nothing yet.
+        let is_new =
+            |name: &&&str| learnt.of(name).is_preparation && !given.of(name).is_preparation;
+        match names.iter().find(is_new) {
+            Some(name) => given.about(name).is_preparation = true,
+            None => return learnt,
+        }
     }
 }
 

@@ -1,6 +1,7 @@
 // expect: TRUE
-// output: 'heap' is a table in which 'allocate' allocates without failing, 'release' frees
-// output: 'compare' only returns -1 to 1
+// output: 'allocate' of each 'struct heap' points to a function that allocates without failing
+// output: 'release' of each 'struct heap' points to a function that frees
+// output: 'compare' points to a function that changes nothing and returns any value
 // output: 'from' is a second object
 #include <stddef.h>
 struct heap { void *(*allocate)(void *context, size_t size); void (*release)(void *context, void *); };
@@ -12,7 +13,7 @@ best best_new(const struct heap *heap) {
   return b;
 }
 void best_offer(best b, void *item, int (*compare)(void *, void *)) {
-  if (-compare(item, b->item) < 0) b->item = item;
+  if (compare(item, b->item) > 0) b->item = item;
 }
 void best_copy(best b, best from) { b->item = from->item; }
 void best_free(best b) { b->heap->release(NULL, b); }

@@ -1,7 +1,7 @@
 // expect: TRUE
 // output: calls of stack_push: 's->depth < 3' holds, as asserted
-// output: calls of stack_pop: '!stack_empty(s)' holds, as a guess
-// output: 'i < stack_size(s)' holds, as a guess
+// output: calls of stack_pop: '!stack_empty(s)' holds, as learnt from runs
+// output: 'i < stack_size(s)' holds, as learnt from runs
 #include <assert.h>
 struct stack { int depth, items[3]; };
 void stack_init(struct stack *s) { *s = (struct stack){0}; }

@@ -1,11 +1,9 @@
 // expect: UNKNOWN
-// output: no check fails, but the guessed driver misses
-// output: left out row_log: it takes variable arguments
-// output: left out row_at: it uses 'i' as an offset without testing it
-// output: left out row_seek: it stores 'position' without testing it
-// output: left out row_copy_to: nothing tells the size of 'out'
-// output: left out row_notify: it needs the member 'listener', which no function sets
-// output: the driver calls only 2 of 7 public functions
+// output: not called row_log: it takes variable arguments
+// output: Question: does `row_at` require `0 <= i && i <= 3`?
+// output: Question: does `row_seek` require `0 <= position && position <= 3`?
+// output: 'listener' of each 'struct row' points to a function
+// output: the driver calls only 6 of 7 public functions
 #include <string.h>
 struct row { int position; char cells[4]; void (*listener)(void); };
 void row_init(struct row *row) { row->position = 0; }

@@ -1,6 +1,6 @@
 // expect: TRUE
 // output: calls of box_open: 'result != 0' means failure
-// output: calls of box_give: 'label' is a string, which the library frees; 'result != 1' means failure
+// output: calls of box_give: 'label' points to a string, which the library frees; 'result != 1' means failure
 // output: calls of box_take: the result goes to free
 // output: then box_close
 #include <stdlib.h>

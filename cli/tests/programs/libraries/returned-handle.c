@@ -1,6 +1,6 @@
 // expect: TRUE
 // output: protocol: one 'struct tape': tape_new; then any sequence of tape_put; then tape_free
-// no-output: left out
+// no-output: not called
 #include <stdlib.h>
 struct tape { char *cells; size_t size, next; };
 struct tape *tape_new(size_t size) {

@@ -176,6 +176,7 @@ impl<'a> Builder<'_, 'a> {
         array: &Array,
         siblings: &Siblings,
     ) -> Result<Built, Unsupported> {
+        let is_writable = !element.qualifiers.constant;
         let element = &storage(element);
         let Count { code: count, words } = self.count(pointer, element, array, siblings)?;
         let unit = if element.is_byte() { "bytes" } else { "elements" };
@@ -185,7 +186,15 @@ impl<'a> Builder<'_, 'a> {
             Extent::Unknown(_) => format!("{words} {unit}{terminator} (nothing tells the size)"),
             _ => format!("{words} {unit}{terminator}"),
         };
-        self.state(pointer, &format!("points to {predicate}"));
+        // The output buffer of a stream has room for something.
+        let is_unanswered =
+            self.context.as_ref().is_some_and(|it| !it.answered.covers(&pointer.path));
+        if is_unanswered && is_writable && !pointer.is_new && !array.is_terminated {
+            self.code.assume(format!("{count} > 0"));
+            self.state(pointer, &format!("points to {predicate}, but not to none"));
+        } else {
+            self.state(pointer, &format!("points to {predicate}"));
+        }
 
         let each = spell(element, "", pointer)?;
         let size = match (array.is_terminated, element.is_byte()) {

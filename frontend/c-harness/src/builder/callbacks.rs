@@ -16,13 +16,15 @@ fn parameter(at: usize) -> String {
 }
 
 /// The call of the C library that does the job of the callback `name`, if that manages memory.
-fn heap_call(name: &str, function: &Function<'_>) -> Option<String> {
+/// If `is_context_last`, the first pointer is the memory, and otherwise the last.
+fn heap_call(name: &str, function: &Function<'_>, is_context_last: bool) -> Option<String> {
     let integers = Vec::from_iter(function.params.iter().positions(|it| it.integer().is_some()));
     let is_size = |&at: &usize| function.params[at].integer().is_some_and(|it| it.is_size);
     let has_sizes = integers.iter().any(is_size);
     let sizes = integers.iter().copied().filter(|at| is_size(at) || !has_sizes);
     let sizes = Vec::from_iter(sizes.map(parameter));
-    let object = function.params.iter().rposition(|it| it.target().is_some()).map(parameter);
+    let mut pointers = function.params.iter().positions(|it| it.target().is_some()).map(parameter);
+    let object = if is_context_last { pointers.next() } else { pointers.next_back() };
     Some(match (HeapFunction::named(name)?, &function.result.kind, &sizes[..]) {
         (HeapFunction::Reallocate, Kind::Pointer(_), [.., size]) => {
             format!("realloc({}, {size})", object?)
@@ -47,7 +49,7 @@ pub(crate) fn can_stub(name: &str, function: &Function<'_>) -> bool {
     };
     let has_plain_result =
         function.result.is_number() || matches!(function.result.kind, Kind::Void);
-    heap_call(name, function).is_some()
+    heap_call(name, function, false).is_some()
         || has_plain_result && !function.params.iter().any(receives_pointer)
 }
 
@@ -94,8 +96,13 @@ impl<'a> Builder<'_, 'a> {
         function: &Function<'a>,
     ) -> Option<&'static str> {
         let is_member = !place.is_new;
-        let frees = self.context.as_ref()?.callbacks_free || is_member;
-        let call = heap_call(place.path.rsplit(['.', '>']).next()?, function)?;
+        let context = self.context.as_mut()?;
+        let frees = context.callbacks_free || is_member;
+        if function.result.target().is_some() {
+            context.is_context_last = function.params.last().is_some_and(Type::is_void_pointer);
+        }
+        let call =
+            heap_call(place.path.rsplit(['.', '>']).next()?, function, context.is_context_last)?;
         if function.result.target().is_some() {
             self.code.line(format!("void *memory = {call};"));
             self.code.assume("memory != 0");

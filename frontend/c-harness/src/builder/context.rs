@@ -21,6 +21,8 @@ pub(crate) struct CallContext {
     pub(crate) is_trial: bool,
     /// Whether a callback that is named like `free` frees its argument.
     pub(crate) callbacks_free: bool,
+    /// Whether the allocator takes its context last, so that the deallocator does too.
+    pub(crate) is_context_last: bool,
     pub(crate) answered: Answered,
     /// The expression that is passed for each parameter.
     pub(crate) arguments: BTreeMap<String, String>,

@@ -75,7 +75,11 @@ impl<'a> Builder<'_, 'a> {
             }
             _ => {
                 let variable = self.allocate(pointer, ty, None)?;
-                self.fill(&variable.target(ty))?;
+                if pointer.is_output && ty.is_number() {
+                    self.store(&variable.target(ty), "0")?;
+                } else {
+                    self.fill(&variable.target(ty))?;
+                }
                 variable
             }
         };

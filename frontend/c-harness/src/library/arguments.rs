@@ -18,7 +18,7 @@ use super::protocol::Library;
 use super::status::Failure;
 use super::{records, words};
 use crate::builder::can_stub;
-use crate::names::HeapFunction;
+use crate::names::{HeapFunction, Name};
 use crate::roles::Role;
 use crate::types::{Kind, Type};
 
@@ -260,6 +260,12 @@ impl<'a> Planner<'_, 'a> {
         let is_first = self.object == Some(at);
         if !self.is_handle(&params[at].ty) && (function.uses(at, Use::Array) || objects > 0) {
             Err(self.cannot_build(at))
+        } else if function.uses(at, Use::Array)
+            && params[at].ty.target().is_some_and(|it| it.record().is_some())
+            && !function.changes(at)
+            && params.get(at + 1).is_some_and(|next| Name::new(next.name).is_length())
+        {
+            Err("it takes an array of objects".into())
         } else if objects > 2 {
             Err("it takes more than two objects".into())
         } else if objects > 1 && function.uses(at, Use::Kept) {

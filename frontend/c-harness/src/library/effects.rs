@@ -103,6 +103,8 @@ pub(super) struct Effects<'a> {
     pub(super) failure: Failure,
     pub(super) allocates: bool,
     pub(super) has_branches: bool,
+    /// The functions that it calls directly.
+    pub(super) callees: BTreeSet<&'a str>,
     /// The constants with which a parameter, or something that it leads to, is compared.
     pub(super) constants: BTreeSet<i128>,
 }

@@ -48,6 +48,29 @@ impl Appendix {
 pub trait Compiler {
     /// A runner of the library with this driver; `None` if they cannot be run.
     fn compile(&self, driver: &Arc<Appendix>) -> Option<Box<dyn Runner>>;
+
+    /// Runs the tests and examples of the library. Returns the calls that each makes of some `functions`.
+    fn run_examples(&self, functions: &[&str]) -> Vec<Vec<ExampleCall>>;
+}
+
+/// A call of the library by one of its tests or examples.
+#[derive(Clone)]
+pub struct ExampleCall {
+    /// The name of the function.
+    pub function: String,
+    /// The arguments at the start of the call.
+    pub arguments: Vec<ExampleArgument>,
+}
+
+/// A number or a pointer that a test passes.
+#[derive(Clone)]
+pub struct ExampleArgument {
+    /// The bits of the value.
+    pub bits: i64,
+    /// The number of bytes from the pointer to the end of its object; 0 if there is no object.
+    pub room: u64,
+    /// The first of these bytes.
+    pub contents: Vec<u8>,
 }
 
 /// Runs one driver, each time from the start.

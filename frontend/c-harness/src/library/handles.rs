@@ -132,7 +132,9 @@ impl<'a> Handle<'a> {
             return false;
         };
         let members = self.family[0].unit.members(*record);
-        !members.iter().any(|it| self.is(&it.ty) || matches!(it.ty.kind, Kind::Array(_, None)))
+        let is_flexible =
+            self.ty.target().is_some_and(|it| records::is_flexible(self.family[0].unit, it));
+        !is_flexible && !members.iter().any(|it| self.is(&it.ty))
     }
 
     /// The functions that create an object without needing another.
@@ -146,6 +148,14 @@ impl<'a> Handle<'a> {
         };
         if found.iter().any(is_proper) {
             found.retain(is_proper);
+        }
+        for &function in &self.family {
+            let is_new = found.iter().all(|(known, _)| known.name != function.name);
+            let model =
+                found.iter().find(|(known, creation)| is_variant(function, known, *creation));
+            if let Some(&(_, creation)) = model.filter(|_| is_new) {
+                found.push((function, creation));
+            }
         }
         found
     }
@@ -181,6 +191,8 @@ impl<'a> Handle<'a> {
         let initialises = if function.effects.returns_ownership() && !self.is(&function.result) {
             // The structure only describes the result.
             false
+        } else if self.is_first_in_tests(function) {
+            true
         } else if needs_nothing {
             is_named || self.sets_needed_members(function, at)
         } else {
@@ -188,6 +200,18 @@ impl<'a> Handle<'a> {
         };
         (initialises && function.changes(at) && self.can_be_declared())
             .then_some(Creation::Initialises(at))
+    }
+
+    /// Whether the tests pass each object of their own to `function` before any other.
+    fn is_first_in_tests(&self, function: &Function<'a>) -> bool {
+        let others = self.family.iter().filter(|it| it.name != function.name);
+        let examples = others.map(|it| &self.knowledge.of(it.name).examples);
+        let called = Vec::from_iter(examples.filter(|it| it.predecessors.is_some()));
+        let takes_object =
+            |it: &&Function<'a>| self.position(it).is_some_and(|at| self.is(&it.params[at].ty));
+        !called.is_empty()
+            && called.iter().all(|it| it.always_follow(function.name))
+            && self.family.iter().all(takes_object)
     }
 
     /// Whether `function` sets each member that some function of the family reads.
@@ -275,6 +299,16 @@ impl<'a> Handle<'a> {
         }
         found
     }
+}
+
+/// Whether `function` passes the same arguments on to a `constructor`, and so is one too.
+fn is_variant<'a>(function: &Function<'a>, constructor: &Function<'a>, creation: Creation) -> bool {
+    let names = |it: &Function<'a>| Vec::from_iter(it.params.iter().map(|param| param.name));
+    matches!(creation, Creation::Initialises(at) if !function.effects.frees(Origin::Inside(at)))
+        && !constructor.is_named(words::CREATING)
+        && function.params.len() > 1
+        && names(function) == names(constructor)
+        && function.effects.callees.contains(constructor.name)
 }
 
 fn is_structure_pointer(ty: &Type<'_>) -> bool {

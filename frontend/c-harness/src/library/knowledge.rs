@@ -11,6 +11,7 @@ use cfa::Span;
 
 use super::calls::Lifetime;
 use super::conditions::Condition;
+use super::examples::Examples;
 use super::status::Failure;
 
 /// Where a precondition comes from.
@@ -20,6 +21,8 @@ pub(super) enum Basis {
     Asserted,
     /// Trials of the driver.
     Runs,
+    /// The library's own tests and examples.
+    Tests,
     Guess,
 }
 
@@ -30,6 +33,7 @@ impl Basis {
             Self::Answer => "as its contract says",
             Self::Asserted => "as asserted",
             Self::Runs => "as learnt from runs",
+            Self::Tests => "as in the tests",
             Self::Guess => "as a guess",
         }
     }
@@ -97,6 +101,9 @@ pub(super) struct Facts {
     /// The constructors whose objects the function cannot use.
     pub(super) incompatible: BTreeSet<String>,
     pub(super) habitual_failures: Vec<HabitualFailure>,
+    pub(super) examples: Examples,
+    /// Whether the tests call the function before another, which crashes without it.
+    pub(super) is_preparation: bool,
     /// Why the function is not called.
     pub(super) objection: Option<String>,
 }

@@ -82,7 +82,13 @@ impl Lifecycle<'_> {
     pub(super) fn starts_zeroed(&self) -> bool {
         let reads_object = |call: &Call<'_>| match call.outcome {
             Outcome::Creates(Creation::Initialises(at)) => {
-                call.function.needed_members(at).next().is_some() || self.members.is_some()
+                let is_variant = self
+                    .phases
+                    .constructors
+                    .iter()
+                    .any(|it| call.function.effects.callees.contains(it.function.name));
+                call.function.needed_members(at).next().is_some() && !is_variant
+                    || self.members.is_some()
             }
             _ => false,
         };
@@ -257,7 +263,10 @@ impl<'a> Protocol<'a> {
         if memory == Memory::Caller
             && creating.is_empty()
             && handle.can_be_declared()
-            && handle.destructors(memory, &users).iter().any(|it| it.effects.freed_cells() > 0)
+            && handle
+                .destructors(memory, &users)
+                .iter()
+                .any(|it| it.effects.freed_cells() > 0 && handle.takes_only_object(it))
         {
             groups.insert((0..users.len()).collect(), Vec::new());
         }
@@ -302,7 +311,11 @@ impl<'a> Protocol<'a> {
                 memory == Memory::Library || !may_move
             }
         });
-        Phases { operations: calls, destructors, ..Phases::default() }
+        let preparations = calls
+            .extract_if(.., |call| call.facts.is_preparation)
+            .map(|call| Call { must_succeed: true, ..call })
+            .collect();
+        Phases { preparations, operations: calls, destructors, ..Phases::default() }
     }
 
     fn add_lifecycle(

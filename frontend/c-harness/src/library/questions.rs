@@ -29,6 +29,7 @@ use super::protocol::{Library, Protocol};
 use super::replay::Event;
 use crate::listing::{Input, Line, LineId, LineKind, Purpose, Scalar};
 use crate::place::root;
+use crate::roles::Role;
 use crate::types::Type;
 
 /// The clause which says that a contract has no further precondition.
@@ -67,6 +68,8 @@ struct Subject {
     order: Order,
     /// Whether the function changes its object without any test.
     is_blind: bool,
+    /// Whether the function, or one that it calls, has an assertion about one of its numbers.
+    asserts_numbers: bool,
     params: BTreeMap<String, Parameter>,
 }
 
@@ -140,6 +143,10 @@ impl Subject {
             prototype: function.prototype(),
             facts: call.facts.clone(),
             order,
+            asserts_numbers: (0..function.params.len()).any(|at| {
+                call.built(at).is_some_and(|it| it.role == Role::Value)
+                    && function.uses(at, Use::Asserted)
+            }),
             is_blind: !function.effects.has_branches
                 && call.object().is_some_and(|at| function.changes(at)),
             params: function
@@ -264,6 +271,7 @@ impl Guesses {
             .or_else(|| self.about_habit(&experiments, span))
             .or_else(|| self.about_values(driver, &mut experiments, fault))
             .or_else(|| self.about_repetition(&experiments))
+            .or_else(|| self.about_assertion(&experiments).filter(|_| line.is_none()))
     }
 
     /// The question about a failure in a `line` of the driver itself.
@@ -315,6 +323,15 @@ impl Guesses {
             let habit = subject.facts.habitual_failures.iter().find(|it| overlap(it.span, span))?;
             subject.ask_order(habit.remedy.as_ref(), "It fails on nearly every input")
         })
+    }
+
+    /// The question about an assertion that no single number satisfies.
+    fn about_assertion(&self, experiments: &Experiments<'_>) -> Option<Question> {
+        let subject = self.0.get(*experiments.functions().last()?)?;
+        let may_concern_caller = subject.asserts_numbers && experiments.fault().is_none();
+        subject
+            .ask_order(None, "It asserts something about its arguments")
+            .filter(|_| may_concern_caller)
     }
 
     /// The question about a function that tests nothing, and fails when it is called too often.

@@ -175,7 +175,14 @@ impl Trials<'_> {
             let Some(attempts) = repertoire.get(call.function.name) else { continue };
             if !self.learn_guard(call, &operations, &repertoire) && nearly_always_crash(attempts) {
                 let remedy = self.remedy(attempts, &operations, &repertoire);
-                self.note_habit(call, attempts, remedy);
+                match remedy {
+                    Some(earlier)
+                        if call.facts.examples.always_follow(&earlier) && !phases.is_stated =>
+                    {
+                        self.knowledge.about(&earlier).is_preparation = true
+                    }
+                    _ => self.note_habit(call, attempts, remedy),
+                }
             }
         }
         for _ in 0..WALKS {

@@ -129,7 +129,14 @@ impl<'a> Planner<'_, 'a> {
                 }
                 let is_terminated = is_terminated && !is_written
                     || target.is_byte() && !is_written && self.has(at, &[Use::String]);
-                let is_evident = self.slot(length).is_length() && !(is_shared && is_written);
+                let slot = self.slot(length);
+                // A count of `frames` may not count elements, and storage for structures has a least size.
+                let counts_elements =
+                    slot.is_length() && (slot.name.is_length() || target.is_byte());
+                let holds_structures = self.has(at, &[Use::Kept])
+                    && target.is_byte()
+                    && self.has(at, &[Use::Structure]);
+                let is_evident = counts_elements && !holds_structures && !(is_shared && is_written);
                 (Role::Array(Array { extent: Extent::Length(length), is_terminated }), !is_evident)
             }
             Role::Array(_) if self.roles.contains(&Role::End(at)) => (role, false),

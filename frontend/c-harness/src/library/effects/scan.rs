@@ -373,6 +373,7 @@ impl<'a> Scan<'_, 'a> {
             _ => ("", false),
         };
         if is_direct && let Some(function) = self.analysis.definition(self.function.unit, name) {
+            self.effects.callees.insert(name);
             let summary = self.analysis.effects(function);
             return self.apply(at, &summary, args);
         }
@@ -416,7 +417,10 @@ impl<'a> Scan<'_, 'a> {
             } else {
                 &[]
             };
-            for &usage in uses {
+            // A structure is usually copied or filled as a whole.
+            let is_structure = matches!(self.unit.model.type_of(arg), Type::Pointer(target) if matches!(*target, Type::Record(..)))
+                && args.last().is_some_and(|&size| self.unit.model.constant_value(size).is_some());
+            for &usage in uses.iter().filter(|&&it| !(is_structure && it == Use::Array)) {
                 self.mark(arg, usage);
             }
         }

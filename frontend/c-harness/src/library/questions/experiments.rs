@@ -163,6 +163,12 @@ impl<'e> Experiments<'e> {
     ) -> Option<i128> {
         let values = self.choices.values[&line].clone();
         let extreme = values.iter().copied().rfind(|&value| is_extreme(value))?;
+        // An empty array excuses no access beyond another one.
+        let has_room =
+            |(_, bytes): (LineId, Option<(u64, u64)>)| bytes.is_some_and(|(size, _)| size > 1);
+        if input.purpose == Purpose::Length && self.concerned_blocks().into_iter().any(has_room) {
+            return None;
+        }
         let mut has_passed = false;
         let substitutes =
             if input.purpose == Purpose::CallbackResult { &[1, 0, -1][..] } else { &ORDINARY };

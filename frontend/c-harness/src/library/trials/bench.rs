@@ -165,8 +165,11 @@ impl<'t> Bench<'t> {
                 break;
             }
             let best = attempts.iter().filter(|it| it.has_passed()).max_by_key(|it| it.call.effort);
-            let invocation =
+            let mut invocation =
                 self.invocation(call, best.filter(|_| number % 2 == 1).map(|it| &it.invocation));
+            if let Some(model) = call.facts.examples.models.get(number) {
+                Rc::make_mut(&mut invocation.values).extend(model.clone());
+            }
             attempts.extend(self.attempt(start, invocation));
         }
         attempts

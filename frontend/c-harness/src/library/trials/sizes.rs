@@ -228,7 +228,11 @@ impl Fit<'_, '_> {
         };
         let (formula, constant) = (self.formula(), self.constant());
         let exact = formula.as_ref().map(Formula::text).or(constant.map(|it| it.to_string()));
-        let elements = exact.unwrap_or_else(|| self.ample());
+        let is_invariable = self.samples.iter().map(|sample| sample.elements).all_equal();
+        let (elements, basis) = match self.room_in_tests() {
+            Some(room) if formula.is_none() && !is_invariable => (room.to_string(), Basis::Tests),
+            _ => (exact.unwrap_or_else(|| self.ample()), Basis::Runs),
+        };
         if let Some((length, is_terminated)) = length {
             let Some(given) = input_term(self.samples, length.clone()) else { return };
             let pairs = self.samples.iter().zip(&given.values);
@@ -259,8 +263,17 @@ impl Fit<'_, '_> {
             }
         }
         if self.greatest() <= TRIAL_ROOM.into() {
-            facts.sizes.insert(path.into(), Size { elements, basis: Basis::Runs });
+            facts.sizes.insert(path.into(), Size { elements, basis });
         }
+    }
+
+    /// The number of elements that all tests pass, if that suffices for the samples too.
+    fn room_in_tests(&self) -> Option<u64> {
+        let param = &self.call.function.params[self.at];
+        let bytes = self.call.facts.examples.rooms.get(param.name)?.iter().exactly_one().ok()?;
+        let target = param.ty.target()?;
+        let element_size = if target.is_byte() { 1 } else { target.integer()?.ty.bits / 8 };
+        Some(bytes / u64::from(element_size)).filter(|&room| i128::from(room) >= self.greatest())
     }
 
     fn greatest(&self) -> i128 {
