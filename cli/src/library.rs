@@ -30,6 +30,16 @@ use crate::entry::{HARNESS_FILE, include_path, require_new_file};
 use crate::input::Input;
 use crate::{Failure, output};
 
+/// The end of a written driver. A weak definition in `<cpa.h>` would lose against that of the sanitizer.
+const FUZZER_OPTIONS: &str = r#"
+#ifdef CPA_FUZZ
+/* A discarded execution frees nothing, and an allocation may be too large. */
+const char *__asan_default_options(void) {
+  return "detect_leaks=0:allocator_may_return_null=1:max_allocation_size_mb=256";
+}
+#endif
+"#;
+
 /// The functions at which a program may start.
 const ENTRY_FUNCTIONS: [&str; 2] = ["main", FUZZ_TARGET];
 
@@ -275,14 +285,14 @@ pub(crate) fn write(driver: &Driver, input: &Input, path: &Path) -> Result<Strin
     for line in driver.assumptions.iter().chain(&warnings(driver)) {
         text += &comment(line);
     }
-    text += "   With -DCPA_FUZZ -fsanitize=fuzzer, it compiles as a fuzz target. */\n\n";
+    text += "   With -DCPA_FUZZ -fsanitize=fuzzer, it compiles as a fuzz target, in place of the file that it includes. */\n\n";
     let host = include_path(&units[driver.host.unit].path, path)?;
     text += &format!("#include \"{}\" {REPLACES}\n#include <cpa.h>\n", host.display());
     let answers = input.answers.iter().map(PathBuf::as_path).filter(|it| it.is_file());
     for header in driver.host.missing_headers.iter().map(Path::new).chain(answers) {
         text += &format!("#include \"{}\"\n", include_path(header, path)?.display());
     }
-    output::write(path, &cfa::encoding::encode(&(text + &driver.text())))?;
+    output::write(path, &cfa::encoding::encode(&(text + &driver.text() + FUZZER_OPTIONS)))?;
     Ok(format!("Wrote {}. To verify it, add it to the source files.", path.display()))
 }
 

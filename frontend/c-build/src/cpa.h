@@ -151,7 +151,7 @@ static unsigned char cpa_byte_(void) { return cpa_next_ < cpa_end_ ? *cpa_next_+
 /* Most bytes stand for small numbers. The others are followed by all `size` bytes of the number. */
 static unsigned long long cpa_number_(size_t size) {
   unsigned long long number = cpa_byte_();
-  if (number < 224) return number < 128 ? number % 32 : number - 128;
+  if (number < 250) return number < 128 ? number % 32 : number - 128;
   for (number = 0; size > 0; size--) number = number << 8 | cpa_byte_();
   return number;
 }
@@ -173,11 +173,6 @@ cpa_define_number_(ulonglong, unsigned long long)
 cpa_define_number_(size_t, size_t)
 cpa_define_(float, float, cpa_nondet_int() / 16.0)
 cpa_define_(double, double, cpa_nondet_longlong() / 16.0)
-
-/* A discarded execution frees nothing, and an allocation may be too large. */
-__attribute__((__weak__)) const char *__asan_default_options(void) {
-  return "detect_leaks=0:allocator_may_return_null=1:max_allocation_size_mb=256";
-}
 
 #define main cpa_main_
 int main(void);

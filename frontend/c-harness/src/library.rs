@@ -161,6 +161,11 @@ impl Driver {
                 answers::read(interface).map_err(Refusal::InvalidAnswer)?;
             let knowledge = learn(interface, answers, compiler);
             with_plan(interface, knowledge, max_length, false, |library, protocol, program| {
+                if let Some(name) = &protocol.misplaced {
+                    return Err(Refusal::InvalidAnswer(format!(
+                        "the cpa_protocol with '{name}' does not start with a constructor of its object; give the calls without an object a cpa_protocol of their own"
+                    )));
+                }
                 let left_out = [&interface.left_out[..], &protocol.left_out].concat();
                 let called =
                     BTreeSet::from_iter(protocol.calls().map(|it| it.function.name.to_owned()));

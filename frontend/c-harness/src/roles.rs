@@ -410,7 +410,10 @@ impl<'a> Pairing<'_, 'a> {
             let elements = slots[**at].element().zip(slots[nearest].element());
             elements.is_some_and(|(own, other)| match slots[**at].is_string() {
                 true => other.is_character(),
-                false => own.is_byte() == other.is_byte(),
+                false => {
+                    own.is_byte() == other.is_byte()
+                        && own.record().is_some() == other.record().is_some()
+                }
             })
         };
         let sharing = Vec::from_iter(arrays.iter().filter(resembles));

@@ -9,7 +9,7 @@
 
 use std::collections::BTreeMap;
 
-use c_syntax::ast::{Binary, Expr, ExprRef};
+use c_syntax::ast::{Binary, Expr, ExprRef, Unary};
 use c_syntax::contracts::{Clause, ClauseKind, Owner};
 use c_syntax::tokens::tokenize;
 use cfa::Span;
@@ -71,7 +71,19 @@ pub(super) fn read(interface: &Interface<'_>) -> Result<(Knowledge, Vec<Span>), 
             for clause in &unit.ast.clauses[contract.clauses.clone()] {
                 if reader.clause(clause) {
                     used.push(Span { file, start: clause.range.0, end: clause.range.1 });
+                } else if location.file.ends_with(ANSWERS_SUFFIX) {
+                    return Err(format!(
+                        "{location}: no driver checks one of the clauses of '{name}'; move it to the library, and use --enforce-contract"
+                    ));
                 }
+            }
+            let mut paths = reader.facts.sizes.keys().chain(reader.facts.lifetimes.keys());
+            if let Some(path) = paths.find(|path| !reader.is_parameter(root(path))) {
+                let problem = format!("'{path}' is no parameter of '{name}', nor a member of one");
+                if location.file.ends_with(ANSWERS_SUFFIX) {
+                    return Err(format!("{location}: {problem}; name one, without a cast"));
+                }
+                reader.facts.objection = Some(format!("in its contract, {problem}"));
             }
         }
     }
@@ -196,8 +208,22 @@ impl Reader<'_, '_> {
                 {
                     self.facts.values.insert(self.text(left), self.text(right));
                 }
+                self.note_null_tests(condition);
                 self.facts.answered.names.extend(tokenize(&text).iter().map(|it| it.text.into()));
                 self.facts.conditions.push(Condition { text, basis: Basis::Answer });
+            }
+        }
+    }
+
+    /// Notes the parameters that an alternative of a `condition` permits to be null.
+    fn note_null_tests(&mut self, condition: ExprRef) {
+        let Expr::Binary(Binary::Or, left, right) = *self.unit.ast.expr(condition) else { return };
+        for alternative in [left, right] {
+            match *self.unit.ast.expr(alternative) {
+                Expr::Unary(Unary::Not, operand) | Expr::Binary(Binary::Eq, operand, _) => {
+                    self.facts.nullable.insert(self.text(operand));
+                }
+                _ => self.note_null_tests(alternative),
             }
         }
     }
@@ -213,8 +239,12 @@ impl Reader<'_, '_> {
             self.text(count)
         } else if target.is_some_and(Type::is_byte) {
             text
+        } else if text.replace([' ', '(', ')'], "") == format!("sizeof*{path}") {
+            "1".into()
         } else {
-            format!("(({text}) + sizeof *{path} - 1) / sizeof *{path}")
+            // A parameter has no variable yet when its size is computed.
+            let element = target.and_then(|it| it.declare("")).unwrap_or(format!("*{path}"));
+            format!("({text}) / sizeof({element})")
         }
     }
 }

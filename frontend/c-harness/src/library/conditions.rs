@@ -42,9 +42,10 @@ impl Condition {
             .any(|it| it.name != function.name && it.is_query() && it.needed_members(0).any(reads));
         // An invariant such as `count <= capacity` includes its limit, and a precondition leaves room.
         let leaves_room = !tokens.iter().any(|token| matches!(token.text, "<=" | ">=" | "=="));
+        let reads_contents = tokens.iter().any(|token| matches!(token.text, "*" | "["));
         others.any(|(_, param)| self.mentions(param.name))
             || family.iter().any(|it| self.mentions(it.name))
-            || is_observable && leaves_room
+            || is_observable && leaves_room && !reads_contents
     }
 
     /// Whether another unit seems to know all the names in this condition of `function`.

@@ -34,7 +34,7 @@ pub(super) fn of(protocol: &Protocol<'_>, program: &Program, max_length: u32) ->
         phrases.push(format!("calls of {}: {text}", functions.join(", ")));
     }
     phrases.push(format!(
-        "in all calls, pointers are not null and do not overlap, and the length of a buffer or string \
+        "in all calls, pointers do not overlap and are not null unless a contract says so, and the length of a buffer or string \
          is at most {max_length} (see --max-len)"
     ));
     phrases
@@ -79,6 +79,7 @@ fn rules(call: &Call<'_>, program: &Program) -> Vec<String> {
     for condition in &call.conditions {
         rules.push(format!("'{}' holds, {}", condition.text, condition.basis.phrase()));
     }
+    rules.extend(call.facts.promises_nothing().then(|| "the result is not read".into()));
     match call.outcome {
         Outcome::Borrowed | Outcome::Creates(_) => {}
         Outcome::Replaces => rules.push("the result replaces the object".into()),

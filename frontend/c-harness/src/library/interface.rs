@@ -6,7 +6,7 @@ use std::rc::Rc;
 
 use c_sema::model::DeclarationKind;
 use c_syntax::annotations::Annotation;
-use c_syntax::ast::Storage;
+use c_syntax::ast::{Item, Storage};
 use cfa::location::LineTable;
 use itertools::Itertools;
 
@@ -52,15 +52,23 @@ impl<'a> Function<'a> {
         if unit.is_noreturn(definition.name) {
             return Err("it does not return".into());
         }
+        let length = |ty: &Type<'_>| {
+            if let Kind::Array(_, length) = &ty.kind { length.clone() } else { None }
+        };
+        let literal_length =
+            |ty: &Type<'_>| length(ty).filter(|it| !it.contains(char::is_alphabetic));
+        let prototypes = prototypes(unit, definition.name);
         let params = definition.parameters().into_iter().zip(&signature.params);
-        let params = Vec::from_iter(params.map(|(name, ty)| Parameter {
-            name: if name.is_empty() { "unnamed" } else { name },
-            ty: ty.adjusted(),
-            declared_length: if let Kind::Array(_, length) = &ty.kind {
-                length.clone()
-            } else {
-                None
-            },
+        let params = Vec::from_iter(params.enumerate().map(|(at, (name, ty))| {
+            Parameter {
+                name: if name.is_empty() { "unnamed" } else { name },
+                ty: ty.adjusted(),
+                declared_length: prototypes
+                    .iter()
+                    .filter_map(|it| it.params.get(at))
+                    .find_map(literal_length)
+                    .or_else(|| length(ty)),
+            }
         }));
         if params
             .iter()
@@ -217,6 +225,23 @@ impl<'a> Interface<'a> {
         self.functions.push(function);
         Ok(())
     }
+}
+
+/// The types that the declarations in a `unit` give to the function `name`.
+fn prototypes<'a>(unit: &Unit<'a>, name: &str) -> Vec<Rc<crate::types::Function<'a>>> {
+    let mut found = Vec::new();
+    for item in &unit.ast.items {
+        let Item::Decl(declaration) = item else { continue };
+        for (declarator, ..) in &declaration.items {
+            if declarator.name().is_some_and(|(own, _)| own == name)
+                && let Kind::Function(function) =
+                    unit.resolve(&declaration.spec, declarator, &Renaming::new()).kind
+            {
+                found.push(function);
+            }
+        }
+    }
+    found
 }
 
 /// A declaration of a public function.

@@ -81,7 +81,7 @@ pub(super) struct HabitualFailure {
 pub(super) struct Facts {
     pub(super) answered: Answered,
     pub(super) conditions: Vec<Condition>,
-    /// What the driver asserts after the call, in place of reading through the result.
+    /// What the driver asserts after the call.
     pub(super) postconditions: Vec<String>,
     pub(super) sizes: BTreeMap<String, Size>,
     /// The arrays that often overflow in trials although their sizes seem evident, each with a
@@ -89,6 +89,8 @@ pub(super) struct Facts {
     pub(super) doubted_sizes: BTreeMap<String, String>,
     /// The values of pointers, such as the user's own callback.
     pub(super) values: BTreeMap<String, String>,
+    /// The expressions that a contract permits to be null.
+    pub(super) nullable: BTreeSet<String>,
     pub(super) lifetimes: BTreeMap<String, Lifetime>,
     pub(super) failure: Option<Failure>,
     /// Whether the block that the function returns is left for the caller to free.
@@ -106,6 +108,13 @@ pub(super) struct Facts {
     pub(super) is_preparation: bool,
     /// Why the function is not called.
     pub(super) objection: Option<String>,
+}
+
+impl Facts {
+    /// Whether the contract has `cpa_ensures(1)`, which says that the result need not be readable.
+    pub(super) fn promises_nothing(&self) -> bool {
+        self.postconditions.iter().any(|condition| condition == "1")
+    }
 }
 
 /// The order of calls, by the names of the functions.

@@ -16,6 +16,10 @@ use super::status::Failure;
 use super::{LeftOut, words};
 use crate::types::Type;
 
+/// One of the reasons why a function is left out.
+pub(super) const MAY_END_LIFE: &str =
+    "it may end the life of the object, but is not its destructor";
+
 /// All from which a protocol is planned.
 pub(super) struct Library<'a> {
     pub(super) interface: &'a Interface<'a>,
@@ -102,6 +106,8 @@ pub(super) struct Protocol<'a> {
     pub(super) global: Phases<'a>,
     pub(super) lifecycles: Vec<Lifecycle<'a>>,
     pub(super) left_out: Vec<LeftOut>,
+    /// A function on objects that a stated order has among the calls without an object.
+    pub(super) misplaced: Option<String>,
     /// The first reason that was found against each function. It may still be called in another role.
     objections: BTreeMap<&'a str, String>,
 }
@@ -134,6 +140,12 @@ impl<'a> Protocol<'a> {
         assigned.extend(protocol.calls().map(|call| call.function.name));
         let others = Vec::from_iter(functions.iter().filter(|it| !assigned.contains(it.name)));
         let context = Context::new(library, None, &others);
+        let mut listed = orders.iter().flat_map(|order| order.steps()).map(|step| &step.function);
+        let has_object = |name: &&String| {
+            library.handles.iter().flat_map(|it| &it.family).any(|it| it.name == **name)
+        };
+        protocol.misplaced =
+            listed.find(|name| assigned.contains(name.as_str()) && has_object(name)).cloned();
         for order in &orders {
             let phases = protocol.stated_phases(library, &context, None, order);
             protocol
@@ -297,12 +309,11 @@ impl<'a> Protocol<'a> {
                 || function.effects.frees(Origin::Parameter(at));
             if handle.is_freed_by(function)
                 || handle.is_finalised_by(function)
+                    && !(facts.answered.is_complete
+                        && destroying.iter().all(|it| it.name != function.name))
                 || facts.spoils_object
             {
-                self.object_to(
-                    function,
-                    "it may end the life of the object, but is not its destructor",
-                );
+                self.object_to(function, MAY_END_LIFE);
                 false
             } else if function.is_named(words::RETAINING) && function.uses(at, Use::Written) {
                 self.object_to(function, "it seems to count references");

@@ -25,8 +25,9 @@ use super::calls::Call;
 use super::effects::{Origin, Use};
 use super::execution::{Appendix, Runner};
 use super::knowledge::{Facts, Order};
-use super::protocol::{Library, Protocol};
+use super::protocol::{Library, MAY_END_LIFE, Phases, Protocol};
 use super::replay::Event;
+use super::words;
 use crate::listing::{Input, Line, LineId, LineKind, Purpose, Scalar};
 use crate::place::root;
 use crate::roles::Role;
@@ -68,6 +69,8 @@ struct Subject {
     order: Order,
     /// Whether the function changes its object without any test.
     is_blind: bool,
+    /// Whether only a guess lets other calls follow, although the name suggests an end.
+    may_conclude: bool,
     /// Whether the function, or one that it calls, has an assertion about one of its numbers.
     asserts_numbers: bool,
     params: BTreeMap<String, Parameter>,
@@ -100,10 +103,14 @@ pub(super) fn about_omissions(library: &Library<'_>, protocol: &Protocol<'_>) ->
     for function in &library.interface.functions {
         let (name, facts) = (function.name, library.knowledge.of(function.name));
         let contract = |clause| format!("{} {clause};", function.prototype());
-        let is_called = protocol.calls().any(|call| call.function.name == name);
-        if facts.spoils_object && !is_called {
-            let text =
-                format!("does `{name}` end the life of its object? Other calls fail after it");
+        let is_omitted =
+            protocol.left_out.iter().any(|it| it.function == name && it.reason == MAY_END_LIFE);
+        let is_expected =
+            function.is_named(words::DESTROYING) || function.is_named(words::FINISHING);
+        if is_omitted && !is_expected && !facts.answered.is_complete {
+            let text = format!(
+                "does `{name}` end the life of its object? It frees memory that other calls need"
+            );
             questions.push(Question {
                 topic: name.into(),
                 text,
@@ -123,7 +130,8 @@ pub(super) fn about_omissions(library: &Library<'_>, protocol: &Protocol<'_>) ->
 }
 
 impl Subject {
-    fn new(call: &Call<'_>, order: Order) -> Self {
+    fn new(call: &Call<'_>, phases: &Phases<'_>) -> Self {
+        let order = phases.order();
         let function = call.function;
         let parameter = |at: usize| {
             let uses = |wanted: &[Use<'static>]| wanted.iter().any(|&it| function.uses(at, it));
@@ -147,6 +155,7 @@ impl Subject {
                 call.built(at).is_some_and(|it| it.role == Role::Value)
                     && function.uses(at, Use::Asserted)
             }),
+            may_conclude: !phases.is_stated && function.is_named(words::CONCLUDING),
             is_blind: !function.effects.has_branches
                 && call.object().is_some_and(|at| function.changes(at)),
             params: function
@@ -253,7 +262,7 @@ impl Guesses {
     pub(super) fn new(protocol: &Protocol<'_>) -> Self {
         let subjects = protocol
             .phases()
-            .flat_map(|phases| phases.calls().map(|call| Subject::new(call, phases.order())));
+            .flat_map(|phases| phases.calls().map(|call| Subject::new(call, phases)));
         Self(subjects.map(|subject| (subject.name.clone(), subject)).collect())
     }
 
@@ -270,6 +279,7 @@ impl Guesses {
             .or_else(|| self.about_memory(driver, &experiments, fault))
             .or_else(|| self.about_habit(&experiments, span))
             .or_else(|| self.about_values(driver, &mut experiments, fault))
+            .or_else(|| self.about_conclusion(&experiments))
             .or_else(|| self.about_repetition(&experiments))
             .or_else(|| self.about_assertion(&experiments).filter(|_| line.is_none()))
     }
@@ -332,6 +342,22 @@ impl Guesses {
         subject
             .ask_order(None, "It asserts something about its arguments")
             .filter(|_| may_concern_caller)
+    }
+
+    /// The question about an earlier call, such as a flush, that may have to be the last.
+    fn about_conclusion(&self, experiments: &Experiments<'_>) -> Option<Question> {
+        let functions = experiments.functions();
+        let mut earlier = functions.split_last()?.1.iter().filter_map(|it| self.0.get(*it));
+        let subject = earlier.find(|it| it.may_conclude)?;
+        let mut order = subject.order.clone();
+        let last = order
+            .operations
+            .remove(order.operations.iter().position(|it| it.function == subject.name)?);
+        if order.destructors.is_empty() {
+            order.destructors.push(last);
+        }
+        let text = format!("must `{}` be the last operation?", subject.name);
+        Some(Question { yes: answers::protocol(&order), ..subject.ask("", text, "")? })
     }
 
     /// The question about a function that tests nothing, and fails when it is called too often.

@@ -36,3 +36,5 @@ pub(super) const ELEMENTS: &[&str] =
 pub(super) const SIZES: &[&str] = &["size", "sz", "width"];
 /// The function concerns one end of a container, as `list_delete_first` does.
 pub(super) const ENDS: &[&str] = &["back", "first", "front", "last", "top"];
+/// The function may have to be the last operation, which is asked if a later one fails.
+pub(super) const CONCLUDING: &[&str] = &["end", "finish", "flush", "stop"];

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The values of the numbers that measure no array. Most are unrestricted.
 
+use itertools::Itertools;
+
 use super::Planner;
 use crate::library::conditions::Condition;
 use crate::library::effects::Use;
@@ -39,6 +41,7 @@ impl Planner<'_, '_> {
             }
             let (name, is_stated) =
                 (param.name, conditions.iter().any(|it| it.mentions(param.name)));
+            texts.extend(self.prefix_bound(at).filter(|_| !is_stated));
             let (least, most) = self.range(at, is_stated);
             let least = least.filter(|&least| i128::from(least) > integer.ty.min());
             let most = most.filter(|&most| i128::from(most) < integer.ty.max());
@@ -49,6 +52,23 @@ impl Planner<'_, '_> {
             });
         }
         texts.into_iter().map(|text| Condition { text, basis: Basis::Guess }).collect()
+    }
+
+    /// The condition that keeps the length of a prefix within the only buffer of a function without an object.
+    fn prefix_bound(&self, at: usize) -> Option<String> {
+        let name = self.function.params[at].name;
+        let length = self
+            .roles
+            .iter()
+            .positions(|role| *role == Role::Length)
+            .filter(|&it| self.function.params[it].ty.is_number())
+            .exactly_one()
+            .ok()?;
+        let is_prefix = self.roles[at] == Role::Value
+            && self.object.is_none()
+            && self.has(at, &[Use::Offset])
+            && Name::new(name).is_length();
+        is_prefix.then(|| format!("{name} <= {}", self.function.value_of(length)))
     }
 
     /// The least and the greatest value of an integer, of which a condition may be stated.

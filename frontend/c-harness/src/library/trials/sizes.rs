@@ -250,7 +250,8 @@ impl Fit<'_, '_> {
                 function.unit.promises(function.name).is_some_and(|it| !it.clauses.is_empty())
                     && !built.is_size_guessed
                     && is_off_by_few;
-            if overflows == 0 || is_declared {
+            if overflows == 0 || is_declared || facts.answered.is_complete && !built.is_size_guessed
+            {
                 return;
             } else if !is_multiple && !is_block && (is_off_by_few || !built.is_size_guessed) {
                 let is_input =

@@ -20,7 +20,7 @@ use crate::library::records::CallerMembers;
 use crate::listing::LineKind;
 use crate::place::Place;
 use crate::roles::{Extent, Role};
-use crate::types::Type;
+use crate::types::{Kind, Type};
 
 /// What the driver does if a call reports failure.
 #[derive(Clone, PartialEq, Eq)]
@@ -148,6 +148,7 @@ impl<'a> Writer<'_, 'a> {
                 writer.set_members(site, |members| &members.buffers)?;
                 writer.set_starts(site.objects[0]);
             }
+            writer.pass_nulls(call)?;
             for condition in &call.conditions {
                 let text = writer.context().translate(&condition.text);
                 writer.code().assume(format!("!!({text})"));
@@ -159,6 +160,25 @@ impl<'a> Writer<'_, 'a> {
             Ok(())
         });
         written.map(drop)
+    }
+
+    /// Lets each built pointer that the contract permits to be null be null or not.
+    fn pass_nulls(&mut self, call: &Call<'a>) -> Result<(), Unsupported> {
+        for (at, param) in call.function.params.iter().enumerate() {
+            if call.facts.nullable.contains(param.name)
+                && param.ty.target().is_some()
+                && call.built(at).is_some()
+            {
+                let flag = self.code().fresh(&format!("has_{}", param.name));
+                let ty = Type { name: Some("_Bool".into()), ..Type::unnamed(Kind::Bool) };
+                let place = Place::variable(&flag, &ty, String::new())
+                    .at_path(&format!("!!{}", param.name));
+                self.builder.fill_all(&[place], &[Role::Value])?;
+                let argument = self.context().arguments.entry(param.name.into()).or_default();
+                *argument = format!("{flag} ? {argument} : 0");
+            }
+        }
+        Ok(())
     }
 
     /// Declares the outputs, and the structures that other functions produce.
@@ -246,7 +266,7 @@ impl<'a> Writer<'_, 'a> {
         }
     }
 
-    /// Asserts the postconditions. Without any, reads what the `result` points to.
+    /// Asserts the postconditions, and reads what the `result` points to.
     fn use_result(&mut self, call: &Call<'a>, result: &str) {
         for condition in &call.facts.postconditions {
             let text = self.context().translate(condition);
@@ -260,7 +280,7 @@ impl<'a> Writer<'_, 'a> {
         let is_position =
             call.function.effects.result.iter().any(|it| matches!(it, Origin::Parameter(_)));
         let is_scalar = target.is_number() || target.target().is_some();
-        if call.facts.postconditions.is_empty()
+        if !call.facts.promises_nothing()
             && matches!(call.outcome, Outcome::Borrowed | Outcome::ReleasedBy(_))
             && (is_scalar || target.record().is_some())
             && !is_position
