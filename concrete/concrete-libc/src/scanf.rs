@@ -330,7 +330,7 @@ mod tests {
 
     #[test]
     fn a_suggested_text_matches_its_format() {
-        for format in ["%d:%s", "%2hhx-%*3c%n %[^a-z],%lf%%", "to %ms %[0-9]"] {
+        for format in ["%d:%s", "%2hhx-%*3c%n %[^a-z,],%lf%%", "to %ms %[0-9]"] {
             let text = matching_text(format.as_bytes(), b"2147483647").unwrap();
             let scan = Scan::of(&text, format.as_bytes());
             assert!(scan.failure.is_none() && scan.consumed == text.len(), "{format}");

@@ -30,7 +30,8 @@ recv(socket, buffer, size, flags):
     when (flags & 32) == 0 { writes buffer[size]?; returns -1..size };
     otherwise { writes buffer?[size]?; returns -1.. }
 recvfrom(socket, buffer, size, flags, address, length):
-    when address != 0 { updates *length; may write address[*length bytes]; returns -1.. };
+    when address != 0 {
+        writes buffer[size]?; updates *length; may write address[*length bytes]; returns -1.. };
     when (flags & 32) == 0 { writes buffer[size]?; returns -1..size };
     otherwise { writes buffer?[size]?; returns -1.. }
 recvmsg(socket, message, flags): reads *message; reads message->msg_iov[message->msg_iovlen]?;
