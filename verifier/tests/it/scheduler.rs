@@ -81,7 +81,7 @@ fn the_stage_goes_on_to_the_pass_with_the_invariants() {
 #[test]
 fn no_pass_is_repeated_by_turns_or_searches() {
     let (result, passes) = run(BITS, &schedule("turns"));
-    assert_eq!(passes, [1, 2, 3, 4, 5, 6, 7]);
+    assert_eq!(passes, [1, 2, 3, 4, 5, 6, 7, 8]);
     assert!(result.checks.values().any(|outcome| *outcome.verdict() == Verdict::True));
     assert!(matches!(result.outcome.verdict(), Verdict::Unknown(_)));
 }
@@ -91,7 +91,7 @@ fn no_pass_is_repeated_by_the_search_for_dead_code_after_a_violation() {
     let text = BITS.replace("low = x & -x;", "low = x & -x, q = 7 / x;");
     let (result, passes) = run(&text, "default");
     assert!(matches!(result.outcome.verdict(), Verdict::False(_)));
-    assert!([1, 2, 3, 4, 5, 6, 7].starts_with(&passes), "{passes:?}");
+    assert!([1, 2, 3, 4, 5, 6, 7, 8].starts_with(&passes), "{passes:?}");
 }
 
 #[test]

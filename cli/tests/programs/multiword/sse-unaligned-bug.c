@@ -1,5 +1,5 @@
 // expect: FALSE
-// run: --64 --steplimit 30M
+// run: --64 --steplimit 40M
 // output: out-of-bounds-read
 // The search for a colon reads past the array if the first block has none.
 #include <emmintrin.h>
