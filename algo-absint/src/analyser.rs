@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use cfa::{NodeId, PointId, Program};
 use cfa_replay::Concretisation;
-use cpa_core::domain::{Cfg, Detail, Forkable, Interpretable, Persistent};
+use cpa_core::domain::{Cfg, Detail, Interpretable, Persistent};
 use cpa_core::{Cx, Invariants, Stop, Workers};
 
 use rustc_hash::FxHashSet;
@@ -18,14 +18,20 @@ use crate::findings::{Findings, Log, Visit};
 use crate::iterator::{Pass, Watched};
 use crate::lines::{LineNodes, LineStates};
 use crate::reachable::{Feasible, Reachable};
-use crate::rounds::Forks;
 use crate::saved::{AnyStore, FixpointStore};
 use crate::self_check::{Claims, SelfCheck};
 use crate::solver::Solver;
+use crate::threads::Threads;
 use crate::{Extent, PRECISE, Precision};
 
 /// The steps after which an optional pass is given up, so that the later passes need not wait.
 const OPTIONAL_PASS_BUDGET: Steps = Steps::giga(3);
+
+/// The transfers up to which a fixpoint is computed anew for each precision.
+const CHEAP_FIXPOINT: u64 = 60_000;
+
+/// With so few alarms a complete proof is within reach, which is worth new fixpoints at any cost.
+const FEW_ALARMS: usize = 100;
 
 /// The invariants and abstract states that a pass returns in answer to a [`Request`].
 pub(crate) struct Exports {
@@ -67,10 +73,12 @@ pub struct Analyser<D: ?Sized> {
     /// The fixpoint of the last pass, if that has found one for the whole program.
     fixpoint: Option<Solver>,
     pub(crate) findings: Findings,
+    /// The transfers of the last fixpoint with one precision everywhere, or 0 before the first.
+    fixpoint_steps: u64,
     steps: u64,
     self_check: Option<Arc<SelfCheck>>,
     test: Test,
-    pub(crate) forks: Option<Forks>,
+    pub(crate) threads: Threads,
     resume: Option<Resume>,
     store: Option<Arc<dyn AnyStore>>,
     /// Targets that do not count as open when units are chosen to be analysed more precisely.
@@ -97,10 +105,11 @@ impl<D: Interpretable> Analyser<D> {
             findings: Findings::new(&functions.cfg),
             domain,
             functions: Arc::new(functions),
+            fixpoint_steps: 0,
             steps: 0,
             self_check: None,
             test: SelfCheck::test_induction,
-            forks: None,
+            threads: Threads::new(None),
             resume: None,
             store: None,
             ignored: BTreeSet::new(),
@@ -124,16 +133,15 @@ impl<D: Interpretable> Analyser<D> {
         Self { test: SelfCheck::test::<D>, ..self }
     }
 
-    /// Lets a pass analyse groups of units in forks of the domain, in parallel if there are
-    /// `workers`. The results do not depend on `workers`. A round of `n * n * group_steps` steps
-    /// has `n` groups: more groups need more rounds, so they pay off only for a large program.
+    /// Lets a pass refine groups of units in copies of the last fixpoint, in parallel if there are
+    /// `workers`. The results do not depend on `workers`.
     #[must_use]
-    pub fn with_forks(self, group_steps: u64, workers: Option<Workers>) -> Self
+    pub fn refining_copies(self, workers: Option<Workers>) -> Self
     where
-        D: Forkable,
+        D: Clone + Send + Sync,
     {
         Self {
-            forks: Some(Forks::new::<D>(group_steps, workers)),
+            threads: Threads::new(workers),
             resume: Some(Analyser::resume_in_groups::<D>),
             ..self
         }
@@ -194,10 +202,11 @@ impl<D: ?Sized> Analyser<D> {
             functions: Arc::clone(&self.functions),
             fixpoint: None,
             findings: self.findings.clone(),
+            fixpoint_steps: 0,
             steps: 0,
             self_check: self.self_check.clone(),
             test: self.test,
-            forks: None,
+            threads: Threads::new(None),
             resume: None,
             store: None,
             ignored: BTreeSet::new(),
@@ -320,16 +329,20 @@ impl Analyser<dyn AnyDomain> {
         request: &Request,
     ) -> Result<Exports, Stop> {
         if precision.detail == Detail::Shapes {
-            return self.optional_pass(cx, self.may_need_shapes(), precision, request);
+            let may_help = self.may_need_shapes() && !self.prefers_resuming(precision);
+            return self.optional_pass(cx, may_help, precision, request);
+        }
+        if let Some(resume) = self.resume.filter(|_| self.prefers_resuming(precision))
+            && let Some(fixpoint) = self.fixpoint.take()
+        {
+            // Other inlining would need other units and other classes of objects.
+            let Precision { inlined, inlining_depth, .. } = fixpoint.precision;
+            resume(self, cx, &fixpoint, Precision { inlined, inlining_depth, ..precision })?;
+            self.fixpoint = Some(fixpoint);
+            return Ok(Exports::nothing());
         }
         if precision.unrolls_short_loops {
             return self.optional_pass(cx, self.may_need_unrolling(), precision, request);
-        }
-        if let (Extent::OpenResumed, Some(resume), Some(fixpoint)) =
-            (precision.extent, self.resume, self.fixpoint.take())
-        {
-            resume(self, cx, &fixpoint, precision)?;
-            return Ok(Exports::nothing());
         }
         let solver = self.start(precision);
         let exports = self.solve(cx, solver, precision, request)?;
@@ -337,6 +350,19 @@ impl Analyser<dyn AnyDomain> {
             self.save(fixpoint);
         }
         Ok(exports)
+    }
+
+    /// Whether the last fixpoint is to be refined to `precision`, instead of being computed anew. A new one
+    /// may have smaller invariants of fields, but proves nothing until it ends.
+    fn prefers_resuming(&self, precision: Precision) -> bool {
+        match precision.extent {
+            Extent::Modular | Extent::Whole => false,
+            Extent::OpenResumed => true,
+            Extent::OpenAfresh => {
+                self.fixpoint_steps > CHEAP_FIXPOINT
+                    && self.findings.obligations.values().flatten().count() > FEW_ALARMS
+            }
+        }
     }
 
     /// Runs a pass that suits only some programs, if it `may_help`. If it gives up, it has no results.
@@ -359,6 +385,7 @@ impl Analyser<dyn AnyDomain> {
 
     /// Begins a pass, from a saved fixpoint if there is one for `precision`.
     pub(crate) fn start(&mut self, precision: Precision) -> Solver {
+        self.fixpoint = None;
         let mut solver = Solver::new(&mut self.domain, precision);
         if let Some(store) = self.store.as_ref().filter(|_| precision.extent == Extent::Whole) {
             store.restore(&mut self.domain, &mut solver);
@@ -409,6 +436,9 @@ impl Analyser<dyn AnyDomain> {
             Extent::Modular | Extent::Whole => BTreeSet::new(),
             Extent::OpenResumed | Extent::OpenAfresh => self.open_functions(),
         };
+        let is_selective = precision.extent == Extent::Modular
+            && (self.fixpoint_steps > 0 || !self.ignored.is_empty());
+        let wanted = is_selective.then(|| self.open_functions());
         let operations = self.functions.cfg.checked().flow.size().max(1) as u64;
         let mut pass =
             Pass::new(cx, &mut self.domain, &self.functions, &self.findings, solver, watched);
@@ -420,11 +450,14 @@ impl Analyser<dyn AnyDomain> {
             pass.focus_on(open, precision);
         }
         let result = if precision.extent == Extent::Modular {
-            pass.solve_modularly()
+            pass.solve_modularly(wanted)
         } else {
-            pass.solve(self.forks.as_mut())
+            pass.solve()
         };
         self.steps += pass.steps();
+        if precision.extent == Extent::Whole {
+            self.fixpoint_steps = pass.steps();
+        }
         result
     }
 }

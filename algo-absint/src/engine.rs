@@ -2,6 +2,7 @@
 //! The analysis as a prover that raises its precision until all targets are unreachable.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Range;
 use std::sync::Arc;
 
 use cfa::{NodeId, Op, PointId, Program};
@@ -9,7 +10,7 @@ use cpa_core::domain::{Cfg, Detail, Interpretable};
 use cpa_core::{
     Assurance, Cx, Engine, Facts, Invariants, Outcome, Progress, Reason, Statistics, Stop, Verdict,
 };
-use steps::Cost;
+use steps::{Cost, Steps, Stopwatch};
 
 use crate::analyser::Request;
 use crate::erased::AnyDomain;
@@ -27,14 +28,21 @@ pub const INVARIANT_PASS: usize = 3;
 /// The name of the floor in statistics.
 const FLOOR: &str = "points-to";
 
+/// If the floor takes so many steps, the first fixpoint precedes the modular pass. That fixpoint takes about
+/// ten times the steps of the floor. In a smaller program the order does not matter, and in a larger one
+/// the user should not wait for the results of the modular pass.
+const FIXPOINT_FIRST: Range<Steps> = Steps::mega(10)..Steps::mega(270);
+
 /// The combined results of all passes up to a given pass. [`AbstractInterpreter`] publishes one in
 /// its [`Facts`] after each pass.
 #[derive(Debug)]
 pub struct PassResult {
     /// The name of the domain.
     pub domain: &'static str,
-    /// The number of the pass in [`PRECISIONS`], from 1, or 0 for the [`Floor`].
+    /// The number of the pass, from 1, or 0 for the [`Floor`].
     pub passes: usize,
+    /// Which code the pass has analysed; `None` for the floor.
+    pub extent: Option<Extent>,
     /// The points that are not proved unreachable.
     pub reachable: Reachable,
     /// The guards that are not proved, by their targets.
@@ -90,6 +98,8 @@ pub struct Wanted {
     pub invariants: bool,
     /// The lines at which each pass describes its states.
     pub lines: Option<Lines>,
+    /// Whether the first fixpoint may precede the modular pass, since nothing waits for the first result.
+    pub may_defer_modular: bool,
     /// The passes that do not run.
     pub skipped: Vec<Precision>,
 }
@@ -100,6 +110,8 @@ pub struct AbstractInterpreter {
     analyser: Box<Analyser<dyn AnyDomain>>,
     facts: Facts,
     goal: Option<Goal>,
+    /// The [`PRECISIONS`], in the order in which they are used.
+    precisions: Vec<Precision>,
     /// The index of the next precision.
     next: usize,
     wanted: Wanted,
@@ -119,6 +131,7 @@ impl AbstractInterpreter {
 
             facts: Facts::default(),
             goal: None,
+            precisions: PRECISIONS.to_vec(),
             next: first,
             report: None,
             covers_threads: false,
@@ -165,7 +178,7 @@ impl AbstractInterpreter {
                 Err(stop) => return Err(stop),
             }
         }
-        while let Some(&precision) = PRECISIONS.get(self.next) {
+        while let Some(&precision) = self.precisions.get(self.next) {
             if self.wanted.skipped.contains(&precision) {
                 self.next += 1;
                 continue;
@@ -192,7 +205,16 @@ impl AbstractInterpreter {
         cx.report(&Progress::Interpreting { pass: FLOOR });
         let functions = &self.analyser.functions;
         let mut findings = self.analyser.findings.clone();
+        let watch = Stopwatch::start();
         floor.survey(cx, functions)?.add_to(&mut findings, functions, floor);
+        // Only a modular pass that comes first covers code that runs without a call.
+        if self.wanted.may_defer_modular
+            && FIXPOINT_FIRST.contains(&watch.elapsed())
+            && self.analyser.domain.entered_from_outside().is_empty()
+        {
+            self.precisions.swap(0, 1);
+        }
+
         self.analyser.adopt_floor(cx, findings)?;
         self.publish(cx, 0, Invariants::new(), LineStates::new());
         Ok(())
@@ -237,6 +259,7 @@ impl AbstractInterpreter {
         let result = Arc::new(PassResult {
             domain: analyser.domain().name(),
             passes,
+            extent: self.precisions[..passes].last().map(|precision| precision.extent),
             reachable,
             alarms,
             doubtful_accesses,

@@ -47,6 +47,9 @@ pub(crate) trait AnyDomain: Any {
     ) -> Option<Vec<State>>;
     fn collect_garbage(&mut self, state: &mut State, is_forced: bool);
     fn may_subsume(&mut self, general: &State, specific: &State) -> bool;
+    fn begin_segment(&mut self, states: Vec<&mut State>);
+    fn leave_segment(&self, state: &mut State);
+    fn are_equal(&self, one: &State, other: &State) -> bool;
     fn work(&self) -> u64;
     fn is_valid(&self) -> bool;
     fn benefits_from(&self, detail: Detail) -> bool;
@@ -175,6 +178,18 @@ impl<D: Interpretable> AnyDomain for D {
 
     fn may_subsume(&mut self, general: &State, specific: &State) -> bool {
         Passes::may_subsume(self, general.get::<D>(), specific.get::<D>())
+    }
+
+    fn begin_segment(&mut self, states: Vec<&mut State>) {
+        Passes::begin_segment(self, states.into_iter().map(State::get_mut::<D>).collect());
+    }
+
+    fn leave_segment(&self, state: &mut State) {
+        Passes::leave_segment(self, state.get_mut::<D>());
+    }
+
+    fn are_equal(&self, one: &State, other: &State) -> bool {
+        Passes::are_equal(self, one.get::<D>(), other.get::<D>())
     }
 
     fn work(&self) -> u64 {

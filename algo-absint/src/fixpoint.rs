@@ -136,9 +136,12 @@ impl Pass<'_> {
             && (is_seeded || self.steps() - start > self.precision.reused_loop)
         {
             let invariant = |(&place, partition): (&Place, &Partition)| {
-                (place, partition.candidate.state.clone())
+                let mut state = partition.candidate.state.clone();
+                self.domain.leave_segment(&mut state);
+                (place, state)
             };
-            self.solver.seeds.insert(site, partitions.iter().map(invariant).collect());
+            let seeds = partitions.iter().map(invariant).collect();
+            self.solver.seeds.insert(site, seeds);
         }
         for Partition { last, .. } in partitions.into_values() {
             self.log.add(&last.log);
@@ -331,6 +334,9 @@ impl Fixpoint<'_, '_> {
             while let Some((&position, _)) =
                 exits.range(self.blocks.clone()).find(|entry| !is_cut(*entry.0))
             {
+                if pass.pass_segment(body, position, &mut exits)? {
+                    continue;
+                }
                 match small_loop(position) {
                     Some(blocks) => pass.sweep(body, blocks, &mut exits)?,
                     None => pass.advance(body, position, &mut exits)?,

@@ -8,7 +8,7 @@
 use std::collections::BTreeSet;
 
 use cfa::{FuncId, PointId, Property};
-use cpa_core::domain::{Cfg, Forkable, Interpretable, Unit};
+use cpa_core::domain::{Cfg, Interpretable, Unit};
 use cpa_core::{Check, CheckKind, Cx, Stop};
 use rustc_hash::FxHashSet;
 
@@ -135,15 +135,14 @@ impl Analyser<dyn AnyDomain> {
     ///
     /// # Errors
     /// If a self-check fails.
-    pub(crate) fn resume_in_groups<D: Interpretable + Forkable>(
+    pub(crate) fn resume_in_groups<D: Interpretable + Clone + Send + Sync>(
         &mut self,
         cx: &Cx,
         fixpoint: &Solver,
         precision: Precision,
     ) -> Result<(), Stop> {
-        let mut forks = self.forks.take().expect("only an analyser with forks resumes");
         let (units, template) = (&fixpoint.units, self.copy_with(()));
-        let domain = self.domain().get::<D>();
+        let domain = self.domain.get::<D>();
         // What a unit changes in the others does not cost less if its group is small.
         let least_steps = units.ids().map(|unit| units[unit].steps()).sum::<u64>() / GROUPS;
         let resume = |cx: &Cx, group: Group| {
@@ -156,8 +155,7 @@ impl Analyser<dyn AnyDomain> {
             Ok(copy.findings)
         };
         let open = self.findings.open_except(&self.functions.cfg, &self.ignored);
-        let results = forks.threads().map(cx, fixpoint.open_groups(&open), resume);
-        self.forks = Some(forks);
+        let results = self.threads.map(cx, fixpoint.open_groups(&open), resume);
         for result in results {
             match result {
                 Ok(findings) => self.findings.meet(&findings),

@@ -219,6 +219,9 @@ impl<'p> Pass<'p> {
                 std::iter::successors(Some(first), |&position| body.blocks[position].parent);
             let outermost =
                 ancestors.take_while(|position| range.contains(position)).last().unwrap_or(first);
+            if self.pass_segment(body, outermost, frontier)? {
+                continue;
+            }
             if let Some(end) = body.blocks[outermost].loop_end {
                 self.iterate(body, outermost..end, frontier)?;
             } else {

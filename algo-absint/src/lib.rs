@@ -29,7 +29,7 @@
 //! | `orders` | operands that a compiler may evaluate before those to their left |
 //! | `units`, `solver` | the entry states and summaries of functions; their fixpoint |
 //! | `floor`, `modular`, `focus` | what precedes the passes; the first pass; more precision where checks are open |
-//! | `rounds`, `forks`, `saved` | rounds on several threads; their merge; fixpoints for later runs |
+//! | `segments`, `saved` | what is kept for the next analysis of a unit, and for later runs |
 //! | `precision`, `analyser`, `findings`, `reachable` | the passes; their results |
 //! | `erased` | any domain as a trait object, so that the other modules are compiled only once |
 //! | `lines` | the states at lines, in terms of the source |
@@ -48,7 +48,6 @@ mod findings;
 mod fixpoint;
 mod floor;
 mod focus;
-mod forks;
 mod inlining;
 mod interrupts;
 mod iterator;
@@ -59,8 +58,8 @@ mod orders;
 mod precision;
 mod rankings;
 mod reachable;
-mod rounds;
 mod saved;
+mod segments;
 mod self_check;
 mod shapes;
 mod short_loops;

@@ -6,6 +6,7 @@
 //! more than once.
 
 use std::cmp::Reverse;
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use cfa::{EdgeId, FuncId};
@@ -38,17 +39,21 @@ const GENERAL: u32 = u32::MAX;
 const LATE_WIDENING: u32 = 100;
 
 impl Pass<'_> {
-    /// Analyses the stale units, from callers to callees, until none is left.
+    /// Analyses the stale units, from callers to callees, until none is left. If only some functions are
+    /// `wanted`, only those and their callers are analysed.
     ///
     /// # Errors
     /// If the budget is exhausted. The logs of the units still hold then.
-    pub(crate) fn solve_modularly(&mut self) -> Result<(), Stop> {
+    pub(crate) fn solve_modularly(&mut self, wanted: Option<BTreeSet<FuncId>>) -> Result<(), Stop> {
         let components = self.components();
         let reachable = FxHashSet::from_iter(components.iter().flatten().copied());
         for func in self.domain.entered_from_outside() {
             if reachable.contains(&func) {
                 self.pass_any_arguments(func);
             }
+        }
+        if let Some(wanted) = wanted {
+            self.leave_out_all_but(wanted, &components);
         }
         let mut result = Ok(());
         self.stabilise(&[Unit::START], &mut result);
@@ -61,6 +66,23 @@ impl Pass<'_> {
         let all = Vec::from_iter(self.solver.units.ids());
         self.stabilise(&all, &mut result);
         result
+    }
+
+    /// Leaves the functions incomplete from which no chain of calls leads to a `wanted` one.
+    fn leave_out_all_but(&mut self, mut wanted: BTreeSet<FuncId>, components: &[Vec<FuncId>]) {
+        for funcs in components.iter().rev() {
+            let callees = funcs.iter().flat_map(|&func| self.functions.calls.callees(func));
+            if callees.chain(funcs).any(|func| wanted.contains(func)) {
+                wanted.extend(funcs);
+                continue;
+            }
+            for &func in funcs {
+                if !self.cfg.is_model(func) {
+                    let unit = self.only_unit(func);
+                    self.leave_incomplete(unit);
+                }
+            }
+        }
     }
 
     /// The strongly connected components of the call graph, callers first. The functions of a
@@ -160,6 +182,7 @@ impl Pass<'_> {
                 }
             }
         }
-        self.solver.units[unit].last = Some(Arc::new(Analysed { log, steps: 0 }));
+        self.solver.units[unit].last =
+            Some(Arc::new(Analysed { log, steps: 0, is_provisional: false }));
     }
 }

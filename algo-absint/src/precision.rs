@@ -15,7 +15,8 @@ pub enum Extent {
     /// suits large programs. Without such a fixpoint, this means [`OpenAfresh`](Self::OpenAfresh).
     OpenResumed,
     /// The functions with open checks, and the callers into which they are inlined, in a new
-    /// fixpoint with [`PRECISE`] elsewhere. Only so can the invariant of a field get smaller.
+    /// fixpoint with [`PRECISE`] elsewhere. Only so can the invariant of a field get smaller. In a large
+    /// program with many open checks, this means [`OpenResumed`](Self::OpenResumed).
     OpenAfresh,
 }
 
@@ -69,6 +70,11 @@ pub struct Precision {
     /// unit starts from the invariants already found. Reusing invariants is faster, but may lose
     /// precision.
     pub reused_loop: u64,
+    /// A unit whose analysis takes at least this many steps is afterwards analysed only in the segments
+    /// for which something has changed.
+    pub resumed_unit: u64,
+    /// About the number of edges in a segment.
+    pub segment: usize,
 }
 
 /// The first pass, which has results even for a program that is too large for all others.
@@ -112,6 +118,8 @@ pub const PRECISE: Precision = Precision {
     max_steps_per_operation: u64::MAX,
     delay: 0,
     reused_loop: 3000,
+    resumed_unit: 1500,
+    segment: 40,
 };
 
 /// More paths in the units in which the pass before has left a check open.

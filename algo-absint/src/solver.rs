@@ -19,9 +19,9 @@ use crate::fixpoint::Seeds;
 use crate::focus::Focus;
 use crate::inlining::Costs;
 use crate::iterator::Pass;
-use crate::rounds::Forks;
+use crate::segments::Segments;
 use crate::units::{Analysed, Units};
-use crate::{Extent, Precision};
+use crate::{Extent, Nesting, Precision};
 
 /// The maximum number of nested analyses of units within which a callee is still analysed at its
 /// call.
@@ -33,10 +33,12 @@ const MAX_ROUNDS: u32 = 2000;
 /// An analysis of a unit that is under way.
 #[derive(Clone)]
 pub(crate) struct Active {
-    unit: Unit,
+    pub(crate) unit: Unit,
     pub(crate) func: FuncId,
     /// The steps spent on other units whose analyses were nested in this analysis.
     nested_steps: u64,
+    /// `None` within a segment, and if the unit is analysed as a whole.
+    pub(crate) segments: Option<Segments>,
 }
 
 /// Identifies a loop by its unit, inlined calls and entry partition. The loop's invariants are
@@ -54,12 +56,14 @@ pub(crate) struct LoopSite {
 #[derive(Clone)]
 pub(crate) struct Solver {
     pub(crate) units: Units,
-    /// The units whose analysis has begun in this round, and those that belong to other forks.
+    /// The units whose analysis has begun in this round.
     pub(crate) visited: FxHashSet<Unit>,
     pub(crate) active: Vec<Active>,
     /// The invariants last found for each loop. A unit is analysed for ever larger states, so the
     /// next fixpoint computation can start from these invariants.
     pub(crate) seeds: FxHashMap<LoopSite, Seeds>,
+    /// The segments of the large units. `None` once all units are analysed as wholes.
+    pub(crate) segments: Option<FxHashMap<Unit, Segments>>,
     pub(crate) costs: Costs,
     /// The heads of the loops that have not ended when they were unrolled, with their inlined calls.
     pub(crate) long_loops: FxHashSet<(NodeId, Vec<EdgeId>)>,
@@ -75,8 +79,10 @@ impl Solver {
     pub(crate) fn new(domain: &mut dyn AnyDomain, precision: Precision) -> Self {
         domain.begin_pass(precision.extent == Extent::Modular);
         domain.set_detail(precision.detail);
+        let may_resume = precision.nesting == Nesting::Shallow && domain.unknowns().is_some();
         let (visited, active, seeds, costs, focus, analyses) = Default::default();
         Self {
+            segments: may_resume.then(FxHashMap::default),
             units: Units::new(domain),
             visited,
             active,
@@ -108,17 +114,28 @@ impl Pass<'_> {
         Some(LoopSite { unit, calls: self.calls.clone(), head, key })
     }
 
+    /// Finds a fixpoint: at first by segments, and then with one full sweep over the units that had any.
+    pub(crate) fn solve(&mut self) -> Result<(), Stop> {
+        self.run_rounds()?;
+        self.solver.segments = None;
+        let units = &mut self.solver.units;
+        for unit in units.ids() {
+            if units[unit].last.as_ref().is_some_and(|last| last.is_provisional) {
+                units.make_stale(self.domain, unit);
+            }
+        }
+        self.run_rounds()
+    }
+
     /// Analyses units until none is stale.
-    pub(crate) fn solve(&mut self, mut forks: Option<&mut Forks>) -> Result<(), Stop> {
+    fn run_rounds(&mut self) -> Result<(), Stop> {
         for _ in 0..MAX_ROUNDS {
             if self.solver.units.schedule(self.domain).stale.is_clear() || !self.domain.is_valid() {
                 return Ok(());
             }
-
             self.solver.visited.clear();
-            match &mut forks {
-                Some(forks) => forks.round(self)?,
-                None => self.round()?,
+            for unit in self.solver.units.stale(self.domain) {
+                self.update(unit)?;
             }
             self.solver.units.retire_uncalled(self.domain);
             self.solver.units.end_round(self.domain);
@@ -126,14 +143,26 @@ impl Pass<'_> {
         Err(Stop::GaveUp("the invariants do not converge".into()))
     }
 
-    /// Analyses each unit that is stale now, unless it has been visited by then.
-    pub(crate) fn round(&mut self) -> Result<(), Stop> {
-        for unit in self.solver.units.stale(self.domain) {
-            if !self.solver.visited.contains(&unit) {
-                self.analyse_unit(unit)?;
-            }
+    /// Analyses `unit` if it is stale and has not had its turn in this round. Returns whether it was
+    /// analysed.
+    pub(crate) fn update(&mut self, unit: Unit) -> Result<bool, Stop> {
+        let Solver { units, visited, active, .. } = &mut *self.solver;
+        let is_due = units.is_stale(self.domain, unit)
+            && !visited.contains(&unit)
+            && active.len() < MAX_NESTING;
+        if is_due {
+            self.analyse_unit(unit)?;
         }
-        Ok(())
+        Ok(is_due)
+    }
+
+    /// The segments by which `unit` is to be analysed, if it is large.
+    fn take_segments(&mut self, unit: Unit) -> Option<Segments> {
+        let data = &self.solver.units[unit];
+        let is_large = data.steps() >= self.precision.resumed_unit;
+        let body = self.functions.body_or_start(data.func());
+        let known = self.solver.segments.as_mut()?.remove(&unit);
+        known.or_else(|| is_large.then(|| Segments::new(body, self.precision.segment)))
     }
 
     /// Analyses `unit` once, with a log, a call stack and a precision of its own, and records the
@@ -148,11 +177,17 @@ impl Pass<'_> {
         let func = self.solver.units[unit].func().unwrap_or(self.cfg.main());
         self.drop_outdated_seeds(unit);
         self.solver.visited.insert(unit);
-        self.solver.active.push(Active { unit, func, nested_steps: 0 });
+        let segments = self.take_segments(unit);
+        self.solver.active.push(Active { unit, func, nested_steps: 0, segments });
         let first_step = self.steps();
         let result = self.analyse_body(unit);
         let steps = self.steps() - first_step;
-        let nested_steps = self.solver.active.pop().expect("it was pushed").nested_steps;
+        let Active { nested_steps, segments, .. } =
+            self.solver.active.pop().expect("it was pushed");
+        let is_provisional = segments.is_some();
+        if let (Some(all), Some(segments)) = (&mut self.solver.segments, segments) {
+            all.insert(unit, segments);
+        }
         if let Some(caller) = self.solver.active.last_mut() {
             caller.nested_steps += steps;
         }
@@ -162,7 +197,7 @@ impl Pass<'_> {
         self.calls = outer_calls;
         let log = std::mem::replace(&mut self.log, outer_log);
         self.solver.units[unit].last =
-            Some(Arc::new(Analysed { log, steps: steps - nested_steps }));
+            Some(Arc::new(Analysed { log, steps: steps - nested_steps, is_provisional }));
         result
     }
 
@@ -174,6 +209,7 @@ impl Pass<'_> {
         let refinements = units.unknowns(self.domain).refinements();
         if std::mem::replace(&mut units[unit].refinements, refinements) < refinements {
             seeds.retain(|site, _| site.unit != unit);
+            units.schedule(self.domain).restart(unit);
         }
     }
 
@@ -203,14 +239,11 @@ impl Pass<'_> {
     ) -> Result<Vec<State>, Stop> {
         loop {
             // After an analysis of the callee, more may be known about what it needs of the state.
-            let Solver { units, visited, active, .. } = &mut *self.solver;
-            let call = units.select(self.domain, callee, site, &caller);
-            units.enter(self.domain, call, &mut caller);
-            let is_stale = units.is_stale(self.domain, call.unit);
-            if !is_stale || visited.contains(&call.unit) || active.len() >= MAX_NESTING {
-                return Ok(units.leave(self.domain, call, caller));
+            let call = self.solver.units.select(self.domain, callee, site, &caller);
+            self.solver.units.enter(self.domain, call, &mut caller);
+            if !self.update(call.unit)? {
+                return Ok(self.solver.units.leave(self.domain, call, caller));
             }
-            self.analyse_unit(call.unit)?;
         }
     }
 }

@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use cfa::{EdgeId, FuncId};
 use cpa_core::domain::{Call, Readers, Schedule, Unit, Unknowns};
-use rustc_hash::{FxHashMap, FxHashSet};
+use rustc_hash::FxHashMap;
 use serde::{Deserialize, Serialize};
 
 use crate::erased::{AnyDomain, Context, State, Summary};
@@ -37,14 +37,8 @@ pub(crate) struct Analysed {
     pub(crate) log: Log,
     /// The steps of the analysis, excluding the nested analyses of other units.
     pub(crate) steps: u64,
-}
-
-/// What has happened to a unit since the table was last copied for forks.
-#[derive(Clone, Copy, Default)]
-pub(crate) struct Updates {
-    pub(crate) is_analysed: bool,
-    pub(crate) has_entry_grown: bool,
-    pub(crate) has_summary_changed: bool,
+    /// Whether the analysis has gone by segments, so that no proof may rely on it.
+    pub(crate) is_provisional: bool,
 }
 
 /// What the solver has found about one unit. Copies share the states.
@@ -52,12 +46,11 @@ pub(crate) struct Updates {
 pub(crate) struct UnitData {
     /// `None` for [`Unit::START`].
     pub(crate) key: Option<Key>,
-    /// The unit that has first called this one. Until then, any states come from a saved fixpoint.
-    pub(crate) first_caller: Option<Unit>,
-    /// The units that the latest analysis has called.
-    pub(crate) callees: FxHashSet<Unit>,
-    /// Whether no chain of calls leads to the unit any more. Its next call makes it stale.
-    is_retired: bool,
+    /// The units that the latest analysis has called, in the order of the calls.
+    pub(crate) callees: Vec<Unit>,
+    /// Whether a chain of calls leads to the unit. Otherwise the unit is retired or comes from a saved
+    /// fixpoint, and its next call makes it stale.
+    is_called: bool,
     pub(crate) entry: Option<Arc<State>>,
     /// How often each call has enlarged the entry state.
     pub(crate) growths: FxHashMap<EdgeId, u32>,
@@ -67,7 +60,6 @@ pub(crate) struct UnitData {
     pub(crate) last: Option<Arc<Analysed>>,
     /// The [refinements](Unknowns::refinements) when the latest analysis began.
     pub(crate) refinements: usize,
-    pub(crate) updates: Updates,
 }
 
 impl UnitData {
@@ -85,7 +77,7 @@ impl UnitData {
     }
 
     fn is_reached(&self) -> bool {
-        self.key.is_none() || self.first_caller.is_some() && !self.is_retired
+        self.key.is_none() || self.is_called
     }
 }
 
@@ -162,7 +154,7 @@ impl Units {
         let called = cfa::reachable([Unit::START], |unit| self[unit].callees.iter().copied());
         for unit in self.ids() {
             if self[unit].is_reached() && !called.contains(&unit) {
-                self[unit].is_retired = true;
+                self[unit].is_called = false;
                 self[unit].last = None;
                 // An empty analysis replaces the reads of the latest one.
                 let schedule = self.schedule(domain);
@@ -223,7 +215,7 @@ impl Units {
     /// same edge has enlarged it often.
     pub(crate) fn enter(&mut self, domain: &mut dyn AnyDomain, call: Call, caller: &mut State) {
         let current = self.schedule(domain).current;
-        self[current].callees.insert(call.unit);
+        self[current].callees.push(call.unit);
         let data = &mut self[call.unit];
         let new = domain.reduce(call, caller, data.summary.as_ref());
         let growths = data.growths.get(&call.edge).copied().unwrap_or(0);
@@ -240,11 +232,8 @@ impl Units {
 
     /// Replaces the entry state of a unit by a larger one, which makes the unit stale.
     pub(crate) fn set_entry(&mut self, domain: &mut dyn AnyDomain, unit: Unit, entry: State) {
-        let current = self.schedule(domain).current;
-        self[unit].first_caller.get_or_insert(current);
-        self[unit].is_retired = false;
+        self[unit].is_called = true;
         self[unit].entry = Some(Arc::new(entry));
-        self[unit].updates.has_entry_grown = true;
         self.make_stale(domain, unit);
     }
 
@@ -268,7 +257,6 @@ impl Units {
     /// Makes `unit` the current one and no longer stale. Returns the state at the start of its body.
     pub(crate) fn begin(&mut self, domain: &mut dyn AnyDomain, unit: Unit) -> State {
         self.schedule(domain).begin(unit);
-        self[unit].updates.is_analysed = true;
         self[unit].callees.clear();
         domain.begin_unit(unit, self[unit].entry.as_deref())
     }
@@ -278,19 +266,9 @@ impl Units {
         if let Some(func) = self[unit].func()
             && let Some(summary) = domain.summarise(unit, func, exits, self[unit].summary.as_ref())
         {
-            self.set_summary(domain, unit, summary);
+            self[unit].summary = Some(summary);
+            let mut callers = std::mem::take(&mut self[unit].callers);
+            self.schedule(domain).wake(&mut callers);
         }
-    }
-
-    pub(crate) fn set_summary(&mut self, domain: &mut dyn AnyDomain, unit: Unit, summary: Summary) {
-        self[unit].summary = Some(summary);
-        self[unit].updates.has_summary_changed = true;
-        self.wake_callers(domain, unit);
-    }
-
-    /// Makes the units stale that have read the summary of `unit`.
-    pub(crate) fn wake_callers(&mut self, domain: &mut dyn AnyDomain, unit: Unit) {
-        let mut callers = std::mem::take(&mut self[unit].callers);
-        self.schedule(domain).wake(&mut callers);
     }
 }

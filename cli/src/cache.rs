@@ -61,32 +61,45 @@ impl RunCache {
         Some(messages)
     }
 
-    /// The cache key of the analysis record for the files of `input` and the options of `config`.
-    /// The key omits the contents of the files and the resource limits.
-    fn key_of_record(&self, input: &Input, config: &Config) -> String {
-        let Input { units, options, property, contracts, substitutions, .. } = input;
-        let options = cfa::Options { cores: 0, ..options.clone() };
-        let config =
-            Config { memory: None, time_cpu: None, steps: None, cores: 0, ..config.clone() }
-                .values();
-        let directory = std::env::current_dir();
-        let settings =
-            format!("{options:?} {property:?} {contracts:?} {substitutions:?} {config:?}");
-        self.0.cache.key(["record", &format!("{directory:?} {units:?}"), &settings])
+    /// The cache key of the record for one `version` of the code, with the settings of `input` and `config`.
+    fn key_of_record(&self, input: &Input, config: &Config, version: impl fmt::Debug) -> String {
+        self.0.cache.key(["record", &format!("{version:?}"), &settings(input, config)])
     }
 
-    /// The analysis record of the last run that started from scratch on any version of `input`.
-    pub(crate) fn record(&self, input: &Input, config: &Config) -> Option<Record> {
-        self.0.cache.get(&self.key_of_record(input, config))
+    /// The record for this `version` of the code, or else that of the last run that started from scratch on
+    /// files of the same names. Fails with a reason if there is a record that cannot be used.
+    pub(crate) fn record(
+        &self,
+        input: &Input,
+        config: &Config,
+        version: impl fmt::Debug,
+    ) -> Result<Option<Record>, &'static str> {
+        const DAMAGED: &str = "the cache is damaged";
+        let cache = &self.0.cache;
+        let mut key = self.key_of_record(input, config, version);
+        if !cache.contains(&key) {
+            let latest = key_of_latest(input, config);
+            if !cache.contains(&latest) {
+                return Ok(None);
+            }
+            let (build, record): (String, String) = cache.get(&latest).ok_or(DAMAGED)?;
+            if build != cache.key([]) {
+                return Err("another version of cpa-verify has written the cache");
+            }
+            key = record;
+        }
+        cache.get(&key).map(Some).ok_or(DAMAGED)
     }
 
-    /// Stores `record` as the analysis record for `input` and `config`, replacing the previous one.
+    /// Stores `record` for its version of the code, and as the latest one for `input` and `config`.
     pub(crate) fn keep_record(&self, input: &Input, config: &Config, record: &Record) {
-        self.0.cache.put(&self.key_of_record(input, config), record);
+        let (cache, key) = (&self.0.cache, self.key_of_record(input, config, record.version()));
+        cache.put(&key, record);
+        cache.put(&key_of_latest(input, config), &(cache.key([]), key));
     }
 
     fn key_of_refutations(&self, input: &Input, config: &Config) -> String {
-        self.0.cache.key(["refutations", &self.key_of_record(input, config)])
+        self.0.cache.key(["refutations", &key_of_latest(input, config)])
     }
 
     /// The queries that proofs by induction have refuted for any version of `input`.
@@ -99,11 +112,11 @@ impl RunCache {
         self.0.cache.put(&self.key_of_refutations(input, config), all);
     }
 
-    /// The cache key of the fuzzing corpus for `input`. The key depends only on the file paths and
-    /// the working directory, since test cases stay useful when the options or the code change.
+    /// The cache key of the fuzzing corpus for `input`. The key depends only on the names of its
+    /// files, since test cases stay useful when the options or the code change.
     fn key_of_corpus(&self, input: &Input) -> String {
         let paths = Vec::from_iter(input.units.iter().map(|unit| &unit.path));
-        self.0.cache.key(["corpus", &format!("{:?} {paths:?}", std::env::current_dir())])
+        self.0.cache.key(["corpus", &relocatable(&paths)])
     }
 
     /// The test cases that the last campaign on some version of the input has kept.
@@ -129,6 +142,25 @@ impl RunCache {
         }
         self.0.cache.put(&self.key_of_corpus(input), &kept);
     }
+}
+
+/// The text of `value` without the working directory, so that it is the same in another copy of a project.
+fn relocatable(value: &impl fmt::Debug) -> String {
+    let directory = std::env::current_dir().unwrap_or_default();
+    format!("{value:?}").replace(&*directory.to_string_lossy(), ".")
+}
+
+/// The options of an analysis, without its files and its limits.
+fn settings(input: &Input, config: &Config) -> String {
+    let Input { options, property, contracts, substitutions, .. } = input;
+    let options = cfa::Options { cores: 0, ..options.clone() };
+    let config = Config { memory: None, time_cpu: None, steps: None, cores: 0, ..config.clone() };
+    relocatable(&(options, property, contracts, substitutions, config.values()))
+}
+
+/// The cache key under which any build of the verifier names its latest record for the files of `input`.
+fn key_of_latest(input: &Input, config: &Config) -> String {
+    project::digest(["latest", &relocatable(&input.units), &settings(input, config)])
 }
 
 impl PreprocessorCache for RunCache {

@@ -243,17 +243,15 @@ fn supervise(session: &Arc<Session>) -> Result<i32, Failure> {
         let findings = summary.findings().into_iter().map(|(_, finding)| finding);
         return write(path, &Baseline::new(findings).to_string()).map(|()| 0);
     }
-    Ok(exit_code_of(args, &summary))
+    // The process ends now, and freeing the results of a large program takes long.
+    Ok(exit_code_of(args, Box::leak(summary)))
 }
 
 /// The exit code for the findings that neither a review nor a baseline accepts.
 fn exit_code_of(args: &Args, summary: &Summary) -> i32 {
     let severity = match &summary.change {
         Some(change) => change.severity,
-        None => {
-            let findings = summary.findings().into_iter().map(|(_, finding)| finding);
-            findings.filter(|it| it.review.is_none()).map(|it| it.severity).max()
-        }
+        None => summary.unreviewed_severity(),
     };
     let is_open = summary.verdict != VerdictLine::True;
     let is_strict = args.exit_code_verdict && is_open || summary.change.is_some();

@@ -434,7 +434,11 @@ impl Session {
         if let Some(cache) = &args.input.cache
             && checked.options.unwinding == cfa::Unwinding::default()
         {
-            let earlier = cache.record(input, &self.config).filter(|it| self.can_resume_from(it));
+            let earlier = |version| {
+                Ok(cache
+                    .record(input, &self.config, version)?
+                    .filter(|it| self.can_resume_from(it)))
+            };
             let refutations = cache.refutations(input, &self.config);
             let incremental =
                 IncrementalRun::new(checked, &checks, &self.config, earlier, refutations);

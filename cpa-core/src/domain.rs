@@ -11,7 +11,7 @@
 //! | [`Passes`] | the start of a pass, and the export of its results |
 //! | [`Calls`], [`Simple`] | how states enter and leave a function that is analysed as a [`Unit`] |
 //! | [`Unknowns`], [`Schedule`] | flow-insensitive facts; which units have read them |
-//! | [`Forkable`], [`Persistent`] | how unknowns are merged after a parallel round, and saved |
+//! | [`Persistent`] | how unknowns are saved |
 //! | [`DomainCpa`], [`DomainReducer`] | a domain under CPA++ and BAM |
 
 mod adapter;
@@ -32,9 +32,9 @@ pub use self::alarms::{Alarms, Cause, Known, Loss, Origin};
 pub use self::calls::{Call, Calls, Unit};
 pub use self::cfg::{Cfg, operands};
 pub use self::passes::{Detail, Interpretable, Passes};
-pub use self::schedule::{AdoptedAnalyses, Readers, Schedule};
+pub use self::schedule::{Analysis, Readers, Schedule};
 pub use self::simple::{Exits, Simple};
-pub use self::unknowns::{Forkable, Persistent, UnitStates, Unknowns};
+pub use self::unknowns::{Dependences, Persistent, UnitStates, Unknowns};
 use crate::PartitionKey;
 
 /// An abstract domain for one program. The value holds all that its states share, so that a state is

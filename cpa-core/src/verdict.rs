@@ -129,7 +129,8 @@ impl Assurance {
 pub struct Outcome {
     verdict: Verdict,
     assurance: Assurance,
-    assumptions: Vec<String>,
+    /// Shared, since thousands of checks have copies of one outcome.
+    assumptions: std::sync::Arc<[String]>,
 }
 
 impl Outcome {
@@ -144,7 +145,7 @@ impl Outcome {
         };
         assumptions.sort();
         assumptions.dedup();
-        Self { verdict, assurance, assumptions }
+        Self { verdict, assurance, assumptions: assumptions.into() }
     }
     /// A proof without assumptions.
     pub fn proof() -> Self {
@@ -158,9 +159,9 @@ impl Outcome {
     /// Adds to the assumptions that the report lists with the verdict. They are only text, and do
     /// not change the verdict.
     #[must_use]
-    pub fn assuming(mut self, assumptions: impl IntoIterator<Item = String>) -> Self {
-        self.assumptions.extend(assumptions);
-        Self::conclude(self.verdict, self.assurance, self.assumptions)
+    pub fn assuming(self, assumptions: impl IntoIterator<Item = String>) -> Self {
+        let all = self.assumptions.iter().cloned().chain(assumptions).collect();
+        Self::conclude(self.verdict, self.assurance, all)
     }
 
     /// The outcome of several checks together: the first violation, or else the most informative

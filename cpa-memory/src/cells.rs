@@ -1,13 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The layer of cells: what one state knows about the contents of memory, arrays and strings included.
+//! Cells: what one state knows about the contents of memory.
 
+mod arrays;
 mod blocks;
 mod cache;
 mod library;
-mod segments;
-mod sentinels;
-mod strings;
 
+pub(crate) use arrays::array_at;
 pub(crate) use blocks::Block;
 pub(crate) use cache::{Location, Places};
-pub(crate) use segments::{Segment, array_at, joined_segments};
+pub(crate) use library::{Exit, ModelSummary, raise_uninitialised};

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The domain value, its lattice operations and its passes.
 
+use std::hash::Hasher;
 use std::sync::Arc;
 
 use cfa::{
@@ -17,18 +18,25 @@ use mem_unknowns::Heap;
 use mem_unknowns::threads::SharedObject;
 use mem_values::flags::Flags;
 use mem_values::layers::Layers;
+use rustc_hash::FxHasher;
 
-use crate::concurrency::uses_memory;
 use crate::debug_info::DebugInfo;
+use crate::facts::{Fact, Facts};
 use crate::state::{Cell, Frame, State, Value};
 use crate::transfer::Transfer;
 use crate::unanalysed::background;
+use crate::visibility::uses_memory;
 
 /// The number of symbols or objects beyond which a state is garbage-collected.
 const MAX_GARBAGE: usize = 250;
 /// The number of widenings at a loop head from which each result is normalised by a further join,
 /// so that the inclusion test recognises the fixpoint. Few loops need this many.
 const LATE_WIDENING: u32 = 6;
+
+/// Whether the module `checked` starts threads, and the domain can allow for all that they do.
+pub fn analyses_threads(checked: &CheckedModule) -> bool {
+    Facts::analyses_threads() && mem_tables::analyses_threads(checked)
+}
 
 /// The abstract domain that describes the heap of one module by invariants of fields. A state is
 /// meaningful only with the domain that made it, and within one pass.
@@ -57,10 +65,10 @@ impl MemoryDomain {
     }
 
     /// Lets the passes over the whole program analyse its threads, which otherwise may do anything.
-    /// That needs a solver with calling contexts, and without forks or saved fixpoints.
+    /// That needs a solver with calling contexts, and without saved fixpoints.
     #[must_use]
     pub fn with_threads(self) -> Self {
-        Self { with_threads: self.heap.tables.threads.is_some(), ..self }
+        Self { with_threads: analyses_threads(&self.heap.ir), ..self }
     }
 
     /// Supplies the names and types with which states are described.
@@ -136,7 +144,6 @@ impl MemoryDomain {
         frame.sort_unstable_by_key(|entry| entry.0);
         state.frames.push(frame);
         state.call = Some(self.heap.edge);
-        state.claim = None;
         Ok(state)
     }
 
@@ -149,8 +156,7 @@ impl MemoryDomain {
         let value = self.cfg.func(func).ret.and_then(|ret| state.local(ret));
         state.frames.pop();
         state.call = None;
-        state.claim = None;
-        state.leave_in_thread(&mut self.heap, func, value)?;
+        Facts::after_leave(&mut state, &mut self.heap, func, value)?;
         if let Some(result) = result {
             let value = value.unwrap_or_else(|| state.uninitialised(&self.heap, result));
             state.assign(&mut self.heap, result, value)?;
@@ -175,7 +181,7 @@ impl Domain for MemoryDomain {
 
     fn initial(&mut self) -> State {
         let mut state = State::empty(2);
-        state.initialise_kernel(&mut self.heap);
+        Facts::on_start(&mut state, &mut self.heap);
         state
     }
 
@@ -196,12 +202,19 @@ impl Domain for MemoryDomain {
             (Step::Edge(_), op) => {
                 _ = Transfer { heap: &mut self.heap, env, next }.transfer(op, state)
             }
-            (Step::Enter(_), Op::Call { callee, args, .. }) => {
-                let other_case = state.split_by_argument(&mut self.heap, args);
-                for state in std::iter::once(state).chain(other_case) {
-                    if let Ok(state) = self.enter(state, *callee, args) {
-                        state.enter_in_thread(&mut self.heap, *callee, env.calls, next);
+            (Step::Enter(_), op @ Op::Call { callee, args, .. }) => {
+                let cases = Facts::cases_before(&mut state, &mut self.heap, op);
+                let mut enter = |state| {
+                    if let Ok(mut state) = self.enter(state, *callee, args)
+                        && Facts::after_enter(&mut state, &mut self.heap, *callee, env.calls, next)
+                            .is_ok()
+                    {
+                        next.push(state);
                     }
+                };
+                match cases {
+                    Some(cases) => cases.into_iter().for_each(enter),
+                    None => enter(state),
                 }
             }
             (Step::Leave(_), &Op::Call { callee, result, .. }) => {
@@ -214,7 +227,7 @@ impl Domain for MemoryDomain {
             if state.is_concurrent(&self.heap)
                 && (uses_memory(&self.heap, edge) || state.footprint() != before)
             {
-                state.let_threads_run(&mut self.heap);
+                Facts::after_step(state, &mut self.heap);
             }
         }
     }
@@ -246,9 +259,8 @@ impl Domain for MemoryDomain {
             let other_case = state.split_within(heap, cond);
             for mut state in std::iter::once(state).chain(other_case) {
                 if state.assume(heap, cond, truth).is_ok() {
-                    state.drop_compared_function();
                     if state.footprint() != before {
-                        state.let_threads_run(heap);
+                        Facts::after_step(&mut state, heap);
                     }
                     next[usize::from(truth)].push(state);
                 }
@@ -262,6 +274,10 @@ impl Domain for MemoryDomain {
     }
 
     fn join(&mut self, mut one: State, mut other: State) -> State {
+        if one.differs_only_in_flags(&other) {
+            one.changes = one.changes.join(&other.changes);
+            return one;
+        }
         State::join(&mut self.heap, [&mut one, &mut other], Purpose::Merge)
     }
 
@@ -269,9 +285,6 @@ impl Domain for MemoryDomain {
         // In the end, a loop invariant drops all cells and keeps only variables.
         if earlier >= 2 * crate::join::effort(&self.heap).last_relations {
             old.evict_cells(&mut self.heap, |_, _, _| true);
-        }
-        if earlier == 0 {
-            old.adopt_texts(&mut self.heap, &new);
         }
         let mut widened =
             State::join(&mut self.heap, [&mut old, &mut new], Purpose::Widen(earlier));
@@ -289,9 +302,11 @@ impl Domain for MemoryDomain {
                 || level == Level::Flags && heap.tables.is_pointer[var.index()]
                 // The tail of a list is null only while its head is, also at the head of a loop.
                 || heap.tables.list_heads.contains(&var);
+            if !is_relevant {
+                continue;
+            }
             let value = state.resolved(value);
             match (value.object, value.as_constant()) {
-                _ if !is_relevant => {}
                 (Some(object), _) if !state.object(object).flags.contains(Flags::ZERO) => {
                     features.push((var, true))
                 }
@@ -315,29 +330,22 @@ impl Domain for MemoryDomain {
         let has_stored_null = stored.is_some_and(|cell| {
             cell.value.ty.bits == heap.word.bits && cell.value.as_constant() == Some(0)
         });
-        // In `if (slot->is_text) free(slot->text); slot->is_text = 0;` the join must wait for the store.
-        let is_freed_member = |cell: &Cell| {
-            cell.is_dirty && state.is_dangling(cell) && state.may_have_tag(heap, cell.object)
-        };
-        let has_freed_member = level == Level::Flags && state.cells.iter().any(is_freed_member);
+        let mut of_facts = FxHasher::default();
+        Facts::partition(state, heap, level, &mut of_facts);
         let func = heap.module().func_of(heap.users_edge.index());
         let is_void = state.frames.len() > 2 && heap.module().funcs[func.index()].ret.is_none();
         PartitionKey::of((
             self.outcome(state, is_void),
             state.modes(heap, level),
-            state.shape(heap),
             features,
             has_read_zero,
             has_stored_null,
-            has_freed_member,
-            state.thread.key(heap, level),
+            of_facts.finish(),
         ))
     }
 
     fn forget_dead(&self, state: &mut State, _: FuncId, live: &[VarId]) {
-        if self.heap.tracks_shapes() {
-            state.forget_dead_but_roots(&self.heap, live);
-        } else {
+        if !Facts::forget_dead(state, &self.heap, live) {
             state.frame_mut().retain(|entry| live.binary_search(&entry.0).is_ok());
         }
     }
@@ -350,9 +358,7 @@ impl Passes for MemoryDomain {
 
     fn collect_garbage(&mut self, state: &mut State, is_forced: bool) {
         if is_forced {
-            if self.heap.tracks_shapes() {
-                state.fold(&mut self.heap);
-            }
+            Facts::abstract_at_loop(state, &mut self.heap);
             state.evict_library_cells(&mut self.heap);
             state.remove_vacuous_cells();
             // Otherwise what a widening adds to such a cell would count as written.
@@ -363,12 +369,11 @@ impl Passes for MemoryDomain {
             });
             // An invariant can only relate a cursor to a terminator that is there before the loop.
             for object in Vec::from_iter(state.frame().iter().filter_map(|entry| entry.1.object)) {
-                state.terminator(&mut self.heap, object);
+                Facts::find_terminator(state, &mut self.heap, object);
             }
         }
         if is_forced || state.numbers.ranges.len().max(state.objects.len()) > MAX_GARBAGE {
-            *state =
-                std::mem::replace(state, State::empty(0)).collected(&mut self.heap, Purpose::Merge);
+            *state = state.take().collected(&mut self.heap, Purpose::Merge);
         }
     }
 
@@ -386,6 +391,20 @@ impl Passes for MemoryDomain {
         self.heap.threads.are_analysed = self.with_threads && self.heap.has_fields();
     }
 
+    fn begin_segment(&mut self, states: Vec<&mut State>) {
+        self.heap.begin_segment(states.into_iter().map(|state| &mut state.changes).collect());
+    }
+
+    fn leave_segment(&self, state: &mut State) {
+        if let Some(earlier) = self.heap.changes_before_segment() {
+            state.changes = earlier.then(&state.changes);
+        }
+    }
+
+    fn are_equal(&self, one: &State, other: &State) -> bool {
+        one == other
+    }
+
     fn set_detail(&mut self, detail: Detail) {
         self.heap.detail = detail;
     }
@@ -395,25 +414,21 @@ impl Passes for MemoryDomain {
     }
 
     fn decides(&self, fault: Fault) -> bool {
-        if self.heap.tables.threads.is_some() {
-            let knows_all_threads =
-                self.heap.threads.are_analysed && !self.heap.has_unanalysed_start;
-            return match fault {
-                Fault::DataRace | Fault::Deadlock => knows_all_threads,
-                _ => cfa::threads::is_checked(fault),
-            };
-        }
-        match fault {
-            Fault::UninitializedRead => self.heap.tables.checks_initialisation,
-            _ if fault.is_leak() => self.heap.tables.checks_leaks && self.heap.has_fields(),
-            _ => true,
+        let has_threads = self.heap.tables.threads.is_some();
+        let needs_fact = fault == Fault::UninitializedRead
+            || fault.is_leak()
+            || has_threads && matches!(fault, Fault::DataRace | Fault::Deadlock);
+        if needs_fact {
+            Facts::decides(&self.heap, fault)
+        } else {
+            !has_threads || cfa::threads::is_checked(fault)
         }
     }
 
     fn benefits_from(&self, detail: Detail) -> bool {
         detail < Detail::Shapes
             || self.layers.contains(Layers::FIELDS | Layers::OWNERSHIP)
-                && crate::shapes::suit(&self.heap)
+                && Facts::wants_shapes(&self.heap)
     }
 
     fn unknowns(&mut self) -> Option<&mut dyn Unknowns> {

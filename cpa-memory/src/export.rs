@@ -16,6 +16,7 @@ use mem_values::targets::Class;
 use numeric::Interval;
 
 pub(crate) use self::description::describe;
+use crate::facts::ObjectFacts;
 use crate::state::{Cell, Sharing, State, Value};
 
 impl State {
@@ -30,11 +31,10 @@ impl State {
         };
         for object in &mut view.objects {
             (object.sharing, object.pending) = (Sharing::Shared, None);
-            object.must_be_freed = false;
+            object.facts = ObjectFacts::default();
         }
         if heap.tables.interference.at_worst() != Damage::None {
             // Other code may have changed memory since the last step.
-            view.objects.iter_mut().for_each(|object| object.terminator = None);
             return view;
         }
         for &field in &heap.class(Class::GLOBALS).fields {

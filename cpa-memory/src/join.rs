@@ -7,8 +7,7 @@
 //! another one if their join is equal to it.
 
 mod guesses;
-mod prefixes;
-mod shapes;
+mod index;
 
 use cfa::BinOp;
 use cpa_core::domain::Detail;
@@ -19,16 +18,14 @@ use mem_unknowns::Heap;
 use mem_values::flags::Flags;
 use mem_values::targets::Class;
 use numeric::Interval;
+use smallvec::SmallVec;
 
-use self::shapes::MatchedRange;
-use crate::cells::joined_segments;
-
-use crate::concurrency::Ghost;
-use crate::state::{Cell, Frame, Object, ObjectIndex, Operation, Pending, Sharing, State, Value};
+use self::index::CellIndex;
+use crate::facts::{Fact, Facts, StateFacts};
+use crate::state::{
+    Cell, Frame, Object, ObjectIndex, Operation, SPARE_ITEMS, Sharing, State, Value,
+};
 use crate::{HEAP_JOIN_COST, HEAP_STATE_COST};
-
-/// The spare capacity for cells that is reserved in the result of a join.
-const SPARE_CELLS: usize = 6;
 
 /// The most changes that one cell or object can need during a join. A cell may be committed at
 /// once, again after its object is settled, and again after it has lost an object that it owns.
@@ -36,13 +33,13 @@ const CHANGES_PER_ITEM: usize = 3;
 /// The number of rounds of commits that the base cost of a join covers.
 const PREPAID_ROUNDS: usize = 2;
 /// The number of widenings after which a loop invariant gets no further cells.
-const LAST_NEW_CELL: u32 = 3;
+pub(crate) const LAST_NEW_CELL: u32 = 3;
 /// The number of widenings after which a loop invariant remembers no further operations.
 const LAST_NEW_OPERATION: u32 = 8;
 
 /// What an object of a joined state corresponds to in one operand of the join.
 #[derive(Clone, Copy, PartialEq, Debug)]
-enum Side {
+pub(crate) enum Side {
     /// An object of the operand, and the distance in bytes from its anchor there to the anchor in
     /// the joined state.
     Object(ObjectIndex, Form),
@@ -54,7 +51,7 @@ enum Side {
 }
 
 impl Side {
-    fn index(self) -> Option<ObjectIndex> {
+    pub(crate) fn index(self) -> Option<ObjectIndex> {
         match self {
             Self::Object(index, _) => Some(index),
             Self::Number(_) | Self::Absent => None,
@@ -63,20 +60,31 @@ impl Side {
 }
 
 /// A cell of a joined state, with its index in each operand in which its object exists.
-struct Match {
-    cell: Cell,
-    positions: [Option<usize>; 2],
+pub(crate) struct Match {
+    pub(crate) cell: Cell,
+    pub(crate) positions: [Option<usize>; 2],
 }
 
-struct Join<'a> {
-    heap: &'a mut Heap,
-    sides: [&'a State; 2],
-    purpose: Purpose,
-    forms: Generalisation<'a>,
-    pairs: Vec<[Side; 2]>,
-    objects: Vec<Object>,
-    matches: Vec<Match>,
-    ranges: Vec<MatchedRange>,
+/// A join in progress: its operands, and the parts of its result so far.
+pub(crate) struct Join<'a> {
+    pub(crate) heap: &'a mut Heap,
+    pub(crate) sides: [&'a State; 2],
+    pub(crate) purpose: Purpose,
+    pub(crate) forms: Generalisation<'a>,
+    pub(crate) pairs: Vec<[Side; 2]>,
+    pub(crate) objects: Vec<Object>,
+    pub(crate) matches: Vec<Match>,
+    pub(crate) facts: StateFacts,
+    indices: &'a [CellIndex; 2],
+}
+
+/// A join whose result has all its forms and objects, but no cells yet.
+pub(crate) struct Joined<'a, 's> {
+    pub(crate) sides: &'a mut [&'s mut State; 2],
+    pub(crate) purpose: Purpose,
+    /// What each object of the result stands for.
+    pub(crate) pairs: &'a [[Side; 2]],
+    pub(crate) result: &'a mut State,
 }
 
 impl State {
@@ -85,10 +93,7 @@ impl State {
     pub(crate) fn join(heap: &mut Heap, mut sides: [&mut Self; 2], purpose: Purpose) -> Self {
         steps::charge(HEAP_JOIN_COST, 1 + sides[0].objects.len() + sides[0].cells.len());
         let [first, second] = &mut sides;
-        if !purpose.is_interface() {
-            first.adopt_arrays(heap, second);
-            second.adopt_arrays(heap, first);
-        }
+        Facts::before_join(heap, first, second, purpose);
         if heap.detail >= Detail::Modes && heap.has_fields() && !purpose.is_interface() {
             second.adopt_cells(heap, first);
             if matches!(purpose, Purpose::Merge | Purpose::Widen(..LAST_NEW_CELL)) {
@@ -100,72 +105,69 @@ impl State {
             side.normalise();
         }
         let [a, b] = [&*sides[0], &*sides[1]];
+        let indices = [CellIndex::of(a), CellIndex::of(b)];
         let forms = Generalisation::new([&a.numbers, &b.numbers], purpose, effort(heap));
         let mut join = Join {
             heap,
             sides: [a, b],
             purpose,
             forms,
-            pairs: Vec::with_capacity(a.objects.len() + 4),
-            objects: Vec::with_capacity(a.objects.len() + 4),
+            pairs: Vec::with_capacity(a.objects.len().min(b.objects.len()) + SPARE_ITEMS),
+            objects: Vec::with_capacity(a.objects.len().min(b.objects.len()) + SPARE_ITEMS),
             matches: Vec::with_capacity(a.cells.len()),
-            ranges: Vec::new(),
+            facts: StateFacts::default(),
+            indices: &indices,
         };
         let frames: Vec<Frame> = (0..a.frames.len()).map(|depth| join.frame(depth)).collect();
-        let ghosts = join.ghosts();
+        Facts::join_values(&mut join);
         join.cells();
-        let segments = joined_segments([a, b], purpose, &mut join.forms);
+        Facts::join_forms(&mut join);
         let operations = join.operations();
-        let prefixes = join.prefixes();
-        let guesses = join.guesses(&frames, &segments, &prefixes);
-        let Join { forms, pairs, objects, mut matches, ranges, .. } = join;
+        let guesses = join.guesses(&frames);
+        let Join { forms, pairs, objects, matches, facts, .. } = join;
         let mut result = Self {
             unit: a.unit,
             frames,
             objects,
-            segments,
-            prefixes,
+            facts,
             operations,
             numbers: forms.finish(&guesses),
             ..Self::empty(0)
         };
-        if matches!(purpose, Purpose::Widen(_) | Purpose::Inclusion(false)) {
-            acquire_alike(heap, &mut sides, &pairs);
-        }
-        let earlier = [0, 1].map(|side| sides[side].segments.clone());
-        if heap.tracks_shapes() {
-            result.shapes = shapes::reconcile(heap, &mut sides, &ranges);
-        }
-        reconcile(heap, &mut sides, &pairs, &matches);
-        for (side, state) in sides.iter_mut().enumerate() {
-            state.lose_objects_but(heap, |index| {
-                pairs.iter().any(|pair| pair[side].index() == Some(index))
-            });
-        }
-        for (side, earlier) in sides.iter().zip(earlier) {
-            result.weaken_segments_like(&earlier, &side.segments);
-        }
+        let joined = &mut Joined { sides: &mut sides, purpose, pairs: &pairs, result: &mut result };
+        Facts::around_commits(joined, heap, |joined, heap| {
+            reconcile(heap, joined.sides, &pairs, &matches)
+        });
         for (object, pair) in result.objects.iter_mut().zip(&pairs) {
-            let own = (0..2).filter_map(|side| Some(sides[side].object(pair[side].index()?)));
-            let own = own.filter(|object| !object.targets.is_empty());
-            // A commit may have superseded it.
-            own.clone().for_each(|it| object.flags |= it.flags & Flags::SUPERSEDED);
-            object.sharing = own.clone().map(|it| it.sharing).min().unwrap_or(Sharing::Shared);
-            object.pending = own.filter_map(|it| it.pending).reduce(|a, b| Pending {
-                flags: a.flags | b.flags,
-                has_spilled: a.has_spilled || b.has_spilled,
-            });
+            let mut sharing = None;
+            for (side, own) in sides.iter().zip(pair) {
+                let Some(own) =
+                    own.index().map(|index| side.object(index)).filter(|it| !it.targets.is_empty())
+                else {
+                    continue;
+                };
+                // A commit may have superseded it.
+                object.flags |= own.flags & Flags::SUPERSEDED;
+                sharing = Some(own.sharing.min(sharing.unwrap_or(Sharing::Private)));
+                if let Some(pending) = own.pending {
+                    let joined = object.pending.get_or_insert(pending);
+                    joined.flags |= pending.flags;
+                    joined.has_spilled |= pending.has_spilled;
+                }
+            }
+            object.sharing = sharing.unwrap_or(Sharing::Shared);
         }
-        keep_unowned(heap, &sides, &pairs, &mut result, purpose);
-        matches.sort_by_cached_key(|found| found.positions[0].ok_or(found.positions[1]));
-        result.cells.reserve(matches.len() + SPARE_CELLS);
-        for Match { mut cell, positions } in matches {
+        let age = |at: usize| matches[at].positions[0].ok_or(matches[at].positions[1]);
+        let mut order = SmallVec::<[usize; 64]>::from_iter(0..matches.len());
+        order.sort_unstable_by_key(|&at| (age(at), at));
+        result.cells.reserve(matches.len() + SPARE_ITEMS);
+        for at in order {
+            let Match { mut cell, positions } = matches[at];
             cell.is_dirty =
                 (0..2).any(|side| positions[side].is_some_and(|at| sides[side].cells[at].is_dirty));
             result.cells.push(cell);
         }
         if heap.has_fields() {
-            result.thread = sides[0].thread.join(heap, &sides[1].thread, ghosts);
             result.changes = sides[0].changes.join(&sides[1].changes);
         }
         result
@@ -180,7 +182,30 @@ impl State {
     /// Whether this state, which must be the result of a join, includes `other`. May commit cells
     /// of `other`. `is_interface` says whether the states are entry or exit states of a unit.
     pub(crate) fn includes(&self, heap: &mut Heap, other: &mut Self, is_interface: bool) -> bool {
-        Self::join(heap, [&mut self.clone(), other], Purpose::Inclusion(is_interface)) == *self
+        self.differs_only_in_flags(other) && self.changes.join(&other.changes) == self.changes
+            || Self::join(heap, [&mut self.clone(), other], Purpose::Inclusion(is_interface))
+                == *self
+    }
+
+    /// Whether both states say the same in the same terms, except about the flags of fields.
+    pub(crate) fn differs_only_in_flags(&self, other: &Self) -> bool {
+        let Self {
+            unit,
+            frames,
+            objects,
+            cells,
+            numbers,
+            operations,
+            changes: _,
+            facts,
+            actor,
+            call,
+        } = self;
+        (cells.len(), objects.len()) == (other.cells.len(), other.objects.len())
+            && (numbers, frames, cells, objects)
+                == (&other.numbers, &other.frames, &other.cells, &other.objects)
+            && (operations, facts, unit, actor, call)
+                == (&other.operations, &other.facts, &other.unit, &other.actor, &other.call)
     }
 
     /// Whether a variable has values in `other` that it lacks in this state. This quick test saves
@@ -199,20 +224,51 @@ impl State {
         })
     }
 
+    /// Commits the cells about which a join would lose what a fact needs at their commit.
+    fn commit_consistent_cells(&mut self, heap: &mut Heap) {
+        for at in 0..self.cells.len() {
+            if !self.cells[at].is_dirty {
+                continue;
+            }
+            let cell = self.cells[at];
+            if self.object(cell.object).pending.is_none()
+                && Facts::commits_before_join(self, heap, &cell)
+            {
+                self.commit(heap, at);
+            }
+        }
+    }
+
     /// Makes all numbers exact, and replaces what has only one value by a constant.
     fn normalise(&mut self) {
-        for at in 0..self.thread.ghosts.len() {
-            self.thread.ghosts[at].1 = self.normalised(self.thread.ghosts[at].1);
-        }
+        let mut held = Vec::new();
+        Facts::visit_values(&mut self.facts, &mut |value| held.push(*value));
+        held.iter_mut().for_each(|value| *value = self.normalised(*value));
+        Facts::visit_values(&mut self.facts, &mut |value| *value = held.remove(0));
         for depth in 0..self.frames.len() {
             for at in 0..self.frames[depth].len() {
-                self.frames[depth][at].1 = self.normalised(self.frames[depth][at].1);
+                if !self.is_normal(&self.frames[depth][at].1) {
+                    self.frames[depth][at].1 = self.normalised(self.frames[depth][at].1);
+                }
             }
         }
         for at in 0..self.cells.len() {
-            self.cells[at].value = self.normalised(self.cells[at].value);
-            self.cells[at].offset = self.numbers.folded(&self.cells[at].offset);
+            if !self.is_normal(&self.cells[at].value) {
+                self.cells[at].value = self.normalised(self.cells[at].value);
+            }
+            if !self.numbers.is_folded(&self.cells[at].offset) {
+                self.cells[at].offset = self.numbers.folded(&self.cells[at].offset);
+            }
         }
+    }
+
+    /// Whether `value` is evidently normalised already, as most values are.
+    fn is_normal(&self, value: &Value) -> bool {
+        self.numbers.is_folded(&value.form)
+            && match value.object {
+                Some(object) => !value.is_displaced && !self.object(object).targets.is_empty(),
+                None => self.numbers.interval(&value.form).fits(value.ty),
+            }
     }
 
     fn normalised(&mut self, value: Value) -> Value {
@@ -228,6 +284,12 @@ impl State {
     }
 }
 
+/// The results of `compute` for both operands of a join. Unlike `array::map`, this copies nothing.
+#[inline(always)]
+fn each_side<T>(mut compute: impl FnMut(usize) -> T) -> [T; 2] {
+    [compute(0), compute(1)]
+}
+
 /// The effort of the joins in the unit that is being analysed.
 pub(crate) fn effort(heap: &Heap) -> Effort {
     match heap.detail {
@@ -239,58 +301,13 @@ pub(crate) fn effort(heap: &Heap) -> Effort {
     }
 }
 
-/// Takes an object in the first operand of a join from its owning field if the paired object in the
-/// second operand is shared and unowned. The first node of a list needs this if a loop frees one
-/// node after the other.
-fn acquire_alike(heap: &mut Heap, sides: &mut [&mut State; 2], pairs: &[[Side; 2]]) {
-    for pair in pairs {
-        let [Some(one), Some(other)] = pair.map(Side::index) else { continue };
-        let is_taken = |side: &State, index| {
-            side.object(index).is_unowned && side.object(index).sharing == Sharing::Shared
-        };
-        if is_taken(sides[1], other) {
-            sides[0].acquire(heap, one);
-        }
-    }
-}
-
-/// Marks the objects of `result` as unowned that are unowned in both operands of the join. Each
-/// object of an operand makes at most one object of the result unowned.
-fn keep_unowned(
-    heap: &Heap,
-    sides: &[&mut State; 2],
-    pairs: &[[Side; 2]],
-    result: &mut State,
-    purpose: Purpose,
-) {
-    let mut spent = Vec::new();
-    for (index, pair) in result.indices().zip(pairs) {
-        // A caller gives up the permissions of its arguments only.
-        if purpose.is_interface()
-            && result.frame().iter().all(|entry| entry.1.object != Some(index))
-        {
-            continue;
-        }
-        let object = result.object_mut(index);
-        let own = (0..2).filter_map(|side| Some((side, pair[side].index()?)));
-        let own = own.filter(|&(side, index)| heap.has_ownable(sides[side].object(index).targets));
-        let is_available = |key: (usize, ObjectIndex)| {
-            sides[key.0].object(key.1).is_unowned && !spent.contains(&key)
-        };
-        object.is_unowned = own.clone().next().is_some() && own.clone().all(is_available);
-        if object.is_unowned {
-            spent.extend(own);
-        }
-    }
-}
-
 /// Commits on each side what the result cannot represent.
 ///
 /// One commit may call for others, so this takes several rounds. If they outnumber the changes that
 /// the cells and objects can need, the pass gives up. So a join always returns to a test of the budget.
 fn reconcile(heap: &mut Heap, sides: &mut [&mut State; 2], pairs: &[[Side; 2]], matches: &[Match]) {
-    let kept = [0, 1].map(|side| {
-        let mut kept = vec![false; sides[side].cells.len()];
+    let kept = each_side(|side| {
+        let mut kept = SmallVec::<[bool; 64]>::from_elem(false, sides[side].cells.len());
         matches.iter().filter_map(|found| found.positions[side]).for_each(|at| kept[at] = true);
         kept
     });
@@ -307,10 +324,10 @@ fn reconcile(heap: &mut Heap, sides: &mut [&mut State; 2], pairs: &[[Side; 2]], 
         for pair in pairs {
             for (side, other) in [(0, 1), (1, 0)] {
                 let Some(index) = pair[side].index() else { continue };
-                let own = *sides[side].object(index);
-                if !own.is_private() {
+                if !sides[side].object(index).is_private() {
                     continue;
                 }
+                let own = *sides[side].object(index);
                 let partner = pair[other].index().map(|index| *sides[other].object(index));
                 let partner = partner.filter(|partner| !partner.targets.is_empty());
                 let is_wild = matches!(pair[other], Side::Number(flags) if flags.intersects(Flags::WILD))
@@ -351,7 +368,9 @@ fn reconcile(heap: &mut Heap, sides: &mut [&mut State; 2], pairs: &[[Side; 2]], 
                 && sides[0].cells[one].is_dirty != sides[1].cells[other].is_dirty
             {
                 let (side, at) = if sides[0].cells[one].is_dirty { (0, one) } else { (1, other) };
-                if sides[side].is_tag(heap, at) && !committed_tags.contains(&(side, at)) {
+                if Facts::commits_if_mixed(sides[side], heap, &sides[side].cells[at])
+                    && !committed_tags.contains(&(side, at))
+                {
                     // The commit of a joined tag would mix the variants of both sides.
                     sides[side].commit(heap, at);
                     committed_tags.push((side, at));
@@ -424,14 +443,16 @@ impl Join<'_> {
 
     fn frame(&mut self, depth: usize) -> Frame {
         let [a, b] = self.sides.map(|side| &side.frames[depth]);
-        let mut frame = Frame::with_capacity(a.len());
+        let mut frame = Frame::with_capacity(a.len() + SPARE_ITEMS);
         for pair in itertools::merge_join_by(a, b, |ours, theirs| ours.0.cmp(&theirs.0)) {
             let (ours, theirs) = pair.left_and_right();
+            if let (Some((var, ours)), Some((_, theirs))) = (ours, theirs) {
+                frame.push((*var, self.common_value(ours, theirs)));
+                continue;
+            }
             let &(var, given) = ours.or(theirs).expect("one side has it");
-            let values = [ours, theirs].map(|entry| entry.map(|entry| entry.1));
-            if let [Some(_), Some(_)] = values {
-                frame.push((var, self.value(values, Side::Absent)));
-            } else if self.heap.tables.is_pointer[var.index()] {
+            let values = [ours, theirs].map(|entry| entry.map(|entry| &entry.1));
+            if self.heap.tables.is_pointer[var.index()] {
                 frame.push((var, self.value(values, Side::Number(Flags::UNDEFINED))));
             } else if given.object.is_some() {
                 frame.push((var, self.value(values, Side::Number(Flags::NUMBER | Flags::ZERO))));
@@ -440,66 +461,75 @@ impl Join<'_> {
         frame
     }
 
-    /// The ghosts that both operands have.
-    fn ghosts(&mut self) -> Vec<(Ghost, Value)> {
-        let ([a, b], mut ghosts) = (self.sides, Vec::new());
-        for &(ghost, ours) in &a.thread.ghosts {
-            if let Some(theirs) = b.ghost(ghost) {
-                ghosts.push((ghost, self.value([Some(ours), Some(theirs)], Side::Absent)));
-            }
+    /// A value of the joined state that generalises a value of each operand.
+    pub(crate) fn common_value(&mut self, ours: &Value, theirs: &Value) -> Value {
+        if ours.object.is_some() || theirs.object.is_some() {
+            return self.value([Some(ours), Some(theirs)], Side::Absent);
         }
-        ghosts
+        let form = if ours.form.as_constant().is_some()
+            && ours.form.as_constant() == theirs.form.as_constant()
+        {
+            ours.form
+        } else {
+            // A cell may have been written with the other signedness.
+            let limits = Interval::of_type(ours.ty).join(Interval::of_type(theirs.ty));
+            self.forms.form([Some(ours.form), Some(theirs.form)], limits, Witness::Least)
+        };
+        Value {
+            is_initialised: ours.is_initialised && theirs.is_initialised,
+            ..Value::number(form, ours.ty)
+        }
     }
 
     /// A value of the joined state that generalises the two `values`. `otherwise` stands in for a
-    /// value that is missing in one operand.
-    fn value(&mut self, values: [Option<Value>; 2], otherwise: Side) -> Value {
+    /// value that is missing in one operand. They must not be two numbers.
+    fn value(&mut self, values: [Option<&Value>; 2], otherwise: Side) -> Value {
         let ty = values[0].or(values[1]).expect("one side has a value").ty;
         let is_initialised = values
             .iter()
             .all(|value| value.map_or(otherwise == Side::Absent, |it| it.is_initialised));
         let is_number = values.iter().flatten().all(|value| value.object.is_none());
-        if is_number && (otherwise == Side::Absent || !values.contains(&None)) {
-            // A cell may have been written with the other signedness.
-            let types = values.map(|value| value.map_or(ty, |value| value.ty));
-            let limits = Interval::of_type(types[0]).join(Interval::of_type(types[1]));
+        if is_number && otherwise == Side::Absent {
+            let limits = Interval::of_type(ty);
             let forms = values.map(|value| value.map(|value| value.form));
             let form = self.forms.form(forms, limits, Witness::Least);
             return Value { is_initialised, ..Value::number(form, ty) };
         }
         let index = self.pair(values, otherwise);
-        let pair = self.pairs[index.index()];
-        let deltas = [0, 1].map(|side| match (pair[side], values[side]) {
-            (Side::Object(object, shift), Some(value)) if self.exists(side, object) => {
-                Some(value.form.minus(&shift))
+        let (mut deltas, mut is_expressible) = ([None; 2], true);
+        for side in 0..2 {
+            if let (Side::Object(object, shift), Some(value)) =
+                (&self.pairs[index.index()][side], values[side])
+                && self.exists(side, *object)
+            {
+                deltas[side] = value.form.minus(shift);
+                is_expressible &= deltas[side].is_some();
             }
-            _ => None,
-        });
-        let far = Interval::new(-FAR, FAR);
+        }
         let form = match deltas {
+            _ if !is_expressible => self.forms.any(Interval::new(-FAR, FAR)),
             [None, None] => Form::ZERO,
-            [Some(None), _] | [_, Some(None)] => self.forms.any(far),
-            [a, b] => self.forms.offset([a.flatten(), b.flatten()]),
+            _ => self.forms.offset(deltas),
         };
         let is_displaced = values.iter().flatten().any(|value| value.is_displaced);
         Value { is_displaced, is_initialised, ..Value::pointer(index, form, ty) }
     }
 
     /// Whether the anchor of `object` may point into an object in operand `side` of the join.
-    fn exists(&self, side: usize, object: ObjectIndex) -> bool {
+    pub(crate) fn exists(&self, side: usize, object: ObjectIndex) -> bool {
         !self.sides[side].object(object).targets.is_empty()
     }
 
     /// Finds or adds the object of the joined state that corresponds to the objects of the two
     /// `values`. `otherwise` stands in for a missing value.
-    fn pair(&mut self, values: [Option<Value>; 2], otherwise: Side) -> ObjectIndex {
-        let mut pair = [0, 1].map(|side| match values[side] {
+    fn pair(&mut self, values: [Option<&Value>; 2], otherwise: Side) -> ObjectIndex {
+        let mut pair = each_side(|side| match values[side] {
             None => otherwise,
-            Some(Value { object: Some(object), .. }) => Side::Object(object, Form::ZERO),
-            Some(number) => Side::Number(self.sides[side].pointer_flags(&number)),
+            Some(&Value { object: Some(object), .. }) => Side::Object(object, Form::ZERO),
+            Some(number) => Side::Number(self.sides[side].pointer_flags(number)),
         });
-        let objects = [0, 1].map(|side| pair[side].index().map(|it| self.sides[side].object(it)));
-        let deltas = values.map(|value| value.map_or(Form::ZERO, |value| value.form));
+        let objects = each_side(|side| pair[side].index().map(|it| self.sides[side].object(it)));
+        let deltas = each_side(|side| values[side].map_or(Form::ZERO, |value| value.form));
         // The anchors stay where they are, unless the members that they lead to differ.
         let is_moved = match objects {
             [Some(a), Some(b)] if a.declared.is_some() && a.declared == b.declared => {
@@ -508,12 +538,13 @@ impl Join<'_> {
             [Some(a), Some(b)] if self.heap.tracks_shapes() && a.is_private() && b.is_private() => {
                 false
             }
+            [Some(a), Some(b)] if a.targets == b.targets => self.purpose.is_interface(),
             [Some(a), Some(b)] => {
                 let classes = [a, b].map(|object| self.heap.sets.only_class(object.targets));
                 let is_cursor = classes[0].is_some()
                     && classes[0] == classes[1]
                     && deltas.iter().any(|delta| delta.as_constant().is_none());
-                self.purpose.is_interface() || a.targets != b.targets && !is_cursor
+                self.purpose.is_interface() || !is_cursor
             }
             [Some(only), None] | [None, Some(only)] => {
                 only.declared.is_none() || otherwise != Side::Absent || !values.contains(&None)
@@ -522,10 +553,10 @@ impl Join<'_> {
         };
         let is_declared = |known: &Object| known.declared.is_some();
         let is_same = |known: &[Side; 2]| {
-            (0..2).all(|side| match (known[side], pair[side]) {
+            (0..2).all(|side| match (&known[side], &pair[side]) {
                 (Side::Object(one, _), Side::Object(other, _)) => one == other,
                 // Two numbers need not be equal.
-                (Side::Number(one), Side::Number(other)) => {
+                (&Side::Number(one), &Side::Number(other)) => {
                     one == other
                         && (one == Flags::ZERO || one == Flags::UNDEFINED && values[side].is_none())
                 }
@@ -534,12 +565,16 @@ impl Join<'_> {
         };
         let stays_declared = !is_moved && objects.iter().flatten().all(|it| is_declared(it));
         let found = self.pairs.iter().zip(&self.objects).position(|(known, object)| {
-            is_same(known)
+            known[0].index() == pair[0].index()
+                && is_same(known)
                 && is_declared(object)
                     == (stays_declared && pair.iter().all(|it| it.index().is_some()))
         });
         if let Some(index) = found {
             return ObjectIndex(index as u32);
+        }
+        if !is_moved {
+            return self.add_pair(pair, true);
         }
         // A loop invariant keeps its anchors, which could otherwise move on in each iteration.
         let is_invariant = matches!(self.purpose, Purpose::Widen(1..) | Purpose::Inclusion(false));
@@ -553,10 +588,10 @@ impl Join<'_> {
             _ if is_invariant && objects[0].is_some() => [Form::ZERO; 2],
             _ => deltas,
         };
-        for side in (0..2).filter(|_| is_moved) {
+        for side in (0..2).filter(|&side| deltas[side] != Form::ZERO) {
             if let Side::Object(object, shift) = &mut pair[side] {
                 let data = self.sides[side].object(*object);
-                let forms = [Some(data.before), Some(data.room), data.terminator];
+                let forms = [Some(data.before), Some(data.room), data.terminator()];
                 if forms.iter().flatten().all(|form| {
                     form.plus(1, &deltas[side]).and(form.minus(&deltas[side])).is_some()
                 }) {
@@ -564,7 +599,7 @@ impl Join<'_> {
                 }
             }
         }
-        self.add_pair(pair, !is_moved)
+        self.add_pair(pair, false)
     }
 
     /// If several arguments of a call point into the object of `pair`: the distance from its anchor in the
@@ -582,8 +617,8 @@ impl Join<'_> {
 
     fn add_pair(&mut self, pair: [Side; 2], may_be_declared: bool) -> ObjectIndex {
         let mut result = Object::without_targets(Flags::empty(), None);
-        let (mut targets, mut forms) = ([result.targets; 2], [None::<[Option<Form>; 3]>; 2]);
-        let (mut classes, mut is_first_zero) = ([None; 2], true);
+        let (mut targets, mut before, mut room) = ([result.targets; 2], [None; 2], [None; 2]);
+        let mut classes = [None; 2];
         for side in 0..2 {
             match pair[side] {
                 Side::Absent => result.is_conditional = true,
@@ -594,46 +629,32 @@ impl Join<'_> {
                     result.provenance.field = result.provenance.field.or(object.provenance.field);
                     result.provenance.cause = result.provenance.cause.or(object.provenance.cause);
                     result.is_conditional |= object.is_conditional;
-                    result.must_be_freed |= object.must_be_freed;
                     classes[side] = object.declared;
                     if !object.targets.is_empty() {
-                        targets[side] = if shift == Form::ZERO {
-                            object.targets
+                        let folded = |form: Form| state.numbers.folded(&form);
+                        if shift == Form::ZERO {
+                            targets[side] = object.targets;
+                            (before[side], room[side]) =
+                                (Some(folded(object.before)), Some(folded(object.room)));
                         } else {
-                            state.targets_at(self.heap, index, &shift)
-                        };
-                        let terminator = object.terminator.and_then(|end| end.minus(&shift));
-                        is_first_zero &= object.is_first_zero
-                            && (shift == Form::ZERO || state.precedes_first_zero(index, &shift));
-                        let own =
-                            [object.before.plus(1, &shift), object.room.minus(&shift), terminator];
-                        forms[side] =
-                            Some(own.map(|form| form.map(|form| state.numbers.folded(&form))));
+                            targets[side] = state.targets_at(self.heap, index, &shift);
+                            before[side] = object.before.plus(1, &shift).map(folded);
+                            room[side] = object.room.minus(&shift).map(folded);
+                        }
                     }
                 }
             }
         }
-        result.is_newer_than_frame = self.heap.tables.frames.is_some()
-            && (0..2).all(|side| {
-                pair[side]
-                    .index()
-                    .is_none_or(|index| self.sides[side].object(index).is_newer_than_frame)
-            });
         result.targets = match self.purpose.widenings() {
             Some(_) => self.heap.sets.widen(targets[0], targets[1]),
             None => self.heap.sets.union(targets[0], targets[1]),
         };
-        if forms != [None, None] {
-            let [before, room, terminator] =
-                [0, 1, 2].map(|part| forms.map(|own| own.and_then(|own| own[part])));
+        if before.iter().any(Option::is_some) {
             let sizes = Interval::new(-HUGE, HUGE);
             result.before = self.forms.offset(before);
             result.room = self.forms.form(room, sizes, Witness::Huge(0));
-            if (0..2).all(|side| forms[side].is_none() || terminator[side].is_some()) {
-                result.terminator = Some(self.forms.form(terminator, sizes, Witness::Huge(1)));
-                result.is_first_zero = is_first_zero;
-            }
         }
+        Facts::join_object(self, &pair, &mut result);
         result.declared = classes[0].filter(|_| may_be_declared && classes[0] == classes[1]);
         self.pairs.push(pair);
         self.objects.push(result);
@@ -645,32 +666,14 @@ impl Join<'_> {
         let [a, b] = self.sides;
         for index in a.indices() {
             let object = a.object(index);
-            let Some(other) = object.declared.and_then(|class| b.find_declared(class)) else {
-                continue;
+            let class = object.declared.filter(|&class| !self.heap.class(class).is_fixed);
+            let Some(other) = class.and_then(|class| b.find_declared(class)) else { continue };
+            let is_shared = |(_, cell): (usize, &Cell)| {
+                !self.purpose.is_interface() && cell.offset.as_constant().is_none()
+                    || self.their_cell(other, &cell.offset, cell.value.bytes()).is_some()
             };
-            let class = object.declared.expect("it has been found by its class");
-            if self.heap.class(class).is_fixed {
-                continue;
-            }
-            // The status of a text says as much as a terminator in its last byte.
-            let is_implied = |object: &Object| {
-                self.heap.is_text(class) && object.terminator == Some(object.room.shifted(-1))
-            };
-            let is_string = [object, b.object(other)]
-                .iter()
-                .all(|&object| object.terminator.is_some() && !is_implied(object));
-            let is_shared = |cell: &Cell| {
-                cell.object == index
-                    && (b.find_cell(other, &cell.offset, cell.value.bytes()).is_some()
-                        || !self.purpose.is_interface() && cell.offset.as_constant().is_none())
-            };
-            let has_element =
-                |cell: &Cell| cell.object == index && a.element_stride(self.heap, cell).is_some();
-            let has_array = a.ranges_of(index).next().is_some()
-                || a.cells.iter().any(has_element)
-                || a.prefixes.iter().any(|it| it.object == index)
-                || self.takes_new_prefixes() && b.prefixes.iter().any(|it| it.object == other);
-            if (is_string || has_array || a.cells.iter().any(is_shared))
+            if (Facts::keeps_declared(self, [index, other])
+                || self.cells_of(0, index).any(is_shared))
                 && !self.objects.iter().any(|known| known.declared == object.declared)
             {
                 self.add_pair(
@@ -686,51 +689,10 @@ impl Join<'_> {
             let done = if is_constant { &mut constant } else { &mut variable };
             self.match_cells(ObjectIndex(*done as u32), is_constant);
             if is_constant {
-                self.match_shapes(ObjectIndex(*done as u32));
+                Facts::join_contents(self, ObjectIndex(*done as u32));
             }
             *done += 1;
         }
-        if matches!(self.purpose, Purpose::Merge | Purpose::Widen(0)) {
-            for object in 0..self.pairs.len() {
-                self.match_current_character(ObjectIndex(object as u32));
-            }
-        }
-    }
-
-    /// Matches the characters of the string in `object` that both operands have loaded into the same
-    /// variable, although their offsets differ. At the head of `for (c = *s; c; c = *++s)`, that keeps
-    /// the fact that `c` is the character at `s`.
-    fn match_current_character(&mut self, object: ObjectIndex) -> Option<()> {
-        let joined = &self.objects[object.index()];
-        if joined.terminator.is_none() || !joined.flags.is_empty() {
-            return None;
-        }
-        let latest = |side: usize| {
-            let Side::Object(index, shift) = self.pairs[object.index()][side] else { return None };
-            let cells = &self.sides[side].cells;
-            let at = cells.iter().rposition(|cell| cell.object == index)?;
-            let cell = cells[at];
-            let is_character = cell.value.bytes() == 1 && cell.value.object.is_none();
-            let offset = cell.offset.minus(&shift)?;
-            (is_character && !cell.is_dirty && self.exists(side, index))
-                .then_some((at, cell, offset))
-        };
-        let ((our_at, ours, our_offset), (their_at, theirs, their_offset)) =
-            (latest(0)?, latest(1)?);
-        let holders = |side: usize, cell: Cell| {
-            let frame = self.sides[side].frame().iter();
-            frame.filter(move |(_, value)| value.form == cell.value.form).map(|(var, _)| var)
-        };
-        let is_in_variable = holders(0, ours).any(|var| holders(1, theirs).any(|it| it == var));
-        let is_matched = self.matches.iter().any(|it| it.positions[1] == Some(their_at));
-        if !is_in_variable || is_matched {
-            return None;
-        }
-        let offset = self.forms.offset([Some(our_offset), Some(their_offset)]);
-        let value = self.value([Some(ours.value), Some(theirs.value)], Side::Absent);
-        let positions = [Some(our_at), Some(their_at)];
-        self.matches.push(Match { cell: Cell { object, offset, value, ..ours }, positions });
-        Some(())
     }
 
     /// Finds a cell of `object` in the second operand whose variable offset corresponds to the
@@ -746,10 +708,9 @@ impl Join<'_> {
         if self.purpose.is_interface() || offset.as_constant().is_none() {
             return None;
         }
-        self.sides[1].cells.iter().enumerate().find_map(|(at, other)| {
-            let is_alike = other.object == object
-                && other.value.bytes() == cell.value.bytes()
-                && other.offset.as_constant().is_none();
+        self.cells_of(1, object).find_map(|(at, other)| {
+            let is_alike =
+                other.value.bytes() == cell.value.bytes() && other.offset.as_constant().is_none();
             let (general, instance) =
                 self.forms.translated(1, &is_alike.then(|| other.offset.minus(&shift))??)?;
             (instance == offset).then_some((at, general))
@@ -763,7 +724,7 @@ impl Join<'_> {
         let ([a, b], [(one, our_shift), (other, their_shift)]) = (self.sides, objects);
         let is_different = |ours: &Cell| {
             let offset = ours.offset.minus(&our_shift)?.plus(1, &their_shift)?;
-            let theirs = b.cells[b.find_cell(other, &offset, ours.value.bytes())?];
+            let theirs = &b.cells[self.their_cell(other, &offset, ours.value.bytes())?];
             let is_wild = |state: &State, value| state.pointer_flags(value).intersects(Flags::WILD);
             Some(
                 (ours.is_dirty || theirs.is_dirty)
@@ -772,29 +733,30 @@ impl Join<'_> {
             )
         };
         a.object(one).declared != Some(Class::GLOBALS)
-            && a.cells.iter().any(|cell| cell.object == one && is_different(cell) == Some(true))
+            && self.cells_of(0, one).any(|(_, cell)| is_different(cell) == Some(true))
     }
 
     /// Matches the cells of `object` at constant offsets, or else all that have no match yet.
     fn match_cells(&mut self, object: ObjectIndex, is_constant: bool) {
-        let pair = self.pairs[object.index()];
-        let [ours, theirs] = [0, 1].map(|side| match pair[side] {
+        let pair = &self.pairs[object.index()];
+        let has_work = |side: usize| {
+            pair[side].index().is_some_and(|own| {
+                self.cells_of(side, own)
+                    .any(|(_, cell)| is_constant || cell.offset.as_constant().is_none())
+            })
+        };
+        if !has_work(0) && !has_work(1)
+            || self.objects[object.index()].flags.intersects(Flags::WILD)
+        {
+            return;
+        }
+        let [ours, theirs] = each_side(|side| match pair[side] {
             Side::Object(index, shift) if self.exists(side, index) => Some((index, shift)),
             _ => None,
         });
         let (side, Some((index, shift))) = (usize::from(ours.is_none()), ours.or(theirs)) else {
             return;
         };
-        let has_variable_cell = |side: usize| {
-            self.sides[side].cells.iter().any(|cell| {
-                Some(cell.object) == pair[side].index() && cell.offset.as_constant().is_none()
-            })
-        };
-        if self.objects[object.index()].flags.intersects(Flags::WILD)
-            || !is_constant && !has_variable_cell(0) && !has_variable_cell(1)
-        {
-            return;
-        }
         // Otherwise the cells of a list that grows would be followed further in each iteration.
         if ours.is_none() && self.purpose.widenings().is_some() {
             return;
@@ -805,7 +767,7 @@ impl Join<'_> {
             return;
         }
         let state = self.sides[side];
-        for (at, cell) in state.cells.iter().enumerate().filter(|(_, cell)| cell.object == index) {
+        for (at, cell) in self.cells_of(side, index) {
             let Some(mut offset) = cell.offset.minus(&shift) else { continue };
             let is_matched = || {
                 self.matches
@@ -814,12 +776,12 @@ impl Join<'_> {
             };
             if is_constant && offset.as_constant().is_none()
                 || !is_constant && is_matched()
-                || state.element_stride(self.heap, cell).is_some()
+                || Facts::is_element(state, self.heap, cell)
             {
                 continue;
             }
             let (mut positions, mut values) = ([None; 2], [None; 2]);
-            (positions[side], values[side]) = (Some(at), Some(cell.value));
+            (positions[side], values[side]) = (Some(at), Some(&cell.value));
             let mut other_offset = Some(offset);
             if offset.as_constant().is_none() {
                 let is_wanted = !self.purpose.is_interface() && side == 0 && theirs.is_some();
@@ -830,21 +792,28 @@ impl Join<'_> {
             }
             if let (Some(_), Some((other, shift))) = (ours, theirs) {
                 let wanted = other_offset.and_then(|offset| offset.plus(1, &shift));
-                let found =
-                    wanted.and_then(|it| self.sides[1].find_cell(other, &it, cell.value.bytes()));
+                let found = wanted.and_then(|it| self.their_cell(other, &it, cell.value.bytes()));
                 let found = found.or_else(|| {
                     let (found, general) = self.moved_cell(cell, offset, other, shift)?;
                     offset = general;
                     Some(found)
                 });
                 let is_element = |&at: &usize| {
-                    self.sides[1].element_stride(self.heap, &self.sides[1].cells[at]).is_some()
+                    Facts::is_element(self.sides[1], self.heap, &self.sides[1].cells[at])
                 };
                 let Some(found) = found.filter(|at| !is_element(at)) else { continue };
-                (positions[1], values[1]) = (Some(found), Some(self.sides[1].cells[found].value));
+                (positions[1], values[1]) = (Some(found), Some(&self.sides[1].cells[found].value));
             }
-            let value = self.value(values, Side::Absent);
+            let value = match values {
+                [Some(ours), Some(theirs)] => self.common_value(ours, theirs),
+                _ => self.value(values, Side::Absent),
+            };
             self.matches.push(Match { cell: Cell { object, offset, value, ..*cell }, positions });
         }
+    }
+
+    /// The objects of the operands that `pair` names.
+    pub(crate) fn objects_of(&self, pair: &[Side; 2]) -> impl Iterator<Item = &Object> {
+        (0..2).filter_map(move |side| Some(self.sides[side].object(pair[side].index()?)))
     }
 }

@@ -4,13 +4,13 @@
 use std::sync::Arc;
 
 use cfa::{EdgeId, FuncId, Scope, VarId};
+use mem_unknowns::Heap;
 use mem_unknowns::threads::ActorId;
 use mem_values::flags::Flags;
 use mem_values::targets::{Class, Place};
 use serde::{Deserialize, Serialize};
 
 use crate::MemoryDomain;
-use crate::concurrency::starts_thread;
 use crate::state::{State, Value};
 
 /// The maximum total number of edges in the context-specific units of a function. One further unit
@@ -49,6 +49,24 @@ pub enum Passed {
 }
 
 pub(crate) type Context = smallvec::SmallVec<[Passed; 4]>;
+
+/// Whether `func` is a model that must be inlined, since threads and locks are named by the calls
+/// and the states of the user's code. The other functions of a kernel are too large for that.
+pub(crate) fn needs_inlining(heap: &Heap, func: FuncId) -> bool {
+    if !heap.threads.are_analysed || !heap.module().is_model(func) {
+        return false;
+    }
+    let tables = heap.thread_tables();
+    let selected =
+        if heap.module().is_kernel(func) { &tables.manages_threads } else { &tables.synchronises };
+    selected.contains(func.index())
+}
+
+/// Whether the user's function `func` calls the library to start a thread. Each call of such a
+/// function has a unit, and threads of its own.
+pub(crate) fn starts_thread(heap: &Heap, func: FuncId) -> bool {
+    heap.threads.are_analysed && heap.thread_tables().starts_thread.contains(func.index())
+}
 
 impl MemoryDomain {
     /// The context of the current call of `func`, if joining it with other calls would mix objects,

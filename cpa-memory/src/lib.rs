@@ -36,19 +36,14 @@
 //! those of `mem-numbers`; flags, points-to sets, templates and tags are those of `mem-values`. The
 //! static properties of the module are in `mem-tables`, and the invariants in `mem-unknowns`.
 //!
-//! The domain has *layers*. Each is a module, of which the others see only the `pub(crate)` items.
-//! [`Layers`] switches the upper ones off.
+//! The domain has a *core*, and *facts* that observe it, such as strings or ownership. Those are
+//! listed in the module `facts`. [`Layers`] switches parts of the domain off for one run.
 //!
-//! | Layer | Contents |
+//! | Core | Contents |
 //! |---|---|
 //! | `scalars` | numbers and pointers: the evaluator, conditions and the checks |
-//! | `cells` | loads and stores; copies and fills; the written prefixes of arrays; the ends of strings |
-//! | `fields` | invariants of fields and between two fields; tags; ownership; lifetimes; arenas |
-//! | `initialisation` | which values, fields and parts of arrays have been written |
-//! | `leaks` | the objects that must still be freed |
-//! | `frames` | the objects that a contract permits to write |
-//! | `shapes` | arrays, lists and trees that own their elements |
-//! | `concurrency` | threads, tasks and handlers |
+//! | `cells` | loads and stores; copies and fills |
+//! | `fields` | the invariants of fields; lifetimes |
 //!
 //! | Other modules | Contents |
 //! |---|---|
@@ -56,35 +51,32 @@
 //! | `modes` | the states of state machines, which are not joined |
 //! | `join` | anti-unification |
 //! | `keys`, `units` | the calls that share a unit; the entry and exit states of functions |
-//! | `forks`, `saved` | the merge of copies of the fixpoint; its use for an edited program |
+//! | `saved` | the use of a fixpoint for an edited program |
+//! | `handlers`, `visibility` | signals and interrupts; what other code sees of a step |
 //! | `unanalysed` | code that is not analysed |
 //! | `export` | states as text, and as conditions |
 //! | `membership` | for the self-check: the meaning of states |
 
 mod cells;
-mod concurrency;
 mod domain;
 mod export;
+mod facts;
 mod fields;
-mod forks;
-mod frames;
-mod initialisation;
+mod handlers;
 mod join;
 mod keys;
-mod leaks;
 mod membership;
 mod modes;
 mod saved;
 mod scalars;
-mod shapes;
 mod state;
 mod transfer;
 mod unanalysed;
 mod units;
+mod visibility;
 
-pub use domain::MemoryDomain;
+pub use domain::{MemoryDomain, analyses_threads};
 pub use export::debug_info;
-pub use mem_tables::analyses_threads;
 pub use mem_unknowns::threads::SharedObject;
 pub use mem_values::layers::Layers;
 pub use state::State;
@@ -92,4 +84,7 @@ pub use state::State;
 /// A transfer of the memory domain, for each object and cell of the state.
 const HEAP_STATE_COST: steps::Cost = steps::Cost::new(52);
 /// A join of the memory domain, for each object and cell.
-const HEAP_JOIN_COST: steps::Cost = steps::Cost::new(1_300);
+const HEAP_JOIN_COST: steps::Cost = steps::Cost::new(1_000);
+
+/// An access, for each target of its pointer.
+const TARGET_COST: steps::Cost = steps::Cost::new(30);

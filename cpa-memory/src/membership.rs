@@ -5,8 +5,6 @@
 //! the anchors have. The fields of those objects are then compared with their flags and invariants. A
 //! symbol that the equations leave open may take any value, so a mismatch is certain, and a match is not.
 
-mod folded;
-
 use cfa::{IntTy, ObjectId};
 use cfa_replay::{
     Concrete, Concretisation, Creator, Execution, Instance, Mismatch, Pointing, require,
@@ -16,22 +14,18 @@ use mem_numbers::numbers::{Numbers, Range};
 use mem_unknowns::{Division, Heap, Kind};
 use mem_values::flags::{FieldId, Flags};
 use mem_values::hull::Values;
-use mem_values::tags::Variant;
 use mem_values::targets::{Class, Offsets, Place, Target, TargetSet};
-use mem_values::templates::{Bound, Compared, Relation};
 use numeric::Interval;
 
 use crate::MemoryDomain;
-use crate::shapes::OwningRange;
+use crate::facts::{Fact, Facts, Folded};
 use crate::state::{Cell, Frame, Object, ObjectIndex, State, Value};
 
 /// The maximum number of elements of a concrete array that the self-check compares with the
 /// invariant of its field.
-const MAX_ELEMENTS: usize = 8;
+pub(crate) const MAX_ELEMENTS: usize = 8;
 /// The most bytes that are searched for the end of a string.
-const MAX_STRING: i128 = 256;
-/// The most bytes at each end of a prefix that are tested for initialisation.
-const MAX_PREFIX_BYTES: usize = 32;
+pub(crate) const MAX_STRING: i128 = 256;
 
 /// A form that is congruent to a number modulo `2^bits`.
 #[derive(Clone, Copy)]
@@ -41,17 +35,18 @@ struct Equation {
     bits: u32,
 }
 
-struct Membership<'s> {
-    heap: &'s Heap,
-    state: &'s State,
-    execution: &'s Execution<'s>,
+/// The comparison of one abstract state with an execution.
+pub(crate) struct Membership<'s> {
+    pub(crate) heap: &'s Heap,
+    pub(crate) state: &'s State,
+    pub(crate) execution: &'s Execution<'s>,
     /// The numeric constraints of the abstract state, together with the equations that have a
     /// unique solution.
-    numbers: Numbers,
+    pub(crate) numbers: Numbers,
     /// The equations that do not yet have a unique solution.
     open: Vec<Equation>,
     /// For each anchor, the concrete object that it points into, if known.
-    instances: Vec<Option<Instance>>,
+    pub(crate) instances: Vec<Option<Instance>>,
 }
 
 impl Concretisation for MemoryDomain {
@@ -74,14 +69,10 @@ impl Concretisation for MemoryDomain {
         };
         membership.variables()?;
         membership.cells()?;
-        membership.terminators()?;
-        membership.segments()?;
-        membership.prefixes()?;
         if self.heap.has_fields() {
             membership.fields()?;
-            membership.folded_objects()?;
         }
-        Ok(())
+        Facts::admits(&membership)
     }
 
     fn size(&self, state: &State) -> usize {
@@ -111,16 +102,17 @@ impl State {
             let mut pending = other.objects.iter().filter(|object| object.pending.is_some());
             pending.any(|object| heap.sets.has_class(object.targets, class))
         };
-        // A prefix may say that a field is initialised, although its flags do not.
-        let has_prefix = |class| {
-            let mut objects = other.prefixes.iter().map(|prefix| other.object(prefix.object));
+        // A fact may say that a field is initialised, although its flags do not.
+        let has_fact = |class| {
+            let mut objects =
+                other.indices().filter(|&it| Facts::mentions(other, it)).map(|it| other.object(it));
             objects.any(|object| heap.sets.has_class(object.targets, class))
         };
         let has_flags = |field: FieldId| {
             let class = heap.field(field).place.class;
             let lacking = other.changes.set.get(field) - self.changes.set.get(field);
             lacking.is_empty()
-                || lacking == Flags::UNINITIALISED && has_prefix(class)
+                || lacking == Flags::UNINITIALISED && has_fact(class)
                 || has_cell(class)
                 || has_pending_object(class)
         };
@@ -186,99 +178,18 @@ impl Membership<'_> {
 
     /// The concrete object and offset at `distance` from the anchor of `object`. `None` if either
     /// is unknown or the object is not live.
-    fn address(&self, object: ObjectIndex, distance: &Form) -> Option<(Instance, i128)> {
+    pub(crate) fn address(&self, object: ObjectIndex, distance: &Form) -> Option<(Instance, i128)> {
         let instance = self.instances[object.index()].filter(|&it| self.execution.is_live(it))?;
         let offset = self.state.object(object).before.plus(1, distance)?;
         Some((instance, self.numbers.bounds(&offset).as_constant()?))
     }
 
-    fn terminators(&self) -> Result<(), Mismatch> {
-        for index in self.state.indices() {
-            let Some(end) = self.state.object(index).terminator else { continue };
-            if let Some((instance, offset)) = self.address(index, &end) {
-                require(self.is_zero_at(instance, offset), || {
-                    format!("a string does not end at offset {offset}")
-                })?;
-                if self.state.object(index).is_first_zero
-                    && let Some((_, anchor)) = self.address(index, &Form::ZERO)
-                {
-                    let mut earlier = (anchor..offset).take(MAX_STRING as usize);
-                    require(
-                        anchor <= offset && !earlier.any(|at| self.is_zero_at(instance, at)),
-                        || format!("a string ends before offset {offset}"),
-                    )?;
-                }
-            } else if let Some((instance, anchor)) = self.address(index, &Form::ZERO) {
-                let first = anchor.saturating_add(self.numbers.bounds(&end).low);
-                require(self.may_be_terminated(instance, first), || "a string has no end".into())?;
-            }
-        }
-        Ok(())
-    }
-
-    /// Tests the first elements of each segment against the invariants of their fields.
-    fn segments(&self) -> Result<(), Mismatch> {
-        for segment in &self.state.segments {
-            let (elements, end) = (segment.elements, self.numbers.bounds(&segment.end).low);
-            let is_its_object = |object: &Object| {
-                object.flags.is_empty()
-                    && object.pending.is_none()
-                    && self.heap.sets.only_class(object.targets) == Some(elements.class)
-            };
-            let known =
-                self.state.objects.iter().position(is_its_object).and_then(|at| self.instances[at]);
-            let declared = self.heap.class(elements.class).declared();
-            let instance = known.or(declared.map(|id| self.execution.declared(id)));
-            let Some(instance) = instance.filter(|&it| self.execution.is_live(it)) else {
-                continue;
-            };
-            for &field in &self.heap.class(elements.class).fields {
-                let place = self.heap.field(field).place;
-                let Some(values) =
-                    self.values_of(field).filter(|_| place.is_aligned_with(elements))
-                else {
-                    continue;
-                };
-                let values = Values { flags: segment.narrowed(values.flags), ..values };
-                for offset in place.elements().take(MAX_ELEMENTS).map(i128::from) {
-                    if offset < end
-                        && elements.starts().includes(Offsets::constant(offset))
-                        && let Some(concrete) = self.execution.load(instance, offset, place.bytes)
-                    {
-                        self.among(&values, concrete, place).map_err(|why| {
-                            format!("the written element at offset {offset} {why}")
-                        })?;
-                    }
-                }
-            }
-        }
-        Ok(())
-    }
-
-    /// Tests that the bytes at both ends of each prefix are initialised.
-    fn prefixes(&self) -> Result<(), Mismatch> {
-        for block in self.state.prefixes.iter().map(|prefix| prefix.block()) {
-            let Some((instance, start)) = self.address(block.object, &block.offset) else {
-                continue;
-            };
-            let offsets = start..start + self.numbers.bounds(&block.length).low;
-            let first = offsets.clone().take(MAX_PREFIX_BYTES);
-            for offset in first.chain(offsets.rev().take(MAX_PREFIX_BYTES)) {
-                let byte = self.execution.load(instance, offset, 1);
-                require(byte.is_none_or(|byte| byte.is_initialised), || {
-                    format!("the byte at offset {offset} of a prefix is uninitialised")
-                })?;
-            }
-        }
-        Ok(())
-    }
-
-    fn is_zero_at(&self, instance: Instance, offset: i128) -> bool {
+    pub(crate) fn is_zero_at(&self, instance: Instance, offset: i128) -> bool {
         self.execution.load(instance, offset, 1).is_some_and(|byte| byte.number == 0)
     }
 
     /// Whether an object may have a zero byte at an offset or after it.
-    fn may_be_terminated(&self, instance: Instance, offset: i128) -> bool {
+    pub(crate) fn may_be_terminated(&self, instance: Instance, offset: i128) -> bool {
         let (first, size) = (offset.max(0), self.execution.size(instance));
         size - first > MAX_STRING || (first..size).any(|at| self.is_zero_at(instance, at))
     }
@@ -335,19 +246,26 @@ impl Membership<'_> {
     }
 
     /// The classes in `targets` to which the concrete object `instance` may belong.
-    fn classes_of(&self, instance: Instance, targets: TargetSet) -> Vec<Class> {
+    pub(crate) fn classes_of(&self, instance: Instance, targets: TargetSet) -> Vec<Class> {
         let mut classes = Vec::from_iter(self.heap.sets.get(targets).iter().map(|it| it.class));
         classes.dedup();
         classes.retain(|&class| self.may_belong(instance, class));
         classes
     }
 
-    fn may_belong(&self, instance: Instance, class: Class) -> bool {
+    pub(crate) fn may_belong(&self, instance: Instance, class: Class) -> bool {
         match self.execution.creator(instance) {
             _ if class.is_anonymous() => true,
             Creator::Declaration(object) => class == Class::declared(object),
             Creator::Allocation(edge) => {
-                self.heap.class(class).allocation.is_some_and(|own| own.index() == edge)
+                let has_edge = |class| {
+                    self.heap.class(class).allocation.is_some_and(|own| own.index() == edge)
+                };
+                if !self.heap.class(class).is_merged {
+                    return has_edge(class) && self.heap.sets.representative(class) == class;
+                }
+                let mut all = (0..self.heap.classes.len() as u32).map(Class);
+                all.any(|own| has_edge(own) && self.heap.sets.representative(own) == class)
             }
         }
     }
@@ -387,7 +305,7 @@ impl Membership<'_> {
     /// invariants of their fields.
     fn fields(&self) -> Result<(), Mismatch> {
         for &field in &self.heap.class(Class::GLOBALS).fields {
-            self.relations_of(None, field)?;
+            Facts::admits_field(self, None, field)?;
             let var = Heap::variable_at(self.heap.field(field).place.first);
             if let Some(values) = self.values_of(field) {
                 self.among(&values, self.execution.variable(var), self.heap.field(field).place)
@@ -421,7 +339,7 @@ impl Membership<'_> {
     }
 
     /// Tests the fields of an object, except for those under the owning `members` of a folded one.
-    fn fields_of(
+    pub(crate) fn fields_of(
         &self,
         instance: Instance,
         class: Class,
@@ -443,12 +361,14 @@ impl Membership<'_> {
             for offset in offsets.take(MAX_ELEMENTS) {
                 if let Some(concrete) = self.execution.load(instance, offset.into(), place.bytes) {
                     self.among(&values, concrete, place)
-                        .and_then(|()| self.within_variant(instance, field, offset, concrete))
+                        .and_then(|()| {
+                            Facts::admits_element(self, instance, field, offset, concrete)
+                        })
                         .map_err(|why| format!("the field at offset {offset} {why}"))?;
                 }
             }
             if members.is_empty() {
-                self.relations_of(Some(instance), field)?;
+                Facts::admits_field(self, Some(instance), field)?;
             }
         }
         let (status, unit) =
@@ -463,96 +383,8 @@ impl Membership<'_> {
         })
     }
 
-    /// Tests the value of a field, at an offset of an object, against the variants for its tag.
-    fn within_variant(
-        &self,
-        instance: Instance,
-        field: FieldId,
-        offset: i64,
-        concrete: Concrete,
-    ) -> Result<(), Mismatch> {
-        let place = self.heap.field(field).place;
-        let Some(tag) = self.heap.class(place.class).tag else { return Ok(()) };
-        let is_in_tag = |&field: &FieldId| self.heap.field(field).place.overlaps(tag.place);
-        let mut parts = self.heap.class(place.class).fields.iter().copied().filter(is_in_tag);
-        let at = tag.distance(place).filter(|_| parts.all(|part| self.values_of(part).is_some()));
-        let Some(value) =
-            at.and_then(|at| self.execution.load(instance, (offset + at).into(), tag.place.bytes))
-        else {
-            return Ok(());
-        };
-        let value = tag.ty().wrap(value.number);
-        let Some(mut variants) = self.heap.variant(field, Interval::constant(value)) else {
-            return Ok(());
-        };
-        let admits = |variant: &Variant| match concrete.pointing {
-            _ if variant.flags.intersects(Flags::UNDEFINED | Flags::WILD) => true,
-            Pointing::Into(target, _) => !self.classes_of(target, variant.classes).is_empty(),
-            Pointing::ByAddress => true,
-            Pointing::Nowhere if concrete.number == 0 => variant.flags.contains(Flags::ZERO),
-            Pointing::Nowhere => variant.has_numbers,
-        };
-        require(variants.any(admits), || format!("does not fit its tag {value}"))
-    }
-
-    /// Tests that the concrete memory satisfies the relations in which `field` of `instance` is the
-    /// lesser field. `instance` is `None` for a global variable.
-    fn relations_of(&self, instance: Option<Instance>, field: FieldId) -> Result<(), Mismatch> {
-        for id in self.heap.relations_of(field) {
-            let Relation { fields, template, bounds, .. } = self.heap.relation(id);
-            let contents = |field: FieldId| {
-                let values = self.values_of(field)?;
-                let place = self.heap.field(field).place;
-                let concrete = match self.heap.class(place.class).declared() {
-                    _ if values.flags.intersects(Flags::UNDEFINED | Flags::WILD) => None,
-                    _ if place.class == Class::GLOBALS => {
-                        Some(self.execution.variable(Heap::variable_at(place.first)))
-                    }
-                    Some(object) => self.execution.load(
-                        self.execution.declared(object),
-                        place.first.into(),
-                        place.bytes,
-                    ),
-                    None => self.execution.load(instance?, place.first.into(), place.bytes),
-                };
-                concrete.filter(|it| it.pointing != Pointing::ByAddress)
-            };
-            let (true, [Some(lesser), Some(greater)]) = (fields[0] == field, fields.map(contents))
-            else {
-                continue;
-            };
-            let number = template.types[0].wrap(lesser.number);
-            let (quantity, bound) = match (lesser.pointing, template.kind, greater.pointing) {
-                (Pointing::Into(one, from), Compared::Cursors, Pointing::Into(other, to)) => {
-                    (if one == other { from - to } else { i128::MAX }, bounds.excess)
-                }
-                (_, Compared::Cursors, _) if (lesser.number == 0) != (greater.number == 0) => {
-                    (0, bounds.if_null)
-                }
-                (Pointing::Nowhere, Compared::Numbers, Pointing::Nowhere) => {
-                    let limit = template.types[1].wrap(greater.number);
-                    let bound = if limit > 0 { bounds.if_positive } else { Bound::Unbounded };
-                    (number - limit, bound.min(bounds.excess))
-                }
-                (
-                    Pointing::Nowhere,
-                    Compared::Capacity(element),
-                    Pointing::Into(target, offset),
-                ) => (number * element - (self.execution.size(target) - offset), bounds.excess),
-                (Pointing::Nowhere, Compared::Capacity(_), _) if greater.number == 0 => {
-                    (number, bounds.if_null)
-                }
-                _ => continue,
-            };
-            require(Bound::AtMost(quantity) <= bound, || {
-                format!("a field is {number}, which violates its relation to another")
-            })?;
-        }
-        Ok(())
-    }
-
     /// The values that a field may have, unless the state says nothing about it.
-    fn values_of(&self, field: FieldId) -> Option<Values> {
+    pub(crate) fn values_of(&self, field: FieldId) -> Option<Values> {
         let heap = self.heap;
         let place = heap.field(field).place;
         let may_cover = |cell: &Cell| {
@@ -563,27 +395,32 @@ impl Membership<'_> {
                 && heap.sets.has_class(object.targets, place.class)
                 && own.is_none_or(|own| own.overlaps(place))
         };
-        let may_hide = |range: &OwningRange| {
-            let holder = self.state.object(range.holder);
-            let own = range.as_member().zip(holder.before.as_constant()).map(|(offset, before)| {
+        let mut may_hide = |folded: Folded| {
+            let holder = self.state.object(folded.holder);
+            let own = folded.member.zip(holder.before.as_constant()).map(|(offset, before)| {
                 Place::scalar(place.class, (before + offset) as i64, heap.word_bytes() as i64)
             });
             heap.sets.has_class(holder.targets, place.class)
                 && own.is_none_or(|own| own.overlaps(place))
         };
-        if self.state.cells.iter().any(may_cover) || self.state.shapes.ranges.iter().any(may_hide) {
+        if self.state.cells.iter().any(may_cover) || Facts::has_folded(self.state, &mut may_hide) {
             return None;
         }
         Some(Values { flags: self.flags_of(field)?, hull: heap.field(field).hull })
     }
 
     /// The flags of a field, if the unit uses it. The callers keep their dirty cells in other fields.
-    fn flags_of(&self, field: FieldId) -> Option<Flags> {
+    pub(crate) fn flags_of(&self, field: FieldId) -> Option<Flags> {
         let unit = &self.heap.flags[self.state.unit.index()];
         (!unit.used.get(field).is_empty()).then(|| self.state.changes.get(field, &unit.entry))
     }
 
-    fn among(&self, values: &Values, concrete: Concrete, place: Place) -> Result<(), Mismatch> {
+    pub(crate) fn among(
+        &self,
+        values: &Values,
+        concrete: Concrete,
+        place: Place,
+    ) -> Result<(), Mismatch> {
         let (Values { flags, hull }, number) = (*values, concrete.number);
         if self.heap.tables.checks_initialisation && !flags.contains(Flags::UNINITIALISED) {
             require(concrete.is_initialised, || "is uninitialised".into())?;

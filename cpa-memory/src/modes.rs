@@ -101,7 +101,7 @@ impl State {
         if known.len() < MAX_SELECTORS && !known.contains(&place) {
             known.push(place);
             // The joins before this load have not yet told its values apart.
-            heap.schedule.stale.grow_and_insert(heap.schedule.current.index());
+            heap.schedule.restart(heap.schedule.current);
         }
     }
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The layer of scalars: numbers and pointers, the one evaluator of expressions, and the checks.
+//! Scalars: numbers and pointers, the one evaluator of expressions, and the checks.
 
 mod alignment;
 mod anonymous;

@@ -6,6 +6,7 @@ use cpa_core::domain::Unit;
 use itertools::Itertools;
 use mem_numbers::form::Form;
 use mem_numbers::numbers::{FAR, HUGE, Infeasible, Numbers, Range};
+use mem_unknowns::threads::ActorId;
 use mem_unknowns::{Heap, Kind};
 use mem_values::flags::{Changes, FieldId, Flags};
 use mem_values::hull::{Hull, Values};
@@ -13,17 +14,14 @@ use mem_values::targets::{Class, Offsets, TargetSet};
 use numeric::Interval;
 use serde::{Deserialize, Serialize};
 
-use crate::cells::Segment;
-use crate::concurrency::ThreadState;
-use crate::fields::Claim;
-use crate::initialisation::Prefix;
-use crate::shapes::Shapes;
+use crate::facts::{Fact, Facts, Folded, ObjectFacts, StateFacts};
 
 /// An index into the objects of one state.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub(crate) struct ObjectIndex(pub(crate) u32);
 
 impl ObjectIndex {
+    #[inline]
     pub(crate) fn index(self) -> usize {
         self.0 as usize
     }
@@ -45,6 +43,7 @@ pub(crate) struct Value {
 }
 
 impl Value {
+    #[inline]
     pub(crate) fn number(form: Form, ty: IntTy) -> Self {
         Self { object: None, form, ty, is_displaced: false, is_initialised: false }
     }
@@ -57,6 +56,7 @@ impl Value {
         Self { object: Some(object), ..Self::number(form, ty) }
     }
 
+    #[inline]
     pub(crate) fn as_constant(&self) -> Option<i128> {
         self.form.as_constant().filter(|_| self.object.is_none()).map(|value| self.ty.wrap(value))
     }
@@ -66,9 +66,25 @@ impl Value {
         *self == Self { is_initialised: self.is_initialised, ..*other }
     }
 
+    #[inline]
     pub(crate) fn bytes(&self) -> i64 {
         self.ty.bits.div_ceil(8).into()
     }
+
+    /// This value as the result of an operation that certainly writes all its bits.
+    pub(crate) fn initialised(self, heap: &Heap) -> Self {
+        Self { is_initialised: heap.tables.checks_initialisation, ..self }
+    }
+
+    /// The flag that a field gets from this value because it may be uninitialised.
+    pub(crate) fn initialisation_flag(&self, heap: &Heap) -> Flags {
+        if self.is_initialised { Flags::empty() } else { uninitialised(heap) }
+    }
+}
+
+/// The flag of a value that may be uninitialised; none if that is not checked.
+pub(crate) fn uninitialised(heap: &Heap) -> Flags {
+    heap.indeterminate() & Flags::UNINITIALISED
 }
 
 /// Who else may refer to an object. Each variant is a stronger guarantee than the preceding ones.
@@ -104,21 +120,11 @@ pub(crate) struct Object {
     /// The number of bytes of the object before the anchor.
     pub(crate) before: Form,
     pub(crate) room: Form,
-    /// The distance from the anchor to a zero byte within the object.
-    pub(crate) terminator: Option<Form>,
-    /// Whether `terminator` is the first zero byte from the anchor on.
-    pub(crate) is_first_zero: bool,
     /// The class of the object, if the anchor is the start of a declared object. A state has at
     /// most one such anchor for each declared object.
     pub(crate) declared: Option<Class>,
     pub(crate) sharing: Sharing,
-    /// For a heap object, whether no owning field points to it; see the module `ownership`.
-    pub(crate) is_unowned: bool,
-    /// Whether the object may be a live one on the heap that nothing else accounts for; see the module
-    /// `leaks`.
-    pub(crate) must_be_freed: bool,
-    /// Whether no frame of a contract has begun since the object was allocated; see the module `frames`.
-    pub(crate) is_newer_than_frame: bool,
+    pub(crate) facts: ObjectFacts,
     /// Whether the object is known only from a cell of another object that may not exist. The
     /// object and its cells then say nothing about executions in which the other object is missing.
     pub(crate) is_conditional: bool,
@@ -151,19 +157,16 @@ impl Object {
             flags,
             before: Form::ZERO,
             room: Form::constant(HUGE),
-            terminator: None,
-            is_first_zero: false,
             declared: None,
             sharing: Sharing::Shared,
-            is_unowned: false,
-            must_be_freed: false,
-            is_newer_than_frame: false,
+            facts: ObjectFacts::default(),
             is_conditional: false,
             pending: None,
             provenance: Provenance { field: None, cause },
         }
     }
 
+    #[inline]
     pub(crate) fn is_private(&self) -> bool {
         self.sharing == Sharing::Private
     }
@@ -171,10 +174,16 @@ impl Object {
     /// Adds `flags` to the anchor. If that changes its most harmful flag, records `cause` as the
     /// edge to blame in alarms.
     pub(crate) fn taint(&mut self, flags: Flags, cause: Option<EdgeId>) {
-        if worst(self.flags | flags) != worst(self.flags) {
+        if !self.flags.contains(flags) && worst(self.flags | flags) != worst(self.flags) {
             self.provenance.cause = cause;
         }
         self.flags |= flags;
+    }
+
+    /// The distance from the anchor to a zero byte within the object, if a fact has one at hand.
+    #[inline]
+    pub(crate) fn terminator(&self) -> Option<Form> {
+        Facts::terminator(self)
     }
 }
 
@@ -215,7 +224,7 @@ pub(crate) type Frame = Vec<(VarId, Value)>;
 /// constraints and flag changes. Stands for the concrete states in which these facts hold, and in
 /// which each field of each live object holds a value that its flags and invariant allow, unless a
 /// dirty cell or pending contents cover it.
-#[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
+#[derive(PartialEq, Debug, Serialize, Deserialize)]
 pub struct State {
     /// The unit in whose analysis the state occurs. The flag changes of the state are relative to
     /// the entry of this unit.
@@ -225,25 +234,45 @@ pub struct State {
     pub(crate) objects: Vec<Object>,
     /// The cached memory cells, the latest one last.
     pub(crate) cells: Vec<Cell>,
-    /// The prefixes of arrays that have been written. Entry and exit states have none.
-    #[serde(skip)]
-    pub(crate) segments: Vec<Segment>,
-    /// The parts of objects that are initialised.
-    pub(crate) prefixes: Vec<Prefix>,
-    /// The objects that are folded. Entry and exit states have none.
-    #[serde(skip)]
-    pub(crate) shapes: Shapes,
     pub(crate) numbers: Numbers,
     #[serde(skip)]
     pub(crate) operations: Vec<Operation>,
     pub(crate) changes: Changes,
+    pub(crate) facts: StateFacts,
+    /// The thread on whose behalf the state reads and writes the unknowns.
     #[serde(skip)]
-    pub(crate) claim: Option<Claim>,
-    #[serde(skip)]
-    pub(crate) thread: ThreadState,
+    pub(crate) actor: ActorId,
     /// The latest call that the state has entered. It only chooses the unit of the callee.
     #[serde(skip)]
     pub(crate) call: Option<EdgeId>,
+}
+
+/// The number of items that a list of a new state can get before it must move.
+pub(crate) const SPARE_ITEMS: usize = 3;
+
+/// A copy of `items` with room for a few more.
+fn with_spare_room<T: Copy>(items: &[T]) -> Vec<T> {
+    if items.is_empty() {
+        return Vec::new();
+    }
+    let mut copy = Vec::with_capacity(items.len() + SPARE_ITEMS);
+    copy.extend_from_slice(items);
+    copy
+}
+
+impl Clone for State {
+    fn clone(&self) -> Self {
+        Self {
+            frames: self.frames.iter().map(|frame| with_spare_room(frame)).collect(),
+            objects: with_spare_room(&self.objects),
+            cells: with_spare_room(&self.cells),
+            numbers: self.numbers.clone(),
+            operations: self.operations.clone(),
+            changes: self.changes.clone(),
+            facts: self.facts.clone(),
+            ..*self
+        }
+    }
 }
 
 impl State {
@@ -253,18 +282,21 @@ impl State {
             frames: vec![Frame::new(); frames],
             objects: Vec::new(),
             cells: Vec::new(),
-            segments: Vec::new(),
-            prefixes: Vec::new(),
-            shapes: Shapes::default(),
             numbers: Numbers::default(),
             operations: Vec::new(),
             changes: Changes::default(),
-            claim: None,
-            thread: ThreadState::default(),
+            facts: StateFacts::default(),
+            actor: ActorId::START,
             call: None,
         }
     }
 
+    /// Moves the state out, and leaves one that must not be used.
+    pub(crate) fn take(&mut self) -> Self {
+        std::mem::replace(self, Self::empty(0))
+    }
+
+    #[inline]
     pub(crate) fn frame(&self) -> &Frame {
         self.frames.last().expect("a function is active")
     }
@@ -293,17 +325,58 @@ impl State {
             && self.object(object).sharing == Sharing::Shared
     }
 
-    /// The values of all variables and cells.
-    pub(crate) fn values_mut(&mut self) -> impl Iterator<Item = &mut Value> {
-        let variables = self.frames.iter_mut().flatten().map(|entry| &mut entry.1);
-        let ghosts = self.thread.ghosts.iter_mut().map(|entry| &mut entry.1);
-        variables.chain(ghosts).chain(self.cells.iter_mut().map(|cell| &mut cell.value))
+    /// Visits the values of all variables, facts and cells.
+    pub(crate) fn visit_values(&mut self, mut visit: impl FnMut(&mut Value)) {
+        for frame in &mut self.frames {
+            frame.iter_mut().for_each(|entry| visit(&mut entry.1));
+        }
+        Facts::visit_values(&mut self.facts, &mut visit);
+        self.cells.iter_mut().for_each(|cell| visit(&mut cell.value));
     }
 
+    /// The number of those values that `is_counted` accepts.
+    pub(crate) fn count_values(&mut self, is_counted: impl Fn(&Value) -> bool) -> usize {
+        let mut count = 0;
+        self.visit_values(|value| count += usize::from(is_counted(value)));
+        count
+    }
+
+    /// The pointers that only a fact describes.
+    pub(crate) fn folded(&self) -> Vec<Folded> {
+        let mut all = Vec::new();
+        Facts::has_folded(self, &mut |folded| {
+            all.push(folded);
+            false
+        });
+        all
+    }
+
+    /// Whether `holder` has such pointers.
+    pub(crate) fn holds_folded(&self, holder: ObjectIndex) -> bool {
+        Facts::has_folded(self, &mut |folded| folded.holder == holder)
+    }
+
+    /// The number of variables, cells and folded objects that point into `object`.
+    pub(crate) fn references_to(&self, object: ObjectIndex) -> usize {
+        let variables = self.frames.iter().flatten().map(|(_, value)| value.object);
+        let cells = self.cells.iter().map(|cell| cell.value.object);
+        let holes = self.folded().into_iter().map(|it| it.hole);
+        variables.chain(cells).chain(holes).filter(|&it| it == Some(object)).count()
+    }
+
+    pub(crate) fn is_nonzero_character(&self, value: &Value) -> bool {
+        value.object.is_none()
+            && value.bytes() == 1
+            && self.numbers.interval(&value.form).leq(Interval::new(-255, 255))
+            && self.numbers.excludes_zero(&value.form)
+    }
+
+    #[inline]
     pub(crate) fn object(&self, index: ObjectIndex) -> &Object {
         &self.objects[index.index()]
     }
 
+    #[inline]
     pub(crate) fn object_mut(&mut self, index: ObjectIndex) -> &mut Object {
         &mut self.objects[index.index()]
     }
@@ -334,7 +407,8 @@ impl State {
     }
 
     pub(crate) fn find_declared(&self, class: Class) -> Option<ObjectIndex> {
-        self.indices().find(|&index| self.object(index).declared == Some(class))
+        let index = self.objects.iter().position(|object| object.declared == Some(class))?;
+        Some(ObjectIndex(index as u32))
     }
 
     /// The index of the state's object whose anchor is the start of the declared object `class`.
@@ -351,26 +425,35 @@ impl State {
             }
         }
         let (size, length) = (heap.size(class).low, heap.length_of_fixed_string(class));
-        self.add_object(Object {
+        let mut object = Object {
             targets: heap.sets.single(class, 0),
             room: Form::constant(size),
-            terminator: heap.is_fixed_string(class).then_some(Form::constant(size - 1)),
-            is_first_zero: length == Some(size - 1),
             declared: Some(class),
             ..Object::without_targets(flags, None)
-        })
+        };
+        if heap.is_fixed_string(class) {
+            Facts::assume_terminator(
+                &mut object,
+                Form::constant(size - 1),
+                length == Some(size - 1),
+            );
+        }
+        self.add_object(object)
     }
 
     /// Removes the latest object if it is a function to which nothing points. A call through a pointer
     /// compares it with many functions, each of which would otherwise stay until the next join.
-    pub(crate) fn drop_compared_function(&mut self) {
-        let Some(last) = self.indices().last() else { return };
+    /// The first `kept` objects stay.
+    pub(crate) fn drop_compared_function(&mut self, kept: usize) {
+        if self.objects.len() <= kept {
+            return;
+        }
+        let last = ObjectIndex(self.objects.len() as u32 - 1);
         if self.object(last).declared.is_some()
             && self.object(last).room == Form::ZERO
-            && self.claim.is_none()
-            && self.prefixes.iter().all(|prefix| prefix.object != last)
+            && !Facts::mentions(self, last)
             && self.cells.iter().all(|cell| cell.object != last)
-            && self.values_mut().all(|value| value.object != Some(last))
+            && self.count_values(|value| value.object == Some(last)) == 0
         {
             self.objects.pop();
         }
@@ -383,7 +466,7 @@ impl State {
             return Flags::all();
         }
         heap.note_use(field);
-        heap.threads.note_use(self.thread.actor, field);
+        heap.threads.note_use(self.actor, field);
         let unit = &mut heap.flags[heap.schedule.current.index()];
         unit.read.set(field, Flags::all());
         self.changes.get(field, &unit.entry) | crate::unanalysed::background_flags(heap, field)
@@ -417,6 +500,7 @@ impl State {
     }
 
     /// The constant 0 if `value` is certainly a null pointer, and otherwise `value` itself.
+    #[inline]
     pub(crate) fn resolved(&self, value: Value) -> Value {
         match value.object.map(|object| self.object(object)) {
             Some(Object { flags: Flags::ZERO, targets: TargetSet::EMPTY, .. })
@@ -473,8 +557,7 @@ impl State {
             return Values::only(flags - Flags::DANGLING - Flags::SUPERSEDED);
         }
         flags |= Flags::VALUE;
-        if !self
-            .terminator(heap, index)
+        if !Facts::find_terminator(self, heap, index)
             .is_some_and(|end| self.numbers.is_at_most(&value.form, &end))
         {
             flags |= Flags::UNTERMINATED;
@@ -579,8 +662,10 @@ impl State {
         object.targets = hull.targets;
         object.before = offset;
         object.room = self.numbers.any_in(Interval::new(hull.room.min(most - 1), most));
-        object.terminator = is_string.then(|| self.numbers.any_in(Interval::new(0, most - 1)));
-        object.is_first_zero = is_string;
+        if is_string {
+            let end = self.numbers.any_in(Interval::new(0, most - 1));
+            Facts::assume_terminator(&mut object, end, true);
+        }
         Value::pointer(self.add_object(object), Form::ZERO, ty)
     }
 

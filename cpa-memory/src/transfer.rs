@@ -18,8 +18,8 @@ use numeric::Interval;
 
 use crate::HEAP_STATE_COST;
 use crate::cells::{Block, Location};
-use crate::initialisation::uninitialised;
-use crate::state::{State, Value};
+use crate::facts::{Birth, Fact, Facts};
+use crate::state::{State, Value, uninitialised};
 
 /// The number of cases at which conditions within an expression stop splitting the state.
 const MAX_CASES: usize = 4;
@@ -93,8 +93,17 @@ impl State {
         let pointer = self.evaluate(heap, start)?;
         let (object, pointer) = self.as_pointer(heap, pointer);
         self.note_access(heap, object);
-        self.access_whole(heap, object, (&pointer.form, &length));
+        Facts::on_block_access(self, heap, Block { object, offset: pointer.form, length });
         Ok(Block { object, offset: pointer.form, length })
+    }
+
+    /// Whether all variables of the expression `id` are known to be initialised.
+    pub(crate) fn is_initialised(
+        &mut self,
+        heap: &mut Heap,
+        id: ExprId,
+    ) -> Result<bool, Infeasible> {
+        Facts::is_initialised(self, heap, id).unwrap_or(Ok(false))
     }
 }
 
@@ -133,17 +142,17 @@ impl Transfer<'_, '_> {
             && let Some(other) =
                 op.operands().into_iter().find_map(|id| state.split_within(self.heap, id))
         {
-            _ = self.apply_to_shapes(op, other);
+            _ = self.apply_to_cases(op, other);
         }
-        self.apply_to_shapes(op, state)
+        self.apply_to_cases(op, state)
     }
 
-    /// Applies `op` to each case of `state` in which the objects that it accesses are unfolded.
-    fn apply_to_shapes(&mut self, op: &Op, state: State) -> Result<(), Infeasible> {
-        if !self.heap.tracks_shapes() {
+    /// Applies `op` to each case of `state` that the facts distinguish.
+    fn apply_to_cases(&mut self, op: &Op, mut state: State) -> Result<(), Infeasible> {
+        let Some(cases) = Facts::cases_before(&mut state, self.heap, op) else {
             return self.apply(op, state);
-        }
-        for case in state.cases_for(self.heap, op) {
+        };
+        for case in cases {
             _ = self.apply(op, case);
         }
         Ok(())
@@ -199,14 +208,8 @@ impl Transfer<'_, '_> {
                     value = state.any_number(ty);
                 }
                 let location = Location { object, offset, bytes: value.bytes() };
-                if !value.is_initialised
-                    && !may_stray
-                    && heap.tables.checked_loads.contains(heap.edge.index())
-                {
-                    state.assume_initialised(heap, location);
-                }
                 if is_pointer
-                    && state.orders_of_access(heap).is_none()
+                    && !Facts::is_atomic_access(&state, heap)
                     && let Some((address, mut null)) = state.split_by_device(heap, location)
                 {
                     value = address;
@@ -216,7 +219,7 @@ impl Transfer<'_, '_> {
                 }
                 state.note_selector(heap, location, var, value);
                 state.assign(heap, var, value)?;
-                state.loaded_in_thread(heap, location, value, self.next)?;
+                Facts::after_load(&mut state, heap, location, value, self.next)?;
             }
             Op::Zero { addr, size, .. } => {
                 let length = state.exact_value(heap, size)?;
@@ -232,7 +235,7 @@ impl Transfer<'_, '_> {
                 let pointer = state.evaluate(heap, addr)?;
                 if let Some(object) = state.check_free(heap, pointer, self.env.alarms)? {
                     state.release(heap, object, Release::Heap);
-                    state.object_mut(object).must_be_freed = false;
+                    Facts::on_disposal(&mut state, object);
                 }
             }
             Op::Unsupported { construct: Construct::Spawn } if heap.threads.are_analysed => {}
@@ -259,22 +262,19 @@ impl Transfer<'_, '_> {
                 let write = !heap.tables.startup.contains(heap.edge.index());
                 let alarms: &mut dyn Alarms = self.env.alarms;
                 let (object, offset) = state.check_access(heap, pointer, bytes, write, alarms)?;
-                state.store_in_thread(
-                    heap,
-                    Location { object, offset, bytes: value.bytes() },
-                    value,
-                    self.next,
-                )?;
+                let location = Location { object, offset, bytes: value.bytes() };
+                Facts::store(state, heap, location, value, self.next)
+                    .unwrap_or_else(|| state.store(heap, object, offset, value))?;
             }
             _ => unreachable!("only these have a value"),
         }
-        state.carve(heap, self.env.calls);
+        Facts::after_assignment(state, heap, self.env.calls);
         Ok(())
     }
 
     fn allocate(&mut self, state: &mut State, size: Form, kind: AllocKind) -> Value {
         let heap = &mut *self.heap;
-        let may_leak = heap.tables.checks_leaks && kind == AllocKind::Heap;
+        let birth = Birth::Allocated(kind);
         let kind = match kind {
             _ if creates_vector(heap) => AllocKind::Arguments,
             // Without its strings, `argv` is as unknown as the vector of the environment.
@@ -286,6 +286,7 @@ impl Transfer<'_, '_> {
             _ => heap.site(self.env.calls, kind),
         };
         let class = heap.class_of_site(site);
+        let class = heap.sets.representative(class);
         let flags = match kind {
             // Each element that the program may read gets a string, or is the null pointer at the end.
             AllocKind::Arguments => Flags::empty(),
@@ -293,11 +294,7 @@ impl Transfer<'_, '_> {
             _ if kind.is_supplied() => Flags::NUMBER,
             _ => heap.indeterminate(),
         };
-        let pointer = state.allocate(heap, class, size, flags);
-        let object = pointer.object.expect("it has been allocated");
-        state.note_age(heap, object);
-        state.object_mut(object).must_be_freed = may_leak;
-        pointer.initialised(heap)
+        state.allocate(heap, class, size, flags, birth).initialised(heap)
     }
 
     /// A fresh value for a havoc of `var`. Depending on `origin` and the type, the value is
@@ -387,8 +384,10 @@ impl Transfer<'_, '_> {
                 state.expose_contents(heap, block);
                 return state.check(heap, check, self.env.alarms, self.next);
             }
-            ObjectOp::Check(Check::NoLeaks(roots)) => state.check_leaks(heap, roots, self.env),
-            ObjectOp::Check(check) => return state.check(heap, check, self.env.alarms, self.next),
+            ObjectOp::Check(check) => match Facts::check(&mut state, heap, check, self.env) {
+                Some(outcome) => outcome?,
+                None => return state.check(heap, check, self.env.alarms, self.next),
+            },
             ObjectOp::Copy { to, from, size, ref shape } => {
                 let length = state.exact_value(heap, size)?;
                 let blocks = [state.block(heap, to, length)?, state.block(heap, from, length)?];
@@ -448,7 +447,7 @@ impl Transfer<'_, '_> {
                 let (object, _) = state.as_pointer(heap, pointer);
                 state.release(heap, object, Release::Allocated);
                 if !state.has_class(heap, object, |class| class.kind == Kind::Heap) {
-                    state.object_mut(object).must_be_freed = false;
+                    Facts::on_disposal(&mut state, object);
                 }
             }
             ObjectOp::When(cond, ref inner) => {

@@ -13,7 +13,8 @@ use mem_unknowns::{Heap, Kind};
 use mem_values::flags::{FieldId, Flags};
 use mem_values::targets::Class;
 
-use crate::state::{ObjectIndex, State, Value};
+use crate::facts::{Fact, Facts};
+use crate::state::{ObjectIndex, State, Value, uninitialised};
 
 /// What code in the background may change around `edge`, within the active `calls` of a unit.
 pub(crate) fn background(heap: &Heap, calls: &[EdgeId], edge: EdgeId) -> Effect {
@@ -55,7 +56,7 @@ pub(crate) fn background_flags(heap: &Heap, field: FieldId) -> Flags {
     );
     if is_written {
         flags |= if place.bytes == 0 { Flags::CLOBBERED } else { Flags::NUMBER | Flags::ZERO };
-        flags |= crate::initialisation::uninitialised(heap);
+        flags |= uninitialised(heap);
     }
     flags
 }
@@ -93,7 +94,7 @@ impl State {
                 _ => state.is_changed_by(heap, effect.objects, cell.object),
             }
         });
-        self.segments.retain(|segment| !heap.is_changed_by(effect.objects, segment.elements.class));
+        Facts::on_damage(self, heap, effect.objects);
         for index in self.indices() {
             if self.is_changed_by(heap, effect.objects, index) {
                 self.forget_contents(index);

@@ -16,10 +16,8 @@ use numeric::Interval;
 use serde::{Deserialize, Serialize};
 
 use crate::MemoryDomain;
-use crate::cells::Block;
-use crate::concurrency::needs_inlining;
-use crate::initialisation::Prefix;
-use crate::keys::{Context, Passed};
+use crate::facts::{Fact, Facts, StateFacts};
+use crate::keys::{Context, Passed, needs_inlining, starts_thread};
 use crate::state::{Cell, Frame, Object, ObjectIndex, Sharing, State, Value};
 
 /// How often the exit states of a recursive function may grow before they lose thresholds.
@@ -53,7 +51,7 @@ impl State {
         self.frames.iter().all(Vec::is_empty)
             && self.objects.is_empty()
             && self.cells.is_empty()
-            && self.thread.ghosts.is_empty()
+            && self.facts == StateFacts::default()
     }
 
     /// Whether `cell` may overlap a field that has one of `flags` in the vector `fields`.
@@ -84,14 +82,14 @@ impl State {
     /// that is passed across a call. Dirty cells stay.
     fn keep_latest_cells(&mut self, heap: &Heap) {
         let mut cells = std::mem::take(&mut self.cells);
-        cells.sort_by_key(|cell| self.is_remembered(cell) || self.identifies_thread(heap, cell));
+        cells.sort_by_key(|cell| self.is_remembered(cell) || Facts::pins(self, heap, cell));
         self.cells = cells;
         self.cells.retain(|cell| cell.is_dirty || cell.offset.as_constant().is_some());
         let most = if heap.is_coarse() { FEW_PASSED_CELLS } else { MAX_PASSED_CELLS };
         let clean = self
             .cells
             .iter()
-            .filter(|cell| !cell.is_dirty && !self.identifies_thread(heap, cell))
+            .filter(|cell| !cell.is_dirty && !Facts::pins(self, heap, cell))
             .count();
         let mut surplus = clean.saturating_sub(most);
         self.cells.retain(|cell| {
@@ -116,26 +114,26 @@ impl State {
     fn export(&mut self, heap: &mut Heap, uses: Option<&FlagVector>) -> Vec<Cell> {
         for object in Vec::from_iter(self.frame().iter().filter_map(|entry| entry.1.object)) {
             self.publish(heap, object);
-            self.terminator(heap, object);
+            Facts::find_terminator(self, heap, object);
         }
         for (param, value) in self.frame().clone() {
             if let Some(object) = value.object.filter(|_| heap.tables.is_released.contains(&param))
             {
-                self.acquire(heap, object);
+                Facts::acquire(self, heap, object);
             }
         }
         if !heap.has_fields() {
             return Vec::new();
         }
         self.evict_library_cells(heap);
-        self.promote_segments(heap);
+        Facts::promote(self, heap);
         let mut is_used = vec![None; self.cells.len()];
         let mut hidden = self.out_of_reach(heap);
         while let Some(at) = (0..self.cells.len())
             .find(|&at| is_used[at].is_none() && !hidden.contains(&self.cells[at].object))
         {
             let cell = self.cells[at];
-            let is_unowned = cell.value.object.is_some_and(|it| self.object(it).is_unowned);
+            let is_unowned = cell.value.object.is_some_and(|it| Facts::is_unowned(self.object(it)));
             // After the first analysis of the callee, this call is analysed again. Until then, a cell
             // need not be committed that is about to be freed, or whose relations are broken for a moment.
             let used = match uses {
@@ -178,16 +176,13 @@ impl State {
             frames: vec![self.frame().clone()],
             objects: self.objects.clone(),
             cells,
-            prefixes: self.prefixes.clone(),
             numbers: self.numbers.clone(),
-            thread: self.thread.exported(),
+            actor: self.actor,
             ..Self::empty(0)
         };
         entry.keep_latest_cells(heap);
-        for (index, object) in self.indices().zip(&mut entry.objects) {
+        for object in &mut entry.objects {
             (object.sharing, object.pending) = (Sharing::Shared, None);
-            object.must_be_freed = false;
-            object.is_unowned &= self.frame().iter().any(|entry| entry.1.object == Some(index));
         }
         entry
     }
@@ -203,8 +198,8 @@ impl State {
             is_done[at] = true;
             self.write_back(heap, at);
         }
-        self.promote_segments(heap);
-        self.segments.clear();
+        Facts::promote(self, heap);
+        Facts::on_exit(self);
         self.evict_library_cells(heap);
         self.keep_latest_cells(heap);
     }
@@ -217,7 +212,7 @@ impl State {
             return;
         }
         self.suffer_foreign_accesses(heap, changes, hidden);
-        self.weaken_segments_by(heap, &changes.set);
+        Facts::on_flags(self, heap, &changes.set);
         let mut at = 0;
         while let Some(cell) = self.cells.get(at) {
             if !hidden.contains(&cell.object)
@@ -245,27 +240,43 @@ impl State {
                     all |= flags;
                 }
             }
-            self.disturb_terminator(index, all);
-            if all.contains(Flags::SPOILED) {
-                self.prefixes.retain(|prefix| prefix.object != index);
-            }
+            Facts::on_disturbance(self, index, all);
         }
+    }
+
+    /// The objects that a callee cannot reach, given its arguments in the last frame.
+    fn out_of_reach(&self, heap: &mut Heap) -> Vec<ObjectIndex> {
+        self.indices()
+            .filter(|&it| self.object(it).is_private() || Facts::is_out_of_reach(self, heap, it))
+            .collect()
+    }
+
+    /// Whether `object` certainly differs from the object `unowned`, which no field owns.
+    pub(crate) fn is_apart_from(
+        &self,
+        heap: &mut Heap,
+        object: ObjectIndex,
+        unowned: ObjectIndex,
+    ) -> bool {
+        object != unowned
+            && (!self.may_alias(heap, object, unowned)
+                || Facts::is_accounted_for(self, heap, object))
     }
 }
 
 /// The instantiation of an exit state in the state of a caller.
-struct Import<'a> {
-    heap: &'a mut Heap,
-    caller: &'a mut State,
-    exit: &'a State,
+pub(crate) struct Import<'a> {
+    pub(crate) heap: &'a mut Heap,
+    pub(crate) caller: &'a mut State,
+    pub(crate) exit: &'a State,
     symbols: Vec<Option<Form>>,
     /// For each object of the exit state, the corresponding object of the caller and the distance
     /// from the caller's anchor to the anchor in the exit state.
-    objects: Vec<Option<(ObjectIndex, Form)>>,
+    pub(crate) objects: Vec<Option<(ObjectIndex, Form)>>,
 }
 
 impl Import<'_> {
-    fn form(&mut self, form: &Form) -> Form {
+    pub(crate) fn form(&mut self, form: &Form) -> Form {
         for &(symbol, _) in form.terms() {
             if self.symbols[symbol.index()].is_none() {
                 let range = self.exit.numbers.ranges[symbol.index()];
@@ -278,7 +289,7 @@ impl Import<'_> {
 
     /// Equates the form `own` of the exit state with the caller's form `theirs`, by binding a
     /// symbol of `own` or else by constraining the caller.
-    fn equate(&mut self, own: &Form, theirs: &Form) -> Result<(), Infeasible> {
+    pub(crate) fn equate(&mut self, own: &Form, theirs: &Form) -> Result<(), Infeasible> {
         if let Some((symbol, coefficient)) = own.as_term()
             && self.symbols[symbol.index()].is_none()
             && let Some(value) = theirs.shifted(-own.constant).divided(coefficient.into())
@@ -351,7 +362,6 @@ impl Import<'_> {
         }
         let Some(shift) = argument.form.minus(&self.form(&own.form)) else { return Ok(()) };
         self.objects[index.index()] = Some((theirs, shift));
-        self.caller.object_mut(theirs).is_unowned |= data.is_unowned;
         if data.flags.intersects(Flags::NO_OBJECT) {
             return Ok(());
         }
@@ -364,32 +374,7 @@ impl Import<'_> {
         Ok(())
     }
 
-    /// Gives an object of the caller the terminator that it has in the exit state.
-    fn adopt_terminator(&mut self, index: ObjectIndex) -> Result<(), Infeasible> {
-        let Some((theirs, shift)) = self.objects[index.index()] else { return Ok(()) };
-        let data = self.exit.object(index);
-        let (Some(end), known) = (data.terminator, self.caller.object(theirs).terminator) else {
-            return Ok(());
-        };
-        let has_object = !data.flags.intersects(Flags::NO_OBJECT);
-        if let Some(length) = known.and_then(|known| known.minus(&shift))
-            && has_object
-            && data.is_first_zero
-            && self.caller.precedes_first_zero(theirs, &shift)
-        {
-            return self.equate(&end, &length);
-        }
-        if (known.is_none() || has_object && data.declared.is_none())
-            && let Some(end) = self.form(&end).plus(1, &shift)
-        {
-            let object = self.caller.object_mut(theirs);
-            object.terminator = Some(end);
-            object.is_first_zero = data.is_first_zero && shift == Form::ZERO;
-        }
-        Ok(())
-    }
-
-    fn object(&mut self, index: ObjectIndex) -> (ObjectIndex, Form) {
+    pub(crate) fn object(&mut self, index: ObjectIndex) -> (ObjectIndex, Form) {
         if let Some(known) = self.objects[index.index()] {
             return known;
         }
@@ -398,15 +383,16 @@ impl Import<'_> {
             Some(class) => self.caller.declared(self.heap, class),
             None => {
                 let (before, room) = (self.form(&data.before), self.form(&data.room));
-                let terminator = data.terminator.map(|end| self.form(&end));
-                self.caller.add_object(Object { before, room, terminator, ..data })
+                let mut object = Object { before, room, ..data };
+                Facts::import_object(self, &mut object);
+                self.caller.add_object(object)
             }
         };
         self.objects[index.index()] = Some((new, Form::ZERO));
         (new, Form::ZERO)
     }
 
-    fn value(&mut self, value: Value) -> Value {
+    pub(crate) fn value(&mut self, value: Value) -> Value {
         let form = self.form(&value.form);
         let Some(index) = value.object else { return Value { form, ..value } };
         let (object, shift) = self.object(index);
@@ -414,18 +400,6 @@ impl Import<'_> {
             is_displaced: value.is_displaced,
             is_initialised: value.is_initialised,
             ..self.caller.displaced(Value::pointer(object, shift, value.ty), form)
-        }
-    }
-
-    /// Takes over the actor of the exit state of `func`, and the ghosts that the function may change.
-    fn adopt_thread(&mut self, func: FuncId) {
-        self.caller.adopt_actor(self.heap, func, self.exit.thread.actor);
-        self.caller.thread.ghosts.retain(|entry| !entry.0.is_changed_by(self.heap, func));
-        for &(ghost, value) in &self.exit.thread.ghosts {
-            if ghost.is_changed_by(self.heap, func) {
-                let value = self.value(value);
-                self.caller.thread.ghosts.push((ghost, value));
-            }
         }
     }
 
@@ -438,16 +412,10 @@ impl Import<'_> {
                 self.bind(own, argument)?;
             }
         }
-        for index in exit.indices() {
-            if exit.object(index).declared.is_some() && exit.object(index).terminator.is_some() {
-                self.object(index);
-            }
-            self.adopt_terminator(index)?;
-        }
+        Facts::import_arguments(&mut self)?;
         let result: Frame =
             exit.frames[1].iter().map(|&(var, value)| (var, self.value(value))).collect();
         *self.caller.frame_mut() = result;
-        self.adopt_thread(func);
         for cell in &exit.cells {
             let (object, shift) = self.object(cell.object);
             let Some(offset) = self.form(&cell.offset).plus(1, &shift) else { continue };
@@ -472,39 +440,14 @@ impl Import<'_> {
                 Some(_) => {}
             }
         }
-        let initialised = self.initialised_blocks();
-        self.adopt_obligations();
+        Facts::import_rest(&mut self, func);
         for relation in &exit.numbers.relations {
             if let Some(relation) = relation.substituted(|symbol| self.symbols[symbol.index()]) {
                 self.caller.numbers.assume(&relation)?;
             }
         }
-        initialised.into_iter().for_each(|block| self.caller.note_initialised(self.heap, block));
+        Facts::after_import(&mut self);
         Ok(())
-    }
-
-    /// The prefixes of the exit state, as blocks of the caller.
-    fn initialised_blocks(&mut self) -> Vec<Block> {
-        let exit = self.exit;
-        let imported = |prefix: &Prefix| {
-            let (object, shift) = self.object(prefix.object);
-            Block {
-                object,
-                offset: shift.shifted(prefix.start),
-                length: self.form(&prefix.block().length),
-            }
-        };
-        exit.prefixes.iter().map(imported).collect()
-    }
-
-    /// Lets the caller account for the objects that the callee has not freed.
-    fn adopt_obligations(&mut self) {
-        for index in self.exit.indices() {
-            if self.exit.object(index).must_be_freed {
-                let (object, _) = self.object(index);
-                self.caller.object_mut(object).must_be_freed = true;
-            }
-        }
     }
 }
 
@@ -532,7 +475,7 @@ impl Calls for MemoryDomain {
 
     fn context(&mut self, _: FuncId, caller: &State) -> Context {
         let actor =
-            Some(caller.thread.context(&mut self.heap)).filter(|&actor| actor != ActorId::START);
+            Facts::calling_actor(caller, &mut self.heap).filter(|&actor| actor != ActorId::START);
         actor.map(Passed::Actor).into_iter().collect()
     }
 
@@ -547,11 +490,11 @@ impl Calls for MemoryDomain {
         heap.edge = call.edge;
         // A summary says nothing about folded objects.
         heap.has_given_up |= heap.tracks_shapes();
-        if crate::concurrency::starts_thread(heap, call.func) {
+        if starts_thread(heap, call.func) {
             heap.threads.note_first_call(call.unit, call.edge);
         }
         if self.cfg.func(call.func).role == FunctionRole::Dispatcher && heap.has_fields() {
-            caller.prepare_call_in_thread(heap, call.func);
+            Facts::before_call(caller, heap, call.func);
             let entry = caller.admit_handlers(heap, summary);
             heap.note_call(call.unit, &caller.changes);
             return entry;
@@ -560,10 +503,11 @@ impl Calls for MemoryDomain {
             caller.remember_saved_globals(heap, call.func);
         }
         let cells = caller.export(heap, summary.map(|summary| &summary.uses));
-        caller.prepare_call_in_thread(heap, call.func);
-        let changes = caller.changes_for_callee(heap);
+        Facts::before_call(caller, heap, call.func);
+        let (mut entry, mut changes) = (caller.exported(heap, cells), caller.changes.clone());
+        Facts::export(caller, heap, &mut entry, &mut changes);
         heap.note_call(call.unit, &changes);
-        caller.exported(heap, cells)
+        entry
     }
 
     fn join_entry(
@@ -575,7 +519,7 @@ impl Calls for MemoryDomain {
         let heap = &mut self.heap;
         let Some(entry) = entry else { return Some(new.collected(heap, Purpose::Interface(None))) };
         let is_plainly_included =
-            entry.is_vacuous() && new.frame().is_empty() && entry.thread.actor == new.thread.actor;
+            entry.is_vacuous() && new.frame().is_empty() && entry.actor == new.actor;
         if is_plainly_included || entry.includes(heap, &mut new, true) {
             return None;
         }
@@ -632,7 +576,7 @@ impl Calls for MemoryDomain {
             let mut key = self.outcome(&exit, self.cfg.func(func).ret.is_none());
             let is_jump = self.heap.statuses_among(&exit.changes.set) != 0;
             if !(is_jump && self.heap.is_coarse()) {
-                key ^= exit.thread.hash_of_locks(&self.heap);
+                key ^= Facts::exit_key(&exit, &self.heap).unwrap_or(0);
             }
             if let Some(mut known) = joined.remove(&key) {
                 exit = State::join(&mut self.heap, [&mut known, &mut exit], Purpose::Merge);
@@ -666,16 +610,8 @@ impl Calls for MemoryDomain {
         let heap = &mut self.heap;
         let own = heap.schedule.current.index();
         heap.flags[own].used = heap.flags[own].used.union(&heap.flags[call.unit.index()].used);
-        caller.pass_frames_of(heap, call.func);
         let (mut states, hidden) = (Vec::new(), caller.out_of_reach(heap));
-        for &(param, value) in entry.frame() {
-            // The callee has got the permission, and may return it.
-            if value.object.is_some_and(|object| entry.object(object).is_unowned)
-                && let Some(argument) = caller.local(param).and_then(|argument| argument.object)
-            {
-                caller.object_mut(argument).is_unowned = false;
-            }
-        }
+        Facts::on_call(&mut caller, heap, call.func, Some(entry));
         let callers = std::iter::repeat_n(caller, summary.exits.len());
         for (exit, mut caller) in summary.exits.values().zip(callers) {
             if heap.has_fields() {
@@ -687,7 +623,7 @@ impl Calls for MemoryDomain {
             let objects = vec![None; exit.objects.len()];
             if (Import { heap, caller: &mut caller, exit, symbols, objects }).run(call.func).is_ok()
             {
-                caller.let_threads_run(heap);
+                Facts::after_step(&mut caller, heap);
                 states.push(caller);
             }
         }
@@ -695,7 +631,7 @@ impl Calls for MemoryDomain {
     }
 
     fn skip(&mut self, func: FuncId, caller: &mut State) {
-        caller.pass_frames_of(&self.heap, func);
+        Facts::on_call(caller, &self.heap, func, None);
         caller.skip_call(&mut self.heap, func);
     }
 
@@ -706,7 +642,7 @@ impl Calls for MemoryDomain {
         alarms: &mut dyn Alarms,
     ) -> Option<Vec<State>> {
         let mut exits = self.exits_of_model(func, caller, alarms)?;
-        exits.iter_mut().for_each(|exit| exit.let_threads_run(&mut self.heap));
+        exits.iter_mut().for_each(|exit| Facts::after_step(exit, &mut self.heap));
         Some(exits)
     }
 

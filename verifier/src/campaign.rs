@@ -37,6 +37,8 @@ const STEPS_PER_WORKER: Steps = Steps::mega(300);
 const STALLING_FACTOR: u32 = 3;
 /// The steps without progress after which a stalled campaign ends, if no other stage has work.
 const LAST_PATIENCE: Steps = Steps::mega(300);
+/// The least steps of the campaign in a run that resumes from the cache. It starts with the cached corpus.
+const RESUMED_STEPS: Steps = Steps::mega(500);
 /// The percentage by which the number of checks that the campaign aims at must shrink before the
 /// program is recompiled with fewer guards.
 const REFOCUS_PERCENTAGE: usize = 10;
@@ -108,7 +110,17 @@ impl<'a> Run<'a> {
     pub(crate) fn has_work_for_campaign(&self) -> bool {
         let Some(testing) = &self.verifier.testing else { return false };
         let awaits_samples = testing.plan.has_samples() && self.campaign.results.report.is_none();
-        awaits_samples || testing.is_coverage_wanted || self.wants_test_cases()
+        awaits_samples
+            || testing.is_coverage_wanted
+            || !self.has_repeated_campaign() && self.wants_test_cases()
+    }
+
+    /// Whether a run that resumes has decided all that the cached run has, and its campaign has then had
+    /// time for the checks that were open.
+    fn has_repeated_campaign(&self) -> bool {
+        !self.set_aside.is_empty()
+            && self.is_finished()
+            && self.queue[Kind::Campaign].account.steps >= RESUMED_STEPS
     }
 
     /// Whether the campaign has work and still covers new code.
@@ -116,6 +128,7 @@ impl<'a> Run<'a> {
         self.campaign.results.takes_input
             && self.queue.next_job(Kind::Campaign).is_some()
             && !self.has_campaign_stalled()
+            && !self.has_repeated_campaign()
             && self.wants_test_cases()
     }
 

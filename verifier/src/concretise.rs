@@ -17,6 +17,8 @@ use serde::{Deserialize, Serialize};
 
 /// The memory limit of the execution, in bytes.
 const MAX_BYTES: usize = 1 << 30;
+/// The most missing inputs that an execution may read. One that polls a device would read them for ever.
+const MAX_MISSING: usize = 1 << 22;
 /// Backward jumps and calls between two budget checks.
 const BATCH: u64 = 1 << 16;
 /// The maximum number of batches for replaying a counterexample that is probably spurious.
@@ -89,6 +91,7 @@ impl Concretisation<'_> {
             values: BTreeMap::new(),
             memory: BTreeMap::new(),
             asked: Vec::new(),
+            supplied: Vec::new(),
         };
         for (edge, value) in inputs(run) {
             if let Some(source) = source_in_cex(edge) {
@@ -144,7 +147,13 @@ impl SavedRun {
     ) -> Option<Counterexample> {
         let Self { values, memory } = self;
         let source_in_original = |edge| Some(Self::source(program, edge));
-        let vector = TestVector { source_in_original, values, memory, asked: Vec::new() };
+        let vector = TestVector {
+            source_in_original,
+            values,
+            memory,
+            asked: Vec::new(),
+            supplied: Vec::new(),
+        };
         let run = vector.execute(cx, program, targets, false).ok()??;
         replay(program, &run, run.end(program)).is_ok().then_some(run)
     }
@@ -173,7 +182,11 @@ impl<S: Ord, F: Fn(EdgeId) -> Option<S>> TestVector<S, F> {
             }
         }
         let Some(End::Target(target)) = end else { return Ok(None) };
-        cfa_interp::counterexample(cx, to, target, &self.asked, memory, MAX_BYTES, u64::MAX)
+        let mut inputs = Vec::from_iter(self.asked.into_iter().map(|edge| (edge, 0)));
+        for (position, value) in self.supplied {
+            inputs[position].1 = value;
+        }
+        cfa_interp::counterexample(cx, to, target, &inputs, memory, MAX_BYTES, u64::MAX)
     }
 }
 
@@ -216,20 +229,46 @@ struct TestVector<S, F> {
     source_in_original: F,
     values: BTreeMap<S, VecDeque<i128>>,
     memory: BTreeMap<u64, u8>,
-    /// The inputs consumed so far.
-    asked: Vec<(EdgeId, i128)>,
+    /// The edges of the inputs that have been read so far.
+    asked: Vec<EdgeId>,
+    /// The inputs that were not missing, each with its position in `asked`.
+    supplied: Vec<(usize, i128)>,
 }
 
 impl<S: Ord, F: Fn(EdgeId) -> Option<S>> Inputs for TestVector<S, F> {
     fn value(&mut self, asked: InputRequest, ty: IntTy) -> Option<i128> {
         let queue =
             (self.source_in_original)(asked.edge).and_then(|source| self.values.get_mut(&source));
-        let value = ty.wrap(queue.and_then(VecDeque::pop_front).unwrap_or(0));
-        self.asked.push((asked.edge, value));
-        Some(value)
+        let value = queue.and_then(VecDeque::pop_front).map(|value| ty.wrap(value));
+        self.supplied.extend(value.map(|value| (self.asked.len(), value)));
+        self.asked.push(asked.edge);
+        let missing = self.asked.len() - self.supplied.len();
+        (missing <= MAX_MISSING).then_some(value.unwrap_or(0))
     }
 
     fn byte(&mut self, _asked: InputRequest, addr: u64) -> Option<u8> {
         Some(self.memory.get(&addr).copied().unwrap_or(0))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_execution_that_polls_for_a_missing_input_ends() {
+        let text = "int __VERIFIER_nondet_int(void);
+            int main(void) { while (!__VERIFIER_nondet_int()) {} }";
+        let source = cfa::Source { name: "a.c".into(), text: text.into() };
+        let program = cfa_c::load(&[source], &Default::default()).unwrap();
+        let vector = TestVector {
+            source_in_original: Some,
+            values: BTreeMap::new(),
+            memory: BTreeMap::new(),
+            asked: vec![EdgeId::new(0); MAX_MISSING - 10],
+            supplied: Vec::new(),
+        };
+        let cx = Cx::unlimited().share(steps::Steps::mega(50));
+        assert!(matches!(vector.execute(&cx, &program, &BTreeSet::new(), true), Ok(None)));
     }
 }

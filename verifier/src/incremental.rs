@@ -63,6 +63,8 @@ pub struct Record {
     /// The number of passes that the recorded run completed.
     passes: usize,
     decided: BTreeSet<Name>,
+    /// The decided checks that no pass has proved.
+    searched: BTreeSet<Name>,
     violations: Vec<SavedRun>,
     open: BTreeSet<Name>,
     /// The functions that have open checks.
@@ -78,6 +80,11 @@ impl Record {
         self.open.is_empty()
     }
 
+    /// A hash of the code of the recorded program. It does not depend on paths, lines or comments.
+    pub fn version(&self) -> Name {
+        Name::of(&self.outline)
+    }
+
     /// Why a run after `edit` cannot resume from this record; `None` if it can.
     fn obstacle(
         &self,
@@ -89,6 +96,10 @@ impl Record {
             return Some("the cached run had less time".into());
         }
         let edited = edit.edited_functions().filter(|&func| is_users(checked, func)).count();
+        let mut funcs = (0..checked.module.funcs.len()).map(FuncId::new);
+        if edited > 1 && !funcs.any(|func| is_users(checked, func) && edit.is_unchanged(func)) {
+            return Some("the cached run was of another program".into());
+        }
         if edited > MAX_EDITED_FUNCTIONS {
             return Some(format!("{edited} functions have changed since the cached run"));
         }
@@ -111,7 +122,9 @@ pub(crate) struct Expectations {
     /// The checks that were open in the recorded run, and the new checks in edited functions that
     /// had open checks. The run does not wait for these checks to be decided.
     pub(crate) open: BTreeSet<CheckId>,
-    /// The targets of the `open` checks that lie outside edited functions.
+    /// The checks outside edited functions that another stage than the passes has decided.
+    pub(crate) searched: BTreeSet<CheckId>,
+    /// The targets of the `open` and the `searched` checks that lie outside edited functions.
     pub(crate) ignored: BTreeSet<PointId>,
     /// The number of passes that the recorded run completed. The resumed run repeats them before
     /// any search.
@@ -137,12 +150,13 @@ pub struct IncrementalRun {
 
 impl IncrementalRun {
     /// Prepares a run on the `checks` of a program within the limits of `config`. It resumes from an `earlier` one
-    /// with the same options, unless that would lose too much.
+    /// with the same options, unless that would lose too much. `earlier` gets the [version](Record::version) of the
+    /// program, and may fail with the reason why a record cannot be read.
     pub fn new(
         checked: &Arc<CheckedModule>,
         checks: &[Check],
         config: &Config,
-        earlier: Option<Record>,
+        earlier: impl FnOnce(Name) -> Result<Option<Record>, &'static str>,
         refutations: Refutations,
     ) -> Self {
         let (definitions, mut namer) = (cfa::Definitions::of(checked), Namer::default());
@@ -161,17 +175,22 @@ impl IncrementalRun {
             refutations: refutations.into(),
             note: None,
         };
-        if let Some(earlier) = earlier {
-            incremental.resume(checked, checks, earlier);
+        match earlier(Name::of(&incremental.outline)) {
+            Ok(Some(earlier)) => incremental.resume(checked, checks, earlier),
+            Ok(None) => {}
+            Err(why) => incremental.start_from_nothing(why),
         }
         incremental
+    }
+
+    fn start_from_nothing(&mut self, why: &str) {
+        self.note = Some(format!("the analysis has started from nothing: {why}"));
     }
 
     fn resume(&mut self, checked: &Arc<CheckedModule>, checks: &[Check], earlier: Record) {
         let edit = Correspondence::between(&earlier.outline, &self.outline);
         if let Some(why) = earlier.obstacle(checked, &edit, self.limits) {
-            self.note = Some(format!("the analysis has started from nothing: {why}"));
-            return;
+            return self.start_from_nothing(&why);
         }
         let mut expectations = Expectations { passes: earlier.passes, ..Expectations::default() };
         let unsettled = earlier.unsettled.iter().filter_map(|&func| edit.function(func));
@@ -185,6 +204,9 @@ impl IncrementalRun {
                 expectations.open.insert(check.id);
             } else if earlier.open.contains(name) {
                 expectations.open.insert(check.id);
+                expectations.ignored.extend(&check.targets);
+            } else if earlier.searched.contains(name) && edited.is_none() {
+                expectations.searched.insert(check.id);
                 expectations.ignored.extend(&check.targets);
             }
         }
@@ -227,13 +249,17 @@ impl IncrementalRun {
         if self.expectations.is_some() {
             return None;
         }
-        let (decided, violations, open, unsettled, blamed) = Default::default();
+        let last_pass = facts.results::<PassResult>().last();
+        let is_left =
+            |&target: &PointId| last_pass.as_ref().is_none_or(|it| it.reachable.reaches(target));
+        let (decided, searched, violations, open, unsettled, blamed) = Default::default();
         let mut record = Record {
             outline: self.outline.clone(),
             fixpoints: self.store.fixpoints(),
             limits: self.limits,
             passes: facts.results::<PassResult>().count(),
             decided,
+            searched,
             violations,
             open,
             unsettled,
@@ -251,6 +277,9 @@ impl IncrementalRun {
                 outcome(check.id).verdict()
             {
                 record.decided.insert(name);
+                if check.targets.iter().any(is_left) {
+                    record.searched.insert(name);
+                }
                 continue;
             }
             record.open.insert(name);

@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 use std::sync::Arc;
 
-use algo_absint::{Extent, PRECISIONS, PassResult, Reachable};
+use algo_absint::{COARSE, Extent, PRECISIONS, PassResult, Reachable, Wanted};
 use cfa::{Fault, PointId};
 use cpa_core::domain::Domain;
 use cpa_core::{Check, CheckId, CheckKind, Convergence, Cx, Invariants, Outcome, Stop};
@@ -18,7 +18,7 @@ use steps::Steps;
 use crate::decisions::under_assumptions;
 use crate::domains::memory;
 use crate::engines::ENGINE_EDGE_COST;
-use crate::features::{MANY_OPERATIONS, estimated_edges};
+use crate::features::{Feature, MANY_OPERATIONS, estimated_edges};
 use crate::queue::{Event, JobId};
 use crate::run::Run;
 use crate::schedule::Kind;
@@ -32,6 +32,8 @@ const REPETITION_STEPS: Steps = Steps::giga(60);
 const STEPS_PER_EDGE: Steps = Steps::new(350_000);
 /// A search of a large program is expected to prove no more checks than this.
 const FEW_CHECKS: usize = 16;
+/// With more open checks than this, no refinement is expected to complete the proof.
+const MANY_ALARMS: usize = 100;
 /// A pass counts as making progress if it proves this percentage of the open checks.
 const GAIN: usize = 1;
 
@@ -80,7 +82,9 @@ impl Run<'_> {
     /// Whether the run resumes from the cache, and has not yet repeated the passes of the cached run.
     /// Resumed passes are fast and leave little to search, so the other stages wait for them.
     pub(crate) fn is_repeating_passes(&self) -> bool {
-        self.expectations().is_some_and(|it| self.facts.results::<PassResult>().count() < it.passes)
+        let Some(expected) = self.expectations() else { return false };
+        self.facts.results::<PassResult>().count() < expected.passes
+            && self.pending().any(|check| !expected.searched.contains(&check.id))
             && self.has_work_for_passes()
             && self.queue[Kind::Passes].account.steps < REPETITION_STEPS
     }
@@ -88,13 +92,18 @@ impl Run<'_> {
     pub(crate) fn start_passes(&mut self, cx: &Cx) -> Result<(), Error> {
         let (id, facts, cores) =
             (self.queue.add_job(Kind::Passes), self.facts.copy(), self.queue.cores);
+        let is_awaited =
+            self.queue.waiting().into_iter().any(|kind| self.queue[kind].stage.after_passes == 1);
         let mut task = ModuleTask {
             checked: Arc::clone(self.loaded.checked()),
             debug_info: facts.results().next().unwrap_or_default(),
             config: self.queue[id].stage.config.clone(),
             workers: None,
             self_check: self.verifier.self_check.clone(),
-            wanted: self.wanted.clone(),
+            wanted: Wanted {
+                may_defer_modular: self.passes.decide_checks && !is_awaited,
+                ..self.wanted.clone()
+            },
             incremental: self.verifier.incremental.clone(),
         };
         self.queue[id].facts = facts.clone();
@@ -144,11 +153,19 @@ impl Run<'_> {
     fn assess_passes(&mut self, job: JobId) {
         let passes = self.completed_passes();
         // The modular pass keeps the result of each function that it completes.
-        self.queue[job].has_partial_results = passes == 0;
+        let has_ended =
+            |extent| self.facts.results::<PassResult>().any(|it| it.extent == Some(extent));
+        let awaits_fixpoint = passes <= 1 && !has_ended(Extent::Whole);
+        let is_in_fixpoint = awaits_fixpoint && self.queue[job].status.pass == Some(COARSE.name);
+        self.queue[job].has_partial_results =
+            passes <= 1 && !has_ended(Extent::Modular) && !is_in_fixpoint;
         let expected = STEPS_PER_EDGE * estimated_edges(self.decisions.checked) as u32;
-        let convergence = if passes == 0 || passes == 1 && self.queue[job].account.steps < expected
+        let convergence = if passes == 0 && !is_in_fixpoint
+            || awaits_fixpoint && self.queue[job].account.steps < expected
         {
             Convergence::Converging
+        } else if !awaits_fixpoint && self.favours_campaign() {
+            Convergence::Diverging
         } else if self.set_aside.is_empty() || self.is_repeating_passes() {
             Convergence::Unknown
         } else {
@@ -156,6 +173,12 @@ impl Run<'_> {
             Convergence::Diverging
         };
         self.queue[Kind::Passes].account.expect(convergence);
+    }
+
+    /// Whether so many checks are open that the campaign is likely to decide more of them than a refinement
+    /// of the first fixpoint.
+    fn favours_campaign(&self) -> bool {
+        self.features.contains(&Feature::TestInput) && self.passes.alarms.len() > MANY_ALARMS
     }
 
     /// Processes the newest pass result, if it is unread: reports the checks that it proves, records the
@@ -171,9 +194,11 @@ impl Run<'_> {
         let (open, proved): (Vec<&Check>, Vec<&Check>) =
             self.decisions.open().partition(|check| check.targets.iter().any(reaches));
         self.outlook.passes.0 = result.passes;
-        // The first pass sees no whole program, so what it proves says nothing about the others.
+        // The modular pass sees no whole program, so what it proves says nothing about the others.
         self.outlook.are_passes_gaining = result.passes < self.outlook.passes.1
-            && (result.passes <= 1 || proved.len() * 100 >= GAIN * (open.len() + proved.len()));
+            && (result.passes <= 1
+                || result.extent == Some(Extent::Modular)
+                || proved.len() * 100 >= GAIN * (open.len() + proved.len()));
         if result.domain == MemoryDomain::NAME {
             // A later pass may remove the doubt about an access.
             let all = [&self.passes.proved[..], &proved].concat();
@@ -226,8 +251,7 @@ impl Run<'_> {
     fn note_independent(&mut self, result: &PassResult, proved: &[&Check]) {
         let checked = self.decisions.checked;
         let is_modular = |result: &Arc<PassResult>| {
-            result.domain == MemoryDomain::NAME
-                && PRECISIONS[..result.passes].last().is_some_and(|it| it.extent == Extent::Modular)
+            result.domain == MemoryDomain::NAME && result.extent == Some(Extent::Modular)
         };
         let modular = self.facts.results().find(is_modular);
         let mut found = Vec::new();

@@ -62,15 +62,16 @@ impl<'m> Paths<'m> {
     ) -> Labels<T> {
         let flow = &self.checked.flow;
         let mut labels: Vec<Option<T>> = vec![None; flow.points().len()];
-        let mut seen = vec![[false; 2]; flow.points().len()];
+        let mut seen = vec![None; flow.points().len()];
         for (start, label) in starts {
             // A path returns to every caller only from the functions that it has not entered itself.
             let mut open = vec![(start, true)];
             while let Some((point, may_return)) = open.pop() {
-                let is_seen = &mut seen[point.index()][usize::from(may_return)];
-                if std::mem::replace(is_seen, true) || !is_included(point) {
+                // A path that may return leads wherever one does that may not.
+                if seen[point.index()] >= Some(may_return) || !is_included(point) {
                     continue;
                 }
+                seen[point.index()] = Some(may_return);
                 labels[point.index()].get_or_insert(label);
                 let returns = if may_return { self.returns.of(point.index()) } else { &[] };
                 let jumps = returns.iter().chain(self.cut_edges.of(point.index()));

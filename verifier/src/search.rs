@@ -102,8 +102,13 @@ impl<'a> Run<'a> {
         if self.search.attempt.is_some() || !self.search.bisection.is_empty() {
             return true;
         }
+        // The campaign starts from the cached corpus, and so gets further in a short time.
+        let is_left_to_campaign =
+            self.passes.is_large && self.features.contains(&Feature::TestInput);
         if !self.wants_bisection()
-            && (self.set_aside.is_empty() || self.search.has_searched_set_aside)
+            && (self.set_aside.is_empty()
+                || self.search.has_searched_set_aside
+                || is_left_to_campaign)
         {
             return false;
         }

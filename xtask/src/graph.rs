@@ -80,6 +80,7 @@ const ALLOWED: &[(&str, &[&str])] = &[
     ("cpa-interval", &["numeric", "cfa", "cfa-analysis", "cpa-core", "cfa-interp", "steps"]),
     ("mem-numbers", &["numeric", "cfa", "steps"]),
     ("mem-values", &["numeric", "cfa", "mem-numbers"]),
+    ("mem-checks", &["cfa", "cpa-core"]),
     ("mem-tables", &["cfa", "cfa-analysis", "mem-values"]),
     (
         "mem-unknowns",
@@ -94,6 +95,7 @@ const ALLOWED: &[(&str, &[&str])] = &[
             "cpa-core",
             "mem-numbers",
             "mem-values",
+            "mem-checks",
             "mem-tables",
             "mem-unknowns",
             "cfa-replay",
@@ -111,6 +113,7 @@ const ALLOWED: &[(&str, &[&str])] = &[
             "cfa-analysis",
             "cpa-core",
             "mem-values",
+            "mem-checks",
             "mem-tables",
             "algo-absint",
             "steps",

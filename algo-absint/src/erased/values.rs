@@ -2,7 +2,7 @@
 //! The states, contexts and summaries of any domain, each in a box that hides its type.
 //!
 //!
-//! The iterator gives a value only to the domain that has made it, or to a fork of that domain. A
+//! The iterator gives a value only to the domain that has made it, or to a copy of that domain. A
 //! method that recovers the type panics if it is asked for another domain.
 
 use std::any::Any;

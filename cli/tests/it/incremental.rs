@@ -204,3 +204,25 @@ fn the_inputs_of_a_violation_are_tried_again() {
         "{printed}"
     );
 }
+
+#[test]
+fn a_cache_serves_another_copy_unless_it_is_damaged_or_foreign() {
+    let (first, second) = (create(), create());
+    let root = second.path();
+    run(first.path(), "60G");
+    fs::rename(first.path().join("cache"), root.join("cache")).unwrap();
+    edit(root, "a.c", "void push(void) {", "int pushes; void push(void) { pushes = 1;");
+    assert!(run(root, "60G").note.contains("has resumed"));
+
+    for entry in fs::read_dir(root.join("cache")).unwrap() {
+        fs::write(entry.unwrap().path(), "damaged").unwrap();
+    }
+    let fresh = run(root, "60G");
+    assert!(fresh.note.ends_with("the cache is damaged") && fresh.open == [13], "{fresh:?}");
+
+    let other = "#include \"sizes.h\"
+        int length(void) { return LENGTH; }
+        int main(void) { return 1 / length(); }";
+    fs::write(root.join("a.c"), other).unwrap();
+    assert!(run(root, "60G").note.ends_with("of another program"));
+}

@@ -68,6 +68,19 @@ pub trait Passes: Domain + Sized {
     /// at the entry of a loop, this must be cheap on average.
     fn collect_garbage(&mut self, _state: &mut Self::State, _is_forced: bool) {}
 
+    /// Begins a *segment*: some blocks of the current unit, whose analysis is reused if they are
+    /// entered in equal states again. May take out of the `states` at its start what most code only
+    /// passes on, so that they are equal more often. No proof relies on the analysis of a segment.
+    fn begin_segment(&mut self, _states: Vec<&mut Self::State>) {}
+
+    /// Gives a `state` within the current segment, if there is one, what was taken out at its start.
+    fn leave_segment(&self, _state: &mut Self::State) {}
+
+    /// Whether two states have the same representation. `false` is always permitted.
+    fn are_equal(&self, _one: &Self::State, _other: &Self::State) -> bool {
+        false
+    }
+
     /// For the self-check: `false` only if `general` lacks a state of `specific`. A domain whose
     /// [`leq`](Domain::leq) may fail on the operands of a join needs another test.
     fn may_subsume(&mut self, general: &Self::State, specific: &Self::State) -> bool {

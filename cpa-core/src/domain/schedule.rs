@@ -8,102 +8,143 @@ use fixedbitset::FixedBitSet;
 
 use super::Unit;
 
-/// Identifies one of the repeated analyses of a unit, by the unit and a sequence number.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-struct Analysis {
-    unit: Unit,
-    /// How many analyses of the unit have begun, this one included.
-    count: u32,
-}
+/// Identifies one analysis of a unit, or of a [segment](super::Passes::begin_segment) of a unit.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
+pub struct Analysis(u32);
 
 /// The analyses that have read an unknown since it has last grown.
 #[derive(Clone, Default)]
 pub struct Readers(Vec<Analysis>);
 
-/// Which units must be analysed again.
+#[derive(Clone, Copy)]
+struct Status {
+    unit: Unit,
+    /// The latest turn of the unit that has made or reused the analysis.
+    turn: u32,
+    /// Whether all that the analysis has read is unchanged.
+    is_valid: bool,
+}
+
+/// The latest occasion on which a unit was analysed.
+#[derive(Clone, Copy)]
+struct Turn {
+    number: u32,
+    /// The analysis of the code outside the segments.
+    analysis: Analysis,
+    /// The analysis that is under way: that of a segment, or else `analysis`.
+    reader: Analysis,
+    /// The earliest analysis that may be reused.
+    first_reusable: Analysis,
+}
+
+/// Which units must be analysed again, and which analyses of their segments still hold.
 #[derive(Clone, Default)]
 pub struct Schedule {
     /// The indices of the units that are stale.
     pub stale: FixedBitSet,
     /// The unit that is being analysed.
     pub current: Unit,
-    /// For each unit, how many of its analyses have begun.
-    counts: Vec<u32>,
-}
-
-/// The analyses of units that a [`Schedule`] has taken over from the schedule of a fork.
-pub struct AdoptedAnalyses {
-    /// For each unit of the fork, by index, its latest analysis in the fork and the corresponding
-    /// adopted analysis; `None` if the analysis was not adopted.
-    analyses: Vec<Option<(Analysis, Analysis)>>,
-}
-
-impl AdoptedAnalyses {
-    /// Adds the adopted analyses among `theirs`, the readers of an unknown in the fork, to `own`,
-    /// the readers of the corresponding unknown in the adopting schedule.
-    pub fn add_readers(&self, Readers(own): &mut Readers, Readers(theirs): &Readers) {
-        for reader in theirs {
-            if let Some((old, new)) = self.analyses[reader.unit.index()]
-                && old == *reader
-            {
-                own.push(new);
-            }
-        }
-    }
+    turns: Vec<Turn>,
+    analyses: Vec<Status>,
 }
 
 impl Schedule {
     /// Makes room for the next unit, which is not stale.
     pub fn add_unit(&mut self) {
-        self.counts.push(0);
-        self.stale.grow(self.counts.len());
+        let analysis = self.add_analysis(Unit::new(self.turns.len()), 0);
+        self.turns.push(Turn { number: 0, analysis, reader: analysis, first_reusable: analysis });
+        self.stale.grow(self.turns.len());
+    }
+
+    fn add_analysis(&mut self, unit: Unit, turn: u32) -> Analysis {
+        self.analyses.push(Status { unit, turn, is_valid: true });
+        Analysis(self.analyses.len() as u32 - 1)
     }
 
     /// Makes `unit` the current unit and no longer stale. Returns the previous current unit, whose
     /// analysis is suspended.
     pub fn begin(&mut self, unit: Unit) -> Unit {
+        let last = self.turns[unit.index()];
+        self.analyses[last.analysis.0 as usize].is_valid = false;
+        let number = last.number + 1;
+        let analysis = self.add_analysis(unit, number);
+        self.turns[unit.index()] = Turn { number, analysis, reader: analysis, ..last };
         self.stale.remove(unit.index());
-        self.counts[unit.index()] += 1;
         std::mem::replace(&mut self.current, unit)
     }
 
-    /// Adopts the latest analyses of some units from `fork`. Each pair in `units` has the number of
-    /// a unit in the fork and in this schedule. An adopted unit is stale if it is stale in the
-    /// fork, and has no recorded reads until they are added.
-    pub fn adopt(&mut self, fork: &Self, units: &[(Unit, Unit)]) -> AdoptedAnalyses {
-        let mut analyses = vec![None; fork.counts.len()];
-        for &(theirs, own) in units {
-            self.counts[own.index()] += 1;
-            self.stale.set(own.index(), fork.stale.contains(theirs.index()));
-            analyses[theirs.index()] = Some((fork.latest(theirs), self.latest(own)));
-        }
-        AdoptedAnalyses { analyses }
+    /// Begins the analysis of a segment of the current unit, to which the following reads belong.
+    pub fn begin_segment(&mut self) -> Analysis {
+        let analysis = self.add_analysis(self.current, self.turns[self.current.index()].number);
+        self.turns[self.current.index()].reader = analysis;
+        analysis
     }
 
-    fn latest(&self, unit: Unit) -> Analysis {
-        Analysis { unit, count: self.counts[unit.index()] }
+    /// Lets the following reads belong to the current unit as a whole again.
+    pub fn end_segment(&mut self) {
+        let turn = &mut self.turns[self.current.index()];
+        turn.reader = turn.analysis;
+    }
+
+    /// The analysis to which a read belongs at the moment.
+    #[inline]
+    pub fn reader(&self) -> Analysis {
+        self.turns[self.current.index()].reader
+    }
+
+    /// Whether `analysis` belongs to one of the last two turns of its unit, and all that it has read is
+    /// unchanged.
+    fn is_live(&self, analysis: Analysis) -> bool {
+        let Status { unit, turn, is_valid } = self.analyses[analysis.0 as usize];
+        is_valid && turn + 1 >= self.turns[unit.index()].number
+    }
+
+    /// Whether the current unit may [reuse](Self::reuse) the `analysis` of one of its segments.
+    pub fn is_reusable(&self, analysis: Analysis) -> bool {
+        self.is_live(analysis) && analysis >= self.turns[self.current.index()].first_reusable
+    }
+
+    /// Makes the current unit depend on what the `analysis` of one of its segments has read.
+    pub fn reuse(&mut self, analysis: Analysis) {
+        self.analyses[analysis.0 as usize].turn = self.turns[self.current.index()].number;
+    }
+
+    /// Makes `unit` stale, with all its segments.
+    pub fn restart(&mut self, unit: Unit) {
+        self.stale.insert(unit.index());
+        self.turns[unit.index()].first_reusable = Analysis(self.analyses.len() as u32);
+    }
+
+    /// Makes all units stale, with all their segments.
+    pub fn restart_all(&mut self) {
+        (0..self.turns.len()).for_each(|index| self.restart(Unit::new(index)));
     }
 
     /// Notes that the current analysis reads the unknown that has these readers.
+    #[inline]
     pub fn read(&self, Readers(readers): &mut Readers) {
-        let current = self.latest(self.current);
-        if readers.last() == Some(&current) {
-            return;
+        if readers.last() != Some(&self.reader()) {
+            self.add_reader(readers);
         }
+    }
+
+    fn add_reader(&self, readers: &mut Vec<Analysis>) {
         if readers.len() == readers.capacity() {
-            readers.retain(|&reader| reader == self.latest(reader.unit));
+            readers.retain(|&reader| self.is_live(reader));
             readers.sort_unstable();
             readers.dedup();
             readers.reserve(readers.len());
         }
-        readers.push(current);
+        readers.push(self.reader());
     }
 
     /// Makes the readers of an unknown stale, since it has grown.
     pub fn wake(&mut self, Readers(readers): &mut Readers) {
         for reader in readers.drain(..) {
-            if reader == self.latest(reader.unit) {
-                self.stale.insert(reader.unit.index());
+            let status = &mut self.analyses[reader.0 as usize];
+            status.is_valid = false;
+            if status.turn == self.turns[status.unit.index()].number {
+                self.stale.insert(status.unit.index());
             }
         }
     }

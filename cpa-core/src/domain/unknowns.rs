@@ -4,11 +4,18 @@
 //! Transfers read and extend them. A unit is *stale* if something has grown that its latest analysis
 //! has read. Once no unit is stale, those analyses cover all executions.
 
+use std::any::Any;
+use std::sync::Arc;
+
 use cfa::Span;
 use cfa_analysis::outline::Correspondence;
 use serde::{Deserialize, Serialize};
 
-use super::{AdoptedAnalyses, Calls, Schedule, Unit};
+use super::{Calls, Schedule, Unit};
+
+/// What the analysis of a [segment](super::Passes::begin_segment) has read and contributed, besides
+/// what the [`Schedule`] records. Only the domain knows its type.
+pub type Dependences = Arc<dyn Any + Send + Sync>;
 
 /// The flow-insensitive unknowns of a domain, as the solver sees them.
 pub trait Unknowns {
@@ -23,6 +30,17 @@ pub trait Unknowns {
 
     /// Ends a round, in which each stale unit was analysed. That may make further units stale.
     fn end_round(&mut self) {}
+
+    /// Whether an `earlier` analysis of the current segment has read the same as a new one would. If
+    /// so, its contributions are made again.
+    fn repeat_segment(&mut self, _earlier: &Dependences) -> bool {
+        true
+    }
+
+    /// Ends the current segment. Returns `None` if what it has read has changed meanwhile.
+    fn end_segment(&mut self) -> Option<Dependences> {
+        Some(Arc::new(()))
+    }
 
     /// How often the domain has begun to track a new kind of fact. States from before that lack it.
     fn refinements(&self) -> usize {
@@ -41,51 +59,6 @@ impl Unknowns for Schedule {
     fn schedule(&mut self) -> &mut Schedule {
         self
     }
-}
-
-/// A domain with [`Unknowns`] whose copies, the *forks*, can analyse different units at the same
-/// time, and can be merged afterwards.
-///
-/// Each copy numbers what it finds by itself. A parameter named `units` maps each unit of the other
-/// copy, by its index, to a unit of this one.
-pub trait Forkable: Calls<Summary: PartialEq> + Clone + Send + Sync {
-    /// Translates the names in the states of a fork.
-    type Renaming;
-
-    /// Makes `count` forks, while no unit is being analysed.
-    fn split(&mut self, count: usize) -> Vec<Self>;
-
-    /// Whether the names of `fork` can be translated, which all following methods require.
-    fn is_compatible(&self, fork: &Self) -> bool;
-
-    /// Translates the context of a unit of `other`, given the `units` before that one.
-    fn rename_context(&mut self, other: &Self, units: &[Unit], context: &mut Self::Context);
-
-    /// Makes the unknowns include those of `fork`, so that analyses which have read less become
-    /// stale. `None` if the two have made guesses that exclude each other.
-    fn absorb(&mut self, fork: &Self, units: &[Unit]) -> Option<Self::Renaming>;
-
-    /// Translates a state of an absorbed `fork`.
-    fn rename_state(&mut self, fork: &Self, renaming: &mut Self::Renaming, state: &mut Self::State);
-
-    /// Translates a summary of an absorbed `fork`.
-    fn rename_summary(
-        &mut self,
-        fork: &Self,
-        renaming: &mut Self::Renaming,
-        summary: &mut Self::Summary,
-    );
-
-    /// Takes over the latest analyses of the `adopted` units from an absorbed `fork`, as
-    /// [`Schedule::adopt`] does, with what they have read. An analysis that has read less than the
-    /// merged unknowns becomes stale. `units_in_fork` maps the units of this domain to the fork.
-    fn adopt(
-        &mut self,
-        fork: Self,
-        renaming: &Self::Renaming,
-        adopted: &[(Unit, Unit)],
-        units_in_fork: Vec<Unit>,
-    ) -> AdoptedAnalyses;
 }
 
 /// The entry state and the summary of one unit in a saved fixpoint.

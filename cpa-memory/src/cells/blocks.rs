@@ -11,7 +11,7 @@ use num_integer::gcd;
 use numeric::Interval;
 
 use crate::cells::Places;
-use crate::concurrency::Written;
+use crate::facts::{Fact, Facts, Overwrite, Written};
 use crate::fields::Write;
 use crate::state::{ObjectIndex, Pending, State};
 
@@ -160,13 +160,10 @@ impl State {
         (starts, extents)
     }
 
-    /// Prepares a write of `block` by removing its cells. `effect` says what the write does to zero
-    /// bytes, as flags of a status field.
-    fn clear(&mut self, heap: &mut Heap, block: &Block, extents: &Places, effect: Flags) {
-        let written = if effect.is_empty() { Written::Zeros } else { Written::Anything };
-        self.announce_write(heap, Some(*block), extents, written);
-        self.evict_ranges(heap, *block);
-        self.overwrite_lengths(heap, *block);
+    /// Prepares a write of `block` by removing its cells.  
+    fn clear(&mut self, heap: &mut Heap, block: &Block, extents: &Places, written: Written) {
+        let write = Overwrite { block: *block, places: extents, written };
+        Facts::before_write(self, heap, &write);
         let Block { object, offset, length } = *block;
         let numbers = &self.numbers;
         self.cells.retain(|cell| {
@@ -179,12 +176,7 @@ impl State {
         self.evict_cells(heap, |state, heap, cell| {
             state.overlaps(heap, cell, object, (&offset, &length), extents)
         });
-        self.overwrite_sentinel(heap, object, (&offset, &length), extents);
-        self.overwrite_cursors(heap, Some(object), extents, |_| false);
-        self.shorten_strings(heap, object, &offset, extents);
-        if !effect.is_empty() {
-            self.overwrite_terminators(heap, object, (&offset, &length), extents, effect);
-        }
+        Facts::around_write(self, heap, &write, None, |_, _| {});
         heap.has_given_up |= heap.tables.startup.contains(heap.edge.index())
             && extents.iter().any(|extent| heap.class(extent.class).is_fixed);
     }
@@ -228,26 +220,35 @@ impl State {
 
     /// Writes one of the values `byte` to each byte of `block`, as `memset` does.
     pub(crate) fn fill(&mut self, heap: &mut Heap, block: Block, byte: Values) {
+        self.fill_bytes(heap, block, byte, true);
+    }
+
+    /// The same, if `is_complete`. Otherwise a byte may instead stay uninitialised.
+    pub(crate) fn fill_bytes(
+        &mut self,
+        heap: &mut Heap,
+        block: Block,
+        byte: Values,
+        is_complete: bool,
+    ) {
         let length = self.length_of(&block, 1);
         if length.bounds.is_empty() || length.bounds.high == 0 {
             return;
         }
         let (is_zero, object) = (byte.flags == Flags::ZERO, *self.object(block.object));
         let (starts, extents) = self.extents(heap, &block, length);
-        self.clear(heap, &block, &extents, if is_zero { Flags::empty() } else { Flags::CLOBBERED });
-        if byte.flags.contains(Flags::UNINITIALISED) {
-            self.note_uninitialised(heap, block);
-        } else if object.declared.is_none() || !self.is_whole(&block, length) {
-            self.note_initialised(heap, block);
-        }
-        if is_zero {
-            self.note_cleared(heap, block);
-        }
-        if is_zero && length.bounds.low > 0 {
-            let last = block.offset.plus(1, &block.length).map(|end| end.shifted(-1));
-            last.into_iter().for_each(|last| self.found_terminator(heap, block.object, last));
-        }
+        self.clear(
+            heap,
+            &block,
+            &extents,
+            if is_zero { Written::Zeros } else { Written::Anything },
+        );
         let is_whole = self.is_whole(&block, length);
+        let is_initialised = !byte.flags.contains(Flags::UNINITIALISED);
+        // The flags say it if all of a declared object is initialised.
+        if !is_initialised || is_complete && (object.declared.is_none() || !is_whole) {
+            Facts::on_fill(self, heap, block, is_initialised);
+        }
         if let Some(pending) =
             self.object_mut(block.object).pending.as_mut().filter(|_| is_zero && is_whole)
         {
@@ -277,9 +278,14 @@ impl State {
                     Write { is_strong: is_certain && coverage == Coverage::All, ..Write::WEAK };
                 let values = if is_exact { &byte } else { &garbage };
                 self.update(heap, field, values, how);
-                self.check_write(heap, field, values, self.object(block.object).pending, |other| {
-                    is_zero && covered.contains(&field) && covered.contains(&other)
-                });
+                Facts::on_field_write(
+                    self,
+                    heap,
+                    field,
+                    values,
+                    self.object(block.object).pending,
+                    &|other| is_zero && covered.contains(&field) && covered.contains(&other),
+                );
             }
         }
         if object.flags.intersects(Flags::WILD) {
@@ -305,19 +311,12 @@ impl State {
             return;
         }
         let may_be_uninitialised = self.may_be_uninitialised(heap, from);
-        let initialised =
-            if may_be_uninitialised { self.copied_prefixes(to, from) } else { vec![to] };
         let terminator =
             if heap.tracks_shapes() { self.copied_terminator(heap, &from) } else { None };
-        let moved = self.begin_move(heap, to, from);
-        self.evict_ranges(heap, from);
-        if may_be_uninitialised {
-            self.note_uninitialised(heap, to);
-        }
         let copied = Copied { is_prefix, may_be_uninitialised, terminator };
-        self.copy_fields(heap, [to, from], length, copied);
-        self.finish_move(heap, moved);
-        initialised.into_iter().for_each(|part| self.note_initialised(heap, part));
+        Facts::around_copy(self, heap, to, from, may_be_uninitialised, |state, heap| {
+            state.copy_fields(heap, [to, from], length, copied)
+        });
     }
 
     /// Gives the fields of the block `to` the values of the fields of `from`.
@@ -364,13 +363,7 @@ impl State {
                     let elements = Some(place).filter(|_| is_elementwise);
                     let (own, source) =
                         self.copied_values(heap, elements, start.offsets, *origin, *read);
-                    if heap.has_ownable(own.hull.targets) && own.flags.contains(Flags::VALUE) {
-                        let is_moved =
-                            is_prefix && source.is_some_and(|source| heap.is_owning(source));
-                        if !is_moved {
-                            heap.note_borrowing(field);
-                        }
-                    }
+                    Facts::on_field_copy(heap, field, &own, source.filter(|_| is_prefix));
                     values = values.join(&own, &mut heap.sets);
                 }
                 if !may_be_uninitialised || !wild.is_empty() {
@@ -383,7 +376,7 @@ impl State {
         let pending = Vec::from_iter(pending.map(|object| object.targets));
         let is_string =
             terminator.is_some_and(|end| self.numbers.is_at_most(&from.length, &end.shifted(1)));
-        self.clear(heap, &to, &extents, if is_string { Flags::EXTENDED } else { Flags::CLOBBERED });
+        self.clear(heap, &to, &extents, if is_string { Written::Text } else { Written::Anything });
         self.spill(heap, to.object, self.is_whole(&to, length));
         let is_certain = starts.len() == 1 && self.is_certain(heap, to.object);
         let mut renewed = Vec::from_iter(
@@ -405,7 +398,14 @@ impl State {
                 }
             }
             self.update(heap, field, &values, Write { is_strong, ..Write::WEAK });
-            self.check_write(heap, field, &values, self.object(to.object).pending, |_| false);
+            Facts::on_field_write(
+                self,
+                heap,
+                field,
+                &values,
+                self.object(to.object).pending,
+                &|_| false,
+            );
         }
         if target.flags.intersects(Flags::WILD) {
             for read in read {
@@ -416,14 +416,14 @@ impl State {
             source.set(Flags::UNINITIALISED, may_be_uninitialised);
             self.clobber_beyond_targets(heap, to.object, source);
         } else if let Some(end) = terminator.and_then(|end| end.plus(1, &to.offset)) {
-            self.set_terminator(heap, to.object, end);
+            Facts::on_copied_terminator(self, heap, to.object, end);
         }
     }
 
     /// The distance from the start of the block `from` to a zero byte, if one is known to lie
     /// within the block.
     fn copied_terminator(&mut self, heap: &mut Heap, from: &Block) -> Option<Form> {
-        let end = self.terminator(heap, from.object)?.minus(&from.offset)?;
+        let end = Facts::find_terminator(self, heap, from.object)?.minus(&from.offset)?;
         let is_inside = self.numbers.entails(&end.negated())
             && self.numbers.is_at_most(&end.shifted(1), &from.length);
         (is_inside && !self.object(from.object).flags.intersects(Flags::WILD)).then_some(end)
@@ -480,5 +480,27 @@ impl State {
             Some(bytes) => self.values_at(heap, bytes).0.fragmented(&mut heap.sets),
             None => Values::NONE,
         }
+    }
+
+    /// Whether a cell or a fact may have a pointer that lies in `object`.
+    pub(crate) fn may_hold_pointer(&self, heap: &Heap, object: ObjectIndex) -> bool {
+        let cells =
+            self.cells.iter().filter(|cell| cell.value.object.is_some()).map(|cell| cell.object);
+        let mut holders = cells.chain(self.folded().into_iter().map(|it| it.holder));
+        self.object(object).flags.intersects(Flags::WILD)
+            || holders.any(|holder| self.may_alias(heap, holder, object))
+    }
+
+    /// Whether a fact says that all of `object` is initialised.
+    pub(crate) fn is_fully_initialised(&self, object: ObjectIndex) -> bool {
+        let data = self.object(object);
+        let offset = data.before.negated();
+        let size = data.before.plus(1, &data.room);
+        size.is_some_and(|length| Facts::is_written(self, &Block { object, offset, length }))
+    }
+
+    /// Whether initialisation is checked, and a byte of `block` may be uninitialised.
+    pub(crate) fn may_be_uninitialised(&mut self, heap: &mut Heap, block: Block) -> bool {
+        heap.tables.checks_initialisation && !Facts::is_block_initialised(self, heap, block)
     }
 }

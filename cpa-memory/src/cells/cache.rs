@@ -14,15 +14,15 @@ use mem_numbers::numbers::{HUGE, Infeasible, Range};
 use mem_unknowns::Heap;
 use mem_values::flags::{FieldId, Flags};
 use mem_values::hull::Values;
-use mem_values::targets::{Offsets, Place};
+use mem_values::targets::{Class, Offsets, Place};
 use numeric::Interval;
 use smallvec::SmallVec;
 
-use super::segments::array_at;
-use crate::cells::Block;
-use crate::concurrency::Written;
-use crate::initialisation::uninitialised;
-use crate::state::{Cell, Object, ObjectIndex, Provenance, Sharing, State, Value, worst};
+use crate::cells::{Block, array_at};
+use crate::facts::{Fact, Facts, Overwrite, Written};
+use crate::state::{
+    Cell, Object, ObjectIndex, Provenance, Sharing, State, Value, uninitialised, worst,
+};
 
 /// The maximum number of memory cells that a state caches.
 const MAX_CELLS: usize = 48;
@@ -32,6 +32,7 @@ const MAX_DETAILED_CELLS: usize = 128;
 /// describes as a run of elements.
 const MAX_RUN: i64 = 1 << 16;
 
+/// Places in the order of their classes.
 pub(crate) type Places = SmallVec<[Place; 2]>;
 
 /// Some bytes at a distance from the anchor of an object.
@@ -69,7 +70,13 @@ impl State {
         bytes: i64,
     ) -> Places {
         let data = self.object(object);
-        let (delta, mut places) = (self.offsets(offset), Places::new());
+        let mut places = Places::new();
+        // Most accesses are those of global variables.
+        if let (Some(Class::GLOBALS), Some(at)) = (data.declared, offset.as_constant()) {
+            places.push(Place::scalar(Class::GLOBALS, at as i64, bytes));
+            return places;
+        }
+        let delta = self.offsets(offset);
         // These are costly, and not needed for constant offsets.
         let bounds = LazyCell::new(|| {
             let sum = data.before.plus(1, offset).filter(|_| data.before.as_constant().is_none());
@@ -77,7 +84,10 @@ impl State {
             (absolute, self.least_room(object, offset).max(bytes.into()))
         });
         let runs = LazyCell::new(|| self.runs(offset, bytes));
-        for index in 0..heap.sets.get(data.targets).len() {
+        let count = heap.sets.get(data.targets).len();
+        steps::charge(crate::TARGET_COST, count);
+        places.reserve(count);
+        for index in 0..count {
             let target = heap.sets.get(data.targets)[index];
             if (target.offsets.stride, delta.stride) == (0, 0)
                 && let Ok(at @ 0..) = i64::try_from(target.offsets.phase + delta.phase)
@@ -154,15 +164,10 @@ impl State {
         {
             return false;
         }
-        let are_unowned = || {
-            (a.is_unowned && b.is_unowned)
-                && !(a.flags | b.flags).intersects(Flags::WILD)
-                && heap.sets.get(a.targets).iter().all(|target| heap.is_ownable(target.class))
-        };
         let is_younger =
             |young: &Object, old| young.sharing == Sharing::Young && self.is_argument(old);
         heap.sets.intersect(a.targets, b.targets)
-            && !are_unowned()
+            && !Facts::are_distinct(heap, a, b)
             && !is_younger(a, other)
             && !is_younger(b, one)
     }
@@ -191,10 +196,7 @@ impl State {
             }
         }
         self.may_alias(heap, cell.object, object)
-            && self
-                .places_of(heap, cell)
-                .iter()
-                .any(|own| places.iter().any(|it| it.overlaps(*own)))
+            && self.places_of(heap, cell).iter().any(|own| own.overlapped(places).next().is_some())
     }
 
     /// Whether a dirty cell may overlap the clean `cell`. The invariant of the field then says
@@ -257,7 +259,7 @@ impl State {
             };
             let value = cell.value;
             is_librarys
-                && !state.identifies_thread(heap, cell)
+                && !Facts::pins(state, heap, cell)
                 && match value.object {
                     Some(object) => state.object(object).declared.is_some(),
                     None => {
@@ -275,9 +277,9 @@ impl State {
     /// of a header that has been read.
     pub(crate) fn remove_vacuous_cells(&mut self) {
         let mut uses = vec![0; self.numbers.ranges.len()];
-        for value in self.values_mut() {
-            value.form.terms().iter().for_each(|term| uses[term.0.index()] += 1);
-        }
+        self.visit_values(|value| {
+            value.form.terms().iter().for_each(|term| uses[term.0.index()] += 1)
+        });
         let numbers = &self.numbers;
         self.cells.retain(|cell| {
             let is_free = |symbol: Symbol| {
@@ -339,7 +341,7 @@ impl State {
             flags.intersects(Flags::WILD | Flags::UNDEFINED) && heap.has_relations(field);
         if flags.intersects(excluded) && !is_unchecked {
             // An arbitrary value that turns out to be 0 may be the only trace of a caller's write.
-            let was_written = self.changes.set.get(field).intersects(Flags::WRITTEN)
+            let was_written = heap.set_since_entry(&self.changes, field).intersects(Flags::WRITTEN)
                 || (flags & excluded).intersects(Flags::WILD | Flags::UNDEFINED);
             self.changes.remove(field, excluded);
             if was_written {
@@ -404,7 +406,7 @@ impl State {
         bytes: i64,
     ) -> Option<usize> {
         // Unfolding a range may reveal that the offset of its new cell is constant.
-        let has_ranges = !self.shapes.ranges.is_empty();
+        let has_ranges = Facts::has_folded(self, &mut |_| true);
         let is_same = |cell: &Cell| {
             cell.object == object
                 && cell.value.bytes() == bytes
@@ -429,13 +431,11 @@ impl State {
         let location = Location { object, offset, bytes };
         self.announce_use(heap, location);
         self.forget_if_shared(heap, object);
-        if self.object(object).pending.is_none() && self.may_have_relations(heap, object) {
-            self.places(heap, object, &offset, bytes).into_iter().for_each(|it| heap.note_name(it));
-            self.unpack(heap, location)?;
-        }
+        Facts::before_access(self, heap, location, false)?;
         if let Some(at) = self.find_cell(object, &offset, bytes) {
             let mut value = self.cells[at].value;
-            value.is_initialised = value.is_initialised || self.is_in_prefix(&location.block());
+            value.is_initialised =
+                value.is_initialised || Facts::is_written(self, &location.block());
             if let Some(loaded) = value.object {
                 self.object_mut(loaded).is_conditional = false;
             }
@@ -448,7 +448,7 @@ impl State {
         {
             self.add_cell(heap, cell);
         }
-        self.locate_nonzero(heap, &cell)?;
+        Facts::on_cell_known(self, heap, &cell)?;
         Ok(cell.value)
     }
 
@@ -461,9 +461,9 @@ impl State {
                 let data = self.object(object);
                 data.flags.contains(Flags::DANGLING)
                     || data
-                        .terminator
+                        .terminator()
                         .is_some_and(|end| !self.numbers.is_at_most(&value.form, &end))
-                    || data.terminator.is_none()
+                    || data.terminator().is_none()
                         && data.declared.is_none()
                         && data.room.as_constant().is_none()
             }
@@ -493,7 +493,7 @@ impl State {
             self.object_mut(object).flags -= Flags::DANGLING;
         }
         let is_terminated = |object| {
-            let end = self.object(object).terminator;
+            let end = self.object(object).terminator();
             end.is_some_and(|end| self.numbers.is_at_most(&value.form, &end))
         };
         match (value.object, values.hull.numbers) {
@@ -501,9 +501,13 @@ impl State {
                 if !values.flags.contains(Flags::UNTERMINATED) && !is_terminated(object) =>
             {
                 let length = self.numbers.any_in(Interval::new(0, HUGE));
-                let data = self.object_mut(object);
-                data.terminator = value.form.plus(1, &length);
-                data.is_first_zero = value.form == Form::ZERO;
+                if let Some(end) = value.form.plus(1, &length) {
+                    Facts::assume_terminator(
+                        self.object_mut(object),
+                        end,
+                        value.form == Form::ZERO,
+                    );
+                }
             }
             (None, Some(range))
                 if values.hull.targets.is_empty()
@@ -542,7 +546,7 @@ impl State {
         }
         let places = self.places(heap, object, &offset, bytes);
         let extent = Form::constant(bytes.into());
-        self.evict_ranges(heap, location.block());
+        Facts::before_fetch(self, heap, location.block());
         self.commit_cells(heap, |state, heap, cell| {
             !wild.is_empty() || state.overlaps(heap, cell, object, (&offset, &extent), &places)
         });
@@ -556,13 +560,8 @@ impl State {
         values.flags |= pending.map_or(Flags::empty(), |pending| pending.flags);
         for &place in places.iter().filter(|_| pending.is_none_or(|pending| pending.has_spilled)) {
             let (mut own, field) = self.values_at(heap, place);
-            if let Some(field) = field.filter(|_| heap.class(place.class).is_vector)
-                && self.precedes_last_word(heap, object, (&offset, &extent))
-            {
-                own.flags = self.flags_of(heap, field);
-            }
-            if let Some(field) = field.filter(|_| pending.is_none()) {
-                self.select_variant(heap, location, place, field, &mut own);
+            if let Some(field) = field {
+                Facts::narrow_field(self, heap, location, place, field, &mut own);
             }
             let before = worst(values.flags);
             values = values.join(&own, &mut heap.sets);
@@ -571,11 +570,11 @@ impl State {
                 provenance.cause = field.and_then(|field| heap.cause(field, worst(values.flags)));
             }
         }
-        self.restrict_to_segment(heap, location, &mut values);
+        Facts::narrow(self, heap, location, &mut values);
         let is_initialised = heap.tables.checks_initialisation
             && wild.is_empty()
             && (!values.flags.contains(Flags::UNINITIALISED)
-                || self.is_in_prefix(&location.block()));
+                || Facts::is_written(self, &location.block()));
         if let Some(value) = self.part_of_cell(location, ty) {
             let value = Value { is_initialised, ..value };
             return Ok(Cell { object, offset, value, is_dirty: false, provenance });
@@ -608,13 +607,12 @@ impl State {
     /// Loads the cells that `other` has at fixed places of single objects and this state lacks, so that
     /// a join of both keeps them. A counter in a structure that `memset` has cleared needs this.
     pub(crate) fn adopt_cells(&mut self, heap: &mut Heap, other: &Self) {
-        self.adopt_members(heap, other);
         for cell in &other.cells {
             let Some(place) = other.only_place(heap, cell.location()) else { continue };
             if !cell.is_dirty && cell.value.bytes() == 1 && cell.value.as_constant().is_none()
                 || self.cells.len() >= MAX_DETAILED_CELLS
                 || heap.class(place.class).is_fixed
-                || other.element_stride(heap, cell).is_some()
+                || Facts::is_element(other, heap, cell)
             {
                 continue;
             }
@@ -623,7 +621,7 @@ impl State {
             };
             let Location { object, offset, bytes } = location;
             if self.cell_at(location).is_some()
-                || self.has_range_at(heap, location)
+                || Facts::hides(self, heap, location)
                 || !self.is_inside(heap, object, &offset, &Form::constant(bytes.into()))
             {
                 continue;
@@ -665,7 +663,7 @@ impl State {
             let is_dispensable = |cell: &Cell| {
                 (!cell.is_dirty || self.object(cell.object).pending.is_none())
                     && !self.is_remembered(cell)
-                    && !self.identifies_thread(heap, cell)
+                    && !Facts::pins(self, heap, cell)
             };
             if let Some(oldest) = self.cells.iter().position(is_dispensable) {
                 self.write_back(heap, oldest);
@@ -687,54 +685,37 @@ impl State {
         let (offset, bytes) = (self.numbers.folded(&offset), value.bytes());
         let location = Location { object, offset, bytes };
         self.announce_use(heap, location);
-        self.unpack(heap, location)?;
+        Facts::before_access(self, heap, location, true)?;
         let places = self.places(heap, object, &offset, bytes);
         let extent = Form::constant(bytes.into());
-        self.announce_write(
-            heap,
-            Some(Block { object, offset, length: extent }),
-            &places,
-            Written::Scalar(value),
-        );
+        let write =
+            Overwrite { block: location.block(), places: &places, written: Written::Scalar(value) };
+        Facts::before_write(self, heap, &write);
         let old = self.find_cell(object, &offset, bytes);
-        if old.is_none() {
-            self.evict_ranges(heap, location.block());
-        }
-        self.overwrite_lengths(heap, location.block());
-        self.note_stored(heap, location, &value);
-        let claim = self.move_cursor(
-            heap,
-            (location, &places),
-            (old.map(|at| self.cells[at].value), value),
-        );
-        let origin = self.moved_from(heap, &value, old.map(|at| self.cells[at]), &places);
-        let origin = origin.filter(|&at| Some(at) != old);
+        let origin = Facts::move_pointer(self, heap, &value, old, &places);
         old.into_iter().for_each(|at| self.make_dirty(heap, at));
-        // If that is the same field, it keeps its value.
-        let origin = origin.map(|at| {
-            self.cells[at].is_dirty = true;
-            self.object_mut(value.object.expect("a pointer is moved")).is_unowned = true;
-            self.cells[at].location()
-        });
         let old = old.map(|at| self.cells.remove(at));
         self.evict_cells(heap, |state, heap, cell| {
             Some(cell.location()) != origin
                 && state.overlaps(heap, cell, object, (&offset, &extent), &places)
         });
-        let is_zero =
-            self.numbers.interval(&value.form) == Interval::constant(0) && value.object.is_none();
-        let was_nonzero = old.is_some_and(|old| self.is_nonzero_character(&old.value));
-        let spares_zeros = is_zero || was_nonzero;
-        // The rest of a string that is split in two is still read.
-        let is_split = was_nonzero && self.object(object).terminator.is_some();
-        self.overwrite_sentinel(heap, object, (&offset, &extent), &places);
-        let ends_string = is_zero && bytes == 1 && self.rely_on_first_zero(heap, object, &offset);
-        if !self.is_nonzero_character(&value) {
-            self.shorten_strings(heap, object, &offset, &places);
-        }
-        if !spares_zeros {
-            self.overwrite_terminators(heap, object, (&offset, &extent), &places, Flags::CLOBBERED);
-        }
+        Facts::around_write(self, heap, &write, old.map(|old| old.value), |state, heap| {
+            state.add_stored_cell(heap, location, &places, value, origin)
+        });
+        Ok(())
+    }
+
+    /// Adds the cell for a store of `value` to `location`, which lies within `places`, and commits it
+    /// unless it can stay dirty. `origin` is the cell from which the value has been moved.
+    fn add_stored_cell(
+        &mut self,
+        heap: &mut Heap,
+        location @ Location { object, offset, bytes }: Location,
+        places: &Places,
+        value: Value,
+        origin: Option<Location>,
+    ) {
+        let extent = Form::constant(bytes.into());
         let wild = self.object(object).flags & Flags::WILD;
         // A copy of a field's own value cannot make its invariant grow for ever.
         let source = self.cells.iter().find(|cell| cell.value.is_same(&value) && !cell.is_dirty);
@@ -748,7 +729,7 @@ impl State {
                 && (it.flags == Flags::UNDEFINED || it.flags.contains(Flags::FOREIGN))
         });
         let may_be_origin = origin.and_then(|it| self.cell_at(it)).is_some_and(|at| {
-            self.overlaps(heap, &self.cells[at], object, (&offset, &extent), &places)
+            self.overlaps(heap, &self.cells[at], object, (&offset, &extent), places)
         });
         if may_be_origin {
             // The two cells must not both stand for one field.
@@ -758,29 +739,23 @@ impl State {
             // As a flag it is forgotten after the next store, whereas a join would make it any number.
             self.commit(heap, last);
             self.cells.remove(last);
-        } else if !is_fixed && self.element_stride(heap, &self.cells[last]).is_some() {
+        } else if !is_fixed && Facts::is_element(self, heap, &self.cells[last]) {
             // It stays dirty, so that its object stays private.
         } else if offset.as_constant().is_none()
             || !wild.is_empty()
             || is_fixed
-            || self.may_extend_segment(heap, location)
+            || Facts::commits_at_once(self, heap, location)
             || !heap.has_fields()
         {
             self.commit(heap, last);
-        } else if self.is_strong(heap, object, &places) {
+        } else if self.is_strong(heap, object, places) {
             self.update_flags(heap, places[0], &value);
         }
         if !wild.is_empty() {
             self.as_number(heap, value);
             self.cells.retain(|cell| cell.object != object);
             self.clobber_beyond_targets(heap, object, value.initialisation_flag(heap));
-        } else if is_zero && bytes == 1 && !is_split {
-            self.found_terminator(heap, object, offset);
-            let data = self.object_mut(object);
-            data.is_first_zero |= ends_string && data.terminator == Some(offset);
         }
-        self.claim = claim;
-        Ok(())
     }
 
     /// Strongly updates the flags of the field at `place` to those of `value` before the cell is
@@ -790,5 +765,21 @@ impl State {
         let flags = self.stored_values(heap, value).flags;
         heap.note_use(field);
         self.changes.assign(field, flags);
+    }
+
+    pub(crate) fn cell_at(&self, location: Location) -> Option<usize> {
+        self.find_cell(location.object, &location.offset, location.bytes)
+    }
+
+    /// Whether a cell holds a pointer that may dangle, and so is likely to be overwritten soon.
+    pub(crate) fn is_dangling(&self, cell: &Cell) -> bool {
+        cell.value.object.is_some_and(|object| self.object(object).flags.contains(Flags::DANGLING))
+    }
+
+    /// Makes the cell at index `at` dirty.
+    pub(crate) fn make_dirty(&mut self, heap: &mut Heap, at: usize) {
+        let cell = self.cells[at];
+        Facts::before_dirtying(self, heap, &cell);
+        self.cells[at].is_dirty = true;
     }
 }

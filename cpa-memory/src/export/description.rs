@@ -116,11 +116,12 @@ fn describe_targets(cases: &Cases<'_>, heap: &Heap, pointer: &Column<'_>) -> Opt
         let from_start = |distance| {
             object.before.plus(1, distance).map_or(Interval::TOP, |it| state.numbers.bounds(&it))
         };
-        origins.extend(classes.map(|class| class.origin));
+        origins.extend(classes.map(|class| class.origin.filter(|_| !class.is_merged)));
         sizes.push(from_start(&object.room).meet(limits).non_empty().unwrap_or(limits));
         offsets.push(from_start(&lvalue.value.form));
-        is_string &=
-            object.terminator.is_some_and(|end| state.numbers.is_at_most(&lvalue.value.form, &end));
+        is_string &= object
+            .terminator()
+            .is_some_and(|end| state.numbers.is_at_most(&lvalue.value.form, &end));
     }
     let names =
         origins.iter().map(|it| it.map_or("an unknown object".into(), |it| it.describe(&heap.ir)));

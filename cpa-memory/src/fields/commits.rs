@@ -8,7 +8,11 @@ use mem_values::hull::Values;
 use mem_values::targets::{Offsets, Place};
 use numeric::Interval;
 
-use crate::state::{Cell, ObjectIndex, Sharing, State, worst};
+use crate::facts::{Fact, Facts};
+use crate::state::{Cell, ObjectIndex, Sharing, State, Value, worst};
+
+/// The maximum number of places that a cell may lie in for relations to be guessed or used for it.
+pub(crate) const MAX_GUESSED_PLACES: usize = 8;
 
 /// How a field is updated.
 #[derive(Clone, Copy)]
@@ -55,7 +59,6 @@ impl State {
             pending.has_spilled = true;
         }
         let places = self.places_of(heap, &cell);
-        self.hand_over(heap, &cell.value, &places);
         let is_strong = self.is_strong(heap, cell.object, &places);
         let is_constant = cell.value.form.as_constant().is_some();
         let mut is_computed = cell.value.form.as_symbol().is_none() && !is_constant;
@@ -88,16 +91,12 @@ impl State {
             (false, false) => Source::Copy,
         };
         let how = Write { is_strong, source, store: cell.provenance.cause, cause, tags: None };
-        self.guess_relations(heap, &cell, &places);
-        self.guess_tag(heap, &cell, &places, &values);
+        Facts::before_commit(self, heap, &cell, &places, &values);
         for &place in &places {
-            let tags = self.commit_to_variants(heap, &cell, place);
+            let tags = Facts::tags_at_commit(self, heap, &cell, place);
             self.write(heap, &cell, place, &values, Write { tags, ..how });
         }
-        self.extend_segment(heap, cell.location(), values.flags);
-        for place in places {
-            self.commit_tag(heap, &cell, place);
-        }
+        Facts::after_commit(self, heap, &cell, &places, &values);
     }
 
     /// Commits `values`, the abstraction of `cell`, to each field that overlaps `place`, and
@@ -117,7 +116,7 @@ impl State {
                     values,
                     Write { is_strong: how.is_strong && own.is_scalar(), ..how },
                 );
-                self.check_commit(heap, field, cell);
+                Facts::on_field_commit(self, heap, field, cell);
                 continue;
             }
             let is_covered =
@@ -139,18 +138,24 @@ impl State {
                 &parts,
                 Write { is_strong: how.is_strong && is_covered, ..how },
             );
-            self.check_write(heap, field, &parts, self.object(cell.object).pending, |_| false);
+            Facts::on_field_write(
+                self,
+                heap,
+                field,
+                &parts,
+                self.object(cell.object).pending,
+                &|_| false,
+            );
         }
     }
 
     /// Writes `values` to the flags and the invariant of `field`. Unless the values are arbitrary,
-    /// the caller must check the relations of the field.
+    /// the caller must announce the write to the facts.
     pub(crate) fn update(&mut self, heap: &mut Heap, field: FieldId, values: &Values, how: Write) {
         heap.note_use(field);
         heap.note_write(field);
-        self.weaken_segments(heap, field, values.flags);
-        heap.threads.note_flags(self.thread.actor, field, values.flags);
-        heap.note_variant(field, values, how.tags);
+        heap.threads.note_flags(self.actor, field, values.flags);
+        Facts::on_update(self, heap, field, values, how);
         heap.note_cause(field, values.flags, how.cause);
         heap.extend(field, &values.hull, how.source, how.store.unwrap_or(heap.edge));
         if how.is_strong {
@@ -165,7 +170,7 @@ impl State {
     pub(crate) fn publish(&mut self, heap: &mut Heap, object: ObjectIndex) {
         if self.object(object).is_private() {
             self.settle(heap, object);
-            self.promote_prefixes(heap);
+            Facts::before_publication(self, heap);
             self.object_mut(object).sharing = Sharing::Young;
         }
     }
@@ -189,11 +194,11 @@ impl State {
             Some((data.before.plus(1, &cell.offset)?.as_constant()?, cell.value.bytes()))
         };
         let mut covered = Vec::from_iter(own.filter_map(offset));
-        covered.extend(self.ranges_of(object).filter_map(|range| {
-            Some((data.before.as_constant()? + range.as_member()?, heap.word_bytes() as i64))
+        covered.extend(self.folded().iter().filter(|it| it.holder == object).filter_map(|it| {
+            Some((data.before.as_constant()? + it.member?, heap.word_bytes() as i64))
         }));
         for class in self.classes_of(heap, object) {
-            self.reset_cursors(heap, Some(object), class);
+            Facts::before_settling(self, heap, object, class);
             let is_single = heap.is_single(class);
             if is_single {
                 self.supersede(heap, class, object);
@@ -201,7 +206,7 @@ impl State {
             let how = Write {
                 is_strong: is_single && !pending.has_spilled,
                 cause: data.provenance.cause,
-                tags: self.pending_tags(heap, object, class, pending),
+                tags: Facts::pending_tags(self, heap, object, class, pending),
                 ..Write::WEAK
             };
             for field in heap.fields_with_extents(class) {
@@ -217,8 +222,31 @@ impl State {
                 };
                 self.update(heap, field, &values, how);
                 // The other fields are checked when they are committed.
-                self.check_write(heap, field, &values, None, |_| true);
+                Facts::on_field_write(self, heap, field, &values, None, &|_| true);
             }
         }
+    }
+
+    /// Whether the fields of `object` may have relations. A quick test that is `false` for most
+    /// objects.
+    pub(crate) fn may_have_relations(&self, heap: &Heap, object: ObjectIndex) -> bool {
+        let targets = heap.sets.get(self.object(object).targets);
+        targets.len() <= MAX_GUESSED_PLACES
+            && targets.iter().any(|target| heap.class(target.class).has_relations)
+    }
+
+    /// Whether an object may be of a class that has a tag.
+    pub(crate) fn may_have_tag(&self, heap: &Heap, object: ObjectIndex) -> bool {
+        heap.sets
+            .get(self.object(object).targets)
+            .iter()
+            .any(|it| heap.class(it.class).tag.is_some())
+    }
+
+    /// What a field holds after the commit of `value`.
+    pub(crate) fn stored_values(&mut self, heap: &mut Heap, value: &Value) -> Values {
+        let mut values = self.abstracted(heap, value);
+        values.flags |= value.initialisation_flag(heap);
+        values
     }
 }

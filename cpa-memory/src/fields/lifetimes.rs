@@ -16,10 +16,9 @@ use mem_values::hull::Values;
 use mem_values::targets::{Class, TargetSet};
 use numeric::Interval;
 
-use crate::concurrency::Written;
+use crate::facts::{Birth, Fact, Facts};
 use crate::fields::Write;
-use crate::initialisation::uninitialised;
-use crate::state::{Object, ObjectIndex, Pending, Sharing, State, Value};
+use crate::state::{Object, ObjectIndex, Pending, Sharing, State, Value, uninitialised};
 
 /// The flag in the status field of [`Class::GLOBALS`] that tells callers that a function has
 /// written through a foreign pointer; `FOREIGN_RELEASE` reports a release. A foreign pointer may
@@ -37,24 +36,24 @@ impl State {
         class: Class,
         size: Form,
         flags: Flags,
+        birth: Birth,
     ) -> Value {
         heap.add_size(class, self.numbers.bounds(&size).meet(Interval::of_type(heap.word)));
         let status = heap.status(class);
         self.add_flags(heap, status, Flags::ALLOCATED);
-        self.announce_allocation(heap, class);
         let object = self.add_object(Object {
             targets: heap.sets.single(class, 0),
             room: size,
             sharing: Sharing::Private,
-            is_unowned: true,
             pending: Some(Pending { flags, has_spilled: false }),
             ..Object::without_targets(Flags::empty(), Some(heap.users_edge))
         });
         if !heap.has_fields() {
             // Nothing would record that its address escapes.
             let data = self.object_mut(object);
-            (data.sharing, data.is_unowned, data.pending) = (Sharing::Young, false, None);
+            (data.sharing, data.pending) = (Sharing::Young, None);
         }
+        Facts::on_birth(self, heap, object, birth);
         Value::pointer(object, Form::ZERO, heap.word)
     }
 
@@ -94,7 +93,7 @@ impl State {
     /// Notes an access to the contents of an object. If the object may not be the latest of its
     /// class, the class no longer counts as single.
     pub(crate) fn note_access(&mut self, heap: &mut Heap, index: ObjectIndex) {
-        self.announce_access(heap, index);
+        Facts::on_object_access(self, heap, index);
         let object = self.object_mut(index);
         if object.flags.contains(Flags::SUPERSEDED) {
             object.flags -= Flags::SUPERSEDED;
@@ -116,20 +115,20 @@ impl State {
                 &Values::only(flags),
                 Write { is_strong: true, tags: Some(Interval::TOP), ..Write::WEAK },
             );
-            self.check_write(heap, field, &Values::only(flags), None, |_| true);
+            Facts::on_field_write(self, heap, field, &Values::only(flags), None, &|_| true);
         }
     }
 
     /// Makes the contents of a declared object indeterminate.
     pub(crate) fn declare(&mut self, heap: &mut Heap, object: ObjectId) {
         let class = Class::declared(object);
-        self.announce_class_write(heap, class, Written::Nothing);
+        Facts::before_declaration(self, heap, class);
         for index in self.indices() {
             if self.object(index).declared == Some(class) {
                 self.cells.retain(|cell| cell.object != index);
-                self.discard_ranges_of(heap, index);
+                Facts::on_discard(self, heap, index);
             } else if heap.sets.has_class(self.object(index).targets, class) {
-                heap.has_given_up |= self.ranges_of(index).next().is_some();
+                heap.has_given_up |= self.holds_folded(index);
                 self.evict_cells(heap, |_, _, cell| cell.object == index);
             } else {
                 continue;
@@ -141,14 +140,12 @@ impl State {
         for holder in heap.holders(class) {
             self.taint_holder(heap, holder, Flags::UNTERMINATED, Sharing::Shared);
         }
-        self.reset_cursors(heap, None, class);
         self.reset(heap, class, heap.indeterminate());
     }
 
     /// Forgets where the string in the object at `index` ends, and which of its parts are initialised.
     pub(crate) fn forget_contents(&mut self, index: ObjectIndex) {
-        self.object_mut(index).terminator = None;
-        self.prefixes.retain(|prefix| prefix.object != index);
+        Facts::on_disturbance(self, index, Flags::OVERWRITTEN | Flags::SPOILED);
     }
 
     /// Adds `flag`, such as `DANGLING`, to `field` if the field may currently point to the affected
@@ -167,7 +164,7 @@ impl State {
         let mut flags = self.flags_of(heap, field);
         if sharing > Sharing::Shared {
             // What it has held at the entry is older than the object.
-            flags = self.changes.set.get(field);
+            flags = heap.set_since_entry(&self.changes, field);
         }
         if flags.contains(Flags::VALUE) {
             heap.note_cause(field, flag, None);
@@ -187,7 +184,7 @@ impl State {
         sharing: Sharing,
         others: Option<&[ObjectIndex]>,
     ) {
-        self.announce_release(heap, class);
+        Facts::on_release(self, heap, class);
         let others = others.filter(|_| heap.is_ownable(class));
         if sharing == Sharing::Shared {
             let status = heap.status(class);
@@ -220,14 +217,14 @@ impl State {
         if !heap.has_fields() {
             return self.release_aliases(heap, index, release);
         }
-        self.abandon_parts(heap, index);
-        self.announce_access(heap, index);
+        Facts::on_use_of_bounds(self, heap, index);
+        Facts::on_object_access(self, heap, index);
         let object = *self.object(index);
         let wild = object.flags & Flags::WILD;
         let mut classes = self.classes_of(heap, index);
         let is_certain = !object.flags.intersects(Flags::WILD | Flags::DANGLING)
             && classes.iter().all(|&class| heap.is_released_by(release, class));
-        let others = self.acquire(heap, index).then(|| {
+        let others = Facts::acquire(self, heap, index).then(|| {
             Vec::from_iter(self.indices().filter(|&other| self.is_apart_from(heap, other, index)))
         });
         if is_certain {
@@ -242,11 +239,10 @@ impl State {
                 self.changes.remove(status, Flags::SETTLED);
                 // No object is left that the flags would have to describe.
                 self.reset(heap, classes[0], Flags::empty());
-                self.release_blocks(heap, classes[0]);
+                Facts::on_last_release(self, heap, classes[0]);
             }
             self.cells.retain(|cell| cell.object != index);
-            self.prefixes.retain(|prefix| prefix.object != index);
-            self.discard_ranges_of(heap, index);
+            Facts::on_discard(self, heap, index);
             // Only an execution that survives a use after `free` can read the contents.
             let is_unread =
                 heap.tracks_shapes() && heap.ir.options.faults.contains(&Fault::UseAfterFree);
@@ -311,7 +307,9 @@ impl State {
             };
             let class = heap.class_of_site(Site::of(edge, kind));
             let status = heap.status(class);
-            if heap.has_fields() && !self.changes.set.get(status).contains(Flags::ALLOCATED) {
+            if heap.has_fields()
+                && !heap.set_since_entry(&self.changes, status).contains(Flags::ALLOCATED)
+            {
                 continue;
             }
             for index in self.indices() {
@@ -403,14 +401,14 @@ impl State {
     /// `damage` may change, and treats allocated objects as possibly freed. `closes_streams` says
     /// whether the call may close streams.
     pub(crate) fn pass_call(&mut self, heap: &mut Heap, damage: Damage, closes_streams: bool) {
-        self.announce_unknown_code(heap);
+        Facts::before_unknown_code(self, heap);
         if !heap.has_fields() {
             return self
                 .forget(heap, Effect { variables: damage, objects: damage, releases: true });
         }
         self.indices().for_each(|index| self.publish(heap, index));
         heap.expose_all();
-        self.note_leak(heap, TargetSet::EMPTY);
+        Facts::on_loss(self, heap, TargetSet::EMPTY);
         self.clobber(heap, Reach::Damaged(damage), Flags::WILD | uninitialised(heap));
         let release =
             if closes_streams { Release::Allocated } else { Release::AllocatedButStandardStreams };
@@ -434,16 +432,8 @@ impl State {
         }
         // The commits of those cells may have added fields.
         let footprint = heap.access_wildly(reach, access);
-        if heap.threads.are_analysed {
-            for class in footprint.classes() {
-                self.announce_class_write(heap, class, Written::Anything);
-            }
-        }
-        if !heap.divisions.of.is_empty() {
-            footprint.classes().for_each(|class| self.reset_cursors(heap, None, class));
-        }
-        self.claim = None;
-        self.weaken_segments_by(heap, &footprint.flags);
+        Facts::on_wild_write(self, heap, &footprint);
+        Facts::on_flags(self, heap, &footprint.flags);
         self.add_footprint(heap, &footprint);
     }
 
@@ -453,7 +443,7 @@ impl State {
         heap.has_given_up |= heap.tracks_shapes();
         let footprint = heap.access_wildly(reach, WildAccess::Release(release));
         if heap.threads.are_analysed {
-            footprint.classes().for_each(|class| self.announce_release(heap, class));
+            footprint.classes().for_each(|class| Facts::on_release(self, heap, class));
         }
         for object in &mut self.objects {
             if !object.is_private() && footprint.reaches(heap, object.targets) {
@@ -464,7 +454,7 @@ impl State {
     }
 
     fn add_footprint(&mut self, heap: &mut Heap, footprint: &Footprint) {
-        heap.threads.note_all_flags(self.thread.actor, &footprint.flags);
+        heap.threads.note_all_flags(self.actor, &footprint.flags);
         self.changes.set = self.changes.set.union(&footprint.flags);
     }
 }

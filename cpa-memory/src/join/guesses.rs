@@ -9,9 +9,8 @@ use itertools::Itertools;
 use mem_numbers::form::Form;
 use mem_numbers::generalisation::{Guesses, Purpose};
 
-use super::{Join, Side};
-use crate::cells::Segment;
-use crate::initialisation::Prefix;
+use crate::facts::{Fact, Facts};
+use crate::join::{Join, Side};
 use crate::state::{Cell, Frame, Value};
 
 /// The most distances between pointers for which a join looks for bounds.
@@ -23,17 +22,12 @@ const OVERSHOOTS: [i128; 3] = [0, 64, 1 << 53];
 const LOOKAHEAD: i128 = 2;
 
 impl Join<'_> {
-    /// The guesses about the `frames`, `segments` and cells of the joined state.
-    pub(super) fn guesses(
-        &self,
-        frames: &[Frame],
-        segments: &[Segment],
-        prefixes: &[Prefix],
-    ) -> Guesses {
+    /// The guesses about the `frames`, facts and cells of the joined state.
+    pub(super) fn guesses(&self, frames: &[Frame]) -> Guesses {
         Guesses {
             inequalities: self.bounds_of_cursors(frames),
             differences: self.distances(),
-            thresholds: self.thresholds(frames, segments, prefixes),
+            thresholds: self.thresholds(frames),
         }
     }
 
@@ -44,13 +38,13 @@ impl Join<'_> {
         if matches!(self.purpose, Purpose::Inclusion(_)) || self.purpose.widenings() > Some(1) {
             return guesses;
         }
-        let cells = self.matches.iter().map(|found| found.cell.value);
-        let values = Vec::from_iter(frames.iter().flatten().map(|entry| entry.1).chain(cells));
-        for value in values.iter().filter(|value| value.form.as_constant().is_none()) {
+        let cells = self.matches.iter().map(|found| &found.cell.value);
+        let values = frames.iter().flatten().map(|entry| &entry.1).chain(cells);
+        for value in values.clone().filter(|value| value.form.as_constant().is_none()) {
             let Some(index) = value.object else { continue };
             let object = &self.objects[index.index()];
             let is_loop = matches!(self.purpose, Purpose::Widen(_));
-            let end = object.terminator.or((!is_loop).then_some(object.room));
+            let end = object.terminator().or((!is_loop).then_some(object.room));
             guesses.extend(end.and_then(|end| value.form.minus(&end)));
             guesses.extend(object.before.plus(1, &value.form).map(|offset| offset.negated()));
         }
@@ -59,7 +53,7 @@ impl Join<'_> {
         }
         let is_index = |value: &&Value| value.object.is_none() && self.forms.has_moved(&value.form);
         for (object, pair) in self.objects.iter().zip(&self.pairs) {
-            let (Some(end), Side::Object(own, shift)) = (object.terminator, pair[1]) else {
+            let (Some(end), Side::Object(own, shift)) = (object.terminator(), pair[1]) else {
                 continue;
             };
             let is_read = |cell: &&Cell| cell.object == own && cell.value.bytes() == 1;
@@ -70,33 +64,31 @@ impl Join<'_> {
                 let start = last.offset.minus(&shift)?.minus(&earlier)?;
                 self.forms.translated(1, &start)?.0.plus(1, &index.form)?.minus(&end)
             };
-            guesses.extend(values.iter().filter(is_index).filter_map(excess));
+            guesses.extend(values.clone().filter(is_index).filter_map(excess));
         }
         guesses
     }
 
     /// Orders between the values of the result, of the form `lesser - greater`, that the join tries to keep.
     /// With high effort, pointers lie within their objects and strings, and indices below sizes.
-    fn thresholds(&self, frames: &[Frame], segments: &[Segment], prefixes: &[Prefix]) -> Vec<Form> {
+    fn thresholds(&self, frames: &[Frame]) -> Vec<Form> {
         let mut thresholds = Vec::new();
         if matches!(self.purpose, Purpose::Inclusion(_)) {
             return thresholds;
         }
-        let cells = self.matches.iter().map(|found| found.cell.value);
-        let values = frames.iter().flatten().map(|entry| entry.1).chain(cells);
-        thresholds.extend(values.clone().filter_map(|value| self.excess_of_element(value)));
-        thresholds
-            .extend(prefixes.iter().flat_map(|prefix| self.reaches_of(prefix, values.clone())));
+        let cells = self.matches.iter().map(|found| &found.cell.value);
+        let values = frames.iter().flatten().map(|entry| &entry.1).chain(cells);
+        values.clone().for_each(|value| thresholds.extend(self.excess_of_element(value)));
+        let values = values.copied();
+        Facts::guess_thresholds(self, &values, &mut thresholds);
         if self.heap.detail < Detail::Modes {
             return thresholds;
         }
-        if self.heap.tracks_shapes() && self.purpose != Purpose::Merge {
-            thresholds.extend(self.limits_of_sizes(values.clone()));
-        }
         let takes_bytes = self.purpose != Purpose::Merge || self.heap.tracks_shapes();
         let values = values.filter(|value| value.ty.bits > 8 || takes_bytes);
-        let ends = segments.iter().filter_map(Segment::length).chain(self.indices_of_ranges());
-        let ends = ends.map(|end| (None, end));
+        let mut ends = Vec::new();
+        Facts::list_indices(self, &mut ends);
+        let ends = ends.into_iter().map(|end| (None, end));
         let values =
             Vec::from_iter(values.map(|value| (value.object, value.form)).chain(ends).unique());
         let is_merge = self.purpose == Purpose::Merge;
@@ -105,7 +97,7 @@ impl Join<'_> {
                 continue;
             }
             if let Some(object) = object.map(|index| &self.objects[index.index()]) {
-                for end in object.terminator.into_iter().chain([object.room]) {
+                for end in object.terminator().into_iter().chain([object.room]) {
                     thresholds.extend(
                         (0..=if is_merge { LOOKAHEAD } else { 1 })
                             .rev()
@@ -135,7 +127,7 @@ impl Join<'_> {
 
     /// If `pointer` moves over an array of elements larger than a byte, as the top of a stack does: by how
     /// many bytes its element reaches beyond the end of the object.
-    fn excess_of_element(&self, pointer: Value) -> Option<Form> {
+    fn excess_of_element(&self, pointer: &Value) -> Option<Form> {
         let (object, size) = (&self.objects[pointer.object?.index()], pointer.form.content());
         if size < 2 {
             return None;
@@ -149,8 +141,9 @@ impl Join<'_> {
         if matches!(self.purpose, Purpose::Inclusion(_)) || self.purpose.widenings() > Some(0) {
             return Vec::new();
         }
-        let pointers =
-            self.matches.iter().map(|found| found.cell.value).filter(|it| it.object.is_some());
+        // Each form of a join has at most one symbol, so a distance with two needs variable offsets.
+        let values = self.matches.iter().map(|found| &found.cell.value);
+        let pointers = values.filter(|it| it.object.is_some() && it.form.as_constant().is_none());
         let pairs = pointers.tuple_combinations().filter(|(one, other)| one.object == other.object);
         let distances = pairs.filter_map(|(one, other)| one.form.minus(&other.form));
         distances.filter(|distance| distance.terms().len() > 1).take(MAX_DISTANCES).collect()

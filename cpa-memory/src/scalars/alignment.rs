@@ -10,6 +10,7 @@ use mem_numbers::numbers::Infeasible;
 use mem_unknowns::Heap;
 use mem_values::flags::Flags;
 
+use crate::facts::{Fact, Facts};
 use crate::state::{State, Value};
 
 /// The pointer and the alignment in the condition `(uintptr_t)pointer & (alignment - 1)`.
@@ -70,5 +71,29 @@ impl State {
                 [heap.class(target.class).alignment, target.offsets.stride, target.offsets.phase];
             numbers.iter().all(|number| number % alignment == 0)
         })
+    }
+
+    /// Rounds `pointer` down to a multiple of `alignment`, as `p & ~7` does for 8. `None` unless
+    /// the result is known to stay in the pointer's object.
+    pub(crate) fn aligned_down(
+        &mut self,
+        heap: &mut Heap,
+        pointer: Value,
+        alignment: i128,
+    ) -> Option<Value> {
+        let index = pointer.object?;
+        let object = *self.object(index);
+        if object.flags.intersects(Flags::NO_OBJECT)
+            || !self.starts_within(index, &pointer.form)
+            || !self.is_near(heap, &pointer)
+        {
+            return None;
+        }
+        if !self.has_class(heap, index, |class| class.alignment < alignment) {
+            let offset = object.before.plus(1, &pointer.form)?;
+            let rounded = self.rounded_down(offset, alignment)?;
+            return Some(self.displaced(pointer, rounded.minus(&offset)?));
+        }
+        Facts::aligned_part(self, heap, pointer, alignment)
     }
 }

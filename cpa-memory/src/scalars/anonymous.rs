@@ -18,6 +18,7 @@ use mem_values::flags::Flags;
 use mem_values::targets::Class;
 use numeric::Interval;
 
+use crate::facts::{Fact, Facts};
 use crate::state::{Object, ObjectIndex, State, Value};
 
 /// The anonymous class of the objects that may be out of scope.
@@ -66,7 +67,7 @@ impl State {
     pub(crate) fn forget_if_shared(&mut self, heap: &Heap, object: ObjectIndex) {
         if heap.tables.has_shared_memory && self.is_anonymous(heap, object) {
             self.cells.retain(|cell| cell.object != object);
-            self.object_mut(object).terminator = None;
+            Facts::on_disturbance(self, object, Flags::OVERWRITTEN);
         }
     }
 

@@ -6,8 +6,9 @@ use std::sync::Arc;
 use cfa::objects::{Check, Query};
 use cfa::{ExprId, Fault, IntTy, MARGIN, Operands};
 use cpa_core::domain::{Alarms, Cause, Detail, Known, Loss};
+use mem_checks::{Bounds, Dangling, NO_OBJECT, NO_OBJECT_TO_FREE, Order, out_of_bounds};
 use mem_numbers::form::Form;
-use mem_numbers::numbers::{HUGE, Infeasible};
+use mem_numbers::numbers::{HUGE, Infeasible, Numbers};
 use mem_unknowns::{Heap, Kind};
 use mem_values::flags::Flags;
 use mem_values::targets::Target;
@@ -15,11 +16,9 @@ use numeric::Interval;
 
 use super::alignment::tested_alignment;
 use super::anonymous::OfUnknownObject;
+use crate::cells::Block;
+use crate::facts::{Fact, Facts};
 use crate::state::{Object, ObjectIndex, State, Value, worst};
-
-/// The faults of a pointer without an object; the program's guards tell them apart by its value.
-const NO_OBJECT: [Fault; 3] =
-    [Fault::NullDereference, Fault::InvalidPointer, Fault::UnknownPointer];
 
 /// The maximum number of bytes by which an access may exceed its object for the alarm to be
 /// reported as a slightly wrong bound.
@@ -28,6 +27,21 @@ const SMALL_EXCESS: i128 = 64;
 /// The offsets at which the address of a 64-bit pointer cannot wrap around, wherever its object is
 /// placed.
 const NEAR: Interval = Interval::new(-1 << 16, 1 << 62);
+
+/// The order of linear forms under the constraints of a state.
+struct Forms<'a>(&'a Numbers);
+
+impl Order for Forms<'_> {
+    type Number = Form;
+
+    fn negated(number: &Form) -> Form {
+        number.negated()
+    }
+
+    fn is_at_most(&self, left: &Form, right: &Form) -> bool {
+        self.0.is_at_most(left, right)
+    }
+}
 
 impl State {
     /// Reads `value` as a pointer, and returns it with its object in the state. Even a plain number
@@ -40,18 +54,20 @@ impl State {
         (pointer.object.expect("it has one"), pointer)
     }
 
+    fn bounds_of(&self, object: ObjectIndex) -> Bounds<'_, Forms<'_>> {
+        let Object { before, room, .. } = self.object(object);
+        Bounds { order: Forms(&self.numbers), before, room }
+    }
+
     pub(crate) fn starts_within(&self, object: ObjectIndex, offset: &Form) -> bool {
-        self.object(object)
-            .before
-            .plus(1, offset)
-            .is_some_and(|sum| self.numbers.entails(&sum.negated()))
+        self.bounds_of(object).admit_start(offset)
     }
 
     /// Whether the position `end` bytes from the anchor lies at or before the end of `object`.
     fn ends_within(&self, object: ObjectIndex, end: &Form) -> bool {
         let data = self.object(object);
-        self.numbers.is_at_most(end, &data.room)
-            || data.terminator.is_some_and(|zero| self.numbers.is_at_most(end, &zero.shifted(1)))
+        self.bounds_of(object).admit_end(end)
+            || data.terminator().is_some_and(|zero| self.numbers.is_at_most(end, &zero.shifted(1)))
     }
 
     /// Whether `pointer` provably lies within its object or just past its end, supposing that its
@@ -129,7 +145,7 @@ impl State {
         let data = self.object(object);
         let bounds =
             |form: Option<Form>| form.map_or(Interval::TOP, |it| self.numbers.interval(&it));
-        let class = heap.sets.only_class(data.targets);
+        let class = heap.sets.only_class(data.targets).filter(|&it| !heap.class(it).is_merged);
         let size = bounds(data.before.plus(1, &data.room)).meet(Interval::of_type(heap.word));
         let sizes = heap.sets.get(data.targets).iter().map(|it| heap.class(it.class).known_size());
         Known::Access {
@@ -181,16 +197,16 @@ impl State {
         alarms: &mut dyn Alarms,
     ) -> Result<(ObjectIndex, Form), Infeasible> {
         let (object, Value { form: offset, .. }) = self.as_pointer(heap, pointer);
-        self.unpack_holder(heap, object)?;
+        Facts::before_check(self, heap, object)?;
         self.note_access(heap, object);
         let flags = self.object(object).flags;
         let alarms: &mut dyn Alarms =
             if self.is_anonymous(heap, object) { &mut OfUnknownObject(alarms) } else { alarms };
-        let bounds_fault = if write { Fault::OutOfBoundsWrite } else { Fault::OutOfBoundsRead };
+        let bounds_fault = out_of_bounds(write);
         self.raise_without_object(object, flags, &NO_OBJECT, alarms);
-        self.access_whole(heap, object, (&offset, &bytes));
+        Facts::on_block_access(self, heap, Block { object, offset, length: bytes });
         if flags.intersects(Flags::WILD) {
-            self.abandon_parts(heap, object);
+            Facts::on_use_of_bounds(self, heap, object);
             for fault in
                 [bounds_fault, Fault::UseAfterFree, Fault::UseAfterScope, Fault::WriteToConstant]
             {
@@ -200,18 +216,16 @@ impl State {
             return Ok((object, offset));
         }
         if flags.contains(Flags::DANGLING) {
-            // Memory that no object describes may have been unmapped or protected since its last access.
-            if self.is_anonymous(heap, object) {
-                alarms.raise(Fault::UnknownPointer, Cause::UnknownObject, Known::Nothing);
-            }
-            if self.has_class(heap, object, |class| class.kind == Kind::Stack) {
-                alarms.raise(Fault::UseAfterScope, Cause::Lifetime, self.loss(object));
-            }
-            if self.has_class(heap, object, |class| {
-                !matches!(class.kind, Kind::Stack | Kind::Declared)
-            }) {
-                alarms.raise(Fault::UseAfterFree, Cause::Lifetime, self.loss(object));
-            }
+            let dangling = Dangling {
+                may_be_local: self.has_class(heap, object, |class| class.kind == Kind::Stack),
+                may_be_allocated: self.has_class(heap, object, |class| {
+                    !matches!(class.kind, Kind::Stack | Kind::Declared)
+                }),
+                may_be_unknown: self.is_anonymous(heap, object),
+            };
+            dangling
+                .faults()
+                .for_each(|(fault, cause)| alarms.raise(fault, cause, self.loss(object)));
         }
         if self.object(object).targets.is_empty() {
             // Even without a check, no execution gets past the access through a null pointer.
@@ -229,7 +243,7 @@ impl State {
         }
         let is_inside = self.is_inside(heap, object, &offset, &bytes);
         if !is_inside {
-            self.abandon_parts(heap, object);
+            Facts::on_use_of_bounds(self, heap, object);
             let known = self.position(heap, object, &offset, &bytes);
             let is_scan = !write && bytes.as_constant() == Some(1);
             let cause =
@@ -306,7 +320,7 @@ impl State {
         self.numbers.learn(Some(data.before), Interval::at_most(size - known.low));
         let room = room.min(HUGE);
         self.numbers.learn(Some(data.room), Interval::at_most(room));
-        self.numbers.learn(data.terminator, Interval::at_most(room.saturating_sub(1)));
+        self.numbers.learn(data.terminator(), Interval::at_most(room.saturating_sub(1)));
     }
 
     /// Removes the targets at which an access would certainly be invalid.
@@ -356,13 +370,8 @@ impl State {
         let (object, pointer) = self.as_pointer(heap, pointer);
         let alarms: &mut dyn Alarms =
             if self.is_anonymous(heap, object) { &mut OfUnknownObject(alarms) } else { alarms };
-        self.abandon_parts(heap, object);
-        self.raise_without_object(
-            object,
-            flags,
-            &[Fault::UnknownPointer, Fault::InvalidFree],
-            alarms,
-        );
+        Facts::on_use_of_bounds(self, heap, object);
+        self.raise_without_object(object, flags, &NO_OBJECT_TO_FREE, alarms);
         if flags.intersects(Flags::DANGLING | Flags::WILD) {
             alarms.raise(Fault::DoubleFree, Cause::Lifetime, self.loss(object));
         }
@@ -406,9 +415,7 @@ impl State {
         alarms: &mut dyn Alarms,
         next: &mut Vec<Self>,
     ) -> Result<(), Infeasible> {
-        let is_about_threads = self.check_in_thread(heap, check, alarms)?;
         match check {
-            _ if is_about_threads => {}
             Check::Guard { fault: Fault::MisalignedAccess, cond, .. }
                 if let Some((pointer, alignment)) = tested_alignment(heap, cond) =>
             {
@@ -459,8 +466,8 @@ impl State {
                     alarms.raise(Fault::UnknownPointer, Cause::UnknownObject, Known::Nothing);
                 }
             }
-            Check::Initialised(value) => self.check_initialised(heap, value, alarms)?,
-            Check::NoLeaks(_) => unreachable!("that check needs the active calls"),
+            // Only a fact decides these.
+            Check::Initialised(_) | Check::NoLeaks(_) => {}
         }
         next.push(self);
         Ok(())
@@ -613,7 +620,10 @@ impl State {
         }
         if !is_same || is_stray {
             alarms.raise(Fault::UnrelatedPointers, Cause::SeveralObjects, Known::Nothing);
-            objects.into_iter().flatten().for_each(|object| self.abandon_parts(heap, object));
+            objects
+                .into_iter()
+                .flatten()
+                .for_each(|object| Facts::on_use_of_bounds(self, heap, object));
         }
         let Some([one, other]) = objects.filter(|_| !is_stray) else { return Ok(()) };
         if !is_same && !alarms.is_guarded(Fault::UnrelatedPointers) {
@@ -648,7 +658,7 @@ impl State {
         {
             let known = self.position(heap, object, &pointer.form, &Form::ZERO);
             alarms.raise(Fault::PointerWraparound, Cause::Range, known);
-            self.abandon_parts(heap, object);
+            Facts::on_use_of_bounds(self, heap, object);
             if heap.word.bits == 64
                 && !data.flags.intersects(Flags::NO_OBJECT)
                 && alarms.is_guarded(Fault::PointerWraparound)
@@ -725,7 +735,7 @@ impl State {
             query,
             Query::Offset | Query::Size | Query::DynamicSize | Query::SameObject { .. }
         ) {
-            self.abandon_parts(heap, object);
+            Facts::on_use_of_bounds(self, heap, object);
         }
         if is_known {
             self.limit_room(heap, object);
@@ -766,7 +776,7 @@ impl State {
             Query::Object => {
                 // That number is its address, which is thereby exposed.
                 let number = self.as_number(heap, pointer);
-                if let Some(start) = self.start_for_frame(heap, object) {
+                if let Some(start) = Facts::address_of(self, heap, object) {
                     return Ok(start);
                 }
                 Some(number)

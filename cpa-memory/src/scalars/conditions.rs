@@ -1,17 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Comparisons of numbers and of pointers, and the states in which they hold.
 
-use cfa::{CmpOp, ExprId, ExprKind, MARGIN, ObjectOp};
+use cfa::{CmpOp, ExprId, ExprKind, MARGIN, ObjectOp, PointerExpr, Scope};
 use mem_numbers::form::Form;
 use mem_numbers::generalisation::Purpose;
 use mem_numbers::numbers::{Infeasible, Range};
-use mem_unknowns::Heap;
+use mem_unknowns::{Heap, Kind};
 use mem_values::flags::Flags;
 use mem_values::hull::Values;
 use mem_values::targets::{Class, Offsets, Place, Target};
 use numeric::Interval;
 
 use super::floats::compares_floats;
+use crate::facts::{Fact, Facts};
 use crate::state::{Cell, Object, ObjectIndex, State, Value};
 
 /// The size of a condition beyond which its disjuncts are not analysed one by one.
@@ -54,9 +55,17 @@ impl State {
                 self.assume_float_comparison(heap, cond, truth)
             }
             ExprKind::Cmp(op, left, right) => {
+                if truth == (op == CmpOp::Ne)
+                    && self.pointer_without_function(heap, op, left, right).is_some()
+                {
+                    return Ok(());
+                }
+                let objects = self.objects.len();
                 let [left, right] = self.compared(heap, op, [left, right])?;
                 let (op, left, right) = op.holding(left, right, truth);
-                self.assume_comparison(heap, op, left, right)
+                self.assume_comparison(heap, op, left, right)?;
+                self.drop_compared_function(objects);
+                Ok(())
             }
             _ => {
                 let value = self.evaluate(heap, cond)?;
@@ -96,7 +105,7 @@ impl State {
         operands: [ExprId; 2],
     ) -> Result<[Value; 2], Infeasible> {
         let values = [self.evaluate(heap, operands[0])?, self.evaluate(heap, operands[1])?];
-        if self.is_newer_than_marker(heap, op, operands[0], values) {
+        if Facts::refutes(self, heap, op, operands[0], values) {
             // Any two numbers in the same order will do.
             return Ok([1, 0].map(|number| Value::constant(number, heap.word)));
         }
@@ -114,6 +123,55 @@ impl State {
             }
         }
         Ok(values)
+    }
+
+    /// The truth of the comparison `left op right` of two expressions, if that is known.
+    pub(super) fn truth_of_comparison(
+        &mut self,
+        heap: &mut Heap,
+        op: CmpOp,
+        left: ExprId,
+        right: ExprId,
+    ) -> Result<Option<bool>, Infeasible> {
+        if let Some(pointer) = self.pointer_without_function(heap, op, left, right) {
+            let is_distinct = Flags::ZERO.contains(self.pointer_flags(&pointer))
+                && self.is_within_object(&pointer);
+            return Ok(is_distinct.then_some(op == CmpOp::Ne));
+        }
+        let objects = self.objects.len();
+        let [left, right] = self.compared(heap, op, [left, right])?;
+        let truth = self.compare(heap, op, left, right);
+        self.drop_compared_function(objects);
+        Ok(truth)
+    }
+
+    /// The value of the local variable `left`, if it is tested for equality with the function `right`,
+    /// which is none of its targets. A call through a pointer may have hundreds of such tests.
+    fn pointer_without_function(
+        &self,
+        heap: &Heap,
+        op: CmpOp,
+        left: ExprId,
+        right: ExprId,
+    ) -> Option<Value> {
+        let kind = |id: ExprId| &heap.module().exprs.get(heap.tables.unplaced[id.index()]).kind;
+        let (
+            CmpOp::Eq | CmpOp::Ne,
+            &ExprKind::Var(var),
+            &ExprKind::Pointer(PointerExpr::Address(function, 0)),
+        ) = (op, kind(left), kind(right))
+        else {
+            return None;
+        };
+        let (pointer, class) = (self.resolved(self.local(var)?), Class::declared(function));
+        let targets = self.object(pointer.object?).targets;
+        let is_function = heap.module().objects[function.index()].size == 0
+            && heap.class(class).kind == Kind::Declared;
+        (is_function
+            && heap.ir.var(var).scope != Scope::Global
+            && !heap.sets.is_anonymous(targets)
+            && !heap.sets.has_class(targets, class))
+        .then_some(pointer)
     }
 
     /// The form `left - right` over the integers, after both numbers are wrapped into the type of
@@ -219,7 +277,8 @@ impl State {
                 let are_apart = !heap.sets.intersect(a.targets, b.targets)
                     || one != other && (a.is_private() || b.is_private());
                 are_apart
-                    && !(self.is_divided(heap, one) && self.is_divided(heap, other))
+                    && !(Facts::may_share_address(self, heap, one)
+                        && Facts::may_share_address(self, heap, other))
                     && (ours & theirs).is_empty()
                     && Flags::ZERO.contains(ours | theirs)
                     && self.is_within_object(&left)
@@ -256,7 +315,7 @@ impl State {
                     self.assume_not_null(pointer)?;
                     let cell =
                         self.cells.iter().rfind(|cell| cell.value.is_same(&pointer)).copied();
-                    cell.map_or(Ok(()), |cell| self.locate_nonzero(heap, &cell))
+                    cell.map_or(Ok(()), |cell| Facts::on_cell_known(self, heap, &cell))
                 }
                 _ => Ok(()),
             };
@@ -301,7 +360,7 @@ impl State {
             (*self.object(index), Target { class, offsets: Offsets::constant(offset - delta) });
         if object.declared.is_some()
             || object.flags.contains(Flags::DANGLING)
-            || self.is_divided(heap, index)
+            || Facts::may_share_address(self, heap, index)
             || self.is_anonymous(heap, index)
         {
             return Ok(());
@@ -357,8 +416,11 @@ impl State {
         may_hold: impl Fn(&Self, &Heap, &Cell, &Values) -> bool,
     ) -> Result<(), Infeasible> {
         for at in 0..self.cells.len() {
+            if !is_tested(&self.cells[at]) {
+                continue;
+            }
             let cell = self.cells[at];
-            let Some(offset) = cell.offset.as_constant().filter(|_| is_tested(&cell)) else {
+            let Some(offset) = cell.offset.as_constant() else {
                 continue;
             };
             let holder = *self.object(cell.object);
@@ -410,7 +472,7 @@ impl State {
         }
         // An indeterminate value stays so, whatever a test has seen.
         let flags = object.flags & Flags::UNDEFINED | Flags::ZERO;
-        let has_others = self.values_mut().filter(|value| value.object == Some(index)).count() > 1;
+        let has_others = self.count_values(|value| value.object == Some(index)) > 1;
         let flags = if has_others && object.flags.intersects(Flags::WILD) {
             object.flags & Flags::NO_OBJECT
         } else {
@@ -441,7 +503,7 @@ impl State {
         }
         match op {
             CmpOp::Ne => {
-                self.guess_limit(heap, difference);
+                Facts::before_disequality(self, heap, difference);
                 self.numbers.assume_nonzero(difference)?;
             }
             CmpOp::Le => self.numbers.assume(difference)?,
@@ -465,7 +527,24 @@ impl State {
             };
             self.select_holders(heap, is_tested, Self::may_be_among)?;
         }
-        self.locate_terminators(heap, difference)
+        self.announce_test(heap, difference)
+    }
+
+    /// Tells the facts about the cells that a test of the form `tested` has narrowed.
+    fn announce_test(&mut self, heap: &mut Heap, tested: &Form) -> Result<(), Infeasible> {
+        let is_tested = |symbol| tested.terms().iter().any(|term| term.0 == symbol);
+        for at in 0..self.cells.len() {
+            let cell = &self.cells[at];
+            if cell.value.object.is_none()
+                && cell.value.form.as_term().is_some_and(|term| is_tested(term.0))
+                && !self.object(cell.object).flags.intersects(Flags::NO_OBJECT)
+            {
+                let cell = *cell;
+                Facts::on_cell_tested(self, heap, &cell)?;
+                Facts::on_cell_known(self, heap, &cell)?;
+            }
+        }
+        Ok(())
     }
 
     /// Restricts the operand of each remembered `x & mask` whose result has become known.
@@ -487,11 +566,11 @@ impl State {
             self.numbers.assume_nonzero(&kept)?;
             self.numbers.assume_nonzero(&other)?;
         }
-        for value in self.values_mut().filter(|it| it.ty.bits == 8 && it.object.is_none()) {
-            if value.form == other {
+        self.visit_values(|value| {
+            if value.ty.bits == 8 && value.object.is_none() && value.form == other {
                 value.form = kept;
             }
-        }
+        });
         Ok(())
     }
 
@@ -502,46 +581,40 @@ impl State {
         else {
             return;
         };
-        if a.is_private()
-            || b.is_private()
-            || b.declared.is_some()
-            || self.ranges_of(other).next().is_some()
-        {
+        if a.is_private() || b.is_private() || b.declared.is_some() || self.holds_folded(other) {
             return;
         }
         let fits = |form: &Form| form.plus(1, &distance).is_some();
         let values_fit =
-            self.values_mut().all(|value| value.object != Some(other) || fits(&value.form));
+            self.count_values(|value| value.object == Some(other) && !fits(&value.form)) == 0;
         if !values_fit || !self.cells.iter().all(|cell| cell.object != other || fits(&cell.offset))
         {
             return;
         }
         let moved = |form: &Form| form.plus(1, &distance).expect("it fits");
-        for value in self.values_mut().filter(|value| value.object == Some(other)) {
-            (value.object, value.form, value.is_displaced) =
-                (Some(kept), moved(&value.form), false);
-        }
+        self.visit_values(|value| {
+            if value.object == Some(other) {
+                (value.object, value.form, value.is_displaced) =
+                    (Some(kept), moved(&value.form), false);
+            }
+        });
         for cell in self.cells.iter_mut().filter(|cell| cell.object == other) {
             (cell.object, cell.offset) = (kept, moved(&cell.offset));
         }
         let excess = b.room.plus(1, &distance).and_then(|room| room.minus(&a.room));
         self.numbers.learn(excess, Interval::constant(0));
         let classes = std::sync::Arc::clone(heap.sets.get(b.targets));
-        let is_common =
-            |target: Target| classes.iter().any(|it| it.class == target.class).then_some(target);
+        let is_common = |target: Target| {
+            classes.binary_search_by_key(&target.class, |it| it.class).is_ok().then_some(target)
+        };
         let is_anonymous = heap.sets.is_anonymous(a.targets) || heap.sets.is_anonymous(b.targets);
         let targets =
             if is_anonymous { a.targets } else { heap.sets.restricted(a.targets, is_common) };
-        self.object_mut(other).is_unowned = false;
         let object = self.object_mut(kept);
-        object.is_unowned |= b.is_unowned;
         if !targets.is_empty() {
             object.targets = targets;
         }
         object.flags &= b.flags;
-        if a.terminator.is_none() {
-            object.terminator = b.terminator.and_then(|end| end.plus(1, &distance));
-            object.is_first_zero = false;
-        }
+        Facts::on_unification(self, kept, other, &distance);
     }
 }

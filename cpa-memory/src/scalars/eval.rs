@@ -443,7 +443,7 @@ impl State {
         if !reduced.has_same_terms(&form) {
             // What is learnt about the new symbol then also holds for the variables.
             let (range, is_multiple) = (self.numbers.interval(&form), form.content() > 1);
-            for value in self.values_mut() {
+            self.visit_values(|value| {
                 // The new symbol would hide that a value is a multiple of another.
                 let is_better = is_multiple && range.fits(value.ty);
                 if value.object.is_none()
@@ -453,7 +453,7 @@ impl State {
                 {
                     value.form = reduced;
                 }
-            }
+            });
         }
         reduced
     }
@@ -624,10 +624,7 @@ impl State {
                     }
                 }
             }
-            ExprKind::Cmp(op, left, right) => {
-                let [left, right] = self.compared(heap, op, [left, right])?;
-                self.compare(heap, op, left, right)
-            }
+            ExprKind::Cmp(op, left, right) => self.truth_of_comparison(heap, op, left, right)?,
             _ => {
                 let value = self.evaluate(heap, id)?;
                 self.compare(heap, CmpOp::Ne, value, Value::constant(0, value.ty))

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Tests of the memory domain alone. `cargo xtask fuzz-invariants` compares it with concrete runs.
 
-mod forks;
 mod modular;
 mod numbers;
 mod ownership;
 mod proofs;
 mod saved;
+mod segments;
 mod self_check;
 mod threads;
 
@@ -29,6 +29,9 @@ const PRELUDE: &str = "typedef unsigned long size_t, uintptr_t; int nondet_int(v
 /// The precisions with which the tests run. The first inlines small functions, the second only
 /// allocators, and the third is the coarse one.
 const PRECISIONS: [Precision; 3] = [PRECISE, Precision { inlined: 0, ..PRECISE }, COARSE];
+
+/// A pass in which each block of each function is a segment.
+const SEGMENTED: Precision = Precision { inlined: 0, resumed_unit: 0, segment: 1, ..PRECISE };
 
 /// Runs one pass over a text with the default checks.
 fn analyse(text: &str, precision: Precision) -> (Arc<Program>, Analyser<MemoryDomain>) {
@@ -53,15 +56,6 @@ fn open_lines(text: &str, precision: Precision) -> BTreeSet<u32> {
     lines_left_by(&program, &analyser)
 }
 
-/// The lines of `text` with a check that the domain does not prove, in a pass with as few units in
-/// each fork as possible.
-fn open_lines_with_forks(text: &str, workers: Option<Workers>) -> BTreeSet<u32> {
-    let (program, analyser) = load(text);
-    let mut analyser = analyser.with_forks(1, workers);
-    analyser.refine(&Cx::unlimited(), Precision { inlined: 0, ..PRECISE }).unwrap();
-    lines_left_by(&program, &analyser)
-}
-
 fn three_workers() -> Workers {
     let budget = Arc::new(|| Box::new(Unlimited) as Box<dyn Budget>);
     Workers { count: 3, stack_size: 8 << 20, budget }
@@ -83,7 +77,7 @@ fn faults_stay_open() {
         let path = entry.unwrap().path();
         let text = std::fs::read_to_string(&path).unwrap();
         let line = text.lines().position(|line| line.ends_with("// FAULT")).unwrap() as u32 + 1;
-        assert!(open_lines_with_forks(&text, None).contains(&line), "{}", path.display());
+        assert!(open_lines(&text, SEGMENTED).contains(&line), "{}", path.display());
         let (program, mut analyser) = load(&text);
         for precision in algo_absint::PRECISIONS {
             analyser.refine(&Cx::unlimited(), precision).unwrap();
@@ -101,7 +95,7 @@ fn faults_stay_open() {
         }
         for precision in PRECISIONS.into_iter().chain([MODULAR]) {
             let (program, analyser) = analyse(&text, precision);
-            let mut analyser = analyser.with_forks(u64::MAX, None);
+            let mut analyser = analyser.refining_copies(None);
             analyser.refine(&Cx::unlimited(), OPEN_FUNCTIONS).unwrap();
             assert!(lines_left_by(&program, &analyser).contains(&line), "{}", path.display());
         }
@@ -124,7 +118,7 @@ fn open_units_get_more_paths_on_any_number_of_threads() {
     for workers in [None, Some(three_workers())] {
         let (program, analyser) = analyse(&text, Precision { inlined: 0, ..PRECISE });
         assert_eq!(lines_left_by(&program, &analyser).len(), 8);
-        let mut analyser = analyser.with_forks(u64::MAX, workers);
+        let mut analyser = analyser.refining_copies(workers);
         analyser.refine(&Cx::unlimited(), OPEN_FUNCTIONS).unwrap();
         assert_eq!(lines_left_by(&program, &analyser), [2, 4, 6, 8].into());
     }

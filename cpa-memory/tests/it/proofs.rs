@@ -4,16 +4,16 @@
 use algo_absint::PRECISE;
 
 use crate::saved::before_and_after;
-use crate::{open_lines, open_lines_with_forks};
+use crate::{SEGMENTED, open_lines};
 
 /// Asserts that `text` is fully proved with `safe` in place of `@`, and not with `faulty`: neither
-/// in a plain pass, nor in forks, nor from the saved fixpoint of the safe program.
+/// in a plain pass, nor by segments, nor from the saved fixpoint of the safe program.
 fn check(text: &str, safe: &str, faulty: &str) {
     let open = |hole| Vec::from_iter(open_lines(&text.replace('@', hole), PRECISE));
     assert_eq!(open(safe), Vec::<u32>::new(), "these lines are open");
     assert!(!open(faulty).is_empty(), "the faulty twin is proved");
-    let in_forks = open_lines_with_forks(&text.replace('@', faulty), None);
-    assert!(!in_forks.is_empty(), "the faulty twin is proved in forks");
+    let by_segments = open_lines(&text.replace('@', faulty), SEGMENTED);
+    assert!(!by_segments.is_empty(), "the faulty twin is proved by segments");
     let [_, edited] = before_and_after(&text.replace('@', safe), &text.replace('@', faulty));
     assert!(!edited.open.is_empty(), "the faulty twin is proved after the safe one");
 }
@@ -32,6 +32,25 @@ fn field_of_every_node() {
           for (struct node *at = head; at; at = at->next) at->data[@] = 1;
         }";
     check(text, "3", "4");
+}
+
+/// A list with nodes from so many sites that they get one class. The last site has the hole `@`.
+pub(crate) fn list_of_many_sites() -> String {
+    let site = "if (!(node = malloc(sizeof *node))) return 1; node->next = head;";
+    let sites = format!("{site} node->kind = 1; if (!nondet_int()) head = node;\n").repeat(30);
+    format!(
+        "struct node {{ struct node *next; int kind; }} *head; int marks[4];
+        int main(void) {{
+          struct node *node;
+          {sites} {site} node->kind = 2; head = node; @
+          for (node = head; node; node = node->next) marks[node->kind] = 1;
+        }}"
+    )
+}
+
+#[test]
+fn sites_that_share_a_class() {
+    check(&list_of_many_sites(), "node->kind = 3;", "node->kind = 4;");
 }
 
 #[test]

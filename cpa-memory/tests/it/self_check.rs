@@ -122,3 +122,8 @@ fn a_prefix_may_say_more_than_the_flags() {
     }";
     accepted(text);
 }
+
+#[test]
+fn merged_classes_have_the_objects_of_all_their_sites() {
+    accepted(&crate::proofs::list_of_many_sites().replace('@', ""));
+}

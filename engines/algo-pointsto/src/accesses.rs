@@ -79,7 +79,7 @@ impl Solver<'_> {
             let initial = if number.is_some() { Value::NULL } else { Value::INDETERMINATE };
             value = value.join(&initial, &mut self.memory.sets);
         }
-        path.state.define(term, value)
+        if self.is_contended(var) { path.state.add(value) } else { path.state.define(term, value) }
     }
 
     pub(crate) fn assign(&mut self, path: &mut Path, var: VarId, slot: Slot) {
@@ -105,6 +105,10 @@ impl Solver<'_> {
         self.memory.store(access, path.state[slot]);
         if !is_initialiser {
             path.effects.push(Effect::Write(access, targets));
+        }
+        if self.is_contended(var) {
+            self.publish(&path.state[slot]);
+        } else if !is_initialiser {
             path.state.equate(term, slot);
         }
     }
@@ -112,6 +116,7 @@ impl Solver<'_> {
     /// What the memory may hold at `place`, relative to a valid `pointer`.
     pub(crate) fn fetch(&mut self, path: &Path, pointer: &Value, place: Place) -> Value {
         let access = self.memory.access(pointer.targets, place);
+        self.note_use(path, access, pointer.targets);
         let (loaded, readers) = self.memory.load(access);
         readers.add(path.root);
         let mut value = loaded.stored;
@@ -154,7 +159,7 @@ impl Solver<'_> {
         let slot = path.state.find(term).unwrap_or_else(|| {
             let place = Place { offsets: Offsets::constant(address.offset.into()), ty };
             let value = self.fetch(path, &path.state[address.base], place);
-            path.state.define(term, value)
+            if self.has_threads() { path.state.add(value) } else { path.state.define(term, value) }
         });
         typed(&mut path.state, slot, ty)
     }
@@ -166,7 +171,11 @@ impl Solver<'_> {
         path.state[base].written.add(offset, offset + size_of(ty));
         let place = Place { offsets: Offsets::constant(offset.into()), ty };
         self.write(path, base, place, path.state[slot]);
-        path.state.equate(Term::unary(Operator::Load(offset, ty), base), slot);
+        if self.has_threads() {
+            self.publish(&path.state[slot]);
+        } else {
+            path.state.equate(Term::unary(Operator::Load(offset, ty), base), slot);
+        }
     }
 
     /// Writes `value` to some of the elements of `place`, relative to the valid pointer `base`.
@@ -174,6 +183,7 @@ impl Solver<'_> {
         let pointer = path.state[base].as_pointer(self.memory.word);
         if !pointer.targets.is_empty() {
             let access = self.memory.access(pointer.targets, place);
+            self.note_use(path, access, pointer.targets);
             self.memory.store(access, value);
             path.effects.push(Effect::Write(access, pointer.targets));
         }

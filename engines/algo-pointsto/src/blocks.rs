@@ -21,7 +21,7 @@ fn unit_type(bytes: Bytes) -> IntTy {
 
 /// The elements of `unit` bytes at `first` plus the multiples of `period`, within a block of at most
 /// `length` bytes.
-fn elements(first: Bytes, period: Bytes, unit: Bytes, length: i128) -> Option<Place> {
+pub(crate) fn elements(first: Bytes, period: Bytes, unit: Bytes, length: i128) -> Option<Place> {
     let span = Interval::new(0, length - i128::from(first + unit)).non_empty()?;
     let offsets = Offsets::multiples(span, period.into()).plus(Offsets::constant(first.into()));
     Some(Place { offsets, ty: unit_type(unit) })

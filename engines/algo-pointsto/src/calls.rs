@@ -2,9 +2,11 @@
 //! Calls. A call extends the entry state of its unit, and then learns from the exit states what has
 //! become of its arguments.
 
+use cfa::threads::Primitive;
 use cfa::{ExprId, FuncId, FunctionRole, Op, VarId};
 use smallvec::{SmallVec, smallvec};
 
+use crate::blocks::elements;
 use crate::classes::Traits;
 use crate::effects::{Effect, Exit, Question};
 use crate::solver::{Infeasible, Path, PointId, Solver};
@@ -29,6 +31,10 @@ impl<'m> Solver<'m> {
             return outcome.ok().map(|()| path).into_iter().collect();
         }
         frame.arguments.iter().for_each(|&argument| self.share(&mut path.state, argument));
+        if self.checked.module.primitive(callee) == Some(Primitive::ThreadBody) {
+            // The new thread has its own copies of thread-local variables.
+            (path.state.facts, path.state.assigned) = Default::default();
+        }
         let unit = self.units.callee(path.unit, path.edge, callee, path.state.is_jumping);
         // Handlers run at so many points that no fact holds at all of them.
         let is_dispatcher = self.checked.func(callee).role == FunctionRole::Dispatcher;
@@ -114,7 +120,7 @@ impl<'m> Solver<'m> {
 
     /// Applies `memcpy`, `memmove` or `memset`, whose call has checked its `arguments`, in the state
     /// of the caller. `None` if the body of `callee` must be analysed: for any other function, and if a
-    /// handler may see the operation half done.
+    /// handler or a thread may see the operation half done.
     fn block_operation(
         &mut self,
         path: &mut Path,
@@ -127,16 +133,26 @@ impl<'m> Solver<'m> {
         if !self.checked.module.is_model(callee) || function.meets_devices {
             return None;
         }
-        let is_plain = !self.tables.calls_user.contains(callee.index());
-        let is_unobserved = self.tables.interrupts.contains_key(&callee)
-            && !path.state[to].as_pointer(self.memory.word).flags.contains(Flags::SHARED);
-        match cfa::plain_name(&function.name) {
-            "memcpy" | "memmove" if is_plain => Some(self.copy(path, [to, source], length, 1)),
-            "memset" if is_plain || is_unobserved => {
-                Some(self.fill_with_byte(path, to, path.state[source], length))
+        let name = cfa::plain_name(&function.name);
+        let pointers: &[Slot] = match name {
+            "memset" => &[to],
+            "memcpy" => &[to, source],
+            "memmove" if !self.has_threads() => &[to, source],
+            _ => return None,
+        };
+        if self.tables.calls_user.contains(callee.index()) {
+            let length = self.bits(&mut path.state, length, self.memory.word).ok()?;
+            if let Some(block) = elements(0, 1, 1, path.state[length].numbers.high)
+                && !pointers.iter().all(|&it| self.is_undisturbed(path, callee, it, block))
+            {
+                return None;
             }
-            _ => None,
         }
+        Some(if name == "memset" {
+            self.fill_with_byte(path, to, path.state[source], length)
+        } else {
+            self.copy(path, [to, source], length, 1)
+        })
     }
 
     /// Removes the facts and lifetimes that a call which ends by `exit` may have changed.

@@ -4,6 +4,7 @@
 use cfa::objects::Check;
 use cfa::{BinOp, ExprId, ExprKind, Fault, Operands};
 use cpa_core::domain::Cause;
+use mem_checks::{Bounds, Dangling, Integers, NO_OBJECT, NO_OBJECT_TO_FREE, out_of_bounds};
 use numeric::Interval;
 
 use crate::accesses::Address;
@@ -15,9 +16,12 @@ use crate::state::{Operator, Slot, Term};
 use crate::targets::Operation;
 use crate::values::{Flags, Value};
 
-/// The faults of a pointer without an object. The program's guards tell them apart by its value.
-const NO_OBJECT: [Fault; 3] =
-    [Fault::NullDereference, Fault::InvalidPointer, Fault::UnknownPointer];
+/// Whether the bytes from `start` to `end`, counted from `pointer`, lie within its object.
+fn is_inside(pointer: &Value, start: i128, end: i128) -> bool {
+    let bounds =
+        Bounds { order: Integers, before: &pointer.before.into(), room: &pointer.room.into() };
+    bounds.admit_start(&start) && bounds.admit_end(&end)
+}
 
 impl Solver<'_> {
     pub(crate) fn raise(&mut self, path: &Path, faults: &[Fault], cause: Cause) {
@@ -49,24 +53,28 @@ impl Solver<'_> {
         let pointer = self.pointer(path, base);
         let traits = self.memory.sets.digest(pointer.targets).traits;
         let may_have = |wanted| pointer.is_wild() || traits.intersects(wanted);
-        let dangles = pointer.flags.contains(Flags::DANGLING);
         let is_constant = is_write
             && (pointer.flags.contains(Flags::READ_ONLY) || traits.contains(Traits::READ_ONLY));
         let is_outside = pointer.may_have_object()
-            && (pointer.before < -start
-                || i128::from(pointer.room) < i128::from(start) + bytes.high);
-        let bounds = if is_write { Fault::OutOfBoundsWrite } else { Fault::OutOfBoundsRead };
-        let alarms: [(bool, &[Fault], Cause); 6] = [
-            (!pointer.has_object(), &NO_OBJECT, Cause::Null),
-            // Memory that no object describes may have been unmapped or protected meanwhile.
-            (dangles && pointer.is_wild(), &[Fault::UnknownPointer], Cause::Lifetime),
-            (dangles && may_have(Traits::ALLOCATED), &[Fault::UseAfterFree], Cause::Lifetime),
-            (dangles && may_have(Traits::STACK), &[Fault::UseAfterScope], Cause::Lifetime),
-            (is_constant, &[Fault::WriteToConstant], Cause::SeveralObjects),
-            (is_outside, &[bounds], Cause::Range),
-        ];
-        for &(_, faults, cause) in alarms.iter().filter(|alarm| alarm.0) {
-            self.raise_about(path, &pointer, faults, cause);
+            && !is_inside(&pointer, start.into(), i128::from(start) + bytes.high);
+        if !pointer.has_object() {
+            self.raise_about(path, &pointer, &NO_OBJECT, Cause::Null);
+        }
+        if pointer.flags.contains(Flags::DANGLING) {
+            let dangling = Dangling {
+                may_be_local: may_have(Traits::STACK),
+                may_be_allocated: may_have(Traits::ALLOCATED),
+                may_be_unknown: pointer.is_wild(),
+            };
+            dangling
+                .faults()
+                .for_each(|(fault, cause)| self.raise_about(path, &pointer, &[fault], cause));
+        }
+        if is_constant {
+            self.raise_about(path, &pointer, &[Fault::WriteToConstant], Cause::SeveralObjects);
+        }
+        if is_outside {
+            self.raise_about(path, &pointer, &[out_of_bounds(is_write)], Cause::Range);
         }
         let mut valid = pointer;
         valid.assume_object();
@@ -96,12 +104,7 @@ impl Solver<'_> {
         let pointer = self.pointer(path, slot);
         let digest = *self.memory.sets.digest(pointer.targets);
         if pointer.flags.contains(Flags::STRAY) {
-            self.raise_about(
-                path,
-                &pointer,
-                &[Fault::UnknownPointer, Fault::InvalidFree],
-                Cause::Null,
-            );
+            self.raise_about(path, &pointer, &NO_OBJECT_TO_FREE, Cause::Null);
         }
         if pointer.flags.contains(Flags::DANGLING) {
             self.raise_about(path, &pointer, &[Fault::DoubleFree], Cause::Lifetime);
@@ -167,7 +170,7 @@ impl Solver<'_> {
             let faults = [Fault::UseAfterFree, Fault::UseAfterScope];
             self.raise_about(path, pointer, &faults, Cause::Lifetime);
         }
-        if pointer.may_have_object() && pointer.before.min(pointer.room) < 0 {
+        if pointer.may_have_object() && !is_inside(pointer, 0, 0) {
             self.raise_about(path, pointer, &[Fault::UncheckedCall], Cause::Range);
         }
     }
@@ -175,8 +178,7 @@ impl Solver<'_> {
     fn check_pointer(&mut self, path: &Path, check: Check, pointer: &Value) {
         let is_stream = !pointer.flags.intersects(Flags::WILD | Flags::DANGLING)
             && self.memory.sets.digest(pointer.targets).traits.is_only(Traits::STREAM);
-        let is_inside =
-            !pointer.flags.contains(Flags::STRAY) && pointer.before.min(pointer.room) >= 0;
+        let is_inside = !pointer.flags.contains(Flags::STRAY) && is_inside(pointer, 0, 0);
         let (faults, cause): (&[Fault], _) = match check {
             Check::Stream(_) if !is_stream => (&[Fault::Precondition], Cause::SeveralObjects),
             Check::NoWrap(_) if !pointer.is_near() => (&[Fault::PointerWraparound], Cause::Range),

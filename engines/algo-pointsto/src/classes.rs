@@ -28,6 +28,8 @@ bitflags::bitflags! {
         const READ_ONLY = 1 << 6;
         /// The contents may change, and a pointer of unknown origin may reach them.
         const ADDRESSABLE = 1 << 7;
+        /// Each thread has a copy of the object.
+        const THREAD_LOCAL = 1 << 8;
         /// The kinds of storage, of which each class has one.
         const STORAGE = (1 << 6) - 1;
         /// The kinds of storage that a callee can release.

@@ -31,6 +31,13 @@ pub(crate) struct Exit {
     pub(crate) is_jump: bool,
 }
 
+impl Exit {
+    /// Stands for all threads. Its summary has what any code releases.
+    pub(crate) const THREADS: Self = Self { unit: UnitId::ALL_THREADS, is_jump: false };
+    /// Stands for all handlers. Its summary has the fields that they write or read.
+    pub(crate) const HANDLERS: Self = Self { unit: UnitId::ALL_HANDLERS, is_jump: false };
+}
+
 /// A change of memory.
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
 pub(crate) enum Effect {
@@ -113,6 +120,8 @@ pub(crate) struct Effects {
     /// The calls, each from a point by way of some releases to the entry of a unit.
     entries: FxHashSet<(PointId, Option<Effect>, PointId)>,
     summaries: FxHashMap<Exit, Summary>,
+    /// The effects that are in a summary whether or not they lie on a path to an exit.
+    anywhere: FxHashSet<(Exit, Effect)>,
     /// The exits whose callers may lack some of their effects.
     grown: BTreeSet<Exit>,
     /// The position of each written field in the sets of fields.
@@ -178,6 +187,13 @@ impl Effects {
                     self.summarise(exit, effect, memory);
                 }
             }
+        }
+    }
+
+    /// Adds `effect` to the summary of [`Exit::THREADS`] or [`Exit::HANDLERS`].
+    pub(crate) fn add_anywhere(&mut self, exit: Exit, effect: Effect, memory: &Memory<'_>) {
+        if self.anywhere.insert((exit, effect)) {
+            self.summarise(exit, effect, memory);
         }
     }
 

@@ -233,10 +233,14 @@ impl Solver<'_> {
         };
         let pointer = address.as_pointer(self.memory.word);
         let moved = pointer.moved(Offsets::multiples(distances, 1), &mut self.memory.sets);
-        if moved.is_near() && distances.abs().high < MARGIN && !moved.is_wild() {
+        let is_short = moved.is_near() && distances.abs().high < MARGIN;
+        let is_computed =
+            matches!(op, BinOp::Add | BinOp::Sub) && distances.as_constant().is_none();
+        let is_inside = moved.before >= 0 && moved.room > 0;
+        if is_short && (is_inside || !is_computed) && !moved.is_wild() {
             return Some(moved);
         }
-        // The amount may be the distance to another object.
+        // The amount may be the distance to another object, even if a test has bounded it since.
         Some(moved.join(&Value::any_number(ty), &mut self.memory.sets))
     }
 
@@ -260,6 +264,9 @@ impl Solver<'_> {
                 let Value { numbers, zeros, .. } = path.state[index];
                 let (scaled, stride) =
                     (numbers * Interval::constant(scale.into()), i128::from(scale).abs() << zeros);
+                if let Some(address) = self.device_address(&path.state[base], scaled) {
+                    return Ok(path.state.add(address));
+                }
                 let pointer = path.state[base].as_pointer(self.memory.word);
                 let mut value = self.moved(pointer, scaled, Offsets::multiples(scaled, stride));
                 if is_address && !pointer.has_object() {
@@ -334,6 +341,15 @@ impl Solver<'_> {
             .moved(if is_close || is_short(range) { distances } else { distances.wrapped() }, sets)
     }
 
+    /// `base` plus one of the `distances` as a number, if `base` is an address in device memory.
+    fn device_address(&self, base: &Value, distances: Interval) -> Option<Value> {
+        let Interval { low, high } = base.numbers;
+        if !base.is_number() || !self.checked.module.is_device_memory(low, high) {
+            return None;
+        }
+        Some(Value::range((base.numbers + distances).wrap(self.memory.word)))
+    }
+
     /// The pointer `base` plus some `bytes`.
     pub(crate) fn displace(
         &mut self,
@@ -343,6 +359,9 @@ impl Solver<'_> {
     ) -> Result<Slot, Infeasible> {
         if bytes == 0 {
             return Ok(base);
+        }
+        if let Some(address) = self.device_address(&state[base], Interval::constant(bytes.into())) {
+            return Ok(state.add(address));
         }
         let distance = Offsets::constant(bytes);
         let value = self.moved(

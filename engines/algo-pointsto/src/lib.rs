@@ -39,6 +39,7 @@
 //! | `memory` | the values of fields; the objects that wild pointers may reach |
 //! | `solver`, `units`, `calls`, `effects` | the fixpoint; calling contexts; what calls change |
 //! | `transfer`, `expressions`, `conditions`, `accesses`, `blocks`, `lifetimes`, `initialisation` | the meaning of operations |
+//! | `concurrency` | threads and handlers |
 //! | `checks` | alarms |
 //! | `syntax` | variables with a special role |
 
@@ -47,6 +48,7 @@ mod blocks;
 mod calls;
 mod checks;
 mod classes;
+mod concurrency;
 mod conditions;
 mod effects;
 mod expressions;
@@ -97,11 +99,9 @@ pub struct PointsTo {
 
 impl PointsTo {
     /// The analysis of `checked`, whose static properties are `tables`. `None` unless all accesses
-    /// and calls of `free` are checked, and if the module has threads or devices.
+    /// and calls of `free` are checked.
     pub fn new(checked: &CheckedModule, tables: Arc<Tables>) -> Option<Self> {
-        let is_supported = FATAL_FAULTS.iter().all(|fault| checked.options.faults.contains(fault))
-            && !checked.module.has_threads()
-            && checked.module.device_memory.is_empty();
+        let is_supported = FATAL_FAULTS.iter().all(|fault| checked.options.faults.contains(fault));
         is_supported.then_some(Self { tables })
     }
 }
@@ -114,6 +114,8 @@ impl Floor for PointsTo {
     }
 
     fn decides(&self, fault: Fault) -> bool {
-        !fault.is_leak() && !matches!(fault, Fault::DataRace | Fault::Deadlock)
+        !fault.is_leak()
+            && !matches!(fault, Fault::DataRace | Fault::Deadlock)
+            && (self.tables.threads.is_none() || cfa::threads::is_checked(fault))
     }
 }

@@ -8,7 +8,7 @@ use cfa::{AllocKind, ExprId, ObjectId, Op, VarId};
 use numeric::Interval;
 
 use crate::classes::Traits;
-use crate::effects::{Effect, Question};
+use crate::effects::{Effect, Exit, Question};
 use crate::memory::Site;
 use crate::solver::{Infeasible, Path, Solver};
 use crate::state::{Operator, Slot, State, Term};
@@ -106,10 +106,16 @@ impl Solver<'_> {
         if !pointer.may_have_object() {
             return;
         }
+        let first = path.effects.len();
         path.effects.push(Effect::Release(pointer.targets));
         if pointer.is_wild() {
             self.memory.escape_reach(pointer.flags);
             path.effects.push(Effect::WildRelease(kinds));
+        }
+        if self.has_threads() {
+            for &effect in &path.effects[first..] {
+                self.effects.add_anywhere(Exit::THREADS, effect, &self.memory);
+            }
         }
         for slot in (0..path.state.values.len()).map(Slot::new) {
             let value = path.state[slot];
@@ -129,6 +135,9 @@ impl Solver<'_> {
     pub(crate) fn may_be_released(&mut self, path: &Path, targets: TargetSet) -> bool {
         if !self.memory.sets.digest(targets).traits.intersects(Traits::MORTAL) {
             return false;
+        }
+        if self.has_threads() {
+            return self.may_be_released_by_thread(path, targets);
         }
         let released = self.effects.released_before(path.point, path.root);
         !released.is_empty()

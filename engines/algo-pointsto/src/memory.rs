@@ -18,7 +18,7 @@ use smallvec::SmallVec;
 use self::escapes::Escapes;
 pub(crate) use self::objects::Site;
 use crate::POINTS_TO_TARGET_COST;
-use crate::classes::{Class, Source};
+use crate::classes::{Class, Source, Traits};
 use crate::offsets::{Bytes, Elements, Offsets};
 use crate::solver::Readers;
 use crate::targets::{TargetSet, TargetSets};
@@ -29,6 +29,9 @@ const WIDENING_DELAY: u32 = 2;
 
 /// How often any values enlarge a field before all are widened.
 const MAX_GROWTHS: u32 = 48;
+
+/// The number of classes of one size from which a store to all of them gives them the same pointers.
+const MANY_CLASSES: usize = 32;
 
 cfa::entity!(/** The elements of one type at some offsets in all objects of a class. */ FieldId, "f");
 
@@ -289,10 +292,31 @@ impl<'m> Memory<'m> {
         let data = &mut self.accesses[access.index()];
         let joined = data.written.join(&value, &mut self.sets);
         if std::mem::replace(&mut data.written, joined) != joined {
-            for &field in Rc::clone(&data.fields).iter() {
+            let fields = Rc::clone(&data.fields);
+            let joined = self.with_pointers_of_peers(joined, &fields);
+            for &field in fields.iter() {
                 self.write(field, &Value { trend: value.trend, ..joined });
             }
         }
+    }
+
+    /// Adds to the pointer `value` all that `fields` hold, if they are one member of many classes on
+    /// the heap with the same size. Otherwise each would have a large set of its own to extend.
+    fn with_pointers_of_peers(&mut self, mut value: Value, fields: &[FieldId]) -> Value {
+        let is_peer = |field: &FieldId| {
+            let (own, first) = (&self.fields[field.index()], &self.fields[fields[0].index()]);
+            let class = self.sets.class(own.class);
+            class.traits.contains(Traits::HEAP)
+                && class.size.is_exact
+                && class.size == self.sets.class(first.class).size
+                && own.place == first.place
+        };
+        if fields.len() >= MANY_CLASSES && !value.targets.is_empty() && fields.iter().all(is_peer) {
+            for field in fields {
+                value = value.join(&self.fields[field.index()].written, &mut self.sets);
+            }
+        }
+        value
     }
 
     fn write(&mut self, field: FieldId, value: &Value) {

@@ -2,6 +2,7 @@
 //! The variables that the analysis treats specially, found from the text of the module.
 
 use cfa::{Module, Op, Scope, VarId};
+use fixedbitset::FixedBitSet;
 use mem_tables::Tables;
 use rustc_hash::{FxHashMap, FxHashSet};
 
@@ -14,6 +15,8 @@ pub(crate) struct Syntax {
     pub(crate) null_pointers: FxHashMap<VarId, usize>,
     /// The local variables of each function.
     pub(crate) locals: Vec<Vec<VarId>>,
+    /// The functions that handlers may run.
+    pub(crate) in_handlers: FixedBitSet,
 }
 
 impl Syntax {
@@ -37,8 +40,10 @@ impl Syntax {
             let mut writes = module.graph.edges.iter().filter(|it| it.op.written() == Some(var));
             writes.all(|edge| constant(&edge.op).is_some())
         };
-        let mut statuses = tables.statuses.iter().copied();
-        let jump = statuses.find(|&var| zeroed.contains(&var) && has_only_constants(var));
+        let statuses = tables.statuses.iter().copied();
+        let statuses = statuses.filter(|&var| zeroed.contains(&var) && has_only_constants(var));
+        // The mask of signals is tested after calls too.
+        let jump = statuses.min_by_key(|var| module.vars[var.index()].ghost);
         let pointers = zeroed.into_iter().filter(|var| tables.is_pointer[var.index()]);
         let mut locals = vec![Vec::new(); module.funcs.len()];
         for (index, var) in module.vars.iter().enumerate() {
@@ -46,6 +51,13 @@ impl Syntax {
                 locals[func.index()].push(VarId::new(index));
             }
         }
-        Self { jump, null_pointers: pointers.zip(0..Globals::CAPACITY).collect(), locals }
+        let dispatchers = tables.interrupts.values().map(|it| it.dispatcher);
+        let in_handlers = tables.calls.reachable(dispatchers).iter().map(|it| it.index()).collect();
+        Self {
+            jump,
+            in_handlers,
+            null_pointers: pointers.zip(0..Globals::CAPACITY).collect(),
+            locals,
+        }
     }
 }

@@ -165,6 +165,13 @@ impl TargetSets {
         if let Some(&known) = self.results.get(&(set, operation)) {
             return known;
         }
+        if let Operation::Union(other) = operation
+            && self.get(set).starts_with(self.get(other))
+        {
+            // A set that has only got new classes starts with its earlier versions.
+            self.results.insert((set, operation), set);
+            return set;
+        }
         let targets = match operation {
             Operation::Union(other) => self.extended(set, other, false),
             Operation::Widening(other) => self.extended(set, other, true),

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The effect of an edge other than a call.
 
+use cfa::firmware::External;
 use cfa::objects::{CopyShape, Query};
 use cfa::{Choice, Construct, ExprId, Filling, HavocOrigin, IntTy, ObjectOp, Op, VarId};
 use cfa_analysis::Damage;
@@ -19,12 +20,22 @@ use crate::values::{Flags, Value, Widening};
 
 impl Solver<'_> {
     pub(crate) fn transfer(&mut self, path: &mut Path, op: &Op) -> Result<(), Infeasible> {
+        if self.has_threads() && !matches!(op, Op::Skip | Op::Assume { .. } | Op::Assign { .. }) {
+            self.let_threads_run(path);
+        }
         match *op {
             Op::Skip => {}
+            Op::Unsupported { construct: Construct::Spawn } if self.has_threads() => {}
             _ if self.tables.redundant.contains(path.edge.index()) => {}
             Op::Assume { cond, truth } => self.assume(path, cond, truth)?,
             Op::Assign { var, value } => {
-                let slot = self.copy_of(path, value, self.checked.var(var).ty)?;
+                let mut slot = self.copy_of(path, value, self.checked.var(var).ty)?;
+                if self.tables.is_pointer[var.index()]
+                    && self.exprs.as_const(value) == Some(self.memory.word.max())
+                {
+                    // As a number, `SIG_ERR` would join with a null pointer to any address.
+                    slot = path.state.add(path.state[slot].as_pointer(self.memory.word));
+                }
                 self.assign(path, var, slot);
             }
             Op::Havoc { var, ref origin } => {
@@ -90,6 +101,8 @@ impl Solver<'_> {
             }
             // Code without a body may write an address byte by byte.
             HavocOrigin::Output { .. } => true,
+            // A device may return an address that it was given.
+            HavocOrigin::External(External::Device(_) | External::DirectAccess) => true,
             HavocOrigin::Nondet { function } => {
                 is_wide
                     && !function.starts_with("__VERIFIER_nondet")
@@ -140,7 +153,10 @@ impl Solver<'_> {
         let is_data = |class| self.memory.sets.class(class).size != Size::of(Interval::constant(0));
         let may_be_data =
             pointer.is_wild() || self.memory.sets.classes(pointer.targets).any(is_data);
+        let may_be_rom =
+            pointer.flags.contains(Flags::STRAY) && !self.checked.module.device_memory.is_empty();
         Ok(pointer.flags.intersects(Flags::FORGED | Flags::FOREIGN)
+            || may_be_rom
             || may_be_data && self.tables.may_execute_data)
     }
 
@@ -241,11 +257,25 @@ impl Solver<'_> {
         }
     }
 
+    /// Whether so many `bytes` at `address` certainly lie in device memory.
+    fn is_device(&self, address: &Value, bytes: ExprId) -> bool {
+        let Interval { low, high } = address.numbers;
+        let fits = |bytes: i128| self.checked.module.is_device_memory(low, high + bytes.max(1) - 1);
+        address.is_number() && self.exprs.as_const(bytes).is_some_and(fits)
+    }
+
     /// The bounds of the answer to a `query` about the pointer `slot`.
     fn answer(&mut self, path: &Path, slot: Slot, query: Query) -> Interval {
         let pointer = path.state[slot].as_pointer(self.memory.word);
         match query {
-            Query::IsUnknown if pointer.has_object() && !pointer.is_wild() => Interval::constant(0),
+            Query::IsDevice { bytes } if self.is_device(&path.state[slot], bytes) => {
+                Interval::constant(1)
+            }
+            Query::IsUnknown | Query::IsDevice { .. }
+                if pointer.has_object() && !pointer.is_wild() =>
+            {
+                Interval::constant(0)
+            }
             Query::IsUnknown | Query::IsDevice { .. } | Query::SameObject { .. } => Interval::BOOL,
             Query::Object => {
                 // That number is the address of the object.

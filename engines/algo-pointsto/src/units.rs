@@ -35,6 +35,9 @@ cfa::entity!(/** An index into [`Units`]. */ UnitId, "u");
 impl UnitId {
     /// The start of the program, which goes on into the entry function.
     pub(crate) const START: Self = Self(0);
+    /// Names for the effects of all threads and of all handlers. There are no such units.
+    pub(crate) const ALL_THREADS: Self = Self(u32::MAX);
+    pub(crate) const ALL_HANDLERS: Self = Self(u32::MAX - 1);
 }
 
 /// A function, or an operand that is evaluated early, in a context.

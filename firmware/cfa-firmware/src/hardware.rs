@@ -189,7 +189,7 @@ impl Hardware {
     ///
     /// If [`Host::survey`] fails.
     pub fn interleave(
-        &self,
+        &mut self,
         module: &mut Module,
         host: &mut dyn Host,
         valid_accesses: &mut FxHashSet<usize>,
@@ -197,8 +197,10 @@ impl Hardware {
     ) -> Result<Vec<String>, NeedsExternalsInMemory> {
         let Self { annotations, redirected, preemption, tasks, .. } = self;
         let mut assumptions = Vec::new();
-        if let Some(preemption @ Preemption { masks, contexts, .. }) = preemption {
-            preemption::insert(module, annotations, host, preemption, redirected, options)?;
+        if let Some(preemption) = preemption {
+            preemption.is_left_by_jump =
+                preemption::insert(module, annotations, host, preemption, redirected, options)?;
+            let Preemption { masks, contexts, .. } = &*preemption;
             let initially = masks.initialise(module, &annotations.interrupts, contexts);
             assumptions.extend(about_handlers(
                 module,

@@ -3,6 +3,7 @@
 
 use std::collections::BTreeSet;
 use std::ops::Range;
+use std::rc::Rc;
 
 use cfa::cursor::Builder;
 use cfa::objects::Sites;
@@ -20,12 +21,12 @@ pub trait Host {
     /// What is known about the code now. [`Host::annotate_copies`] changes the answer.
     fn software(&self) -> Software;
 
-    /// Finds what each edge accesses.
+    /// Finds what each edge accesses. The answer is an earlier one if `module` has not grown since.
     ///
     /// # Errors
     ///
     /// If a pointer from the environment may point to a variable that is no object.
-    fn survey(&self, module: &Module) -> Result<Survey, NeedsExternalsInMemory>;
+    fn survey(&mut self, module: &Module) -> Result<Rc<Survey>, NeedsExternalsInMemory>;
 
     /// The library models whose accesses are covered by checks at their calls. A model must be removed
     /// if the hardware can change what was checked.

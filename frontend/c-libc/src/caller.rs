@@ -113,6 +113,8 @@ pub trait Caller: Emitter + Sized {
     /// The string literals that the argument `format` may denote. See
     /// [`FormatFlow::possible_formats`](crate::FormatFlow::possible_formats).
     fn possible_formats(&self, format: ExprRef) -> PossibleFormats;
+    /// The [possible formats](Self::possible_formats), if the argument is certainly one of them.
+    fn all_formats(&self, format: ExprRef) -> Option<PossibleFormats>;
     /// Whether the `gettext` translation of `message` may reach a format argument that may also be
     /// another string. See
     /// [`FormatFlow::is_indirect_format`](crate::FormatFlow::is_indirect_format).

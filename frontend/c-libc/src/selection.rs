@@ -285,8 +285,8 @@ pub fn modelled_functions() -> BTreeSet<String> {
 
 /// Whether the model of a function reads an input, directly or not.
 pub fn reads_inputs(function: &str) -> bool {
-    let known = definitions();
-    let chosen = closure(&known, vec![function]);
+    static KNOWN: LazyLock<BTreeMap<&str, Vec<&str>>> = LazyLock::new(definitions);
+    let chosen = closure(&KNOWN, vec![function]);
     chosen.values().copied().flatten().any(|text| text.contains("__VERIFIER_nondet"))
 }
 

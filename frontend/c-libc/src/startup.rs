@@ -2,8 +2,10 @@
 //! The arguments with which the start-up code calls the entry function (C17 5.1.2.2.1).
 
 use c_sema::types::Type;
+use cfa::builder::RawGraph;
 use cfa::{
-    AllocKind, BinOp, CmpOp, Edge, Exprs, Function, HavocOrigin, IntTy, Op, RegionId, Var, VarId,
+    AllocKind, BinOp, CmpOp, Edge, Exprs, Function, HavocOrigin, IntTy, Op, RegionId, Scope, Var,
+    VarId,
 };
 
 /// The entry function and its lowered program, from which the code that sets up parameters such as
@@ -13,8 +15,8 @@ pub struct EntryFunction<'p> {
     pub function: &'p Function,
     /// The C types of its parameters.
     pub types: &'p [Type],
-    /// The edges of the program.
-    pub edges: &'p [Edge],
+    /// The graph of the program.
+    pub graph: &'p RawGraph,
     /// The variables of the program.
     pub vars: &'p [Var],
     /// The expressions of the program.
@@ -71,7 +73,7 @@ impl EntryFunction<'_> {
     pub fn uses_count(&self) -> bool {
         self.is_main()
             && matches!(self.types.first(), Some(Type::Int(IntTy { signed: true, .. })))
-            && self.edges.iter().any(|edge| self.reads(&edge.op, self.function.params[0]))
+            && self.graph.edges.iter().any(|edge| self.reads(edge, self.function.params[0]))
     }
 
     fn is_main(&self) -> bool {
@@ -120,21 +122,23 @@ impl EntryFunction<'_> {
             Op::Load { var, .. } => self.vars[var.index()].ty.bits == 8,
             _ => false,
         };
-        (self.has_memory_checks || self.edges.iter().any(loads_character))
+        (self.has_memory_checks || self.graph.edges.iter().any(loads_character))
             && self.is_main()
             && matches!(self.types, [Type::Int(IntTy { signed: true, .. }), Type::Pointer(_), ..])
             && self.is_used(1)
     }
 
-    fn reads(&self, op: &Op, var: VarId) -> bool {
-        op.operands().into_iter().any(|expr| self.exprs.vars(expr).contains(&var))
+    fn reads(&self, edge: &Edge, var: VarId) -> bool {
+        self.vars[var.index()].scope == Scope::Local(self.graph.func(edge.src))
+            && edge.op.operands().into_iter().any(|expr| self.exprs.vars(expr).contains(&var))
     }
 
     /// Whether an operation other than a branch condition reads the parameter at index `param`.
     fn is_used(&self, param: usize) -> bool {
         let Some(&var) = self.function.params.get(param) else { return false };
-        self.edges
+        self.graph
+            .edges
             .iter()
-            .any(|edge| !matches!(edge.op, Op::Assume { .. }) && self.reads(&edge.op, var))
+            .any(|edge| !matches!(edge.op, Op::Assume { .. }) && self.reads(edge, var))
     }
 }

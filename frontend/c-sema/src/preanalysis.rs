@@ -36,6 +36,8 @@ pub struct Preanalysis<'a> {
     /// The names in `valued` that also occur outside of the vector tables which only the hardware
     /// reads.
     callable: FxHashSet<&'a str>,
+    /// The names that occur in the `callable` functions and in their callees.
+    in_callbacks: FxHashSet<&'a str>,
     handlers: Vec<SymbolKey<'a>>,
     functions: FxHashMap<SymbolKey<'a>, FunctionFacts>,
     /// The functions that read variadic arguments, by file and offset.
@@ -73,6 +75,7 @@ impl<'a> Preanalysis<'a> {
             named: FxHashSet::default(),
             valued: FxHashSet::default(),
             callable: FxHashSet::default(),
+            in_callbacks: FxHashSet::default(),
             handlers: Vec::new(),
             functions: FxHashMap::default(),
             variadic_readers: FxHashSet::default(),
@@ -101,6 +104,7 @@ impl<'a> Preanalysis<'a> {
                 preanalysis.taken_anywhere.extend(keys);
             }
         }
+        preanalysis.find_names_in_callbacks(asts, &calls);
         preanalysis.analyse_call_graph(
             &order,
             &calls,
@@ -199,6 +203,26 @@ impl<'a> Preanalysis<'a> {
         }
     }
 
+    fn find_names_in_callbacks(
+        &mut self,
+        asts: &'a [Ast<'a>],
+        calls: &FxHashMap<SymbolKey<'a>, Calls<'a>>,
+    ) {
+        let callbacks = calls.keys().copied().filter(|it| self.callable.contains(it.name));
+        let reached = cfa::reachable(callbacks, |key| calls[&key].callees.iter().map(|it| it.0));
+        for (file, ast) in asts.iter().enumerate() {
+            let mut functions = functions_of(ast);
+            functions.retain(|(_, name)| reached.contains(&self.symbols.key(file, name)));
+            for (expr, range) in &ast.exprs {
+                if let Expr::Ident(name) = expr
+                    && function_at(&functions, range.0).is_some()
+                {
+                    self.in_callbacks.extend([*name, self.symbols.key(file, name).name]);
+                }
+            }
+        }
+    }
+
     /// Determines which functions are recursive or called repeatedly.
     fn analyse_call_graph(
         &mut self,
@@ -285,11 +309,14 @@ impl<'a> Preanalysis<'a> {
         self.callable.contains(name)
     }
 
-    /// Whether a handler or a thread may interrupt the program. `own` has the program's units,
-    /// `library` has the models, and `deliver_signal` names the model that would run signal
-    /// handlers. The static variables of such a program must be objects, so that each access is a
-    /// load or a store.
-    pub fn is_preemptible(
+    /// Whether a call through a pointer may lead to a function in which `name` occurs.
+    pub fn is_named_by_callback(&self, name: &str) -> bool {
+        self.in_callbacks.contains(name)
+    }
+
+    /// Whether the program may install a signal handler. `own` has the program's units, `library` has
+    /// the models, and `deliver_signal` names the model that would run the handler.
+    pub fn may_handle_signals(
         &self,
         own: &[Ast<'_>],
         library: &[Source],
@@ -299,10 +326,7 @@ impl<'a> Preanalysis<'a> {
             matches!(item, Item::Function { declarator, .. }
                 if declarator.name().is_some_and(|(name, _)| self.is_function_taken(name)))
         };
-        let has_model = |name: &str| library.iter().any(|source| source.text.contains(name));
-        own.iter().any(|ast| !ast.handlers.is_empty() || has_vector_table(ast))
-            || has_model(cfa::threads::Primitive::ThreadBody.function())
-            || has_model(deliver_signal) && own.iter().flat_map(|ast| &ast.items).any(is_taken)
+        has_model(library, deliver_signal) && own.iter().flat_map(|ast| &ast.items).any(is_taken)
     }
 
     /// Whether a function may be active more than once at a time.
@@ -315,6 +339,17 @@ impl<'a> Preanalysis<'a> {
         self.functions.get(&self.symbols.key(file, function)).is_none_or(|facts| facts.repeats)
             || within(&self.cycles[file], at)
     }
+}
+
+fn has_model(library: &[Source], name: &str) -> bool {
+    library.iter().any(|source| source.text.contains(name))
+}
+
+/// Whether an interrupt handler or a thread may preempt the program. `own` has the program's units,
+/// and `library` has the models.
+pub fn has_interrupts_or_threads(own: &[Ast<'_>], library: &[Source]) -> bool {
+    own.iter().any(|ast| !ast.handlers.is_empty() || has_vector_table(ast))
+        || has_model(library, cfa::threads::Primitive::ThreadBody.function())
 }
 
 /// Whether a label is defined in a range of a unit.

@@ -67,7 +67,7 @@ pub struct Interference {
 /// The globals that some functions write by name.
 #[derive(Default)]
 struct Writes {
-    variables: FxHashSet<VarId>,
+    variables: FixedBitSet,
     objects: FxHashSet<ObjectId>,
     /// Whether the functions have a construct that may write anything.
     has_unknown: bool,
@@ -76,7 +76,7 @@ struct Writes {
 
 impl Writes {
     fn has_variable(&self, var: VarId) -> bool {
-        self.has_unknown || self.variables.contains(&var)
+        self.has_unknown || self.variables.contains(var.index())
     }
 
     fn has_object(&self, object: ObjectId) -> bool {
@@ -84,7 +84,7 @@ impl Writes {
     }
 
     fn add(&mut self, module: &Module, op: &Op) {
-        self.variables.extend(op.written());
+        self.variables.extend(op.written().map(|var| var.index()));
         let mut address = None;
         match op {
             Op::Store { addr, .. } | Op::Zero { addr, .. } => address = Some(*addr),
@@ -151,6 +151,9 @@ impl Interference {
         let [mut by_callable, mut by_exported, mut by_any]: [Writes; 3] = Default::default();
         by_callable.has_unknown = has_asynchronous;
         for (at, edge) in edges.iter().enumerate() {
+            if matches!(edge.op, Op::Skip | Op::Assume { .. }) {
+                continue;
+            }
             let func = module.graph.func(edge.src);
             if startup.contains(at) {
                 if let Op::Assign { var, .. } = edge.op
@@ -168,7 +171,7 @@ impl Interference {
             if callable.contains(&func) {
                 by_callable.add(module, &edge.op);
             } else if module.is_model(func) {
-                by_callable.variables.extend(edge.op.written());
+                by_callable.variables.extend(edge.op.written().map(|var| var.index()));
             }
         }
 

@@ -30,6 +30,7 @@ mod mod_ref;
 pub mod outline;
 mod pending_values;
 pub mod stack_slots;
+mod subexpressions;
 
 pub use blocks::{Block, BlockKind, Blocks, Partitioning};
 pub use call_graph::CallGraph;
@@ -39,3 +40,4 @@ pub use interference::{
 };
 pub use mod_ref::{Effects, ModRef};
 pub use pending_values::PendingValues;
+pub use subexpressions::expressions_containing;

@@ -61,7 +61,7 @@ impl Namer {
 
 /// Hashes that identify the functions, variables, objects and edges of a module independently of
 /// their ids. Comparing two outlines matches the entities of two versions of a program.
-#[derive(Clone, Debug, Serialize, Deserialize)]
+#[derive(Clone, Hash, Debug, Serialize, Deserialize)]
 pub struct Outline {
     functions: Vec<Name>,
     /// For each function, a hash of its parameters and operations.

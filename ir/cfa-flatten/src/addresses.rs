@@ -4,6 +4,7 @@
 use cfa::exprs::canonical;
 use cfa::ir::ShortList;
 use cfa::{BinOp, ExprId, ExprKind, Exprs, Module, Object, ObjectOp, Op, PointerExpr};
+use cfa_analysis::expressions_containing;
 use fixedbitset::FixedBitSet;
 
 /// The relation between the expressions before and after [`flatten`].
@@ -88,14 +89,8 @@ pub(crate) struct Folder<'m> {
 impl<'m> Folder<'m> {
     pub(crate) fn new(module: &'m Module) -> Self {
         let exprs = &module.exprs;
-        let mut with_pointers = FixedBitSet::with_capacity(exprs.len());
-        for id in exprs.ids() {
-            if matches!(exprs.get(id).kind, ExprKind::Pointer(_))
-                || exprs.operands(id).any(|operand| with_pointers.contains(operand.index()))
-            {
-                with_pointers.insert(id.index());
-            }
-        }
+        let with_pointers =
+            expressions_containing(exprs, |id| matches!(exprs.get(id).kind, ExprKind::Pointer(_)));
         Self { module, with_pointers, flat: Exprs::new(), images: vec![None; exprs.len()] }
     }
 

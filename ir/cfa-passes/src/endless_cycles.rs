@@ -27,7 +27,7 @@ use cfa_analysis::memory::{Carrier, Tainted, taint};
 use fixedbitset::FixedBitSet;
 use rustc_hash::FxHashSet;
 
-use crate::survey::survey;
+use crate::survey::Surveys;
 use crate::{Annotations, NeedsExternalsInMemory};
 
 const ASSUMPTION: &str =
@@ -47,6 +47,7 @@ pub(crate) fn check_leaks(
     module: &mut Module,
     annotations: &Annotations,
     options: &Options,
+    surveys: &mut Surveys,
 ) -> Result<Added, NeedsExternalsInMemory> {
     let edges = module.reachable_edges();
     let allocates =
@@ -62,7 +63,7 @@ pub(crate) fn check_leaks(
     // With a bound for all loops, one that never ends exceeds its bound.
     let mut needs_all = graph.recursive_calls.clone();
     if options.unwinding.default.is_none() {
-        let varying = varying_values(&survey(module, annotations, options)?.module);
+        let varying = varying_values(&surveys.of_edges(module, annotations, options)?.module);
         needs_all.extend(tests_of_flags(module, &edges, &graph, &varying));
     }
     let mut returns = annotations.scopes.returns.clone();

@@ -2,6 +2,7 @@
 //! What the other passes provide to [`cfa_firmware`].
 
 use std::ops::Range;
+use std::rc::Rc;
 
 use cfa::objects::Sites;
 use cfa::{FuncId, Module, NodeId, Options};
@@ -11,7 +12,7 @@ use rustc_hash::FxHashSet;
 
 use crate::long_jumps::Expansion;
 use crate::orders::Expansions;
-use crate::survey::survey;
+use crate::survey::Surveys;
 use crate::{Annotations, Local, Operand, Unsequenced, callbacks, copies};
 
 /// The parts of the pipeline's state that adding the hardware reads or must keep up to date.
@@ -19,6 +20,7 @@ pub(crate) struct Host<'s> {
     pub(crate) annotations: &'s mut Annotations,
     pub(crate) jumps: Option<&'s mut Expansion>,
     pub(crate) expansions: &'s mut Expansions,
+    pub(crate) surveys: &'s mut Surveys,
     pub(crate) options: &'s Options,
 }
 
@@ -46,8 +48,8 @@ impl cfa_firmware::Host for Host<'_> {
         }
     }
 
-    fn survey(&self, module: &Module) -> Result<Survey, NeedsExternalsInMemory> {
-        survey(module, self.annotations, self.options)
+    fn survey(&mut self, module: &Module) -> Result<Rc<Survey>, NeedsExternalsInMemory> {
+        self.surveys.of_edges(module, self.annotations, self.options)
     }
 
     fn prechecked(&mut self) -> &mut FxHashSet<FuncId> {

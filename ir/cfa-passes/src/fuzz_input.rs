@@ -9,7 +9,7 @@ use cfa::objects::{Check, Query};
 use cfa::{ExprId, Fault, Module, ObjectOp, Op, Operands, Options, Scope, VarId};
 use rustc_hash::FxHashSet;
 
-use crate::survey::survey;
+use crate::survey::Surveys;
 use crate::{Annotations, NeedsExternalsInMemory};
 
 const FUZZ_TARGET: &str = "LLVMFuzzerTestOneInput";
@@ -52,12 +52,13 @@ pub(crate) fn protect(
     module: &mut Module,
     annotations: &Annotations,
     options: &Options,
+    surveys: &mut Surveys,
 ) -> Result<Option<String>, NeedsExternalsInMemory> {
     if options.entry == "main" || !options.faults.contains(&Fault::WriteToConstant) {
         return Ok(None);
     }
     let Some((call, data)) = call_of_target(module) else { return Ok(None) };
-    let survey = survey(module, annotations, options)?;
+    let survey = surveys.of_edges(module, annotations, options)?;
     let provenance = survey.provenance();
     let targets =
         |pointer| FxHashSet::from_iter(provenance.value(&survey.module, pointer).objects());

@@ -3,6 +3,7 @@
 //! counterexamples may not depend on them.
 
 use cfa::{ExprId, Exprs, FuncId, HavocOrigin, IntTy, Module, Op, Scope, VarId};
+use cfa_analysis::expressions_containing;
 use fixedbitset::FixedBitSet;
 use rustc_hash::FxHashMap;
 
@@ -41,11 +42,7 @@ pub(crate) fn rewrite_with_havocs(
     is_affected: impl Fn(&Exprs, ExprId) -> bool,
     mut rewrite: impl FnMut(&mut Rewrite<'_>, &mut Op),
 ) {
-    let mut affected = FixedBitSet::with_capacity(module.exprs.len());
-    for id in module.exprs.ids() {
-        let inherits = module.exprs.operands(id).any(|operand| affected.contains(operand.index()));
-        affected.set(id.index(), inherits || is_affected(&module.exprs, id));
-    }
+    let affected = expressions_containing(&module.exprs, |id| is_affected(&module.exprs, id));
     let leaving = module.graph.leaving();
     let mut done = FixedBitSet::new();
     for &at in edges {

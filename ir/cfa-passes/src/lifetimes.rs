@@ -13,33 +13,32 @@ use cfa::{
     AllocKind, ExprId, Fault, FuncId, Module, ObjectId, ObjectOp, Op, Options, RegionId, Scope,
     Span, VarId,
 };
-use cfa_analysis::memory::Survey;
 use cfa_analysis::stack_slots::StackSlots;
 use cfa_flatten::shadow::{Local, Scopes};
 use rustc_hash::FxHashMap;
 
-use crate::survey::survey;
-use crate::{Annotations, NeedsExternalsInMemory, copies};
+use crate::survey::Surveys;
+use crate::{Annotations, NeedsExternalsInMemory};
 
 /// The declared locals whose addresses may outlive them, in ascending order.
 pub(crate) fn escaping_objects(
     module: &Module,
     annotations: &Annotations,
     options: &Options,
+    surveys: &mut Surveys,
 ) -> Result<Vec<ObjectId>, NeedsExternalsInMemory> {
     if annotations.scopes.locals.is_empty() {
         return Ok(Vec::new());
     }
-    let Survey { mut module, partition, .. } = survey(module, annotations, options)?;
     // The analysis of threads takes each declared local to belong to one thread, whatever is checked.
-    if !module.has_threads()
-        && !options.faults.contains(&Fault::UseAfterScope)
-        && !cfa_flatten::shadow::needs_instrumentation(&module, &partition, options)
-    {
-        return Ok(Vec::new());
+    if !module.has_threads() && !options.faults.contains(&Fault::UseAfterScope) {
+        let survey = surveys.of_edges(module, annotations, options)?;
+        if !cfa_flatten::shadow::needs_instrumentation(&survey.module, &survey.partition, options) {
+            return Ok(Vec::new());
+        }
     }
-    copies::expand_prefixes(&mut module, &partition.regions);
-    Ok(cfa_flatten::shadow::escaping_objects(&mut module, &annotations.scopes, &partition))
+    let survey = surveys.of_pointers(module, annotations, options)?;
+    Ok(cfa_flatten::shadow::escaping_objects(module, &annotations.scopes, &survey))
 }
 
 /// Inserts an [`ObjectOp::StorageDead`] after each of the `candidates` among the edges that leaves
@@ -132,7 +131,8 @@ pub(crate) fn allocate_dynamically(module: &mut Module, objects: &[ObjectId]) ->
             _ => {
                 let operands =
                     ShortList::from_iter(exprs.operands(id).map(|at| images[at.index()]));
-                exprs.with_operands(id, &operands)
+                let is_unchanged = exprs.operands(id).eq(operands.iter().copied());
+                if is_unchanged { id } else { exprs.with_operands(id, &operands) }
             }
         };
         images.push(image);

@@ -13,6 +13,7 @@ use cfa::{
     BinOp, CmpOp, ExprId, ExprKind, Module, NodeId, ObjectId, ObjectOp, Op, PointerExpr, Scope,
     VarId,
 };
+use cfa_analysis::expressions_containing;
 use cfa_analysis::memory::{Offset, Partition, Pointer, Provenance};
 use fixedbitset::FixedBitSet;
 use rustc_hash::FxHashSet;
@@ -66,11 +67,23 @@ pub(crate) fn confine(
     let startup = FxHashSet::from_iter(module.startup_edges());
     provenance.update(module, partition.regions.len(), &edges, &startup);
     let finder = Finder::new(module, provenance, undefined);
+    let affected = expressions_containing(&module.exprs, |id| match module.exprs.get(id).kind {
+        ExprKind::Pointer(PointerExpr::Address(object, _)) => undefined.contains(&object),
+        // An expression that no edge uses may read a variable that the lowering has discarded.
+        ExprKind::Var(var) => provenance
+            .vars
+            .get(var.index())
+            .is_some_and(|held| !held.targets.is_disjoint(&finder.undefined)),
+        _ => false,
+    });
     // The two edges of a branch have the same condition.
     let mut visited = FixedBitSet::with_capacity(module.graph.len());
     let mut suspects = BTreeMap::<NodeId, Vec<Suspect>>::new();
     for at in edges {
-        let src = module.graph.edges[at].src;
+        let cfa::Edge { src, ref op, .. } = module.graph.edges[at];
+        if !op.operands().iter().any(|id| affected.contains(id.index())) {
+            continue;
+        }
         let is_exempt =
             startup.contains(&at) || valid.contains(&at) || partition.same_object.contains(&at);
         if !is_exempt && !visited.put(src.index()) {

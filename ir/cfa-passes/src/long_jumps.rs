@@ -22,6 +22,7 @@ use cfa::{
     Operands, Options, RegionId, Scope, Span, VarId,
 };
 use cfa_analysis::{CallGraph, copied_addresses};
+use cfa_flatten::shadow::Scopes;
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use crate::Annotations;
@@ -140,12 +141,12 @@ impl Expansion {
     pub(crate) fn leave_handlers(
         &self,
         module: &mut Module,
+        scopes: &Scopes,
         dispatchers: impl IntoIterator<Item = FuncId>,
     ) -> Vec<usize> {
         let first = module.graph.edges.len();
-        for &call in unwinding_calls(module, dispatchers).difference(&self.calls) {
-            self.exits.unwind_after(module, call);
-        }
+        let calls = &unwinding_calls(module, dispatchers) - &self.calls;
+        self.exits.unwind_after(module, scopes, &calls);
         let landings =
             FxHashSet::from_iter(self.exits.landings.values().flatten().map(|it| it.node));
         let added = first..module.graph.edges.len();
@@ -245,9 +246,7 @@ pub(crate) fn expand(
             });
         });
     }
-    for &call in &calls {
-        exits.unwind_after(module, call);
-    }
+    exits.unwind_after(module, &annotations.scopes, &calls);
     Some(Expansion { exits, calls, numbering, local_writes, assumptions })
 }
 
@@ -488,16 +487,33 @@ fn is_thread_body(module: &Module, func: FuncId) -> bool {
 }
 
 impl Exits {
-    /// Inserts a test after the edge `call` that continues the unwinding if the callee was left by
-    /// a `longjmp`.
-    fn unwind_after(&self, module: &mut Module, call: usize) {
-        let start = module.graph.node(module.func_of(call), false);
-        let edge = &mut module.graph.edges[call];
-        let (next, span) = (std::mem::replace(&mut edge.dst, start), edge.span);
-        let origin = module.read(self.unwinding.origin);
-        let code = &mut Builder::new(module, start, span);
-        code.branch(origin, next);
-        self.unwind(code);
+    /// Gives each of the `calls` a second exit, for the case that its callee was left by a `longjmp`.
+    /// The calls within the same blocks of local objects share the code that continues the unwinding.
+    fn unwind_after(&self, module: &mut Module, scopes: &Scopes, calls: &BTreeSet<usize>) {
+        let mut blocks = vec![Vec::new(); module.funcs.len()];
+        scopes.locals.values().for_each(|local| blocks[local.func.index()].extend(local.block));
+        for &(var, block) in &scopes.block_variables {
+            // Such a variable no longer keeps an object from leaking once a jump lands outside its block.
+            if let Scope::Local(func) = module.vars[var.index()].scope
+                && self.landings.contains_key(&func)
+            {
+                blocks[func.index()].push(block);
+            }
+        }
+        let (origin, mut shared) = (module.read(self.unwinding.origin), FxHashMap::default());
+        for &call in calls {
+            let (func, span) = (module.func_of(call), module.graph.edges[call].span);
+            let encloses = |block: &&Span| block.start <= span.start && span.end <= block.end;
+            let around = Vec::from_iter(blocks[func.index()].iter().filter(encloses));
+            let unwinding = *shared.entry((func, around)).or_insert_with(|| {
+                let start = module.graph.node(func, false);
+                self.unwind(&mut Builder::new(module, start, span));
+                start
+            });
+            let test = module.graph.node(func, false);
+            let next = std::mem::replace(&mut module.graph.edges[call].dst, test);
+            module.graph.branch(&module.exprs, test, origin, [unwinding, next], span);
+        }
     }
 
     /// Emits one step of `longjmp` unwinding: execution resumes at the matching `setjmp` if it

@@ -44,7 +44,7 @@ pub(crate) fn continue_if_certain(module: &mut Module) {
 /// Finds the values of variables from their reaching definitions.
 struct Constants<'m> {
     module: &'m Module,
-    /// The module's expressions, and those that folding adds.
+    /// The results of folding.
     exprs: Exprs,
     /// The reachable edges into each location.
     entering: Adjacency,
@@ -60,7 +60,7 @@ impl<'m> Constants<'m> {
         let ends = reachable.iter().map(|&at| (module.graph.edges[at].dst.index(), at));
         let mut constants = Self {
             module,
-            exprs: module.exprs.clone(),
+            exprs: Exprs::new(),
             entering: Adjacency::with_items(module.graph.len(), ends),
             calls: FxHashMap::default(),
             active: FxHashSet::default(),
@@ -97,9 +97,10 @@ impl<'m> Constants<'m> {
         if let Some(&image) = images.get(&expr) {
             return Some(image);
         }
-        let ty = self.exprs.ty(expr);
-        let image = match self.exprs.get(expr).kind {
-            ExprKind::Const(_) => expr,
+        let originals = &self.module.exprs;
+        let ty = originals.ty(expr);
+        let image = match originals.get(expr).kind {
+            ExprKind::Const(value) => self.exprs.constant(ty, value),
             ExprKind::Pointer(_) => return None,
             ExprKind::Var(var) => {
                 let value = self.variable(var, node)?;
@@ -107,10 +108,10 @@ impl<'m> Constants<'m> {
             }
             _ => {
                 let mut operands = Vec::new();
-                for operand in self.exprs.operands(expr) {
+                for operand in originals.operands(expr) {
                     operands.push(self.fold(operand, node, images)?);
                 }
-                self.exprs.with_operands(expr, &operands)
+                self.exprs.rebuild(originals.get(expr).clone(), &operands)
             }
         };
         images.insert(expr, image);

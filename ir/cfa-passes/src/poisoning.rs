@@ -9,7 +9,7 @@ use cfa::objects::Check;
 use cfa::{ExprId, FuncId, Module, ObjectOp, Op, Options, VarId};
 use cfa_analysis::memory::Tag;
 
-use crate::survey::survey;
+use crate::survey::Surveys;
 use crate::{Annotations, NeedsExternalsInMemory};
 
 /// Inserts an unsupported construct before each access that may be to an inaccessible object.
@@ -17,11 +17,12 @@ pub(crate) fn refuse_accesses(
     module: &mut Module,
     annotations: &Annotations,
     options: &Options,
+    surveys: &mut Surveys,
 ) -> Result<(), NeedsExternalsInMemory> {
     if annotations.last_poisoned.is_none() && annotations.last_protected.is_none() {
         return Ok(());
     }
-    let survey = survey(module, annotations, options)?;
+    let survey = surveys.of_edges(module, annotations, options)?;
     let provenance = survey.provenance();
     let with_pointer = |at: usize| Some((at, accessed_pointer(&module.graph.edges[at].op)?));
     let accesses = Vec::from_iter(survey.edges().filter_map(with_pointer));

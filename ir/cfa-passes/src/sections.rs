@@ -18,13 +18,13 @@ use cfa::cursor::Builder;
 use cfa::firmware::{Contents, Position, Section};
 use cfa::objects::{Check, Query};
 use cfa::{
-    AllocKind, BinOp, ExprId, FuncId, FunctionRole, HavocOrigin, IntTy, Module, ObjectId, ObjectOp,
-    Op, Options, RegionId, Scope, VarId,
+    AllocKind, BinOp, ExprId, ExprKind, FuncId, FunctionRole, HavocOrigin, IntTy, Module, ObjectId,
+    ObjectOp, Op, Options, RegionId, Scope, VarId,
 };
-use cfa_analysis::CallGraph;
+use cfa_analysis::{CallGraph, expressions_containing};
 use itertools::Itertools;
 
-use crate::survey::survey;
+use crate::survey::Surveys;
 use crate::{Annotations, NeedsExternalsInMemory, describe_undefined};
 
 /// The alignment in bytes of a section, and of the parts of one whose size is not known.
@@ -66,8 +66,7 @@ pub(crate) fn allocate(module: &mut Module, linker: &Linker) -> Sections {
     if linker.symbols.is_empty() && linker.unplaced.is_empty() {
         return sections;
     }
-    let operands = module.graph.edges.iter().flat_map(|edge| edge.op.operands());
-    let used = BTreeSet::from_iter(operands.flat_map(|id| module.exprs.vars(id)));
+    let used = used_symbols(module, linker);
     let mut symbols = BTreeMap::<_, Vec<_>>::new();
     for (var, section, position) in linker.symbols.iter().filter(|(var, ..)| used.contains(var)) {
         symbols.entry(section).or_default().push((*var, *position));
@@ -130,6 +129,20 @@ pub(crate) fn allocate(module: &mut Module, linker: &Linker) -> Sections {
         }
     });
     sections
+}
+
+/// The variables for the symbols of the `linker` that some edge reads.
+fn used_symbols(module: &Module, linker: &Linker) -> BTreeSet<VarId> {
+    let mut symbols = BTreeSet::from_iter(linker.symbols.iter().map(|&(var, ..)| var));
+    symbols.extend(linker.unplaced.values().flatten());
+    let exprs = &module.exprs;
+    let readers = expressions_containing(
+        exprs,
+        |id| matches!(exprs.get(id).kind, ExprKind::Var(var) if symbols.contains(&var)),
+    );
+    let operands = module.graph.edges.iter().flat_map(|edge| edge.op.operands());
+    let read = operands.filter(|id| readers.contains(id.index())).flat_map(|id| exprs.vars(id));
+    read.filter(|var| symbols.contains(var)).collect()
 }
 
 /// Emits the choice of an address for the symbol `name`, whose place is not known, and assigns it to
@@ -261,11 +274,12 @@ pub(crate) fn confine(
     annotations: &Annotations,
     sections: &Sections,
     options: &Options,
+    surveys: &mut Surveys,
 ) -> Result<(), NeedsExternalsInMemory> {
     if sections.all.is_empty() && annotations.linker.early.is_empty() {
         return Ok(());
     }
-    let survey = survey(module, annotations, options)?;
+    let survey = surveys.of_edges(module, annotations, options)?;
     let (provenance, startup) = (survey.provenance(), module.startup_edges());
     let objects_of =
         |pointer| BTreeSet::from_iter(provenance.value(&survey.module, pointer).objects());

@@ -8,30 +8,39 @@
 
 use cfa::cursor::Builder;
 use cfa::objects::{Check, Query};
-use cfa::{Construct, ExprId, Fault, Module, Op, Operands, Options};
+use cfa::{Construct, ExprId, Fault, Module, ObjectId, Op, Operands, Options};
 use cfa_analysis::memory::Tag;
 
-use crate::survey::survey;
+use crate::survey::Surveys;
 use crate::{Annotations, NeedsExternalsInMemory};
 
 /// Inserts a failing check or an unsupported construct before the calls of `munmap`, on the paths where
-/// they get a variable or an object on the stack.
+/// they get a variable or an object on the stack. The `dynamic_locals` are no longer declared objects.
 pub(crate) fn refuse_variables(
     module: &mut Module,
     annotations: &Annotations,
     options: &Options,
+    surveys: &mut Surveys,
+    dynamic_locals: &[ObjectId],
 ) -> Result<(), NeedsExternalsInMemory> {
     let calls = calls_of_munmap(module);
     if calls.is_empty() {
         return Ok(());
     }
-    let survey = survey(module, annotations, options)?;
+    let survey = surveys.of_pointers(module, annotations, options)?;
     let provenance = survey.provenance();
     for (at, pointer) in calls {
-        let targets = provenance.value(&survey.module, pointer);
+        // The survey may lack a call that is unreachable.
+        let surveyed = survey.module.graph.edges.get(at).map(|edge| &edge.op);
+        let Some(Op::Call { args, .. }) = surveyed else { continue };
+        let targets = provenance.value(&survey.module, args[0]);
         let objects = Vec::from_iter(targets.objects().map(|index| &provenance.objects[index]));
-        let declared = Vec::from_iter(objects.iter().filter_map(|object| object.declared));
-        let may_be_on_stack = objects.iter().any(|object| object.tag == Tag::Stack);
+        let (dynamic, declared): (Vec<_>, Vec<_>) = objects
+            .iter()
+            .filter_map(|object| object.declared)
+            .partition(|object| dynamic_locals.contains(object));
+        let may_be_on_stack =
+            !dynamic.is_empty() || objects.iter().any(|object| object.tag == Tag::Stack);
         if declared.is_empty() && !may_be_on_stack {
             continue;
         }

@@ -95,8 +95,10 @@ impl Form {
     pub(crate) fn signature(&self) -> u64 {
         let mut bits = 0;
         for (symbol, coefficient) in self.terms {
-            let position = symbol.0 % 32 * 2 + u32::from(coefficient < 0);
-            bits |= u64::from(coefficient != 0) << position;
+            if coefficient == 0 {
+                break;
+            }
+            bits |= 1 << (symbol.0 % 32 * 2 + u32::from(coefficient < 0));
         }
         bits
     }
@@ -122,7 +124,18 @@ impl Form {
         if other.terms[0].1 == 0 {
             return Some(Self { constant, ..*self });
         }
-        let factor = i64::from(i32::try_from(factor).ok()?);
+        self.with_terms_of(i32::try_from(factor).ok()?, other, constant)
+    }
+
+    /// The terms of `self + factor * other`, with the given `constant`.
+    fn with_terms_of(&self, factor: i32, other: &Self, constant: i128) -> Option<Self> {
+        match (factor, self.as_constant()) {
+            (1, Some(_)) => return Some(Self { constant, ..*other }),
+            (-1, Some(_)) => return Some(Self { constant, ..other.negated() }),
+            (-1, None) if self.has_same_terms(other) => return Some(Self::constant(constant)),
+            _ => {}
+        }
+        let factor = i64::from(factor);
         let (mut ours, mut theirs) = (self.terms(), other.terms());
         let (mut sum, mut length) = (Self::constant(constant), 0);
         loop {

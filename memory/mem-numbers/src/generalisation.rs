@@ -8,15 +8,17 @@
 
 mod sums;
 
+use std::hash::BuildHasher;
+
 use itertools::Itertools;
 use num_integer::{div_ceil, div_floor, gcd};
 use numeric::Interval;
-use rustc_hash::{FxBuildHasher, FxHashMap};
+use rustc_hash::FxBuildHasher;
 use smallvec::SmallVec;
 
 use crate::equations::{AffineHull, Equation};
 use crate::form::{Form, MAX_COEFFICIENT, Symbol};
-use crate::numbers::{FAR, HUGE, MAX_RELATIONS, Numbers, Range};
+use crate::numbers::{FAR, HUGE, MAX_RELATIONS, Numbers, Range, mask_of};
 
 /// The maximum number of ways in which an inequality of one joined state is rewritten over the
 /// symbols of the result.
@@ -30,6 +32,9 @@ const MAX_STEP: i128 = 64;
 const LAST_NEW_RELATIONS: u32 = 4;
 /// The most symbols of a join that looks for equations.
 const MAX_EQUATED: usize = 16;
+
+/// The spare capacity of a list of symbols.
+const SPARE_SYMBOLS: usize = 4;
 
 /// How much work a join spends on inequalities, and how soon a widening gives them up.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -156,7 +161,53 @@ pub struct Generalisation<'a> {
     purpose: Purpose,
     effort: Effort,
     symbols: Vec<Generalised>,
-    known: FxHashMap<[Form; 2], Symbol>,
+    /// The symbols that forms may share, each after a hash of its instances.
+    known: Vec<(u32, Symbol)>,
+}
+
+/// The ways to express the symbols of the joined state `side` by new ones.
+struct Images<'a> {
+    of: &'a Generalisation<'a>,
+    side: usize,
+    /// For each old symbol, the first and the last new symbol that expresses it.
+    spans: &'a [Option<(u32, u32)>],
+    counter: Option<Symbol>,
+}
+
+impl Images<'_> {
+    /// Appends to `found` the sums of `sum` and an image of each of the `terms`, up to the length `limit`.
+    fn rewrite(
+        &self,
+        sum: &Form,
+        terms: &[(Symbol, i32)],
+        limit: usize,
+        found: &mut Vec<(usize, Form)>,
+    ) {
+        if found.len() >= limit {
+            return;
+        }
+        let Some((&(symbol, coefficient), rest)) = terms.split_first() else {
+            return found.push((self.side, sum.normalised()));
+        };
+        let Some((first, last)) = self.spans[symbol.index()] else { return };
+        let mut add = |image: &Form| {
+            if let Some(sum) = sum.plus(coefficient.into(), image) {
+                self.rewrite(&sum, rest, limit, found);
+            }
+        };
+        for at in first as usize..=last as usize {
+            let Some(image) = self.of.image(self.side, at, symbol) else { continue };
+            add(&image);
+            // What has changed in the first iteration may do so in step with the others.
+            let Generalised { instances: [old, new], witnessed, .. } = &self.of.symbols[at];
+            if let (Some(counter), None) = (self.counter, witnessed)
+                && old.constant != new.constant
+                && let Some(image) = image.plus(old.constant - new.constant, &Form::symbol(counter))
+            {
+                add(&image);
+            }
+        }
+    }
 }
 
 /// The values, in the two joined states, of the symbol that counts the first iteration of a loop.
@@ -165,16 +216,32 @@ const COUNTER: [Form; 2] = [Form::ZERO, Form::constant(1)];
 impl<'a> Generalisation<'a> {
     /// Starts a join of two states with these constraints.
     pub fn new(sides: [&'a Numbers; 2], purpose: Purpose, effort: Effort) -> Self {
+        let expected = sides[0].ranges.len().min(sides[1].ranges.len()) + SPARE_SYMBOLS;
         Self {
             sides,
             purpose,
             effort,
-            symbols: Vec::with_capacity(32),
-            known: FxHashMap::with_capacity_and_hasher(32, FxBuildHasher),
+            symbols: Vec::with_capacity(expected),
+            known: Vec::with_capacity(expected),
         }
     }
 
+    /// The shared symbol that has these `instances`, or else their hash.
+    fn find(&self, instances: &[Form; 2]) -> Result<Symbol, u32> {
+        let hash = FxBuildHasher.hash_one(instances) as u32;
+        let is_same = |it: &&(u32, Symbol)| {
+            it.0 == hash && self.symbols[it.1.index()].instances == *instances
+        };
+        self.known.iter().find(is_same).map(|it| it.1).ok_or(hash)
+    }
+
+    /// In the first widening of a loop, the symbol that counts its iterations.
+    fn iteration_counter(&self) -> Option<Symbol> {
+        if self.purpose == Purpose::Widen(0) { self.find(&COUNTER).ok() } else { None }
+    }
+
     /// Joins two `forms` for an offset in bytes. At least one of the two must be present.
+    #[inline]
     pub fn offset(&mut self, forms: [Option<Form>; 2]) -> Form {
         let form = self.form(forms, Interval::new(-HUGE, HUGE), Witness::Least);
         if let Some((symbol, _)) = form.as_term() {
@@ -194,9 +261,26 @@ impl<'a> Generalisation<'a> {
 
     /// A form of the result that equals `forms[0]` in the first joined state and `forms[1]` in the
     /// second. At least one must be present, and both lie within `limits`.
+    #[inline]
     pub fn form(&mut self, forms: [Option<Form>; 2], limits: Interval, witness: Witness) -> Form {
-        let (instances, scale, constant, witnessed) = match forms {
-            [Some(a), Some(b)] if a == b && a.as_constant().is_some() => return a,
+        match &forms {
+            [Some(a), Some(b)]
+                if a.as_constant().is_some() && a.as_constant() == b.as_constant() =>
+            {
+                *a
+            }
+            _ => self.form_with_symbol(&forms, limits, witness),
+        }
+    }
+
+    /// The same for `forms` that are not the same constant.
+    fn form_with_symbol(
+        &mut self,
+        forms: &[Option<Form>; 2],
+        limits: Interval,
+        witness: Witness,
+    ) -> Form {
+        let (instances, scale, constant, witnessed) = match *forms {
             // This is the most frequent case of the next one, and needs no divisions.
             [Some(a), Some(b)] if a.as_term().is_some_and(|term| term.1 == 1) => {
                 ([a.linear(), b.shifted(-a.constant)], 1, a.constant, None)
@@ -251,8 +335,14 @@ impl<'a> Generalisation<'a> {
         };
         let next = Symbol(self.symbols.len() as u32);
         // The constraints that an absent object gets must not bear on anything else.
-        let symbol =
-            if witnessed.is_some() { next } else { *self.known.entry(instances).or_insert(next) };
+        let symbol = if witnessed.is_some() {
+            next
+        } else {
+            self.find(&instances).unwrap_or_else(|hash| {
+                self.known.push((hash, next));
+                next
+            })
+        };
         match self.symbols.get_mut(symbol.index()) {
             Some(known) => known.limits = known.limits.meet(limits),
             None => self.symbols.push(Generalised { instances, scale, limits, witnessed }),
@@ -311,12 +401,13 @@ impl<'a> Generalisation<'a> {
     /// them. `guesses` are further inequalities to test.
     pub fn finish(self, guesses: &Guesses) -> Numbers {
         let mut numbers = Numbers {
-            ranges: Vec::with_capacity(self.symbols.len() + 16),
-            relations: Vec::with_capacity(16),
+            ranges: Vec::with_capacity(self.symbols.len() + SPARE_SYMBOLS),
+            relations: Vec::new(),
+            unrelated: 0,
             equations: Vec::new(),
             is_thorough: self.effort == Effort::THOROUGH,
         };
-        let mut changed = Vec::with_capacity(self.symbols.len());
+        let mut changed = SmallVec::<[usize; 32]>::new();
         // The inequalities may be about symbols that the join drops. A state that must be reproduced or
         // widened stays as it is.
         let ours = (self.purpose == Purpose::Merge).then(|| self.sides[0].tightened());
@@ -358,7 +449,7 @@ impl<'a> Generalisation<'a> {
             }
             range.interval = range.interval.meet(limits).non_empty().unwrap_or(range.interval);
             // Otherwise a join with a state that it includes could add bits that its bounds exclude.
-            range.mask &= Range::new(range.interval).mask;
+            range.mask &= mask_of(range.interval);
             numbers.ranges.push(range);
             let [first, second] = &symbol.instances;
             let is_renamed = first.as_symbol().is_some() && second.as_symbol().is_some();
@@ -380,6 +471,7 @@ impl<'a> Generalisation<'a> {
             numbers.equations = self.equations();
             numbers.is_thorough |= !numbers.equations.is_empty();
         }
+        numbers.unrelated = !numbers.relations.iter().fold(0, |bits, it| bits | it.signature());
         numbers
     }
 
@@ -470,7 +562,7 @@ impl<'a> Generalisation<'a> {
                 }
                 Range {
                     excludes_zero: own.excludes_zero || !own.interval.contains(0),
-                    mask: own.mask & Range::new(own.interval).mask,
+                    mask: own.mask & mask_of(own.interval),
                     ..own
                 }
             }
@@ -488,7 +580,8 @@ impl<'a> Generalisation<'a> {
             Purpose::Inclusion(_) => true,
             _ => self.purpose.widenings().is_some_and(|earlier| earlier >= LAST_NEW_RELATIONS),
         };
-        let mut candidates = Vec::with_capacity(MAX_RELATIONS);
+        let mut candidates =
+            Vec::with_capacity(self.sides[0].relations.len() + self.sides[1].relations.len());
         for side in 0..if only_keeps { 1 } else { 2 } {
             self.inherit(side, only_keeps, &mut candidates);
         }
@@ -502,6 +595,14 @@ impl<'a> Generalisation<'a> {
                 side == 1 && self.purpose.widenings().is_some() && tried.iter().any(is_unstable);
             if !has_failed && !tried.contains(&candidate) {
                 tried.push(candidate);
+                if candidate.terms().len() > 1
+                    && !self.purpose.is_interface()
+                    && candidates.contains(&(1 - side, candidate))
+                {
+                    // What both states say needs no proof.
+                    self.insert(numbers, candidate);
+                    continue;
+                }
                 self.try_relation(numbers, candidate, Some(side), may_weaken);
                 if let Some(tilted) = self.tilted(&candidate, side) {
                     self.insert(numbers, tilted);
@@ -582,37 +683,28 @@ impl<'a> Generalisation<'a> {
     /// symbols. Unless `only_keeps` is set, also appends the equations between the new symbols in
     /// that state.
     fn inherit(&self, side: usize, only_keeps: bool, candidates: &mut Vec<(usize, Form)>) {
-        let mut images = vec![SmallVec::<[Form; 1]>::new(); self.sides[side].ranges.len()];
-        let counter =
-            self.known.get(&COUNTER).filter(|_| side == 0 && self.purpose == Purpose::Widen(0));
+        let (numbers, counter) = (self.sides[side], self.iteration_counter().filter(|_| side == 0));
+        let mut spans = SmallVec::<[Option<(u32, u32)>; 64]>::from_elem(None, numbers.ranges.len());
         for (at, generalised) in self.symbols.iter().enumerate() {
-            let Some((symbol, _)) = generalised.instances[side].as_term() else { continue };
-            let Some(image) = self.image(side, at, symbol) else { continue };
-            let own = &mut images[symbol.index()];
-            if let Some(difference) = own.first().and_then(|first| first.minus(&image)) {
+            let Some((symbol, 1 | -1)) = generalised.instances[side].as_term() else { continue };
+            let (first, last) = spans[symbol.index()].get_or_insert((at as u32, 0));
+            *last = at as u32;
+            if first != last
+                && let Some(earlier) = self.image(side, *first as usize, symbol)
+                && let Some(difference) =
+                    self.image(side, at, symbol).and_then(|it| earlier.minus(&it))
+            {
                 candidates.extend([(side, difference), (side, difference.negated())]);
             }
-            own.push(image);
-            // What has changed in the first iteration may do so in step with the others.
-            let step = generalised.instances[1].constant - generalised.instances[0].constant;
-            if let Some(&counter) = counter.filter(|_| step != 0 && generalised.witnessed.is_none())
-            {
-                own.extend(image.plus(-step, &Form::symbol(counter)));
-            }
         }
-        let is_kept = |symbol: Symbol| !images[symbol.index()].is_empty();
-        let projected = if only_keeps { Vec::new() } else { self.sides[side].projected(is_kept) };
+        let is_kept = |symbol: Symbol| spans[symbol.index()].is_some();
+        let projected = if only_keeps { Vec::new() } else { numbers.projected(is_kept) };
+        let images = Images { of: self, side, spans: &spans, counter };
         let mut add = |form: &Form, extra: Form| {
-            let mut all = SmallVec::<[Form; 2]>::from_iter([extra.shifted(form.constant)]);
-            for &(symbol, coefficient) in form.terms() {
-                let sums = all.iter().flat_map(|sum| {
-                    images[symbol.index()]
-                        .iter()
-                        .filter_map(|image| sum.plus(coefficient.into(), image))
-                });
-                all = sums.take(MAX_IMAGES).collect();
+            if form.terms().iter().all(|term| is_kept(term.0)) {
+                let limit = candidates.len() + MAX_IMAGES;
+                images.rewrite(&extra.shifted(form.constant), form.terms(), limit, candidates);
             }
-            candidates.extend(all.into_iter().map(|form| (side, form.normalised())));
         };
         for relation in self.sides[side].relations.iter().chain(&projected) {
             add(relation, Form::ZERO);
@@ -647,6 +739,9 @@ impl<'a> Generalisation<'a> {
         let (mut excess, enough) = if origin.is_some() { (0, 0) } else { (-HUGE, i128::MIN) };
         for side in (0..2).filter(|&side| Some(side) != origin) {
             let Some(instance) = self.instance(side, &form) else { return };
+            if origin.is_some() && self.sides[side].relations.contains(&instance) {
+                continue;
+            }
             let mut bound = self.sides[side].upper(&instance, 1, enough);
             if bound > enough.max(0) && !self.sides[side].is_thorough {
                 bound = self.sides[side].upper(&instance, 2, enough);
@@ -669,7 +764,7 @@ impl<'a> Generalisation<'a> {
     /// iteration of a loop: `start + 1 <= end` with `i = 0` and `start + 2 <= end` with `i = 1` give
     /// `start + i + 1 <= end`.
     fn tilted(&self, form: &Form, origin: usize) -> Option<Form> {
-        let &counter = self.known.get(&COUNTER).filter(|_| self.purpose == Purpose::Widen(0))?;
+        let counter = self.iteration_counter()?;
         if form.terms().is_empty() || form.terms().iter().any(|term| term.0 == counter) {
             return None;
         }

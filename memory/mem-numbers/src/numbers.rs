@@ -66,7 +66,8 @@ impl PartialEq for Range {
 }
 
 /// A mask of the low 64 bits that may be 1 in some number of `interval`.
-fn mask_of(interval: Interval) -> u64 {
+#[inline]
+pub(crate) fn mask_of(interval: Interval) -> u64 {
     match (interval.as_constant(), u64::try_from(interval.high)) {
         (Some(value), _) => value as u64,
         (None, Ok(high)) if interval.low >= 0 => {
@@ -78,6 +79,7 @@ fn mask_of(interval: Interval) -> u64 {
 
 impl Range {
     /// All numbers of an interval.
+    #[inline]
     pub fn new(interval: Interval) -> Self {
         Self {
             interval,
@@ -184,7 +186,7 @@ impl Range {
 }
 
 /// The constraints on the symbols of a state.
-#[derive(Clone, PartialEq, Default, Debug, Serialize, Deserialize)]
+#[derive(Clone, Default, Debug, Serialize, Deserialize)]
 pub struct Numbers {
     /// The range of each symbol, indexed by the symbol.
     pub ranges: Vec<Range>,
@@ -194,6 +196,16 @@ pub struct Numbers {
     pub(crate) equations: Vec<Equation>,
     /// Whether bounds follow from all inequalities together, and not only from a few.
     pub(crate) is_thorough: bool,
+    /// Some bits that no inequality has in its [signature](Form::signature). They only save time.
+    pub(crate) unrelated: u64,
+}
+
+impl PartialEq for Numbers {
+    fn eq(&self, other: &Self) -> bool {
+        let Self { ranges, relations, equations, is_thorough, unrelated: _ } = self;
+        (ranges, relations, equations, is_thorough)
+            == (&other.ranges, &other.relations, &other.equations, &other.is_thorough)
+    }
 }
 
 impl Numbers {
@@ -242,11 +254,11 @@ impl Numbers {
         steps::charge(LINEAR_BOUND_COST, 1);
         let mut best = self.plain_upper(form);
         let terms = form.terms();
-        if steps == 0 || terms.is_empty() {
+        if steps == 0 || terms.is_empty() || best <= enough {
             return best;
         }
         let signature = form.signature();
-        if self.is_thorough && best > enough {
+        if self.is_thorough {
             let is_limited = !self.equations.is_empty()
                 || self.relations.iter().any(|it| signature & it.signature() != 0);
             let is_hopeless = enough > i128::MIN && self.interval(form).low > enough;
@@ -260,6 +272,9 @@ impl Numbers {
                 _ if is_limited && !is_hopeless => simplex::upper_bound(self, form, enough),
                 _ => best,
             };
+        }
+        if signature & !self.unrelated == 0 {
+            return best;
         }
         for relation in self.relations.iter().rev() {
             if best <= enough {
@@ -363,6 +378,9 @@ impl Numbers {
 
     /// Whether a form is certainly at most 0.
     pub fn entails(&self, form: &Form) -> bool {
+        if let Some(value) = form.as_constant() {
+            return value <= 0;
+        }
         self.upper(form, 1, 0) <= 0 || !self.is_thorough && self.upper(form, 2, 0) <= 0
     }
 
@@ -405,6 +423,9 @@ impl Numbers {
     /// possible bits, exclusion of zero, landmarks and notes for reports.
     pub fn range_with(&self, form: &Form, bounds: Interval) -> Range {
         let mut range = Range::new(bounds);
+        if form.as_constant().is_some() {
+            return range;
+        }
         let zeros = form.content().trailing_zeros();
         if (1..64).contains(&zeros) {
             range.mask &= u64::MAX << zeros | form.constant as u64;
@@ -491,11 +512,19 @@ impl Numbers {
     }
 
     /// The form with each symbol that has only one possible value replaced by that value.
+    #[inline]
     pub fn folded(&self, form: &Form) -> Form {
+        if self.is_folded(form) { *form } else { self.without_fixed_symbols(form) }
+    }
+
+    /// Whether each symbol of `form` has several values.
+    #[inline]
+    pub fn is_folded(&self, form: &Form) -> bool {
+        form.terms().iter().all(|term| self.ranges[term.0.index()].interval.as_constant().is_none())
+    }
+
+    fn without_fixed_symbols(&self, form: &Form) -> Form {
         let value = |symbol: Symbol| self.ranges[symbol.index()].interval.as_constant();
-        if form.terms().iter().all(|term| value(term.0).is_none()) {
-            return *form;
-        }
         let replacement = |symbol| Some(value(symbol).map_or(Form::symbol(symbol), Form::constant));
         form.substituted(replacement).unwrap_or(*form)
     }
@@ -560,6 +589,7 @@ impl Numbers {
     }
 
     fn insert(&mut self, mut form: Form) {
+        self.unrelated &= !form.signature();
         if let Some(at) = self.relations.iter().position(|known| known.has_same_terms(&form)) {
             form.constant = form.constant.max(self.relations.remove(at).constant);
         } else if self.relations.len() == MAX_RELATIONS {

@@ -45,6 +45,10 @@ pub(crate) fn scans(module: &Module, edges: &[usize]) -> FxHashMap<NodeId, Scan>
         while nodes.len() < MAX_SKIPS {
             nodes.push(node);
             node = match next(node) {
+                Some(at) if let Some(call) = Interrupt::at(module, at) => {
+                    interrupt = Some(call);
+                    module.graph.edges[at].dst
+                }
                 Some(at) if !is_passed_over(&module.graph.edges[at].op) => {
                     return Some((at, nodes, interrupt));
                 }

@@ -44,6 +44,8 @@ pub struct ClassData {
     #[serde(skip)]
     pub allocation: Option<EdgeId>,
     pub(crate) site: Option<Site>,
+    /// Whether the class has the objects of further sites than its own.
+    pub is_merged: bool,
     /// The classes of the pools or arenas of which the objects of this class are parts.
     pub wholes: Vec<Class>,
     /// The alignment of the objects of the class, in bytes.
@@ -129,6 +131,7 @@ impl ClassData {
             origin,
             allocation: None,
             site: None,
+            is_merged: false,
             wholes: Vec::new(),
             alignment: 1,
             is_read_only: false,
@@ -302,7 +305,6 @@ impl Heap {
     pub fn class_of_blocks(&mut self, calls: &[EdgeId]) -> Class {
         let class = self.class_of_site(self.site(calls, AllocKind::Heap));
         let data = &mut self.classes[class.index()];
-        self.divisions.have_changed |= data.kind != Kind::Block;
         (data.kind, data.alignment) = (Kind::Block, 1);
         class
     }

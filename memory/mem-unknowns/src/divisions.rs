@@ -55,15 +55,12 @@ pub struct Divisions {
     statuses: FxHashMap<Class, FieldId>,
     /// The units that depend on the extent of an arena.
     pub readers: Readers,
-    /// Whether any division has changed since the fixpoint was last split into forks.
-    pub have_changed: bool,
 }
 
 impl Heap {
     fn divide(&mut self, whole: Class, division: Division) {
         self.divisions.of.insert(whole, division);
-        self.divisions.have_changed = true;
-        self.schedule.stale.insert_range(..);
+        self.schedule.restart_all();
     }
 
     /// Permanently stops treating the parts of the pool or arena `whole` as separate objects. Does
@@ -98,8 +95,7 @@ impl Heap {
             return;
         }
         self.classes[part.index()].wholes.push(whole);
-        self.divisions.have_changed = true;
-        self.schedule.stale.insert_range(..);
+        self.schedule.restart_all();
         if self.class(whole).is_exposed || self.class(part).is_exposed {
             self.expose_class(part);
             self.expose_class(whole);
@@ -133,7 +129,6 @@ impl Heap {
         }
         let status = self.pseudo_field(whole);
         self.divisions.statuses.insert(whole, status);
-        self.divisions.have_changed = true;
         status
     }
 
@@ -143,7 +138,6 @@ impl Heap {
             Some(Division::Carved(known)) if known.extent == arena.extent => {}
             Some(Division::Carved(known)) => {
                 *known = arena;
-                self.divisions.have_changed = true;
                 self.schedule.wake(&mut self.divisions.readers);
             }
             _ => self.divide(whole, Division::Carved(arena)),

@@ -132,7 +132,7 @@ impl Heap {
     /// Notes the start of a thread or callback that is not analysed. All units then run again.
     pub fn note_unanalysed_start(&mut self) {
         if !std::mem::replace(&mut self.has_unanalysed_start, true) {
-            self.schedule.stale.insert_range(..);
+            self.schedule.restart_all();
         }
     }
 }

@@ -7,7 +7,7 @@
 use std::sync::Arc;
 
 use cfa::{CheckedModule, EdgeId, IntTy, Module, ObjectId, Scope, VarId};
-use cpa_core::domain::{Detail, Origin, Readers, Schedule};
+use cpa_core::domain::{Detail, Origin, Readers, Schedule, Unit};
 use mem_tables::Tables;
 use mem_values::flags::{FieldId, FlagVector, Flags};
 use mem_values::hull::{Hull, Values};
@@ -476,10 +476,10 @@ impl Heap {
     pub(crate) fn wake_users(&mut self, class: Class) {
         for (unit, flags) in self.flags.iter().enumerate() {
             if self.class(class).fields.iter().any(|&field| !flags.used.get(field).is_empty()) {
-                self.schedule.stale.grow_and_insert(unit);
+                self.schedule.restart(Unit::new(unit));
             }
         }
-        self.schedule.stale.grow_and_insert(self.schedule.current.index());
+        self.schedule.restart(self.schedule.current);
     }
 
     /// The values of `field` at the start of the program: the initial contents of a static object,
@@ -624,16 +624,11 @@ impl Heap {
     pub(crate) fn absorb_invariant(&mut self, field: FieldId, hull: &Hull, other: &Field) {
         let data = &mut self.fields[field.index()];
         data.extensions = data.extensions.max(other.extensions);
-        data.read_at = data.read_at.or(other.read_at);
         for (own, theirs) in data.causes.iter_mut().zip(other.causes) {
             *own = own.or(theirs);
         }
         if data.hull == *hull {
             return;
-        }
-        for (&edge, &weight) in &other.growths {
-            let known = data.growths.entry(edge).or_default();
-            *known = weight.max(*known);
         }
         let grown = data.hull.join(hull, &mut self.sets);
         if grown != data.hull {
@@ -642,7 +637,7 @@ impl Heap {
     }
 
     /// Replaces the invariant of a field by a larger one.
-    fn set_invariant(&mut self, field: FieldId, grown: Hull) {
+    pub(crate) fn set_invariant(&mut self, field: FieldId, grown: Hull) {
         let data = &mut self.fields[field.index()];
         let old = std::mem::replace(&mut data.hull, grown);
         self.schedule.wake(&mut data.readers);
@@ -654,7 +649,9 @@ impl Heap {
                 }
                 let held = &mut self.classes[target.class.index()];
                 self.schedule.wake(&mut held.holder_readers);
-                if !held.holders.contains(&field) {
+                if !self.sets.has_class(old.targets, target.class)
+                    && held.holders.last() != Some(&field)
+                {
                     held.holders.push(field);
                     self.outdate_footprints(target.class);
                 }

@@ -29,7 +29,8 @@
 //! | Modules | Contents |
 //! |---|---|
 //! | `classes`, `heap` | the classes of objects; the invariants of all fields |
-//! | `entries` | the flags at the entries of units |
+//! | `merging` | one class for many allocation sites whose objects mix |
+//! | `entries`, `segments` | the flags at the entries of units, and of their segments |
 //! | `exposure`, `wild_accesses` | the objects that numbers may point to; what an access through one does |
 //! | `relations`, `variants`, `description` | invariants between two fields; tagged unions; their text |
 //! | [`comparisons`] | linear constraints as conditions in C |
@@ -37,9 +38,8 @@
 //! | `saturation` | the heap without fields |
 //! | `threads`, `handlers` | what threads and handlers do to each other |
 //! | `divisions` | pools and arenas |
-//! | `absorption`, `saved` | the join of two copies; the unknowns as plain data, for an edited program |
+//! | `saved` | the unknowns as plain data, for an edited program |
 
-mod absorption;
 mod classes;
 pub mod comparisons;
 mod description;
@@ -48,15 +48,16 @@ mod entries;
 mod exposure;
 mod handlers;
 mod heap;
+mod merging;
 mod owners;
 mod relations;
 mod saturation;
 mod saved;
+mod segments;
 pub mod threads;
 mod variants;
 mod wild_accesses;
 
-pub use absorption::{Conflict, Renaming};
 pub use classes::{Array, ClassData, Kind, Site};
 pub use divisions::{Arena, Division, Divisions};
 pub use entries::UnitFlags;

@@ -158,8 +158,8 @@ impl<'a> Restoration<'a> {
             let Some(class) = class else { continue };
             heap.absorb_class(class, data);
             if let Some(tag) = data.tag {
-                // A new heap has no other tag.
-                _ = heap.absorb_tag(Place { class, ..tag.place }, tag.unchecked);
+                heap.propose_tag(Place { class, ..tag.place });
+                heap.note_unchecked(class, tag.unchecked);
             }
         }
         let fields = (0..saved.fields.len() as u32).map(FieldId);
@@ -197,5 +197,37 @@ impl<'a> Restoration<'a> {
         }
         heap.absorb_field(own, &data, data.hull, data.variants.clone());
         Some(own)
+    }
+}
+
+impl Heap {
+    /// Makes the field `own` include its counterpart `other` from another heap. `hull` and
+    /// `variants` belong to `other`, translated to the numbering of this heap.
+    fn absorb_field(&mut self, own: FieldId, other: &Field, hull: Hull, variants: Vec<Variant>) {
+        self.absorb_invariant(own, &hull, other);
+        if other.is_written {
+            self.note_write(own);
+        }
+        if other.is_borrowing {
+            self.note_borrowing(own);
+        }
+        variants.into_iter().for_each(|variant| self.add_variant(own, variant));
+    }
+
+    /// Adds the exposure of another heap: its exposed `classes`, all objects if `is_total`, and
+    /// whatever exposed objects point to if `is_transitive`.
+    fn absorb_exposure(
+        &mut self,
+        classes: impl Iterator<Item = Class>,
+        is_total: bool,
+        is_transitive: bool,
+    ) {
+        if is_total {
+            self.expose_all();
+        }
+        classes.for_each(|class| self.expose_class(class));
+        if is_transitive {
+            self.expose_transitively();
+        }
     }
 }

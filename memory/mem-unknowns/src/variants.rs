@@ -7,7 +7,6 @@ use mem_values::tags::{Tag, Variant};
 use mem_values::targets::{Class, Offsets, Place, Target, TargetSet};
 use numeric::Interval;
 
-use crate::absorption::Conflict;
 use crate::heap::Heap;
 
 /// The number of variants of a field from which writes under further tag values go into one variant
@@ -37,22 +36,6 @@ impl Heap {
             *footprint = None;
             self.schedule.wake(readers);
         }
-    }
-
-    /// Adopts the tag at `place` that another heap has given a class. `unchecked` has the values
-    /// that the tag may have received without an update of the variants.
-    pub(crate) fn absorb_tag(
-        &mut self,
-        place: Place,
-        unchecked: Option<Interval>,
-    ) -> Result<(), Conflict> {
-        match self.class(place.class).tag {
-            None => self.propose_tag(place),
-            Some(own) if own.place == place => {}
-            Some(_) => return Err(Conflict),
-        }
-        self.note_unchecked(place.class, unchecked);
-        Ok(())
     }
 
     /// Adds the values that a field has at the start of the program to its variants.
@@ -89,7 +72,7 @@ impl Heap {
 
     /// Notes that the tag of `class` may receive the values `new` without an update of the variants
     /// of its members.
-    fn note_unchecked(&mut self, class: Class, new: Option<Interval>) {
+    pub(crate) fn note_unchecked(&mut self, class: Class, new: Option<Interval>) {
         let tag = self.classes[class.index()].tag.as_mut().expect("the class has a tag");
         let unchecked = tag.unchecked.into_iter().chain(new).reduce(Interval::join);
         if unchecked != std::mem::replace(&mut tag.unchecked, unchecked) {
@@ -153,10 +136,13 @@ impl Heap {
         let Some(variants) = self.variant(field, tags) else { return };
         let variants = Vec::from_iter(variants.copied());
         let classes = variants.iter().flat_map(|variant| self.sets.get(variant.classes).iter());
-        let classes: Vec<Class> = classes.map(|target| target.class).collect();
+        let mut classes: Vec<Class> = classes.map(|target| target.class).collect();
+        classes.sort_unstable();
         values.flags &= variants.iter().fold(UNTRACKED, |flags, variant| flags | variant.flags);
         let Hull { numbers, targets, fragments, .. } = &mut values.hull;
-        *targets = self.sets.restricted(*targets, |it| classes.contains(&it.class).then_some(it));
+        *targets = self
+            .sets
+            .restricted(*targets, |it| classes.binary_search(&it.class).is_ok().then_some(it));
         *numbers = numbers.filter(|_| variants.iter().any(|variant| variant.has_numbers));
         if !variants.iter().any(|variant| variant.has_fragments) {
             *fragments = TargetSet::EMPTY;

@@ -2,9 +2,10 @@
 //! What an access through a wild pointer, or code that is not analysed, does to all fields at once.
 //!
 //! Such an access may reach thousands of fields, and a program may have thousands of such accesses. So
-//! the *footprint* of each kind of access is one unknown, which is computed again only after one of its
-//! classes has changed.
+//! the *footprint* of each kind of access is one unknown, which is brought up to date only for the
+//! classes that have changed.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use cfa_analysis::Damage;
@@ -54,8 +55,10 @@ pub enum WildAccess {
 }
 
 /// The effect of one kind of wild access on the classes and fields that exist so far.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub struct Footprint {
+    /// The classes that have changed since they were last visited.
+    outdated: BTreeSet<Class>,
     classes: FixedBitSet,
     uses: FlagVector,
     /// The flags that the access may set.
@@ -74,7 +77,7 @@ impl Footprint {
     }
 }
 
-/// The footprints that are up to date, and the analyses that depend on each kind of access.
+/// The footprints, and the analyses that depend on each kind of access.
 pub(crate) type Footprints =
     IndexMap<(Reach, WildAccess), (Option<Arc<Footprint>>, Readers), FxBuildHasher>;
 
@@ -111,8 +114,14 @@ impl Heap {
     /// Applies `access` to the unknowns of all objects within `reach`, and notes that the current unit
     /// uses their fields. Returns the footprint, which the caller must apply to its state.
     pub fn access_wildly(&mut self, reach: Reach, access: WildAccess) -> Arc<Footprint> {
-        let known = self.footprints.entry((reach, access)).or_default().0.clone();
-        let footprint = known.unwrap_or_else(|| Arc::new(self.compute_footprint(reach, access)));
+        let known = self.footprints.entry((reach, access)).or_default().0.take();
+        let mut footprint = known.unwrap_or_else(|| {
+            let outdated = (0..self.classes.len() as u32).map(Class).collect();
+            Arc::new(Footprint { outdated, ..Footprint::default() })
+        });
+        if !footprint.outdated.is_empty() {
+            self.update_footprint(reach, access, Arc::make_mut(&mut footprint));
+        }
         let (latest, readers) = &mut self.footprints[&(reach, access)];
         *latest = Some(Arc::clone(&footprint));
         self.schedule.read(readers);
@@ -126,9 +135,8 @@ impl Heap {
         footprint
     }
 
-    fn compute_footprint(&mut self, reach: Reach, access: WildAccess) -> Footprint {
-        let mut footprint = Footprint::default();
-        for class in (0..self.classes.len() as u32).map(Class) {
+    fn update_footprint(&mut self, reach: Reach, access: WildAccess, footprint: &mut Footprint) {
+        for class in std::mem::take(&mut footprint.outdated) {
             let is_affected = match access {
                 WildAccess::Read => true,
                 WildAccess::Write(_) => !self.class(class).is_fixed,
@@ -144,11 +152,10 @@ impl Heap {
                 WildAccess::Read => {
                     data.fields.iter().for_each(|&field| footprint.uses.set(field, Flags::all()));
                 }
-                WildAccess::Write(flags) => self.overwrite(reach, class, flags, &mut footprint),
-                WildAccess::Release(_) => self.end_lifetimes(class, &mut footprint),
+                WildAccess::Write(flags) => self.overwrite(reach, class, flags, footprint),
+                WildAccess::Release(_) => self.end_lifetimes(class, footprint),
             }
         }
-        footprint
     }
 
     fn overwrite(
@@ -204,7 +211,9 @@ impl Heap {
             let (&(reach, _), _) = self.footprints.get_index(at).expect("it is in range");
             if self.is_within(reach, class) {
                 let (footprint, readers) = &mut self.footprints[at];
-                *footprint = None;
+                if let Some(footprint) = footprint {
+                    Arc::make_mut(footprint).outdated.insert(class);
+                }
                 self.schedule.wake(readers);
             }
         }

@@ -120,6 +120,11 @@ impl Changes {
         entry.difference(&self.cleared).union(&self.set)
     }
 
+    /// Whether `bound` includes the flags after these changes, given the flags at the `entry`.
+    pub fn stay_within(&self, entry: &FlagVector, bound: &FlagVector) -> bool {
+        self.set.is_subset(bound) && entry.is_within_either(bound, &self.cleared)
+    }
+
     /// A weak update: the field may have these flags as well.
     #[inline]
     pub fn add(&mut self, field: FieldId, flags: Flags) {

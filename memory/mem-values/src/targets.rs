@@ -257,6 +257,17 @@ impl Place {
         phase < other.span() || period - phase < self.span()
     }
 
+    /// Those of `places`, which are sorted by their classes, that this place overlaps.
+    pub fn overlapped(self, mut places: &[Self]) -> impl Iterator<Item = &Self> {
+        if !self.class.is_anonymous()
+            && places.first().is_some_and(|it| it.class >= Class::FIRST_DECLARED)
+        {
+            places = &places[places.partition_point(|it| it.class < self.class)..];
+            places = &places[..places.partition_point(|it| it.class == self.class)];
+        }
+        places.iter().filter(move |it| it.overlaps(self))
+    }
+
     /// Whether an element of this place and an element of `other` coincide whenever they overlap.
     pub fn is_aligned_with(self, other: Self) -> bool {
         let (period, distance) = (gcd(self.period(), other.period()), self.first - other.first);
@@ -304,13 +315,15 @@ pub struct TargetSets {
     unions: FxHashMap<[TargetSet; 2], TargetSet>,
     moves: FxHashMap<(TargetSet, Offsets), TargetSet>,
     starts: FxHashMap<TargetSet, TargetSet>,
+    /// For each class that has been merged into another one, that other class.
+    merged: FxHashMap<Class, Class>,
 }
 
 impl Default for TargetSets {
     #[inline]
     fn default() -> Self {
-        let (sets, digests, unions, moves, starts) = Default::default();
-        let mut all = Self { sets, digests, unions, moves, starts };
+        let (sets, digests, unions, moves, starts, merged) = Default::default();
+        let mut all = Self { sets, digests, unions, moves, starts, merged };
         all.of(Vec::new());
         all
     }
@@ -347,20 +360,19 @@ impl TargetSets {
     /// Interns a set that includes all `targets`. Offsets within one class may be merged into a
     /// larger strided interval.
     pub fn of(&mut self, mut targets: Vec<Target>) -> TargetSet {
+        targets.iter_mut().for_each(|target| target.class = self.representative(target.class));
         targets.sort_unstable();
+        targets.dedup();
         let mut merged = Vec::with_capacity(targets.len());
         for group in targets.chunk_by(|one, other| one.class == other.class) {
+            if let [only] = group {
+                merged.push(*only);
+                continue;
+            }
             let class = group[0].class;
             merged.extend(merge(group).into_iter().map(|offsets| Target { class, offsets }));
         }
         self.number_of(merged)
-    }
-
-    /// Whether the number `set` denotes the same targets in `other`, because both tables have
-    /// copied the set from a common ancestor.
-    #[inline]
-    pub fn shares(&self, other: &Self, set: TargetSet) -> bool {
-        self.sets.get_index(set.0 as usize).is_some_and(|own| Arc::ptr_eq(own, other.get(set)))
     }
 
     /// Interns `targets` from another table, translating their classes by `rename`, which must be
@@ -407,11 +419,15 @@ impl TargetSets {
         }
         let mut targets = self.get(one).to_vec();
         let is_new = |new: &&Target| {
-            let covers = |old: &Target| old.class == new.class && old.offsets.includes(new.offsets);
-            !self.get(one).iter().any(covers)
+            !self.in_class(one, new.class).iter().any(|old| old.offsets.includes(new.offsets))
         };
         targets.extend(self.get(other).iter().filter(is_new));
-        let union = if targets.len() == self.get(one).len() { one } else { self.of(targets) };
+        let has_merged_class = targets.iter().any(|it| self.merged.contains_key(&it.class));
+        let union = if targets.len() == self.get(one).len() && !has_merged_class {
+            one
+        } else {
+            self.of(targets)
+        };
         self.unions.insert([one, other], union);
         union
     }
@@ -425,9 +441,10 @@ impl TargetSets {
         let mut targets = self.get(union).to_vec();
         for target in targets.iter_mut().filter(|target| target.offsets.stride != 0) {
             let Offsets { mut range, stride, phase } = target.offsets;
-            let earlier = self.get(old).iter().filter(|earlier| {
-                earlier.class == target.class && target.offsets.includes(earlier.offsets)
-            });
+            let earlier = self
+                .in_class(old, target.class)
+                .iter()
+                .filter(|it| target.offsets.includes(it.offsets));
             let Some(before) = earlier.map(|it| it.offsets.range).reduce(Interval::join) else {
                 continue;
             };
@@ -485,6 +502,27 @@ impl TargetSets {
         self.of(self.get(set).iter().copied().filter_map(restrict).collect())
     }
 
+    /// The class that has the objects of `class`.
+    pub fn representative(&self, mut class: Class) -> Class {
+        while let Some(&next) = self.merged.get(&class) {
+            class = next;
+        }
+        class
+    }
+
+    /// Lets new sets have `representative` in place of `class`, which must have no objects.
+    pub fn merge_class(&mut self, class: Class, representative: Class) {
+        self.merged.insert(class, representative);
+        self.unions.clear();
+    }
+
+    /// The targets that `set` has in `class`.
+    pub fn in_class(&self, set: TargetSet, class: Class) -> &[Target] {
+        let targets = self.get(set);
+        let rest = &targets[targets.partition_point(|it| it.class < class)..];
+        &rest[..rest.iter().take_while(|it| it.class == class).count()]
+    }
+
     /// Whether a set has a target in a class.
     #[inline]
     pub fn has_class(&self, set: TargetSet, class: Class) -> bool {
@@ -503,6 +541,8 @@ impl TargetSets {
         if self.is_anonymous(one) || self.is_anonymous(other) {
             return !one.is_empty() && !other.is_empty();
         }
+        let [one, other] =
+            if self.get(one).len() <= self.get(other).len() { [one, other] } else { [other, one] };
         self.digests[one.0 as usize].0 & self.digests[other.0 as usize].0 != 0
             && (one == other || self.get(one).iter().any(|it| self.has_class(other, it.class)))
     }

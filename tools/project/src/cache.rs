@@ -75,6 +75,11 @@ impl Cache {
         self.key([input, &format!("{variables:?}")])
     }
 
+    /// Whether there is an entry for `key`, even a damaged one.
+    pub fn contains(&self, key: &str) -> bool {
+        self.directory.join(key).exists()
+    }
+
     /// The value for a key; `None` if there is none, or it is damaged.
     pub fn get<T: DeserializeOwned>(&self, key: &str) -> Option<T> {
         let entry = fs::read_to_string(self.directory.join(key)).ok()?;

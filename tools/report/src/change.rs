@@ -75,6 +75,16 @@ impl Summary {
         findings
     }
 
+    /// The greatest severity of the [findings](Self::findings) without a review.
+    pub fn unreviewed_severity(&self) -> Option<Severity> {
+        let of_run = self.finding_of_run();
+        let findings = (self.checks.iter().flat_map(|check| &check.findings))
+            .chain(&self.idle_reviews)
+            .chain(self.stated_assumptions.iter().map(|it| &it.finding))
+            .chain(&of_run);
+        findings.filter(|it| it.review.is_none()).map(|it| it.severity).max()
+    }
+
     /// A finding if the verdict is not TRUE, and no check says why.
     pub(crate) fn finding_of_run(&self) -> Option<Finding> {
         let mut checks = self.checks.iter();

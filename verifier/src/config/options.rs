@@ -128,13 +128,9 @@ options! {
     /// The first precision of abstract interpretation; 0 is that of the modular pass.
     "absint.precision" in AbstractInterpretation,
     absint_precision: u32 = "0";
-    /// The number of operations from which a points-to analysis precedes the passes.
-    "absint.floorFrom" in MemoryPasses,
-    absint_floor_from: u32 = "20000";
-    /// A round of a pass with n * n times so many steps is divided into n groups of functions, which run
-    /// on all cores.
-    "absint.groupSteps" in MemoryPasses,
-    absint_group_steps: u32 = "20000";
+    /// Whether a points-to analysis precedes the passes.
+    "absint.floor" in MemoryPasses,
+    absint_floor: bool = "true";
     /// The layers of the memory domain that are switched off. Proofs stay valid, but there are fewer.
     "absint.withoutLayers" in MemoryPasses,
     absint_without_layers: Vec<Layers> = "";

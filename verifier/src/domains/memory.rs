@@ -31,6 +31,8 @@ pub(crate) fn interpreter(mut task: ModuleTask) -> AbstractInterpreter {
     let domain = MemoryDomain::of(&task.checked)
         .with_layers(layers)
         .with_debug_info(Arc::clone(&task.debug_info));
+    let floor = PointsTo::new(&task.checked, Arc::clone(domain.tables()))
+        .filter(|_| task.config.absint_floor);
     if cpa_memory::analyses_threads(&task.checked) {
         if task.checked.module.has_kernel {
             // The modular pass cannot exclude what the model of a kernel does not support.
@@ -39,16 +41,14 @@ pub(crate) fn interpreter(mut task: ModuleTask) -> AbstractInterpreter {
         let analyser = Analyser::with_domain(domain.with_threads());
         return task
             .interpreter(analyser.compared_with_runs())
+            .with_floor(floor.map(|floor| Arc::new(floor) as _))
             .covering_threads(MemoryDomain::shared_objects);
     }
-    // In a small program, the passes over the whole program end too, and prove more.
-    let is_large = task.checked.flow.size() >= task.config.absint_floor_from as usize;
-    let floor = PointsTo::new(&task.checked, Arc::clone(domain.tables())).filter(|_| is_large);
     let incremental = task.incremental.as_deref();
     let expectations = incremental.and_then(|incremental| incremental.expectations.as_ref());
     let analyser = Analyser::with_domain(domain)
         .with_store(incremental.map(|incremental| Arc::clone(&incremental.store)))
-        .with_forks(task.config.absint_group_steps.into(), task.workers.clone())
+        .refining_copies(task.workers.clone())
         .ignoring(expectations.map(|it| it.ignored.clone()).unwrap_or_default());
     task.interpreter(analyser.compared_with_runs())
         .with_floor(floor.map(|floor| Arc::new(floor) as _))

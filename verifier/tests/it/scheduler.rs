@@ -11,7 +11,7 @@ use verifier::{Observer, Until, Verification, Verifier};
 
 use crate::{HEADER, config, load_with};
 
-/// Records the number of each pass that ends.
+/// Records the number of each pass that ends. The floor has the number 0.
 #[derive(Default)]
 struct Passes(Mutex<Vec<usize>>);
 
@@ -67,21 +67,29 @@ const SQUARES: &str = "int main(void) {
 fn no_pass_runs_after_the_one_that_proves_all_checks() {
     let (result, passes) =
         run("int main(void) { return 100 / (__VERIFIER_nondet_uint() % 4 + 1); }", "default");
-    assert_eq!((result.outcome.verdict(), &passes[..]), (&Verdict::True, &[1][..]));
+    assert_eq!((result.outcome.verdict(), &passes[..]), (&Verdict::True, &[0][..]));
+
+    // The floor knows no relations.
+    let text = "int main(void) {
+        unsigned low = __VERIFIER_nondet_uint() % 4, high = low + 1;
+        return 100 / (high - low);
+    }";
+    let (result, passes) = run(text, "default");
+    assert_eq!((result.outcome.verdict(), &passes[..]), (&Verdict::True, &[0, 1][..]));
 }
 
 #[test]
 fn the_stage_goes_on_to_the_pass_with_the_invariants() {
     let text = "int main(void) { int i = 0; while (i < 9) i++; return 9 / i; }";
     let (result, passes) = run(text, "default");
-    assert_eq!(passes, [1, 2, 3]);
+    assert_eq!(passes, [0, 1, 2, 3]);
     assert_eq!(result.into_decisive().invariants.locations().count(), 1);
 }
 
 #[test]
 fn no_pass_is_repeated_by_turns_or_searches() {
     let (result, passes) = run(BITS, &schedule("turns"));
-    assert_eq!(passes, [1, 2, 3, 4, 5, 6, 7, 8]);
+    assert_eq!(passes, [0, 1, 2, 3, 4, 5, 6, 7, 8]);
     assert!(result.checks.values().any(|outcome| *outcome.verdict() == Verdict::True));
     assert!(matches!(result.outcome.verdict(), Verdict::Unknown(_)));
 }
@@ -91,13 +99,13 @@ fn no_pass_is_repeated_by_the_search_for_dead_code_after_a_violation() {
     let text = BITS.replace("low = x & -x;", "low = x & -x, q = 7 / x;");
     let (result, passes) = run(&text, "default");
     assert!(matches!(result.outcome.verdict(), Verdict::False(_)));
-    assert!([1, 2, 3, 4, 5, 6, 7, 8].starts_with(&passes), "{passes:?}");
+    assert!([0, 1, 2, 3, 4, 5, 6, 7, 8].starts_with(&passes), "{passes:?}");
 }
 
 #[test]
 fn a_pass_that_ends_within_a_search_proves_its_checks() {
     let (result, passes) = run(SQUARES, &schedule("search"));
-    assert!(passes.len() > 1, "{passes:?}");
+    assert!(passes.len() > 2, "{passes:?}");
     assert_eq!(*result.outcome.verdict(), Verdict::True);
     assert_eq!(result.into_decisive().found_by.as_deref(), Some("passes"));
 }

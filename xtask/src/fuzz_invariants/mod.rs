@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Runs `--self-check` on random programs with the shapes of real code: nested loops with several
 //! exits, dead variables, recursion, callbacks, library calls that write, heap structures, unions and `alloca`.
-//! A third of the programs have threads, and another third is also checked for initialisation and leaks.
+//! A third of the programs have threads or signal handlers, and another third is also checked
+//! for initialisation and leaks.
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -26,19 +27,17 @@ pub(crate) fn run(root: &Path, count: &str, options: &[&str]) -> Result<String, 
     let (scratch, mut passes) = (system::temp_dir()?, 0);
     for seed in first..first + count {
         let file = scratch.path().join(format!("program-{seed}.c"));
-        let has_threads = seed % 3 == 2;
+        let is_concurrent = seed % 3 == 2;
         system::write(
             &file,
-            &if has_threads { program_with_threads(seed) } else { program(seed) },
+            &if is_concurrent { concurrent_program(seed) } else { program(seed) },
         )?;
         let mut command = Command::new(&verifier);
         command.args(["--64", "--self-check", "--preset", "absint", "--function", "entry"]);
-        command.args(has_threads.then_some("--no-malloc-may-fail"));
+        command.args(is_concurrent.then_some("--no-malloc-may-fail"));
         if seed % 3 == 1 {
             command.args(["--checks", "default,uninitialized,leaks"]);
         }
-        // Otherwise programs of this size would never be analysed in forks.
-        command.args(["--option", "absint.groupSteps=1"]);
         command.args(["--stop-on-fail", "--cores", "1", "--timelimit", time_limit]).arg(&file);
         let output = system::capture(&mut command)?;
         if !system::has_verdict(output.status) {
@@ -92,9 +91,14 @@ fn program(seed: u64) -> String {
 }
 
 /// Generates a C program for `seed` whose threads share numbers, strings and blocks, with and without
-/// locks.
-fn program_with_threads(seed: u64) -> String {
-    Generator::new(include_str!("threads.txt"), seed).scenario("void entry(void)", 0)
+/// locks, or whose signal handlers share them with the code that they interrupt.
+fn concurrent_program(seed: u64) -> String {
+    let grammar = if seed.is_multiple_of(2) {
+        include_str!("threads.txt")
+    } else {
+        include_str!("signals.txt")
+    };
+    Generator::new(grammar, seed).scenario("void entry(void)", 0)
 }
 
 #[cfg(test)]

@@ -1,5 +1,5 @@
 // expect: TRUE
-// run: --preset absint --option absint.floorFrom=0 --self-check --stats
+// run: --preset absint --self-check --stats
 // output: Pass points-to:
 #include <stdlib.h>
 int __VERIFIER_nondet_int(void);

@@ -1,7 +1,5 @@
-// expect: UNKNOWN
-// run: --apply-loop-contracts --steplimit 300M
-// output: write outside a frame
-// A known imprecision: the program is safe, and the verdict should be TRUE.
+// expect: TRUE
+// run: --apply-loop-contracts
 #include <assert.h>
 #include <signal.h>
 static volatile sig_atomic_t hit;

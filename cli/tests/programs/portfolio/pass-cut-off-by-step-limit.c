@@ -7,7 +7,8 @@ unsigned input(void);
 #define TEN(x) x x x x x x x x x x
 
 int main(void) {
-  unsigned sum = 0;
-  TEN(sum ^= 100 / (input() % 4 + 1);)
+  // The floor knows no relations, so it leaves these checks to the passes.
+  unsigned sum = 0, low, high;
+  TEN(low = input() % 4; high = low + 1; sum ^= 100 / (high - low);)
   return sum > 0;
 }

@@ -107,6 +107,9 @@ impl<'m> Memory<'m> {
         if self.module.standard_streams.contains(&id) {
             description.traits = Traits::STREAM;
         }
+        if self.tables.threads.as_ref().is_some_and(|it| it.thread_locals.contains(&id)) {
+            description.traits |= Traits::THREAD_LOCAL;
+        }
         if object.constant {
             description.traits |= Traits::READ_ONLY;
         } else if self.tables.interference.changes_object(Damage::Pointer, id) {

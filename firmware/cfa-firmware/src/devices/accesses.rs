@@ -123,7 +123,7 @@ pub(crate) fn redirect(
     let passed = host.software().escaping_pointers.into_iter();
     let passed = Vec::from_iter(passed.map(|(at, pointer)| (module.graph[at].span, pointer)));
     let addresses =
-        Addresses::new(&survey.module, module, &provenance, &passed, &annotations.volatile);
+        Addresses::new(&survey.module, module, provenance, &passed, &annotations.volatile);
     let peripherals = (registers.outside(&SYSTEM_CONTROL_SPACE), watch.of_peripherals());
     let has_dividers = !module.device_memory.is_empty()
         && matches!(module.machine.architecture, Architecture::Arm | Architecture::RiscV);
@@ -291,7 +291,7 @@ fn overwrite_loads(
         (survey.provenance(), &annotations.program_memory, given.objects());
     let affected = |op: &Op| {
         let &Op::Load { var, addr, .. } = op else { return None };
-        let (objects, has_others) = sources(&survey.module, &provenance, addr);
+        let (objects, has_others) = sources(&survey.module, provenance, addr);
         let is_misplaced = objects.iter().any(|&object| !flash.can_read(var, object))
             || flash.loads.contains(&var) && (has_others || objects.is_empty());
         let is_allocated = has_others && given.has_allocated;

@@ -3,7 +3,8 @@
 //!
 //! A function that runs in several contexts is copied for each. So an interrupted function is never
 //! entered again, and its local objects stay apart. The one exception is the context of the handlers that may
-//! interrupt themselves; see [`super::nesting`].
+//! interrupt themselves; see [`super::nesting`]. Signal handlers that call much of the program get no
+//! copies: both of their contexts are that code itself.
 //!
 //! If the program sets the priorities, each handler has a context, whose dispatcher may run all the others. That
 //! makes the call graph recursive, but no execution enters a handler again.
@@ -143,11 +144,27 @@ pub(crate) fn separate(
     let mut levels = levels(module, annotations, sites, masks, is_reentrant);
     let mut taken = CallGraph::of_module(module).reachable([module.main]);
     let mut contexts = vec![Context { functions: taken.clone(), ..Context::default() }];
+    let is_shared = shares_much_code(module, &annotations.interrupts, &taken);
     for roots in &mut levels {
         let needed = CallGraph::of_module(module).reachable(roots.iter().map(|root| root.func));
+        if is_shared {
+            // The program calls the dispatcher of these contexts too, and so must not be masked by it.
+            roots.iter_mut().for_each(|root| root.masks.clear());
+            let returned_parts =
+                returned_parts(module, |it| needed.contains(&it)).into_iter().sorted().collect();
+            contexts.push(Context { functions: needed, returned_parts, ..Context::default() });
+            continue;
+        }
         let mut renaming = Renaming::new(module, needed.intersection(&taken).copied());
         renaming.apply(module, &needed);
         host.annotate_copies(module, sites, &mut renaming);
+        let pointers = &mut annotations.interrupts.called_pointers;
+        for (node, pointer) in pointers.clone() {
+            if needed.contains(&module.graph.func(node)) {
+                let node = *renaming.nodes.get(&node).unwrap_or(&node);
+                pointers.insert(node, renaming.expr(module, pointer));
+            }
+        }
         renaming.annotate(annotations);
         roots.iter_mut().for_each(|root| root.func = renaming.func(root.func));
         let functions = BTreeSet::from_iter(needed.into_iter().map(|func| renaming.func(func)));
@@ -168,8 +185,8 @@ pub(crate) fn separate(
         };
         let interrupters =
             Vec::from_iter((first..contexts.len()).filter(|&it| it != at || running.is_none()));
-        if is_reentrant && at == INNER {
-            contexts[at].dispatcher = contexts[OUTER].dispatcher.clone();
+        if is_reentrant && at == INNER || is_shared && at == OUTER {
+            contexts[at].dispatcher = contexts[at - 1].dispatcher.clone();
         } else if !interrupters.is_empty() {
             // Of the two copies of the handlers, a dispatcher runs only the first that follows.
             let run = interrupters.iter().filter(|&&it| !(is_reentrant && at == 0 && it == INNER));
@@ -187,6 +204,36 @@ pub(crate) fn separate(
     let main = module.funcs[module.main.index()].span;
     module.graph.edges[first].span = Span { end: main.start, ..main };
     contexts
+}
+
+/// The global temporaries in which the selected functions return structures.
+fn returned_parts(module: &Module, is_selected: impl Fn(FuncId) -> bool) -> FxHashSet<VarId> {
+    let written = |at: usize| module.graph.edges[at].op.written();
+    let own = (0..module.graph.edges.len())
+        .filter(|&at| is_selected(module.func_of(at)))
+        .filter_map(written);
+    let state = FxHashSet::from_iter(module.startup_edges().into_iter().filter_map(written));
+    own.filter(|var| {
+        let cfa::Var { scope, temporary, ghost, .. } = module.vars[var.index()];
+        scope == Scope::Global && temporary && !ghost && !state.contains(var)
+    })
+    .collect()
+}
+
+/// The most edges of the user's functions that are copied for signal handlers.
+const MAX_COPIED_EDGES: usize = 5000;
+
+/// Whether the only handlers are those of signals, and they call so many of the functions of the
+/// `program` that copies would multiply its size.
+fn shares_much_code(
+    module: &Module,
+    interrupts: &super::Interrupts,
+    program: &BTreeSet<FuncId>,
+) -> bool {
+    let shared = program & &CallGraph::of_module(module).reachable(interrupts.signals);
+    let owners = (0..module.graph.edges.len()).map(|at| module.func_of(at));
+    let edges = owners.filter(|&func| shared.contains(&func) && !module.is_model(func));
+    interrupts.handlers.is_empty() && !module.has_threads() && edges.count() > MAX_COPIED_EDGES
 }
 
 /// Groups the handlers into levels, one for each context, the least urgent first. Handlers that may
@@ -364,7 +411,7 @@ impl Renaming {
     fn new(module: &mut Module, shared: impl Iterator<Item = FuncId>) -> Self {
         let copies = (module.funcs.len()..).map(FuncId::new);
         let mut this = Self { funcs: shared.zip(copies).collect(), ..Self::default() };
-        let results = this.returned_parts(module);
+        let results = returned_parts(module, |func| this.funcs.contains_key(&func));
         for (index, var) in module.vars.clone().into_iter().enumerate() {
             let (id, scope) = (VarId::new(index), this.scope(var.scope));
             if scope != var.scope || results.contains(&id) {
@@ -395,20 +442,6 @@ impl Renaming {
             module.funcs.push(function);
         }
         this
-    }
-
-    /// The global temporaries in which the copied functions return structures.
-    fn returned_parts(&self, module: &Module) -> FxHashSet<VarId> {
-        let written = |at: usize| module.graph.edges[at].op.written();
-        let own = (0..module.graph.edges.len())
-            .filter(|&at| self.funcs.contains_key(&module.func_of(at)))
-            .filter_map(written);
-        let state = FxHashSet::from_iter(module.startup_edges().into_iter().filter_map(written));
-        own.filter(|var| {
-            let cfa::Var { scope, temporary, ghost, .. } = module.vars[var.index()];
-            scope == Scope::Global && temporary && !ghost && !state.contains(var)
-        })
-        .collect()
     }
 
     /// The copy of a function, or the function itself if it has none.

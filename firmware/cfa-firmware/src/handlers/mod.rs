@@ -10,6 +10,9 @@
 //! |---|---|
 //! | `masks` | the state that keeps handlers from running |
 //! | `contexts` | a copy of each function for each priority at which it runs; the dispatchers |
+//! | `pointers` | the objects that no unknown pointer reaches; the targets of function pointers |
+//! | `paths` | the edges that a handler may take, and those after which it may return |
+//! | `footprints`, `conflicts` | what steps and handlers access; the steps that do not commute with a handler |
 //! | `preemption` | the calls of the dispatchers; accesses that are not atomic |
 //! | `priorities` | the priorities in the registers of a Cortex-M, and BASEPRI |
 //! | `nesting` | handlers that may interrupt themselves |
@@ -17,10 +20,14 @@
 //! | `tasks` | the handlers as threads, if the program has a real-time kernel; it then has no dispatchers |
 //! | `vectors` | vector tables |
 
+mod conflicts;
 pub(crate) mod contexts;
+mod footprints;
 mod jumps;
 pub(crate) mod masks;
 pub(crate) mod nesting;
+mod paths;
+mod pointers;
 pub(crate) mod preemption;
 pub(crate) mod priorities;
 pub(crate) mod tasks;
@@ -59,6 +66,8 @@ pub struct Interrupts {
     pub installable: Vec<FuncId>,
     /// The model that runs the handler of the signal whose number it is given.
     pub signals: Option<FuncId>,
+    /// The pointer of each indirect call, by the node at which its case for unknown code starts.
+    pub called_pointers: BTreeMap<NodeId, cfa::ExprId>,
     /// The ghost variables for the parts of the processor's state that inline assembly accesses.
     pub state: BTreeMap<ProcessorState, VarId>,
     /// The addresses of members of packed structures, each with the alignment in bytes that the compiler knows of.

@@ -202,17 +202,15 @@ impl<'e, C: Caller> Expansion<'e, '_, C> {
             return self.out.exprs().as_const(flags).is_some_and(|it| it & O_ACCMODE == O_WRONLY);
         }
         let Some(&mode) = self.call.args.get(position) else { return false };
-        let modes = self.out.possible_formats(mode);
         let permits_reading =
             |mode: &Literal| b"r+".iter().any(|&letter| mode.units.contains(&letter.into()));
-        modes.is_complete && !modes.literals.iter().any(permits_reading)
+        self.out.all_formats(mode).is_some_and(|modes| !modes.literals.iter().any(permits_reading))
     }
 
     /// Whether the format at an argument position may contain `%m`, which prints `strerror(errno)`.
     fn may_print_error_message(&self, position: usize) -> bool {
         let Some(&format) = self.call.args.get(position) else { return true };
-        let possible = self.out.possible_formats(format);
-        !possible.is_complete || possible.literals.iter().any(prints_error_message)
+        self.out.all_formats(format).is_none_or(|all| all.literals.iter().any(prints_error_message))
     }
 
     pub(super) fn has_threads(&self) -> bool {

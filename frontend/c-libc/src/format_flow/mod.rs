@@ -13,7 +13,7 @@
 
 mod functions;
 
-use std::cell::OnceCell;
+use std::cell::{OnceCell, RefCell};
 
 use c_sema::model::DeclarationId;
 use c_sema::symbols::{SymbolKey, Symbols};
@@ -93,6 +93,8 @@ pub struct FormatFlow<'a> {
     origins: OnceCell<Origins<'a>>,
     /// The cached set of the `gettext` messages for which [`Self::is_indirect_format`] holds.
     indirect_formats: OnceCell<FxHashSet<Site>>,
+    /// The cached results of [`Self::is_array_of_characters`].
+    arrays: RefCell<FxHashMap<Site, bool>>,
 }
 
 impl<'a> FormatFlow<'a> {
@@ -103,21 +105,47 @@ impl<'a> FormatFlow<'a> {
         model: &'a SemanticModel<'a>,
     ) -> Self {
         let units = asts.iter().enumerate().map(|(file, ast)| model.unit(file, ast)).collect();
-        Self { units, symbols, origins: OnceCell::new(), indirect_formats: OnceCell::new() }
+        Self {
+            units,
+            symbols,
+            origins: OnceCell::new(),
+            indirect_formats: OnceCell::new(),
+            arrays: RefCell::default(),
+        }
     }
 
     /// The string literals that may flow to the expression `format` in the translation unit `file`.
     pub fn possible_formats(&self, file: usize, format: ExprRef) -> PossibleFormats {
+        self.search(file, format, |_| false)
+    }
+
+    /// Like [`Self::possible_formats`], but only if the result is complete. That is found out without
+    /// a search through the whole program.
+    pub fn all_formats(&self, file: usize, format: ExprRef) -> Option<PossibleFormats> {
+        Some(self.search(file, format, |found| !found.is_complete))
+            .filter(|found| found.is_complete)
+    }
+
+    /// Searches backwards from `format`, until all is found or the result `suffices`.
+    fn search(
+        &self,
+        file: usize,
+        format: ExprRef,
+        suffices: fn(&PossibleFormats) -> bool,
+    ) -> PossibleFormats {
         if file >= self.units.len() {
             return PossibleFormats::default();
         }
         let mut search = Search {
             flow: self,
+            known: FxHashSet::default(),
             found: PossibleFormats { is_complete: true, ..PossibleFormats::default() },
             todo: vec![(Origin::Value(Site { file, expr: format }), false)],
         };
         let mut seen = FxHashSet::default();
-        while let Some((origin, is_copied)) = search.todo.pop() {
+        while !suffices(&search.found)
+            && let Some((origin, is_copied)) = search.todo.pop()
+        {
             if !seen.insert((origin, is_copied)) {
                 continue;
             }
@@ -234,6 +262,13 @@ impl<'a> FormatFlow<'a> {
         }
     }
 
+    fn is_array_of_characters(&self, site: Site) -> bool {
+        *self.arrays.borrow_mut().entry(site).or_insert_with(|| {
+            let ty = self.units[site.file].type_of(site.expr);
+            matches!(ty, Type::Array(element, _) if matches!(*element, Type::Int(_)))
+        })
+    }
+
     /// The name of the function that a call names directly.
     fn called_name(&self, file: usize, callee: ExprRef) -> Option<&'a str> {
         let unit = self.units[file];
@@ -307,6 +342,8 @@ fn is_variadic(ty: &Type) -> bool {
 struct Search<'f, 'a> {
     flow: &'f FormatFlow<'a>,
     found: PossibleFormats,
+    /// The literals of `found`.
+    known: FxHashSet<Literal>,
     /// The origins to visit, each with whether its characters are copied on the way to the format.
     todo: Vec<(Origin<'a>, bool)>,
 }
@@ -317,10 +354,8 @@ impl<'a> Search<'_, 'a> {
         let expr = unit.chosen(expr);
         let value = |expr| Origin::Value(Site { file, expr });
         let mut origins = Vec::new();
-        if let Expr::Ident(_) | Expr::Member { .. } | Expr::Index(..) = unit.ast().expr(expr)
-            && let Type::Array(element, _) = unit.type_of(expr)
-        {
-            is_copied |= matches!(*element, Type::Int(_));
+        if let Expr::Ident(_) | Expr::Member { .. } | Expr::Index(..) = unit.ast().expr(expr) {
+            is_copied = is_copied || flow.is_array_of_characters(Site { file, expr });
         }
         match *unit.ast().expr(expr) {
             Expr::Str(_) => self.add(flow.literal(Site { file, expr }, is_copied)),
@@ -377,8 +412,9 @@ impl<'a> Search<'_, 'a> {
     /// mark the result as incomplete.
     fn add(&mut self, literal: Option<Literal>) {
         match literal {
-            Some(literal) if self.found.literals.contains(&literal) => {}
+            Some(literal) if self.known.contains(&literal) => {}
             Some(literal) if self.found.literals.len() < MAX_LITERALS => {
+                self.known.insert(literal.clone());
                 self.found.literals.push(literal);
             }
             _ => self.found.is_complete = false,

@@ -141,10 +141,13 @@ impl<'a> Lower<'a> {
         for at in 0..self.funcs.len() {
             let func = FuncId::new(at);
             let cfa::Function { name, body, .. } = &self.funcs[at];
+            if !self.preanalysis.is_function_callable(name) {
+                continue;
+            }
             let is_null = body.is_none()
                 && self.symbols.external(name).is_some_and(|it| it.weak)
                 && self.links.is_null(name);
-            if is_null || !self.preanalysis.is_function_callable(name) || self.is_import(func) {
+            if is_null || self.is_import(func) {
                 continue;
             }
             let agreement =
@@ -204,6 +207,7 @@ impl<'a> Lower<'a> {
         } else if self.may_call_installed_pointer() {
             self.call_installed_pointer(pointer, ty, &values, result.as_ref(), range);
         } else {
+            self.annotations.firmware.interrupts.called_pointers.insert(self.cur, pointer);
             self.refuse_callee(&values, range);
         }
         self.edge(self.cur, after, Op::Skip, range);

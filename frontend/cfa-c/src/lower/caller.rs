@@ -233,6 +233,10 @@ impl<'a> Caller for Construct<'_, 'a, Call<'_, 'a>> {
         if let Place::Memory(address) = object.place { Some(address) } else { None }
     }
 
+    fn all_formats(&self, format: ExprRef) -> Option<PossibleFormats> {
+        self.lower.formats.all_formats(self.lower.file, format)
+    }
+
     fn possible_formats(&self, format: ExprRef) -> PossibleFormats {
         self.lower.formats.possible_formats(self.lower.file, format)
     }

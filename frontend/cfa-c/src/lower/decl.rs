@@ -227,7 +227,7 @@ impl<'a> Lower<'a> {
         let (unit, declaration) = (self.unit(), self.unit().declaration(id));
         let (name, ty) = (declaration.name, declaration.ty.clone());
         let full = format!("{}::{name}", self.cx.name);
-        let taken = self.preemptible
+        let taken = self.may_be_preempted(name, &ty)
             || self.preanalysis.is_taken(name, (self.file, self.cx.start))
             || self.ast().in_sections.contains(&name);
         let more = flexible_room(unit, &ty, declaration.initialiser);

@@ -59,6 +59,20 @@ impl Lower<'_> {
         Ok(())
     }
 
+    /// Whether the static variable `name` must be an object, so that each access is a step of its own.
+    /// That is needless if no signal handler names it, and no jump can leave it half written.
+    pub(super) fn may_be_preempted(&self, name: &str, ty: &Type) -> bool {
+        let fits_word = |(size, _)| size <= u64::from(self.machine.pointer_bits / 8);
+        let is_private = || {
+            self.has_only_signals
+                && self.file < self.library
+                && !self.options.has_frames
+                && !self.preanalysis.is_named_by_callback(name)
+                && size_align(ty, self.records, self.machine).is_some_and(fits_word)
+        };
+        self.preemptible && !is_private()
+    }
+
     /// Makes every execution begin with an unsupported construct.
     pub(super) fn refuse_at_start(&mut self, what: String, span: cfa::Span) {
         let ops = vec![Op::Unsupported { construct: Construct::from(what).interfering() }];

@@ -263,7 +263,7 @@ impl<'a> Lower<'a> {
             self.externals_in_memory && key.unit.is_none() && !self.calls_foreign_pointers();
         let is_libc = || c_libc::names::GLOBALS.iter().any(|(name, _)| *name == key.name);
         let taken = escapes
-            || self.preemptible && !is_libc()
+            || self.may_be_preempted(key.name, &ty) && !is_libc()
             || self.is_named_by_startup(key)
             || self.preanalysis.is_symbol_taken(key)
             || self.ast().in_sections.contains(&key.name);

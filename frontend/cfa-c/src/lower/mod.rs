@@ -231,6 +231,8 @@ struct Lower<'a> {
     before_start: bool,
     /// Whether a handler or a thread may interrupt the program, according to the preanalysis.
     preemptible: bool,
+    /// Whether signal handlers are all that may interrupt the program.
+    has_only_signals: bool,
     memory: Memory,
     multiword: multiword::Multiword,
     inits: Vec<Init>,
@@ -382,6 +384,7 @@ fn begin<'a>(
         links: Links(symbols),
         before_start: false,
         preemptible: false,
+        has_only_signals: false,
         memory: Memory::default(),
         multiword: multiword::Multiword::default(),
         inits: Vec::new(),
@@ -421,7 +424,9 @@ impl<'a> Lower<'a> {
     fn program(&mut self) -> Result<FuncId, LoadError> {
         let (options, mut pending) = (self.options, Vec::new());
         let (own, library) = (&self.asts[..self.library], &self.sources[self.library..]);
-        self.preemptible = self.preanalysis.is_preemptible(own, library, DELIVER_SIGNAL);
+        self.has_only_signals = !c_sema::preanalysis::has_interrupts_or_threads(own, library);
+        self.preemptible = !self.has_only_signals
+            || self.preanalysis.may_handle_signals(own, library, DELIVER_SIGNAL);
         for file in 0..self.asts.len() {
             self.file = file;
             pending.extend(self.file_scope().map_err(|error| self.locate(error))?);

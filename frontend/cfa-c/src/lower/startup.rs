@@ -76,7 +76,7 @@ impl Lower<'_> {
         EntryFunction {
             function: &self.funcs[main.index()],
             types: &self.signatures[main.index()].params,
-            edges: &self.graph.edges,
+            graph: &self.graph,
             vars: &self.vars,
             exprs: &mut self.exprs,
             word: self.machine.size_type(),

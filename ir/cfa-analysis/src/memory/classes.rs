@@ -348,8 +348,10 @@ impl Classes {
     }
 
     fn field_mut(&mut self, class: usize, offset: i64) -> &mut Field {
-        let (class, start) = (self.find(class), self.field(class, offset).start);
-        self.classes[class].fields.get_mut(&start).expect("it was just found")
+        let class = self.find(class);
+        let Class { stride, fields, .. } = &mut self.classes[class];
+        let offset = offset.checked_rem_euclid(*stride as i64).unwrap_or(offset);
+        fields.range_mut(..=offset).next_back().expect("fields are never removed").1
     }
 
     /// Records a load from a field, and returns the field's content.

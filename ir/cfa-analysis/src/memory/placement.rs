@@ -13,6 +13,7 @@ use std::fmt;
 use cfa::ir::{BinOp, CmpOp, Edge, ExprKind, IntTy, Op, Span};
 use cfa::objects::Check;
 use cfa::{ExprId, Fault, FuncId, MARGIN, ObjectOp, PointerExpr, VarId};
+use fixedbitset::FixedBitSet;
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use super::Input;
@@ -163,7 +164,7 @@ pub(super) fn dependences(
         bases,
         span: Span { file: 0, start: 0, end: 0 },
         checks_alignment: false,
-        seen: FxHashSet::default(),
+        seen: FixedBitSet::with_capacity(input.module.exprs.len()),
         result: Dependences::default(),
     };
     for (_, edge) in &input.edges {
@@ -171,8 +172,11 @@ pub(super) fn dependences(
     }
     if finder.reveals_placement() {
         let escaping = input.environment.escaping.iter().map(|escape| escape.pointer);
-        for id in std::mem::take(&mut finder.seen).into_iter().chain(escaping) {
-            if finder.found.value(id).was_displaced && finder.may_be_outside(id) {
+        for id in std::mem::take(&mut finder.seen).ones().map(ExprId::new).chain(escaping) {
+            if finder.is_address(id)
+                && finder.found.value(id).was_displaced
+                && finder.may_be_outside(id)
+            {
                 finder.result.straying.insert(id);
             }
         }
@@ -199,7 +203,7 @@ struct DependenceFinder<'s, 'i, 'p> {
     /// Whether the current edge is an alignment check. A misalignment in the reference placement
     /// suffices to violate such a check.
     checks_alignment: bool,
-    seen: FxHashSet<ExprId>,
+    seen: FixedBitSet,
     result: Dependences,
 }
 
@@ -222,7 +226,7 @@ impl DependenceFinder<'_, '_, '_> {
         }
         let mut todo = edge.op.operands();
         while let Some(id) = todo.pop() {
-            if self.seen.insert(id) {
+            if !self.seen.put(id.index()) {
                 let dependence = self.dependence(id);
                 self.record(id, dependence);
                 todo.extend(self.input.module.exprs.operands(id));

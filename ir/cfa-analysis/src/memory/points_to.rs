@@ -493,7 +493,7 @@ impl<'p> PointsTo<'p> {
 
     fn assign(&mut self, var: VarId, value: Value) {
         let old = self.values[var.index()];
-        let new = self.classes.join(old, value);
+        let new = if old == value { old } else { self.classes.join(old, value) };
         if self.classes.differ(old, new) {
             self.values[var.index()] = new;
             self.worklist.var_changed(var);

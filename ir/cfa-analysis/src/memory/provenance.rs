@@ -5,9 +5,10 @@
 //! It decides which guards and which shadow state are needed. It may rely on the regions although
 //! they presuppose valid accesses, because an execution ends at its first invalid one.
 
+use cfa::objects::CopyShape;
 use cfa::{
-    AllocKind, BinOp, ExprId, ExprKind, HavocOrigin, MARGIN, Module, ObjectId, Op, PointerExpr,
-    RegionId, Scope, VarId,
+    AllocKind, BinOp, ExprId, ExprKind, HavocOrigin, MARGIN, Module, ObjectId, ObjectOp, Op,
+    PointerExpr, RegionId, Scope, VarId,
 };
 use fixedbitset::FixedBitSet;
 use rustc_hash::{FxHashMap, FxHashSet};
@@ -169,20 +170,10 @@ pub struct Provenance {
 
 impl Provenance {
     /// Analyses the reachable `edges` of a module that has `regions` regions. The edges in
-    /// `startup` run before the entry function. All copies and fills must be expanded.
-    pub fn new(
-        module: &Module,
-        regions: usize,
-        edges: &[usize],
-        startup: &FxHashSet<usize>,
-    ) -> Self {
-        let mut this = Self::default();
-        this.update(module, regions, edges, startup);
-        this
-    }
-
-    /// Like [`Self::new`], for a module to which passes have added code since it was last analysed. The
-    /// iteration resumes from the earlier sets if the abstract objects are still the same.
+    /// `startup` run before the entry function. Fills and copies of units must be expanded.
+    ///
+    /// If passes have added code since the module was last analysed, the iteration resumes from the
+    /// earlier sets, provided that the abstract objects are still the same.
     pub fn update(
         &mut self,
         module: &Module,
@@ -190,8 +181,11 @@ impl Provenance {
         edges: &[usize],
         startup: &FxHashSet<usize>,
     ) {
-        let moves_data =
-            |&at: &usize| !matches!(module.graph.edges[at].op, Op::Skip | Op::Assume { .. });
+        let moves_data = |&at: &usize| match &module.graph.edges[at].op {
+            Op::Skip | Op::Assume { .. } => false,
+            Op::Call { args, result, .. } => !args.is_empty() || result.is_some(),
+            op => !matches!(op.as_object(), Some(ObjectOp::Check(_))),
+        };
         let edges = &Vec::from_iter(edges.iter().copied().filter(moves_data));
         let earlier = std::mem::replace(self, Self::with_objects(module, edges, startup));
         if earlier.objects.len() == self.objects.len() && earlier.sites == self.sites {
@@ -294,6 +288,14 @@ impl Provenance {
         startup: &FxHashSet<usize>,
     ) {
         let op = &module.graph.edges[at].op;
+        // The copy of a prefix keeps each byte in its region, so only foreign contents are new there.
+        if let Some(ObjectOp::Copy { from, shape: CopyShape::Prefix(regions), .. }) = op.as_object()
+            && !self.read(module, worklist, *from).targets.is_disjoint(&self.external)
+        {
+            for &region in regions {
+                self.store(worklist, region, &Pointer::default().or(Tag::Unknown));
+            }
+        }
         let value = match *op {
             Op::Assign { value, .. } => self.read(module, worklist, value),
             Op::Alloc { .. } => Pointer::to(self.sites[&at], Offset::Constant(0)),

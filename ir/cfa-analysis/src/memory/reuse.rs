@@ -6,9 +6,10 @@
 
 use std::cell::OnceCell;
 
+use cfa::builder::Adjacency;
 use cfa::objects::CopyShape;
-use cfa::{AllocKind, Edge, ExprId, NodeId, ObjectOp, Op};
-use rustc_hash::{FxHashMap, FxHashSet};
+use cfa::{AllocKind, Edge, ExprId, ObjectOp, Op};
+use fixedbitset::FixedBitSet;
 
 use super::Input;
 
@@ -47,8 +48,9 @@ impl Storage {
 /// The expressions that may follow the reuse of an address, computed on demand for each storage.
 #[derive(Default)]
 pub(super) struct Reuse {
-    heap: OnceCell<FxHashSet<ExprId>>,
-    stack: OnceCell<FxHashSet<ExprId>>,
+    paths: OnceCell<Paths>,
+    heap: OnceCell<FixedBitSet>,
+    stack: OnceCell<FixedBitSet>,
 }
 
 impl Reuse {
@@ -58,43 +60,79 @@ impl Reuse {
             Storage::Heap => &self.heap,
             Storage::Stack => &self.stack,
         };
-        known.get_or_init(|| expressions_after_reuse(input, storage)).contains(&id)
+        let paths = self.paths.get_or_init(|| Paths::new(input));
+        known.get_or_init(|| expressions_after_reuse(input, paths, storage)).contains(id.index())
     }
 }
 
-fn expressions_after_reuse(input: &Input<'_>, storage: Storage) -> FxHashSet<ExprId> {
+fn expressions_after_reuse(input: &Input<'_>, paths: &Paths, storage: Storage) -> FixedBitSet {
     let edges = || input.edges.iter().map(|&(_, edge)| edge);
-    let after_end = nodes_after(input, edges().filter(|edge| storage.may_end_from(&edge.op)));
+    let after_end = paths.nodes_after(edges().filter(|edge| storage.may_end_from(&edge.op)));
     let reuses = |edge: &&Edge| match edge.op.as_object() {
         Some(ObjectOp::Copy { shape: CopyShape::Prefix(_), .. }) => storage == Storage::Heap,
-        _ => Storage::allocated_by(&edge.op) == Some(storage) && after_end.contains(&edge.src),
+        _ => {
+            Storage::allocated_by(&edge.op) == Some(storage) && after_end.contains(edge.src.index())
+        }
     };
-    let after_reuse = nodes_after(input, edges().filter(reuses));
+    let after_reuse = paths.nodes_after(edges().filter(reuses));
     let has_threads = input.module.has_threads();
-    let later = edges().filter(|edge| has_threads || after_reuse.contains(&edge.src));
-    cfa::reachable(later.flat_map(|edge| edge.op.operands()), |id| input.module.exprs.operands(id))
-}
-
-/// The nodes that may follow one of the edges `first`. A path may return to any caller of the
-/// function in which it starts, but a call that it makes returns to its own site.
-fn nodes_after<'e>(input: &Input<'_>, first: impl Iterator<Item = &'e Edge>) -> FxHashSet<NodeId> {
-    let (module, leaving) = (input.module, input.module.graph.leaving());
-    let edges_of =
-        |node: NodeId| leaving.of(node.index()).iter().map(|&at| &module.graph.edges[at as usize]);
-    let callee = |edge: &Edge| match edge.op {
-        Op::Call { callee, .. } => module.funcs[callee.index()].body,
-        _ => None,
-    };
-    let mut returns: FxHashMap<NodeId, Vec<NodeId>> = FxHashMap::default();
-    for &(_, edge) in &input.edges {
-        if let Some(body) = callee(edge) {
-            returns.entry(body.exit).or_default().push(edge.dst);
+    let later = edges().filter(|edge| has_threads || after_reuse.contains(edge.src.index()));
+    let exprs = &input.module.exprs;
+    let mut found = FixedBitSet::with_capacity(exprs.len());
+    found.extend(later.flat_map(|edge| edge.op.operands()).map(|id| id.index()));
+    // Operands have smaller ids than their users.
+    for index in (0..exprs.len()).rev() {
+        if found.contains(index) {
+            found.extend(exprs.operands(ExprId::new(index)).map(|id| id.index()));
         }
     }
-    let in_callers = cfa::reachable(first.map(|edge| edge.dst), |node| {
-        edges_of(node).map(|edge| edge.dst).chain(returns.get(&node).into_iter().flatten().copied())
-    });
-    cfa::reachable(in_callers, |node| {
-        edges_of(node).flat_map(|edge| [edge.dst, callee(edge).map_or(edge.dst, |body| body.entry)])
-    })
+    found
+}
+
+/// The successors of each node, by the kind of step.
+struct Paths {
+    nodes: usize,
+    within_function: Adjacency,
+    calls: Adjacency,
+    returns: Adjacency,
+}
+
+impl Paths {
+    fn new(Input { module, edges, .. }: &Input<'_>) -> Self {
+        let (mut within_function, mut calls, mut returns) = (Vec::new(), Vec::new(), Vec::new());
+        for (_, edge) in edges {
+            within_function.push((edge.src, edge.dst));
+            if let Op::Call { callee, .. } = edge.op
+                && let Some(body) = module.funcs[callee.index()].body
+            {
+                calls.push((edge.src, body.entry));
+                returns.push((body.exit, edge.dst));
+            }
+        }
+        let nodes = module.graph.len();
+        let [within_function, calls, returns] = [within_function, calls, returns].map(|pairs| {
+            Adjacency::with_items(nodes, pairs.iter().map(|(from, to)| (from.index(), to.index())))
+        });
+        Self { nodes, within_function, calls, returns }
+    }
+
+    /// The nodes that may follow one of the edges `first`. A path may return to any caller of the
+    /// function in which it starts, but a call that it makes returns to its own site.
+    fn nodes_after<'e>(&self, first: impl Iterator<Item = &'e Edge>) -> FixedBitSet {
+        let in_callers =
+            self.reachable(first.map(|edge| edge.dst.index()).collect(), &self.returns);
+        self.reachable(in_callers.ones().collect(), &self.calls)
+    }
+
+    /// The nodes that are reachable from the `open` ones by steps within functions and by `jumps`.
+    fn reachable(&self, mut open: Vec<usize>, jumps: &Adjacency) -> FixedBitSet {
+        let mut found = FixedBitSet::with_capacity(self.nodes);
+        while let Some(node) = open.pop() {
+            if !found.put(node) {
+                let successors = self.within_function.of(node).iter().chain(jumps.of(node));
+                open.extend(successors.map(|&next| next as usize));
+            }
+        }
+        found
+    }
 }

@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 //! What each edge of a module accesses, for the passes that precede the assignment of regions.
 
+use std::cell::OnceCell;
 use std::collections::BTreeMap;
 use std::ops::Range;
 
 use cfa::{ExprKind, Module, Op, PointerExpr, Scope};
+use fixedbitset::FixedBitSet;
 use rustc_hash::FxHashSet;
 
 use super::{ObjectSet, Partition, Provenance, Tag};
@@ -26,6 +28,11 @@ pub struct Survey {
     /// replace it.
     pub expansions: BTreeMap<usize, Range<usize>>,
     edges: Vec<usize>,
+    /// For each edge of the original, whether it is reachable.
+    reachable: FixedBitSet,
+    /// The number of variables of the original.
+    vars: usize,
+    provenance: OnceCell<Provenance>,
 }
 
 impl Survey {
@@ -38,8 +45,28 @@ impl Survey {
         expansions: BTreeMap<usize, Range<usize>>,
     ) -> Self {
         let (mut edges, startup) = (original.reachable_edges(), original.startup_edges());
+        let mut reachable = FixedBitSet::with_capacity(original.graph.edges.len());
+        reachable.extend(edges.iter().copied());
         edges.retain(|at| startup.binary_search(at).is_err());
-        Self { module, partition, expansions, edges }
+        let (vars, provenance) = (original.vars.len(), OnceCell::new());
+        Self { module, partition, expansions, edges, reachable, vars, provenance }
+    }
+
+    /// Whether `module`, a later version of the original, has no further edges or variables.
+    pub fn has_all_of(&self, module: &Module) -> bool {
+        module.graph.edges.len() == self.reachable.len() && module.vars.len() == self.vars
+    }
+
+    /// Whether `module`, a later version of the original, reaches code that was dead, or has new
+    /// allocations or calls with arguments.
+    pub fn misses_code_of(&self, module: &Module) -> bool {
+        let is_missed = |at: usize| match &module.graph.edges[at].op {
+            Op::Skip | Op::Assume { .. } => false,
+            Op::Alloc { .. } => true,
+            Op::Call { args, .. } if !args.is_empty() => true,
+            _ => at < self.reachable.len(),
+        };
+        module.reachable_edges().into_iter().any(|at| !self.reachable.contains(at) && is_missed(at))
     }
 
     /// The indices of the reachable edges of the original module, except those that run before the
@@ -48,15 +75,19 @@ impl Survey {
         self.edges.iter().copied()
     }
 
-    /// Computes the points-to sets of the analysed copy of the module.
-    pub fn provenance(&self) -> Provenance {
-        let (edges, startup) = (self.module.reachable_edges(), self.module.startup_edges());
-        Provenance::new(
-            &self.module,
-            self.partition.regions.len(),
-            &edges,
-            &startup.into_iter().collect(),
-        )
+    /// The points-to sets of the analysed copy of the module, which the first call computes.
+    pub fn provenance(&self) -> &Provenance {
+        self.provenance.get_or_init(|| {
+            let (module, mut provenance) = (&self.module, Provenance::default());
+            let startup = module.startup_edges().into_iter().collect();
+            provenance.update(
+                module,
+                self.partition.regions.len(),
+                &module.reachable_edges(),
+                &startup,
+            );
+            provenance
+        })
     }
 
     /// The loads and stores that can only access local objects whose addresses stay in local

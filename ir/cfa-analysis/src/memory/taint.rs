@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Flow-insensitive reachability in the value-flow graph of a module with regions.
 
-use cfa::builder::Adjacency;
 use cfa::{ExprId, ExprKind, Module, Op, PointerExpr, RegionId, VarId};
 use fixedbitset::FixedBitSet;
 
@@ -91,10 +90,11 @@ fn flows<Carriers: IntoIterator<Item = Carrier>>(
     edges: &[usize],
     propagates: impl Fn(ExprId, ExprId) -> bool,
     memory: impl Fn(usize, ExprId, RegionId) -> Carriers,
-) -> Vec<(usize, usize)> {
+) -> Vec<(u32, u32)> {
     use Carrier::{Expr, Var};
     let mut flows = Vec::new();
-    let mut flow = |from: Carrier, to: Carrier| flows.push((from.index(), to.index()));
+    let mut flow =
+        |from: Carrier, to: Carrier| flows.push((from.index() as u32, to.index() as u32));
     for id in module.exprs.ids() {
         if let ExprKind::Var(var) = module.exprs.get(id).kind {
             flow(Var(var), Expr(id));
@@ -130,15 +130,21 @@ fn flows<Carriers: IntoIterator<Item = Carrier>>(
 
 /// The carriers that are reachable from `seeds`, inclusive, along `flows`, which are `(from, to)`
 /// pairs of carrier indices.
-fn follow(flows: &[(usize, usize)], seeds: Vec<Carrier>) -> Tainted {
+fn follow(flows: &[(u32, u32)], seeds: Vec<Carrier>) -> Tainted {
     let mut open = Vec::from_iter(seeds.into_iter().map(Carrier::index));
-    let indices = flows.iter().map(|&(from, to)| from.max(to)).chain(open.iter().copied());
+    let indices = flows.iter().map(|&(from, to)| from.max(to) as usize).chain(open.iter().copied());
     let count = indices.max().map_or(0, |last| last + 1);
-    let successors = Adjacency::with_items(count, flows.iter().copied());
+    // The flows from one carrier form a linked list. Positions count from 1, and 0 ends a list.
+    let (mut last, mut previous) = (vec![0u32; count], Vec::with_capacity(flows.len()));
+    for (position, &(from, _)) in (1..).zip(flows) {
+        previous.push(std::mem::replace(&mut last[from as usize], position));
+    }
     let mut tainted = FixedBitSet::with_capacity(count);
     while let Some(next) = open.pop() {
-        if !tainted.put(next) {
-            open.extend(successors.of(next).iter().map(|&to| to as usize));
+        tainted.insert(next);
+        while let Some(at) = (last[next] as usize).checked_sub(1) {
+            open.push(flows[at].1 as usize);
+            last[next] = previous[at];
         }
     }
     Tainted(tainted)

@@ -7,6 +7,7 @@
 //! gets no masks: all bits are taken to belong to an address.
 
 use cfa::{BinOp, CmpOp, ExprId, ExprKind, HavocOrigin, ObjectOp, Op, PointerExpr, Scope, VarId};
+use cfa_analysis::expressions_containing;
 use cfa_analysis::memory::{Carrier, Tainted, taint};
 use rustc_hash::FxHashSet;
 
@@ -64,10 +65,13 @@ impl Instrumenter {
 
     fn uses_of_address_bits(&self) -> Vec<Use> {
         let (mut uses, mut visited) = (Vec::new(), FxHashSet::default());
+        let punned = &self.partition.placement.punned;
+        let affected = expressions_containing(&self.module.exprs, |id| punned.contains_key(&id));
         for &edge in &self.edges {
             let cfa::Edge { op, src, .. } = &self.module.graph.edges[edge];
             // Both edges of a branch have the same condition.
-            if visited.insert(*src) {
+            if op.operands().iter().any(|id| affected.contains(id.index())) && visited.insert(*src)
+            {
                 uses.extend(self.punned_in(op).into_iter().map(|var| Use::Integer { edge, var }));
             }
             if let Op::Load { var, .. } = *op

@@ -2,10 +2,11 @@
 //! The escape analysis that decides which lifetimes are tracked, and the tables that record their ends.
 
 use cfa::{
-    AllocKind, Construct, EdgeId, ExprId, FuncId, Module, ObjectId, ObjectOp, Op, Scope, VarId,
+    AllocKind, Construct, EdgeId, ExprId, ExprKind, FuncId, Module, ObjectId, ObjectOp, Op, Scope,
+    VarId,
 };
 use cfa_analysis::CallGraph;
-use cfa_analysis::memory::{ObjectSet, Offset, Partition, Provenance, Tag};
+use cfa_analysis::memory::{ObjectSet, Offset, Provenance, Survey, Tag};
 use cfa_analysis::stack_slots::may_accumulate;
 use itertools::Itertools;
 use rustc_hash::{FxHashMap, FxHashSet};
@@ -13,45 +14,42 @@ use rustc_hash::{FxHashMap, FxHashSet};
 use super::state::Field;
 use super::{Instrumenter, Local, Scopes};
 
-/// The declared locals whose addresses may outlive them, in ascending order. The module has the
-/// regions of `partition`, and its copies are expanded.
-pub fn escaping_objects(
-    module: &mut Module,
-    scopes: &Scopes,
-    partition: &Partition,
-) -> Vec<ObjectId> {
-    let (edges, startup) = (module.reachable_edges(), module.startup_edges().into_iter().collect());
-    let provenance = Provenance::new(module, partition.regions.len(), &edges, &startup);
-    let escaping = escaping(module, scopes, &provenance, &edges, &startup);
+/// The declared locals whose addresses may outlive them, in ascending order. The `survey` may lack
+/// calls of `module` that pass no pointers, such as those of handlers.
+pub fn escaping_objects(module: &Module, scopes: &Scopes, survey: &Survey) -> Vec<ObjectId> {
+    let (provenance, callers) = (survey.provenance(), callers(module, &module.reachable_edges()));
+    let escaping = escaping(&survey.module, scopes, provenance, &callers, survey.edges());
     escaping.iter().filter_map(|&at| provenance.objects[at].declared).sorted().collect()
 }
 
 /// The abstract objects of the locals whose address reaches a variable or object that may outlive them.
+/// `edges` are the reachable edges after the startup.
 fn escaping(
-    module: &mut Module,
+    module: &Module,
     scopes: &Scopes,
     provenance: &Provenance,
-    edges: &[usize],
-    startup: &FxHashSet<usize>,
+    callers: &CallGraph,
+    edges: impl Iterator<Item = usize>,
 ) -> FxHashSet<usize> {
-    let (declared, mut locals) = (&scopes.locals, FxHashMap::default());
-    for (&address, &local) in declared {
+    let (mut locals, mut slots) = (FxHashMap::default(), FxHashMap::default());
+    for (&address, &local) in &scopes.locals {
         if let Some((object, _)) = module.exprs.as_address(address) {
             locals.insert(Provenance::declared(object), local);
+        } else if let ExprKind::Var(slot) = module.exprs.get(address).kind {
+            slots.insert(slot, local);
         }
     }
-    for &at in edges.iter().filter(|at| !startup.contains(at)) {
+    for at in edges {
         if let Op::Alloc { var, kind, .. } = module.graph.edges[at].op
             && kind != AllocKind::Heap
             && !kind.is_supplied()
         {
             let func = module.func_of(at);
             let alloca = Local { func, declared_at: 0, block: None, in_expression: false };
-            let local = declared.get(&module.read(var)).unwrap_or(&alloca);
-            locals.insert(provenance.sites[&at], *local);
+            let local = *slots.get(&var).unwrap_or(&alloca);
+            locals.extend(provenance.sites.get(&at).map(|&site| (site, local)));
         }
     }
-    let callers = callers(module, edges);
     let mut of_function: FxHashMap<FuncId, Vec<usize>> = FxHashMap::default();
     for (&object, local) in &locals {
         of_function.entry(local.func).or_default().push(object);
@@ -187,7 +185,9 @@ impl Instrumenter {
         {
             return Vec::new();
         }
-        let escaping = escaping(module, &annotations.scopes, provenance, edges, startup);
+        let later = edges.iter().copied().filter(|at| !startup.contains(at));
+        let escaping =
+            escaping(module, &annotations.scopes, provenance, &callers(module, edges), later);
         let escapes =
             |at: &usize| provenance.sites.get(at).is_some_and(|site| escaping.contains(site));
         let sites = Vec::from_iter(edges.iter().copied().filter(escapes));

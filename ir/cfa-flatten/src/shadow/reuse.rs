@@ -13,6 +13,7 @@ use cfa::ir::ShortList;
 use cfa::{
     CmpOp, ExprId, ExprKind, HavocOrigin, IntTy, Module, NodeId, ObjectOp, Op, Scope, VarId,
 };
+use cfa_analysis::expressions_containing;
 use cfa_analysis::memory::{Dependences, Tag};
 use fixedbitset::FixedBitSet;
 use itertools::Itertools;
@@ -104,11 +105,7 @@ impl Instrumenter {
     /// Rewrites the stale comparisons on all edges, and returns them by the node before each.
     fn rewrite_stale_comparisons(&mut self) -> BTreeMap<NodeId, Vec<Comparison>> {
         let (exprs, stale) = (&self.module.exprs, &self.partition.placement.stale_comparisons);
-        let mut affected = FixedBitSet::with_capacity(exprs.len());
-        for id in exprs.ids() {
-            let inherits = exprs.operands(id).any(|operand| affected.contains(operand.index()));
-            affected.set(id.index(), inherits || stale.contains(&id));
-        }
+        let affected = expressions_containing(exprs, |id| stale.contains(&id));
         let edges = self.edges.iter().map(|&at| &self.module.graph.edges[at]);
         let edges =
             edges.filter(|edge| edge.op.operands().iter().any(|id| affected.contains(id.index())));
@@ -157,7 +154,8 @@ impl Instrumenter {
         new: ExprId,
         ops: &mut Vec<Op>,
     ) -> ExprId {
-        let mortal = Vec::from_iter(self.pointer(old).targets.among(&self.may_die));
+        let mut mortal = Vec::from_iter(self.pointer(old).targets.among(&self.may_die));
+        mortal.dedup_by_key(|object| self.shadows.groups.find_mut(*object));
         let tables = mortal.into_iter().map(|object| self.table(object, Field::Tag));
         let tables = Vec::from_iter(tables.unique());
         let mut cond = self.module.exprs.truth_const(false);

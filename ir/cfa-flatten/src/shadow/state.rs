@@ -15,7 +15,7 @@ use fixedbitset::FixedBitSet;
 use indexmap::IndexMap;
 use itertools::{Either, Itertools};
 use petgraph::unionfind::UnionFind;
-use rustc_hash::{FxHashMap, FxHashSet};
+use rustc_hash::{FxBuildHasher, FxHashMap, FxHashSet};
 
 use super::Instrumenter;
 
@@ -57,7 +57,7 @@ pub(super) struct Shadows {
     vars: FxHashMap<(VarId, Field), VarId>,
     regions: FxHashMap<(RegionId, Field), RegionId>,
     /// The tables indexed by base address, for each group of objects.
-    pub(super) tables: IndexMap<(usize, Field), RegionId>,
+    pub(super) tables: IndexMap<(usize, Field), RegionId, FxBuildHasher>,
     /// For each metadata field, the declared objects for which the field is stored in the tables.
     entered: FxHashMap<Field, FixedBitSet>,
     /// The pairs of a region and a metadata field for which the tables have all declared objects
@@ -75,7 +75,7 @@ impl Shadows {
         let mut this = Self {
             vars: FxHashMap::default(),
             regions: FxHashMap::default(),
-            tables: IndexMap::new(),
+            tables: IndexMap::default(),
             entered: FxHashMap::default(),
             entered_regions: FxHashSet::default(),
             groups: UnionFind::new(provenance.objects.len()),

@@ -13,14 +13,14 @@ impl Orders<'_> {
     /// Chooses the model for each call of `qsort` or `bsearch`: the exact one if the comparator has
     /// no side effects, and otherwise one that compares elements in any order. No execution makes
     /// the extra call of the latter model that the lowering has emitted.
-    pub(super) fn choose_sorting_models(&mut self) {
+    pub(super) fn choose_sorting_models(&mut self, provenance: &mut Provenance) {
         let sorts = &self.sequencing.sorts;
         if sorts.is_empty() {
             return;
         }
         let (edges, leaving) = (self.module.reachable_edges(), self.module.graph.leaving());
         let startup = self.module.startup_edges().into_iter().collect();
-        let provenance = Provenance::new(self.module, self.regions.len(), &edges, &startup);
+        provenance.update(self.module, self.regions.len(), &edges, &startup);
         for at in edges {
             let Op::Call { callee, args, result } = self.module.graph.edges[at].op.clone() else {
                 continue;
@@ -29,7 +29,7 @@ impl Orders<'_> {
                 self.module.graph.edges[at].op = Op::Skip;
             } else if let Some(&(exact, any_order)) = sorts.iter().find(|sort| sort.0 == callee) {
                 let comparator = *args.last().expect("each model takes it last");
-                let nodes = nodes_called_by(self.module, &leaving, &provenance, exact, comparator);
+                let nodes = nodes_called_by(self.module, &leaving, provenance, exact, comparator);
                 if !self.only_compares(&nodes, &leaving) {
                     self.module.graph.edges[at].op = Op::Call { callee: any_order, args, result };
                 }

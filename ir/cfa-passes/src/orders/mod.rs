@@ -21,7 +21,7 @@ use cfa::{
     ExprKind, FuncId, Module, NodeId, Object, ObjectId, Op, Options, Region, RegionId, Scope, Span,
     VarId,
 };
-use cfa_analysis::{Effects, ModRef};
+use cfa_analysis::{Effects, ModRef, expressions_containing};
 use fixedbitset::FixedBitSet;
 use indexmap::IndexMap;
 use itertools::Itertools;
@@ -156,7 +156,7 @@ pub(crate) fn resolve(
     module: &mut Module,
     sequencing: &Sequencing,
     sites: &mut Sites,
-    Results { partition, expansions, scratch, hardware, .. }: &Results,
+    Results { partition, expansions, scratch, hardware, provenance, .. }: &mut Results,
     options: &Options,
 ) -> Assumed {
     if sequencing.pairs.is_empty() && sequencing.sorts.is_empty() {
@@ -199,7 +199,7 @@ pub(crate) fn resolve(
         !pair.right.edges.is_empty()
             && !pass.operand(&pair.left).called.callees.is_disjoint(&sequencing.exiting)
     });
-    pass.choose_sorting_models();
+    pass.choose_sorting_models(provenance);
     // A group is complete at its last operand, after any nested groups.
     let mut groups: IndexMap<usize, (usize, Vec<&Unsequenced>)> = IndexMap::new();
     for (position, pair) in sequencing.pairs.iter().enumerate() {
@@ -240,14 +240,10 @@ impl Shared {
     fn new(Module { vars, exprs, .. }: &Module, sequencing: &Sequencing) -> Self {
         let mut vars = FixedBitSet::from_iter(vars.iter().positions(is_shared));
         vars.difference_with(&sequencing.ghost_state.iter().map(|var| var.index()).collect());
-        let mut readers = FixedBitSet::with_capacity(exprs.len());
-        for id in exprs.ids() {
-            let reads = match exprs.get(id).kind {
-                ExprKind::Var(var) => vars.contains(var.index()),
-                _ => exprs.operands(id).any(|operand| readers.contains(operand.index())),
-            };
-            readers.set(id.index(), reads);
-        }
+        let readers = expressions_containing(
+            exprs,
+            |id| matches!(exprs.get(id).kind, ExprKind::Var(var) if vars.contains(var.index())),
+        );
         Self { vars, exprs: readers }
     }
 

@@ -23,6 +23,7 @@ use self::passes::PASSES;
 use self::properties::{Properties, Property};
 use crate::orders::{Assumed, Expansions};
 use crate::sections::Sections;
+use crate::survey::Surveys;
 use crate::{Annotations, long_jumps};
 
 /// A transformation or an analysis of a module.
@@ -74,6 +75,8 @@ pub(crate) struct Results {
     pub(crate) valid_accesses: FxHashSet<usize>,
     /// The loads and stores in place of each copy or fill that has been expanded so far.
     pub(crate) expansions: Expansions,
+    /// [`Property::KeptPointsTo`]: the points-to analysis ahead of the regions.
+    surveys: Surveys,
     /// [`Property::Jumps`]: the code for `setjmp` and `longjmp`, if there is any.
     jumps: Option<long_jumps::Expansion>,
     /// [`Property::SectionObjects`]: the sections of the linker.
@@ -145,6 +148,9 @@ impl<'o> State<'o> {
         for pass in passes {
             properties.advance(pass).expect("a test checks the order of the passes");
             (pass.run)(self)?;
+            if !properties.contains(Property::KeptPointsTo) {
+                self.results.surveys = Surveys::default();
+            }
             conclude(pass.name, self, &properties);
         }
         Ok(())

@@ -37,9 +37,14 @@ pub(super) const PASSES: &[Pass] = &[
     pass!(hardware).needs(&[FrameCode, Continuations, Callbacks, Jumps]).gives(&[HardwareState]),
     pass!(addresses).needs(&[HardwareState]).gives(&[Addresses]),
     pass!(lifetime_ends).needs(&[FrameCode, Jumps, HardwareState]).gives(&[LifetimeEnds]),
-    pass!(section_guards).needs(&[SectionObjects, Addresses]).gives(&[SectionGuards]),
-    pass!(devices).needs(&[HardwareState, Addresses, BlockOperations]).gives(&[DeviceAccesses]),
-    pass!(preemption).needs(&[DeviceAccesses, LifetimeEnds, BlockOperations]).gives(&[Preemption]),
+    pass!(section_guards).needs(&[SectionObjects, Addresses]).gives(&[SectionGuards, KeptPointsTo]),
+    pass!(devices)
+        .needs(&[HardwareState, Addresses, BlockOperations])
+        .gives(&[DeviceAccesses])
+        .destroys(&[KeptPointsTo]),
+    pass!(preemption)
+        .needs(&[DeviceAccesses, LifetimeEnds, BlockOperations])
+        .gives(&[Preemption, KeptPointsTo]),
     pass!(handler_jumps).needs(&[Jumps, Preemption, LifetimeEnds]).gives(&[AllControlFlow]),
     // Add the checks that concern whole executions.
     pass!(fuzz_input).needs(&[AllControlFlow, BlockOperations]).gives(&[InputGuards]),
@@ -55,7 +60,10 @@ pub(super) const PASSES: &[Pass] = &[
     pass!(frame_ends).needs(&[AllControlFlow, DynamicLocals]).gives(&[FrameEnds]),
     pass!(endless_cycles).needs(&[AllControlFlow, BlockOperations]).gives(&[LeakChecksInCycles]),
     // Find what pointers point to, and complete the code that depends on it.
-    pass!(copies).needs(&[BlockOperations]).gives(&[ExpandedCopies]).destroys(&[BlockOperations]),
+    pass!(copies)
+        .needs(&[BlockOperations])
+        .gives(&[ExpandedCopies])
+        .destroys(&[BlockOperations, KeptPointsTo]),
     pass!(points_to)
         .needs(&[
             AllControlFlow,
@@ -155,8 +163,8 @@ fn sections(State { module, annotations, results, .. }: &mut State<'_>) -> PassR
 
 fn hardware(State { module, annotations, sites, options, results }: &mut State<'_>) -> PassResult {
     let firmware = std::mem::take(&mut annotations.firmware);
-    let Results { jumps, expansions, hardware, .. } = results;
-    let host = &mut Host { annotations, jumps: jumps.as_mut(), expansions, options };
+    let Results { jumps, expansions, surveys, hardware, .. } = results;
+    let host = &mut Host { annotations, jumps: jumps.as_mut(), expansions, surveys, options };
     *hardware = Hardware::add(module, firmware, sites, host, options);
     Ok(())
 }
@@ -186,19 +194,19 @@ fn lifetime_ends(
 fn section_guards(
     State { module, annotations, options, results, .. }: &mut State<'_>,
 ) -> PassResult {
-    sections::confine(module, annotations, &results.sections, options)
+    sections::confine(module, annotations, &results.sections, options, &mut results.surveys)
 }
 
 fn devices(State { module, annotations, options, results, .. }: &mut State<'_>) -> PassResult {
-    let Results { jumps, expansions, hardware, assumptions, .. } = results;
-    let host = &mut Host { annotations, jumps: jumps.as_mut(), expansions, options };
+    let Results { jumps, expansions, surveys, hardware, assumptions, .. } = results;
+    let host = &mut Host { annotations, jumps: jumps.as_mut(), expansions, surveys, options };
     assumptions.extend(hardware.redirect_accesses(module, host, options)?);
     Ok(())
 }
 
 fn preemption(State { module, annotations, options, results, .. }: &mut State<'_>) -> PassResult {
-    let Results { jumps, expansions, hardware, assumptions, valid_accesses, .. } = results;
-    let host = &mut Host { annotations, jumps: jumps.as_mut(), expansions, options };
+    let Results { jumps, expansions, surveys, hardware, assumptions, valid_accesses, .. } = results;
+    let host = &mut Host { annotations, jumps: jumps.as_mut(), expansions, surveys, options };
     assumptions.extend(hardware.interleave(module, host, valid_accesses, options)?);
     Ok(())
 }
@@ -207,7 +215,7 @@ fn handler_jumps(State { module, annotations, results, .. }: &mut State<'_>) -> 
     if let Some(jumps) = &results.jumps
         && let Some(dispatchers) = results.hardware.dispatchers_left_by_jumps()
     {
-        let landings = jumps.leave_handlers(module, dispatchers);
+        let landings = jumps.leave_handlers(module, &annotations.scopes, dispatchers);
         if results.tracks_lifetimes {
             lifetimes::mark_ends(module, &annotations.scopes, landings);
         }
@@ -215,12 +223,17 @@ fn handler_jumps(State { module, annotations, results, .. }: &mut State<'_>) -> 
     Ok(())
 }
 
-fn poisoning(State { module, annotations, options, .. }: &mut State<'_>) -> PassResult {
-    poisoning::refuse_accesses(module, annotations, options)
+fn poisoning(State { module, annotations, options, results, .. }: &mut State<'_>) -> PassResult {
+    poisoning::refuse_accesses(module, annotations, options, &mut results.surveys)
 }
 
 fn fuzz_input(State { module, annotations, options, results, .. }: &mut State<'_>) -> PassResult {
-    results.assumptions.extend(fuzz_input::protect(module, annotations, options)?);
+    results.assumptions.extend(fuzz_input::protect(
+        module,
+        annotations,
+        options,
+        &mut results.surveys,
+    )?);
     Ok(())
 }
 
@@ -229,7 +242,12 @@ fn escape_analysis(
 ) -> PassResult {
     let mut locals = results.hardware.reentered_objects(module);
     if results.tracks_lifetimes {
-        locals.extend(lifetimes::escaping_objects(module, annotations, options)?);
+        locals.extend(lifetimes::escaping_objects(
+            module,
+            annotations,
+            options,
+            &mut results.surveys,
+        )?);
     }
     locals.sort();
     locals.dedup();
@@ -261,8 +279,14 @@ fn dynamic_locals(State { module, annotations, results, .. }: &mut State<'_>) ->
     Ok(())
 }
 
-fn unmapping(State { module, annotations, options, .. }: &mut State<'_>) -> PassResult {
-    unmapping::refuse_variables(module, annotations, options)
+fn unmapping(State { module, annotations, options, results, .. }: &mut State<'_>) -> PassResult {
+    unmapping::refuse_variables(
+        module,
+        annotations,
+        options,
+        &mut results.surveys,
+        &results.escaping_locals,
+    )
 }
 
 fn frame_ends(State { module, annotations, .. }: &mut State<'_>) -> PassResult {
@@ -274,7 +298,8 @@ fn endless_cycles(
     State { module, annotations, options, results, .. }: &mut State<'_>,
 ) -> PassResult {
     if options.faults.contains(&Fault::MemoryLeak) {
-        let added = endless_cycles::check_leaks(module, annotations, options)?;
+        let added =
+            endless_cycles::check_leaks(module, annotations, options, &mut results.surveys)?;
         results.leak_checks_in_cycles = added.edges;
         results.assumptions.extend(added.assumption);
     }

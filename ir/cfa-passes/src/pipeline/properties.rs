@@ -14,6 +14,9 @@ pub(super) enum Property {
     /// The interpreter can run the module: no store is removed, and nothing is over-approximated
     /// that a run decides.
     Executable,
+    /// The survey that an earlier pass has made, if any, tells where pointers may point. A pass
+    /// preserves this unless it lets a pointer of the program point to something else.
+    KeptPointsTo,
     /// Frame conditions have been translated into run-time tests, and each loop with a contract is
     /// replaced by one arbitrary iteration.
     FrameCode,

@@ -62,7 +62,7 @@ impl Heap {
             if self.fields[latch.field.index()].place.overlaps(place)
                 && std::mem::replace(&mut latch.status, Status::Refuted) == Status::Adopted
             {
-                self.schedule.stale.insert_range(..);
+                self.schedule.restart_all();
             }
         }
     }
@@ -85,7 +85,7 @@ impl Heap {
         if has_new {
             self.threads.actors.values_mut().for_each(|effects| *effects = Default::default());
             self.threads.classes.values_mut().for_each(|data| data.accesses.clear());
-            self.schedule.stale.insert_range(..);
+            self.schedule.restart_all();
         }
     }
 

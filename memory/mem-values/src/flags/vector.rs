@@ -13,13 +13,32 @@ use super::{FieldId, Flags};
 /// The number of fields in a chunk.
 const CHUNK: usize = 256;
 
-/// The flags of consecutive fields, one word for each; `None` if no field has any.
-type Chunk = Option<Arc<[u16; CHUNK]>>;
+/// The number of fields whose flags share a word.
+const PER_WORD: usize = 4;
 
-/// A map from fields to their flags, which is copied on write. The last chunk is not empty.
+type Words = [u64; CHUNK / PER_WORD];
+
+const NO_FLAGS: Words = [0; CHUNK / PER_WORD];
+
+/// The flags of consecutive fields; `None` if no field has any.
+type Chunk = Option<Arc<Words>>;
+
+/// The word of a chunk that has the field with the given `index`, and its first bit there.
+#[inline]
+fn position(index: usize) -> (usize, usize) {
+    (index % CHUNK / PER_WORD, index % PER_WORD * u16::BITS as usize)
+}
+
+/// The flags of each field of a chunk.
+fn unpacked(words: &Words) -> impl Iterator<Item = u16> {
+    (0..CHUNK).map(position).map(|(word, shift)| (words[word] >> shift) as u16)
+}
+
+/// A map from fields to their flags, which is copied on write. A list of chunks ends with one that
+/// is not empty.
 #[derive(Clone, PartialEq, Eq, Default, Debug, Serialize, Deserialize)]
 #[serde(from = "Vec<Vec<u16>>", into = "Vec<Vec<u16>>")]
-pub struct FlagVector(Arc<Vec<Chunk>>);
+pub struct FlagVector(Option<Arc<Vec<Chunk>>>);
 
 /// Whether a field has a flag in the chunk `ours` that it lacks in `theirs`.
 fn exceeds(ours: &Chunk, theirs: &Chunk) -> bool {
@@ -34,8 +53,8 @@ fn exceeds(ours: &Chunk, theirs: &Chunk) -> bool {
 }
 
 /// Applies a bitwise `operator`, which maps two zeros to zero, to the flags of each field of two chunks.
-fn combined(ours: &Chunk, theirs: &Chunk, operator: impl Fn(u16, u16) -> u16) -> Chunk {
-    let kept_if = |chunk: &Chunk, bit: u16| if bit == 1 { chunk.clone() } else { None };
+fn combined(ours: &Chunk, theirs: &Chunk, operator: impl Fn(u64, u64) -> u64) -> Chunk {
+    let kept_if = |chunk: &Chunk, bit: u64| if bit == 1 { chunk.clone() } else { None };
     match (ours, theirs) {
         (_, None) => kept_if(ours, operator(1, 0)),
         (None, _) => kept_if(theirs, operator(0, 1)),
@@ -44,7 +63,7 @@ fn combined(ours: &Chunk, theirs: &Chunk, operator: impl Fn(u16, u16) -> u16) ->
             let mut words = **a;
             words.iter_mut().zip(b.iter()).for_each(|(own, &other)| *own = operator(*own, other));
             let known = [a, b].into_iter().find(|known| ***known == words).cloned();
-            known.or_else(|| (words != [0; CHUNK]).then(|| Arc::new(words)))
+            known.or_else(|| (words != NO_FLAGS).then(|| Arc::new(words)))
         }
     }
 }
@@ -61,57 +80,70 @@ impl FlagVector {
     pub const FIELDS_PER_CHUNK: usize = CHUNK;
 
     #[inline]
+    fn chunks(&self) -> &[Chunk] {
+        self.0.as_ref().map_or(&[], |chunks| chunks)
+    }
+
+    #[inline]
     fn chunk(&self, index: usize) -> &Chunk {
-        self.0.get(index).unwrap_or(&None)
+        self.chunks().get(index).unwrap_or(&None)
     }
 
     /// Applies a bitwise `operator` to the flags of each field in this vector and in `other`.
-    fn combined(&self, other: &Self, operator: impl Fn(u16, u16) -> u16) -> Self {
-        let indices = 0..self.0.len().max(other.0.len());
+    fn combined(&self, other: &Self, operator: impl Fn(u64, u64) -> u64) -> Self {
+        let indices = 0..self.chunks().len().max(other.chunks().len());
         let mut chunks =
             Vec::from_iter(indices.map(|at| combined(self.chunk(at), other.chunk(at), &operator)));
         trim(&mut chunks);
-        Self(chunks.into())
+        Self((!chunks.is_empty()).then(|| chunks.into()))
     }
 
     /// Whether no field has a flag.
     #[inline]
     pub fn is_empty(&self) -> bool {
-        self.0.is_empty()
+        self.0.is_none()
     }
 
     /// The flags of one field.
     #[inline]
     pub fn get(&self, field: FieldId) -> Flags {
         let chunk = self.chunk(field.index() / CHUNK).as_ref();
-        Flags::from_bits_retain(chunk.map_or(0, |words| words[field.index() % CHUNK]))
+        let (word, shift) = position(field.index());
+        Flags::from_bits_retain(chunk.map_or(0, |words| (words[word] >> shift) as u16))
     }
 
     /// The fields that have a flag, in ascending order, each with its flags.
     pub fn iter(&self) -> impl Iterator<Item = (FieldId, Flags)> {
         let chunks = self
-            .0
+            .chunks()
             .iter()
             .enumerate()
             .filter_map(|(at, chunk)| Some((at * CHUNK, chunk.as_deref()?)));
-        let words = chunks.flat_map(|(first, words)| (first as u32..).zip(words));
+        let words = chunks.flat_map(|(first, words)| (first as u32..).zip(unpacked(words)));
         words
-            .filter(|&(_, &word)| word != 0)
-            .map(|(index, &word)| (FieldId(index), Flags::from_bits_retain(word)))
+            .filter(|&(_, word)| word != 0)
+            .map(|(index, word)| (FieldId(index), Flags::from_bits_retain(word)))
     }
 
     /// Replaces the flags of a field.
+    #[inline]
     pub fn set(&mut self, field: FieldId, flags: Flags) {
-        if self.get(field) == flags {
-            return;
+        if self.get(field) != flags {
+            self.change(field, flags);
         }
-        let (chunks, at) = (Arc::make_mut(&mut self.0), field.index() / CHUNK);
+    }
+
+    fn change(&mut self, field: FieldId, flags: Flags) {
+        let (chunks, at) = (Arc::make_mut(self.0.get_or_insert_default()), field.index() / CHUNK);
         chunks.resize(chunks.len().max(at + 1), None);
-        let words = Arc::make_mut(chunks[at].get_or_insert_with(|| Arc::new([0; CHUNK])));
-        words[field.index() % CHUNK] = flags.bits();
-        if flags.is_empty() && *words == [0; CHUNK] {
+        let words = Arc::make_mut(chunks[at].get_or_insert_with(|| Arc::new(NO_FLAGS)));
+        let (word, shift) = position(field.index());
+        words[word] =
+            words[word] & !(u64::from(u16::MAX) << shift) | u64::from(flags.bits()) << shift;
+        if flags.is_empty() && *words == NO_FLAGS {
             chunks[at] = None;
             trim(chunks);
+            self.0.take_if(|chunks| chunks.is_empty());
         }
     }
 
@@ -123,8 +155,20 @@ impl FlagVector {
 
     /// Whether each flag of each field in `self` is also set in `other`.
     pub fn is_subset(&self, other: &Self) -> bool {
-        Arc::ptr_eq(&self.0, &other.0)
-            || !self.0.iter().enumerate().any(|(at, own)| exceeds(own, other.chunk(at)))
+        std::ptr::eq(self.chunks(), other.chunks())
+            || !self.chunks().iter().enumerate().any(|(at, own)| exceeds(own, other.chunk(at)))
+    }
+
+    /// Whether each flag of `self` is set in `one` or in `other`.
+    pub(super) fn is_within_either(&self, one: &Self, other: &Self) -> bool {
+        self.chunks().iter().enumerate().all(|(at, own)| {
+            if !exceeds(own, one.chunk(at)) {
+                return true;
+            }
+            let [own, one, other] =
+                [own, one.chunk(at), other.chunk(at)].map(|it| it.as_deref().unwrap_or(&NO_FLAGS));
+            (0..own.len()).fold(0, |all, word| all | own[word] & !(one[word] | other[word])) == 0
+        })
     }
 
     /// The flags that either vector has.
@@ -156,10 +200,11 @@ impl FlagVector {
 
     /// Whether `self` has a flag within `mask` that `other` lacks.
     pub fn exceeds_within(&self, other: &Self, mask: &Self) -> bool {
-        self.0.iter().zip(mask.0.iter()).enumerate().any(|(at, chunks)| {
+        self.chunks().iter().zip(mask.chunks().iter()).enumerate().any(|(at, chunks)| {
             let (Some(ours), Some(mask)) = chunks else { return false };
-            let theirs = other.chunk(at).as_deref().unwrap_or(&[0; CHUNK]);
-            (0..CHUNK).fold(0, |all, index| all | ours[index] & mask[index] & !theirs[index]) != 0
+            let theirs = other.chunk(at).as_deref().unwrap_or(&NO_FLAGS);
+            (0..ours.len()).fold(0, |all, index| all | ours[index] & mask[index] & !theirs[index])
+                != 0
         })
     }
 }
@@ -176,10 +221,10 @@ impl FromIterator<(FieldId, Flags)> for FlagVector {
 impl From<FlagVector> for Vec<Vec<u16>> {
     fn from(vector: FlagVector) -> Self {
         let significant = |chunk: &Chunk| {
-            let words = chunk.as_deref()?;
+            let words = Vec::from_iter(unpacked(chunk.as_deref()?));
             Some(words[..=words.iter().rposition(|&word| word != 0)?].to_vec())
         };
-        vector.0.iter().map(|chunk| significant(chunk).unwrap_or_default()).collect()
+        vector.chunks().iter().map(|chunk| significant(chunk).unwrap_or_default()).collect()
     }
 }
 

@@ -1,0 +1,65 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The facts: all that the domain knows beyond scalars, cells and fields.
+//!
+//! Each fact has a folder, whose items are private to it, and implements [`Fact`]. Neither the core
+//! nor another fact names it: they send their events and questions to [`Facts`]. So the domain
+//! compiles and is sound without any fact's folder and its two lines in this file.
+
+mod arenas;
+mod concurrency;
+mod events;
+mod frames;
+mod initialisation;
+mod leaks;
+mod ownership;
+mod relations;
+mod segments;
+mod sentinels;
+mod shapes;
+mod strings;
+mod variants;
+
+use serde::{Deserialize, Serialize};
+
+pub(crate) use self::events::{Birth, Fact, Folded, Outcome, Overwrite, Written};
+
+/// The nested pair `(A, (B, (C, ())))` of some types.
+macro_rules! pairs {
+    () => { () };
+    ($first:ty, $($rest:ty,)*) => { ($first, pairs!($($rest,)*)) };
+}
+
+/// Declares the facts, each with the type of its data in a state, and perhaps in an object.
+macro_rules! register {
+    ($($name:ident: $fact:ident $(with $of_object:ident)?,)*) => {
+        /// All facts as one. They get each event in the order of their registration.
+        pub(crate) type Facts = pairs!($($name::$fact,)*);
+
+        /// The data that the facts keep in a state.
+        #[derive(Clone, PartialEq, Default, Debug, Serialize, Deserialize)]
+        pub(crate) struct StateFacts {
+            $($name: $name::$fact,)*
+        }
+
+        /// The data that the facts keep in an object of a state.
+        #[derive(Clone, Copy, PartialEq, Default, Debug, Serialize, Deserialize)]
+        pub(crate) struct ObjectFacts {
+            $($($name: $name::$of_object,)?)*
+        }
+    };
+}
+
+register! {
+    arenas: Arenas,
+    concurrency: Concurrency,
+    leaks: Leaks with Obligation,
+    frames: Frames with Age,
+    ownership: Ownership with Permission,
+    strings: Strings with End,
+    sentinels: Sentinels,
+    relations: Relations,
+    segments: Segments,
+    variants: Variants,
+    initialisation: Initialisation,
+    shapes: Shapes,
+}
