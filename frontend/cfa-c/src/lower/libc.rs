@@ -292,6 +292,7 @@ impl<'a> Lower<'a> {
             self.annotations.long_jumps.keeping_locals.insert(edge);
         }
         self.annotations.long_jumps.targets.push(JumpCall { edge, buffer, value });
+        self.checks.last_label = call.range.0;
         Some(self.read(value, &int))
     }
 

@@ -38,7 +38,7 @@ pub(super) struct Checks {
     counter: Option<counts::Counter>,
     /// The statement that was last begun.
     pub(super) statement: Range,
-    /// The source offset of the last label.
+    /// The source offset of the last label or call of `setjmp`.
     pub(super) last_label: u32,
     /// The expressions whose values are discarded or only copied.
     unread: FxHashSet<Span>,
