@@ -21,6 +21,7 @@ const LENGTHS: &[&str] = &[
     "size",
     "sz",
 ];
+const SIZES: &[&str] = &["bytes", "len", "length", "size", "sz"];
 const CAPACITIES: &[&str] = &["alloc", "allocated", "cap", "capacity"];
 const POSITIONS: &[&str] =
     &["i", "idx", "index", "off", "offset", "pos", "position", "skip", "start", "used"];
@@ -102,6 +103,12 @@ impl Name {
     /// length follows.
     pub(crate) fn is_text(&self) -> bool {
         self.has(TEXTS)
+    }
+
+    /// Whether this names the size of the array itself, as `dst_len` does, and not a count of
+    /// things that may each have several elements, as `num_pixels` does.
+    pub(crate) fn is_size_of(&self, array: &Name) -> bool {
+        (self.has(SIZES) || self.is_capacity()) && self.refers_to(array)
     }
 
     /// Whether this names a length of, or a position in, the array: `num_items` or `nitems` for

@@ -18,6 +18,7 @@ use crate::library::execution::Trace;
 use crate::library::knowledge::{Basis, Facts, Knowledge, Size};
 use crate::library::protocol::{Lifecycle, Protocol};
 use crate::listing::{LineKind, Listing};
+use crate::names::Name;
 use crate::place::root;
 use crate::roles::{Array, Extent, Role};
 use crate::types::Type;
@@ -26,6 +27,8 @@ use crate::types::Type;
 const FREQUENT: usize = 25;
 /// The factors of a length that are tried.
 const FACTORS: [i128; 7] = [1, 2, 3, 4, 6, 8, 16];
+/// The sizes of blocks to which a function may round a length up.
+const BLOCKS: [i128; 7] = [2, 4, 8, 16, 32, 64, 128];
 /// A formula must be exact for so many different values.
 const MIN_POINTS: usize = 3;
 /// The most different extents of an array of a constant size, whose function may return early.
@@ -227,10 +230,13 @@ impl Fit<'_, '_> {
             _ => return,
         };
         let (formula, constant) = (self.formula(), self.constant());
-        let exact = formula.as_ref().map(Formula::text).or(constant.map(|it| it.to_string()));
+        let rounded = length.as_ref().and_then(|(length, _)| self.whole_blocks(length));
+        let varying = rounded.or(formula.as_ref().map(Formula::text));
+        let has_formula = varying.is_some();
+        let exact = varying.or(constant.map(|it| it.to_string()));
         let is_invariable = self.samples.iter().map(|sample| sample.elements).all_equal();
         let (elements, basis) = match self.room_in_tests() {
-            Some(room) if formula.is_none() && !is_invariable => (room.to_string(), Basis::Tests),
+            Some(room) if !has_formula && !is_invariable => (room.to_string(), Basis::Tests),
             _ => (exact.unwrap_or_else(|| self.ample()), Basis::Runs),
         };
         if let Some((length, is_terminated)) = length {
@@ -241,7 +247,12 @@ impl Fit<'_, '_> {
                 .count();
             let share = (overflows * 100).div_ceil(self.samples.len());
             let is_off_by_few = self.excess(1, &given) <= SMALL_EXCESS && constant.is_none();
-            let is_multiple = formula.is_some_and(|it| {
+            // More than `dst_size` bytes of `dst` are more likely a bug than another unit.
+            let is_own_size = !length.starts_with("strlen")
+                && function.params[self.at].ty.target().is_some_and(Type::is_byte)
+                && !built.is_size_guessed
+                && Name::new(root(&length)).is_size_of(&Name::new(path));
+            let is_multiple = formula.filter(|_| !is_own_size).is_some_and(|it| {
                 mentions(&it.term, root(&length)) && (it.factor > 1 || it.term != length)
             });
             let is_block = length.starts_with("strlen")
@@ -312,6 +323,18 @@ impl Fit<'_, '_> {
             }
         }
         best
+    }
+
+    /// The formula that rounds a `length` up to whole blocks, if each sample needs just that.
+    fn whole_blocks(&self, length: &str) -> Option<String> {
+        let given = input_term(self.samples, length.into())?;
+        let is_exact = |&block: &i128| {
+            let mut pairs = self.samples.iter().zip(&given.values);
+            pairs.all(|(it, &value)| it.elements == (value + block - 1) / block * block)
+        };
+        let block = BLOCKS.into_iter().find(is_exact)?;
+        let partial = given.values.iter().filter(|&&value| value % block != 0).unique().count();
+        (partial >= MIN_POINTS).then(|| format!("({length} + {}) / {block} * {block}", block - 1))
     }
 
     fn constant(&self) -> Option<i128> {
