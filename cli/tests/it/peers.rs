@@ -73,6 +73,24 @@ fn a_server_of_root_forks_for_its_client() {
 }
 
 #[test]
+fn each_line_of_a_sample_may_be_a_message() {
+    let (_, sample, commands) = find(
+        r#"struct sockaddr_in own = {AF_INET, htons(24603), {htonl(INADDR_LOOPBACK)}};
+        int server = socket(AF_INET, SOCK_STREAM, 0), client;
+        if (bind(server, (void *)&own, sizeof own) || listen(server, 1)) return 1;
+        if ((client = accept(server, 0, 0)) < 0) return 1;
+        while (memset(text, 0, sizeof text), read(client, text, 15) > 0) {
+          if (count && !strncmp(text, "name ", 5)) strcpy(table, strtok(text + 4, "\n"));
+          count |= !strncmp(text, "login\n", 6);
+          write(client, "ok\n", 3);
+        }"#,
+        "login\nname a\n",
+    );
+    assert_ne!(sample["ending"], "fails a check");
+    assert!(commands.matches(">&3").count() == 2, "{commands}");
+}
+
+#[test]
 fn keys_are_typed_on_a_terminal() {
     let (_, sample, commands) = find(
         r#"struct termios modes;

@@ -40,7 +40,7 @@ use crate::corpus::{Corpus, Novelty, Probe, Requests, Seed, SeedId, StartUp, cos
 use crate::dictionary::Dictionary;
 use crate::guidance::Guidance;
 use crate::minimisation::{Verdict, minimise};
-use crate::mutation::Mutator;
+use crate::mutation::{Mutator, peers};
 use crate::probes::{Prober, with_variable};
 use crate::report::{Finding, RecordedRuns, Report, SampleRun, ScheduleNeed};
 use crate::{Plan, Transcript, fields};
@@ -113,6 +113,9 @@ enum Origin {
     Sample(usize),
     /// A run of a test suite.
     Recorded,
+    /// A sample of a server, sent line by line. Many servers take one command from each message, so
+    /// this is a sample of its own if it reaches new code.
+    SplitSample,
     /// The initial test case, which is kept whatever its run does.
     Start,
     /// The corpus of an earlier campaign.
@@ -161,6 +164,8 @@ pub struct Campaign {
     corpus: Corpus,
     /// The test cases of an earlier campaign that have not been run yet.
     earlier_corpus: VecDeque<TestCase>,
+    /// The samples that are yet to be sent line by line.
+    split_samples: Vec<TestCase>,
     /// The runs of a test suite, and how many of them have been tried.
     recorded: Vec<TestCase>,
     recorded_runs: RecordedRuns,
@@ -322,6 +327,7 @@ impl Campaign {
             focused,
             corpus: Corpus::new(complete.machine().counts().len()),
             earlier_corpus: VecDeque::new(),
+            split_samples: Vec::new(),
             recorded: Vec::new(),
             recorded_runs: RecordedRuns::default(),
             redundant_steps: Steps::ZERO,
@@ -452,6 +458,10 @@ impl Campaign {
     }
 
     fn take_turn_for_corpus(&mut self) -> bool {
+        if let Some(case) = self.split_samples.pop() {
+            self.examine(Rc::new(case), FIRST_WORK, Origin::SplitSample);
+            return true;
+        }
         if let Some(case) = self.earlier_corpus.pop_front() {
             self.examine(Rc::new(case), FIRST_WORK, Origin::Earlier);
             return true;
@@ -690,8 +700,8 @@ impl Campaign {
         let (recorder, parts) = (recorder.borrow(), &self.focused.observations().inputs);
         let texts = Vec::from_iter(parts.iter().filter(|it| is_text(&seed.case, it)).cloned());
         let mut probes = Vec::new();
-        if seed.is_sample && !seed.is_adopted && seed.requests.contents.contains(&Part::Input) {
-            seed.probes.extend(fields::probes(&seed.case, &Part::Input));
+        if seed.is_sample && !seed.is_adopted {
+            seed.probes.extend(fields::probes(&seed.case, &seed.requests.contents));
         }
         // Random changes seldom make an input that fills a large buffer.
         let capacity = recorder.sizes.iter().filter(|&&size| self.dictionary.add_size(size)).max();
@@ -862,7 +872,7 @@ impl Campaign {
 
     /// Runs a test case with all guards, adds it to the corpus unless it ends badly, and reports its failures.
     fn examine(&mut self, case: Rc<TestCase>, max_work: u64, origin: Origin) {
-        let has_working_directory = matches!(origin, Origin::Sample(_));
+        let has_working_directory = matches!(origin, Origin::Sample(_) | Origin::SplitSample);
         let real_files = self.read_entry.map(|read| RealFiles { read, has_working_directory });
         let watch = Stopwatch::start();
         let ending = if let Origin::Sample(_) | Origin::Recorded = origin {
@@ -881,7 +891,14 @@ impl Campaign {
         let (machine, observations) = (self.complete.machine(), self.complete.observations());
         let (has_choices, features) = (self.choosing.is_some(), self.corpus.features());
         let is_redundant = origin == Origin::Recorded && !has_new_block;
-        let is_sample = matches!(origin, Origin::Sample(_) | Origin::Recorded) && !is_redundant;
+        let is_sample = match origin {
+            Origin::Sample(_) => true,
+            Origin::Recorded | Origin::SplitSample => has_new_block,
+            Origin::Start | Origin::Earlier | Origin::Mutant { .. } | Origin::LongMutant => false,
+        };
+        if is_sample {
+            self.split_samples.extend(peers::line_by_line(&case, observations));
+        }
         if origin == Origin::Recorded {
             self.recorded_runs.tried += 1;
             self.recorded_runs.kept += usize::from(has_new_block);

@@ -12,7 +12,7 @@ use test_case::{Part, TestCase};
 
 use crate::corpus::Probe;
 
-/// The number of fields, from the start of the text, that are changed.
+/// The number of fields, from the start of a sample, that are changed.
 const MAX_FIELDS: usize = 24;
 /// Lengths that exceed the usual buffers for a name and for a path.
 const LONG_FIELDS: [usize; 2] = [300, 4200];
@@ -28,10 +28,22 @@ fn fields(text: &[u8]) -> impl Iterator<Item = Range<usize>> {
     })
 }
 
-/// For each field of a `part`, the changes that remove the field, lengthen it, or end its line or
-/// the whole text after it. There are none if the part is not text.
-pub(crate) fn probes(case: &TestCase, part: &Part) -> Vec<Probe> {
-    let Some(text) = case.part(part).filter(|text| !text.contains(&0)) else { return Vec::new() };
+/// The [changes](changes_of_field) of the first fields in standard input and in the messages of
+/// peers, as far as those are among the `parts` and are text.
+pub(crate) fn probes(case: &TestCase, parts: &[Part]) -> Vec<Probe> {
+    let messages = parts.iter().filter(|part| matches!(part, Part::Input | Part::Message(_)));
+    let texts = messages.filter_map(|part| Some((part, case.part(part)?)));
+    texts
+        .filter(|(_, text)| !text.contains(&0))
+        .flat_map(|(part, text)| fields(text).map(move |field| (part, text, field)))
+        .take(MAX_FIELDS)
+        .flat_map(|(part, text, field)| changes_of_field(part, text, field))
+        .collect()
+}
+
+/// The changes that remove a `field` of the `text` of a `part`, lengthen the field, or end its line
+/// or the whole text after it.
+fn changes_of_field(part: &Part, text: &[u8], field: Range<usize>) -> Vec<Probe> {
     let replace = |range: Range<usize>, bytes: &[u8]| Probe::Splice {
         part: part.clone(),
         offset: range.start,
@@ -41,20 +53,18 @@ pub(crate) fn probes(case: &TestCase, part: &Part) -> Vec<Probe> {
     // The line breaks at the end stay, since they often mark the end of a message.
     let text_end = text.trim_ascii_end().len();
     let mut probes = Vec::new();
-    for field in fields(text).take(MAX_FIELDS) {
-        let rest_of_line = text[field.end..].iter().take_while(|byte| !b"\r\n".contains(byte));
-        let line_end = field.end + rest_of_line.count();
-        if field.end < line_end {
-            probes.push(replace(field.end..line_end, b""));
-        }
-        if line_end < text_end {
-            probes.push(replace(field.end..text_end, b""));
-        }
-        for length in LONG_FIELDS {
-            probes.push(replace(field.end..field.end, &vec![text[field.end - 1]; length]));
-        }
-        probes.push(replace(field, b""));
+    let rest_of_line = text[field.end..].iter().take_while(|byte| !b"\r\n".contains(byte));
+    let line_end = field.end + rest_of_line.count();
+    if field.end < line_end {
+        probes.push(replace(field.end..line_end, b""));
     }
+    if line_end < text_end {
+        probes.push(replace(field.end..text_end, b""));
+    }
+    for length in LONG_FIELDS {
+        probes.push(replace(field.end..field.end, &vec![text[field.end - 1]; length]));
+    }
+    probes.push(replace(field, b""));
     probes
 }
 
@@ -65,10 +75,20 @@ mod tests {
     #[test]
     fn each_field_is_missing_empty_and_long() {
         let case = TestCase::default().with_part(&Part::Input, b"a=1\nb\n");
-        let inputs = probes(&case, &Part::Input).into_iter().map(|it| it.apply(&case).input);
+        let inputs = probes(&case, &[Part::Input]).into_iter().map(|it| it.apply(&case).input);
         let texts = inputs.map(|input| String::from_utf8_lossy(&input).into_owned());
         let (long, short): (Vec<_>, Vec<_>) = texts.partition(|text| text.len() > LONG_FIELDS[0]);
         assert_eq!(short, ["a\nb\n", "a\n", "=1\nb\n", "a=1\n", "a=\nb\n", "a=1\n\n"]);
         assert_eq!(long.len(), 3 * LONG_FIELDS.len());
+    }
+
+    #[test]
+    fn the_fields_of_later_messages_are_changed_too() {
+        let mut case = TestCase::default().with_part(&Part::Input, b"a\n");
+        let bytes = b"b\n"[..].into();
+        case.peers.messages.push(test_case::Message { peer: test_case::PeerId(0), bytes });
+        let probes = probes(&case, &[Part::Input, Part::Message(0)]).into_iter();
+        let mut lengths = probes.map(|it| it.apply(&case).peers.messages[0].bytes.len());
+        assert!(lengths.any(|length| length > LONG_FIELDS[0]));
     }
 }

@@ -29,7 +29,17 @@ fn with_sequence(case: &TestCase, mut messages: Vec<Message>) -> TestCase {
     changed
 }
 
-/// Variants of a sample that talks to peers: at each other socket, line by line, and with a second client.
+/// A sample of a server with one message for each line, as a client sends them if it waits for each
+/// reply. `None` if the sample has no second line, or has several messages already.
+pub(crate) fn line_by_line(case: &TestCase, observations: &Observations) -> Option<TestCase> {
+    let lines = case.input.split_inclusive(|&byte| byte == b'\n');
+    let messages =
+        Vec::from_iter(lines.map(|line| Message { peer: PeerId(0), bytes: line.into() }));
+    let can_be_split = messages.len() > 1 && case.peers.messages.is_empty();
+    (observations.sockets > 0 && can_be_split).then(|| with_sequence(case, messages))
+}
+
+/// Variants of a sample that talks to peers: at each other socket, and with a second client.
 pub(crate) fn variants(case: &TestCase, observations: &Observations) -> Vec<TestCase> {
     let mut variants = Vec::new();
     for socket in 1..observations.sockets {
@@ -38,10 +48,8 @@ pub(crate) fn variants(case: &TestCase, observations: &Observations) -> Vec<Test
         variants.push(variant);
     }
     if observations.sockets > 0 {
-        let message = |peer, bytes: &[u8]| Message { peer: PeerId(peer), bytes: bytes.into() };
-        let lines = case.input.split_inclusive(|&byte| byte == b'\n');
-        variants.push(with_sequence(case, lines.map(|line| message(0, line)).collect()));
-        variants.push(with_sequence(case, vec![message(0, &case.input), message(1, &case.input)]));
+        let request = |peer| Message { peer: PeerId(peer), bytes: case.input.clone() };
+        variants.push(with_sequence(case, vec![request(0), request(1)]));
     }
     variants
 }
