@@ -10,7 +10,7 @@ use cpa_core::domain::{Cfg, Detail, Interpretable, Persistent};
 use cpa_core::{Cx, Invariants, Stop, Workers};
 
 use rustc_hash::FxHashSet;
-use steps::Steps;
+use steps::{Deadline, Steps};
 
 use crate::blocks::Functions;
 use crate::erased::{AnyDomain, State};
@@ -59,19 +59,30 @@ pub(crate) struct Request {
     pub(crate) visits: bool,
     /// The lines whose states are described.
     pub(crate) described: LineNodes,
+    /// When a pass over the whole program is to [pause](Analyser::is_paused).
+    pub(crate) pause: Option<Deadline>,
 }
 
 /// A method of [`SelfCheck`] that tests a pass.
 type Test = fn(&SelfCheck, &Cx, &Claims<'_>) -> Result<(), Stop>;
 
-/// The type of [`Analyser::resume_in_groups`], whose trait bounds not all domains meet.
-type Resume = fn(&mut Analyser<dyn AnyDomain>, &Cx, &Solver, Precision) -> Result<(), Stop>;
+/// An analyser without the type of its domain.
+type Erased = Analyser<dyn AnyDomain>;
+
+/// The methods that work on copies of the domain, which not every domain permits.
+#[derive(Clone, Copy)]
+struct Copying {
+    resume_in_groups: fn(&mut Erased, &Cx, &Solver, Precision) -> Result<(), Stop>,
+    pass_in_copy: fn(&mut Erased, &Cx, Precision, &Request) -> Result<Exports, Stop>,
+}
 
 /// The abstract interpretation of one module or program in the domain `D`. At first nothing is proved.
 pub struct Analyser<D: ?Sized> {
     pub(crate) functions: Arc<Functions>,
     /// The fixpoint of the last pass, if that has found one for the whole program.
     fixpoint: Option<Solver>,
+    /// The progress of a pass that has paused. The domain still has the unknowns of that pass.
+    paused: Option<Solver>,
     pub(crate) findings: Findings,
     /// The transfers of the last fixpoint with one precision everywhere, or 0 before the first.
     fixpoint_steps: u64,
@@ -79,7 +90,7 @@ pub struct Analyser<D: ?Sized> {
     self_check: Option<Arc<SelfCheck>>,
     test: Test,
     pub(crate) threads: Threads,
-    resume: Option<Resume>,
+    copying: Option<Copying>,
     store: Option<Arc<dyn AnyStore>>,
     /// Targets that do not count as open when units are chosen to be analysed more precisely.
     pub(crate) ignored: BTreeSet<PointId>,
@@ -102,6 +113,7 @@ impl<D: Interpretable> Analyser<D> {
         let functions = Functions::new(domain.cfg().clone());
         Self {
             fixpoint: None,
+            paused: None,
             findings: Findings::new(&functions.cfg),
             domain,
             functions: Arc::new(functions),
@@ -110,7 +122,7 @@ impl<D: Interpretable> Analyser<D> {
             self_check: None,
             test: SelfCheck::test_induction,
             threads: Threads::new(None),
-            resume: None,
+            copying: None,
             store: None,
             ignored: BTreeSet::new(),
         }
@@ -142,7 +154,10 @@ impl<D: Interpretable> Analyser<D> {
     {
         Self {
             threads: Threads::new(workers),
-            resume: Some(Analyser::resume_in_groups::<D>),
+            copying: Some(Copying {
+                resume_in_groups: Analyser::resume_in_groups::<D>,
+                pass_in_copy: Analyser::pass_in_copy::<D>,
+            }),
             ..self
         }
     }
@@ -201,13 +216,14 @@ impl<D: ?Sized> Analyser<D> {
             domain,
             functions: Arc::clone(&self.functions),
             fixpoint: None,
+            paused: None,
             findings: self.findings.clone(),
             fixpoint_steps: 0,
             steps: 0,
             self_check: self.self_check.clone(),
             test: self.test,
             threads: Threads::new(None),
-            resume: None,
+            copying: None,
             store: None,
             ignored: BTreeSet::new(),
         }
@@ -328,16 +344,23 @@ impl Analyser<dyn AnyDomain> {
         precision: Precision,
         request: &Request,
     ) -> Result<Exports, Stop> {
+        if let Some(solver) = self.paused.take_if(|solver| solver.precision == precision) {
+            return self.solve_and_save(cx, solver, precision, request);
+        }
+        if let Some(copying) = self.copying.filter(|_| self.paused.is_some()) {
+            return (copying.pass_in_copy)(self, cx, precision, request);
+        }
         if precision.detail == Detail::Shapes {
             let may_help = self.may_need_shapes() && !self.prefers_resuming(precision);
             return self.optional_pass(cx, may_help, precision, request);
         }
-        if let Some(resume) = self.resume.filter(|_| self.prefers_resuming(precision))
+        if let Some(copying) = self.copying.filter(|_| self.prefers_resuming(precision))
             && let Some(fixpoint) = self.fixpoint.take()
         {
             // Other inlining would need other units and other classes of objects.
             let Precision { inlined, inlining_depth, .. } = fixpoint.precision;
-            resume(self, cx, &fixpoint, Precision { inlined, inlining_depth, ..precision })?;
+            let precision = Precision { inlined, inlining_depth, ..precision };
+            (copying.resume_in_groups)(self, cx, &fixpoint, precision)?;
             self.fixpoint = Some(fixpoint);
             return Ok(Exports::nothing());
         }
@@ -345,6 +368,42 @@ impl Analyser<dyn AnyDomain> {
             return self.optional_pass(cx, self.may_need_unrolling(), precision, request);
         }
         let solver = self.start(precision);
+        self.solve_and_save(cx, solver, precision, request)
+    }
+
+    /// Whether other passes can run while one has paused.
+    pub(crate) fn can_pause(&self) -> bool {
+        self.copying.is_some()
+    }
+
+    /// Whether the pass with `precision` has paused between two rounds, as its [`Request`] has asked. It
+    /// has ended with [`Stop::ShareUsed`], and the next [pass](Self::pass) with `precision` continues it.
+    pub(crate) fn is_paused(&self, precision: Precision) -> bool {
+        self.paused.as_ref().is_some_and(|solver| solver.precision == precision)
+    }
+
+    /// Runs a pass in a copy of the domain, which is a `D`, and takes over its findings.
+    fn pass_in_copy<D: Interpretable + Clone>(
+        &mut self,
+        cx: &Cx,
+        precision: Precision,
+        request: &Request,
+    ) -> Result<Exports, Stop> {
+        let mut copy = self.copy_with(self.domain.get::<D>().clone());
+        copy.ignored.clone_from(&self.ignored);
+        let result = copy.erased().pass(cx, precision, request);
+        self.findings = copy.findings;
+        self.steps += copy.steps;
+        result
+    }
+
+    fn solve_and_save(
+        &mut self,
+        cx: &Cx,
+        solver: Solver,
+        precision: Precision,
+        request: &Request,
+    ) -> Result<Exports, Stop> {
         let exports = self.solve(cx, solver, precision, request)?;
         if let Some(fixpoint) = &self.fixpoint {
             self.save(fixpoint);
@@ -412,6 +471,10 @@ impl Analyser<dyn AnyDomain> {
     ) -> Result<Exports, Stop> {
         let is_modular = precision.extent == Extent::Modular;
         let result = self.run_solver(cx, &mut solver, precision, request);
+        if solver.transfers_at_pause.is_some() {
+            self.paused = Some(solver);
+            return Err(Stop::ShareUsed);
+        }
         if !self.domain.is_valid() {
             return cx.check().map(|()| Exports::nothing());
         }
@@ -452,8 +515,11 @@ impl Analyser<dyn AnyDomain> {
         let result = if precision.extent == Extent::Modular {
             pass.solve_modularly(wanted)
         } else {
-            pass.solve()
+            pass.solve(request.pause)
         };
+        if pass.solver.transfers_at_pause.is_some() {
+            return result;
+        }
         self.steps += pass.steps();
         if precision.extent == Extent::Whole {
             self.fixpoint_steps = pass.steps();

@@ -10,7 +10,7 @@ use cpa_core::domain::{Cfg, Detail, Interpretable};
 use cpa_core::{
     Assurance, Cx, Engine, Facts, Invariants, Outcome, Progress, Reason, Statistics, Stop, Verdict,
 };
-use steps::{Cost, Steps, Stopwatch};
+use steps::{Cost, Deadline, Steps, Stopwatch};
 
 use crate::analyser::Request;
 use crate::erased::AnyDomain;
@@ -28,10 +28,10 @@ pub const INVARIANT_PASS: usize = 3;
 /// The name of the floor in statistics.
 const FLOOR: &str = "points-to";
 
-/// If the floor takes so many steps, the first fixpoint precedes the modular pass. That fixpoint takes about
-/// ten times the steps of the floor. In a smaller program the order does not matter, and in a larger one
-/// the user should not wait for the results of the modular pass.
-const FIXPOINT_FIRST: Range<Steps> = Steps::mega(10)..Steps::mega(270);
+/// If the floor takes so many steps, the first fixpoint gets a head start on the modular pass. That
+/// fixpoint takes 10 to 25 times the steps of the floor in most programs. In a smaller program the
+/// order does not matter, and in a larger one the head start would not suffice.
+const FIXPOINT_FIRST: Range<Steps> = Steps::mega(10)..Steps::mega(180);
 
 /// The combined results of all passes up to a given pass. [`AbstractInterpreter`] publishes one in
 /// its [`Facts`] after each pass.
@@ -98,8 +98,9 @@ pub struct Wanted {
     pub invariants: bool,
     /// The lines at which each pass describes its states.
     pub lines: Option<Lines>,
-    /// Whether the first fixpoint may precede the modular pass, since nothing waits for the first result.
-    pub may_defer_modular: bool,
+    /// The steps for which the first fixpoint may run ahead of the modular pass. A fixpoint that needs more
+    /// pauses for that pass, since it proves nothing until it ends. `None` if the modular pass comes first.
+    pub head_start: Option<Steps>,
     /// The passes that do not run.
     pub skipped: Vec<Precision>,
 }
@@ -172,8 +173,14 @@ impl AbstractInterpreter {
     }
 
     fn prove(&mut self, cx: &mut Cx) -> Result<Verdict, Stop> {
+        let mut pause = None;
         if let Some(floor) = self.floor.take().filter(|_| self.next == 0) {
+            let watch = Stopwatch::start();
             match self.run_floor(cx, &*floor) {
+                Ok(()) if self.suits_head_start(watch.elapsed()) => {
+                    self.precisions.swap(0, 1);
+                    pause = self.wanted.head_start.map(Deadline::after);
+                }
                 Ok(()) | Err(Stop::GaveUp(_)) => {}
                 Err(stop) => return Err(stop),
             }
@@ -183,7 +190,11 @@ impl AbstractInterpreter {
                 self.next += 1;
                 continue;
             }
-            match self.run_pass(cx, precision) {
+            match self.run_pass(cx, precision, pause.take()) {
+                Err(Stop::ShareUsed) if self.analyser.is_paused(precision) => {
+                    self.precisions.swap(0, 1);
+                    continue;
+                }
                 // A coarse pass may be slow because it has lost a pointer that the next one keeps.
                 Err(Stop::GaveUp(_)) if precision.detail == Detail::Coarse => self.next += 1,
                 ended => ended?,
@@ -205,28 +216,38 @@ impl AbstractInterpreter {
         cx.report(&Progress::Interpreting { pass: FLOOR });
         let functions = &self.analyser.functions;
         let mut findings = self.analyser.findings.clone();
-        let watch = Stopwatch::start();
-        floor.survey(cx, functions)?.add_to(&mut findings, functions, floor);
-        // Only a modular pass that comes first covers code that runs without a call.
-        if self.wanted.may_defer_modular
-            && FIXPOINT_FIRST.contains(&watch.elapsed())
-            && self.analyser.domain.entered_from_outside().is_empty()
-        {
-            self.precisions.swap(0, 1);
-        }
-
+        let mut survey = floor.survey(cx, functions)?;
+        let estimates = Arc::new(std::mem::take(&mut survey.estimates));
+        survey.add_to(&mut findings, functions, floor);
         self.analyser.adopt_floor(cx, findings)?;
+        self.analyser.domain.start_from(estimates);
         self.publish(cx, 0, Invariants::new(), LineStates::new());
         Ok(())
     }
 
-    fn run_pass(&mut self, cx: &mut Cx, precision: Precision) -> Result<(), Stop> {
+    /// Whether the first fixpoint is to start before the modular pass, given the steps of the floor.
+    fn suits_head_start(&self, floor_steps: Steps) -> bool {
+        self.wanted.head_start.is_some()
+            && FIXPOINT_FIRST.contains(&floor_steps)
+            && self.analyser.can_pause()
+            // Only a modular pass that comes first covers code that runs without a call.
+            && self.analyser.domain.entered_from_outside().is_empty()
+    }
+
+    /// Runs a pass, or goes on with one that has paused, and publishes its result.
+    fn run_pass(
+        &mut self,
+        cx: &mut Cx,
+        precision: Precision,
+        pause: Option<Deadline>,
+    ) -> Result<(), Stop> {
         cx.report(&Progress::Interpreting { pass: precision.name });
         let (analyser, passes) = (&mut self.analyser, self.next + 1);
         let lines = self.wanted.lines.as_ref();
         let request = Request {
             invariants: self.wanted.invariants && passes == INVARIANT_PASS,
             visits: false,
+            pause,
             described: lines.map(|lines| analyser.nodes_at(lines)).unwrap_or_default(),
         };
         // No later pass would find code on the lines either.

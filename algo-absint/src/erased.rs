@@ -7,11 +7,13 @@
 mod values;
 
 use std::any::Any;
+use std::sync::Arc;
 
 use cfa::{EdgeId, ExprId, Exprs, Fault, FuncId, NodeId, Span, Step, VarId};
 use cpa_core::PartitionKey;
 use cpa_core::domain::{
-    Alarms, Call, Calls, Detail, Domain, Env, Interpretable, Level, Passes, Unit, Unknowns,
+    Alarms, Call, Calls, Detail, Domain, Env, Estimates, Interpretable, Level, Passes, Unit,
+    Unknowns,
 };
 
 pub(crate) use self::values::{Context, State, Summary};
@@ -36,6 +38,7 @@ pub(crate) trait AnyDomain: Any {
     fn widen(&mut self, old: State, new: State, earlier: u32) -> State;
 
     // From `Passes`.
+    fn start_from(&mut self, estimates: Arc<Estimates>);
     fn begin_pass(&mut self, is_modular: bool);
     fn set_detail(&mut self, detail: Detail);
     fn unknowns(&mut self) -> Option<&mut dyn Unknowns>;
@@ -149,6 +152,10 @@ impl<D: Interpretable> AnyDomain for D {
 
     fn widen(&mut self, old: State, new: State, earlier: u32) -> State {
         State::new::<D>(Domain::widen(self, old.take::<D>(), new.take::<D>(), earlier))
+    }
+
+    fn start_from(&mut self, estimates: Arc<Estimates>) {
+        Passes::start_from(self, estimates);
     }
 
     fn begin_pass(&mut self, is_modular: bool) {

@@ -2,12 +2,12 @@
 //! The *floor*: a cheap analysis of the whole program that precedes all passes.
 //!
 //! A pass over the whole program proves nothing unless it ends. The floor always ends, and the passes
-//! only add to its proofs. They also skip the code that it has found to be dead.
+//! only add to its proofs. They skip the code that it has found to be dead, and start from its values.
 
 use std::collections::BTreeSet;
 
 use cfa::{EdgeId, Fault, FuncId, NodeId};
-use cpa_core::domain::{Cause, Known};
+use cpa_core::domain::{Cause, Estimates, Known};
 use cpa_core::{Cx, Stop};
 use rustc_hash::FxHashMap;
 
@@ -29,9 +29,11 @@ pub trait Floor: Send + Sync {
 /// An edge, with the user's call if the edge lies in a library model.
 type Operation = (EdgeId, Option<EdgeId>);
 
-/// Where executions may get and fail, according to a [`Floor`].
+/// Where executions may get, what they read and where they may fail, according to a [`Floor`].
 #[derive(Default)]
 pub struct Survey {
+    /// Bounds of the values that executions read.
+    pub estimates: Estimates,
     log: Log,
     alarms: FxHashMap<Operation, Vec<(Fault, Cause)>>,
 }

@@ -83,6 +83,7 @@ impl<'p> Pass<'p> {
         watched: &'p Watched,
     ) -> Self {
         let precision = solver.precision;
+        let transfers = solver.transfers_at_pause.take().unwrap_or(0);
         Self {
             cx,
             domain,
@@ -94,7 +95,7 @@ impl<'p> Pass<'p> {
             log: Log::default(),
             calls: Vec::new(),
             solver,
-            transfers: 0,
+            transfers,
             open_edges: OnceCell::new(),
             next_poll: 0,
             last_step: u64::MAX,

@@ -12,6 +12,7 @@ use cfa::{EdgeId, FuncId, NodeId};
 use cpa_core::domain::{Level, Unit};
 use cpa_core::{PartitionKey, Stop};
 use rustc_hash::{FxHashMap, FxHashSet};
+use steps::Deadline;
 
 use crate::erased::{AnyDomain, State};
 use crate::findings::Log;
@@ -70,6 +71,8 @@ pub(crate) struct Solver {
     /// The precision of the units outside the focus.
     pub(crate) precision: Precision,
     pub(crate) focus: Option<Focus>,
+    /// The transfers of the pass so far, if it has paused.
+    pub(crate) transfers_at_pause: Option<u64>,
     /// In a modular pass, how often each unit has been analysed.
     pub(crate) analyses: FxHashMap<Unit, u32>,
 }
@@ -91,6 +94,7 @@ impl Solver {
             long_loops: FxHashSet::default(),
             precision,
             focus,
+            transfers_at_pause: None,
             analyses,
         }
     }
@@ -115,8 +119,10 @@ impl Pass<'_> {
     }
 
     /// Finds a fixpoint: at first by segments, and then with one full sweep over the units that had any.
-    pub(crate) fn solve(&mut self) -> Result<(), Stop> {
-        self.run_rounds()?;
+    /// Once the deadline `pause` is over, it ends with [`Stop::ShareUsed`] before the next round, and
+    /// can be continued.
+    pub(crate) fn solve(&mut self, pause: Option<Deadline>) -> Result<(), Stop> {
+        self.run_rounds(pause)?;
         self.solver.segments = None;
         let units = &mut self.solver.units;
         for unit in units.ids() {
@@ -124,14 +130,18 @@ impl Pass<'_> {
                 units.make_stale(self.domain, unit);
             }
         }
-        self.run_rounds()
+        self.run_rounds(None)
     }
 
     /// Analyses units until none is stale.
-    fn run_rounds(&mut self) -> Result<(), Stop> {
+    fn run_rounds(&mut self, pause: Option<Deadline>) -> Result<(), Stop> {
         for _ in 0..MAX_ROUNDS {
             if self.solver.units.schedule(self.domain).stale.is_clear() || !self.domain.is_valid() {
                 return Ok(());
+            }
+            if pause.is_some_and(|deadline| deadline.is_over()) {
+                self.solver.transfers_at_pause = Some(self.transfers);
+                return Err(Stop::ShareUsed);
             }
             self.solver.visited.clear();
             for unit in self.solver.units.stale(self.domain) {

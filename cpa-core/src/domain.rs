@@ -11,6 +11,7 @@
 //! | [`Passes`] | the start of a pass, and the export of its results |
 //! | [`Calls`], [`Simple`] | how states enter and leave a function that is analysed as a [`Unit`] |
 //! | [`Unknowns`], [`Schedule`] | flow-insensitive facts; which units have read them |
+//! | [`Estimates`] | the values that an earlier analysis has found |
 //! | [`Persistent`] | how unknowns are saved |
 //! | [`DomainCpa`], [`DomainReducer`] | a domain under CPA++ and BAM |
 
@@ -18,6 +19,7 @@ mod adapter;
 mod alarms;
 mod calls;
 mod cfg;
+mod estimates;
 mod passes;
 mod schedule;
 mod simple;
@@ -31,6 +33,7 @@ pub use self::adapter::{DomainCpa, DomainReducer, Reached};
 pub use self::alarms::{Alarms, Cause, Known, Loss, Origin};
 pub use self::calls::{Call, Calls, Unit};
 pub use self::cfg::{Cfg, operands};
+pub use self::estimates::{Estimate, Estimates, LeastExtent};
 pub use self::passes::{Detail, Interpretable, Passes};
 pub use self::schedule::{Analysis, Readers, Schedule};
 pub use self::simple::{Exits, Simple};

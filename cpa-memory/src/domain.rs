@@ -9,7 +9,7 @@ use cfa::{
 };
 use cfa_analysis::Damage;
 use cpa_core::PartitionKey;
-use cpa_core::domain::{Alarms, Cfg, Detail, Domain, Env, Level, Passes, Unknowns};
+use cpa_core::domain::{Alarms, Cfg, Detail, Domain, Env, Estimates, Level, Passes, Unknowns};
 use mem_numbers::form::Form;
 use mem_numbers::generalisation::Purpose;
 use mem_numbers::numbers::Infeasible;
@@ -381,8 +381,14 @@ impl Passes for MemoryDomain {
         matches!(cfg, Cfg::Module(_)).then(|| Self::of(&program.checked))
     }
 
+    fn start_from(&mut self, estimates: Arc<Estimates>) {
+        self.heap.estimates = estimates;
+    }
+
     fn begin_pass(&mut self, is_modular: bool) {
+        let estimates = Arc::clone(&self.heap.estimates);
         self.heap = Heap::new(Arc::clone(&self.heap.ir), Arc::clone(&self.heap.tables));
+        self.heap.estimates = estimates;
         self.heap.select_layers(if is_modular {
             self.layers - Layers::FIELDS
         } else {

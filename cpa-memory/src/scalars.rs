@@ -6,6 +6,7 @@ mod anonymous;
 mod checks;
 mod conditions;
 mod devices;
+mod estimates;
 mod eval;
 mod floats;
 mod products;

@@ -203,7 +203,9 @@ impl Transfer<'_, '_> {
                 let (object, offset) =
                     state.check_access(heap, pointer, bytes, false, self.env.alarms)?;
                 let may_stray = state.may_stray(heap, object, &offset, &bytes);
+                let old_objects = state.objects.len();
                 let mut value = state.load(heap, object, offset, ty, is_pointer)?;
+                state.narrow_by(heap, value, heap.estimates.results.get(&heap.edge), old_objects);
                 if may_stray && value.object.is_none() && !is_pointer {
                     value = state.any_number(ty);
                 }

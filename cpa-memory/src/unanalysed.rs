@@ -133,7 +133,10 @@ impl State {
         }
         self.frame_mut().clear();
         if let Some(result) = heap.module().funcs[func.index()].ret {
+            let old_objects = self.objects.len();
             let value = self.foreign_value(heap, result);
+            let estimate = self.call.and_then(|call| heap.estimates.results.get(&call));
+            self.narrow_by(heap, value, estimate, old_objects);
             self.set_local(result, value);
         }
     }

@@ -30,6 +30,8 @@ const REPETITION_STEPS: Steps = Steps::giga(60);
 /// The steps for each edge of the program within which the first pass over the whole program is
 /// expected to end. That pass proves half of the lines of a large program, but nothing before its end.
 const STEPS_PER_EDGE: Steps = Steps::new(350_000);
+/// The steps within which the first fixpoint of most programs of a few thousand lines ends.
+const HEAD_START: Steps = Steps::mega(2400);
 /// A search of a large program is expected to prove no more checks than this.
 const FEW_CHECKS: usize = 16;
 /// With more open checks than this, no refinement is expected to complete the proof.
@@ -101,7 +103,7 @@ impl Run<'_> {
             workers: None,
             self_check: self.verifier.self_check.clone(),
             wanted: Wanted {
-                may_defer_modular: self.passes.decide_checks && !is_awaited,
+                head_start: (self.passes.decide_checks && !is_awaited).then_some(HEAD_START),
                 ..self.wanted.clone()
             },
             incremental: self.verifier.incremental.clone(),

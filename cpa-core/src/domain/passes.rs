@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use cfa::{ExprId, Exprs, Fault, FuncId, NodeId, Program, Span};
 
-use super::{Alarms, Calls, Cfg, Domain, Unknowns};
+use super::{Alarms, Calls, Cfg, Domain, Estimates, Unknowns};
 
 /// A domain that `algo-absint` can run.
 pub trait Interpretable: Passes + Calls + 'static {}
@@ -34,6 +34,9 @@ pub trait Passes: Domain + Sized {
     /// Creates the domain for `cfg`, which is either `program` or its module; `None` if the domain
     /// does not analyse that representation.
     fn new(program: &Arc<Program>, cfg: &Cfg) -> Option<Self>;
+
+    /// Lets the following passes narrow the values that they read by the `estimates` of another analysis.
+    fn start_from(&mut self, _estimates: Arc<Estimates>) {}
 
     /// Starts a pass. No state of an earlier one is used again. A pass that `is_modular` may leave
     /// functions out, so the domain must not rely on [`Unknowns`] in it.

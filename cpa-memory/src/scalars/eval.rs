@@ -71,7 +71,10 @@ impl State {
         if data.scope == Scope::Global {
             let globals = self.declared(heap, Class::GLOBALS);
             let offset = Form::constant(Heap::offset_of_variable(var).into());
-            return self.load(heap, globals, offset, ty, is_pointer);
+            let old_objects = self.objects.len();
+            let value = self.load(heap, globals, offset, ty, is_pointer)?;
+            self.narrow_by(heap, value, heap.estimates.globals.get(&var), old_objects);
+            return Ok(value);
         }
         if let Some(value) = self.local(var) {
             return Ok(self.resolved(value));

@@ -90,6 +90,7 @@ impl<'m> Solver<'m> {
         else {
             return Ok(());
         };
+        self.note_result(path, slot);
         let [from, to] = [self.checked.func(callee).ret.unwrap_or(result), result]
             .map(|var| self.checked.var(var).ty);
         let is_uninitialised = path.state[slot].flags.contains(Flags::UNINITIALISED);

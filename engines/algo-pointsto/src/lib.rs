@@ -40,7 +40,7 @@
 //! | `solver`, `units`, `calls`, `effects` | the fixpoint; calling contexts; what calls change |
 //! | `transfer`, `expressions`, `conditions`, `accesses`, `blocks`, `lifetimes`, `initialisation` | the meaning of operations |
 //! | `concurrency` | threads and handlers |
-//! | `checks` | alarms |
+//! | `checks`, `estimates` | alarms; the values for the memory domain |
 //! | `syntax` | variables with a special role |
 
 mod accesses;
@@ -51,6 +51,7 @@ mod classes;
 mod concurrency;
 mod conditions;
 mod effects;
+mod estimates;
 mod expressions;
 mod initialisation;
 mod lifetimes;
@@ -110,6 +111,7 @@ impl Floor for PointsTo {
     fn survey(&self, cx: &Cx, functions: &Functions) -> Result<Survey, Stop> {
         let mut solver = Solver::new(cx, functions, &self.tables);
         solver.solve()?;
+        solver.survey.estimates = solver.estimates();
         Ok(solver.survey)
     }
 

@@ -15,6 +15,7 @@ use smallvec::SmallVec;
 
 use crate::POINTS_TO_OPERATION_COST;
 use crate::effects::{Effect, Effects, Exit, Question};
+use crate::estimates::Hull;
 use crate::memory::Memory;
 use crate::state::State;
 use crate::syntax::Syntax;
@@ -117,6 +118,8 @@ pub(crate) struct Solver<'m> {
     pub(crate) units: Units<'m>,
     /// The reached blocks and the alarms so far. Both only grow.
     pub(crate) survey: Survey,
+    /// The values that the load or the call at each edge has yielded.
+    pub(crate) results: Vec<Option<Hull>>,
     /// Why the analysis cannot go on.
     pub(crate) stop: Option<Stop>,
     /// The callers that have read the exit states of each unit.
@@ -145,6 +148,7 @@ impl<'m> Solver<'m> {
             effects: Effects::default(),
             units: Units::new(functions, tables),
             survey: Survey::default(),
+            results: vec![None; checked.module.graph.edges.len()],
             stop: None,
             callers: FxHashMap::default(),
             points: Vec::new(),

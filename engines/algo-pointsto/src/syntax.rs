@@ -10,6 +10,7 @@ use crate::state::Globals;
 
 pub(crate) struct Syntax {
     /// The variable that is not 0 while a `longjmp` is in progress. Only constants are assigned to it.
+    /// In a program without jumps it may be a mask of interrupts, so it must only partition states.
     pub(crate) jump: Option<VarId>,
     /// The numbers in [`Globals`] of some global pointers that start as null.
     pub(crate) null_pointers: FxHashMap<VarId, usize>,

@@ -46,6 +46,7 @@ impl Solver<'_> {
                 let ty = self.checked.var(var).ty;
                 let address = self.valid_address(path, addr, ty, false)?;
                 let slot = self.load(path, address, ty)?;
+                self.note_result(path, slot);
                 self.assign(path, var, slot);
             }
             Op::Store { addr, value, .. } => {

@@ -7,7 +7,7 @@
 use std::sync::Arc;
 
 use cfa::{CheckedModule, EdgeId, IntTy, Module, ObjectId, Scope, VarId};
-use cpa_core::domain::{Detail, Origin, Readers, Schedule, Unit};
+use cpa_core::domain::{Detail, Estimates, Origin, Readers, Schedule, Unit};
 use mem_tables::Tables;
 use mem_values::flags::{FieldId, FlagVector, Flags};
 use mem_values::hull::{Hull, Values};
@@ -129,7 +129,8 @@ pub struct Heap {
     pub ir: Arc<CheckedModule>,
     /// The static properties of the module.
     pub tables: Arc<Tables>,
-
+    /// The values that the floor has found.
+    pub estimates: Arc<Estimates>,
     /// The layers that are switched on.
     pub layers: Layers,
     /// How much the analysis of the current unit distinguishes.
@@ -188,7 +189,7 @@ impl Heap {
             word: ir.module.machine.size_type(),
             ir,
             tables,
-
+            estimates: Arc::default(),
             layers: Layers::all(),
             detail: Detail::Full,
             selectors: Vec::new(),

@@ -6,6 +6,7 @@ mod absint;
 mod bam;
 mod bmc;
 mod determinism;
+mod floor;
 mod k_induction;
 mod library;
 mod loop_abstraction;

@@ -1,0 +1,100 @@
+// SPDX-License-Identifier: Apache-2.0
+//! What the passes take from the floor, and in which order they follow it.
+
+use std::sync::Arc;
+
+use algo_absint::blocks::Functions;
+use algo_absint::{AbstractInterpreter, Analyser, Extent, Floor, PassResult, Survey, Wanted};
+use algo_pointsto::PointsTo;
+use cfa::{Category, Fault, Options, Property};
+use cpa_core::{Cx, Engine, Facts, Stop};
+use cpa_memory::MemoryDomain;
+use steps::Steps;
+
+use crate::{HEADER, load_module};
+
+/// The floor, with the steps that it takes in a program of a few thousand lines.
+struct SlowFloor(PointsTo);
+
+impl Floor for SlowFloor {
+    fn survey(&self, cx: &Cx, functions: &Functions) -> Result<Survey, Stop> {
+        steps::advance(Steps::mega(50));
+        self.0.survey(cx, functions)
+    }
+
+    fn decides(&self, fault: Fault) -> bool {
+        self.0.decides(fault)
+    }
+}
+
+/// The extent of the floor and of the first two passes over `text`, each with whether an alarm is left.
+fn passes(text: &str, head_start: Option<Steps>) -> Vec<(Option<Extent>, bool)> {
+    let faults = Property::of(&Category::DEFAULT).faults;
+    let loaded = load_module(&format!("{HEADER}{text}"), &Options { faults, ..Options::default() });
+    let domain = MemoryDomain::of(loaded.checked());
+    let floor = PointsTo::new(loaded.checked(), Arc::clone(domain.tables())).unwrap();
+    let analyser = Analyser::with_domain(domain).refining_copies(None);
+    let wanted = Wanted { all_passes: true, head_start, ..Wanted::default() };
+    let mut engine =
+        AbstractInterpreter::new(analyser, 0, wanted).with_floor(Some(Arc::new(SlowFloor(floor))));
+    let facts = Facts::default();
+    engine.share(&facts);
+    engine.run(&mut Cx::unlimited());
+    facts.results::<PassResult>().take(3).map(|it| (it.extent, !it.alarms.is_empty())).collect()
+}
+
+/// The floor knows no relations, and the modular pass knows nothing about memory. So `fill` is proved
+/// only by both together. The three arguments are for the range of a global variable, for the size of a
+/// buffer in a structure, and for the result of a call.
+fn program(count: &str, size: &str, limit: &str) -> String {
+    let long_body = "if (__VERIFIER_nondet_int()) calls = 1;".repeat(60);
+    format!(
+        "void *calloc(unsigned long, unsigned long);
+        struct list {{ unsigned length; char *items; }} list;
+        unsigned count; char table[16]; volatile int calls;
+        unsigned limit(void) {{ {long_body} return __VERIFIER_nondet_uint() % {limit}; }}
+        void fill(void) {{
+            {long_body}
+            char *items = list.items;
+            for (unsigned i = 0, n = count; i < n; i++) table[n - i - 1] = 0;
+            for (unsigned i = 0, n = list.length; i < n; i++) if (items) items[n - i - 1] = 0;
+            for (unsigned i = 0, n = limit(); i < n; i++) table[n - i - 1] = 0;
+        }}
+        int main(void) {{
+            count = __VERIFIER_nondet_uint() % {count};
+            list.length = __VERIFIER_nondet_uint() % 17;
+            list.items = calloc({size}, 1);
+            fill();
+            fill();
+            return table[0] + calls;
+        }}"
+    )
+}
+
+#[test]
+fn the_modular_pass_starts_from_the_values_of_the_floor() {
+    let has_alarms = |text: String| passes(&text, None)[..2].iter().map(|it| it.1).collect();
+    let proved: Vec<bool> = has_alarms(program("17", "16", "17"));
+    assert_eq!(proved, [true, false]);
+    for faulty in [program("18", "16", "17"), program("17", "15", "17"), program("17", "16", "18")]
+    {
+        assert_eq!(has_alarms(faulty), [true, true]);
+    }
+}
+
+#[test]
+fn a_fixpoint_that_exceeds_its_head_start_pauses_for_the_modular_pass() {
+    // The fault needs several rounds of the fixpoint, so a pass that did not go on would miss it.
+    let long_body = "if (__VERIFIER_nondet_int()) calls = 1;".repeat(60);
+    let text = &format!(
+        "unsigned a, b, c; volatile int calls; char table[4];
+        void shift(void) {{ {long_body} a = b; b = c; c = 4; }}
+        int main(void) {{
+            while (__VERIFIER_nondet_int()) shift();
+            return table[a] + calls;
+        }}"
+    );
+    let (modular, whole) = (Some(Extent::Modular), Some(Extent::Whole));
+    assert_eq!(passes(text, Some(Steps::giga(1))), [(None, true), (whole, true), (modular, true)]);
+    assert_eq!(passes(text, Some(Steps::new(1))), [(None, true), (modular, true), (whole, true)]);
+}
