@@ -6,8 +6,8 @@
 //! The [`Refutations`] of the induction are kept apart from the record, and are trusted.
 //!
 //! It may leave a check open that a run from nothing decides: the invariants of the earlier version still
-//! count as possible, and the checks that were open then get only a short search. So a run does not resume
-//! after the edit of a function in which the analysis had lost what an open check needs.
+//! count as possible, and the checks that were open then get only a short search. So the passes start
+//! from nothing after the edit of a function in which the analysis had lost what an open check needs.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -100,13 +100,14 @@ impl Record {
         if edited > 1 && !funcs.any(|func| is_users(checked, func) && edit.is_unchanged(func)) {
             return Some("the cached run was of another program".into());
         }
-        if edited > MAX_EDITED_FUNCTIONS {
-            return Some(format!("{edited} functions have changed since the cached run"));
-        }
+        (edited > MAX_EDITED_FUNCTIONS)
+            .then(|| format!("{edited} functions have changed since the cached run"))
+    }
+
+    /// A function that `edit` has changed, and that had the origin of an open check.
+    fn edited_origin(&self, edit: &Correspondence) -> Option<FuncId> {
         let mut blamed = self.blamed.iter().filter_map(|&func| edit.function(func));
-        let func = blamed.find(|&func| !edit.is_unchanged(func))?;
-        let name = &checked.func(func).name;
-        Some(format!("'{name}' was edited, which may mend open checks elsewhere"))
+        blamed.find(|&func| !edit.is_unchanged(func))
     }
 }
 
@@ -124,7 +125,10 @@ pub(crate) struct Expectations {
     pub(crate) open: BTreeSet<CheckId>,
     /// The checks outside edited functions that another stage than the passes has decided.
     pub(crate) searched: BTreeSet<CheckId>,
-    /// The targets of the `open` and the `searched` checks that lie outside edited functions.
+    /// Whether the passes may now prove checks of `open`, since the edit has changed the origin of one.
+    pub(crate) may_be_mended: bool,
+    /// The targets for which no pass raises its precision: those of the `searched` checks, and those of
+    /// the checks that were open unless they `may_be_mended`.
     pub(crate) ignored: BTreeSet<PointId>,
     /// The number of passes that the recorded run completed. The resumed run repeats them before
     /// any search.
@@ -192,7 +196,12 @@ impl IncrementalRun {
         if let Some(why) = earlier.obstacle(checked, &edit, self.limits) {
             return self.start_from_nothing(&why);
         }
-        let mut expectations = Expectations { passes: earlier.passes, ..Expectations::default() };
+        let edited_origin = earlier.edited_origin(&edit);
+        let mut expectations = Expectations {
+            passes: earlier.passes,
+            may_be_mended: edited_origin.is_some(),
+            ..Expectations::default()
+        };
         let unsettled = earlier.unsettled.iter().filter_map(|&func| edit.function(func));
         let unsettled = BTreeSet::from_iter(unsettled);
         for (check, name) in checks.iter().zip(&self.names) {
@@ -204,7 +213,9 @@ impl IncrementalRun {
                 expectations.open.insert(check.id);
             } else if earlier.open.contains(name) {
                 expectations.open.insert(check.id);
-                expectations.ignored.extend(&check.targets);
+                if !expectations.may_be_mended {
+                    expectations.ignored.extend(&check.targets);
+                }
             } else if earlier.searched.contains(name) && edited.is_none() {
                 expectations.searched.insert(check.id);
                 expectations.ignored.extend(&check.targets);
@@ -216,7 +227,17 @@ impl IncrementalRun {
             note += ", and has made only a short search for the checks that were open then; a \
                      run with a longer --timelimit, or without --cache, starts from nothing";
         }
-        self.store = Arc::new(FixpointStore::of_earlier(checked, edit, earlier.fixpoints));
+        let mut fixpoints = earlier.fixpoints;
+        if let Some(func) = edited_origin {
+            // The saved invariants include what the old version of that function has stored.
+            fixpoints.clear();
+            let name = &checked.func(func).name;
+            note += &format!(
+                "; the invariants are computed from nothing: '{name}' was edited, which may mend \
+                 open checks elsewhere"
+            );
+        }
+        self.store = Arc::new(FixpointStore::of_earlier(checked, edit, fixpoints));
         (self.expectations, self.note) = (Some(expectations), Some(note));
     }
 

@@ -19,6 +19,7 @@ use crate::decisions::under_assumptions;
 use crate::domains::memory;
 use crate::engines::ENGINE_EDGE_COST;
 use crate::features::{Feature, MANY_OPERATIONS, estimated_edges};
+use crate::incremental::Expectations;
 use crate::queue::{Event, JobId};
 use crate::run::Run;
 use crate::schedule::Kind;
@@ -85,9 +86,22 @@ impl Run<'_> {
     /// Resumed passes are fast and leave little to search, so the other stages wait for them.
     pub(crate) fn is_repeating_passes(&self) -> bool {
         let Some(expected) = self.expectations() else { return false };
-        self.facts.results::<PassResult>().count() < expected.passes
-            && self.pending().any(|check| !expected.searched.contains(&check.id))
+        let is_for_passes = |check: &Check| !expected.searched.contains(&check.id);
+        self.lacks_passes_of(expected)
+            && (self.pending().any(is_for_passes) || self.may_pass_mend_checks())
             && self.has_work_for_passes()
+    }
+
+    /// Whether a pass that has yet to be repeated may prove a check which the cached run has left open.
+    pub(crate) fn may_pass_mend_checks(&self) -> bool {
+        self.expectations().is_some_and(|it| it.may_be_mended && self.lacks_passes_of(it))
+            && self.decisions.open().next().is_some()
+    }
+
+    /// Whether the cached run has completed a pass that this run is still to repeat.
+    fn lacks_passes_of(&self, cached_run: &Expectations) -> bool {
+        self.facts.results::<PassResult>().count() < cached_run.passes
+            && !self.are_passes_over()
             && self.queue[Kind::Passes].account.steps < REPETITION_STEPS
     }
 

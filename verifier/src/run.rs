@@ -115,9 +115,10 @@ impl<'a> Run<'a> {
         self.decisions.open().filter(|check| !self.set_aside.contains(&check.id))
     }
 
-    /// Whether a pass or a search has had a result, and no check is pending.
+    /// Whether a pass or a search has had a result, no check is pending, and no pass is expected to
+    /// prove one that is set aside.
     pub(crate) fn is_finished(&self) -> bool {
-        !self.searches.is_empty() && self.pending().next().is_none()
+        !self.searches.is_empty() && self.pending().next().is_none() && !self.may_pass_mend_checks()
     }
 
     pub(crate) fn log(&mut self, event: impl Into<String>) {

@@ -122,7 +122,7 @@ fn an_open_check_can_be_mended_and_more_time_starts_from_nothing() {
 }
 
 #[test]
-fn an_edit_where_knowledge_was_lost_starts_from_nothing() {
+fn an_edit_where_knowledge_was_lost_computes_new_invariants() {
     let folder = create();
     let root = folder.path();
     edit(root, "a.c", "int unknown(void) { return 100 / (getpgrp() - 1); }", LOSS);
@@ -130,6 +130,7 @@ fn an_edit_where_knowledge_was_lost_starts_from_nothing() {
 
     edit(root, "a.c", "= getpgrp()", "= getpgrp() & 3");
     let mended = run(root, "60G");
+    assert!(mended.note.contains("has resumed"), "{mended:?}");
     assert!(mended.note.contains("from nothing: 'set' was edited"), "{mended:?}");
     assert!(mended.open.is_empty());
 }
