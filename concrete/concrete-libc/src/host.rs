@@ -6,7 +6,6 @@
 #![allow(unsafe_code)]
 
 use std::ffi::{CStr, CString, c_char, c_int, c_uint, c_ulong};
-use std::mem::MaybeUninit;
 
 unsafe extern "C" {
     fn strverscmp(left: *const c_char, right: *const c_char) -> c_int;
@@ -20,16 +19,7 @@ unsafe extern "C" {
     fn wctype(name: *const c_char) -> c_ulong;
     fn iswctype(character: c_uint, class: c_ulong) -> c_int;
     safe fn wcwidth(character: libc::wchar_t) -> c_int;
-    pub(crate) safe fn asinh(x: f64) -> f64;
-    pub(crate) safe fn acosh(x: f64) -> f64;
-    pub(crate) safe fn atanh(x: f64) -> f64;
-    pub(crate) safe fn erf(x: f64) -> f64;
-    pub(crate) safe fn erfc(x: f64) -> f64;
-    pub(crate) safe fn tgamma(x: f64) -> f64;
-    pub(crate) safe fn remainder(x: f64, y: f64) -> f64;
     pub(crate) safe fn ldexp(x: f64, exponent: c_int) -> f64;
-    pub(crate) safe fn logb(x: f64) -> f64;
-    pub(crate) safe fn nextafter(x: f64, y: f64) -> f64;
     safe fn frexp(x: f64, exponent: &mut c_int) -> f64;
 }
 
@@ -220,51 +210,4 @@ pub(crate) fn print_time(
 pub(crate) fn match_name(pattern: &[u8], name: &[u8], flags: i32) -> i32 {
     // SAFETY: both strings are terminated, and live during the call.
     unsafe { libc::fnmatch(c_string(pattern).as_ptr(), c_string(name).as_ptr(), flags) }
-}
-
-/// A compiled regular expression.
-pub(crate) struct Regex(Box<libc::regex_t>);
-
-impl Regex {
-    /// Compiles `pattern`. The error is the code that `regcomp` returns.
-    pub(crate) fn new(pattern: &[u8], flags: i32) -> Result<Self, i32> {
-        let mut compiled = Box::new(MaybeUninit::zeroed());
-        // SAFETY: the pattern is terminated, and a call that succeeds initialises the structure.
-        match unsafe { libc::regcomp(compiled.as_mut_ptr(), c_string(pattern).as_ptr(), flags) } {
-            // SAFETY: see above.
-            0 => Ok(Self(unsafe { compiled.assume_init() })),
-            code => Err(code),
-        }
-    }
-
-    /// The offsets of the match and of its groups, `count` pairs in all; `None` if there is no match.
-    pub(crate) fn find(&self, text: &[u8], count: usize, flags: i32) -> Option<Vec<[i32; 2]>> {
-        let mut groups = vec![libc::regmatch_t { rm_so: -1, rm_eo: -1 }; count];
-        let flags = flags & (libc::REG_NOTBOL | libc::REG_NOTEOL);
-        // SAFETY: the expression is compiled, the text is terminated, and there is room for `count` pairs.
-        let code = unsafe {
-            libc::regexec(&*self.0, c_string(text).as_ptr(), count, groups.as_mut_ptr(), flags)
-        };
-        (code == 0).then(|| groups.iter().map(|group| [group.rm_so, group.rm_eo]).collect())
-    }
-
-    /// The message for a code of `regcomp`; `None` if it is no such code.
-    pub(crate) fn message(code: i32) -> Option<Vec<u8>> {
-        const LAST_CODE: i32 = 16;
-        let mut buffer = [0u8; 128];
-        (0..=LAST_CODE).contains(&code).then(|| {
-            // SAFETY: the code is valid, no expression is needed, and the function writes at most so many bytes.
-            unsafe {
-                libc::regerror(code, std::ptr::null(), buffer.as_mut_ptr().cast(), buffer.len())
-            };
-            c_string(&buffer).into_bytes()
-        })
-    }
-}
-
-impl Drop for Regex {
-    fn drop(&mut self) {
-        // SAFETY: the expression is compiled, and is not used again.
-        unsafe { libc::regfree(&mut *self.0) };
-    }
 }

@@ -35,7 +35,7 @@
 //! | `hidden_state` | what the observers of leaks and of repeated states must know about the library |
 //! | `file_system`, `descriptors`, `paths`, `directories` | files in memory, and the POSIX functions on them |
 //! | `streams`, `printf`, `scanf`, `messages` | `<stdio.h>`, and the functions that print errors |
-//! | `heap`, `strings`, `numbers`, `characters`, `math`, `sorting`, `patterns`, `zlib` | computations |
+//! | `heap`, `strings`, `numbers`, `characters`, `math`, `sorting`, `zlib` | computations |
 //! | `long_double` | the functions on numbers in the x87 format |
 //! | `wide_strings`, `multibyte` | wide characters and encodings |
 //! | `options`, `environment`, `system`, `time`, `signals`, `drivers` | the process and its surroundings |
@@ -72,7 +72,6 @@ mod observations;
 mod operations;
 mod options;
 mod paths;
-mod patterns;
 mod printf;
 mod process;
 mod requirements;

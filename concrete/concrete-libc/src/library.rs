@@ -20,7 +20,6 @@ use crate::file_system::{FileSystem, NodeId, RealFiles};
 use crate::kernel::{self, Kernel, Task};
 use crate::observations::Observations;
 use crate::options::Scanner;
-use crate::patterns::Patterns;
 use crate::process::{Entry, Options};
 use crate::requirements::Import;
 use crate::signals::Signals;
@@ -28,7 +27,7 @@ use crate::streams::Streams;
 use crate::zlib::Inflation;
 use crate::{
     catalogues, characters, descriptors, directories, drivers, environment, heap, installed,
-    limits, locks, math, messages, multibyte, numbers, options, paths, patterns, printf, process,
+    limits, locks, math, messages, multibyte, numbers, options, paths, printf, process,
     scanf, signals, sorting, streams, strings, system, threads, time, wide_strings, zlib,
 };
 
@@ -151,7 +150,6 @@ static DEFINITIONS: LazyLock<FxHashMap<&str, &Definition>> = LazyLock::new(|| {
         crate::operations::FUNCTIONS,
         options::FUNCTIONS,
         paths::FUNCTIONS,
-        patterns::FUNCTIONS,
         printf::FUNCTIONS,
         process::FUNCTIONS,
         scanf::FUNCTIONS,
@@ -258,7 +256,6 @@ pub(crate) struct Libc {
     pub(crate) descriptors: Descriptors,
     pub(crate) streams: Streams,
     pub(crate) directories: Vec<Directory>,
-    pub(crate) patterns: Patterns,
     pub(crate) inflations: Vec<Inflation>,
     /// The member arrays that the arguments of the next call point into.
     pub(crate) members: Vec<Range<Address>>,

@@ -12,7 +12,7 @@ use c_spec::Fact;
 use crate::library::{Definition, definitions};
 use crate::{
     catalogues, characters, drivers, heap, long_double, math, messages, multibyte, numbers,
-    operations, options, patterns, printf, scanf, sorting, streams, strings, wide_strings, zlib,
+    operations, options, printf, scanf, sorting, streams, strings, wide_strings, zlib,
 };
 
 /// The tables whose functions a library takes from glibc or from the shim.
@@ -28,7 +28,6 @@ const COMPUTATIONS: &[&[Definition]] = &[
     numbers::FUNCTIONS,
     operations::FUNCTIONS,
     options::FUNCTIONS,
-    patterns::FUNCTIONS,
     printf::FUNCTIONS,
     scanf::FUNCTIONS,
     sorting::FUNCTIONS,

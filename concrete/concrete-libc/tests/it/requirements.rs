@@ -20,7 +20,7 @@ const PRELUDE: &str = r#"
 
 /// The functions for which zeroed blocks and small numbers are unsuitable arguments.
 const NEEDS_OTHER_ARGUMENTS: &str = "mbsrtowcs wcsrtombs mbsnrtowcs wcsnrtombs free_sized bsearch \
-    scandir scandir64 alphasort alphasort64 versionsort versionsort64 regexec getsockname \
+    scandir scandir64 alphasort alphasort64 versionsort versionsort64 getsockname \
     getpeername getsockopt getaddrinfo getgrouplist";
 
 /// Runs each call in a process of its own, and returns its first failure.

@@ -1,9 +1,7 @@
 #include <ctype.h>
 #include <errno.h>
-#include <fnmatch.h>
 #include <libgen.h>
 #include <math.h>
-#include <regex.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -35,18 +33,6 @@ static void strings(void) {
   }
 }
 
-static void patterns(void) {
-  regex_t pattern;
-  regmatch_t groups[3];
-  printf("\n%d", regcomp(&pattern, "(", REG_EXTENDED));
-  regcomp(&pattern, "([a-z]+)=([0-9]*)", REG_EXTENDED | REG_ICASE);
-  int result = regexec(&pattern, "  Key=12;", 3, groups, 0);
-  printf(" %d %zu %d %d", result, pattern.re_nsub, groups[1].rm_so, groups[2].rm_eo);
-  printf(" %d\n", regexec(&pattern, "none", 0, NULL, 0));
-  regfree(&pattern);
-  printf("%d %d\n", fnmatch("*.[ch]", "a.c", 0), fnmatch("*", "a/b", FNM_PATHNAME));
-}
-
 #define ERRNO_OF(call) (errno = 0, real = (call), printf("%d ", errno))
 
 static void errors(double minus_one) {
@@ -65,7 +51,6 @@ int main(void) {
   printf("%d %td\n", wcscmp(wide, L"abc") > 0, wcschr(wide, 'd') - wide);
   errors(-1);
   strings();
-  patterns();
   int values[] = {31, 12, 41, 5, 22, 10}, key = 5, exponent;
   qsort(values, 6, sizeof *values, ascending);
   for (int i = 0; i < 6; i++) printf("%d ", values[i]);

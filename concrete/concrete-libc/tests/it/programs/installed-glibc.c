@@ -1,5 +1,7 @@
 #include <fcntl.h>
+#include <fnmatch.h>
 #include <ftw.h>
+#include <math.h>
 #include <obstack.h>
 #include <regex.h>
 #include <search.h>
@@ -29,6 +31,18 @@ static void match(const char *pattern, const char *text) {
   regfree(&regex);
 }
 
+static void patterns(void) {
+  regex_t pattern;
+  regmatch_t groups[3];
+  printf("%d", regcomp(&pattern, "(", REG_EXTENDED));
+  regcomp(&pattern, "([a-z]+)=([0-9]*)", REG_EXTENDED | REG_ICASE);
+  int result = regexec(&pattern, "  Key=12;", 3, groups, 0);
+  printf(" %d %zu %d %d", result, pattern.re_nsub, groups[1].rm_so, groups[2].rm_eo);
+  printf(" %d\n", regexec(&pattern, "none", 0, NULL, 0));
+  regfree(&pattern);
+  printf("%d %d\n", fnmatch("*.[ch]", "a.c", 0), fnmatch("*", "a/b", FNM_PATHNAME));
+}
+
 int main(void) {
   void *tree = NULL;
   const char *words[] = {"pear", "apple", "quince"};
@@ -45,6 +59,10 @@ int main(void) {
   match("a(b)c", text);
   match("^(a+b)*(c+d)*(e+f)*(g+h)*(i+j)*$", "abaabghij");
   obstack_free(&stack, NULL);
+  patterns();
+
+  double zero = 0;
+  printf("%f %f %f\n", acosh(zero), atanh(zero + 2), erf(zero + 0.5));
 
   size_t size;
   FILE *stream = open_memstream(&text, &size);
