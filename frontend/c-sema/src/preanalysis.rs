@@ -314,21 +314,6 @@ impl<'a> Preanalysis<'a> {
         self.in_callbacks.contains(name)
     }
 
-    /// Whether the program may install a signal handler. `own` has the program's units, `library` has
-    /// the models, and `deliver_signal` names the model that would run the handler.
-    pub fn may_handle_signals(
-        &self,
-        own: &[Ast<'_>],
-        library: &[Source],
-        deliver_signal: &str,
-    ) -> bool {
-        let is_taken = |item: &Item<'_>| {
-            matches!(item, Item::Function { declarator, .. }
-                if declarator.name().is_some_and(|(name, _)| self.is_function_taken(name)))
-        };
-        has_model(library, deliver_signal) && own.iter().flat_map(|ast| &ast.items).any(is_taken)
-    }
-
     /// Whether a function may be active more than once at a time.
     pub fn is_recursive(&self, function: &str, file: usize) -> bool {
         self.functions.get(&self.symbols.key(file, function)).is_none_or(|facts| facts.recursive)
@@ -341,7 +326,8 @@ impl<'a> Preanalysis<'a> {
     }
 }
 
-fn has_model(library: &[Source], name: &str) -> bool {
+/// Whether the models in `library` include the function `name`.
+pub fn has_model(library: &[Source], name: &str) -> bool {
     library.iter().any(|source| source.text.contains(name))
 }
 

@@ -55,7 +55,7 @@ impl Lower<'_> {
             self.annotations.firmware.interrupts.installable = self.installable_functions();
         }
         self.annotations.firmware.interrupts.signals =
-            self.library_function(DELIVER_SIGNAL).filter(|_| self.preemptible);
+            self.library_function(DELIVER_SIGNAL);
         Ok(())
     }
 

@@ -1,0 +1,14 @@
+// expect: UNKNOWN
+// run: --steplimit 300M
+// The handler may change `flag`, although the program takes the address of none of its functions.
+#include <assert.h>
+#include <signal.h>
+
+volatile sig_atomic_t flag;
+extern void (*chosen)(int);
+
+int main(void) {
+  signal(SIGINT, chosen);
+  flag = 0;
+  assert(!flag);
+}
