@@ -12,7 +12,7 @@ use cpa_core::{Cx, Invariants, Stop, Workers};
 use rustc_hash::FxHashSet;
 use steps::{Deadline, Steps};
 
-use crate::blocks::Functions;
+use crate::blocks::{Exceptions, Functions};
 use crate::erased::{AnyDomain, State};
 use crate::findings::{Findings, Log, Visit};
 use crate::iterator::{Pass, Watched};
@@ -110,7 +110,7 @@ impl<D: Interpretable> Analyser<D> {
     /// Creates an analyser for the code that `domain` was built for. If the code is a module, no
     /// program is needed.
     pub fn with_domain(domain: D) -> Self {
-        let functions = Functions::new(domain.cfg().clone());
+        let functions = Functions::new(domain.cfg().clone(), Exceptions::Implicit);
         Self {
             fixpoint: None,
             paused: None,
@@ -367,8 +367,35 @@ impl Analyser<dyn AnyDomain> {
         if precision.unrolls_short_loops {
             return self.optional_pass(cx, self.may_need_unrolling(), precision, request);
         }
-        let solver = self.start(precision);
+        let outside = self.precision_outside_open_checks(precision, request);
+        let mut solver = self.start(precision);
+        if let Some(outside) = outside {
+            solver.precision = outside;
+            solver.focus_on_functions(
+                self.needed_functions(),
+                self.functions.cfg.main(),
+                precision,
+            );
+        }
         self.solve_and_save(cx, solver, precision, request)
+    }
+
+    /// If a new fixpoint with `precision` follows a costly one, the lower precision that suffices for the
+    /// functions on which no open check depends. `None` if `request` asks about all functions.
+    fn precision_outside_open_checks(
+        &self,
+        precision: Precision,
+        request: &Request,
+    ) -> Option<Precision> {
+        let Precision { detail, reused_loop, .. } = self.fixpoint.as_ref()?.precision;
+        let is_refinement = precision.extent == Extent::Whole
+            && matches!(self.functions.cfg, Cfg::Module(_))
+            && self.fixpoint_steps > CHEAP_FIXPOINT
+            && !request.invariants
+            && !request.visits
+            && request.described.is_empty();
+        // Both must agree on which calls have units.
+        is_refinement.then_some(Precision { detail, reused_loop, ..precision })
     }
 
     /// Whether other passes can run while one has paused.
@@ -406,7 +433,7 @@ impl Analyser<dyn AnyDomain> {
     ) -> Result<Exports, Stop> {
         let exports = self.solve(cx, solver, precision, request)?;
         if let Some(fixpoint) = &self.fixpoint {
-            self.save(fixpoint);
+            self.save(fixpoint, precision);
         }
         Ok(exports)
     }
@@ -452,10 +479,10 @@ impl Analyser<dyn AnyDomain> {
         solver
     }
 
-    /// Saves `fixpoint` for a later run, if it is that of a pass with one precision everywhere.
-    fn save(&self, fixpoint: &Solver) {
-        let is_uniform = fixpoint.precision.extent == Extent::Whole && fixpoint.focus.is_none();
-        if let Some(store) = self.store.as_ref().filter(|_| is_uniform) {
+    /// Saves `fixpoint` for a later run, if it is that of a pass over the whole program.
+    fn save(&self, fixpoint: &Solver, precision: Precision) {
+        let is_whole = precision.extent == Extent::Whole;
+        if let Some(store) = self.store.as_ref().filter(|_| is_whole) {
             store.save(&self.domain, fixpoint);
         }
     }
@@ -497,11 +524,11 @@ impl Analyser<dyn AnyDomain> {
         let watched = &self.watched(request);
         let open = match precision.extent {
             Extent::Modular | Extent::Whole => BTreeSet::new(),
-            Extent::OpenResumed | Extent::OpenAfresh => self.open_functions(),
+            Extent::OpenResumed | Extent::OpenAfresh => self.open_functions(&self.ignored),
         };
         let is_selective = precision.extent == Extent::Modular
             && (self.fixpoint_steps > 0 || !self.ignored.is_empty());
-        let wanted = is_selective.then(|| self.open_functions());
+        let wanted = is_selective.then(|| self.open_functions(&self.ignored));
         let operations = self.functions.cfg.checked().flow.size().max(1) as u64;
         let mut pass =
             Pass::new(cx, &mut self.domain, &self.functions, &self.findings, solver, watched);

@@ -14,53 +14,89 @@ use itertools::Itertools;
 use petgraph::graph::DiGraph;
 use rustc_hash::{FxHashMap, FxHashSet};
 
-pub use crate::interrupts::OptionalCall;
+use crate::interrupts::Interruption;
 use crate::orders::{EarlyOperand, EarlyOperands};
 
 /// The maximum number of basic blocks of an innermost loop that counts as small.
 const SMALL_LOOP: usize = 24;
 
 /// The index of a basic block in the `Body` of its function.
-pub type Position = usize;
+pub(crate) type Position = usize;
 
 /// A sequence of edges that is entered only at its start.
 #[derive(Debug)]
-pub struct Block {
+pub(crate) struct Block {
     /// The node at which the block starts.
-    pub node: NodeId,
+    pub(crate) node: NodeId,
     /// The edges of the straight-line part of the block. Only the last edge can be a call.
-    pub edges: Vec<EdgeId>,
+    pub(crate) edges: Vec<EdgeId>,
     /// The assume edges to the two successors of the block, the false branch first. With `None`,
-    /// each successor is possible.
-    pub branch: Option<[EdgeId; 2]>,
+    /// each successor is possible. After a call, they tell its return from its exit by `longjmp`.
+    pub(crate) branch: Option<[EdgeId; 2]>,
     /// The blocks that may follow.
-    pub successors: Vec<Position>,
+    pub(crate) successors: Vec<Position>,
     /// Whether the states of several predecessors are merged here.
-    pub is_join: bool,
-    /// The call of a dispatcher that the branch of the block only makes optional.
-    pub optional_call: Option<OptionalCall>,
+    pub(crate) is_join: bool,
+    /// The points between the edges at which handlers may run, in their order.
+    pub(crate) interruptions: Vec<Interruption>,
     /// The operands of later blocks that a compiler may as well evaluate before this block.
-    pub early_operands: Vec<Body>,
-    /// Whether the block is a join only because of such a call, and so merges no states.
-    pub follows_optional_call: bool,
+    pub(crate) early_operands: Vec<Body>,
     /// If the block is a loop head, the position just after the last block of the loop.
-    pub loop_end: Option<Position>,
+    pub(crate) loop_end: Option<Position>,
     /// The head of the innermost loop around the block, not counting a loop that the block itself
     /// heads.
     pub(crate) parent: Option<Position>,
     /// The local variables that are live at the start of the block, in ascending order.
-    pub live: Vec<VarId>,
+    pub(crate) live: Vec<VarId>,
+}
+
+impl Block {
+    /// The parts of the block between its interruptions: each with its first node, its edges, and the
+    /// interruption that follows it.
+    pub(crate) fn stretches(
+        &self,
+    ) -> impl Iterator<Item = (NodeId, &[EdgeId], Option<&Interruption>)> {
+        let starts = self.interruptions.iter().map(|it| (it.end, it.after));
+        let ends = self.interruptions.iter().map(Some).chain([None]);
+        [(self.node, 0)].into_iter().chain(starts).zip(ends).map(|((node, first), next)| {
+            (node, &self.edges[first..next.map_or(self.edges.len(), |it| it.after)], next)
+        })
+    }
+
+    /// The straight lines that cover the block: each with its first node and its number of edges.
+    pub(crate) fn lines(&self) -> impl Iterator<Item = (NodeId, usize)> {
+        let stretches = self.stretches().map(|(node, edges, _)| (node, edges.len()));
+        stretches.chain(self.interruptions.iter().map(|it| it.detour))
+    }
+
+    /// All edges of the block in their order, with those of its interruptions and of its branch.
+    fn all_edges(&self) -> impl Iterator<Item = EdgeId> {
+        let within = self.stretches().flat_map(|(_, edges, next)| {
+            let of_handlers = next.into_iter().flat_map(|it| it.test.into_iter().chain([it.call]));
+            edges.iter().copied().chain(of_handlers)
+        });
+        within.chain(self.branch.into_iter().flatten())
+    }
+}
+
+/// How the handlers and the jumps of a module appear in its blocks.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Exceptions {
+    /// As interruptions, and as second successors of calls.
+    Implicit,
+    /// As the calls and branches that the module has for them.
+    Explicit,
 }
 
 /// The blocks of a function, or of an operand in it; the first one is the entry.
 #[derive(Debug)]
-pub struct Body {
+pub(crate) struct Body {
     /// The function.
-    pub func: FuncId,
+    pub(crate) func: FuncId,
     /// The blocks. Each loop is contiguous, and starts with its head.
-    pub blocks: Vec<Block>,
+    pub(crate) blocks: Vec<Block>,
     /// The block at whose end the function returns.
-    pub exit: Option<Position>,
+    pub(crate) exit: Option<Position>,
 }
 
 impl Body {
@@ -73,9 +109,9 @@ impl Body {
 }
 
 /// The control flow of all functions.
-pub struct Functions {
+pub(crate) struct Functions {
     /// The code.
-    pub cfg: Cfg,
+    pub(crate) cfg: Cfg,
     /// The reachable edges that leave each node.
     leaving: Vec<ArrayVec<EdgeId, 2>>,
     entering: Vec<u32>,
@@ -83,13 +119,14 @@ pub struct Functions {
     start: OnceLock<Body>,
     loop_heads: OnceLock<BTreeSet<NodeId>>,
     /// The calls on the edges that can be reached.
-    pub calls: CallGraph,
+    pub(crate) calls: CallGraph,
     pub(crate) early_operands: EarlyOperands,
+    exceptions: Exceptions,
 }
 
 impl Functions {
     /// Finds the reachable edges of `cfg`. The blocks of a function are computed on first use.
-    pub fn new(cfg: Cfg) -> Self {
+    pub(crate) fn new(cfg: Cfg, exceptions: Exceptions) -> Self {
         let mut leaving = vec![ArrayVec::new(); cfg.node_count()];
         let (edges, mut entering) = (cfg.reachable_edges(), vec![0; cfg.node_count()]);
         for &edge in &edges {
@@ -107,6 +144,7 @@ impl Functions {
             start: OnceLock::new(),
             loop_heads: OnceLock::new(),
             calls,
+            exceptions,
             early_operands: EarlyOperands::default(),
         };
         if let Cfg::Module(checked) = &functions.cfg {
@@ -235,13 +273,13 @@ impl Functions {
     }
 
     /// The blocks of `func`, which must be defined.
-    pub fn body(&self, func: FuncId) -> &Body {
+    pub(crate) fn body(&self, func: FuncId) -> &Body {
         self.bodies[func.index()].get_or_init(|| self.blocks_from(self.entry(func), None))
     }
 
     /// The body of `func` or, for `None`, the blocks from the start of the program: first the
     /// initialisation of static objects, then the entry function.
-    pub fn body_or_start(&self, func: Option<FuncId>) -> &Body {
+    pub(crate) fn body_or_start(&self, func: Option<FuncId>) -> &Body {
         match func {
             Some(func) => self.body(func),
             None => self.start.get_or_init(|| self.blocks_from(self.cfg.start(), None)),
@@ -254,23 +292,37 @@ impl Functions {
         let body = cfg.func(func).body.expect("called functions have bodies");
         let (mut blocks, mut positions) = (Vec::<Block>::new(), FxHashMap::from_iter([(start, 0)]));
         let (mut starts, mut exit) = (vec![start], None);
+        let is_implicit = self.exceptions == Exceptions::Implicit;
+        let starts_block = |node| {
+            [start, body.entry, body.exit].contains(&node)
+                || self.early_operands.contains_key(&node)
+        };
         while let Some(&node) = starts.get(blocks.len()) {
             let (mut edges, mut end, mut branch) = (Vec::new(), node, None);
+            let mut interruptions = Vec::new();
             let next: Vec<NodeId> = loop {
                 match self.leaving[end.index()][..] {
                     [] => break Vec::new(),
                     [first, ..] if operand.is_some_and(|it| !it.region.edges.contains(&first)) => {
                         break Vec::new();
                     }
+                    _ if is_implicit
+                        && let Some(found) = self.interruption_at(end, edges.len()) =>
+                    {
+                        end = found.end;
+                        let is_join = found.test.is_none() && self.is_join(end);
+                        interruptions.push(found);
+                        if is_join || starts_block(end) {
+                            break vec![end];
+                        }
+                    }
                     [at] => {
                         let edge = cfg.edge(at);
                         edges.push(at);
                         end = edge.dst;
-                        if self.entering[end.index()] > 1
-                            || [start, body.entry, body.exit].contains(&end)
-                            || matches!(edge.op, Op::Call { .. })
-                            || self.early_operands.contains_key(&end)
-                        {
+                        let is_last_call = matches!(edge.op, Op::Call { .. })
+                            && !(is_implicit && self.tests_jump(end));
+                        if self.is_join(end) || starts_block(end) || is_last_call {
                             break vec![end];
                         }
                     }
@@ -312,11 +364,10 @@ impl Functions {
                 branch,
                 successors,
                 is_join,
-                optional_call: None,
+                interruptions,
                 early_operands: early
                     .map(|it| self.blocks_from(it.region.entry, Some(it)))
                     .collect(),
-                follows_optional_call: false,
                 loop_end: None,
                 parent: None,
                 live: Vec::new(),
@@ -325,7 +376,6 @@ impl Functions {
         let mut body = ordered(Body { func, blocks, exit });
         add_liveness(cfg, &mut body);
         keep_returns_apart(cfg, &mut body);
-        self.find_optional_calls(&mut body);
         body
     }
 }
@@ -417,9 +467,7 @@ fn add_liveness(cfg: &Cfg, body: &mut Body) {
                 cfg.exprs().vars(expr).into_iter().filter(is_exposed).map(|var| (var, position)),
             );
         };
-        for op in
-            block.edges.iter().chain(block.branch.iter().flatten()).map(|&at| &cfg.edge(at).op)
-        {
+        for op in block.all_edges().map(|at| &cfg.edge(at).op) {
             if ends_lifetime(op) {
                 // It names a slot without reading it. A domain that needs the value keeps it.
                 continue;

@@ -14,9 +14,8 @@ use steps::{Cost, Deadline, Steps, Stopwatch};
 
 use crate::analyser::Request;
 use crate::erased::AnyDomain;
-use crate::floor::Floor;
 use crate::lines::{LineStates, Lines};
-use crate::{Alarm, Analyser, Extent, PRECISIONS, Precision, Reachable};
+use crate::{Alarm, Analyser, Extent, FLOOR, PRECISIONS, Precision, Reachable};
 
 /// Publishing the result of a pass, for each node.
 const PUBLISHED_NODE_COST: Cost = Cost::new(320);
@@ -25,13 +24,15 @@ const PUBLISHED_NODE_COST: Cost = Cost::new(320);
 /// whole program.
 pub const INVARIANT_PASS: usize = 3;
 
-/// The name of the floor in statistics.
-const FLOOR: &str = "points-to";
-
-/// If the floor takes so many steps, the first fixpoint gets a head start on the modular pass. That
-/// fixpoint takes 10 to 25 times the steps of the floor in most programs. In a smaller program the
-/// order does not matter, and in a larger one the head start would not suffice.
-const FIXPOINT_FIRST: Range<Steps> = Steps::mega(10)..Steps::mega(180);
+/// When the first fixpoint runs ahead of the modular pass.
+#[derive(Clone, Debug)]
+pub struct HeadStart {
+    /// The steps of the floor for which the fixpoint gets a head start.
+    pub floor_steps: Range<Steps>,
+    /// The length of the head start. A fixpoint that needs more pauses for the modular pass, since it
+    /// proves nothing until it ends.
+    pub steps: Steps,
+}
 
 /// The combined results of all passes up to a given pass. [`AbstractInterpreter`] publishes one in
 /// its [`Facts`] after each pass.
@@ -39,7 +40,7 @@ const FIXPOINT_FIRST: Range<Steps> = Steps::mega(10)..Steps::mega(180);
 pub struct PassResult {
     /// The name of the domain.
     pub domain: &'static str,
-    /// The number of the pass, from 1, or 0 for the [`Floor`].
+    /// The number of the pass, from 1, or 0 for the [`FLOOR`].
     pub passes: usize,
     /// Which code the pass has analysed; `None` for the floor.
     pub extent: Option<Extent>,
@@ -98,9 +99,8 @@ pub struct Wanted {
     pub invariants: bool,
     /// The lines at which each pass describes its states.
     pub lines: Option<Lines>,
-    /// The steps for which the first fixpoint may run ahead of the modular pass. A fixpoint that needs more
-    /// pauses for that pass, since it proves nothing until it ends. `None` if the modular pass comes first.
-    pub head_start: Option<Steps>,
+    /// `None` if the modular pass always comes first.
+    pub head_start: Option<HeadStart>,
     /// The passes that do not run.
     pub skipped: Vec<Precision>,
 }
@@ -121,7 +121,7 @@ pub struct AbstractInterpreter {
     /// Whether the domain allows for all that threads do.
     covers_threads: bool,
     /// The analysis that precedes the first pass, until it has run.
-    floor: Option<Arc<dyn Floor>>,
+    floor: Option<Box<Analyser<dyn AnyDomain>>>,
 }
 
 impl AbstractInterpreter {
@@ -153,10 +153,12 @@ impl AbstractInterpreter {
         Self { report: Some(report), covers_threads: true, ..self }
     }
 
-    /// Lets `floor` analyse the module before the first pass.
+    /// Lets a pass in the domain `floor` precede the others. They only add to its proofs, skip the code
+    /// that it has found to be dead, and start from its [estimates](cpa_core::domain::Estimates).
     #[must_use]
-    pub fn with_floor(self, floor: Option<Arc<dyn Floor>>) -> Self {
-        Self { floor, ..self }
+    pub fn with_floor(self, floor: Option<impl Interpretable>) -> Self {
+        let analyser = |domain| Box::new(self.analyser.copy_with(domain).checked_by(None)) as _;
+        Self { floor: floor.map(analyser), ..self }
     }
 
     /// Makes the engine a prover for `targets` in `program`, which must be the analysed program or
@@ -176,13 +178,11 @@ impl AbstractInterpreter {
         let mut pause = None;
         if let Some(floor) = self.floor.take().filter(|_| self.next == 0) {
             let watch = Stopwatch::start();
-            match self.run_floor(cx, &*floor) {
-                Ok(()) if self.suits_head_start(watch.elapsed()) => {
-                    self.precisions.swap(0, 1);
-                    pause = self.wanted.head_start.map(Deadline::after);
-                }
-                Ok(()) | Err(Stop::GaveUp(_)) => {}
-                Err(stop) => return Err(stop),
+            if self.run_floor(cx, floor)?
+                && let Some(steps) = self.head_start(watch.elapsed())
+            {
+                self.precisions.swap(0, 1);
+                pause = Some(Deadline::after(steps));
             }
         }
         while let Some(&precision) = self.precisions.get(self.next) {
@@ -211,27 +211,32 @@ impl AbstractInterpreter {
         Err(Stop::GaveUp(format!("the invariants do not exclude {place}")))
     }
 
-    /// Publishes the proofs of `floor`.
-    fn run_floor(&mut self, cx: &mut Cx, floor: &dyn Floor) -> Result<(), Stop> {
-        cx.report(&Progress::Interpreting { pass: FLOOR });
-        let functions = &self.analyser.functions;
-        let mut findings = self.analyser.findings.clone();
-        let mut survey = floor.survey(cx, functions)?;
-        let estimates = Arc::new(std::mem::take(&mut survey.estimates));
-        survey.add_to(&mut findings, functions, floor);
-        self.analyser.adopt_floor(cx, findings)?;
-        self.analyser.domain.start_from(estimates);
+    /// Runs the pass of `floor`, and publishes its proofs. Returns whether it has covered the program.
+    fn run_floor(
+        &mut self,
+        cx: &mut Cx,
+        mut floor: Box<Analyser<dyn AnyDomain>>,
+    ) -> Result<bool, Stop> {
+        cx.report(&Progress::Interpreting { pass: FLOOR.name });
+        match floor.pass(cx, FLOOR, &Request::default()) {
+            Ok(_) if floor.domain.is_valid() => {}
+            Ok(_) | Err(Stop::GaveUp(_)) => return Ok(false),
+            Err(stop) => return Err(stop),
+        }
+        self.analyser.domain.start_from(Arc::new(floor.domain.estimates()));
+        self.analyser.adopt_floor(cx, floor.findings)?;
         self.publish(cx, 0, Invariants::new(), LineStates::new());
-        Ok(())
+        Ok(true)
     }
 
-    /// Whether the first fixpoint is to start before the modular pass, given the steps of the floor.
-    fn suits_head_start(&self, floor_steps: Steps) -> bool {
-        self.wanted.head_start.is_some()
-            && FIXPOINT_FIRST.contains(&floor_steps)
+    /// The steps by which the first fixpoint is to start before the modular pass, given those of the floor.
+    fn head_start(&self, floor_steps: Steps) -> Option<Steps> {
+        let head_start = self.wanted.head_start.as_ref()?;
+        let is_suitable = head_start.floor_steps.contains(&floor_steps)
             && self.analyser.can_pause()
             // Only a modular pass that comes first covers code that runs without a call.
-            && self.analyser.domain.entered_from_outside().is_empty()
+            && self.analyser.domain.entered_from_outside().is_empty();
+        is_suitable.then_some(head_start.steps)
     }
 
     /// Runs a pass, or goes on with one that has paused, and publishes its result.

@@ -39,6 +39,7 @@ pub(crate) trait AnyDomain: Any {
 
     // From `Passes`.
     fn start_from(&mut self, estimates: Arc<Estimates>);
+    fn estimates(&mut self) -> Estimates;
     fn begin_pass(&mut self, is_modular: bool);
     fn set_detail(&mut self, detail: Detail);
     fn unknowns(&mut self) -> Option<&mut dyn Unknowns>;
@@ -48,6 +49,7 @@ pub(crate) trait AnyDomain: Any {
         entry: &State,
         alarms: &mut dyn Alarms,
     ) -> Option<Vec<State>>;
+    fn arrive(&mut self, state: &mut State, block: NodeId);
     fn collect_garbage(&mut self, state: &mut State, is_forced: bool);
     fn may_subsume(&mut self, general: &State, specific: &State) -> bool;
     fn begin_segment(&mut self, states: Vec<&mut State>);
@@ -158,6 +160,10 @@ impl<D: Interpretable> AnyDomain for D {
         Passes::start_from(self, estimates);
     }
 
+    fn estimates(&mut self) -> Estimates {
+        Passes::estimates(self)
+    }
+
     fn begin_pass(&mut self, is_modular: bool) {
         Passes::begin_pass(self, is_modular);
     }
@@ -177,6 +183,10 @@ impl<D: Interpretable> AnyDomain for D {
         alarms: &mut dyn Alarms,
     ) -> Option<Vec<State>> {
         Passes::apply_loop(self, head, entry.get::<D>(), alarms).map(State::new_all::<D>)
+    }
+
+    fn arrive(&mut self, state: &mut State, block: NodeId) {
+        Passes::arrive(self, state.get_mut::<D>(), block);
     }
 
     fn collect_garbage(&mut self, state: &mut State, is_forced: bool) {

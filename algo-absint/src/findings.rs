@@ -196,7 +196,7 @@ pub struct Visit<S> {
 /// of the final fixpoint iteration is kept.
 #[derive(Default)]
 pub(crate) struct Log {
-    /// The first node of each block that was reached, and how many of its edges were taken.
+    /// The first node of each straight line that was reached, and how many of its edges were taken.
     pub(crate) blocks: FxHashMap<NodeId, usize>,
     pub(crate) alarms: FxHashMap<Obligation, Raised>,
     /// Pairs of an obligation with an alarm and the inlined call of its function during which the

@@ -17,7 +17,7 @@ use crate::erased::AnyDomain;
 use crate::findings::Obligation;
 use crate::iterator::Pass;
 use crate::solver::Solver;
-use crate::{Analyser, Precision};
+use crate::{Analyser, Extent, Precision};
 
 /// The maximum number of groups in which the units with open checks are analysed again. The number
 /// is fixed, so that the results do not depend on the number of cores.
@@ -46,6 +46,18 @@ struct Group {
 }
 
 impl Solver {
+    /// Gives all units of `funcs` a higher `precision`. The start of the program goes with `main`.
+    pub(crate) fn focus_on_functions(
+        &mut self,
+        funcs: FxHashSet<FuncId>,
+        main: FuncId,
+        precision: Precision,
+    ) {
+        let start = funcs.contains(&main).then_some(None);
+        let funcs = funcs.into_iter().map(Some).chain(start).collect();
+        self.focus = Some(Focus::Functions(funcs, precision));
+    }
+
     pub(crate) fn precision_of(&self, unit: Unit) -> Precision {
         let owner = self.units[unit].site().map_or(unit, |site| site.owner);
         let func = self.units[owner].func();
@@ -85,6 +97,12 @@ impl Solver {
         precision: Precision,
     ) -> Self {
         let mut copy = self.clone();
+        if let Some(Focus::Functions(_, higher @ Precision { extent: Extent::Whole, .. })) =
+            self.focus
+        {
+            // The units that become stale must not enlarge the invariants that it has found.
+            copy.precision = higher;
+        }
         copy.seeds.retain(|site, _| !units.contains(&site.unit));
         units.iter().for_each(|&unit| copy.units.make_stale(domain, unit));
         Self { focus: Some(Focus::Units(units, precision)), ..copy }
@@ -106,19 +124,18 @@ impl Pass<'_> {
         }
         self.precision = outside;
         let funcs = cfa::reachable(open, |func| hosts[func.index()].clone());
-        let start = funcs.contains(&self.cfg.main()).then_some(None);
-        let funcs = funcs.into_iter().map(Some).chain(start).collect();
-        self.solver.focus = Some(Focus::Functions(funcs, precision));
+        self.solver.focus_on_functions(funcs, self.cfg.main(), precision);
     }
 }
 
 impl Analyser<dyn AnyDomain> {
     /// The functions with a guard that is not proved, or with a call of an error function or an
-    /// unsupported construct that may be reached. Empty if the code is no module.
-    pub(crate) fn open_functions(&self) -> BTreeSet<FuncId> {
+    /// unsupported construct that may be reached. The `ignored` targets do not count. Empty if the code is
+    /// no module.
+    pub(crate) fn open_functions(&self, ignored: &BTreeSet<PointId>) -> BTreeSet<FuncId> {
         let Cfg::Module(checked) = &self.functions.cfg else { return BTreeSet::new() };
         let reachable = self.reachable();
-        let is_open = |&it: &PointId| reachable.reaches(it) && !self.ignored.contains(&it);
+        let is_open = |&it: &PointId| reachable.reaches(it) && !ignored.contains(&it);
         let guards = checked.guards.iter().filter(|it| it.target.as_ref().is_some_and(is_open));
         let mut open = BTreeSet::from_iter(guards.map(|guard| guard.user));
         for check in Check::all(checked, &Property::default_errors()) {
@@ -128,6 +145,23 @@ impl Analyser<dyn AnyDomain> {
             }
         }
         open
+    }
+
+    /// The functions on which the open checks depend most: those that have such a check or its
+    /// [origin](crate::Alarm::origin), the functions that those call, and all their callers.
+    pub(crate) fn needed_functions(&self) -> FxHashSet<FuncId> {
+        let (cfg, calls) = (&self.functions.cfg, &self.functions.calls);
+        let definitions = cfa::Definitions::of(cfg.checked());
+        let origins = self.findings.obligations.values().flatten().filter_map(|it| it.origin);
+        let mut open = self.open_functions(&BTreeSet::new());
+        open.extend(origins.filter_map(|span| definitions.function_at(span)));
+        let mut callers = vec![Vec::new(); cfg.funcs().len()];
+        for caller in calls.reachable([cfg.main()]) {
+            calls.callees(caller).iter().for_each(|callee| callers[callee.index()].push(caller));
+        }
+        let mut needed = cfa::reachable(open.iter().copied(), |func| callers[func.index()].clone());
+        needed.extend(open.iter().flat_map(|&func| calls.callees(func)));
+        needed
     }
 
     /// Analyses the units with open checks again with `precision`, in copies of the `fixpoint` and

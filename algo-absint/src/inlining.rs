@@ -35,7 +35,7 @@ fn is_counted(op: &Op) -> bool {
 impl Pass<'_> {
     /// Whether the call of `func` on `edge`, which is the innermost active call, is inlined.
     pub(crate) fn is_inlined(&mut self, edge: EdgeId, func: FuncId) -> bool {
-        if self.is_reentered(func) {
+        if self.precision.inlining_depth == 0 || self.is_reentered(func) {
             return false;
         }
         if !self.cfg.is_model(func) {

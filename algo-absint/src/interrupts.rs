@@ -1,99 +1,126 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The points at which the handlers of signals and interrupts may run.
+//! Handlers and `longjmp` in the control flow that is proved.
 //!
-//! The module has `if (unmasked) dispatcher();` after most steps of a program with handlers. As a
-//! branch, that would make three more blocks and merge the states each time. So it is one step, after
-//! which the states go straight on to the next block.
+//! For the searches, a module has `if (unmasked) dispatcher();` after each step that conflicts with a
+//! handler, and `if (jumping) goto unwind;` after each call that may be left by `longjmp`. Neither makes
+//! a block here. The first is an [`Interruption`] within a block, at which a state learns what handlers
+//! write, and they learn what it has stored. The second is another successor of the block with the call.
 
-use cfa::{EdgeId, FuncId, FunctionRole, Op};
+use cfa::{EdgeId, ExprKind, FuncId, FunctionRole, NodeId, Op, Scope, Step};
 use cpa_core::Stop;
 
-use crate::blocks::{Body, Functions, Position};
+use crate::blocks::Functions;
 use crate::erased::State;
 use crate::iterator::Pass;
 
-/// A branch of which one side only calls a dispatcher, and then meets the other.
+/// A point within a block at which the handlers of signals or interrupts may run.
 #[derive(Debug)]
-pub struct OptionalCall {
-    /// The side of the branch that makes the call: 0 for false, 1 for true.
-    pub side: usize,
-    /// The edge of the call.
-    pub edge: EdgeId,
+pub(crate) struct Interruption {
+    /// The number of the block's edges that precede it.
+    pub(crate) after: usize,
+    /// The assumption that handlers are not masked; `None` if they never are.
+    pub(crate) test: Option<EdgeId>,
+    /// The call of the dispatcher.
+    pub(crate) call: EdgeId,
     dispatcher: FuncId,
-    /// The blocks of that side: the call, and the jump after it.
-    pub blocks: [Position; 2],
-    /// The block at which both sides meet. Nothing else leads there.
-    pub end: Position,
+    /// The node at which that call starts, and the number of edges from there to `end`.
+    pub(crate) detour: (NodeId, usize),
+    /// The node at which the block goes on.
+    pub(crate) end: NodeId,
 }
 
 impl Functions {
-    /// Marks the blocks of `body` that end with an optional call.
-    pub(crate) fn find_optional_calls(&self, body: &mut Body) {
-        for position in 0..body.blocks.len() {
-            if body.blocks[position].branch.is_some()
-                && let Some(call) = self.optional_call(body, position)
-            {
-                body.blocks[call.end].follows_optional_call = true;
-                body.blocks[position].optional_call = Some(call);
+    /// The interruption that starts at `node`, if there is one. `after` edges of its block precede it.
+    pub(crate) fn interruption_at(&self, node: NodeId, after: usize) -> Option<Interruption> {
+        match *self.leaving(node) {
+            [call] => self.call_of_dispatcher(call, after),
+            [one, other] => {
+                let optional = |test, bypass| self.optional_call(test, bypass, after);
+                optional(one, other).or_else(|| optional(other, one))
             }
+            _ => None,
         }
     }
 
-    /// The optional call with which the block at `position` ends, if it has one.
-    fn optional_call(&self, body: &Body, position: Position) -> Option<OptionalCall> {
-        let sides = &body.blocks[position].successors;
-        (0..2).find_map(|side| {
-            let (call, end) = (&body.blocks[sides[side]], sides[1 - side]);
-            let (&[edge], &[after]) = (&call.edges[..], &call.successors[..]) else { return None };
-            let Op::Call { callee, .. } = self.cfg.edge(edge).op else { return None };
-            let jump = &body.blocks[after];
-            let is_optional = self.cfg.func(callee).role == FunctionRole::Dispatcher
-                && jump.successors == [end]
-                && jump.edges.iter().all(|&it| self.cfg.edge(it).op == Op::Skip)
-                && self.entering(body.blocks[end].node) == 2
-                && body.blocks[end].loop_end.is_none();
-            is_optional.then_some(OptionalCall {
-                side,
-                edge,
-                dispatcher: callee,
-                blocks: [sides[side], after],
-                end,
-            })
+    fn call_of_dispatcher(&self, call: EdgeId, after: usize) -> Option<Interruption> {
+        let edge = self.cfg.edge(call);
+        let Op::Call { callee: dispatcher, .. } = edge.op else { return None };
+        let (detour, end) = ((edge.src, 1), edge.dst);
+        (self.cfg.func(dispatcher).role == FunctionRole::Dispatcher).then_some(Interruption {
+            after,
+            test: None,
+            call,
+            dispatcher,
+            detour,
+            end,
         })
+    }
+
+    /// The interruption in which only a dispatcher is called after the assumption `test`, and which ends
+    /// where the opposite assumption `bypass` leads.
+    fn optional_call(&self, test: EdgeId, bypass: EdgeId, after: usize) -> Option<Interruption> {
+        let (start, end) = (self.cfg.edge(test).dst, self.cfg.edge(bypass).dst);
+        let &[call] = self.leaving(start) else { return None };
+        let plain = self.call_of_dispatcher(call, after)?;
+        let (mut node, mut length) = (plain.end, 1);
+        while node != end {
+            let &[skip] = self.leaving(node) else { return None };
+            if self.is_join(node) || self.cfg.edge(skip).op != Op::Skip {
+                return None;
+            }
+            (node, length) = (self.cfg.edge(skip).dst, length + 1);
+        }
+        let detour = (start, length);
+        (!self.is_join(start) && self.entering(end) == 2).then_some(Interruption {
+            test: Some(test),
+            detour,
+            end,
+            ..plain
+        })
+    }
+
+    /// Whether the code at `node`, which follows a call, only tests whether a `longjmp` has left the call.
+    pub(crate) fn tests_jump(&self, node: NodeId) -> bool {
+        let &[first, _] = self.leaving(node) else { return false };
+        let Op::Assume { cond, .. } = self.cfg.edge(first).op else { return false };
+        let ExprKind::Var(var) = self.cfg.exprs().get(cond).kind else { return false };
+        let flag = self.cfg.var(var);
+        flag.temporary && flag.scope == Scope::Global && self.interruption_at(node, 0).is_none()
     }
 }
 
 impl Pass<'_> {
-    /// The states at the end of `call`, given the `states` before its branch into `sides`.
+    /// The states after `interruption`, given the `states` before it.
     pub(crate) fn interrupt(
         &mut self,
-        body: &Body,
-        call: &OptionalCall,
-        sides: [EdgeId; 2],
+        interruption: &Interruption,
         states: Vec<State>,
     ) -> Result<Vec<State>, Stop> {
-        let [first, jump] = call.blocks.map(|position| &body.blocks[position]);
-        if !self.findings.reached.contains(first.node.index()) {
+        let &Interruption { test, call, dispatcher, detour: (start, length), .. } = interruption;
+        if !self.findings.reached.contains(start.index()) {
             return Ok(states);
         }
-        let (mut unmasked, mut masked) = (Vec::new(), Vec::new());
-        self.at(sides[0], |domain, env| {
-            for state in states {
-                let mut branches = [Vec::new(), Vec::new()];
-                domain.branch(env, state.clone(), sides, &mut branches);
-                // A dispatcher need not run any handler, so its call covers the other side too.
-                if branches[call.side].is_empty() { &mut masked } else { &mut unmasked }
-                    .push(state);
-            }
-        });
+        // A dispatcher need not run any handler, so its call covers the masked case too.
+        let (unmasked, mut after): (Vec<State>, Vec<State>) =
+            states.into_iter().partition(|state| test.is_none_or(|it| self.may_pass(state, it)));
         if unmasked.is_empty() {
-            return Ok(masked);
+            return Ok(after);
         }
-        self.watch(first.node, &unmasked);
-        self.log.reach(first.node, 1);
-        self.log.reach(jump.node, jump.edges.len());
+        if test.is_some() {
+            self.watch(start, &unmasked);
+        }
         let count = unmasked.len();
-        masked.extend(self.call(call.edge, call.dispatcher, unmasked)?);
-        Ok(if masked.len() > count { self.merge(masked) } else { masked })
+        self.count_transfers(count);
+        let returned = self.call(call, dispatcher, unmasked)?;
+        self.log.reach(start, if returned.is_empty() { 0 } else { length });
+        after.extend(returned);
+        Ok(if after.len() > count { self.merge(after) } else { after })
+    }
+
+    /// Whether an execution in `state` may pass the assumption `test`.
+    fn may_pass(&mut self, state: &State, test: EdgeId) -> bool {
+        let mut successors = Vec::new();
+        self.post(Step::Edge(test), [state.clone()], &mut successors);
+        !successors.is_empty()
     }
 }

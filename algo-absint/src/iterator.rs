@@ -11,7 +11,6 @@ use cpa_core::domain::{Cfg, Detail, Env, Level};
 use cpa_core::{Cx, PartitionKey, Stop};
 use indexmap::IndexMap;
 use rustc_hash::{FxBuildHasher, FxHashSet};
-use steps::Cost;
 
 use crate::Precision;
 use crate::blocks::{Block, Body, Functions, Position};
@@ -19,9 +18,6 @@ use crate::calls::user_call;
 use crate::erased::{AnyDomain, State};
 use crate::findings::{Findings, Log, Recorder, SummaryAlarms, Visit};
 use crate::solver::Solver;
-
-/// A transfer of abstract interpretation in any domain.
-const TRANSFER_COST: Cost = Cost::new(2_300);
 
 /// The pseudo-position under which a frontier collects the states that return from the function.
 const RETURN: Position = Position::MAX;
@@ -191,7 +187,7 @@ impl<'p> Pass<'p> {
     /// Adds `states` to `frontier` at the block `position`, without the variables that are dead
     /// there. Drops the states if an earlier pass has proved the block unreachable.
     pub(crate) fn arrive(
-        &self,
+        &mut self,
         body: &Body,
         position: Position,
         mut states: Vec<State>,
@@ -203,6 +199,7 @@ impl<'p> Pass<'p> {
         }
         for state in &mut states {
             self.domain.forget_dead(state, body.func, &block.live);
+            self.domain.arrive(state, block.node);
         }
         frontier.entry(position).or_default().append(&mut states);
     }
@@ -242,9 +239,7 @@ impl<'p> Pass<'p> {
         let mut states = frontier.remove(&position).unwrap_or_default();
         let is_crowded = states.len() > 2 * self.precision.partitions.max(self.precision.paths);
         let block = &body.blocks[position];
-        if block.is_join && !block.follows_optional_call && Some(position) != body.exit
-            || is_crowded
-        {
+        if block.is_join && Some(position) != body.exit || is_crowded {
             states = self.merge(states);
         }
         self.execute(body, position, states, frontier)
@@ -278,14 +273,39 @@ impl<'p> Pass<'p> {
         position: Position,
         mut states: Vec<State>,
     ) -> Result<Vec<State>, Stop> {
-        let (block, cfg) = (&body.blocks[position], self.cfg);
+        let block = &body.blocks[position];
         self.poll()?;
-        self.watch(block.node, &states);
         self.evaluate_early(&block.early_operands, &states)?;
-        let (mut next, mut taken) = (Vec::new(), 0);
-        for &edge in &block.edges {
-            self.transfers += states.len() as u64;
-            steps::charge(TRANSFER_COST, states.len());
+        for (node, edges, interruption) in block.stretches() {
+            // The end of the last edge is the start of another block, unless this one branches there.
+            let ends_at_block = interruption.is_none() && block.successors.len() == 1;
+            if !edges.is_empty() || !ends_at_block || node == block.node {
+                self.watch(node, &states);
+            }
+            states = self.pass_edges(node, edges, ends_at_block, states)?;
+            if let Some(interruption) = interruption.filter(|_| !states.is_empty()) {
+                states = self.interrupt(interruption, states)?;
+                states.iter_mut().for_each(|state| self.domain.collect_garbage(state, false));
+            }
+            if states.is_empty() {
+                break;
+            }
+        }
+        Ok(states)
+    }
+
+    /// The states after the straight line of `edges` from `node`. The states at its end are watched
+    /// unless it `ends_at_block`.
+    fn pass_edges(
+        &mut self,
+        node: NodeId,
+        edges: &[EdgeId],
+        ends_at_block: bool,
+        mut states: Vec<State>,
+    ) -> Result<Vec<State>, Stop> {
+        let (cfg, mut next, mut taken) = (self.cfg, Vec::new(), 0);
+        for &edge in edges {
+            self.count_transfers(states.len());
             match cfg.edge(edge).op {
                 Op::Skip => {}
                 Op::Call { callee, .. } => states = self.call(edge, callee, states)?,
@@ -303,13 +323,18 @@ impl<'p> Pass<'p> {
                 break;
             }
             taken += 1;
-            // The end of the last edge is the start of another block, unless this one branches there.
-            if taken < block.edges.len() || block.successors.len() != 1 {
+            if taken < edges.len() || !ends_at_block {
                 self.watch(cfg.edge(edge).dst, &states);
             }
         }
-        self.log.reach(block.node, taken);
+        self.log.reach(node, taken);
         Ok(states)
+    }
+
+    /// Counts and charges the transfers of so many `states` along one edge.
+    pub(crate) fn count_transfers(&mut self, states: usize) {
+        self.transfers += states as u64;
+        steps::charge(self.precision.transfer_cost(), states);
     }
 
     pub(crate) fn execute(
@@ -324,13 +349,7 @@ impl<'p> Pass<'p> {
         let states = self.straight_line(body, position, states)?;
         if let Some(sides) = block.branch {
             let mut branches = [Vec::new(), Vec::new()];
-            self.transfers += states.len() as u64;
-            steps::charge(TRANSFER_COST, states.len());
-            if let Some(call) = &block.optional_call {
-                let states = self.interrupt(body, call, sides, states)?;
-                self.arrive(body, call.end, states, frontier);
-                return Ok(());
-            }
+            self.count_transfers(states.len());
             self.at(sides[0], |domain, env| {
                 states
                     .into_iter()
@@ -374,8 +393,9 @@ impl<'p> Pass<'p> {
         let own = &body.blocks[blocks.clone()];
         // A summary has no states within the loop.
         let is_watched = |block: &Block| {
-            let mut nodes = self.functions.straight_line(block.node).take(block.edges.len() + 1);
-            nodes.any(|node| self.watched.nodes.contains(&node))
+            let nodes =
+                |(node, edges): (_, usize)| self.functions.straight_line(node).take(edges + 1);
+            block.lines().flat_map(nodes).any(|node| self.watched.nodes.contains(&node))
         };
         if !self.watched.nodes.is_empty() && own.iter().any(is_watched) {
             return states;
@@ -391,8 +411,10 @@ impl<'p> Pass<'p> {
         });
         if states.len() < count {
             self.raise_within(own, &alarms);
-            self.log.summarised.extend(own.iter().map(|block| block.node));
-            own.iter().for_each(|block| self.log.reach(block.node, block.edges.len()));
+            for (node, edges) in own.iter().flat_map(Block::lines) {
+                self.log.summarised.insert(node);
+                self.log.reach(node, edges);
+            }
             let mut successors = own.iter().flat_map(|block| &block.successors);
             let &exit = successors.find(|it| !blocks.contains(it)).expect("the loop has an exit");
             self.arrive(body, exit, exits, frontier);

@@ -26,9 +26,10 @@
 //! | `blocks`, `iterator` | control flow and liveness; trace partitioning and unrolling |
 //! | `fixpoint`, `candidate` | loop invariants; when to join and when to widen |
 //! | `calls`, `inlining` | how a call is analysed |
+//! | `interrupts` | handlers and `longjmp` |
 //! | `orders` | operands that a compiler may evaluate before those to their left |
 //! | `units`, `solver` | the entry states and summaries of functions; their fixpoint |
-//! | `floor`, `modular`, `focus` | what precedes the passes; the first pass; more precision where checks are open |
+//! | `modular`, `focus` | the pass without summaries; more precision where checks are open |
 //! | `segments`, `saved` | what is kept for the next analysis of a unit, and for later runs |
 //! | `precision`, `analyser`, `findings`, `reachable` | the passes; their results |
 //! | `erased` | any domain as a trait object, so that the other modules are compiled only once |
@@ -38,7 +39,7 @@
 //! | `skeleton`, `configurable`, `memoization` | [`ModuleCpa`], with which CPA++ or BAM takes the place of the iterator |
 
 mod analyser;
-pub mod blocks;
+mod blocks;
 mod calls;
 mod candidate;
 mod configurable;
@@ -46,7 +47,6 @@ mod engine;
 mod erased;
 mod findings;
 mod fixpoint;
-mod floor;
 mod focus;
 mod inlining;
 mod interrupts;
@@ -71,12 +71,11 @@ mod units;
 pub use analyser::Analyser;
 pub use configurable::{ModuleCpa, ModuleState};
 pub use cpa_core::domain::Cause;
-pub use engine::{AbstractInterpreter, INVARIANT_PASS, PassResult, Wanted};
+pub use engine::{AbstractInterpreter, HeadStart, INVARIANT_PASS, PassResult, Wanted};
 pub use findings::{Alarm, CallStatus, Visit};
-pub use floor::{Floor, Survey};
 pub use lines::{LineStates, Lines};
 pub use precision::{
-    COARSE, Extent, INLINING, MODES, MODULAR, Nesting, OPEN_FUNCTIONS, PRECISE, PRECISIONS,
+    COARSE, Extent, FLOOR, INLINING, MODES, MODULAR, Nesting, OPEN_FUNCTIONS, PRECISE, PRECISIONS,
     Precision, SHORT_LOOPS,
 };
 pub use reachable::{Feasible, Reachable};

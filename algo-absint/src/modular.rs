@@ -126,7 +126,8 @@ impl Pass<'_> {
 
     fn analyse_within_budget(&mut self, unit: Unit) -> Result<(), Stop> {
         let body = self.functions.body_or_start(self.solver.units[unit].func());
-        let edges: usize = body.blocks.iter().map(|block| block.edges.len() + 1).sum();
+        let edges: usize =
+            body.blocks.iter().map(|block| block.edges.len() + block.interruptions.len() + 1).sum();
         self.last_step =
             self.steps() + (STEPS_PER_FUNCTION + STEPS_PER_EDGE * edges as u64).min(MAX_STEPS);
         let analyses = self.solver.analyses.entry(unit).or_default();

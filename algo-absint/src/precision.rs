@@ -2,6 +2,7 @@
 //! The settings of a pass, and the ladder of passes that the abstract interpreter climbs.
 
 use cpa_core::domain::Detail;
+use steps::Cost;
 
 /// Which code a pass analyses with its precision.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -9,7 +10,8 @@ pub enum Extent {
     /// Each function alone, for the arguments of all its calls and for any memory. Such a pass takes
     /// about linear time, and keeps its results for each function that it completes.
     Modular,
-    /// The whole program. Such a pass proves nothing unless it ends.
+    /// The whole program. Such a pass proves nothing unless it ends. After a costly fixpoint, it raises
+    /// the precision only in the functions on which an open check depends.
     Whole,
     /// The units with open checks, in groups that each continue a copy of the last fixpoint. That
     /// suits large programs. Without such a fixpoint, this means [`OpenAfresh`](Self::OpenAfresh).
@@ -41,7 +43,8 @@ pub struct Precision {
     pub extent: Extent,
     /// A function is inlined if it takes at most this many steps by a static estimate.
     pub inlined: u64,
-    /// The most calls of the user's functions that are inlined within each other.
+    /// The most calls of the user's functions that are inlined within each other. With 0, not even
+    /// a library model is inlined.
     pub inlining_depth: usize,
     /// If a location has at most this many states, the states are all kept apart instead of joined.
     pub paths: usize,
@@ -75,7 +78,31 @@ pub struct Precision {
     pub resumed_unit: u64,
     /// About the number of edges in a segment.
     pub segment: usize,
+    /// Whether the unit of a library model, which serves one call, may have several turns in a round.
+    pub repeats_models: bool,
+    /// The steps that are charged for a transfer, and for comparing or copying a state.
+    pub transfer_steps: u64,
 }
+
+impl Precision {
+    pub(crate) fn transfer_cost(&self) -> Cost {
+        Cost::new(self.transfer_steps)
+    }
+}
+
+/// The pass of the *floor*, a domain with small states that precedes all other passes. It inlines no call.
+pub const FLOOR: Precision = Precision {
+    name: "points-to",
+    inlining_depth: 0,
+    partitions: 1,
+    max_steps: u64::MAX,
+    delay: 1,
+    reused_loop: 0,
+    resumed_unit: 200,
+    repeats_models: true,
+    transfer_steps: 400,
+    ..PRECISE
+};
 
 /// The first pass, which has results even for a program that is too large for all others.
 pub const MODULAR: Precision = Precision {
@@ -120,6 +147,8 @@ pub const PRECISE: Precision = Precision {
     reused_loop: 3000,
     resumed_unit: 1500,
     segment: 40,
+    repeats_models: false,
+    transfer_steps: 2300,
 };
 
 /// More paths in the units in which the pass before has left a check open.

@@ -14,14 +14,10 @@ use std::sync::Arc;
 use cpa_core::Stop;
 use cpa_core::domain::{Analysis, Dependences, Unit};
 use rustc_hash::FxHashMap;
-use steps::Cost;
 
 use crate::blocks::{Body, Position};
 use crate::erased::{AnyDomain, State};
 use crate::iterator::{Frontier, Pass, add_all};
-
-/// Comparing or copying a state at the start or the end of a segment.
-const KEPT_STATE_COST: Cost = Cost::new(2_000);
 
 /// The most analyses that are kept of one segment. They differ in the partition or the iteration of the
 /// enclosing loop.
@@ -72,7 +68,10 @@ impl Segments {
                 }
             }
             position = added.end;
-            edges += body.blocks[added].iter().map(|block| 1 + block.edges.len()).sum::<usize>();
+            edges += body.blocks[added]
+                .iter()
+                .map(|block| 1 + block.edges.len() + block.interruptions.len())
+                .sum::<usize>();
         }
         Self { blocks, records: FxHashMap::default() }
     }
@@ -127,7 +126,7 @@ impl Pass<'_> {
         records: &mut Vec<Arc<Record>>,
     ) -> Result<Frontier, Stop> {
         self.domain.begin_segment(before.values_mut().flatten().collect());
-        steps::charge(KEPT_STATE_COST, before.values().flatten().count());
+        steps::charge(self.precision.transfer_cost(), before.values().flatten().count());
         let schedule = self.solver.units.schedule(self.domain);
         records.retain(|record| schedule.is_reusable(record.analysis));
         if let Some(index) =
@@ -177,7 +176,7 @@ impl Pass<'_> {
     fn end_segment(&mut self, after: &Frontier) -> (Frontier, Option<Dependences>) {
         let mut after = after.clone();
         for state in after.values_mut().flatten() {
-            steps::charge(KEPT_STATE_COST, 1);
+            steps::charge(self.precision.transfer_cost(), 1);
             self.domain.leave_segment(state);
         }
         (after, self.solver.units.unknowns(self.domain).end_segment())

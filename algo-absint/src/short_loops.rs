@@ -187,6 +187,10 @@ impl Analyser<dyn AnyDomain> {
                 && (0..body.blocks.len()).any(|at| body.small_loop(at).is_some())
         };
         self.steps() <= MAX_EARLIER_STEPS
-            && functions.calls.reachable(self.open_functions()).into_iter().any(has_loop)
+            && functions
+                .calls
+                .reachable(self.open_functions(&self.ignored))
+                .into_iter()
+                .any(has_loop)
     }
 }

@@ -9,7 +9,7 @@ use std::sync::Arc;
 use cfa::{Edge, EdgeId, FuncId, Function, Node, NodeId, Op, Program};
 use cpa_core::domain::Cfg;
 
-use crate::blocks::{Block, Body, Functions, Position};
+use crate::blocks::{Block, Body, Exceptions, Functions, Position};
 
 /// The part of the module that an edge of the skeleton, the block-level control-flow graph, stands
 /// for. The edge ids refer to the module.
@@ -43,7 +43,7 @@ impl Skeleton {
         cfg: &Cfg,
         follows: impl Fn(&Functions, FuncId) -> bool,
     ) -> Self {
-        let functions = Functions::new(cfg.clone());
+        let functions = Functions::new(cfg.clone(), Exceptions::Explicit);
         let start = functions.body_or_start(None);
         let declaration = |function: &Function| Function {
             params: Vec::new(),

@@ -153,12 +153,14 @@ impl Pass<'_> {
         Err(Stop::GaveUp("the invariants do not converge".into()))
     }
 
-    /// Analyses `unit` if it is stale and has not had its turn in this round. Returns whether it was
-    /// analysed.
+    /// Analyses `unit` if it is stale and may have a turn in this round. Returns whether it was analysed.
     pub(crate) fn update(&mut self, unit: Unit) -> Result<bool, Stop> {
         let Solver { units, visited, active, .. } = &mut *self.solver;
+        let is_repeatable = self.precision.repeats_models
+            && units[unit].site().is_some()
+            && active.iter().all(|it| it.unit != unit);
         let is_due = units.is_stale(self.domain, unit)
-            && !visited.contains(&unit)
+            && (!visited.contains(&unit) || is_repeatable)
             && active.len() < MAX_NESTING;
         if is_due {
             self.analyse_unit(unit)?;

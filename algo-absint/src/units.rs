@@ -6,6 +6,7 @@ use std::sync::Arc;
 
 use cfa::{EdgeId, FuncId};
 use cpa_core::domain::{Call, Readers, Schedule, Unit, Unknowns};
+use fixedbitset::FixedBitSet;
 use rustc_hash::FxHashMap;
 use serde::{Deserialize, Serialize};
 
@@ -151,9 +152,15 @@ impl Units {
     /// Retires the units to which no chain of calls leads, since their callers have moved on to
     /// other contexts. Such a unit is no longer analysed, and its alarms do not count.
     pub(crate) fn retire_uncalled(&mut self, domain: &mut dyn AnyDomain) {
-        let called = cfa::reachable([Unit::START], |unit| self[unit].callees.iter().copied());
-        for unit in self.ids() {
-            if self[unit].is_reached() && !called.contains(&unit) {
+        let (mut called, mut open) =
+            (FixedBitSet::with_capacity(self.all.len()), vec![Unit::START]);
+        while let Some(unit) = open.pop() {
+            if !called.put(unit.index()) {
+                open.extend(&self[unit].callees);
+            }
+        }
+        for unit in called.zeroes().map(Unit::new) {
+            if self[unit].is_reached() {
                 self[unit].is_called = false;
                 self[unit].last = None;
                 // An empty analysis replaces the reads of the latest one.
@@ -165,7 +172,7 @@ impl Units {
 
     /// Ends a round, in which each stale unit was analysed. That may make further units stale.
     pub(crate) fn end_round(&mut self, domain: &mut dyn AnyDomain) {
-        for unit in self.ids() {
+        for unit in Vec::from_iter(self.schedule(domain).stale.ones().map(Unit::new)) {
             // Its first call makes such a unit stale again.
             if !self[unit].is_reached() {
                 self.schedule(domain).stale.remove(unit.index());

@@ -86,10 +86,29 @@ impl State {
     /// Forgets the cells, terminators and lifetimes that code with some `effect` may change. Takes
     /// time in proportion to the state, since it leaves the flags of fields to the caller.
     pub(crate) fn forget(&mut self, heap: &mut Heap, effect: Effect) {
+        self.forget_except(heap, effect, |_, _| false);
+    }
+
+    /// Forgets what a call of `func` may change, in a pass without fields.
+    pub(crate) fn forget_call(&mut self, heap: &mut Heap, func: FuncId) {
+        self.forget_except(heap, heap.tables.effects.of(func), |heap, var| {
+            let written = heap.estimates.written.get(&func);
+            heap.tables.is_users[var.index()] && written.is_some_and(|all| !all.contains(&var))
+        });
+    }
+
+    /// Like [`Self::forget`], but keeps each global variable that `is_kept`.
+    fn forget_except(
+        &mut self,
+        heap: &mut Heap,
+        effect: Effect,
+        is_kept: impl Fn(&Heap, VarId) -> bool,
+    ) {
         self.evict_cells(heap, |state, heap, cell| {
             match (state.object(cell.object).declared, cell.offset.as_constant()) {
                 (Some(Class::GLOBALS), Some(offset)) => {
-                    changes_variable(heap, effect, Heap::variable_at(offset as i64))
+                    let var = Heap::variable_at(offset as i64);
+                    changes_variable(heap, effect, var) && !is_kept(heap, var)
                 }
                 _ => state.is_changed_by(heap, effect.objects, cell.object),
             }
@@ -129,7 +148,7 @@ impl State {
             heap.note_unanalysed_start();
             self.pass_call(heap, Damage::All, true);
         } else {
-            self.forget(heap, heap.tables.effects.of(func));
+            self.forget_call(heap, func);
         }
         self.frame_mut().clear();
         if let Some(result) = heap.module().funcs[func.index()].ret {

@@ -617,7 +617,7 @@ impl Calls for MemoryDomain {
             if heap.has_fields() {
                 caller.suffer(heap, &exit.changes, &hidden);
             } else {
-                caller.forget(heap, heap.tables.effects.of(call.func));
+                caller.forget_call(heap, call.func);
             }
             let symbols = vec![None; exit.numbers.ranges.len()];
             let objects = vec![None; exit.objects.len()];

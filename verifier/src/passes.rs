@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 use std::sync::Arc;
 
-use algo_absint::{COARSE, Extent, PRECISIONS, PassResult, Reachable, Wanted};
+use algo_absint::{COARSE, Extent, HeadStart, PRECISIONS, PassResult, Reachable, Wanted};
 use cfa::{Fault, PointId};
 use cpa_core::domain::Domain;
 use cpa_core::{Check, CheckId, CheckKind, Convergence, Cx, Invariants, Outcome, Stop};
@@ -31,8 +31,11 @@ const REPETITION_STEPS: Steps = Steps::giga(60);
 /// The steps for each edge of the program within which the first pass over the whole program is
 /// expected to end. That pass proves half of the lines of a large program, but nothing before its end.
 const STEPS_PER_EDGE: Steps = Steps::new(350_000);
-/// The steps within which the first fixpoint of most programs of a few thousand lines ends.
-const HEAD_START: Steps = Steps::mega(2400);
+/// The first fixpoint of most programs of a few thousand lines ends within this head start. It takes 8
+/// to 20 times the steps of the floor. In a smaller program the order of the passes does not matter, and
+/// in a larger one the head start would not suffice.
+const HEAD_START: HeadStart =
+    HeadStart { floor_steps: Steps::mega(12)..Steps::mega(230), steps: Steps::mega(2400) };
 /// A search of a large program is expected to prove no more checks than this.
 const FEW_CHECKS: usize = 16;
 /// With more open checks than this, no refinement is expected to complete the proof.

@@ -115,7 +115,6 @@ const ALLOWED: &[(&str, &[&str])] = &[
             "mem-values",
             "mem-checks",
             "mem-tables",
-            "algo-absint",
             "steps",
         ],
     ),

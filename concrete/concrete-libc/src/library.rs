@@ -27,8 +27,8 @@ use crate::streams::Streams;
 use crate::zlib::Inflation;
 use crate::{
     catalogues, characters, descriptors, directories, drivers, environment, heap, installed,
-    limits, locks, math, messages, multibyte, numbers, options, paths, printf, process,
-    scanf, signals, sorting, streams, strings, system, threads, time, wide_strings, zlib,
+    limits, locks, math, messages, multibyte, numbers, options, paths, printf, process, scanf,
+    signals, sorting, streams, strings, system, threads, time, wide_strings, zlib,
 };
 
 /// The work of a call, in instructions, apart from the bytes that it moves.

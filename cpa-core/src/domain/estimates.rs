@@ -12,9 +12,9 @@
 //! result of the earlier one, which is a reduced product in one direction (Brat, Navas, Shi and Venet,
 //! *IKOS*, 2014). An estimate names no objects, so the two may abstract memory differently.
 
-use cfa::{EdgeId, VarId};
+use cfa::{EdgeId, FuncId, VarId};
 use numeric::Interval;
-use rustc_hash::FxHashMap;
+use rustc_hash::{FxHashMap, FxHashSet};
 
 /// Bounds that hold for a value in each execution, up to the first failing check.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -42,4 +42,6 @@ pub struct Estimates {
     pub results: FxHashMap<EdgeId, Estimate>,
     /// The value of each global variable, at any time after its initialiser.
     pub globals: FxHashMap<VarId, Estimate>,
+    /// The user's global variables that each function may have written when it is left.
+    pub written: FxHashMap<FuncId, FxHashSet<VarId>>,
 }

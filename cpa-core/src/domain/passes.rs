@@ -38,6 +38,11 @@ pub trait Passes: Domain + Sized {
     /// Lets the following passes narrow the values that they read by the `estimates` of another analysis.
     fn start_from(&mut self, _estimates: Arc<Estimates>) {}
 
+    /// What the pass that has just ended has found about the values that executions read.
+    fn estimates(&mut self) -> Estimates {
+        Estimates::default()
+    }
+
     /// Starts a pass. No state of an earlier one is used again. A pass that `is_modular` may leave
     /// functions out, so the domain must not rely on [`Unknowns`] in it.
     fn begin_pass(&mut self, _is_modular: bool) {}
@@ -66,6 +71,9 @@ pub trait Passes: Domain + Sized {
     ) -> Option<Vec<Self::State>> {
         None
     }
+
+    /// Notes that `state` has got to the basic block that starts at the node `block`.
+    fn arrive(&mut self, _state: &mut Self::State, _block: NodeId) {}
 
     /// Drops the parts of a state that can no longer be used. Unless `is_forced` is set, as it is
     /// at the entry of a loop, this must be cheap on average.

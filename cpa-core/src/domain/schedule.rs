@@ -16,6 +16,13 @@ pub struct Analysis(u32);
 #[derive(Clone, Default)]
 pub struct Readers(Vec<Analysis>);
 
+impl Readers {
+    /// Whether no analysis has read the unknown since it has last grown.
+    pub fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+}
+
 #[derive(Clone, Copy)]
 struct Status {
     unit: Unit,

@@ -7,13 +7,14 @@
 use cfa::{ExprId, ExprKind, IntTy, PointerExpr, Scope, VarId};
 
 use crate::classes::Traits;
+use crate::domain::Path;
 use crate::effects::{Effect, Question};
 use crate::expressions::typed;
 use crate::memory::{Place, size_of};
 use crate::offsets::{Bytes, Offsets};
-use crate::solver::{Infeasible, Path, Solver};
-use crate::state::{Operator, Slot, Term};
+use crate::state::{Jump, Operator, Slot, Term};
 use crate::targets::TargetSet;
+use crate::transfer::{Infeasible, Transfer};
 use crate::values::{Flags, Value};
 
 /// The largest constant that is kept apart from the pointer of an [`Address`].
@@ -42,7 +43,7 @@ pub(crate) struct Cell {
     pub(crate) place: Place,
 }
 
-impl Solver<'_> {
+impl Transfer<'_> {
     pub(crate) fn address(&mut self, path: &mut Path, id: ExprId) -> Result<Address, Infeasible> {
         let is_small = |bytes: &i64| (-MAX_OFFSET..MAX_OFFSET).contains(bytes);
         let (base, offset) = match self.exprs.get(self.tables.unplaced[id.index()]).kind {
@@ -62,8 +63,10 @@ impl Solver<'_> {
     pub(crate) fn read_global(&mut self, path: &mut Path, var: VarId) -> Slot {
         if Some(var) == self.syntax.jump {
             let mut value = Value::NULL;
-            if path.state.is_jumping {
+            if path.state.jump != Jump::Absent {
                 value = Value::any_number(self.checked.var(var).ty);
+            }
+            if path.state.jump == Jump::InProgress {
                 value.exclude_zero();
             }
             return path.state.add(value);
@@ -87,12 +90,16 @@ impl Solver<'_> {
             return path.state.set_local(var, slot);
         }
         if Some(var) == self.syntax.jump {
-            path.state.is_jumping = path.state[slot].truth() == Some(true);
+            path.state.jump = match path.state[slot].truth() {
+                Some(false) => Jump::Absent,
+                Some(true) => Jump::InProgress,
+                None => Jump::Possible,
+            };
             return;
         }
         let term = Term::leaf(Operator::Global(var));
         self.share(&mut path.state, slot);
-        let is_initialiser = self.tables.startup.contains(path.edge.index());
+        let is_initialiser = self.tables.startup.contains(self.edge.index());
         path.state.facts.retain(|fact| fact.term != term);
         if let Some(&number) = self.syntax.null_pointers.get(&var) {
             if is_initialiser && !path.state.assigned.contains(number) {
@@ -116,9 +123,8 @@ impl Solver<'_> {
     /// What the memory may hold at `place`, relative to a valid `pointer`.
     pub(crate) fn fetch(&mut self, path: &Path, pointer: &Value, place: Place) -> Value {
         let access = self.memory.access(pointer.targets, place);
-        self.note_use(path, access, pointer.targets);
-        let (loaded, readers) = self.memory.load(access);
-        readers.add(path.root);
+        self.note_use(access, pointer.targets);
+        let loaded = self.memory.load(access);
         let mut value = loaded.stored;
         let Offsets { low, high, .. } = place.offsets;
         let is_written = !pointer.flags.contains(Flags::UNWRITTEN)
@@ -183,7 +189,7 @@ impl Solver<'_> {
         let pointer = path.state[base].as_pointer(self.memory.word);
         if !pointer.targets.is_empty() {
             let access = self.memory.access(pointer.targets, place);
-            self.note_use(path, access, pointer.targets);
+            self.note_use(access, pointer.targets);
             self.memory.store(access, value);
             path.effects.push(Effect::Write(access, pointer.targets));
         }
@@ -194,7 +200,7 @@ impl Solver<'_> {
         }
         let is_addressable = pointer.is_wild()
             || self.memory.sets.digest(pointer.targets).traits.contains(Traits::ADDRESSABLE);
-        self.forget_loads(path, |this, path, cell| match cell.base {
+        self.forget_loads(path, |this, cell| match cell.base {
             None => false,
             Some(same) if same == base => cell.place.elements().overlaps(place.elements()),
             Some(_) => {
@@ -202,7 +208,7 @@ impl Solver<'_> {
                     [(cell.targets, cell.place.elements()), (pointer.targets, place.elements())];
                 cell.is_wild && is_addressable
                     || this.memory.sets.overlap(accesses)
-                    || pointer.is_wild() && this.ask(path, Question::HasEscaped(cell.targets))
+                    || pointer.is_wild() && this.ask(Question::HasEscaped(cell.targets))
             }
         });
     }
@@ -211,7 +217,7 @@ impl Solver<'_> {
     pub(crate) fn forget_loads(
         &mut self,
         path: &mut Path,
-        mut may_change: impl FnMut(&mut Self, &Path, Cell) -> bool,
+        mut may_change: impl FnMut(&mut Self, Cell) -> bool,
     ) {
         let mut facts = std::mem::take(&mut path.state.facts);
         facts.retain(|fact| {
@@ -232,7 +238,7 @@ impl Solver<'_> {
                 }
                 _ => return true,
             };
-            !may_change(self, path, cell)
+            !may_change(self, cell)
         });
         path.state.facts = facts;
     }

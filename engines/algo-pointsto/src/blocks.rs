@@ -5,10 +5,11 @@ use cfa::{BinOp, IntTy};
 use numeric::Interval;
 use smallvec::SmallVec;
 
+use crate::domain::Path;
 use crate::memory::{Place, size_of};
 use crate::offsets::{Bytes, Offsets, at_least};
-use crate::solver::{Infeasible, Path, Solver};
 use crate::state::{Operator, Slot, Term};
+use crate::transfer::{Infeasible, Transfer};
 use crate::values::{Flags, Value, Words};
 
 /// The most words of a structure that a copy keeps apart.
@@ -27,7 +28,7 @@ pub(crate) fn elements(first: Bytes, period: Bytes, unit: Bytes, length: i128) -
     Some(Place { offsets, ty: unit_type(unit) })
 }
 
-impl Solver<'_> {
+impl Transfer<'_> {
     /// The greatest power of two, up to the size of a pointer, that divides `length`. That is known
     /// to be a multiple of `known`.
     fn unit_of(&self, length: &Value, known: Bytes) -> Bytes {

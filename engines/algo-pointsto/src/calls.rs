@@ -3,73 +3,214 @@
 //! become of its arguments.
 
 use cfa::threads::Primitive;
-use cfa::{ExprId, FuncId, FunctionRole, Op, VarId};
+use cfa::{EdgeId, FuncId, FunctionRole, Op};
+use cpa_core::domain::{Alarms, Call, Calls, Domain, Unit};
 use smallvec::{SmallVec, smallvec};
 
 use crate::blocks::elements;
 use crate::classes::Traits;
-use crate::effects::{Effect, Exit, Question};
-use crate::solver::{Infeasible, Path, PointId, Solver};
-use crate::state::{Frame, Operator, Slot, State, Term};
-use crate::units::UnitId;
-use crate::values::{Flags, Value};
+use crate::contexts::{CallSite, Context};
+use crate::domain::{Path, PointsTo};
+use crate::effects::{Effect, Position, Question, Scope};
+use crate::state::{Frame, Jump, Operator, Slot, State, Term};
+use crate::transfer::{Infeasible, Transfer};
+use crate::values::{Flags, Value, Widening};
 
-/// The most units that are analysed within each other.
-const MAX_NESTING: usize = 60;
+/// About the most facts in a state that is passed to or from a function.
+const MAX_PASSED_FACTS: usize = 6;
 
-impl<'m> Solver<'m> {
-    /// The paths after the call at the current edge of `path`.
-    pub(crate) fn call(&mut self, mut path: Path) -> SmallVec<[Path; 1]> {
-        let Op::Call { callee, ref args, result } = self.checked.edge(path.edge).op else {
-            unreachable!("the edge is a call")
-        };
-        let Ok(mut frame) = self.frame(&mut path, callee, args) else { return smallvec![] };
-        if let Some(outcome) = self.block_operation(&mut path, callee, &frame.arguments) {
-            self.survey.replace(callee);
-            let outcome =
-                outcome.and_then(|()| self.set_result(&mut path, result, frame.arguments[0]));
-            return outcome.ok().map(|()| path).into_iter().collect();
+/// How often the entry or exit state of a recursive function grows before computed values are widened.
+const RECURSION_DELAY: u32 = 4;
+
+/// How often one call enlarges an entry state before the solver asks for widening.
+const PLAIN_JOINS: u32 = 2;
+
+/// How often the entry or exit state of any function grows before all values are widened.
+const MAX_GROWTHS: u32 = 30;
+
+/// A call between its entry and its return.
+#[derive(Clone, PartialEq, Debug)]
+pub(crate) struct ActiveCall {
+    edge: EdgeId,
+    /// The parameters of the callee, in terms of the caller's slots.
+    frame: Frame,
+    /// The value that the callee returns, once it has ended.
+    result: Option<Slot>,
+}
+
+/// The states in which a unit is left.
+#[derive(Clone, Default)]
+pub struct Summary {
+    /// The states after a return, and after a `longjmp`.
+    exits: [Option<State>; 2],
+    /// How often the states have grown.
+    growths: u32,
+}
+
+impl Path {
+    fn active_call(&self) -> &ActiveCall {
+        self.call.as_ref().expect("a call has been entered")
+    }
+
+    fn set_result(&mut self, result: Slot) {
+        self.call.as_mut().expect("a call has been entered").result = Some(result);
+    }
+}
+
+impl PointsTo {
+    fn site_of(&self, caller: &Path) -> CallSite {
+        CallSite { unit: self.memory.schedule.current, edge: caller.active_call().edge }
+    }
+
+    /// How to extend a state at the entry or exit of `func` after so many `growths`.
+    fn widening(&self, func: FuncId, growths: u32) -> Widening {
+        if growths >= MAX_GROWTHS {
+            Widening::All
+        } else if growths >= RECURSION_DELAY && self.tables.calls.is_recursive(func) {
+            Widening::Computed
+        } else {
+            Widening::None
         }
-        frame.arguments.iter().for_each(|&argument| self.share(&mut path.state, argument));
-        if self.checked.module.primitive(callee) == Some(Primitive::ThreadBody) {
+    }
+
+    /// Adds the effects of the handlers that a dispatcher runs in `unit` to those of all handlers.
+    fn note_handlers(&mut self, unit: Unit, summary: &Summary) {
+        let returns = Effect::Call(Scope::Call { unit, is_jump: false });
+        self.effects.add_anywhere(Scope::Handlers, returns, &self.memory);
+        self.effects.handler_jumps |= summary.exits[1].is_some();
+    }
+}
+
+impl Calls for PointsTo {
+    type Context = Context;
+    type Summary = Summary;
+
+    fn context(&mut self, func: FuncId, caller: &Path) -> Context {
+        let site = self.site_of(caller);
+        let clone_for = self.contexts.has_clone(site, func).then_some(site);
+        Context { clone_for, jump: caller.state.jump }
+    }
+
+    fn reduce(&mut self, call: Call, caller: &mut Path, _: Option<&Summary>) -> Path {
+        let (site, frame) = (self.site_of(caller), caller.active_call().frame.clone());
+        self.contexts.note_call(site, call.func, call.unit);
+        for &argument in &frame.arguments {
+            self.at(site.edge, &mut ()).share(&mut caller.state, argument);
+        }
+        if self.checked.module.primitive(call.func) == Some(Primitive::ThreadBody) {
             // The new thread has its own copies of thread-local variables.
-            (path.state.facts, path.state.assigned) = Default::default();
+            (caller.state.facts, caller.state.assigned) = Default::default();
         }
-        let unit = self.units.callee(path.unit, path.edge, callee, path.state.is_jumping);
-        // Handlers run at so many points that no fact holds at all of them.
-        let is_dispatcher = self.checked.func(callee).role == FunctionRole::Dispatcher;
-        let facts = is_dispatcher.then(|| std::mem::take(&mut path.state.facts));
-        std::mem::swap(&mut path.state.frame, &mut frame);
-        self.enter(unit, &mut path);
-        std::mem::swap(&mut path.state.frame, &mut frame);
-        if let Some(facts) = facts {
-            path.state.facts = facts;
-        }
-        self.update(unit, path.root);
-        self.callers.entry(unit).or_default().add(path.root);
+        // A library model has no use for facts, and handlers run at so many points that none holds at all.
+        let has_facts = !self.checked.module.is_model(call.func)
+            && self.checked.func(call.func).role != FunctionRole::Dispatcher;
+        let entry = caller.state.with_frame(frame, has_facts);
+        let point = self.effects.point(call.unit, Position::Entry, entry.jump);
+        self.effects.add_entry(caller.point, &caller.effects, point);
+        Path::at(point, entry)
+    }
 
-        let exits = [false, true].map(|is_jump| Exit { unit, is_jump }).into_iter();
-        let exits: SmallVec<[Exit; 2]> =
-            exits.filter(|&it| self.exit_state(it).is_some()).collect();
-        let mut paths = SmallVec::new();
-        for (mut path, exit) in std::iter::repeat_n(path, exits.len()).zip(exits) {
-            self.suffer(&mut path, exit);
-            let state = self.exit_state(exit).expect("it was there before");
-            if let Ok(value) = self.import(&mut path.state, &frame.arguments, state)
-                && self.set_result(&mut path, result, value).is_ok()
-            {
+    fn join_entry(
+        &mut self,
+        entry: Option<&Path>,
+        mut new: Path,
+        widenings: Option<u32>,
+    ) -> Option<Path> {
+        let callee = self.contexts[self.effects.unit_of(new.point)];
+        let Some(entry) = entry else {
+            return Some(Path::at(new.point, new.state.compacted(MAX_PASSED_FACTS)));
+        };
+        if entry.state.includes(&new.state, &mut self.memory) {
+            return None;
+        }
+        let mut grown = entry.clone();
+        let growths = widenings.map_or(0, |earlier| PLAIN_JOINS + earlier);
+        grown.state.share_variables(&mut new.state);
+        grown.state.absorb(&new.state, self.widening(callee.func, growths), &mut self.memory);
+        (grown != *entry).then_some(grown)
+    }
+
+    fn any_entry(&mut self, _: FuncId) -> Path {
+        self.top()
+    }
+
+    fn begin_unit(&mut self, _: Unit, entry: Option<&Path>) -> Path {
+        entry.cloned().unwrap_or_else(|| self.initial())
+    }
+
+    fn summarise(
+        &mut self,
+        unit: Unit,
+        func: FuncId,
+        exits: Vec<Path>,
+        earlier: Option<&Summary>,
+    ) -> Option<Summary> {
+        let mut summary = earlier.cloned().unwrap_or_default();
+        let (widening, mut has_grown) = (self.widening(func, summary.growths), false);
+        for mut exit in exits {
+            self.move_to(&mut exit, Position::Exit);
+            for (is_jump, jump) in [(false, Jump::Absent), (true, Jump::InProgress)] {
+                if !exit.state.jump.includes(jump) {
+                    continue;
+                }
+                self.effects.add_exit(exit.point, is_jump, &self.memory);
+                let state = State { jump, ..exit.state.clone() };
+                match &mut summary.exits[usize::from(is_jump)] {
+                    Some(known) => has_grown |= known.absorb(&state, widening, &mut self.memory),
+                    unknown => {
+                        (*unknown, has_grown) = (Some(state.compacted(MAX_PASSED_FACTS)), true)
+                    }
+                }
+            }
+        }
+        if self.checked.func(func).role == FunctionRole::Dispatcher {
+            self.note_handlers(unit, &summary);
+        }
+        summary.growths += 1;
+        has_grown.then_some(summary)
+    }
+
+    fn expand(&mut self, call: Call, caller: Path, _: &Path, summary: &Summary) -> Vec<Path> {
+        let (arguments, alarms) = (caller.active_call().frame.arguments.clone(), &mut ());
+        let mut transfer = self.at(caller.active_call().edge, alarms);
+        let exits = summary.exits.iter().flatten();
+        let mut paths = Vec::new();
+        for (mut path, exit) in std::iter::repeat_n(caller, exits.clone().count()).zip(exits) {
+            let is_jump = exit.jump == Jump::InProgress;
+            transfer.suffer(&mut path, call.unit, is_jump);
+            if let Ok(result) = transfer.import(&mut path.state, &arguments, exit) {
+                path.set_result(result);
                 paths.push(path);
             }
         }
         paths
     }
 
-    fn frame(
+    /// A call that is not followed may store anything, so the pass proves nothing after this.
+    fn skip(&mut self, _: FuncId, caller: &mut Path) {
+        self.has_given_up = true;
+        let result = caller.state.add(Value::INDETERMINATE);
+        caller.set_result(result);
+    }
+
+    fn apply_model(
         &mut self,
-        path: &mut Path,
-        callee: FuncId,
-        args: &[ExprId],
-    ) -> Result<Frame, Infeasible> {
+        func: FuncId,
+        caller: &Path,
+        alarms: &mut dyn Alarms,
+    ) -> Option<Vec<Path>> {
+        let ActiveCall { edge, frame, .. } = caller.active_call();
+        self.at(*edge, alarms).block_operation(caller, func, &frame.arguments)
+    }
+}
+
+impl Transfer<'_> {
+    /// Evaluates the arguments of the call at the current edge.
+    pub(crate) fn enter(&mut self, path: &mut Path) -> Result<(), Infeasible> {
+        let Op::Call { callee, ref args, .. } = self.checked.edge(self.edge).op else {
+            unreachable!("the edge is a call")
+        };
+        path.state.collect_garbage();
         let mut frame = Frame::default();
         for (&param, &arg) in self.checked.func(callee).params.iter().zip(args) {
             let slot = self.copy_of(path, arg, self.checked.var(param).ty)?;
@@ -77,17 +218,14 @@ impl<'m> Solver<'m> {
             frame.variables.push((param, slot));
         }
         frame.variables.sort_unstable();
-        Ok(frame)
+        path.call = Some(Box::new(ActiveCall { edge: self.edge, frame, result: None }));
+        Ok(())
     }
 
-    fn set_result(
-        &mut self,
-        path: &mut Path,
-        result: Option<VarId>,
-        slot: Slot,
-    ) -> Result<(), Infeasible> {
-        let (Some(result), &Op::Call { callee, .. }) = (result, &self.checked.edge(path.edge).op)
-        else {
+    /// Assigns the result of the call at the current edge.
+    pub(crate) fn leave(&mut self, path: &mut Path) -> Result<(), Infeasible> {
+        let slot = path.call.take().and_then(|call| call.result).expect("the callee has ended");
+        let Op::Call { callee, result: Some(result), .. } = self.checked.edge(self.edge).op else {
             return Ok(());
         };
         self.note_result(path, slot);
@@ -100,38 +238,19 @@ impl<'m> Solver<'m> {
         Ok(())
     }
 
-    /// Analyses a callee that has pending points at once. One with several callers waits for the next
-    /// round if it has had its turn, and then takes in the growth from all of them.
-    fn update(&mut self, unit: UnitId, caller: PointId) {
-        let data = &self.units[unit];
-        if !data.pending.is_empty()
-            && !data.is_active
-            && (data.call.is_some() || data.round < self.round)
-            && self.depth < MAX_NESTING
-        {
-            if data.has_one_call
-                && let Some(callers) = self.callers.get_mut(&unit)
-            {
-                // That call is about to read the new exit states.
-                callers.remove(caller);
-            }
-            self.analyse_unit(unit);
-        }
-    }
-
     /// Applies `memcpy`, `memmove` or `memset`, whose call has checked its `arguments`, in the state
     /// of the caller. `None` if the body of `callee` must be analysed: for any other function, and if a
     /// handler or a thread may see the operation half done.
     fn block_operation(
         &mut self,
-        path: &mut Path,
+        caller: &Path,
         callee: FuncId,
         arguments: &[Slot],
-    ) -> Option<Result<(), Infeasible>> {
+    ) -> Option<Vec<Path>> {
         let (function, &[to, source, length]) = (self.checked.func(callee), arguments) else {
             return None;
         };
-        if !self.checked.module.is_model(callee) || function.meets_devices {
+        if function.meets_devices {
             return None;
         }
         let name = cfa::plain_name(&function.name);
@@ -141,31 +260,37 @@ impl<'m> Solver<'m> {
             "memmove" if !self.has_threads() => &[to, source],
             _ => return None,
         };
+        let mut path = caller.clone();
         if self.tables.calls_user.contains(callee.index()) {
             let length = self.bits(&mut path.state, length, self.memory.word).ok()?;
             if let Some(block) = elements(0, 1, 1, path.state[length].numbers.high)
-                && !pointers.iter().all(|&it| self.is_undisturbed(path, callee, it, block))
+                && !pointers.iter().all(|&it| self.is_undisturbed(&path, callee, it, block))
             {
                 return None;
             }
         }
-        Some(if name == "memset" {
-            self.fill_with_byte(path, to, path.state[source], length)
+        let outcome = if name == "memset" {
+            let byte = path.state[source];
+            self.fill_with_byte(&mut path, to, byte, length)
         } else {
-            self.copy(path, [to, source], length, 1)
-        })
+            self.copy(&mut path, [to, source], length, 1)
+        };
+        path.set_result(to);
+        Some(if outcome.is_ok() { vec![path] } else { Vec::new() })
     }
 
-    /// Removes the facts and lifetimes that a call which ends by `exit` may have changed.
-    fn suffer(&mut self, path: &mut Path, exit: Exit) {
+    /// Removes the facts and lifetimes that a call of `unit` may have changed, which ends by `longjmp`
+    /// if it `is_jump`.
+    fn suffer(&mut self, path: &mut Path, unit: Unit, is_jump: bool) {
+        let exit = Scope::Call { unit, is_jump };
         path.effects.push(Effect::Call(exit));
-        self.forget_loads(path, |this, path, cell| {
-            exit.is_jump
-                || cell.is_wild && this.ask(path, Question::WritesAny(exit))
+        self.forget_loads(path, |this, cell| {
+            is_jump
+                || cell.is_wild && this.ask(Question::WritesAny(exit))
                 || !cell.targets.is_empty()
-                    && this.ask(path, Question::Writes(exit, cell.targets, cell.place))
+                    && this.ask(Question::Writes(exit, cell.targets, cell.place))
         });
-        if !self.ask(path, Question::ReleasesAny(exit)) {
+        if !self.ask(Question::ReleasesAny(exit)) {
             return;
         }
         for slot in (0..path.state.values.len()).map(Slot::new) {
@@ -175,7 +300,7 @@ impl<'m> Solver<'m> {
             if value.is_wild()
                 || is_allocated
                     && !value.flags.contains(Flags::DANGLING)
-                    && self.ask(path, Question::Releases(exit, value.targets))
+                    && self.ask(Question::Releases(exit, value.targets))
             {
                 path.state[slot].flags |= Flags::DANGLING;
             }
@@ -190,7 +315,7 @@ impl<'m> Solver<'m> {
         arguments: &[Slot],
         exit: &State,
     ) -> Result<Slot, Infeasible> {
-        caller.is_jumping = exit.is_jumping;
+        caller.jump = exit.jump;
         caller.assigned = caller.assigned.union(exit.assigned);
         let mut images: SmallVec<[Option<Slot>; 32]> = smallvec![None; exit.values.len()];
         let learn = |caller: &mut State, own: Slot, theirs: Slot| {

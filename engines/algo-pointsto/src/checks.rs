@@ -3,17 +3,18 @@
 
 use cfa::objects::Check;
 use cfa::{BinOp, ExprId, ExprKind, Fault, Operands};
-use cpa_core::domain::Cause;
+use cpa_core::domain::{Cause, Known};
 use mem_checks::{Bounds, Dangling, Integers, NO_OBJECT, NO_OBJECT_TO_FREE, out_of_bounds};
 use numeric::Interval;
 
 use crate::accesses::Address;
 use crate::classes::Traits;
 use crate::conditions::origin;
+use crate::domain::Path;
 use crate::offsets::{Bytes, Offsets, at_least};
-use crate::solver::{Infeasible, Path, Solver};
 use crate::state::{Operator, Slot, Term};
 use crate::targets::Operation;
+use crate::transfer::{Infeasible, Transfer};
 use crate::values::{Flags, Value};
 
 /// Whether the bytes from `start` to `end`, counted from `pointer`, lie within its object.
@@ -23,15 +24,14 @@ fn is_inside(pointer: &Value, start: i128, end: i128) -> bool {
     bounds.admit_start(&start) && bounds.admit_end(&end)
 }
 
-impl Solver<'_> {
-    pub(crate) fn raise(&mut self, path: &Path, faults: &[Fault], cause: Cause) {
-        let call = self.units[path.unit].users_call.map(|(_, edge)| edge);
-        self.survey.raise(path.edge, call, faults, cause);
+impl Transfer<'_> {
+    pub(crate) fn raise(&mut self, faults: &[Fault], cause: Cause) {
+        faults.iter().for_each(|&fault| self.alarms.raise(fault, cause, Known::Nothing));
     }
 
     /// Raises alarms about `pointer`. If that is wild, their true cause is that its object is unknown.
-    fn raise_about(&mut self, path: &Path, pointer: &Value, faults: &[Fault], cause: Cause) {
-        self.raise(path, faults, if pointer.is_wild() { Cause::UnknownObject } else { cause });
+    fn raise_about(&mut self, pointer: &Value, faults: &[Fault], cause: Cause) {
+        self.raise(faults, if pointer.is_wild() { Cause::UnknownObject } else { cause });
     }
 
     /// The value of `slot` as a pointer, with the best bounds that are known.
@@ -58,7 +58,7 @@ impl Solver<'_> {
         let is_outside = pointer.may_have_object()
             && !is_inside(&pointer, start.into(), i128::from(start) + bytes.high);
         if !pointer.has_object() {
-            self.raise_about(path, &pointer, &NO_OBJECT, Cause::Null);
+            self.raise_about(&pointer, &NO_OBJECT, Cause::Null);
         }
         if pointer.flags.contains(Flags::DANGLING) {
             let dangling = Dangling {
@@ -68,13 +68,13 @@ impl Solver<'_> {
             };
             dangling
                 .faults()
-                .for_each(|(fault, cause)| self.raise_about(path, &pointer, &[fault], cause));
+                .for_each(|(fault, cause)| self.raise_about(&pointer, &[fault], cause));
         }
         if is_constant {
-            self.raise_about(path, &pointer, &[Fault::WriteToConstant], Cause::SeveralObjects);
+            self.raise_about(&pointer, &[Fault::WriteToConstant], Cause::SeveralObjects);
         }
         if is_outside {
-            self.raise_about(path, &pointer, &[out_of_bounds(is_write)], Cause::Range);
+            self.raise_about(&pointer, &[out_of_bounds(is_write)], Cause::Range);
         }
         let mut valid = pointer;
         valid.assume_object();
@@ -104,16 +104,16 @@ impl Solver<'_> {
         let pointer = self.pointer(path, slot);
         let digest = *self.memory.sets.digest(pointer.targets);
         if pointer.flags.contains(Flags::STRAY) {
-            self.raise_about(path, &pointer, &NO_OBJECT_TO_FREE, Cause::Null);
+            self.raise_about(&pointer, &NO_OBJECT_TO_FREE, Cause::Null);
         }
         if pointer.flags.contains(Flags::DANGLING) {
-            self.raise_about(path, &pointer, &[Fault::DoubleFree], Cause::Lifetime);
+            self.raise_about(&pointer, &[Fault::DoubleFree], Cause::Lifetime);
         }
         if pointer.is_wild()
             || !digest.traits.is_only(Traits::HEAP)
             || digest.offsets != Offsets::ZERO
         {
-            self.raise_about(path, &pointer, &[Fault::InvalidFree], Cause::SeveralObjects);
+            self.raise_about(&pointer, &[Fault::InvalidFree], Cause::SeveralObjects);
         }
         let mut valid = pointer;
         valid.flags -= Flags::STRAY | Flags::DANGLING;
@@ -131,7 +131,7 @@ impl Solver<'_> {
             Check::Access { pointer, bytes, write } => {
                 let (start, length) = (self.evaluate(path, pointer)?, self.number(path, bytes)?);
                 self.check_access(path, start.into(), path.state[length].numbers, write)?;
-                if self.tables.outputs.contains(&path.edge) {
+                if self.tables.outputs.contains(&self.edge) {
                     self.expose_contents(path, start, length);
                 }
             }
@@ -143,7 +143,7 @@ impl Solver<'_> {
                     || right.is_wild()
                     || self.memory.sets.intersect(left.targets, right.targets)
                 {
-                    self.raise(path, &[Fault::OverlappingCopy], Cause::Range);
+                    self.raise(&[Fault::OverlappingCopy], Cause::Range);
                 }
             }
             Check::SameObject([left, right]) => {
@@ -152,11 +152,11 @@ impl Solver<'_> {
             }
             Check::Stream(id) | Check::NoWrap(id) | Check::InBounds(id) => {
                 let slot = self.evaluate(path, id)?;
-                self.check_pointer(path, check, &self.pointer(path, slot));
+                self.check_pointer(check, &self.pointer(path, slot));
             }
             Check::Passable(id) => {
                 let slot = self.evaluate(path, id)?;
-                self.check_passable(path, &self.pointer(path, slot));
+                self.check_passable(&self.pointer(path, slot));
             }
             Check::Initialised(value) => self.check_initialised(path, value)?,
             Check::NoLeaks(_) => {}
@@ -165,17 +165,17 @@ impl Solver<'_> {
     }
 
     /// Raises alarms if `pointer` may be dangling, or may lie outside its object.
-    fn check_passable(&mut self, path: &Path, pointer: &Value) {
+    fn check_passable(&mut self, pointer: &Value) {
         if pointer.flags.contains(Flags::DANGLING) {
             let faults = [Fault::UseAfterFree, Fault::UseAfterScope];
-            self.raise_about(path, pointer, &faults, Cause::Lifetime);
+            self.raise_about(pointer, &faults, Cause::Lifetime);
         }
         if pointer.may_have_object() && !is_inside(pointer, 0, 0) {
-            self.raise_about(path, pointer, &[Fault::UncheckedCall], Cause::Range);
+            self.raise_about(pointer, &[Fault::UncheckedCall], Cause::Range);
         }
     }
 
-    fn check_pointer(&mut self, path: &Path, check: Check, pointer: &Value) {
+    fn check_pointer(&mut self, check: Check, pointer: &Value) {
         let is_stream = !pointer.flags.intersects(Flags::WILD | Flags::DANGLING)
             && self.memory.sets.digest(pointer.targets).traits.is_only(Traits::STREAM);
         let is_inside = !pointer.flags.contains(Flags::STRAY) && is_inside(pointer, 0, 0);
@@ -187,20 +187,16 @@ impl Solver<'_> {
             }
             _ => return,
         };
-        self.raise_about(path, pointer, faults, cause);
+        self.raise_about(pointer, faults, cause);
     }
 
     /// Checks that two pointers have the same object, or are both null.
     fn check_relation(&mut self, path: &mut Path, operands: [Slot; 2]) {
         if operands.iter().any(|&slot| self.pointer(path, slot).flags.contains(Flags::STRAY)) {
-            self.raise(
-                path,
-                &[Fault::UnknownPointer, Fault::UnrelatedPointers],
-                Cause::UnknownObject,
-            );
+            self.raise(&[Fault::UnknownPointer, Fault::UnrelatedPointers], Cause::UnknownObject);
         }
         if !self.have_same_object(&path.state, operands) {
-            self.raise(path, &[Fault::UnrelatedPointers], Cause::SeveralObjects);
+            self.raise(&[Fault::UnrelatedPointers], Cause::SeveralObjects);
             if self.checked.options.faults.contains(&Fault::UnrelatedPointers) {
                 let operands = operands.map(|slot| origin(&path.state, slot));
                 path.state.equate(Term { operator: Operator::CommonObject, operands }, operands[0]);
@@ -229,7 +225,7 @@ impl Solver<'_> {
             && (!is_conjunction || self.assume(&mut path.clone(), cond, true).is_ok())
         {
             let cause = if operands == Operands::None { Cause::Reachable } else { Cause::Range };
-            self.raise(path, &[fault], cause);
+            self.raise(&[fault], cause);
         }
         if is_fatal { self.assume(path, cond, false) } else { Ok(()) }
     }
@@ -249,7 +245,7 @@ impl Solver<'_> {
         if (x + y).fits(ty) {
             return Ok(());
         }
-        self.raise(path, &[Fault::SignedOverflow], Cause::Range);
+        self.raise(&[Fault::SignedOverflow], Cause::Range);
         if is_fatal {
             let limits = Interval::of_type(ty);
             self.restrict(&mut path.state, first, limits - y)?;

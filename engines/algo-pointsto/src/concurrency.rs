@@ -6,17 +6,17 @@
 //! are calls, except during a block operation whose fields they do not use.
 
 use cfa::{FuncId, VarId};
-use cpa_core::Stop;
 
 use crate::classes::Traits;
-use crate::effects::{Effect, Exit, Question};
+use crate::domain::Path;
+use crate::effects::{Effect, Question, Scope};
 use crate::memory::{AccessId, Place};
-use crate::solver::{Path, Solver};
 use crate::state::Slot;
 use crate::targets::TargetSet;
+use crate::transfer::Transfer;
 use crate::values::{Flags, Value};
 
-impl Solver<'_> {
+impl Transfer<'_> {
     pub(crate) fn has_threads(&self) -> bool {
         self.tables.threads.is_some()
     }
@@ -28,12 +28,12 @@ impl Solver<'_> {
 
     /// Whether another thread may end the lifetime of one of the `targets` at any time. The stack of a
     /// thread ends with it, without any operation.
-    pub(crate) fn may_be_released_by_thread(&mut self, path: &Path, targets: TargetSet) -> bool {
+    pub(crate) fn may_be_released_by_thread(&mut self, targets: TargetSet) -> bool {
         let traits = self.memory.sets.digest(targets).traits;
         self.has_threads()
             && traits.intersects(Traits::MORTAL)
             && (traits.contains(Traits::STACK)
-                || self.ask(path, Question::Releases(Exit::THREADS, targets)))
+                || self.ask(Question::Releases(Scope::Threads, targets)))
     }
 
     /// Marks the pointers whose objects other threads may have released by now.
@@ -43,7 +43,7 @@ impl Solver<'_> {
             if flags.intersects(Flags::WILD)
                 || flags.contains(Flags::SHARED)
                     && !flags.contains(Flags::DANGLING)
-                    && self.may_be_released_by_thread(path, targets)
+                    && self.may_be_released_by_thread(targets)
             {
                 path.state[slot].flags |= Flags::DANGLING;
             }
@@ -54,14 +54,18 @@ impl Solver<'_> {
     /// copy of the current thread alone, so the analysis cannot follow its address there.
     pub(crate) fn publish(&mut self, value: &Value) {
         if self.memory.sets.digest(value.targets).traits.contains(Traits::THREAD_LOCAL) {
-            self.stop = Some(Stop::GaveUp("a thread-local object may be shared".into()));
+            *self.has_given_up = true;
         }
     }
 
     /// Notes a load or a store, if a handler may make it.
-    pub(crate) fn note_use(&mut self, path: &Path, access: AccessId, targets: TargetSet) {
-        if self.syntax.in_handlers.contains(self.units[path.unit].body.func.index()) {
-            self.effects.add_anywhere(Exit::HANDLERS, Effect::Write(access, targets), &self.memory);
+    pub(crate) fn note_use(&mut self, access: AccessId, targets: TargetSet) {
+        if self.syntax.in_handlers.contains(self.contexts[self.unit].func.index()) {
+            self.effects.add_anywhere(
+                Scope::HandlerAccesses,
+                Effect::Write(access, targets),
+                self.memory,
+            );
         }
     }
 
@@ -74,18 +78,17 @@ impl Solver<'_> {
         slot: Slot,
         block: Place,
     ) -> bool {
-        let Some(interrupt) = self.tables.interrupts.get(&func) else { return false };
+        if !self.tables.interrupts.contains_key(&func) {
+            return false;
+        }
         let pointer = path.state[slot].as_pointer(self.memory.word);
         if !pointer.flags.contains(Flags::SHARED) {
             return true;
         }
-        let unit = self.units.callee(path.unit, interrupt.edge, interrupt.dispatcher, false);
-        self.callers.entry(unit).or_default().add(path.root);
-        let [exit, jump] = [false, true].map(|is_jump| Exit { unit, is_jump });
-        let may_release = self.ask(path, Question::Releases(exit, pointer.targets))
-            || pointer.is_wild() && self.ask(path, Question::ReleasesAny(exit));
+        let may_release = self.ask(Question::Releases(Scope::Handlers, pointer.targets))
+            || pointer.is_wild() && self.ask(Question::ReleasesAny(Scope::Handlers));
         !may_release
-            && self.exit_state(jump).is_none()
-            && !self.ask(path, Question::Writes(Exit::HANDLERS, pointer.targets, block))
+            && !self.ask(Question::HandlerJumps)
+            && !self.ask(Question::Writes(Scope::HandlerAccesses, pointer.targets, block))
     }
 }

@@ -5,17 +5,18 @@ use cfa::{BinOp, CmpOp, EdgeId, ExprId, ExprKind, IntTy};
 use numeric::Interval;
 use smallvec::SmallVec;
 
+use crate::domain::Path;
 use crate::effects::Question;
 use crate::offsets::{Bytes, least_sum};
-use crate::solver::{Infeasible, Path, Solver};
 use crate::state::{Operator, Slot, State, Term};
 use crate::targets::{Operation, Target};
+use crate::transfer::{Infeasible, Transfer};
 use crate::values::{Flags, Value};
 
 /// The most terms through which what is learnt about a result reaches an operand.
 const MAX_DEPTH: usize = 4;
 
-impl Solver<'_> {
+impl Transfer<'_> {
     /// The outcome of the branch on `cond` into `sides`, if that is known.
     pub(crate) fn outcome(
         &mut self,
@@ -40,7 +41,7 @@ impl Solver<'_> {
         let function = self.memory.address(function).targets;
         self.memory.escape_reach(pointer.flags);
         self.memory.sets.intersect(pointer.targets, function)
-            || pointer.is_wild() && self.ask(path, Question::HasEscaped(function))
+            || pointer.is_wild() && self.ask(Question::HasEscaped(function))
     }
 
     /// Whether `id` is not 0; `None` if both are possible.

@@ -3,11 +3,13 @@
 //!
 //! These sets grow often, and most growth changes no state. So they are kept apart from the states,
 //! in a graph of the points. The analysis asks a [`Question`], and goes on with the answer so far. If
-//! that later turns to yes, only the points that have asked are analysed again.
+//! that later turns to yes, only the analyses that have asked are repeated.
 
 use std::collections::{BTreeSet, VecDeque};
 use std::rc::Rc;
 
+use cfa::{FuncId, NodeId};
+use cpa_core::domain::{Readers, Schedule, Unit};
 use fixedbitset::FixedBitSet;
 use indexmap::IndexMap;
 use rustc_hash::{FxBuildHasher, FxHashMap, FxHashSet};
@@ -15,31 +17,41 @@ use smallvec::SmallVec;
 
 use crate::classes::{Class, Traits};
 use crate::memory::{AccessId, FieldId, Memory, Place};
-use crate::solver::{PointId, Readers};
+use crate::state::Jump;
 use crate::targets::TargetSet;
-use crate::units::UnitId;
-use crate::{POINTS_TO_OPERATION_COST, POINTS_TO_TARGET_COST};
+use crate::{POINTS_TO_POINT_COST, POINTS_TO_TARGET_COST};
 
 /// The size of a set of written fields. Further fields share their bits with others.
 const FIELD_BITS: usize = 1 << 14;
 
-/// A way to leave a unit.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub(crate) struct Exit {
-    pub(crate) unit: UnitId,
-    /// Whether the unit is left by `longjmp`.
-    pub(crate) is_jump: bool,
+cfa::entity!(/** A position in a unit, with or without a jump in progress. */ PointId, "p");
+
+/// A place in the body of a unit.
+#[derive(Clone, Copy, PartialEq, Eq, Hash)]
+pub(crate) enum Position {
+    Entry,
+    /// A node that starts a block or follows a call.
+    Block(NodeId),
+    Exit,
 }
 
-impl Exit {
-    /// Stands for all threads. Its summary has what any code releases.
-    pub(crate) const THREADS: Self = Self { unit: UnitId::ALL_THREADS, is_jump: false };
-    /// Stands for all handlers. Its summary has the fields that they write or read.
-    pub(crate) const HANDLERS: Self = Self { unit: UnitId::ALL_HANDLERS, is_jump: false };
+/// Some code whose effects are summarised.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
+pub(crate) enum Scope {
+    /// The paths through a unit to its return or, if it `is_jump`, to its exit by `longjmp`.
+    Call { unit: Unit, is_jump: bool },
+    /// The same paths through all units of a function.
+    Function(FuncId),
+    /// All threads. The summary has what any code releases.
+    Threads,
+    /// The paths on which handlers return.
+    Handlers,
+    /// All code of handlers. The summary counts their loads as writes too.
+    HandlerAccesses,
 }
 
 /// A change of memory.
-#[derive(Clone, Copy, PartialEq, Eq, Hash)]
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub(crate) enum Effect {
     Write(AccessId, TargetSet),
     /// A write to any escaped object.
@@ -49,22 +61,24 @@ pub(crate) enum Effect {
     /// The end of the lifetime of any escaped object with one of these kinds of storage.
     WildRelease(Traits),
     /// All effects of a call that has ended by this exit.
-    Call(Exit),
+    Call(Scope),
 }
 
 /// A question whose answer can only turn from no to yes.
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
 pub(crate) enum Question {
     /// May a call change the place, relative to the targets?
-    Writes(Exit, TargetSet, Place),
+    Writes(Scope, TargetSet, Place),
     /// May a call change an object that a wild pointer reaches?
-    WritesAny(Exit),
+    WritesAny(Scope),
     /// May a call release one of the targets that has existed before?
-    Releases(Exit, TargetSet),
+    Releases(Scope, TargetSet),
     /// May a call release any object that has existed before?
-    ReleasesAny(Exit),
+    ReleasesAny(Scope),
     /// Has one of the targets escaped?
     HasEscaped(TargetSet),
+    /// May a handler be left by `longjmp`?
+    HandlerJumps,
 }
 
 /// The effects on all paths to an exit.
@@ -78,7 +92,7 @@ struct Summary {
     released_traits: Traits,
     wildly_released: Traits,
     /// The exits whose summaries include this one.
-    callers: BTreeSet<Exit>,
+    callers: BTreeSet<Scope>,
 }
 
 impl Summary {
@@ -103,7 +117,7 @@ impl Summary {
 
 /// A point in the graph of effects.
 struct Node {
-    unit: UnitId,
+    unit: Unit,
     predecessors: SmallVec<[PointId; 2]>,
     /// The effects on the ways from the predecessors.
     effects: Vec<Effect>,
@@ -117,13 +131,16 @@ struct Node {
 #[derive(Default)]
 pub(crate) struct Effects {
     nodes: Vec<Node>,
+    points: FxHashMap<(Unit, Position, Jump), PointId>,
+    /// Whether a handler may be left by `longjmp`.
+    pub(crate) handler_jumps: bool,
     /// The calls, each from a point by way of some releases to the entry of a unit.
     entries: FxHashSet<(PointId, Option<Effect>, PointId)>,
-    summaries: FxHashMap<Exit, Summary>,
+    summaries: FxHashMap<Scope, Summary>,
     /// The effects that are in a summary whether or not they lie on a path to an exit.
-    anywhere: FxHashSet<(Exit, Effect)>,
+    anywhere: FxHashSet<(Scope, Effect)>,
     /// The exits whose callers may lack some of their effects.
-    grown: BTreeSet<Exit>,
+    grown: BTreeSet<Scope>,
     /// The position of each written field in the sets of fields.
     bits: FxHashMap<FieldId, usize>,
     /// The questions so far: with those who rely on a no, or with `None` for a yes.
@@ -134,11 +151,25 @@ pub(crate) struct Effects {
 }
 
 impl Effects {
-    /// Adds the node for the next point.
-    pub(crate) fn add_point(&mut self, unit: UnitId) {
-        let (predecessors, effects, leads_to) = Default::default();
-        let released = Rc::clone(&self.nothing);
-        self.nodes.push(Node { unit, predecessors, effects, leads_to, released });
+    /// The point at a `position` of `unit`, which is added if it is new.
+    pub(crate) fn point(&mut self, unit: Unit, position: Position, jump: Jump) -> PointId {
+        *self.points.entry((unit, position, jump)).or_insert_with(|| {
+            let (predecessors, effects, leads_to) = Default::default();
+            let released = Rc::clone(&self.nothing);
+            self.nodes.push(Node { unit, predecessors, effects, leads_to, released });
+            PointId::new(self.nodes.len() - 1)
+        })
+    }
+
+    /// The unit in which `point` lies.
+    pub(crate) fn unit_of(&self, point: PointId) -> Unit {
+        self.nodes[point.index()].unit
+    }
+
+    /// Whether a [flow](Self::add_flow) has been added.
+    pub(crate) fn has_flow(&self, from: PointId, effects: &[Effect], to: PointId) -> bool {
+        let node = &self.nodes[to.index()];
+        node.predecessors.contains(&from) && effects.iter().all(|it| node.effects.contains(it))
     }
 
     /// Notes that executions get from the point `from` to `to`, in one unit, with some `effects`.
@@ -147,7 +178,7 @@ impl Effects {
         from: PointId,
         effects: &[Effect],
         to: PointId,
-        memory: &Memory<'_>,
+        memory: &Memory,
     ) {
         let node = &mut self.nodes[to.index()];
         let (unit, leads_to) = (node.unit, node.leads_to);
@@ -160,9 +191,9 @@ impl Effects {
             let known = &mut self.nodes[to.index()].effects;
             if !known.contains(&effect) {
                 known.push(effect);
-                exits
-                    .clone()
-                    .for_each(|is_jump| self.summarise(Exit { unit, is_jump }, effect, memory));
+                exits.clone().for_each(|is_jump| {
+                    self.summarise(Scope::Call { unit, is_jump }, effect, memory)
+                });
             }
         }
     }
@@ -176,31 +207,31 @@ impl Effects {
     }
 
     /// Notes that a path leads from `point` to an exit of its unit.
-    pub(crate) fn add_exit(&mut self, point: PointId, is_jump: bool, memory: &Memory<'_>) {
+    pub(crate) fn add_exit(&mut self, point: PointId, is_jump: bool, memory: &Memory) {
         let mut waiting = vec![point];
         while let Some(point) = waiting.pop() {
             let node = &mut self.nodes[point.index()];
             if !std::mem::replace(&mut node.leads_to[usize::from(is_jump)], true) {
                 waiting.extend(&node.predecessors);
-                let exit = Exit { unit: node.unit, is_jump };
+                let scope = Scope::Call { unit: node.unit, is_jump };
                 for effect in node.effects.clone() {
-                    self.summarise(exit, effect, memory);
+                    self.summarise(scope, effect, memory);
                 }
             }
         }
     }
 
-    /// Adds `effect` to the summary of [`Exit::THREADS`] or [`Exit::HANDLERS`].
-    pub(crate) fn add_anywhere(&mut self, exit: Exit, effect: Effect, memory: &Memory<'_>) {
-        if self.anywhere.insert((exit, effect)) {
-            self.summarise(exit, effect, memory);
+    /// Adds `effect` to the summary of a `scope` that is no call.
+    pub(crate) fn add_anywhere(&mut self, scope: Scope, effect: Effect, memory: &Memory) {
+        if self.anywhere.insert((scope, effect)) {
+            self.summarise(scope, effect, memory);
         }
     }
 
-    /// Adds `effect` to the summary of `exit`.
-    fn summarise(&mut self, exit: Exit, effect: Effect, memory: &Memory<'_>) {
-        self.grown.insert(exit);
-        let summary = self.summaries.entry(exit).or_default();
+    /// Adds `effect` to the summary of `scope`.
+    fn summarise(&mut self, scope: Scope, effect: Effect, memory: &Memory) {
+        self.grown.insert(scope);
+        let summary = self.summaries.entry(scope).or_default();
         match effect {
             Effect::Write(access, targets) => {
                 summary.written_traits |= memory.sets.digest(targets).traits;
@@ -216,46 +247,43 @@ impl Effects {
             }
             Effect::WildRelease(traits) => summary.wildly_released |= traits,
             Effect::Call(callee) => {
-                if callee != exit && self.summaries.entry(callee).or_default().callers.insert(exit)
+                if callee != scope
+                    && self.summaries.entry(callee).or_default().callers.insert(scope)
                 {
-                    self.pass_on(callee, exit);
+                    self.pass_on(callee, scope);
                 }
             }
         }
     }
 
     /// Makes the summary of `caller` include that of `callee`. Returns whether it has grown.
-    fn pass_on(&mut self, callee: Exit, caller: Exit) -> bool {
+    fn pass_on(&mut self, callee: Scope, caller: Scope) -> bool {
         let [Some(from), Some(to)] = self.summaries.get_disjoint_mut([&callee, &caller]) else {
             unreachable!("both have summaries")
         };
         to.include(from)
     }
 
-    /// The answer to `question` so far. If that is no, [`Self::review`] returns `reader` once it
-    /// has changed.
-    pub(crate) fn ask(
-        &mut self,
-        question: Question,
-        reader: PointId,
-        memory: &mut Memory<'_>,
-    ) -> bool {
+    /// The answer to `question` so far. If that is no, [`Self::review`] wakes the current analysis once
+    /// it has changed.
+    pub(crate) fn ask(&mut self, question: Question, memory: &mut Memory) -> bool {
         let index = self.answers.get_index_of(&question).unwrap_or_else(|| {
             let readers = (!self.answer(question, memory)).then(Readers::default);
             self.answers.insert_full(question, readers).0
         });
         let Some(readers) = &mut self.answers[index] else { return true };
-        readers.add(reader);
+        memory.schedule.read(readers);
         false
     }
 
-    fn answer(&self, question: Question, memory: &mut Memory<'_>) -> bool {
+    /// The answer to `question` by the current summaries.
+    pub(crate) fn answer(&self, question: Question, memory: &mut Memory) -> bool {
         steps::charge(POINTS_TO_TARGET_COST, 1);
         let nothing = Summary::default();
-        let summary = |exit| self.summaries.get(&exit).unwrap_or(&nothing);
+        let summary = |scope| self.summaries.get(&scope).unwrap_or(&nothing);
         match question {
-            Question::Writes(exit, targets, place) => {
-                let summary = summary(exit);
+            Question::Writes(scope, targets, place) => {
+                let summary = summary(scope);
                 if summary.writes_wildly && self.answer(Question::HasEscaped(targets), memory) {
                     return true;
                 }
@@ -263,22 +291,23 @@ impl Effects {
                 let mut bits = memory.fields_over(access).filter_map(|it| self.bits.get(&it));
                 !summary.written.is_empty() && bits.any(|&bit| summary.written.contains(bit))
             }
-            Question::WritesAny(exit) => {
-                let summary = summary(exit);
+            Question::WritesAny(scope) => {
+                let summary = summary(scope);
                 summary.writes_wildly || summary.written_traits.contains(Traits::ADDRESSABLE)
             }
-            Question::Releases(exit, targets) => {
-                let summary = summary(exit);
+            Question::Releases(scope, targets) => {
+                let summary = summary(scope);
                 memory.sets.classes(targets).any(|class| {
                     let traits = memory.sets.class(class).traits;
                     traits.intersects(Traits::ALLOCATED) && summary.released.contains(class.index())
                         || traits.intersects(summary.wildly_released) && memory.has_escaped(class)
                 })
             }
-            Question::ReleasesAny(exit) => {
-                let summary = summary(exit);
+            Question::ReleasesAny(scope) => {
+                let summary = summary(scope);
                 (summary.released_traits | summary.wildly_released).intersects(Traits::ALLOCATED)
             }
+            Question::HandlerJumps => self.handler_jumps,
             Question::HasEscaped(targets) => {
                 memory.sets.classes(targets).any(|class| memory.has_escaped(class))
             }
@@ -290,8 +319,8 @@ impl Effects {
         self.answers.len()
     }
 
-    /// Completes the summaries, and returns those who have relied on an answer that has changed.
-    pub(crate) fn review(&mut self, memory: &mut Memory<'_>) -> Readers {
+    /// Completes the summaries, and wakes those who have relied on an answer that has changed.
+    pub(crate) fn review(&mut self, memory: &mut Memory) {
         // Most callees have greater numbers than their callers.
         let mut waiting = VecDeque::from_iter(self.grown.iter().rev().copied());
         while let Some(callee) = waiting.pop_front() {
@@ -302,28 +331,26 @@ impl Effects {
                 }
             }
         }
-        let mut woken = Readers::default();
         for index in 0..self.answers.len() {
             if let Some((&question, Some(_))) = self.answers.get_index(index)
                 && self.answer(question, memory)
             {
-                woken.append(&mut self.answers[index].take().expect("the answer was no"));
+                memory.schedule.wake(&mut self.answers[index].take().expect("the answer was no"));
             }
         }
-        woken
     }
 
     /// The classes of which an object may have been released before `point`, as far as they are
-    /// known. [`Self::review_history`] returns `reader` once there are more.
-    pub(crate) fn released_before(&mut self, point: PointId, reader: PointId) -> &FixedBitSet {
-        self.historians.entry(point).or_default().add(reader);
+    /// known. [`Self::review_history`] wakes the current analysis once there are more.
+    pub(crate) fn released_before(&mut self, point: PointId, schedule: &Schedule) -> &FixedBitSet {
+        schedule.read(self.historians.entry(point).or_default());
         &self.nodes[point.index()].released
     }
 
-    /// Finds what may have been released before each point, and returns those who have relied on
+    /// Finds what may have been released before each point, and wakes those who have relied on
     /// less. The summaries must be complete.
-    pub(crate) fn review_history(&mut self, memory: &Memory<'_>) -> Readers {
-        steps::charge(POINTS_TO_OPERATION_COST, self.nodes.len());
+    pub(crate) fn review_history(&mut self, memory: &mut Memory) {
+        steps::charge(POINTS_TO_POINT_COST, self.nodes.len());
         let mut history = Vec::from_iter(self.nodes.iter().map(|node| Rc::clone(&node.released)));
         let mut successors = vec![SmallVec::<[PointId; 2]>::new(); self.nodes.len()];
         let mut known = FxHashMap::default();
@@ -342,23 +369,21 @@ impl Effects {
             }
         }
         propagate(&mut history, &successors);
-        let mut woken = Readers::default();
         for (index, (node, released)) in self.nodes.iter_mut().zip(history).enumerate() {
             if let Some(readers) = self.historians.get_mut(&PointId::new(index))
                 && !released.is_subset(&node.released)
             {
-                woken.append(readers);
+                memory.schedule.wake(readers);
             }
             node.released = released;
         }
-        woken
     }
 
     /// The classes of which `effect` may release an object. `known` remembers the results.
     fn released_by(
         &self,
         effect: Effect,
-        memory: &Memory<'_>,
+        memory: &Memory,
         known: &mut FxHashMap<Effect, Rc<FixedBitSet>>,
     ) -> Rc<FixedBitSet> {
         if let Some(classes) = known.get(&effect) {
@@ -367,7 +392,7 @@ impl Effects {
         let classes = Rc::new(match effect {
             Effect::Release(targets) => memory.sets.classes(targets).map(Class::index).collect(),
             Effect::WildRelease(traits) => memory.escaped(traits).map(Class::index).collect(),
-            Effect::Call(exit) if let Some(summary) = self.summaries.get(&exit) => {
+            Effect::Call(scope) if let Some(summary) = self.summaries.get(&scope) => {
                 let wild = Effect::WildRelease(summary.wildly_released);
                 &summary.released | &self.released_by(wild, memory, known)
             }

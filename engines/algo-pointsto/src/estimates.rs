@@ -1,18 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The values that the analysis hands on to the passes of the memory domain.
 
-use cfa::{EdgeId, Scope, VarId};
+use cfa::{EdgeId, FuncId, VarId};
 use cpa_core::domain::{Estimate, Estimates, LeastExtent};
 use numeric::Interval;
+use rustc_hash::{FxHashMap, FxHashSet};
 
+use crate::domain::{Path, PointsTo};
+use crate::effects::{Effect, Question, Scope};
+use crate::memory::Memory;
 use crate::offsets::Bytes;
-use crate::solver::{Path, Solver};
 use crate::state::Slot;
+use crate::transfer::Transfer;
 use crate::values::Value;
 
-/// A join of values, without their targets.
+/// What an operation yields: a join of values, without their targets.
 #[derive(Clone, Copy)]
-pub(crate) struct Hull {
+pub(crate) struct Yield {
     /// `None` if a value may be no number.
     numbers: Option<Interval>,
     /// As in [`Value`]: the greatest number if no value has an object, and the least if one is wild.
@@ -20,7 +24,18 @@ pub(crate) struct Hull {
     room: Bytes,
 }
 
-impl Hull {
+impl Yield {
+    fn of(value: Value, memory: &Memory) -> Self {
+        let mut pointer = value.as_pointer(memory.word);
+        pointer.tighten(&memory.sets);
+        let (before, room) = if pointer.is_wild() {
+            (Bytes::MIN, Bytes::MIN)
+        } else {
+            (pointer.before, pointer.room)
+        };
+        Self { numbers: value.numbers.non_empty().filter(|_| value.is_number()), before, room }
+    }
+
     fn join(self, other: Self) -> Self {
         Self {
             numbers: self.numbers.zip(other.numbers).map(|(own, others)| own.join(others)),
@@ -29,7 +44,7 @@ impl Hull {
         }
     }
 
-    /// `None` if the hull excludes nothing.
+    /// `None` if that excludes nothing.
     fn estimate(self) -> Option<Estimate> {
         let known = |bound| Some(bound).filter(|&it| it != Bytes::MIN && it != Bytes::MAX);
         let (before, room) = (known(self.before), known(self.room));
@@ -39,33 +54,24 @@ impl Hull {
     }
 }
 
-impl Solver<'_> {
-    fn hull(&self, value: Value) -> Hull {
-        let mut pointer = value.as_pointer(self.memory.word);
-        pointer.tighten(&self.memory.sets);
-        let (before, room) = if pointer.is_wild() {
-            (Bytes::MIN, Bytes::MIN)
-        } else {
-            (pointer.before, pointer.room)
-        };
-        Hull { numbers: value.numbers.non_empty().filter(|_| value.is_number()), before, room }
-    }
-
-    /// Notes that the load or the call at the current edge of `path` yields `slot`. Library models are
+impl Transfer<'_> {
+    /// Notes that the load or the call at the current edge yields `slot`. Library models are
     /// left out, since some of their calls are not followed.
     pub(crate) fn note_result(&mut self, path: &Path, slot: Slot) {
-        if self.units[path.unit].users_call.is_none() {
-            let new = self.hull(path.state[slot]);
-            let known = &mut self.results[path.edge.index()];
+        if self.contexts[self.unit].users_call.is_none() {
+            let new = Yield::of(path.state[slot], self.memory);
+            let known = &mut self.results[self.edge.index()];
             *known = Some(known.map_or(new, |known| known.join(new)));
         }
     }
+}
 
+impl PointsTo {
     /// All values of the user's global variable `var`. The fixpoint must have been reached.
     fn values_of_global(&mut self, var: VarId) -> Value {
         let (targets, place) = self.memory.variable(var);
         let access = self.memory.access(targets, place);
-        let (loaded, _) = self.memory.load(access);
+        let loaded = self.memory.load(access);
         let values = loaded.stored.join(&loaded.initial, &mut self.memory.sets);
         if self.syntax.null_pointers.contains_key(&var) {
             values.join(&Value::NULL, &mut self.memory.sets)
@@ -75,21 +81,48 @@ impl Solver<'_> {
     }
 
     /// The estimates of the fixpoint, which must have been reached.
-    pub(crate) fn estimates(&mut self) -> Estimates {
+    pub(crate) fn estimates_of_fixpoint(&mut self) -> Estimates {
         let mut estimates = Estimates::default();
-        for (at, hull) in self.results.iter().enumerate() {
-            if let Some(estimate) = hull.and_then(Hull::estimate) {
+        for (at, values) in self.results.iter().enumerate() {
+            if let Some(estimate) = values.and_then(Yield::estimate) {
                 estimates.results.insert(EdgeId::new(at), estimate);
             }
         }
-        for var in (0..self.checked.module.vars.len()).map(VarId::new) {
-            if self.checked.var(var).scope == Scope::Global && self.tables.is_users[var.index()] {
-                let values = self.values_of_global(var);
-                if let Some(estimate) = self.hull(values).estimate() {
-                    estimates.globals.insert(var, estimate);
+        let is_users_global = |var: &VarId| {
+            self.checked.var(*var).scope == cfa::Scope::Global && self.tables.is_users[var.index()]
+        };
+        let all = (0..self.checked.module.vars.len()).map(VarId::new);
+        let globals = Vec::from_iter(all.filter(is_users_global));
+        for &var in &globals {
+            let values = self.values_of_global(var);
+            if let Some(estimate) = Yield::of(values, &self.memory).estimate() {
+                estimates.globals.insert(var, estimate);
+            }
+        }
+        estimates.written = self.written_globals(&globals);
+        estimates
+    }
+
+    /// Those of the `globals` that each function of the user may have written when it is left.
+    fn written_globals(&mut self, globals: &[VarId]) -> FxHashMap<FuncId, FxHashSet<VarId>> {
+        let mut funcs = FxHashSet::default();
+        for (unit, func) in self.contexts.units().skip(1) {
+            if !self.checked.module.is_model(func) {
+                funcs.insert(func);
+                for is_jump in [false, true] {
+                    let call = Effect::Call(Scope::Call { unit, is_jump });
+                    self.effects.add_anywhere(Scope::Function(func), call, &self.memory);
                 }
             }
         }
-        estimates
+        let written_by = |func| {
+            let is_written = |var: &VarId| {
+                let (targets, place) = self.memory.variable(*var);
+                let question = Question::Writes(Scope::Function(func), targets, place);
+                Some(*var) == self.syntax.jump || self.effects.answer(question, &mut self.memory)
+            };
+            (func, globals.iter().copied().filter(is_written).collect())
+        };
+        funcs.into_iter().map(written_by).collect()
     }
 }

@@ -4,9 +4,10 @@
 use cfa::{BinOp, ExprId, ExprKind, IntTy, MARGIN, PointerExpr, Scope, VarId};
 use numeric::Interval;
 
+use crate::domain::Path;
 use crate::offsets::Offsets;
-use crate::solver::{Infeasible, Path, Solver};
 use crate::state::{Operator, Slot, State, Term};
+use crate::transfer::{Infeasible, Transfer};
 use crate::values::{Flags, Trend, Value};
 
 /// The size beyond which only the variables of an expression are visited, since it may have shared
@@ -16,7 +17,7 @@ const LARGE_EXPRESSION: u32 = 500;
 /// The size beyond which the parts of an expression are not evaluated again under their conditions.
 const LARGE_CONDITIONAL: u32 = 40;
 
-impl Solver<'_> {
+impl Transfer<'_> {
     pub(crate) fn is_large(&self, id: ExprId) -> bool {
         self.tables.tree_sizes[id.index()] > LARGE_EXPRESSION
     }

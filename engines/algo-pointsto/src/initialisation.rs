@@ -8,12 +8,13 @@ use cfa::{ExprId, ExprKind, Fault, IntTy};
 use cpa_core::domain::Cause;
 
 use crate::classes::Contents;
+use crate::domain::Path;
 use crate::memory::{Memory, size_of};
-use crate::solver::{Infeasible, Path, Solver};
 use crate::state::{Operator, Slot, State};
+use crate::transfer::{Infeasible, Transfer};
 use crate::values::{Flags, Value};
 
-impl Memory<'_> {
+impl Memory {
     /// `value`, which may be uninitialised. No value has that flag unless initialisation is checked.
     pub(crate) fn uninitialised(&self, mut value: Value) -> Value {
         value.flags.set(Flags::UNINITIALISED, self.tables.checks_initialisation);
@@ -32,7 +33,7 @@ impl Value {
     }
 }
 
-impl Solver<'_> {
+impl Transfer<'_> {
     /// Whether a variable of the expression `id` may be uninitialised.
     fn may_be_uninitialised(&mut self, path: &mut Path, id: ExprId) -> Result<bool, Infeasible> {
         if !self.tables.checks_initialisation {
@@ -77,7 +78,7 @@ impl Solver<'_> {
         id: ExprId,
     ) -> Result<(), Infeasible> {
         if self.may_be_uninitialised(path, id)? {
-            self.raise(path, &[Fault::UninitializedRead], Cause::Uninitialised);
+            self.raise(&[Fault::UninitializedRead], Cause::Uninitialised);
             if let ExprKind::Var(var) = self.exprs.get(id).kind {
                 let slot = self.read(path, var)?;
                 self.assume_initialised(&mut path.state, slot);

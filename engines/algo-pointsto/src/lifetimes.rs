@@ -5,18 +5,19 @@
 //! pointer from memory dangles if one of its targets may have been released at any earlier time.
 
 use cfa::{AllocKind, ExprId, ObjectId, Op, VarId};
+use cpa_core::domain::Unit;
 use numeric::Interval;
 
 use crate::classes::Traits;
-use crate::effects::{Effect, Exit, Question};
+use crate::domain::Path;
+use crate::effects::{Effect, Question, Scope};
 use crate::memory::Site;
-use crate::solver::{Infeasible, Path, Solver};
 use crate::state::{Operator, Slot, State, Term};
 use crate::targets::TargetSet;
-use crate::units::UnitId;
+use crate::transfer::{Infeasible, Transfer};
 use crate::values::{Flags, Value, Words};
 
-impl Solver<'_> {
+impl Transfer<'_> {
     /// The pointer to a new object of `size` bytes.
     pub(crate) fn allocate(
         &mut self,
@@ -26,12 +27,12 @@ impl Solver<'_> {
     ) -> Result<Slot, Infeasible> {
         let size = self.number(path, size)?;
         let pointer = if matches!(kind, AllocKind::Stack | AllocKind::VariableLength) {
-            self.stack_object(path.edge)
+            self.stack_object(self.edge)
         } else {
-            let site = Site { edge: path.edge, unit: self.units[path.unit].owner };
+            let site = Site { edge: self.edge, unit: self.unit };
             self.memory.allocate(
                 site,
-                self.units.origin(site.unit, site.edge),
+                self.contexts.origin(site.unit, site.edge),
                 path.state[size].numbers,
             )
         };
@@ -68,13 +69,13 @@ impl Solver<'_> {
             unreachable!("it allocates")
         };
         let sizes = self.exprs.as_const(size).map_or(Interval::NATURAL, Interval::constant);
-        self.memory.allocate(Site { edge, unit: UnitId::START }, edge, sizes)
+        self.memory.allocate(Site { edge, unit: Unit::START }, edge, sizes)
     }
 
     /// Makes the contents of a declared object indeterminate.
     pub(crate) fn declare(&mut self, path: &mut Path, object: ObjectId) {
         let own = self.memory.address(object).targets;
-        self.forget_loads(path, |this, _, cell| this.memory.sets.intersect(cell.targets, own));
+        self.forget_loads(path, |this, cell| this.memory.sets.intersect(cell.targets, own));
         for value in &mut path.state.values {
             if self.memory.sets.intersect(value.targets, own) {
                 value.flags |= Flags::UNWRITTEN;
@@ -114,7 +115,7 @@ impl Solver<'_> {
         }
         if self.has_threads() {
             for &effect in &path.effects[first..] {
-                self.effects.add_anywhere(Exit::THREADS, effect, &self.memory);
+                self.effects.add_anywhere(Scope::Threads, effect, self.memory);
             }
         }
         for slot in (0..path.state.values.len()).map(Slot::new) {
@@ -122,9 +123,7 @@ impl Solver<'_> {
             let has_kind = self.memory.sets.digest(value.targets).traits.intersects(kinds);
             if value.is_wild()
                 || has_kind && self.memory.sets.intersect(value.targets, pointer.targets)
-                || has_kind
-                    && pointer.is_wild()
-                    && self.ask(path, Question::HasEscaped(value.targets))
+                || has_kind && pointer.is_wild() && self.ask(Question::HasEscaped(value.targets))
             {
                 path.state[slot].flags |= Flags::DANGLING;
             }
@@ -137,9 +136,9 @@ impl Solver<'_> {
             return false;
         }
         if self.has_threads() {
-            return self.may_be_released_by_thread(path, targets);
+            return self.may_be_released_by_thread(targets);
         }
-        let released = self.effects.released_before(path.point, path.root);
+        let released = self.effects.released_before(path.point, &self.memory.schedule);
         !released.is_empty()
             && self.memory.sets.classes(targets).any(|it| released.contains(it.index()))
             || path.effects.iter().any(|effect| match *effect {

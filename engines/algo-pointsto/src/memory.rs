@@ -8,8 +8,10 @@ mod escapes;
 mod objects;
 
 use std::rc::Rc;
+use std::sync::Arc;
 
-use cfa::{IntTy, Module};
+use cfa::{CheckedModule, IntTy};
+use cpa_core::domain::{Readers, Schedule};
 use mem_tables::Tables;
 use numeric::Interval;
 use rustc_hash::FxHashMap;
@@ -20,7 +22,6 @@ pub(crate) use self::objects::Site;
 use crate::POINTS_TO_TARGET_COST;
 use crate::classes::{Class, Source, Traits};
 use crate::offsets::{Bytes, Elements, Offsets};
-use crate::solver::Readers;
 use crate::targets::{TargetSet, TargetSets};
 use crate::values::{Flags, Trend, Value, Widening};
 
@@ -106,9 +107,11 @@ struct ClassState {
 }
 
 /// The contents of all objects and global variables, at any time.
-pub(crate) struct Memory<'m> {
-    module: &'m Module,
-    pub(crate) tables: &'m Tables,
+pub(crate) struct Memory {
+    checked: Arc<CheckedModule>,
+    pub(crate) tables: Arc<Tables>,
+    /// The analyses that must be repeated, since a value that they have read has grown.
+    pub(crate) schedule: Schedule,
     /// The type of pointers and sizes.
     pub(crate) word: IntTy,
     pub(crate) sets: TargetSets,
@@ -126,15 +129,15 @@ pub(crate) struct Memory<'m> {
     escapes: Escapes,
     /// The number of visits of fields so far.
     work: usize,
-    /// The readers of values that have grown since.
-    woken: Readers,
 }
 
-impl<'m> Memory<'m> {
-    pub(crate) fn new(module: &'m Module, tables: &'m Tables) -> Self {
+impl Memory {
+    pub(crate) fn new(checked: &Arc<CheckedModule>, tables: &Arc<Tables>) -> Self {
+        let module = &checked.module;
         Self {
-            module,
-            tables,
+            checked: Arc::clone(checked),
+            tables: Arc::clone(tables),
+            schedule: Schedule::default(),
             word: module.machine.size_type(),
             sets: TargetSets::new(),
             classes: Vec::new(),
@@ -148,7 +151,6 @@ impl<'m> Memory<'m> {
             outdated: Vec::new(),
             escapes: Escapes::default(),
             work: 0,
-            woken: Readers::default(),
         }
     }
 
@@ -227,23 +229,22 @@ impl<'m> Memory<'m> {
         self.fields(access).iter().flat_map(|it| &self.fields[it.index()].overlapping).copied()
     }
 
-    /// What a load through `access` may give, and the list of those who depend on that.
-    pub(crate) fn load(&mut self, access: AccessId) -> (Loaded, &mut Readers) {
+    /// What a load through `access` may give. The current analysis is repeated if that grows.
+    pub(crate) fn load(&mut self, access: AccessId) -> Loaded {
         self.refresh(access);
         let data = &mut self.accesses[access.index()];
-        (data.loaded, &mut data.readers)
+        self.schedule.read(&mut data.readers);
+        data.loaded
     }
 
-    /// Brings the accesses that have readers up to date, and returns the readers of all values that
-    /// have grown since the last call.
-    pub(crate) fn propagate(&mut self) -> Readers {
+    /// Brings the accesses that have readers up to date, and wakes the readers of those that grow.
+    pub(crate) fn propagate(&mut self) {
         self.limit_work();
         while let Some(access) = self.outdated.pop() {
             if !self.accesses[access.index()].readers.is_empty() {
                 self.refresh(access);
             }
         }
-        std::mem::take(&mut self.woken)
     }
 
     fn refresh(&mut self, access: AccessId) {
@@ -263,7 +264,7 @@ impl<'m> Memory<'m> {
         let data = &mut self.accesses[access.index()];
         data.loaded = new;
         if new.stored != old.stored {
-            self.woken.append(&mut data.readers);
+            self.schedule.wake(&mut data.readers);
         }
     }
 

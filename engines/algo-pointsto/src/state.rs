@@ -13,6 +13,7 @@
 use std::ops::{Index, IndexMut};
 
 use cfa::{BinOp, CmpOp, IntTy, ObjectId, VarId};
+use itertools::Itertools;
 use smallvec::SmallVec;
 
 use crate::memory::Memory;
@@ -113,6 +114,23 @@ impl Globals {
     }
 }
 
+/// Whether a `longjmp` is in progress. States that differ in that are kept apart if possible.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Default, Debug)]
+pub(crate) enum Jump {
+    #[default]
+    Absent,
+    InProgress,
+    /// Either of the others.
+    Possible,
+}
+
+impl Jump {
+    /// Whether all executions of `other` belong to this case.
+    pub(crate) fn includes(self, other: Self) -> bool {
+        self == other || self == Self::Possible
+    }
+}
+
 /// The slots that a state has names for.
 #[derive(Clone, PartialEq, Default, Debug)]
 pub(crate) struct Frame {
@@ -142,15 +160,14 @@ pub(crate) struct State {
     pub(crate) values: Vec<Value>,
     /// The global pointers that no longer hold their initial null.
     pub(crate) assigned: Globals,
-    /// Whether a `longjmp` is in progress. States that differ in that are never joined.
-    pub(crate) is_jumping: bool,
+    pub(crate) jump: Jump,
 }
 
 /// A copy is about to be extended, so it gets spare capacity.
 impl Clone for State {
     fn clone(&self) -> Self {
         fn roomy<T: Copy>(items: &[T]) -> Vec<T> {
-            let mut copy = Vec::with_capacity((items.len() + 8).next_power_of_two());
+            let mut copy = Vec::with_capacity(items.len() + 6);
             copy.extend_from_slice(items);
             copy
         }
@@ -199,7 +216,22 @@ impl State {
 
     /// Gives the state exactly the variables `live`, which are in ascending order.
     pub(crate) fn keep_variables(&mut self, live: &[VarId]) {
-        self.frame.variables = live.iter().map(|&var| (var, self.local(var))).collect();
+        if !self.variables().eq(live.iter().copied()) {
+            self.frame.variables = live.iter().map(|&var| (var, self.local(var))).collect();
+        }
+    }
+
+    fn variables(&self) -> impl Iterator<Item = VarId> {
+        self.frame.variables.iter().map(|entry| entry.0)
+    }
+
+    /// Gives this state and `other` the variables that either has.
+    pub(crate) fn share_variables(&mut self, other: &mut Self) {
+        if !self.variables().eq(other.variables()) {
+            let all = Vec::from_iter(self.variables().merge(other.variables()).dedup());
+            self.keep_variables(&all);
+            other.keep_variables(&all);
+        }
     }
 
     /// The slot that equals `term`, if a fact says so.
@@ -238,6 +270,19 @@ impl State {
         {
             *self = self.compacted(MAX_FACTS);
         }
+    }
+
+    /// This state with another `frame`, and with its facts only if it `has_facts`.
+    pub(crate) fn with_frame(&self, mut frame: Frame, has_facts: bool) -> Self {
+        if has_facts {
+            return Self { frame, facts: self.facts.clone(), values: self.values.clone(), ..*self };
+        }
+        let named = SmallVec::<[Slot; 8]>::from_iter(frame.slots());
+        for slot in frame.slots_mut() {
+            *slot = Slot::new(named.iter().position(|it| it == slot).expect("it is listed"));
+        }
+        let values = named.iter().map(|&slot| self[slot]).collect();
+        Self { frame, facts: Vec::new(), values, ..*self }
     }
 
     /// A copy with only the slots that have a name, and about `most` facts: the latest informative
@@ -288,7 +333,8 @@ impl State {
         (Self { frame, facts: common, values: Vec::new(), ..*self }, pairs.all)
     }
 
-    /// The slot of `other` for each slot of this compacted state, if `other` has all its equalities.
+    /// The slot of `other` for each slot of this state, if `other` has all its equalities. `None` also
+    /// if this state is not compacted.
     fn embedding(&self, other: &Self) -> Option<SmallVec<[Slot; 64]>> {
         let mut images = SmallVec::new();
         // The slots are numbered in the order of their first occurrences.
@@ -296,28 +342,44 @@ impl State {
             if ours.index() == images.len() {
                 images.push(theirs);
             }
-            (images[ours.index()] == theirs).then_some(())
+            (*images.get(ours.index())? == theirs).then_some(())
         };
         for (ours, theirs) in self.frame.slots().zip(other.frame.slots()) {
             map(&mut images, ours, theirs)?;
         }
         for fact in &self.facts {
-            let theirs = other.find(fact.term.renamed(|slot| Some(images[slot.index()]))?)?;
+            let theirs =
+                other.find(fact.term.renamed(|slot| images.get(slot.index()).copied())?)?;
             map(&mut images, fact.slot, theirs)?;
         }
         Some(images)
     }
 
+    /// Whether this compacted state includes `other`.
+    pub(crate) fn includes(&self, other: &Self, memory: &mut Memory) -> bool {
+        let is_comparable = self.jump.includes(other.jump)
+            && self.assigned.intersection(other.assigned) == self.assigned
+            && self.variables().eq(other.variables());
+        let Some(images) = is_comparable.then(|| self.embedding(other)).flatten() else {
+            return false;
+        };
+        self.values.iter().zip(images).all(|(own, image)| {
+            *own == other[image] || {
+                let mut joined = own.join(&other[image], &mut memory.sets);
+                memory.simplify(&mut joined);
+                joined == *own
+            }
+        })
+    }
+
     /// Makes this compacted state include `new`, which has the same variables. Returns whether it
     /// has changed.
-    pub(crate) fn absorb(
-        &mut self,
-        new: &Self,
-        widening: Widening,
-        memory: &mut Memory<'_>,
-    ) -> bool {
+    pub(crate) fn absorb(&mut self, new: &Self, widening: Widening, memory: &mut Memory) -> bool {
         let assigned = self.assigned.intersection(new.assigned);
         let mut has_changed = std::mem::replace(&mut self.assigned, assigned) != assigned;
+        if !self.jump.includes(new.jump) {
+            (self.jump, has_changed) = (Jump::Possible, true);
+        }
         let images = self.embedding(new).unwrap_or_else(|| {
             let (mut state, pairs) = self.common_structure(&self.facts, new);
             state.values = pairs.iter().map(|&[ours, _]| self[ours]).collect();

@@ -3,22 +3,53 @@
 
 use cfa::firmware::External;
 use cfa::objects::{CopyShape, Query};
-use cfa::{Choice, Construct, ExprId, Filling, HavocOrigin, IntTy, ObjectOp, Op, VarId};
+use cfa::{
+    CheckedModule, Choice, Construct, EdgeId, ExprId, Exprs, Filling, HavocOrigin, IntTy, ObjectOp,
+    Op, VarId,
+};
 use cfa_analysis::Damage;
 use cfa_analysis::stack_slots::slot_of;
-use cpa_core::Stop;
+use cpa_core::domain::{Alarms, Unit};
+use mem_tables::Tables;
 use numeric::Interval;
 
 use crate::accesses::Address;
 use crate::classes::{Size, Traits};
-use crate::effects::Effect;
-use crate::memory::size_of;
+use crate::contexts::Contexts;
+use crate::domain::Path;
+use crate::effects::{Effect, Effects, Question};
+use crate::estimates::Yield;
+use crate::memory::{Memory, size_of};
 use crate::offsets::Bytes;
-use crate::solver::{Infeasible, Path, Solver};
 use crate::state::Slot;
+use crate::syntax::Syntax;
 use crate::values::{Flags, Value, Widening};
 
-impl Solver<'_> {
+/// No execution passes the current operation.
+pub(crate) struct Infeasible;
+
+/// The analysis of one edge in one unit, with the parts of the [domain](crate::PointsTo) that it needs.
+pub(crate) struct Transfer<'t> {
+    pub(crate) unit: Unit,
+    pub(crate) edge: EdgeId,
+    pub(crate) checked: &'t CheckedModule,
+    pub(crate) exprs: &'t Exprs,
+    pub(crate) tables: &'t Tables,
+    pub(crate) syntax: &'t Syntax,
+    pub(crate) contexts: &'t Contexts,
+    pub(crate) memory: &'t mut Memory,
+    pub(crate) effects: &'t mut Effects,
+    pub(crate) results: &'t mut [Option<Yield>],
+    pub(crate) has_given_up: &'t mut bool,
+    pub(crate) alarms: &'t mut dyn Alarms,
+}
+
+impl Transfer<'_> {
+    /// The answer to `question` so far. If it changes, the current analysis is repeated.
+    pub(crate) fn ask(&mut self, question: Question) -> bool {
+        self.effects.ask(question, self.memory)
+    }
+
     pub(crate) fn transfer(&mut self, path: &mut Path, op: &Op) -> Result<(), Infeasible> {
         if self.has_threads() && !matches!(op, Op::Skip | Op::Assume { .. } | Op::Assign { .. }) {
             self.let_threads_run(path);
@@ -26,7 +57,7 @@ impl Solver<'_> {
         match *op {
             Op::Skip => {}
             Op::Unsupported { construct: Construct::Spawn } if self.has_threads() => {}
-            _ if self.tables.redundant.contains(path.edge.index()) => {}
+            _ if self.tables.redundant.contains(self.edge.index()) => {}
             Op::Assume { cond, truth } => self.assume(path, cond, truth)?,
             Op::Assign { var, value } => {
                 let mut slot = self.copy_of(path, value, self.checked.var(var).ty)?;
@@ -39,7 +70,7 @@ impl Solver<'_> {
                 self.assign(path, var, slot);
             }
             Op::Havoc { var, ref origin } => {
-                let slot = path.state.add(self.arbitrary(path.edge, var, origin));
+                let slot = path.state.add(self.arbitrary(var, origin));
                 self.assign(path, var, slot);
             }
             Op::Load { var, addr, .. } => {
@@ -53,7 +84,7 @@ impl Solver<'_> {
                 let ty = self.exprs.ty(value);
                 let slot = self.copy_of(path, value, ty)?;
                 // An initialiser may write to a constant.
-                let is_write = !self.tables.startup.contains(path.edge.index());
+                let is_write = !self.tables.startup.contains(self.edge.index());
                 let address = self.valid_address(path, addr, ty, is_write)?;
                 self.store(path, address, slot, ty);
             }
@@ -89,10 +120,10 @@ impl Solver<'_> {
         Ok(address)
     }
 
-    /// The value that `var` gets from a havoc at `edge`.
-    fn arbitrary(&mut self, edge: cfa::EdgeId, var: VarId, origin: &HavocOrigin) -> Value {
+    /// The value that `var` gets from the current havoc.
+    fn arbitrary(&mut self, var: VarId, origin: &HavocOrigin) -> Value {
         let (data, is_startup) =
-            (self.checked.var(var), self.tables.startup.contains(edge.index()));
+            (self.checked.var(var), self.tables.startup.contains(self.edge.index()));
         let is_word = data.ty.bits == self.memory.word.bits;
         let is_wide = data.ty.bits >= self.memory.word.bits && data.float.is_none();
         let may_be_address = match origin {
@@ -123,21 +154,22 @@ impl Solver<'_> {
 
     fn pass_construct(&mut self, path: &mut Path, construct: &Construct) -> Result<(), Infeasible> {
         if construct.may_interfere() {
-            self.stop = Some(Stop::GaveUp("code that is not analysed may run at any time".into()));
+            // Code that is not analysed may run at any time from here on.
+            *self.has_given_up = true;
             return Err(Infeasible);
         }
-        if let Some(&pointer) = self.tables.callees.get(&path.edge)
+        if let Some(&pointer) = self.tables.callees.get(&self.edge)
             && !self.may_be_foreign_code(path, pointer)?
         {
             return Err(Infeasible);
         }
         self.memory.suffer(Damage::of(construct));
-        self.forget_loads(path, |_, _, _| true);
+        self.forget_loads(path, |_, _| true);
         path.effects.push(Effect::WildWrite);
         let unknown = Value::unknown(Flags::ESCAPED, self.memory.word);
         self.release(path, unknown, Traits::ALLOCATED);
         if !construct.is_call() {
-            for var in self.syntax.locals[self.units[path.unit].body.func.index()].clone() {
+            for &var in &self.syntax.locals[self.contexts[self.unit].func.index()] {
                 let unknown = Value::unknown(Flags::ESCAPED, self.checked.var(var).ty);
                 let slot = path.state.add(self.memory.uninitialised(unknown));
                 self.assign(path, var, slot);
@@ -250,10 +282,9 @@ impl Solver<'_> {
         if cond.is_none_or(|cond| self.assume(&mut taken, cond, true).is_ok())
             && self.transfer(&mut taken, op).is_ok()
         {
-            let variables = Vec::from_iter(taken.state.frame.variables.iter().map(|entry| entry.0));
-            path.state.keep_variables(&variables);
+            path.state.share_variables(&mut taken.state);
             path.state = path.state.compacted(usize::MAX);
-            path.state.absorb(&taken.state, Widening::None, &mut self.memory);
+            path.state.absorb(&taken.state, Widening::None, self.memory);
             path.effects = taken.effects;
         }
     }

@@ -31,8 +31,8 @@ pub(crate) fn interpreter(mut task: ModuleTask) -> AbstractInterpreter {
     let domain = MemoryDomain::of(&task.checked)
         .with_layers(layers)
         .with_debug_info(Arc::clone(&task.debug_info));
-    let floor = PointsTo::new(&task.checked, Arc::clone(domain.tables()))
-        .filter(|_| task.config.absint_floor);
+    let floor =
+        task.config.absint_floor.then(|| PointsTo::of(&task.checked, domain.tables())).flatten();
     if cpa_memory::analyses_threads(&task.checked) {
         if task.checked.module.has_kernel {
             // The modular pass cannot exclude what the model of a kernel does not support.
@@ -41,7 +41,7 @@ pub(crate) fn interpreter(mut task: ModuleTask) -> AbstractInterpreter {
         let analyser = Analyser::with_domain(domain.with_threads());
         return task
             .interpreter(analyser.compared_with_runs())
-            .with_floor(floor.map(|floor| Arc::new(floor) as _))
+            .with_floor(floor)
             .covering_threads(MemoryDomain::shared_objects);
     }
     let incremental = task.incremental.as_deref();
@@ -50,8 +50,7 @@ pub(crate) fn interpreter(mut task: ModuleTask) -> AbstractInterpreter {
         .with_store(incremental.map(|incremental| Arc::clone(&incremental.store)))
         .refining_copies(task.workers.clone())
         .ignoring(expectations.map(|it| it.ignored.clone()).unwrap_or_default());
-    task.interpreter(analyser.compared_with_runs())
-        .with_floor(floor.map(|floor| Arc::new(floor) as _))
+    task.interpreter(analyser.compared_with_runs()).with_floor(floor)
 }
 
 crate::config::value!(

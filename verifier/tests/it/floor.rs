@@ -1,42 +1,26 @@
 // SPDX-License-Identifier: Apache-2.0
 //! What the passes take from the floor, and in which order they follow it.
 
-use std::sync::Arc;
-
-use algo_absint::blocks::Functions;
-use algo_absint::{AbstractInterpreter, Analyser, Extent, Floor, PassResult, Survey, Wanted};
+use algo_absint::{AbstractInterpreter, Analyser, Extent, HeadStart, PassResult, Wanted};
 use algo_pointsto::PointsTo;
-use cfa::{Category, Fault, Options, Property};
-use cpa_core::{Cx, Engine, Facts, Stop};
+use cfa::{Category, Options, Property};
+use cpa_core::{Cx, Engine, Facts};
 use cpa_memory::MemoryDomain;
 use steps::Steps;
 
 use crate::{HEADER, load_module};
-
-/// The floor, with the steps that it takes in a program of a few thousand lines.
-struct SlowFloor(PointsTo);
-
-impl Floor for SlowFloor {
-    fn survey(&self, cx: &Cx, functions: &Functions) -> Result<Survey, Stop> {
-        steps::advance(Steps::mega(50));
-        self.0.survey(cx, functions)
-    }
-
-    fn decides(&self, fault: Fault) -> bool {
-        self.0.decides(fault)
-    }
-}
 
 /// The extent of the floor and of the first two passes over `text`, each with whether an alarm is left.
 fn passes(text: &str, head_start: Option<Steps>) -> Vec<(Option<Extent>, bool)> {
     let faults = Property::of(&Category::DEFAULT).faults;
     let loaded = load_module(&format!("{HEADER}{text}"), &Options { faults, ..Options::default() });
     let domain = MemoryDomain::of(loaded.checked());
-    let floor = PointsTo::new(loaded.checked(), Arc::clone(domain.tables())).unwrap();
+    let floor = PointsTo::of(loaded.checked(), domain.tables());
     let analyser = Analyser::with_domain(domain).refining_copies(None);
+    let head_start =
+        head_start.map(|steps| HeadStart { floor_steps: Steps::new(0)..Steps::MAX, steps });
     let wanted = Wanted { all_passes: true, head_start, ..Wanted::default() };
-    let mut engine =
-        AbstractInterpreter::new(analyser, 0, wanted).with_floor(Some(Arc::new(SlowFloor(floor))));
+    let mut engine = AbstractInterpreter::new(analyser, 0, wanted).with_floor(floor);
     let facts = Facts::default();
     engine.share(&facts);
     engine.run(&mut Cx::unlimited());

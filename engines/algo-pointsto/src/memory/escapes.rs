@@ -41,7 +41,7 @@ pub(super) struct Escapes {
     damage: Damage,
 }
 
-impl Memory<'_> {
+impl Memory {
     /// Whether the objects of `class` may hold anything.
     pub(super) fn has_unknown_contents(&self, class: Class) -> bool {
         self.has_escaped(class) && !self.sets.class(class).traits.contains(Traits::READ_ONLY)
@@ -154,7 +154,7 @@ impl Memory<'_> {
         let Field { class, place, .. } = self.fields[field.index()];
         let description = self.sets.class(class);
         let is_library_state = description.traits.contains(Traits::STREAM)
-            || matches!(description.source, Source::Object(Origin::Declared(object)) if self.tables.is_library_state(self.module, object));
+            || matches!(description.source, Source::Object(Origin::Declared(object)) if self.tables.is_library_state(&self.checked.module, object));
         let mut value = Value::unknown(Flags::ESCAPED, place.ty);
         if !is_library_state {
             value = self.uninitialised(value);

@@ -3,7 +3,7 @@
 
 use cfa::{AllocKind, EdgeId, IntTy, Module, ObjectId, Op, Scope, VarId};
 use cfa_analysis::Damage;
-use cpa_core::domain::Origin;
+use cpa_core::domain::{Origin, Unit};
 use mem_tables::Tables;
 use mem_values::initialisers::{Element, Initialisers};
 use numeric::Interval;
@@ -13,7 +13,6 @@ use super::{ClassState, Memory, Place, size_of};
 use crate::classes::{Class, Contents, Description, Size, Source, Traits};
 use crate::offsets::{Offsets, at_least};
 use crate::targets::TargetSet;
-use crate::units::UnitId;
 use crate::values::{Flags, Value};
 
 /// The number of classes of one site from which the next covers all sizes.
@@ -23,7 +22,7 @@ const MAX_SIZES: usize = 3;
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
 pub(crate) struct Site {
     pub(crate) edge: EdgeId,
-    pub(crate) unit: UnitId,
+    pub(crate) unit: Unit,
 }
 
 /// The variables and objects that are written as a whole before the entry function starts.
@@ -44,9 +43,9 @@ impl Startup {
     }
 }
 
-impl<'m> Memory<'m> {
-    fn initialisers(&self) -> Initialisers<'m> {
-        Initialisers { module: self.module, contents: &self.tables.initial }
+impl Memory {
+    fn initialisers(&self) -> Initialisers<'_> {
+        Initialisers { module: &self.checked.module, contents: &self.tables.initial }
     }
 
     fn add_class(&mut self, description: Description) -> Class {
@@ -94,7 +93,8 @@ impl<'m> Memory<'m> {
     }
 
     fn is_literal(&self, id: ObjectId) -> bool {
-        let (object, initialisers) = (&self.module.objects[id.index()], self.initialisers());
+        let (object, initialisers) =
+            (&self.checked.module.objects[id.index()], self.initialisers());
         object.visible.is_none()
             && object.align == 1
             && initialisers.is_fixed_string(id)
@@ -102,9 +102,9 @@ impl<'m> Memory<'m> {
     }
 
     fn describe(&self, id: ObjectId, description: &mut Description) {
-        let object = &self.module.objects[id.index()];
+        let object = &self.checked.module.objects[id.index()];
         description.size = Size::of(Interval::constant(object.size.into()));
-        if self.module.standard_streams.contains(&id) {
+        if self.checked.module.standard_streams.contains(&id) {
             description.traits = Traits::STREAM;
         }
         if self.tables.threads.as_ref().is_some_and(|it| it.thread_locals.contains(&id)) {
@@ -125,12 +125,12 @@ impl<'m> Memory<'m> {
     /// The pointer to a declared object.
     pub(crate) fn address(&mut self, object: ObjectId) -> Value {
         let targets = self.declaration(Source::Object(Origin::Declared(object)));
-        Value::pointer(targets, at_least(self.module.objects[object.index()].size.into()))
+        Value::pointer(targets, at_least(self.checked.module.objects[object.index()].size.into()))
     }
 
     /// The location of a global variable.
     pub(crate) fn variable(&mut self, var: VarId) -> (TargetSet, Place) {
-        let place = Place { offsets: Offsets::ZERO, ty: self.module.vars[var.index()].ty };
+        let place = Place { offsets: Offsets::ZERO, ty: self.checked.module.vars[var.index()].ty };
         (self.declaration(Source::Variable(var)), place)
     }
 
@@ -157,11 +157,11 @@ impl<'m> Memory<'m> {
     }
 
     fn describe_allocation(&self, edge: EdgeId, origin: EdgeId, size: Size) -> Description {
-        let Op::Alloc { kind, .. } = self.module.graph[edge].op else {
+        let Op::Alloc { kind, .. } = self.checked.module.graph[edge].op else {
             unreachable!("a site allocates")
         };
         let mut traits = Traits::of_allocation(kind);
-        if Some(self.module.func_of(edge.index())) == self.module.stream_allocator {
+        if Some(self.checked.module.func_of(edge.index())) == self.checked.module.stream_allocator {
             traits = Traits::STREAM | Traits::ADDRESSABLE;
         }
         let contents = match kind {
@@ -192,8 +192,10 @@ impl<'m> Memory<'m> {
                 let last = offsets.range().high.min(i64::MAX.into()) as i64;
                 let starts =
                     (i64::from(offsets.low)..=last).step_by(offsets.stride.max(1) as usize);
-                let elements = self.initialisers().elements(object, starts, bytes);
-                let values = Vec::from_iter(elements.map(|it| self.value_of(class, it, place.ty)));
+                let elements = Vec::from_iter(self.initialisers().elements(object, starts, bytes));
+                let values = Vec::from_iter(
+                    elements.into_iter().map(|it| self.value_of(class, it, place.ty)),
+                );
                 self.join_all(values)
             }
         }
@@ -223,8 +225,9 @@ impl<'m> Memory<'m> {
                 Value::unknown(Flags::FOREIGN, self.word)
             }
             Contents::Initialiser(object) => {
-                let objects = self.initialisers().addresses(object);
-                let pointers = Vec::from_iter(objects.map(|object| self.address(object)));
+                let objects = Vec::from_iter(self.initialisers().addresses(object));
+                let pointers =
+                    Vec::from_iter(objects.into_iter().map(|object| self.address(object)));
                 self.join_all(pointers)
             }
             _ => Value::NONE,

@@ -3,14 +3,12 @@
 
 use std::collections::BTreeSet;
 use std::path::Path;
-use std::sync::Arc;
 
-use algo_absint::Floor;
-use algo_absint::blocks::Functions;
+use algo_absint::{Analyser, FLOOR};
 use algo_pointsto::PointsTo;
 use cfa::{Category, MachineModel, Options, Property, Source};
 use cpa_core::Cx;
-use cpa_core::domain::Cfg;
+use cpa_core::domain::Passes;
 use mem_tables::Tables;
 
 /// The declarations that precede each test program, all on one line.
@@ -27,10 +25,13 @@ fn alarms(text: &str, categories: &[Category]) -> Option<BTreeSet<u32>> {
     let source = Source { name: "t.c".into(), text: format!("{PRELUDE}{text}") };
     let loaded = cfa_c::load_module(&[source], &options).unwrap();
     let checked = loaded.checked();
-    let floor = PointsTo::new(checked, Arc::new(Tables::new(checked)))?;
-    let functions = Functions::new(Cfg::Module(Arc::clone(checked)));
-    let edges = floor.survey(&Cx::unlimited(), &functions).ok()?.alarms();
-    Some(edges.into_iter().map(|edge| checked.location(checked.edge(edge).span).line).collect())
+    let mut analyser = Analyser::with_domain(PointsTo::of(checked, &Tables::new(checked).into())?);
+    analyser.refine(&Cx::unlimited(), FLOOR).unwrap();
+    let alarms = analyser.alarms();
+    let guards = checked.guards.iter();
+    let open = guards.filter(|guard| guard.target.is_some_and(|it| alarms.contains_key(&it)));
+    let lines = open.map(|guard| checked.location(guard.span).line).collect();
+    analyser.domain().is_valid().then_some(lines)
 }
 
 /// The names and texts of the programs in a `folder`, relative to this crate.

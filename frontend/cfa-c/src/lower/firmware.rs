@@ -54,8 +54,7 @@ impl Lower<'_> {
             self.annotations.firmware.interrupts.vectors = self.functions_in_tables();
             self.annotations.firmware.interrupts.installable = self.installable_functions();
         }
-        self.annotations.firmware.interrupts.signals =
-            self.library_function(DELIVER_SIGNAL);
+        self.annotations.firmware.interrupts.signals = self.library_function(DELIVER_SIGNAL);
         Ok(())
     }
 

@@ -425,7 +425,8 @@ impl<'a> Lower<'a> {
         let (options, mut pending) = (self.options, Vec::new());
         let (own, library) = (&self.asts[..self.library], &self.sources[self.library..]);
         self.has_only_signals = !c_sema::preanalysis::has_interrupts_or_threads(own, library);
-        self.preemptible = !self.has_only_signals || c_sema::preanalysis::has_model(library, DELIVER_SIGNAL);
+        self.preemptible =
+            !self.has_only_signals || c_sema::preanalysis::has_model(library, DELIVER_SIGNAL);
         for file in 0..self.asts.len() {
             self.file = file;
             pending.extend(self.file_scope().map_err(|error| self.locate(error))?);
