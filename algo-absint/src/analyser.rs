@@ -84,8 +84,10 @@ pub struct Analyser<D: ?Sized> {
     /// The progress of a pass that has paused. The domain still has the unknowns of that pass.
     paused: Option<Solver>,
     pub(crate) findings: Findings,
-    /// The transfers of the last fixpoint with one precision everywhere, or 0 before the first.
+    /// The transfers of the last pass over the whole program, or 0 before the first.
     fixpoint_steps: u64,
+    /// The precision of the last such pass that has ended.
+    fixpoint_precision: Option<Precision>,
     steps: u64,
     self_check: Option<Arc<SelfCheck>>,
     test: Test,
@@ -118,6 +120,7 @@ impl<D: Interpretable> Analyser<D> {
             domain,
             functions: Arc::new(functions),
             fixpoint_steps: 0,
+            fixpoint_precision: None,
             steps: 0,
             self_check: None,
             test: SelfCheck::test_induction,
@@ -219,6 +222,7 @@ impl<D: ?Sized> Analyser<D> {
             paused: None,
             findings: self.findings.clone(),
             fixpoint_steps: 0,
+            fixpoint_precision: None,
             steps: 0,
             self_check: self.self_check.clone(),
             test: self.test,
@@ -387,7 +391,7 @@ impl Analyser<dyn AnyDomain> {
         precision: Precision,
         request: &Request,
     ) -> Option<Precision> {
-        let Precision { detail, reused_loop, .. } = self.fixpoint.as_ref()?.precision;
+        let Precision { detail, reused_loop, .. } = self.fixpoint_precision?;
         let is_refinement = precision.extent == Extent::Whole
             && matches!(self.functions.cfg, Cfg::Module(_))
             && self.fixpoint_steps > CHEAP_FIXPOINT
@@ -550,6 +554,7 @@ impl Analyser<dyn AnyDomain> {
         self.steps += pass.steps();
         if precision.extent == Extent::Whole {
             self.fixpoint_steps = pass.steps();
+            self.fixpoint_precision = result.is_ok().then_some(precision);
         }
         result
     }

@@ -104,7 +104,7 @@ impl Pass<'_> {
         frontier: &mut Frontier,
     ) -> Result<(), Stop> {
         entries.iter_mut().for_each(|state| self.domain.collect_garbage(state, true));
-        let site = self.loop_site(body.blocks[blocks.start].node, &entries[0]);
+        let site = self.loop_site(body, blocks.start, &entries[0]);
         let seeds = site.as_ref().and_then(|site| self.solver.seeds.remove(site));
         let (is_seeded, start) = (seeds.is_some(), self.steps());
         let entries = entries

@@ -103,10 +103,6 @@ impl Pass<'_> {
     }
 
     fn cost_of_call(&mut self, callee: FuncId) -> u64 {
-        // Handlers do not make an allocator any less of one.
-        if self.cfg.func(callee).role == FunctionRole::Dispatcher {
-            return 0;
-        }
         let is_inlined = self.cfg.is_model(callee) || self.is_small(callee);
         let cost = self.cost(callee);
         if is_inlined && cost < u64::MAX { cost } else { SUMMARY_COST }

@@ -96,6 +96,8 @@ pub const FLOOR: Precision = Precision {
     inlining_depth: 0,
     partitions: 1,
     max_steps: u64::MAX,
+    // It needs about 5.
+    max_steps_per_operation: 500,
     delay: 1,
     reused_loop: 0,
     resumed_unit: 200,

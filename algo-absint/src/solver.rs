@@ -14,6 +14,7 @@ use cpa_core::{PartitionKey, Stop};
 use rustc_hash::{FxHashMap, FxHashSet};
 use steps::Deadline;
 
+use crate::blocks::{Body, Position};
 use crate::erased::{AnyDomain, State};
 use crate::findings::Log;
 use crate::fixpoint::Seeds;
@@ -48,6 +49,8 @@ pub(crate) struct Active {
 pub(crate) struct LoopSite {
     pub(crate) unit: Unit,
     calls: Vec<EdgeId>,
+    /// The first node of the body. A loop in an early operand lies in two bodies.
+    body: NodeId,
     head: NodeId,
     /// The partition key of the state at the entry of the loop.
     key: PartitionKey,
@@ -110,12 +113,13 @@ impl Solver {
 }
 
 impl Pass<'_> {
-    /// The key under which the invariants of the loop at `head` are saved for the state `entry`.
+    /// The key under which the invariants of the loop at `head` in `body` are saved for the state `entry`.
     /// `None` unless a unit is being analysed.
-    pub(crate) fn loop_site(&self, head: NodeId, entry: &State) -> Option<LoopSite> {
+    pub(crate) fn loop_site(&self, body: &Body, head: Position, entry: &State) -> Option<LoopSite> {
         let &Active { unit, .. } = self.solver.active.last()?;
         let key = self.domain.key(entry, Level::Flags);
-        Some(LoopSite { unit, calls: self.calls.clone(), head, key })
+        let [body, head] = [0, head].map(|position| body.blocks[position].node);
+        Some(LoopSite { unit, calls: self.calls.clone(), body, head, key })
     }
 
     /// Finds a fixpoint: at first by segments, and then with one full sweep over the units that had any.

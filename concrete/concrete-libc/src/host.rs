@@ -19,7 +19,16 @@ unsafe extern "C" {
     fn wctype(name: *const c_char) -> c_ulong;
     fn iswctype(character: c_uint, class: c_ulong) -> c_int;
     safe fn wcwidth(character: libc::wchar_t) -> c_int;
+    pub(crate) safe fn asinh(x: f64) -> f64;
+    pub(crate) safe fn acosh(x: f64) -> f64;
+    pub(crate) safe fn atanh(x: f64) -> f64;
+    pub(crate) safe fn erf(x: f64) -> f64;
+    pub(crate) safe fn erfc(x: f64) -> f64;
+    pub(crate) safe fn tgamma(x: f64) -> f64;
+    pub(crate) safe fn remainder(x: f64, y: f64) -> f64;
     pub(crate) safe fn ldexp(x: f64, exponent: c_int) -> f64;
+    pub(crate) safe fn logb(x: f64) -> f64;
+    pub(crate) safe fn nextafter(x: f64, y: f64) -> f64;
     safe fn frexp(x: f64, exponent: &mut c_int) -> f64;
 }
 

@@ -30,13 +30,16 @@ pub(crate) const FUNCTIONS: &[Definition] = table! {
         "sin" => f64::sin, "cos" => f64::cos, "tan" => f64::tan,
         "asin" => f64::asin, "acos" => f64::acos, "atan" => f64::atan,
         "sinh" => f64::sinh, "cosh" => f64::cosh, "tanh" => f64::tanh,
+        "asinh" => host::asinh, "acosh" => host::acosh, "atanh" => host::atanh,
         "sqrt" => f64::sqrt, "exp" => f64::exp, "exp2" => f64::exp2, "expm1" => f64::exp_m1, "cbrt" => f64::cbrt,
         "log" => f64::ln, "log2" => f64::log2, "log10" => f64::log10, "log1p" => f64::ln_1p,
+        "logb" => host::logb, "erf" => host::erf, "erfc" => host::erfc, "tgamma" => host::tgamma,
     }
     binary {
         "pow" => f64::powf, "atan2" => f64::atan2, "hypot" => f64::hypot,
-        "fmod" => std::ops::Rem::rem,
+        "fmod" => std::ops::Rem::rem, "remainder" => host::remainder,
     }
+    function("nextafter", |call| Ok(host::nextafter(call.double(0), call.double(1)).to_bits())),
     function("ldexp scalbn", |call| double(call, "ldexp", 1, host::ldexp(call.double(0), call.int(1)))),
     function("ldexpf scalbnf", |call| float(call, "ldexp", 1, host::ldexp(call.double(0), call.int(1)))),
     function("frexp", |call| {

@@ -25,6 +25,8 @@ use crate::wide_strings::WIDE_SIZE;
 pub(crate) struct Import {
     pub(crate) definition: &'static Definition,
     requirements: Vec<Requirement>,
+    /// Whether the function runs as machine code, whose reads are not seen.
+    is_installed: bool,
     /// See [`is_repeatable`].
     pub(crate) is_repeatable: bool,
 }
@@ -38,7 +40,8 @@ impl Import {
             requirements
                 .retain(|requirement| !matches!(requirement, Requirement::Accessible { .. }));
         }
-        Some(Self { definition, requirements, is_repeatable: is_repeatable(definition) })
+        let is_repeatable = is_repeatable(definition);
+        Some(Self { definition, requirements, is_installed: false, is_repeatable })
     }
 
     /// The import for a function of an installed library. Only those of the C library have entries.
@@ -47,7 +50,8 @@ impl Import {
             symbol != InstalledSymbols::POINTER && installed.addresses.get(symbol)?.is_none();
         let clauses = entry_of(symbol).filter(|_| is_glibc).map_or(&[][..], |entry| &entry.clauses);
         let requirements = requirements_of(clauses);
-        Some(Self { definition: &crate::installed::CALL, requirements, is_repeatable: false })
+        let definition = &crate::installed::CALL;
+        Some(Self { definition, requirements, is_installed: true, is_repeatable: false })
     }
 
     /// Checks the arguments against the function's specification entry, and runs the function. A
@@ -60,6 +64,9 @@ impl Import {
             return run(call);
         }
         let mut checker = Checker { call, parameters };
+        if self.is_installed {
+            checker.read_strings(&self.requirements)?;
+        }
         let Some(violation) = checker.first_violation(&self.requirements) else {
             return run(call).map_err(|error| self.as_specified(error, call.arguments));
         };
@@ -231,14 +238,45 @@ impl Checker<'_, '_> {
                 (self.value(condition)? == 0).then_some(Violation::Condition(text))
             }
             Requirement::Cases { cases, otherwise } => {
-                for (condition, requirements) in cases {
-                    if self.value(condition)? != 0 {
-                        return self.first_violation(requirements);
-                    }
-                }
-                self.first_violation(otherwise)
+                let requirements = self.applicable(cases, otherwise)?;
+                self.first_violation(requirements)
             }
         }
+    }
+
+    /// The requirements of the first of the `cases` whose condition holds, or else `otherwise`.
+    fn applicable<'r>(
+        &mut self,
+        cases: &'r [(&'static Expr, Vec<Requirement>)],
+        otherwise: &'r [Requirement],
+    ) -> Option<&'r [Requirement]> {
+        for (condition, requirements) in cases {
+            if self.value(condition)? != 0 {
+                return Some(requirements);
+            }
+        }
+        Some(otherwise)
+    }
+
+    /// Reads each string that the `requirements` say is read, up to its terminator.
+    fn read_strings(&mut self, requirements: &[Requirement]) -> Result<(), Stop> {
+        for requirement in requirements {
+            match requirement {
+                Requirement::Accessible { place, is_written: false }
+                    if place.extent == Extent::String(None) =>
+                {
+                    if let Some(text @ 1..) = self.argument(&place.pointer.operand) {
+                        self.call.string(text)?;
+                    }
+                }
+                Requirement::Cases { cases, otherwise } => {
+                    let requirements = self.applicable(cases, otherwise).unwrap_or_default();
+                    self.read_strings(requirements)?;
+                }
+                _ => {}
+            }
+        }
+        Ok(())
     }
 
     fn overlap(&mut self, one: &Place, other: &Place) -> Option<Violation> {

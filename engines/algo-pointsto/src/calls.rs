@@ -22,9 +22,6 @@ const MAX_PASSED_FACTS: usize = 6;
 /// How often the entry or exit state of a recursive function grows before computed values are widened.
 const RECURSION_DELAY: u32 = 4;
 
-/// How often one call enlarges an entry state before the solver asks for widening.
-const PLAIN_JOINS: u32 = 2;
-
 /// How often the entry or exit state of any function grows before all values are widened.
 const MAX_GROWTHS: u32 = 30;
 
@@ -124,7 +121,7 @@ impl Calls for PointsTo {
             return None;
         }
         let mut grown = entry.clone();
-        let growths = widenings.map_or(0, |earlier| PLAIN_JOINS + earlier);
+        let growths = widenings.map_or(0, |earlier| earlier + 1);
         grown.state.share_variables(&mut new.state);
         grown.state.absorb(&new.state, self.widening(callee.func, growths), &mut self.memory);
         (grown != *entry).then_some(grown)

@@ -1,5 +1,6 @@
 // expect: UNKNOWN
 // run: --steplimit 300M
+// output: call through an invalid or incompatible function pointer
 // The handler may change `flag`, although the program takes the address of none of its functions.
 #include <assert.h>
 #include <signal.h>

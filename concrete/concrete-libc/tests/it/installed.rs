@@ -118,7 +118,7 @@ fn values_memory_callbacks_and_jumps_cross_over() {
 #[test]
 fn the_rarer_functions_of_glibc() {
     let symbols = "tsearch twalk nftw ldiv posix_fallocate _obstack_begin _obstack_newchunk obstack_free \
-        fmemopen open_memstream regcomp regexec regfree fnmatch acosh atanh erf";
+        fmemopen open_memstream regcomp regexec regfree fnmatch";
     Setting::of_glibc(symbols).compare("installed-glibc.c");
 }
 

@@ -18,7 +18,7 @@ const PRELUDE: &str = "typedef unsigned long size_t, uintptr_t; int nondet_int(v
     *memmove(void *, const void *, size_t); size_t strlen(const char *); \
     char *strcpy(char *, const char *);";
 
-/// The lines of `text` with an alarm. `None` if the analysis does not cover the program.
+/// The lines of `text` with a check that is left open. `None` if the analysis does not cover the program.
 fn alarms(text: &str, categories: &[Category]) -> Option<BTreeSet<u32>> {
     let faults = Property::of(categories).faults;
     let options = Options { machine: MachineModel::LP64, faults, ..Options::default() };
@@ -28,7 +28,7 @@ fn alarms(text: &str, categories: &[Category]) -> Option<BTreeSet<u32>> {
     let mut analyser = Analyser::with_domain(PointsTo::of(checked, &Tables::new(checked).into())?);
     analyser.refine(&Cx::unlimited(), FLOOR).unwrap();
     let alarms = analyser.alarms();
-    let guards = checked.guards.iter();
+    let guards = checked.guards.iter().filter(|guard| analyser.domain().decides(guard.fault));
     let open = guards.filter(|guard| guard.target.is_some_and(|it| alarms.contains_key(&it)));
     let lines = open.map(|guard| checked.location(guard.span).line).collect();
     analyser.domain().is_valid().then_some(lines)

@@ -1,7 +1,6 @@
 #include <fcntl.h>
 #include <fnmatch.h>
 #include <ftw.h>
-#include <math.h>
 #include <obstack.h>
 #include <regex.h>
 #include <search.h>
@@ -60,9 +59,6 @@ int main(void) {
   match("^(a+b)*(c+d)*(e+f)*(g+h)*(i+j)*$", "abaabghij");
   obstack_free(&stack, NULL);
   patterns();
-
-  double zero = 0;
-  printf("%f %f %f\n", acosh(zero), atanh(zero + 2), erf(zero + 0.5));
 
   size_t size;
   FILE *stream = open_memstream(&text, &size);

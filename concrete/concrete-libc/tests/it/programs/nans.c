@@ -15,7 +15,7 @@ int main(void) {
   union { unsigned long bits; double real; } payload = {0xfff123456789abcd};
   double values[] = {zero / zero, -(zero / zero), infinity - infinity, zero * infinity, NAN, folded,
                      small_zero / small_zero, payload.real, sqrt(zero - 1), log(zero - 1),
-                     acos(zero + 2), asin(zero + 2), fmod(1, zero)};
+                     acosh(zero), atanh(zero + 2), asin(zero + 2), fmod(1, zero)};
   for (int i = 0; i < sizeof values / sizeof *values; i++) {
     show(values[i]);
     show(values[i] + 1);

@@ -5,7 +5,8 @@ void longjmp(jmp_buf, int);
 jmp_buf recovery;
 int position, table[4];
 static int *find(void) {
-  if (nondet_int()) { position = 7; longjmp(recovery, 1); }
+  // It is not known whether the jump finds its target.
+  if (nondet_int()) { position = 7; longjmp(recovery, 1); } // ALARM
   return table;
 }
 int main(void) {
@@ -13,8 +14,7 @@ int main(void) {
   if (_setjmp(recovery))
     return table[position]; // ALARM
   position = 2;
-  // It is not known whether the jump finds its target.
-  int *found = find(); // ALARM
+  int *found = find();
   *found = 0;
   return table[position];
 }

@@ -9,7 +9,7 @@ int main(void) {
   slots[nondet_int() & 7].number = nondet_int();
   struct cell *cell = slots[nondet_int() & 7].cell;
   cell->tag = 9; // ALARM
-  cell->value = 9; // ALARM
+  cell->value = 9; // The line before has checked the pointer.
   table[hidden[0]] = 1;
   return table[exposed[0]]; // ALARM
 }
