@@ -133,6 +133,8 @@ pub(crate) struct Expectations {
     /// The number of passes that the recorded run completed. The resumed run repeats them before
     /// any search.
     pub(crate) passes: usize,
+    /// Whether the recorded run has saved no fixpoint, so that this run should not wait for one.
+    pub(crate) lacks_fixpoint: bool,
     /// The inputs of the earlier violations.
     pub(crate) violations: Vec<SavedRun>,
 }
@@ -199,6 +201,7 @@ impl IncrementalRun {
         let edited_origin = earlier.edited_origin(&edit);
         let mut expectations = Expectations {
             passes: earlier.passes,
+            lacks_fixpoint: earlier.fixpoints.is_empty(),
             may_be_mended: edited_origin.is_some(),
             ..Expectations::default()
         };

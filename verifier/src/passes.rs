@@ -113,6 +113,9 @@ impl Run<'_> {
             (self.queue.add_job(Kind::Passes), self.facts.copy(), self.queue.cores);
         let is_awaited =
             self.queue.waiting().into_iter().any(|kind| self.queue[kind].stage.after_passes == 1);
+        let has_head_start = self.passes.decide_checks
+            && !is_awaited
+            && self.expectations().is_none_or(|cached_run| !cached_run.lacks_fixpoint);
         let mut task = ModuleTask {
             checked: Arc::clone(self.loaded.checked()),
             debug_info: facts.results().next().unwrap_or_default(),
@@ -120,7 +123,7 @@ impl Run<'_> {
             workers: None,
             self_check: self.verifier.self_check.clone(),
             wanted: Wanted {
-                head_start: (self.passes.decide_checks && !is_awaited).then_some(HEAD_START),
+                head_start: has_head_start.then_some(HEAD_START),
                 ..self.wanted.clone()
             },
             incremental: self.verifier.incremental.clone(),
