@@ -20,7 +20,7 @@ use crate::lines::{LineNodes, LineStates};
 use crate::reachable::{Feasible, Reachable};
 use crate::saved::{AnyStore, FixpointStore};
 use crate::self_check::{Claims, SelfCheck};
-use crate::solver::Solver;
+use crate::solver::{Ending, Solver};
 use crate::threads::Threads;
 use crate::{Extent, PRECISE, Precision};
 
@@ -408,7 +408,7 @@ impl Analyser<dyn AnyDomain> {
     }
 
     /// Whether the pass with `precision` has paused between two rounds, as its [`Request`] has asked. It
-    /// has ended with [`Stop::ShareUsed`], and the next [pass](Self::pass) with `precision` continues it.
+    /// has had no results, and the next [pass](Self::pass) with `precision` continues it.
     pub(crate) fn is_paused(&self, precision: Precision) -> bool {
         self.paused.as_ref().is_some_and(|solver| solver.precision == precision)
     }
@@ -502,9 +502,9 @@ impl Analyser<dyn AnyDomain> {
     ) -> Result<Exports, Stop> {
         let is_modular = precision.extent == Extent::Modular;
         let result = self.run_solver(cx, &mut solver, precision, request);
-        if solver.transfers_at_pause.is_some() {
+        if matches!(result, Ok(Ending::Paused)) {
             self.paused = Some(solver);
-            return Err(Stop::ShareUsed);
+            return Ok(Exports::nothing());
         }
         if !self.domain.is_valid() {
             return cx.check().map(|()| Exports::nothing());
@@ -514,7 +514,7 @@ impl Analyser<dyn AnyDomain> {
         }
         let exports = self.conclude(cx, solver.log(), request)?;
         self.fixpoint = (!is_modular).then_some(solver);
-        result.map(|()| exports)
+        result.map(|_| exports)
     }
 
     /// Analyses the stale units of `solver` until none is left.
@@ -524,7 +524,7 @@ impl Analyser<dyn AnyDomain> {
         solver: &mut Solver,
         precision: Precision,
         request: &Request,
-    ) -> Result<(), Stop> {
+    ) -> Result<Ending, Stop> {
         let watched = &self.watched(request);
         let open = match precision.extent {
             Extent::Modular | Extent::Whole => BTreeSet::new(),
@@ -544,11 +544,11 @@ impl Analyser<dyn AnyDomain> {
             pass.focus_on(open, precision);
         }
         let result = if precision.extent == Extent::Modular {
-            pass.solve_modularly(wanted)
+            pass.solve_modularly(wanted).map(|()| Ending::Complete)
         } else {
             pass.solve(request.pause)
         };
-        if pass.solver.transfers_at_pause.is_some() {
+        if matches!(result, Ok(Ending::Paused)) {
             return result;
         }
         self.steps += pass.steps();

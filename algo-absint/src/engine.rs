@@ -191,7 +191,7 @@ impl AbstractInterpreter {
                 continue;
             }
             match self.run_pass(cx, precision, pause.take()) {
-                Err(Stop::ShareUsed) if self.analyser.is_paused(precision) => {
+                Ok(()) if self.analyser.is_paused(precision) => {
                     self.precisions.swap(0, 1);
                     continue;
                 }
@@ -239,7 +239,7 @@ impl AbstractInterpreter {
         is_suitable.then_some(head_start.steps)
     }
 
-    /// Runs a pass, or goes on with one that has paused, and publishes its result.
+    /// Runs a pass, or goes on with one that has paused, and publishes its result unless it pauses.
     fn run_pass(
         &mut self,
         cx: &mut Cx,
@@ -258,6 +258,7 @@ impl AbstractInterpreter {
         // No later pass would find code on the lines either.
         self.wanted.all_passes &= lines.is_none() || !request.described.is_empty();
         let (invariants, mut states, ended) = match self.analyser.pass(cx, precision, &request) {
+            Ok(_) if self.analyser.is_paused(precision) => return Ok(()),
             Ok(exports) => (exports.invariants, exports.described, Ok(())),
             Err(stop) if precision.extent == Extent::Modular => {
                 (Invariants::new(), LineStates::new(), Err(stop))

@@ -79,7 +79,7 @@ impl<'p> Pass<'p> {
         watched: &'p Watched,
     ) -> Self {
         let precision = solver.precision;
-        let transfers = solver.transfers_at_pause.take().unwrap_or(0);
+        let transfers = std::mem::take(&mut solver.earlier_transfers);
         Self {
             cx,
             domain,

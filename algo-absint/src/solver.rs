@@ -56,6 +56,15 @@ pub(crate) struct LoopSite {
     key: PartitionKey,
 }
 
+/// How the search for a fixpoint has ended, if no limit has stopped it.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Ending {
+    /// No unit is stale.
+    Complete,
+    /// The deadline for a pause is over. The search can be continued.
+    Paused,
+}
+
 /// The progress of a pass that analyses units in rounds until none is stale.
 #[derive(Clone)]
 pub(crate) struct Solver {
@@ -74,8 +83,8 @@ pub(crate) struct Solver {
     /// The precision of the units outside the focus.
     pub(crate) precision: Precision,
     pub(crate) focus: Option<Focus>,
-    /// The transfers of the pass so far, if it has paused.
-    pub(crate) transfers_at_pause: Option<u64>,
+    /// The transfers of the pass before it has paused, and otherwise 0.
+    pub(crate) earlier_transfers: u64,
     /// In a modular pass, how often each unit has been analysed.
     pub(crate) analyses: FxHashMap<Unit, u32>,
 }
@@ -97,7 +106,7 @@ impl Solver {
             long_loops: FxHashSet::default(),
             precision,
             focus,
-            transfers_at_pause: None,
+            earlier_transfers: 0,
             analyses,
         }
     }
@@ -123,10 +132,12 @@ impl Pass<'_> {
     }
 
     /// Finds a fixpoint: at first by segments, and then with one full sweep over the units that had any.
-    /// Once the deadline `pause` is over, it ends with [`Stop::ShareUsed`] before the next round, and
-    /// can be continued.
-    pub(crate) fn solve(&mut self, pause: Option<Deadline>) -> Result<(), Stop> {
-        self.run_rounds(pause)?;
+    /// Pauses before the next round once the deadline `pause` is over.
+    pub(crate) fn solve(&mut self, pause: Option<Deadline>) -> Result<Ending, Stop> {
+        if self.run_rounds(pause)? == Ending::Paused {
+            self.solver.earlier_transfers = self.transfers;
+            return Ok(Ending::Paused);
+        }
         self.solver.segments = None;
         let units = &mut self.solver.units;
         for unit in units.ids() {
@@ -138,14 +149,13 @@ impl Pass<'_> {
     }
 
     /// Analyses units until none is stale.
-    fn run_rounds(&mut self, pause: Option<Deadline>) -> Result<(), Stop> {
+    fn run_rounds(&mut self, pause: Option<Deadline>) -> Result<Ending, Stop> {
         for _ in 0..MAX_ROUNDS {
             if self.solver.units.schedule(self.domain).stale.is_clear() || !self.domain.is_valid() {
-                return Ok(());
+                return Ok(Ending::Complete);
             }
             if pause.is_some_and(|deadline| deadline.is_over()) {
-                self.solver.transfers_at_pause = Some(self.transfers);
-                return Err(Stop::ShareUsed);
+                return Ok(Ending::Paused);
             }
             self.solver.visited.clear();
             for unit in self.solver.units.stale(self.domain) {

@@ -116,9 +116,12 @@ impl<'a> SourceMap<'a> {
         let covered = origins[first..last].iter().map(|(_, origin)| origin.clone());
         let mut range =
             covered.reduce(|a, b| a.start.min(b.start)..a.end.max(b.end)).unwrap_or(0..0);
-        // An argument of a macro appears literally in the invocation.
+        // An argument of a macro appears literally in the invocation. The search takes time in
+        // proportion to `text`, which may be a whole function.
         let text = self.checked.text(span);
-        if let [(at, _)] = Vec::from_iter(line[range.clone()].match_indices(text))[..] {
+        if text.len() <= range.len()
+            && let [(at, _)] = Vec::from_iter(line[range.clone()].match_indices(text))[..]
+        {
             range = range.start + at..range.start + at + text.len();
         }
         location.column = LineTable::new(line, false).place(range.start as u32).2;

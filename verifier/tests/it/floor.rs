@@ -67,6 +67,28 @@ fn the_modular_pass_starts_from_the_values_of_the_floor() {
 }
 
 #[test]
+fn a_call_keeps_the_global_variables_that_it_does_not_write() {
+    let long_body = "if (__VERIFIER_nondet_int()) calls = 1;".repeat(60);
+    let has_alarms = |effect: &str| {
+        let text = format!(
+            "void *calloc(unsigned long, unsigned long);
+            unsigned size; volatile int calls;
+            void note(void) {{ {long_body} {effect} }}
+            int main(void) {{
+                size = __VERIFIER_nondet_uint() % 100;
+                unsigned index = __VERIFIER_nondet_uint();
+                char *block = calloc(size, 1);
+                note();
+                if (block && index < size) block[size - 1 - index] = 0;
+            }}"
+        );
+        Vec::from_iter(passes(&text, None)[..2].iter().map(|it| it.1))
+    };
+    assert_eq!(has_alarms(""), [true, false]);
+    assert_eq!(has_alarms("size = 50;"), [true, true]);
+}
+
+#[test]
 fn a_fixpoint_that_exceeds_its_head_start_pauses_for_the_modular_pass() {
     // The fault needs several rounds of the fixpoint, so a pass that did not go on would miss it.
     let long_body = "if (__VERIFIER_nondet_int()) calls = 1;".repeat(60);
