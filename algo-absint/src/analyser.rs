@@ -22,6 +22,7 @@ use crate::saved::{AnyStore, FixpointStore};
 use crate::self_check::{Claims, SelfCheck};
 use crate::solver::{Ending, Solver};
 use crate::threads::Threads;
+use crate::units::Manner;
 use crate::{Extent, PRECISE, Precision};
 
 /// The steps after which an optional pass is given up, so that the later passes need not wait.
@@ -67,7 +68,7 @@ pub(crate) struct Request {
 type Test = fn(&SelfCheck, &Cx, &Claims<'_>) -> Result<(), Stop>;
 
 /// An analyser without the type of its domain.
-type Erased = Analyser<dyn AnyDomain>;
+pub(crate) type Erased = Analyser<dyn AnyDomain>;
 
 /// The methods that work on copies of the domain, which not every domain permits.
 #[derive(Clone, Copy)]
@@ -85,11 +86,11 @@ pub struct Analyser<D: ?Sized> {
     paused: Option<Solver>,
     pub(crate) findings: Findings,
     /// The transfers of the last pass over the whole program, or 0 before the first.
-    fixpoint_steps: u64,
+    pub(crate) fixpoint_steps: u64,
     /// The precision of the last such pass that has ended.
     fixpoint_precision: Option<Precision>,
     steps: u64,
-    self_check: Option<Arc<SelfCheck>>,
+    pub(crate) self_check: Option<Arc<SelfCheck>>,
     test: Test,
     pub(crate) threads: Threads,
     copying: Option<Copying>,
@@ -381,6 +382,7 @@ impl Analyser<dyn AnyDomain> {
                 precision,
             );
         }
+        self.resume(cx, &mut solver, precision, request)?;
         self.solve_and_save(cx, solver, precision, request)
     }
 
@@ -473,21 +475,42 @@ impl Analyser<dyn AnyDomain> {
         }
     }
 
-    /// Begins a pass, from a saved fixpoint if there is one for `precision`.
+    /// Begins a pass.
     pub(crate) fn start(&mut self, precision: Precision) -> Solver {
         self.fixpoint = None;
-        let mut solver = Solver::new(&mut self.domain, precision);
-        if let Some(store) = self.store.as_ref().filter(|_| precision.extent == Extent::Whole) {
-            store.restore(&mut self.domain, &mut solver);
+        Solver::new(&mut self.domain, precision)
+    }
+
+    /// Lets the new `solver` resume from the saved fixpoint for `precision`, if there is one.
+    fn resume(
+        &mut self,
+        cx: &Cx,
+        solver: &mut Solver,
+        precision: Precision,
+        request: &Request,
+    ) -> Result<(), Stop> {
+        let Some(store) = self.store.clone().filter(|_| precision.extent == Extent::Whole) else {
+            return Ok(());
+        };
+        store.restore(self, solver);
+        if !solver.units.ids().any(|unit| solver.units[unit].was_analysed(Manner::Restored)) {
+            return Ok(());
         }
-        solver
+        if self.self_check.is_some() {
+            self.test_by_full_sweep(cx, solver, precision)?;
+        }
+        if self.watched(request) != Watched::default() {
+            // A saved log has no states.
+            solver.units.schedule(&mut self.domain).restart_all();
+        }
+        Ok(())
     }
 
     /// Saves `fixpoint` for a later run, if it is that of a pass over the whole program.
     fn save(&self, fixpoint: &Solver, precision: Precision) {
         let is_whole = precision.extent == Extent::Whole;
         if let Some(store) = self.store.as_ref().filter(|_| is_whole) {
-            store.save(&self.domain, fixpoint);
+            store.save(self, fixpoint);
         }
     }
 
@@ -501,7 +524,8 @@ impl Analyser<dyn AnyDomain> {
         request: &Request,
     ) -> Result<Exports, Stop> {
         let is_modular = precision.extent == Extent::Modular;
-        let result = self.run_solver(cx, &mut solver, precision, request);
+        let result =
+            self.run_solver(cx, &mut solver, precision, &self.watched(request), request.pause);
         if matches!(result, Ok(Ending::Paused)) {
             self.paused = Some(solver);
             return Ok(Exports::nothing());
@@ -518,14 +542,14 @@ impl Analyser<dyn AnyDomain> {
     }
 
     /// Analyses the stale units of `solver` until none is left.
-    fn run_solver(
+    pub(crate) fn run_solver(
         &mut self,
         cx: &Cx,
         solver: &mut Solver,
         precision: Precision,
-        request: &Request,
+        watched: &Watched,
+        pause: Option<Deadline>,
     ) -> Result<Ending, Stop> {
-        let watched = &self.watched(request);
         let open = match precision.extent {
             Extent::Modular | Extent::Whole => BTreeSet::new(),
             Extent::OpenResumed | Extent::OpenAfresh => self.open_functions(&self.ignored),
@@ -546,14 +570,15 @@ impl Analyser<dyn AnyDomain> {
         let result = if precision.extent == Extent::Modular {
             pass.solve_modularly(wanted).map(|()| Ending::Complete)
         } else {
-            pass.solve(request.pause)
+            pass.solve(pause)
         };
         if matches!(result, Ok(Ending::Paused)) {
             return result;
         }
         self.steps += pass.steps();
         if precision.extent == Extent::Whole {
-            self.fixpoint_steps = pass.steps();
+            // What follows depends on the cost of a new fixpoint.
+            self.fixpoint_steps = pass.steps().max(pass.solver.saved_transfers);
             self.fixpoint_precision = result.is_ok().then_some(precision);
         }
         result

@@ -3,9 +3,10 @@
 
 use std::collections::BTreeSet;
 
+use cfa::objects::Check;
 use cfa::{
-    CheckedModule, EdgeId, Fault, FuncId, FunctionRole, ListedGuard, Module, NodeId, Op, PointId,
-    Span, Subject,
+    CheckedModule, EdgeId, Fault, FuncId, FunctionRole, ListedGuard, Module, NodeId, ObjectOp, Op,
+    Operands, PointId, Span, Subject,
 };
 use cfa_analysis::Interference;
 use cpa_core::domain::{Alarms, Cause, Cfg, Known, Loss, Origin};
@@ -13,6 +14,7 @@ use fixedbitset::FixedBitSet;
 use itertools::Itertools;
 use numeric::Interval;
 use rustc_hash::{FxHashMap, FxHashSet};
+use serde::{Deserialize, Serialize};
 
 use crate::blocks::Functions;
 use crate::erased::State;
@@ -74,7 +76,7 @@ impl Alarm {
 
 /// An alarm in the raw form in which a domain reports it, before it is turned into an `Alarm` with
 /// text and spans.
-#[derive(Clone, Copy)]
+#[derive(Clone, Copy, Serialize, Deserialize)]
 pub(crate) struct Raised {
     pub(crate) cause: Cause,
     pub(crate) known: Known,
@@ -91,7 +93,7 @@ impl Raised {
         }
     }
 
-    fn alarm(self, checked: &CheckedModule) -> Alarm {
+    fn alarm(self, checked: &CheckedModule, guarded: EdgeId) -> Alarm {
         let span = |edge: EdgeId| checked.edge(edge).span;
         let origin = match self.known {
             Known::Lost(_, edge) => Some(edge),
@@ -99,7 +101,7 @@ impl Raised {
         };
         let origin = origin.map(span).filter(|&span| checked.is_users(span));
         Alarm {
-            known: describe(self.known, checked),
+            known: describe(self.known, checked, guarded),
             values: self.known,
             origin,
             ..Alarm::new(self.cause)
@@ -107,8 +109,8 @@ impl Raised {
     }
 }
 
-/// The values at a check, as a phrase.
-fn describe(known: Known, checked: &CheckedModule) -> String {
+/// The values at the check on the edge `guarded`, as a phrase.
+fn describe(known: Known, checked: &CheckedModule, guarded: EdgeId) -> String {
     let module = &checked.module;
     let is = |range: Interval| {
         range.as_constant().map_or_else(|| format!("in {range}"), |it| format!("is {it}"))
@@ -154,8 +156,14 @@ fn describe(known: Known, checked: &CheckedModule) -> String {
             )
         }
         Known::Value(value) => format!("operand {}", is(value)),
-        Known::Operands(op, [left, right]) => {
-            format!("left operand of `{op}` {}, right operand {}", is(left), is(right))
+        Known::Operands([left, right]) => {
+            let of_operator = match checked.edge(guarded).op.as_object() {
+                Some(ObjectOp::Check(Check::Guard {
+                    operands: Operands::Binary(op, ..), ..
+                })) => format!(" of `{op}`"),
+                _ => String::new(),
+            };
+            format!("left operand{of_operator} {}, right operand {}", is(left), is(right))
         }
         Known::Index { index, length } => format!("index {}, length {}", is(index), is(length)),
         Known::Access { offset, bytes, size, object } => {
@@ -198,6 +206,8 @@ pub struct Visit<S> {
 pub(crate) struct Log {
     /// The first node of each straight line that was reached, and how many of its edges were taken.
     pub(crate) blocks: FxHashMap<NodeId, usize>,
+    /// The nodes at which states were dropped, since an earlier pass has proved them unreachable.
+    pub(crate) pruned: BTreeSet<NodeId>,
     pub(crate) alarms: FxHashMap<Obligation, Raised>,
     /// Pairs of an obligation with an alarm and the inlined call of its function during which the
     /// alarm was raised. `None` stands for any call.
@@ -232,6 +242,7 @@ impl Log {
         other.alarms.iter().for_each(|(&obligation, &raised)| self.raise(obligation, raised));
         self.failing_calls.extend(&other.failing_calls);
         self.induction.add(&other.induction);
+        self.pruned.extend(&other.pruned);
         self.skipped.extend(&other.skipped);
         self.replaced.extend(&other.replaced);
         self.incomplete.extend(&other.incomplete);
@@ -305,7 +316,8 @@ impl Alarms for Recorder<'_> {
 
     fn raise_from(&mut self, fault: Fault, cause: Cause, known: Known, store: Option<EdgeId>) {
         let obligation = Obligation { edge: self.edge, fault, call: self.call };
-        if let Some(Some(_)) = self.obligations.get(&obligation) {
+        // A saved log must also hold after an edit that the earlier proof does not survive.
+        if self.obligations.contains_key(&obligation) {
             self.log.raise(obligation, Raised { cause, known, store });
             self.log.failing_calls.insert((obligation, self.inlined_call));
         }
@@ -470,7 +482,7 @@ impl Findings {
                         matches!(earlier.cause, Cause::Range | Cause::Null | Cause::Lifetime)
                     }) => {}
                 Some(raised) => {
-                    let mut alarm = raised.alarm(ir);
+                    let mut alarm = raised.alarm(ir, guard.edge);
                     let passes = self.reached.contains(ir.edge(guard.edge).dst.index());
                     // An access to a device goes round its guard.
                     let may_go_round = !module.device_memory.is_empty()

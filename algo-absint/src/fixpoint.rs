@@ -51,7 +51,7 @@ struct Partition {
 
 /// Identifies a partition of the states at a loop head, by the head and the partition key. The key
 /// `None` collects the states that exceed the limit on partitions.
-type Place = (Position, Option<PartitionKey>);
+pub(crate) type Place = (Position, Option<PartitionKey>);
 
 /// The invariants that an earlier fixpoint for the same loop has found. The candidates start from them.
 pub(crate) type Seeds = FxHashMap<Place, State>;

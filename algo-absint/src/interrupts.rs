@@ -97,7 +97,7 @@ impl Pass<'_> {
         states: Vec<State>,
     ) -> Result<Vec<State>, Stop> {
         let &Interruption { test, call, dispatcher, detour: (start, length), .. } = interruption;
-        if !self.findings.reached.contains(start.index()) {
+        if self.prunes(start) {
             return Ok(states);
         }
         // A dispatcher need not run any handler, so its call covers the masked case too.

@@ -37,7 +37,7 @@ const POLL_INTERVAL: u64 = 4096;
 pub(crate) type Frontier = BTreeMap<Position, Vec<State>>;
 
 /// What a pass records besides its alarms.
-#[derive(Default)]
+#[derive(Default, PartialEq)]
 pub(crate) struct Watched {
     /// The nodes whose states are logged.
     pub(crate) nodes: FxHashSet<NodeId>,
@@ -184,6 +184,15 @@ impl<'p> Pass<'p> {
         Ok(exits)
     }
 
+    /// Whether an earlier pass has proved `node` unreachable. If so, logs that this analysis relies on it.
+    pub(crate) fn prunes(&mut self, node: NodeId) -> bool {
+        let is_dead = !self.findings.reached.contains(node.index());
+        if is_dead {
+            self.log.pruned.insert(node);
+        }
+        is_dead
+    }
+
     /// Adds `states` to `frontier` at the block `position`, without the variables that are dead
     /// there. Drops the states if an earlier pass has proved the block unreachable.
     pub(crate) fn arrive(
@@ -194,7 +203,7 @@ impl<'p> Pass<'p> {
         frontier: &mut Frontier,
     ) {
         let block = &body.blocks[position];
-        if states.is_empty() || !self.findings.reached.contains(block.node.index()) {
+        if states.is_empty() || self.prunes(block.node) {
             return;
         }
         for state in &mut states {

@@ -19,7 +19,7 @@ use rustc_hash::{FxHashMap, FxHashSet};
 use crate::erased::State;
 use crate::findings::Log;
 use crate::iterator::Pass;
-use crate::units::{Analysed, Key};
+use crate::units::{Analysed, Key, Manner};
 
 /// The base step limit for analysing one function. An allowance for each edge of the function is
 /// added.
@@ -184,6 +184,6 @@ impl Pass<'_> {
             }
         }
         self.solver.units[unit].last =
-            Some(Arc::new(Analysed { log, steps: 0, is_provisional: false }));
+            Some(Arc::new(Analysed { log, steps: 0, manner: Manner::Whole }));
     }
 }

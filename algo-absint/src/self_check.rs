@@ -4,12 +4,14 @@
 //! | Module | Test |
 //! |---|---|
 //! | `induction` | loop invariants are inductive |
+//! | `resumption` | a full sweep confirms the proofs of a pass that has resumed after an edit |
 //! | `runs` | concrete runs stay within the states and alarms of the pass |
 //! | `spot_check` | a few short runs fail no proved check; it is cheap enough to precede each TRUE |
 //!
 //! These tests can refute an analysis, but do not prove it right.
 
 mod induction;
+mod resumption;
 mod runs;
 mod spot_check;
 

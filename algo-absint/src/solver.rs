@@ -9,9 +9,11 @@
 use std::sync::Arc;
 
 use cfa::{EdgeId, FuncId, NodeId};
-use cpa_core::domain::{Level, Unit};
+use cfa_analysis::outline::Correspondence;
+use cpa_core::domain::{Cfg, Level, Unit};
 use cpa_core::{PartitionKey, Stop};
 use rustc_hash::{FxHashMap, FxHashSet};
+use serde::{Deserialize, Serialize};
 use steps::Deadline;
 
 use crate::blocks::{Body, Position};
@@ -22,7 +24,7 @@ use crate::focus::Focus;
 use crate::inlining::Costs;
 use crate::iterator::Pass;
 use crate::segments::Segments;
-use crate::units::{Analysed, Units};
+use crate::units::{Analysed, Manner, Units};
 use crate::{Extent, Nesting, Precision};
 
 /// The maximum number of nested analyses of units within which a callee is still analysed at its
@@ -45,7 +47,7 @@ pub(crate) struct Active {
 
 /// Identifies a loop by its unit, inlined calls and entry partition. The loop's invariants are
 /// saved under this key for the next analysis of the unit.
-#[derive(Clone, PartialEq, Eq, Hash)]
+#[derive(Clone, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub(crate) struct LoopSite {
     pub(crate) unit: Unit,
     calls: Vec<EdgeId>,
@@ -54,6 +56,19 @@ pub(crate) struct LoopSite {
     head: NodeId,
     /// The partition key of the state at the entry of the loop.
     key: PartitionKey,
+}
+
+impl LoopSite {
+    /// The counterpart of this saved site in `unit`; `None` if the `edit` has changed the function of the loop, or
+    /// one into which that function is inlined.
+    pub(crate) fn restored(&self, cfg: &Cfg, edit: &Correspondence, unit: Unit) -> Option<Self> {
+        let is_unchanged = |node: NodeId| edit.is_unchanged(cfg.func_of(node));
+        let call =
+            |&call: &EdgeId| edit.edge(call).filter(|&call| is_unchanged(cfg.edge(call).src));
+        let calls = self.calls.iter().map(call).collect::<Option<_>>()?;
+        let (body, head) = (edit.node(self.body)?, edit.node(self.head)?);
+        is_unchanged(head).then_some(Self { unit, calls, body, head, key: self.key })
+    }
 }
 
 /// How the search for a fixpoint has ended, if no limit has stopped it.
@@ -85,6 +100,8 @@ pub(crate) struct Solver {
     pub(crate) focus: Option<Focus>,
     /// The transfers of the pass before it has paused, and otherwise 0.
     pub(crate) earlier_transfers: u64,
+    /// The transfers that the saved fixpoint has taken, if the pass resumes from one.
+    pub(crate) saved_transfers: u64,
     /// In a modular pass, how often each unit has been analysed.
     pub(crate) analyses: FxHashMap<Unit, u32>,
 }
@@ -107,6 +124,7 @@ impl Solver {
             precision,
             focus,
             earlier_transfers: 0,
+            saved_transfers: 0,
             analyses,
         }
     }
@@ -139,12 +157,7 @@ impl Pass<'_> {
             return Ok(Ending::Paused);
         }
         self.solver.segments = None;
-        let units = &mut self.solver.units;
-        for unit in units.ids() {
-            if units[unit].last.as_ref().is_some_and(|last| last.is_provisional) {
-                units.make_stale(self.domain, unit);
-            }
-        }
+        self.solver.units.repeat_analyses(self.domain, Manner::Provisional);
         self.run_rounds(None)
     }
 
@@ -185,7 +198,9 @@ impl Pass<'_> {
     /// The segments by which `unit` is to be analysed, if it is large.
     fn take_segments(&mut self, unit: Unit) -> Option<Segments> {
         let data = &self.solver.units[unit];
-        let is_large = data.steps() >= self.precision.resumed_unit;
+        // After an edit, one analysis usually suffices.
+        let is_large =
+            data.steps() >= self.precision.resumed_unit && !data.was_analysed(Manner::Restored);
         let body = self.functions.body_or_start(data.func());
         let known = self.solver.segments.as_mut()?.remove(&unit);
         known.or_else(|| is_large.then(|| Segments::new(body, self.precision.segment)))
@@ -210,7 +225,7 @@ impl Pass<'_> {
         let steps = self.steps() - first_step;
         let Active { nested_steps, segments, .. } =
             self.solver.active.pop().expect("it was pushed");
-        let is_provisional = segments.is_some();
+        let manner = if segments.is_some() { Manner::Provisional } else { Manner::Whole };
         if let (Some(all), Some(segments)) = (&mut self.solver.segments, segments) {
             all.insert(unit, segments);
         }
@@ -223,7 +238,7 @@ impl Pass<'_> {
         self.calls = outer_calls;
         let log = std::mem::replace(&mut self.log, outer_log);
         self.solver.units[unit].last =
-            Some(Arc::new(Analysed { log, steps: steps - nested_steps, is_provisional }));
+            Some(Arc::new(Analysed { log, steps: steps - nested_steps, manner }));
         result
     }
 

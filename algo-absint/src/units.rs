@@ -38,8 +38,18 @@ pub(crate) struct Analysed {
     pub(crate) log: Log,
     /// The steps of the analysis, excluding the nested analyses of other units.
     pub(crate) steps: u64,
-    /// Whether the analysis has gone by segments, so that no proof may rely on it.
-    pub(crate) is_provisional: bool,
+    pub(crate) manner: Manner,
+}
+
+/// How the log of a unit has come about.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Manner {
+    /// By one analysis of the whole body.
+    Whole,
+    /// By segments, so that no proof may rely on the log.
+    Provisional,
+    /// By an analysis of the same code in an earlier run.
+    Restored,
 }
 
 /// What the solver has found about one unit. Copies share the states.
@@ -51,7 +61,7 @@ pub(crate) struct UnitData {
     pub(crate) callees: Vec<Unit>,
     /// Whether a chain of calls leads to the unit. Otherwise the unit is retired or comes from a saved
     /// fixpoint, and its next call makes it stale.
-    is_called: bool,
+    pub(crate) is_called: bool,
     pub(crate) entry: Option<Arc<State>>,
     /// How often each call has enlarged the entry state.
     pub(crate) growths: FxHashMap<EdgeId, u32>,
@@ -75,6 +85,11 @@ impl UnitData {
     /// The steps of the latest analysis, or 0 before the first.
     pub(crate) fn steps(&self) -> u64 {
         self.last.as_ref().map_or(0, |last| last.steps)
+    }
+
+    /// Whether the latest analysis has come about in `manner`.
+    pub(crate) fn was_analysed(&self, manner: Manner) -> bool {
+        self.last.as_ref().is_some_and(|last| last.manner == manner)
     }
 
     fn is_reached(&self) -> bool {
@@ -135,6 +150,15 @@ impl Units {
 
     pub(crate) fn make_stale(&mut self, domain: &mut dyn AnyDomain, unit: Unit) {
         self.schedule(domain).stale.insert(unit.index());
+    }
+
+    /// Makes the units stale whose latest analysis has come about in `manner`.
+    pub(crate) fn repeat_analyses(&mut self, domain: &mut dyn AnyDomain, manner: Manner) {
+        for unit in self.ids() {
+            if self[unit].was_analysed(manner) {
+                self.make_stale(domain, unit);
+            }
+        }
     }
 
     /// Whether `unit` has been called, and must be analysed again.
@@ -244,6 +268,22 @@ impl Units {
         self.make_stale(domain, unit);
     }
 
+    /// Makes the current unit depend on the summary of `callee`.
+    fn read_summary(&mut self, domain: &mut dyn AnyDomain, callee: Unit) {
+        let mut callers = std::mem::take(&mut self[callee].callers);
+        self.schedule(domain).read(&mut callers);
+        self[callee].callers = callers;
+    }
+
+    /// Makes `unit` depend on the summaries of its callees, without an analysis.
+    pub(crate) fn read_summaries(&mut self, domain: &mut dyn AnyDomain, unit: Unit) {
+        let outer = std::mem::replace(&mut self.schedule(domain).current, unit);
+        for callee in self[unit].callees.clone() {
+            self.read_summary(domain, callee);
+        }
+        self.schedule(domain).current = outer;
+    }
+
     /// The states in which a call that has been [entered](Self::enter) returns, as far as they are
     /// known. The current unit becomes stale if the summary of the callee changes.
     pub(crate) fn leave(
@@ -252,9 +292,7 @@ impl Units {
         call: Call,
         caller: State,
     ) -> Vec<State> {
-        let mut callers = std::mem::take(&mut self[call.unit].callers);
-        self.schedule(domain).read(&mut callers);
-        self[call.unit].callers = callers;
+        self.read_summary(domain, call.unit);
         let UnitData { entry: Some(entry), summary: Some(summary), .. } = &self[call.unit] else {
             return Vec::new();
         };

@@ -9,6 +9,8 @@ use std::collections::BTreeSet;
 use std::fmt;
 use std::str::FromStr;
 
+use serde::{Deserialize, Serialize};
+
 use crate::ids::{ExprId, NodeId};
 use crate::ir::Span;
 use crate::termination::{CycleId, ProbeId};
@@ -124,7 +126,7 @@ impl FromStr for Category {
 macro_rules! faults {
     ($($variant:ident: $category:ident, $name:literal, $cwe:literal, $description:literal;)*) => {
         /// A kind of run-time error.
-        #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
+        #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
         pub enum Fault {
             $(#[doc = $description] $variant,)*
         }

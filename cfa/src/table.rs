@@ -12,7 +12,7 @@ use crate::ir::{IntTy, Object, Op};
 use crate::program::Program;
 
 /// The contents of a read-only object. They include no addresses.
-#[derive(PartialEq, Eq, Debug)]
+#[derive(PartialEq, Eq, Debug, Hash)]
 pub struct Table {
     /// All bytes of the object. Numbers are little-endian.
     pub bytes: Vec<u8>,

@@ -7,6 +7,7 @@ use std::hash::{BuildHasher, Hash};
 use std::rc::Rc;
 
 use cfa::ids::{EdgeId, NodeId};
+use serde::{Deserialize, Serialize};
 
 use crate::cx::{Cx, Stop};
 use cfa::Step;
@@ -60,7 +61,9 @@ pub enum Target {
 }
 
 /// States with different partition keys are never merged and never cover each other.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Default, Debug)]
+#[derive(
+    Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Default, Debug, Serialize, Deserialize,
+)]
 pub struct PartitionKey(pub u64);
 
 impl PartitionKey {

@@ -37,7 +37,7 @@ pub use self::estimates::{Estimate, Estimates, LeastExtent};
 pub use self::passes::{Detail, Interpretable, Passes};
 pub use self::schedule::{Analysis, Readers, Schedule};
 pub use self::simple::{Exits, Simple};
-pub use self::unknowns::{Dependences, Persistent, UnitStates, Unknowns};
+pub use self::unknowns::{Dependences, Persistent, Premises, UnitStates, Unknowns};
 use crate::PartitionKey;
 
 /// An abstract domain for one program. The value holds all that its states share, so that a state is

@@ -296,7 +296,7 @@ impl Domain for MemoryDomain {
     }
 
     fn key(&self, state: &State, level: Level) -> PartitionKey {
-        let (heap, mut features) = (&self.heap, smallvec::SmallVec::<[(VarId, bool); 8]>::new());
+        let (heap, mut features) = (&self.heap, smallvec::SmallVec::<[(&str, bool); 8]>::new());
         for &(var, value) in state.frame() {
             let is_relevant = level < Level::Modes && heap.module().vars[var.index()].temporary
                 || level == Level::Flags && heap.tables.is_pointer[var.index()]
@@ -305,12 +305,14 @@ impl Domain for MemoryDomain {
             if !is_relevant {
                 continue;
             }
+            // The key of a saved loop invariant must survive an edit, which changes the ids.
+            let name = &*heap.module().vars[var.index()].name;
             let value = state.resolved(value);
             match (value.object, value.as_constant()) {
                 (Some(object), _) if !state.object(object).flags.contains(Flags::ZERO) => {
-                    features.push((var, true))
+                    features.push((name, true))
                 }
-                (None, Some(constant)) => features.push((var, constant != 0)),
+                (None, Some(constant)) => features.push((name, constant != 0)),
                 _ => {}
             }
         }

@@ -1,26 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 //! States and unknowns as plain data, and their translation to an edited program.
 
-use cfa_analysis::outline::Correspondence;
-use cpa_core::domain::{Persistent, Unit, UnitStates};
+mod premises;
+
+use cfa_analysis::outline::{Correspondence, Outline};
+use cpa_core::domain::{Persistent, Premises, Unit, UnitStates};
 use mem_numbers::form::Form;
 use mem_unknowns::{Heap, Restoration, SavedHeap};
-use mem_values::flags::{Changes, FlagVector};
+
 use mem_values::targets::Class;
-use serde::{Deserialize, Serialize};
 
 use crate::MemoryDomain;
 use crate::keys::{Context, Passed};
 use crate::state::{Provenance, State};
 use crate::units::Summary;
-
-/// The unknowns at the end of a pass.
-#[derive(Serialize, Deserialize)]
-pub struct SavedUnknowns {
-    heap: SavedHeap,
-    /// The flags at the entry of each unit.
-    entry_flags: Vec<FlagVector>,
-}
 
 impl State {
     fn saved(&self, heap: &Heap, saved: &mut SavedHeap) -> Self {
@@ -34,8 +27,7 @@ impl State {
     /// This saved state of `unit` in terms of the edited program; `None` if the state mentions
     /// something that the edited program lacks.
     fn restored(&self, heap: &mut Heap, restoration: &Restoration<'_>, unit: Unit) -> Option<Self> {
-        let Changes { set, cleared } = &self.changes;
-        let changes = Changes { set: restoration.flags(set), cleared: restoration.flags(cleared) };
+        let changes = restoration.changes(&self.changes);
         let mut state = Self { unit, changes, ..self.clone() };
         let restored = |Provenance { field, cause }| Provenance {
             field: field.and_then(|field| restoration.field(field)),
@@ -72,28 +64,31 @@ impl State {
 }
 
 impl Persistent for MemoryDomain {
-    type Saved = SavedUnknowns;
+    type Saved = SavedHeap;
 
-    fn save(&self, states: &mut [UnitStates<State, Summary>]) -> SavedUnknowns {
+    fn premises(&self, outline: &Outline) -> Option<Premises> {
+        premises::of(&self.heap, outline)
+    }
+
+    fn save(&self, states: &mut [UnitStates<State, Summary>]) -> SavedHeap {
         let mut heap = SavedHeap::of(&self.heap);
-        for UnitStates { entry, summary } in states {
+        for UnitStates { entry, summary, invariants } in states {
             let exits = summary.iter_mut().flat_map(|summary| summary.exits.values_mut());
-            for state in exits.chain(entry) {
+            for state in exits.chain(entry).chain(invariants.iter_mut().flatten()) {
                 *state = state.saved(&self.heap, &mut heap);
             }
         }
-        let entry_flags = self.heap.flags.iter().map(|flags| flags.entry.clone()).collect();
-        SavedUnknowns { heap, entry_flags }
+        heap
     }
 
     fn restore_context(
         &mut self,
-        saved: &SavedUnknowns,
+        saved: &SavedHeap,
         edit: &Correspondence,
         units: &[Option<Unit>],
         context: &Context,
     ) -> Option<Context> {
-        let restoration = Restoration::new(&saved.heap, edit, units);
+        let restoration = Restoration::new(saved, edit, units);
         let restored = |&passed| match passed {
             Passed::Actor(_) | Passed::Constant(..) => None,
             Passed::Site(edge) => edit.edge(edge).map(Passed::Site),
@@ -108,30 +103,27 @@ impl Persistent for MemoryDomain {
 
     fn restore(
         &mut self,
-        saved: &SavedUnknowns,
+        saved: &SavedHeap,
         edit: &Correspondence,
         units: &[Option<Unit>],
         states: &mut [UnitStates<State, Summary>],
     ) {
-        let (heap, mut restoration) = (&mut self.heap, Restoration::new(&saved.heap, edit, units));
+        let (heap, mut restoration) = (&mut self.heap, Restoration::new(saved, edit, units));
         restoration.restore_unknowns(heap);
-        for (&unit, UnitStates { entry, summary }, entry_flags) in
-            itertools::izip!(units, states, &saved.entry_flags)
-        {
+        for (&unit, UnitStates { entry, summary, invariants }) in units.iter().zip(states) {
             let Some(unit) = unit else { continue };
-            let flags = &mut heap.flags[unit.index()];
-            flags.entry = flags.entry.union(&restoration.flags(entry_flags));
-            *entry = entry.as_ref().and_then(|entry| entry.restored(heap, &restoration, unit));
-            let Some(Summary { exits, uses, .. }) = summary else { continue };
-            *uses = restoration.flags(uses);
-            heap.flags[unit.index()].used = uses.clone();
-            if entry.is_none() {
-                exits.clear();
+            *entry =
+                entry.as_ref().and_then(|entry| entry.restored(heap, &restoration, Unit::START));
+            for invariant in invariants {
+                *invariant = invariant.take().and_then(|it| it.restored(heap, &restoration, unit));
             }
-            let restored = |(&key, exit): (&u64, &State)| {
-                Some((key, exit.restored(heap, &restoration, unit)?))
-            };
-            *exits = exits.iter().filter_map(restored).collect();
+            *summary = summary.take().filter(|_| entry.is_some()).and_then(|mut summary| {
+                summary.uses = restoration.flags(&summary.uses);
+                for exit in summary.exits.values_mut() {
+                    *exit = exit.restored(heap, &restoration, unit)?;
+                }
+                Some(summary)
+            });
         }
     }
 }

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Incremental analysis: a run on an edited program resumes from the [`Record`] of an earlier one.
 //!
-//! Its passes start from the recorded fixpoints, and it ends as soon as it has decided all that the
-//! earlier run has decided. It takes over no proof, and of a violation only the inputs, so a record cannot make a result wrong.
-//! The [`Refutations`] of the induction are kept apart from the record, and are trusted.
+//! Its passes resume from the recorded fixpoints, and it ends as soon as it has decided all that the
+//! earlier run has decided. The analyses of unchanged code are trusted, and so are the [`Refutations`] of the
+//! induction, which are kept apart from the record. Of a violation it takes over only the inputs.
 //!
 //! It may leave a check open that a run from nothing decides: the invariants of the earlier version still
 //! count as possible, and the checks that were open then get only a short search. So the passes start
@@ -57,7 +57,7 @@ impl Limits {
 /// only for the same build of the verifier.
 #[derive(Serialize, Deserialize)]
 pub struct Record {
-    outline: Outline,
+    outline: Arc<Outline>,
     fixpoints: Vec<Arc<SavedFixpoint<MemoryDomain>>>,
     limits: Limits,
     /// The number of passes that the recorded run completed.
@@ -141,7 +141,7 @@ pub(crate) struct Expectations {
 
 /// The state with which a run resumes from an earlier record, or prepares a record for later runs.
 pub struct IncrementalRun {
-    outline: Outline,
+    outline: Arc<Outline>,
     limits: Limits,
     /// The name under which a record identifies each check, in the order of the checks.
     names: Vec<Name>,
@@ -171,12 +171,13 @@ impl IncrementalRun {
             let words = Vec::from_iter(checked.text(check.span).split_whitespace());
             namer.name((func, &check.kind, words.concat()))
         };
+        let outline = Arc::new(Outline::of(checked));
         let mut incremental = Self {
-            outline: Outline::of(checked),
             limits: Limits::of(config),
             names: checks.iter().map(name).collect(),
             definitions,
-            store: Arc::new(FixpointStore::empty(checked)),
+            store: Arc::new(FixpointStore::empty(checked, &outline)),
+            outline,
             expectations: None,
             refutations: refutations.into(),
             note: None,
@@ -240,7 +241,7 @@ impl IncrementalRun {
                  open checks elsewhere"
             );
         }
-        self.store = Arc::new(FixpointStore::of_earlier(checked, edit, fixpoints));
+        self.store = Arc::new(FixpointStore::of_earlier(checked, &self.outline, edit, fixpoints));
         (self.expectations, self.note) = (Some(expectations), Some(note));
     }
 

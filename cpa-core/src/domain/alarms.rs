@@ -3,6 +3,7 @@
 
 use cfa::{EdgeId, Fault, ObjectId};
 use numeric::Interval;
+use serde::{Deserialize, Serialize};
 
 /// Receives the faults that may occur at the current edge.
 pub trait Alarms {
@@ -30,7 +31,7 @@ impl Alarms for () {
 }
 
 /// Why a check is not proved.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
 pub enum Cause {
     /// No execution passes the operation, so it fails whenever it is reached.
     Inevitable,
@@ -59,7 +60,7 @@ pub enum Cause {
 }
 
 /// Where an object comes from, as the user knows it.
-#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub enum Origin {
     /// The object is declared.
     Declared(ObjectId),
@@ -84,7 +85,7 @@ impl Origin {
 }
 
 /// What an edge has done to a pointer that a later check needs.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
 pub enum Loss {
     /// The edge may have made the pointer null.
     Null,
@@ -101,7 +102,7 @@ pub enum Loss {
 
 /// What the analysis knows about the operands of a check that may fail, such as the ranges of an
 /// index and a length. Reports use it to explain the alarm.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
 pub enum Known {
     /// No values are known that would explain the alarm.
     Nothing,
@@ -109,8 +110,8 @@ pub enum Known {
     Lost(Loss, EdgeId),
     /// The only operand.
     Value(Interval),
-    /// An operator, as it is written, and its operands.
-    Operands(&'static str, [Interval; 2]),
+    /// The operands of a binary operator.
+    Operands([Interval; 2]),
     /// A subscript.
     Index {
         /// The index.
@@ -148,8 +149,8 @@ impl Known {
             (Self::Lost(..) | Self::Race { .. }, _) => self,
             (_, Self::Lost(..)) => other,
             (Self::Value(a), Self::Value(b)) => Self::Value(a.join(b)),
-            (Self::Operands(op, a), Self::Operands(_, b)) => {
-                Self::Operands(op, [a[0].join(b[0]), a[1].join(b[1])])
+            (Self::Operands(a), Self::Operands(b)) => {
+                Self::Operands([a[0].join(b[0]), a[1].join(b[1])])
             }
             (Self::Index { index, length }, Self::Index { index: i, length: l }) => {
                 Self::Index { index: index.join(i), length: length.join(l) }

@@ -17,7 +17,7 @@ use numeric::Interval;
 use rustc_hash::{FxHashMap, FxHashSet};
 
 /// Bounds that hold for a value in each execution, up to the first failing check.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Hash)]
 pub struct Estimate {
     /// The range of the value in its type. `None` if the value may be an address.
     pub numbers: Option<Interval>,
@@ -27,7 +27,7 @@ pub struct Estimate {
 
 /// The part of its object that certainly surrounds a pointer. A pointer outside its object has a
 /// negative bound.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Hash)]
 pub struct LeastExtent {
     /// A lower bound of the bytes of the object before the pointer.
     pub before: Option<i32>,

@@ -4,6 +4,7 @@
 use std::sync::Arc;
 
 use cfa::{ExprId, Exprs, Fault, FuncId, NodeId, Program, Span};
+use serde::{Deserialize, Serialize};
 
 use super::{Alarms, Calls, Cfg, Domain, Estimates, Unknowns};
 
@@ -14,7 +15,7 @@ impl<D: Passes + Calls + 'static> Interpretable for D {}
 
 /// How precise a domain is to be in a pass. Each level makes all the distinctions of the earlier
 /// ones.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
 pub enum Detail {
     /// Convergence comes first: no guesses, and few thresholds.
     Coarse,

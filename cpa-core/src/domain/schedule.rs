@@ -5,15 +5,16 @@
 //! extends an unknown that the analysis under way has yet to read.
 
 use fixedbitset::FixedBitSet;
+use serde::{Deserialize, Serialize};
 
 use super::Unit;
 
 /// Identifies one analysis of a unit, or of a [segment](super::Passes::begin_segment) of a unit.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Analysis(u32);
 
 /// The analyses that have read an unknown since it has last grown.
-#[derive(Clone, Default)]
+#[derive(Clone, Default, Serialize, Deserialize)]
 pub struct Readers(Vec<Analysis>);
 
 impl Readers {
@@ -154,5 +155,23 @@ impl Schedule {
                 self.stale.insert(status.unit.index());
             }
         }
+    }
+
+    /// Restates `readers` so that they can be saved without this schedule: each unit whose latest analysis
+    /// is among them is listed by its own number.
+    pub fn save(&self, Readers(readers): &mut Readers) {
+        readers.retain_mut(|reader| {
+            let Status { unit, turn, .. } = self.analyses[reader.0 as usize];
+            *reader = Analysis(unit.index() as u32);
+            turn == self.turns[unit.index()].number
+        });
+        readers.sort_unstable();
+        readers.dedup();
+    }
+
+    /// Restates [saved](Self::save) `readers` for this schedule. `units` has the counterpart of each saved unit.
+    pub fn restore(&self, Readers(readers): &mut Readers, units: &[Option<Unit>]) {
+        let counterparts = readers.iter().filter_map(|reader| units[reader.0 as usize]);
+        *readers = counterparts.map(|unit| self.turns[unit.index()].analysis).collect();
     }
 }

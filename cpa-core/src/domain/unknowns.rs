@@ -8,7 +8,7 @@ use std::any::Any;
 use std::sync::Arc;
 
 use cfa::Span;
-use cfa_analysis::outline::Correspondence;
+use cfa_analysis::outline::{Correspondence, Name, Outline};
 use serde::{Deserialize, Serialize};
 
 use super::{Calls, Schedule, Unit};
@@ -61,22 +61,42 @@ impl Unknowns for Schedule {
     }
 }
 
-/// The entry state and the summary of one unit in a saved fixpoint.
+/// The entry state, the summary and the loop invariants of one unit in a saved fixpoint.
 #[derive(Clone, Serialize, Deserialize)]
 pub struct UnitStates<State, Summary> {
     /// The entry state; `None` if it is not known.
     pub entry: Option<State>,
     /// The summary; `None` if it is not known.
     pub summary: Option<Summary>,
+    /// The invariants from which the costly loops start, each `None` if it is not known.
+    pub invariants: Vec<Option<State>>,
 }
 
-/// A domain whose unknowns can be saved, so that a pass over an edited program starts from them.
-/// Any start is sound, so whatever has no counterpart after the `edit` is left out.
+/// Hashes of all that the analysis of a unit relies on, apart from its code, the unknowns and the
+/// summaries of its callees. An example is the contents of a constant table.
+#[derive(Serialize, Deserialize)]
+pub struct Premises {
+    /// What any unit may rely on.
+    pub program: Name,
+    /// For each variable, what any unit may rely on.
+    pub variables: Vec<Name>,
+    /// For each declared object, what any unit may rely on.
+    pub objects: Vec<Name>,
+    /// For each function, what the units that execute its code rely on.
+    pub functions: Vec<Name>,
+}
+
+/// A domain whose unknowns can be saved with their readers, so that a pass over an edited program
+/// resumes from them. Whatever has no counterpart after the `edit` is left out.
 ///
 /// A parameter named `units` maps each saved unit, by its index, to its counterpart.
 pub trait Persistent: Calls {
     /// The unknowns as plain data.
     type Saved: Send + Sync + 'static;
+
+    /// The premises of the current pass over the module with `outline`. `None` if the pass relies on
+    /// unknowns that are not saved; a resumed pass then analyses all units.
+    fn premises(&self, outline: &Outline) -> Option<Premises>;
 
     /// Saves the unknowns, and restates the `states` of all units in terms of the result.
     fn save(&self, states: &mut [UnitStates<Self::State, Self::Summary>]) -> Self::Saved;
@@ -90,8 +110,9 @@ pub trait Persistent: Calls {
         context: &Self::Context,
     ) -> Option<Self::Context>;
 
-    /// Makes the unknowns include the `saved` ones, and restates the `states` of all saved units for
-    /// this domain. The summary of a unit without an entry state must lose its exit states.
+    /// Gives a new pass the `saved` unknowns with their readers, and restates the `states` of all saved
+    /// units for this domain. A state or summary that cannot be restated exactly becomes `None`. A unit that
+    /// depends on anything else that has changed becomes stale.
     fn restore(
         &mut self,
         saved: &Self::Saved,

@@ -561,9 +561,7 @@ impl State {
             Operands::Value(value) | Operands::Conversion { value, format: None, .. } => {
                 Known::Value(bounds(value)?)
             }
-            Operands::Binary(op, left, right) => {
-                Known::Operands(op, [bounds(left)?, bounds(right)?])
-            }
+            Operands::Binary(_, left, right) => Known::Operands([bounds(left)?, bounds(right)?]),
             Operands::Index { index, length } => {
                 Known::Index { index: bounds(index)?, length: bounds(length)? }
             }

@@ -13,11 +13,14 @@ use cfa::{
 };
 use fixedbitset::FixedBitSet;
 use rustc_hash::FxHashSet;
+use serde::{Deserialize, Serialize};
 
 use crate::CallGraph;
 
 /// How much of the program's state unanalysed code may change. Each level includes those before it.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Default, Debug)]
+#[derive(
+    Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Default, Debug, Serialize, Deserialize,
+)]
 pub enum Damage {
     /// Nothing may be changed.
     #[default]

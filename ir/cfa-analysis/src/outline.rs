@@ -2,8 +2,8 @@
 //! Finds the functions, variables, objects and edges of one version of a program again in another.
 //!
 //! An edit changes the numbers of nearly all of them. An [`Outline`] gives each a [`Name`] that does not
-//! depend on its number or its line, and is small enough to be stored. It is a guess at what a person would
-//! call the same: no proof may rely on it.
+//! depend on its number or its line, and is small enough to be stored. Which entities correspond is a guess
+//! at what a person would call the same. Whether two functions have the same code under that guess is exact.
 //!
 //! ```
 //! use cfa_analysis::outline::{Correspondence, Outline};
@@ -20,11 +20,15 @@
 //! # Ok::<(), cfa_c::LoadError>(())
 //! ```
 
+mod operations;
+
 use std::hash::{DefaultHasher, Hash, Hasher};
 
-use cfa::{CheckedModule, EdgeId, FuncId, ObjectId, VarId};
+use cfa::{CheckedModule, EdgeId, FuncId, NodeId, ObjectId, Scope, VarId};
 use rustc_hash::{FxHashMap, FxHashSet};
 use serde::{Deserialize, Serialize};
+
+use self::operations::OperationNames;
 
 /// A hash that identifies a function, variable, object or edge across versions of a program,
 /// independently of its id. The hash is the same in all runs of one build of the verifier.
@@ -39,6 +43,11 @@ impl Name {
         let mut hasher = DefaultHasher::new();
         description.hash(&mut hasher);
         Self(hasher.finish())
+    }
+
+    /// Makes this name depend on `part` too. The order of the parts does not matter.
+    pub fn include(&mut self, part: impl Hash) {
+        self.0 = self.0.wrapping_add(Self::of(part).0);
     }
 }
 
@@ -64,12 +73,16 @@ impl Namer {
 #[derive(Clone, Hash, Debug, Serialize, Deserialize)]
 pub struct Outline {
     functions: Vec<Name>,
-    /// For each function, a hash of its parameters and operations.
+    /// For each function, a hash of its parameters, its result and its role.
+    signatures: Vec<Name>,
+    /// For each function, a hash of its signature and its control-flow automaton.
     bodies: Vec<Name>,
+    /// The same hash for the initialisers of static objects.
+    startup: Name,
     variables: Vec<Name>,
     objects: Vec<Name>,
-    /// The names of the reachable edges.
-    edges: Vec<(EdgeId, Name)>,
+    /// For each reachable edge, its name, its source and its destination.
+    edges: Vec<Option<(Name, [NodeId; 2])>>,
 }
 
 impl Outline {
@@ -80,29 +93,87 @@ impl Outline {
         let (module, mut namer) = (&checked.module, Namer::default());
         let functions = module.funcs.iter().map(|func| namer.name(("function", &func.name)));
         let functions = Vec::from_iter(functions);
-        let variables = module.vars.iter().map(|var| namer.name(("variable", &var.name, var.ty)));
-        let variables = Vec::from_iter(variables);
-        let objects = module.objects.iter().map(|object| {
-            namer.name(("object", &object.name, object.size, object.align, object.constant))
-        });
-        let objects = Vec::from_iter(objects);
-        let signature = |func: &cfa::Function| {
-            let interface = func.params.iter().chain(&func.ret);
-            Name::of(Vec::from_iter(interface.map(|var| variables[var.index()])))
+        let owner = |scope| match scope {
+            Scope::Local(func) => Some(functions[func.index()]),
+            Scope::Global => None,
         };
-        let mut bodies = Vec::from_iter(module.funcs.iter().map(signature));
-        // The initialisers count as a part of the entry function, but change with each new literal.
+        let variables = Vec::from_iter(module.vars.iter().map(|var| {
+            namer.name(("variable", &var.name, owner(var.scope), var.ty, var.float, var.temporary))
+        }));
+        let objects = Vec::from_iter(module.objects.iter().map(|object| {
+            let layout = (object.size, object.align, object.constant);
+            namer.name(("object", &object.name, owner(object.scope), layout))
+        }));
+        let signature = |(index, func): (usize, &cfa::Function)| {
+            let params = Vec::from_iter(func.params.iter().map(|var| variables[var.index()]));
+            let kind = (module.is_model(FuncId::new(index)), func.meets_devices);
+            let result = func.ret.map(|var| variables[var.index()]);
+            Name::of((params, result, kind, std::mem::discriminant(&func.role)))
+        };
+        let signatures = Vec::from_iter(module.funcs.iter().enumerate().map(signature));
+        let mut outline = Self {
+            functions,
+            bodies: signatures.clone(),
+            signatures,
+            startup: Name::default(),
+            variables,
+            objects,
+            edges: Vec::new(),
+        };
+        outline.add_edges(module);
+        outline
+    }
+
+    /// Names the edges, and completes the hashes of the bodies.
+    fn add_edges(&mut self, module: &cfa::Module) {
+        let (operations, mut namer) = (OperationNames::new(module, self), Namer::default());
+        // The initialisers lie in the entry function, but change with each new literal.
         let startup = FxHashSet::from_iter(module.startup_edges());
-        let mut edges = Vec::new();
-        for edge in module.reachable_edges() {
-            let func = module.func_of(edge).index();
-            let name = namer.name((functions[func], module.operation_text(edge)));
-            edges.push((EdgeId::new(edge), name));
-            if !startup.contains(&edge) {
-                bodies[func] = Name::of((bodies[func], name));
-            }
+        let mut edges = vec![None; module.graph.edges.len()];
+        // A node is known by the edges that leave it, which have unique names.
+        let mut nodes = vec![Name::default(); module.graph.len()];
+        for at in module.reachable_edges() {
+            let (edge, func) =
+                (&module.graph.edges[at], self.functions[module.func_of(at).index()]);
+            let name = namer.name((func, startup.contains(&at), operations.of(&edge.op)));
+            nodes[edge.src.index()].include(name);
+            edges[at] = Some((name, [edge.src, edge.dst]));
         }
-        Self { functions, bodies, variables, objects, edges }
+        nodes[module.start.index()].include("start");
+        for body in module.funcs.iter().filter_map(|func| func.body) {
+            nodes[body.entry.index()].include("entry");
+            nodes[body.exit.index()].include("exit");
+        }
+        for (at, edge) in edges.iter().enumerate() {
+            let Some((name, ends)) = *edge else { continue };
+            let destination = &mut nodes[ends[1].index()];
+            if *destination == Name::default() {
+                // No edge leaves it, so it is known by the first one that enters it.
+                destination.include(("after", name));
+            }
+            let body = if startup.contains(&at) {
+                &mut self.startup
+            } else {
+                &mut self.bodies[module.func_of(at).index()]
+            };
+            body.include((name, ends.map(|node| nodes[node.index()])));
+        }
+        self.edges = edges;
+    }
+
+    /// The name of `edge`; `None` if the edge cannot be reached.
+    pub fn edge(&self, edge: EdgeId) -> Option<Name> {
+        self.edges[edge.index()].map(|(name, _)| name)
+    }
+
+    /// The name of a variable.
+    pub fn variable(&self, var: VarId) -> Name {
+        self.variables[var.index()]
+    }
+
+    /// The name of a declared object.
+    pub fn object(&self, object: ObjectId) -> Name {
+        self.objects[object.index()]
     }
 }
 
@@ -112,9 +183,13 @@ pub struct Correspondence {
     functions: Vec<Option<FuncId>>,
     /// By the numbers of the new functions, whether each has the same code as in the old version.
     is_unchanged: Vec<bool>,
+    /// By the same numbers, whether each function has the same parameters and the same result.
+    has_same_signature: Vec<bool>,
+    has_same_initialisers: bool,
     variables: Vec<Option<VarId>>,
     objects: Vec<Option<ObjectId>>,
     edges: FxHashMap<EdgeId, EdgeId>,
+    nodes: FxHashMap<NodeId, NodeId>,
 }
 
 /// For each old name, the entity that has it among the new ones.
@@ -127,21 +202,38 @@ impl Correspondence {
     /// Matches the entities that have the same names.
     pub fn between(old: &Outline, new: &Outline) -> Self {
         let functions = matching(&old.functions, &new.functions, FuncId::new);
-        let mut is_unchanged = vec![false; new.functions.len()];
-        for (func, body) in functions.iter().zip(&old.bodies) {
-            if let Some(func) = func {
-                is_unchanged[func.index()] = new.bodies[func.index()] == *body;
+        let are_equal = |before: &[Name], after: &[Name]| {
+            let mut are_equal = vec![false; after.len()];
+            for (func, hash) in functions.iter().zip(before) {
+                if let Some(func) = func {
+                    are_equal[func.index()] = after[func.index()] == *hash;
+                }
+            }
+            are_equal
+        };
+        let named = new.edges.iter().enumerate();
+        let by_name = FxHashMap::from_iter(
+            named.filter_map(|(at, edge)| edge.map(|(name, ends)| (name, (at, ends)))),
+        );
+        let (mut edges, mut nodes) = (FxHashMap::default(), FxHashMap::default());
+        for (at, edge) in old.edges.iter().enumerate() {
+            if let Some((name, ends)) = *edge
+                && let Some(&(new_at, new_ends)) = by_name.get(&name)
+            {
+                edges.insert(EdgeId::new(at), EdgeId::new(new_at));
+                nodes.insert(ends[0], new_ends[0]);
+                nodes.entry(ends[1]).or_insert(new_ends[1]);
             }
         }
-        let new_edges = FxHashMap::from_iter(new.edges.iter().map(|&(edge, name)| (name, edge)));
-        let edges =
-            old.edges.iter().filter_map(|(edge, name)| Some((*edge, *new_edges.get(name)?)));
         Self {
+            is_unchanged: are_equal(&old.bodies, &new.bodies),
+            has_same_signature: are_equal(&old.signatures, &new.signatures),
+            has_same_initialisers: old.startup == new.startup,
             functions,
-            is_unchanged,
             variables: matching(&old.variables, &new.variables, VarId::new),
             objects: matching(&old.objects, &new.objects, ObjectId::new),
-            edges: edges.collect(),
+            edges,
+            nodes,
         }
     }
 
@@ -154,6 +246,21 @@ impl Correspondence {
     /// Whether a function of the new version has the same code in the old one.
     pub fn is_unchanged(&self, new: FuncId) -> bool {
         self.is_unchanged.get(new.index()) == Some(&true)
+    }
+
+    /// Whether a function of the new version has the same parameters and the same result in the old one.
+    pub fn has_same_signature(&self, new: FuncId) -> bool {
+        self.has_same_signature[new.index()]
+    }
+
+    /// Whether the same code precedes the entry function in both versions.
+    pub fn has_same_initialisers(&self) -> bool {
+        self.has_same_initialisers
+    }
+
+    /// The id in the new version of the node `old`. The result is reliable only in unchanged code.
+    pub fn node(&self, old: NodeId) -> Option<NodeId> {
+        self.nodes.get(&old).copied()
     }
 
     /// The functions of the new version of the program that were edited or added.

@@ -67,21 +67,15 @@ pub struct ClassData {
     pub is_renewed: bool,
     /// The least offset of a zero byte that is relied on to end a string.
     first_terminator: i64,
-    #[serde(skip)]
     pub(crate) readers: Readers,
     /// The fields of the class found so far. A caller that depends on having all fields must use
     /// [`Heap::fields_of`].
-    #[serde(skip)]
     pub fields: Vec<FieldId>,
-    #[serde(skip)]
     pub(crate) field_readers: Readers,
-    #[serde(skip)]
     pub(crate) extent_readers: Readers,
     /// The fields that may point to an object of the class.
-    #[serde(skip)]
     pub holders: Vec<FieldId>,
     /// The analyses that depend on `holders` or on `is_exposed`.
-    #[serde(skip)]
     pub(crate) holder_readers: Readers,
     pub(crate) status: Option<FieldId>,
     pub(crate) is_exposed: bool,
@@ -91,12 +85,11 @@ pub struct ClassData {
     /// union.
     pub tag: Option<Tag>,
     /// The arrays that the objects of the class seem to have. They only guide heuristics.
-    #[serde(skip)]
     pub arrays: Vec<Array>,
 }
 
 /// An array within an object, as a subscript shows it.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Array {
     /// The offset of the first element, in bytes.
     pub first: i128,
@@ -164,10 +157,32 @@ impl ClassData {
         }
     }
 
-    /// A copy of the class data for saving, without the record of which units have read it.
-    pub(crate) fn without_readers(&self) -> Self {
-        let (readers, field_readers, extent_readers, holder_readers) = Default::default();
-        Self { readers, field_readers, extent_readers, holder_readers, ..self.clone() }
+    /// All records of the analyses that depend on the class.
+    pub(crate) fn readers_mut(&mut self) -> [&mut Readers; 4] {
+        [
+            &mut self.readers,
+            &mut self.field_readers,
+            &mut self.extent_readers,
+            &mut self.holder_readers,
+        ]
+    }
+
+    /// Takes over the unknowns of `saved`, and keeps what follows from the text of the program.
+    pub(crate) fn adopt(&mut self, saved: Self) {
+        let Self { kind, origin, allocation, alignment, is_read_only, is_vector, is_fixed, .. } =
+            *self;
+        let site = self.site.take();
+        *self = Self {
+            kind,
+            origin,
+            allocation,
+            site,
+            alignment,
+            is_read_only,
+            is_vector,
+            is_fixed,
+            ..saved
+        };
     }
 
     /// The sizes found so far for the objects of the class, for use in a message.
@@ -274,24 +289,6 @@ impl Heap {
         self.classes.push(data);
         self.outdate_footprints(class);
         class
-    }
-
-    /// Makes the unknowns of a class as a whole include those of its counterpart in another heap.
-    pub(crate) fn absorb_class(&mut self, class: Class, other: &ClassData) {
-        let data = &mut self.classes[class.index()];
-        let old = (data.size, data.is_many, data.is_renewed, data.first_terminator);
-        if data.size.is_empty() {
-            data.size = other.size;
-        } else if !other.size.is_empty() {
-            data.size = data.size.join(other.size);
-        }
-        data.size_updates = data.size_updates.max(other.size_updates);
-        data.is_many |= other.is_many;
-        data.is_renewed |= other.is_renewed;
-        data.first_terminator = data.first_terminator.min(other.first_terminator);
-        if old != (data.size, data.is_many, data.is_renewed, data.first_terminator) {
-            self.schedule.wake(&mut data.readers);
-        }
     }
 
     /// A new class for the aligned part of a static pool. It counts as declared, with the pool's name.

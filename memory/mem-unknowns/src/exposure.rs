@@ -8,12 +8,13 @@ use cpa_core::domain::{Origin, Readers};
 use mem_values::flags::Flags;
 use mem_values::targets::{Class, Offsets, Place, TargetSet};
 use numeric::Interval;
+use serde::{Deserialize, Serialize};
 
 use crate::heap::Heap;
 use crate::wild_accesses::WildAccess;
 
 /// The objects whose addresses a number may be (the model PNVI-ae of ISO/IEC TS 6010).
-#[derive(Clone, Default)]
+#[derive(Clone, Default, Serialize, Deserialize)]
 pub(crate) struct Exposure {
     pub(crate) is_total: bool,
     /// Whether a load through a number has happened, which exposes what exposed objects point to.
@@ -92,7 +93,7 @@ impl Heap {
     }
 
     /// Exposes what the objects of a class point to.
-    fn expose_targets_of(&mut self, class: Class) {
+    pub(crate) fn expose_targets_of(&mut self, class: Class) {
         let all = Offsets::new(Interval::NATURAL, 1, 0).and_then(|all| Place::at(class, all, 1));
         let place = all.expect("there are such offsets");
         let hull = if self.class(class).is_fixed {

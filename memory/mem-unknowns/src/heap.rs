@@ -73,22 +73,17 @@ impl Source {
 pub struct Field {
     /// The bytes that the field covers. `place.bytes` is 0 for the status field of a class.
     pub place: Place,
-    /// The place with which the field was created, before any extension. No other field has had
-    /// this place.
-    pub(crate) first_place: Place,
+
     /// The invariant of the field. A caller that depends on the invariant must use [`Heap::hull`].
     pub hull: Hull,
     /// For each edge, the total [weight](Source::weight) of its writes that have enlarged the
     /// invariant.
     #[serde(skip)]
-    growths: FxHashMap<EdgeId, u32>,
+    pub(crate) growths: FxHashMap<EdgeId, u32>,
     extensions: u32,
-    #[serde(skip)]
     pub(crate) readers: Readers,
     /// The fields that share bytes with this field, including the field itself.
-    #[serde(skip)]
-    overlapping: Vec<FieldId>,
-    #[serde(skip)]
+    pub(crate) overlapping: Vec<FieldId>,
     pub(crate) overlap_readers: Readers,
     /// Whether the program may write to the field after its initialiser.
     pub(crate) is_written: bool,
@@ -97,12 +92,10 @@ pub struct Field {
     pub relations: Vec<RelationId>,
     /// Whether the field may point to an object that another field owns.
     pub(crate) is_borrowing: bool,
-    #[serde(skip)]
     pub(crate) ownership_readers: Readers,
     /// What the field holds for each value of the tag. Empty unless the field's class has a tag.
     pub variants: Vec<Variant>,
     /// An expression in the user's code that reads the field, if the field's class has relations.
-    #[serde(skip)]
     pub(crate) read_at: Option<EdgeId>,
     /// For each flag, the first edge that has set it.
     pub(crate) causes: [Option<EdgeId>; Flags::COUNT],
@@ -114,10 +107,9 @@ impl Field {
         self.overlapping.iter().copied()
     }
 
-    /// A copy of the field for saving, without the record of which units have read it.
-    pub(crate) fn without_readers(&self) -> Self {
-        let (growths, readers, overlap_readers, ownership_readers, read_at) = Default::default();
-        Self { growths, readers, overlap_readers, ownership_readers, read_at, ..self.clone() }
+    /// All records of the analyses that depend on the field.
+    pub(crate) fn readers_mut(&mut self) -> [&mut Readers; 3] {
+        [&mut self.readers, &mut self.overlap_readers, &mut self.ownership_readers]
     }
 }
 
@@ -313,7 +305,7 @@ impl Heap {
     fn new_field(&mut self, place: Place) -> FieldId {
         self.fields.push(Field {
             place,
-            first_place: place,
+
             hull: Hull::EMPTY,
             growths: FxHashMap::default(),
             extensions: 0,
@@ -348,9 +340,7 @@ impl Heap {
         }
         let field = self.pseudo_field(class);
         self.classes[class.index()].status = Some(field);
-        if self.is_text(class) && !self.starts_terminated(class) {
-            self.add_initial_flags(field, Flags::NO_TERMINATOR);
-        }
+        self.initialise(field);
         field
     }
 
@@ -405,7 +395,7 @@ impl Heap {
     }
 
     /// Adds a new field for `place`, regardless of the fields that its class already has.
-    pub(crate) fn add_field(&mut self, place: Place) -> FieldId {
+    fn add_field(&mut self, place: Place) -> FieldId {
         let field = self.new_field(place);
         let data = &mut self.classes[place.class.index()];
         data.fields.push(field);
@@ -419,7 +409,7 @@ impl Heap {
     }
 
     /// Makes a field include a place with the same stride and phase.
-    pub(crate) fn extend_place(&mut self, field: FieldId, new: Place) {
+    fn extend_place(&mut self, field: FieldId, new: Place) {
         let place = &mut self.fields[field.index()].place;
         if new.first < place.first || new.last > place.last {
             (place.first, place.last) = (place.first.min(new.first), place.last.max(new.last));
@@ -506,7 +496,15 @@ impl Heap {
         if self.tables.checks_initialisation { Flags::INDETERMINATE } else { Flags::UNDEFINED }
     }
 
-    fn initialise(&mut self, field: FieldId) {
+    /// Makes the unknowns include what `field` holds at the start of the program.
+    pub(crate) fn initialise(&mut self, field: FieldId) {
+        let class = self.field(field).place.class;
+        if self.known_status(class) == Some(field)
+            && self.is_text(class)
+            && !self.starts_terminated(class)
+        {
+            self.add_initial_flags(field, Flags::NO_TERMINATOR);
+        }
         let Some(values) = self.first_values(field) else { return };
         self.extend(field, &values.hull, Source::Constant, self.edge);
         self.initialise_variants(field);
@@ -619,22 +617,6 @@ impl Heap {
             }
         }
         self.set_invariant(field, grown);
-    }
-
-    /// Makes the invariant of a field include the `hull` of its counterpart in another heap, without widening.
-    pub(crate) fn absorb_invariant(&mut self, field: FieldId, hull: &Hull, other: &Field) {
-        let data = &mut self.fields[field.index()];
-        data.extensions = data.extensions.max(other.extensions);
-        for (own, theirs) in data.causes.iter_mut().zip(other.causes) {
-            *own = own.or(theirs);
-        }
-        if data.hull == *hull {
-            return;
-        }
-        let grown = data.hull.join(hull, &mut self.sets);
-        if grown != data.hull {
-            self.set_invariant(field, grown);
-        }
     }
 
     /// Replaces the invariant of a field by a larger one.

@@ -54,10 +54,7 @@ impl Heap {
         if known.iter().any(|known| known.len() >= MAX_PER_FIELD) || known[0].iter().any(is_same) {
             return;
         }
-        self.add_relation(fields, template);
-    }
 
-    fn add_relation(&mut self, fields: [FieldId; 2], template: Template) -> RelationId {
         let id = self.next_relation();
         self.relations.push(Relation::new(fields, template));
         for field in fields {
@@ -67,23 +64,14 @@ impl Heap {
             self.wake_writers(field);
             self.wake_readers(field);
         }
-        if let [Some(lesser), Some(greater)] = fields.map(|field| self.first_values(field)) {
-            self.weaken(id, Bounds::of_values(template, &lesser, &greater));
-        }
-        id
+        self.initialise_relation(id);
     }
 
-    /// Makes the relation between `fields` include its counterpart `other` from another heap. The
-    /// limit on relations per field does not apply, since the other heap may have relied on the
-    /// relation.
-    pub(crate) fn absorb_relation(&mut self, fields: [FieldId; 2], other: &Relation) {
-        let is_same = |&id: &RelationId| {
-            (self.relation(id).fields, self.relation(id).template) == (fields, other.template)
-        };
-        let known = self.field(fields[0]).relations.iter().copied().find(is_same);
-        let id = known.unwrap_or_else(|| self.add_relation(fields, other.template));
-        if self.relations[id.0 as usize].absorb(other) {
-            fields.into_iter().for_each(|field| self.wake_readers(field));
+    /// Weakens a relation so that it holds at the start of the program.
+    pub(crate) fn initialise_relation(&mut self, id: RelationId) {
+        let Relation { fields, template, .. } = self.relation(id);
+        if let [Some(lesser), Some(greater)] = fields.map(|field| self.first_values(field)) {
+            self.weaken(id, Bounds::of_values(template, &lesser, &greater));
         }
     }
 

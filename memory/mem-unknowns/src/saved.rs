@@ -1,66 +1,121 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The unknowns of a fixpoint as plain data, from which a pass over an edited program can start.
+//! The unknowns of a fixpoint as plain data, from which a pass over an edited program resumes.
 //!
-//! Any start is sound, since each unit that is called is analysed again, and extends the unknowns as it
-//! needs. So whatever has no counterpart in the edited program is simply left out. What follows from the
-//! text of the program, such as the kind of a class or the first values of a field, is computed anew.
+//! The unknowns are restored as they were, each with its readers. Only edited code has created the objects
+//! of a class that has no counterpart, so such a class is left out. What the new text adds, such as other
+//! first values of a field, is then ordinary growth, which makes the readers stale.
 
-use cfa::EdgeId;
+use cfa::{EdgeId, FuncId};
 use cfa_analysis::outline::Correspondence;
-use cpa_core::domain::Unit;
-use mem_values::flags::{FieldId, FlagVector};
-use mem_values::hull::Hull;
-use mem_values::tags::Variant;
-use mem_values::targets::{Class, Place, Target, TargetSet, TargetSets};
+use cpa_core::domain::{Readers, Schedule, Unit};
+use mem_values::flags::{Changes, FieldId, FlagVector};
+use mem_values::targets::{Class, Place, TargetSet, TargetSets};
 use mem_values::templates::Relation;
+use rustc_hash::FxHashSet;
 use serde::{Deserialize, Serialize};
 
 use crate::classes::{ClassData, Kind, Site};
 use crate::divisions::Division;
+use crate::exposure::Exposure;
 use crate::heap::{Field, Heap};
+use crate::threads::Interference;
+use crate::{Reach, RelationId, UnitFlags, WildAccess};
 
-/// A snapshot of the unknowns of a [`Heap`] for reuse in a later run, without the record of which
-/// units have read them.
-#[derive(Clone, Serialize, Deserialize)]
+/// The [`UnitFlags`] of a unit whose analysis has ended.
+#[derive(Serialize, Deserialize)]
+struct SavedFlags {
+    entry: FlagVector,
+    read: FlagVector,
+    used: FlagVector,
+    calls: Vec<(Unit, Changes)>,
+}
+
+/// A snapshot of the unknowns of a [`Heap`] and of their readers, for a later run.
+#[derive(Serialize, Deserialize)]
 pub struct SavedHeap {
     classes: Vec<ClassData>,
+    /// For each class, the class that has its objects.
+    representatives: Vec<Class>,
     fields: Vec<Field>,
+    known: Vec<(Place, FieldId)>,
     relations: Vec<Relation>,
     /// The classes whose division has been abandoned.
     abandoned: Vec<Class>,
-    is_exposure_total: bool,
-    is_exposure_transitive: bool,
+    exposure: Exposure,
+    wild_accesses: Vec<((Reach, WildAccess), Readers)>,
+    handlers: Vec<(FuncId, (Interference, Readers))>,
+    units: Vec<SavedFlags>,
     /// The sets of targets that the saved fields and states refer to.
     sets: TargetSets,
+}
+
+/// The sets of targets that `field` refers to.
+fn sets_of(field: &mut Field) -> impl Iterator<Item = &mut TargetSet> {
+    let of_variants = field.variants.iter_mut().map(|variant| &mut variant.classes);
+    of_variants.chain([&mut field.hull.targets, &mut field.hull.fragments])
+}
+
+impl Heap {
+    /// Whether a [`SavedHeap`] has all unknowns that the units have relied on. It lacks those of threads,
+    /// pools and arenas.
+    pub fn is_saved_completely(&self) -> bool {
+        !self.threads.are_analysed
+            && !self.has_unanalysed_start
+            && self.divisions.of.values().all(|division| matches!(division, Division::Abandoned))
+    }
+
+    /// Applies `restate` to the readers of each unknown that is saved.
+    fn restate_readers(&mut self, restate: impl Fn(&Schedule, &mut Readers)) {
+        let all = itertools::chain!(
+            self.classes.iter_mut().flat_map(ClassData::readers_mut),
+            self.fields.iter_mut().flat_map(Field::readers_mut),
+            self.footprints.values_mut().map(|(_, readers)| readers),
+            self.handlers.values_mut().map(|(_, readers)| readers),
+            [&mut self.exposure.readers],
+        );
+        all.for_each(|readers| restate(&self.schedule, readers));
+    }
 }
 
 impl SavedHeap {
     /// Takes a snapshot of the unknowns of `heap`.
     pub fn of(heap: &Heap) -> Self {
-        let divisions = heap.divisions.of.iter();
-        let abandoned = divisions.filter(|(_, division)| matches!(division, Division::Abandoned));
-        let mut saved = Self {
-            classes: heap.classes.iter().map(ClassData::without_readers).collect(),
-            fields: Vec::new(),
-            relations: heap.relations.clone(),
-            abandoned: abandoned.map(|(&class, _)| class).collect(),
-            is_exposure_total: heap.exposure.is_total,
-            is_exposure_transitive: heap.exposure.is_transitive,
-            sets: TargetSets::default(),
-        };
-        for mut field in heap.fields.iter().map(Field::without_readers) {
-            let of_variants = field.variants.iter_mut().map(|variant| &mut variant.classes);
-            for set in of_variants.chain([&mut field.hull.targets, &mut field.hull.fragments]) {
-                *set = saved.add_set(heap, *set);
-            }
-            saved.fields.push(field);
+        let mut heap = heap.clone();
+        heap.restate_readers(|schedule, readers| schedule.save(readers));
+        let mut sets = TargetSets::default();
+        for set in heap.fields.iter_mut().flat_map(sets_of) {
+            *set = sets.copy(heap.sets.get(*set), Some);
         }
-        saved
+        heap.divisions.of.retain(|_, division| matches!(division, Division::Abandoned));
+        let classes = (0..heap.classes.len() as u32).map(Class);
+        let saved_flags = |UnitFlags { entry, read, used, calls, .. }| SavedFlags {
+            entry,
+            read,
+            used,
+            calls: Vec::from_iter(calls),
+        };
+        Self {
+            representatives: classes.map(|class| heap.sets.representative(class)).collect(),
+            classes: heap.classes,
+            fields: heap.fields,
+            known: Vec::from_iter(heap.known),
+            relations: heap.relations,
+            abandoned: heap.divisions.of.into_keys().collect(),
+            exposure: heap.exposure,
+            wild_accesses: heap
+                .footprints
+                .into_iter()
+                .map(|(access, (_, readers))| (access, readers))
+                .collect(),
+            handlers: Vec::from_iter(heap.handlers),
+            units: heap.flags.into_iter().map(saved_flags).collect(),
+            sets,
+        }
     }
 
     /// Saves the target set `set` of `heap`, and returns its number in the saved heap.
     pub fn add_set(&mut self, heap: &Heap, set: TargetSet) -> TargetSet {
-        self.sets.copy(heap.sets.get(set), |class| class)
+        self.sets.copy(heap.sets.get(set), Some)
     }
 }
 
@@ -139,9 +194,7 @@ impl<'a> Restoration<'a> {
 
     /// Translates a saved target set into `heap`, dropping the targets without a counterpart.
     pub fn set(&self, heap: &mut Heap, set: TargetSet) -> TargetSet {
-        let restored =
-            |target: &Target| Some(Target { class: self.class(target.class)?, ..*target });
-        heap.sets.of(self.saved.sets.get(set).iter().filter_map(restored).collect())
+        heap.sets.copy(self.saved.sets.get(set), |class| self.class(class))
     }
 
     /// Translates saved `flags` to the edited program, dropping the fields without a counterpart.
@@ -149,85 +202,141 @@ impl<'a> Restoration<'a> {
         flags.iter().filter_map(|(field, flags)| Some((self.field(field)?, flags))).collect()
     }
 
-    /// Makes the unknowns of a heap include the saved ones, as far as those have a counterpart.
+    /// Translates saved `changes` of flags in the same way.
+    pub fn changes(&self, changes: &Changes) -> Changes {
+        Changes { set: self.flags(&changes.set), cleared: self.flags(&changes.cleared) }
+    }
+
+    fn fields(&self, fields: &[FieldId]) -> Vec<FieldId> {
+        fields.iter().filter_map(|&field| self.field(field)).collect()
+    }
+
+    /// Gives `heap`, in which no unit has been analysed, the saved unknowns that have a counterpart.
     pub fn restore_unknowns(&mut self, heap: &mut Heap) {
         let saved = self.saved;
         let classes = (0..saved.classes.len() as u32).map(Class);
         self.classes = classes.map(|class| self.add_class(heap, class)).collect();
-        for (data, &class) in saved.classes.iter().zip(&self.classes) {
-            let Some(class) = class else { continue };
-            heap.absorb_class(class, data);
-            if let Some(tag) = data.tag {
-                heap.propose_tag(Place { class, ..tag.place });
-                heap.note_unchecked(class, tag.unchecked);
+        for (class, &representative) in saved.representatives.iter().enumerate() {
+            if self.classes[class].is_some() && self.class(representative).is_none() {
+                // Unchanged code has allocated objects of a class that is left out.
+                self.classes[class] = None;
+                heap.schedule.restart_all();
             }
         }
-        let fields = (0..saved.fields.len() as u32).map(FieldId);
-        self.fields = fields.map(|field| self.restore_field(heap, field)).collect();
+        self.restore_fields(heap);
+        self.restore_classes(heap);
+        self.restore_effects(heap);
         for relation in &saved.relations {
             if let [Some(lesser), Some(greater)] = relation.fields.map(|field| self.field(field)) {
-                heap.absorb_relation([lesser, greater], relation);
+                let (mut relation, id) = (*relation, heap.next_relation());
+                relation.fields = [lesser, greater];
+                relation
+                    .fields
+                    .iter()
+                    .for_each(|field| heap.fields[field.index()].relations.push(id));
+                heap.relations.push(relation);
             }
         }
-        for whole in saved.abandoned.iter().filter_map(|&whole| self.class(whole)) {
+        heap.restate_readers(|schedule, readers| schedule.restore(readers, self.units));
+        self.add_new_text(heap);
+    }
+
+    fn restore_fields(&mut self, heap: &mut Heap) {
+        assert!(heap.fields.is_empty(), "only the analysis of a unit adds fields");
+        for (field, data) in (0..).map(FieldId).zip(&self.saved.fields) {
+            let place = if data.place.bytes == 0 {
+                let is_status = self.saved.classes[data.place.class.index()].status == Some(field);
+                self.class(data.place.class)
+                    .filter(|_| is_status)
+                    .map(|class| Place { class, ..data.place })
+            } else {
+                self.place(data.place)
+            };
+            self.fields.push(place.map(|_| FieldId(heap.fields.len() as u32)));
+            let Some(place) = place else { continue };
+            let mut data = data.clone();
+            data.place = place;
+            data.growths.clear();
+            data.relations.clear();
+            sets_of(&mut data).for_each(|set| *set = self.set(heap, *set));
+            let stores = data.hull.numbers.iter_mut().map(|range| &mut range.store);
+            for edge in stores.chain(&mut data.causes).chain([&mut data.read_at]) {
+                *edge = self.cause(*edge);
+            }
+            heap.fields.push(data);
+        }
+        heap.fields.iter_mut().for_each(|data| data.overlapping = self.fields(&data.overlapping));
+        let known = self.saved.known.iter();
+        heap.known =
+            known.filter_map(|&(place, field)| self.place(place).zip(self.field(field))).collect();
+    }
+
+    fn restore_classes(&self, heap: &mut Heap) {
+        let SavedHeap { classes, representatives, abandoned, .. } = self.saved;
+        for (data, &class, &representative) in
+            itertools::izip!(classes, &self.classes, representatives)
+        {
+            let Some(class) = class else { continue };
+            let mut data = data.clone();
+            data.fields = self.fields(&data.fields);
+            data.holders = self.fields(&data.holders);
+            data.status = data.status.and_then(|status| self.field(status));
+            data.tag.iter_mut().for_each(|tag| tag.place.class = class);
+            heap.classes[class.index()].adopt(data);
+            if let Some(representative) = self.class(representative).filter(|&it| it != class) {
+                heap.sets.merge_class(class, representative);
+            }
+        }
+        for whole in abandoned.iter().filter_map(|&whole| self.class(whole)) {
             heap.divisions.of.insert(whole, Division::Abandoned);
         }
-        let exposed = saved.classes.iter().zip(&self.classes).filter(|(data, _)| data.is_exposed);
-        let exposed = exposed.filter_map(|(_, &class)| class);
-        heap.absorb_exposure(exposed, saved.is_exposure_total, saved.is_exposure_transitive);
     }
 
-    fn restore_field(&self, heap: &mut Heap, field: FieldId) -> Option<FieldId> {
-        let mut data = self.saved.fields[field.index()].clone();
-        let own = if data.place.bytes == 0 {
-            let is_status = self.saved.classes[data.place.class.index()].status == Some(field);
-            heap.status(self.class(data.place.class).filter(|_| is_status)?)
-        } else {
-            let (first_place, place) = (self.place(data.first_place)?, self.place(data.place)?);
-            let own = heap.add_field(first_place);
-            heap.extend_place(own, place);
-            own
+    /// Restores the exposure, the wild accesses, the effects of handlers and the flags of units.
+    fn restore_effects(&self, heap: &mut Heap) {
+        let SavedHeap { exposure, wild_accesses, handlers, units, .. } = self.saved;
+        heap.exposure = Exposure {
+            is_total: heap.exposure.is_total || exposure.is_total,
+            classes: exposure.classes.iter().filter_map(|&class| self.class(class)).collect(),
+            ..exposure.clone()
         };
-        let Hull { numbers, targets, fragments, .. } = &mut data.hull;
-        (*targets, *fragments) = (self.set(heap, *targets), self.set(heap, *fragments));
-        numbers.iter_mut().for_each(|range| range.store = self.cause(range.store));
-        data.causes = data.causes.map(|cause| self.cause(cause));
-        for Variant { classes, .. } in &mut data.variants {
-            *classes = self.set(heap, *classes);
+        for (access, readers) in wild_accesses {
+            heap.footprints.insert(*access, (None, readers.clone()));
         }
-        heap.absorb_field(own, &data, data.hull, data.variants.clone());
-        Some(own)
+        for (dispatcher, (effects, readers)) in handlers {
+            let Some(dispatcher) = self.edit.function(*dispatcher) else { continue };
+            let effects = Interference {
+                uses: self.flags(&effects.uses),
+                writes: self.flags(&effects.writes),
+            };
+            heap.handlers.insert(dispatcher, (effects, readers.clone()));
+        }
+        for (unit, SavedFlags { entry, read, used, calls }) in self.units.iter().zip(units) {
+            let Some(unit) = unit else { continue };
+            let call = |(callee, changes): &(Unit, Changes)| {
+                Some((self.units[callee.index()]?, self.changes(changes)))
+            };
+            heap.flags[unit.index()] = UnitFlags {
+                entry: self.flags(entry),
+                read: self.flags(read),
+                used: self.flags(used),
+                calls: calls.iter().filter_map(call).collect(),
+                ..UnitFlags::default()
+            };
+        }
     }
-}
 
-impl Heap {
-    /// Makes the field `own` include its counterpart `other` from another heap. `hull` and
-    /// `variants` belong to `other`, translated to the numbering of this heap.
-    fn absorb_field(&mut self, own: FieldId, other: &Field, hull: Hull, variants: Vec<Variant>) {
-        self.absorb_invariant(own, &hull, other);
-        if other.is_written {
-            self.note_write(own);
-        }
-        if other.is_borrowing {
-            self.note_borrowing(own);
-        }
-        variants.into_iter().for_each(|variant| self.add_variant(own, variant));
-    }
-
-    /// Adds the exposure of another heap: its exposed `classes`, all objects if `is_total`, and
-    /// whatever exposed objects point to if `is_transitive`.
-    fn absorb_exposure(
-        &mut self,
-        classes: impl Iterator<Item = Class>,
-        is_total: bool,
-        is_transitive: bool,
-    ) {
-        if is_total {
-            self.expose_all();
-        }
-        classes.for_each(|class| self.expose_class(class));
-        if is_transitive {
-            self.expose_transitively();
+    /// Extends the restored unknowns by the declarations and the initialisers of the edited program.
+    fn add_new_text(&self, heap: &mut Heap) {
+        (0..heap.fields.len() as u32).for_each(|field| heap.initialise(FieldId(field)));
+        (0..heap.relations.len() as u32).for_each(|id| heap.initialise_relation(RelationId(id)));
+        let restored = FxHashSet::from_iter(self.classes.iter().flatten());
+        for class in (0..heap.classes.len() as u32).map(Class) {
+            if !restored.contains(&class) {
+                heap.outdate_footprints(class);
+            } else if heap.exposure.is_transitive && heap.class(class).is_exposed {
+                heap.expose_targets_of(class);
+            }
         }
     }
 }

@@ -72,7 +72,7 @@ impl Heap {
 
     /// Notes that the tag of `class` may receive the values `new` without an update of the variants
     /// of its members.
-    pub(crate) fn note_unchecked(&mut self, class: Class, new: Option<Interval>) {
+    fn note_unchecked(&mut self, class: Class, new: Option<Interval>) {
         let tag = self.classes[class.index()].tag.as_mut().expect("the class has a tag");
         let unchecked = tag.unchecked.into_iter().chain(new).reduce(Interval::join);
         if unchecked != std::mem::replace(&mut tag.unchecked, unchecked) {
@@ -100,7 +100,7 @@ impl Heap {
     }
 
     /// Joins `new` into the variant of `field` that has the same tag values.
-    pub(crate) fn add_variant(&mut self, field: FieldId, mut new: Variant) {
+    fn add_variant(&mut self, field: FieldId, mut new: Variant) {
         let variants = &mut self.fields[field.index()].variants;
         match variants.iter_mut().find(|variant| variant.tags == new.tags) {
             Some(old) => {

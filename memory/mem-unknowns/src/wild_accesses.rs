@@ -17,13 +17,14 @@ use mem_values::hull::Values;
 use mem_values::targets::{Class, TargetSet};
 use numeric::Interval;
 use rustc_hash::FxBuildHasher;
+use serde::{Deserialize, Serialize};
 
 use crate::classes::Kind;
 use crate::heap::Heap;
 use crate::{HEAP_FIELD_COST, HEAP_PLACE_COST};
 
 /// The objects that an access without a known target may reach.
-#[derive(Clone, Copy, PartialEq, Eq, Hash)]
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum Reach {
     /// The objects whose addresses a number may be.
     Exposed,
@@ -32,7 +33,7 @@ pub enum Reach {
 }
 
 /// The objects whose lifetimes an operation may end.
-#[derive(Clone, Copy, PartialEq, Eq, Hash)]
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum Release {
     /// The blocks of `malloc`, as by `free`.
     Heap,
@@ -43,7 +44,7 @@ pub enum Release {
 }
 
 /// What an access without a known target does to the objects that it reaches.
-#[derive(Clone, Copy, PartialEq, Eq, Hash)]
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum WildAccess {
     /// It reads any of their bytes.
     Read,

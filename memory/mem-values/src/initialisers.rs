@@ -2,6 +2,7 @@
 //! The contents of static objects at the start of the program.
 
 use std::collections::BTreeMap;
+use std::hash::Hash;
 
 use cfa::{IntTy, Module, ObjectId, ObjectOp, Op, Scope};
 use fixedbitset::FixedBitSet;
@@ -33,6 +34,15 @@ impl InitialContents {
     /// Whether no later initialiser writes to the object.
     pub fn is_complete(&self) -> bool {
         !self.is_continued
+    }
+
+    /// A value that identifies the contents, given a `name` for each object whose address they hold.
+    pub fn description<N: Hash>(&self, name: impl Fn(ObjectId) -> N) -> impl Hash {
+        let scalars = self.scalars.iter().map(|(offset, &(bytes, scalar))| match scalar {
+            Scalar::Number(value) => (offset, bytes, value, None),
+            Scalar::Address(object, at) => (offset, bytes, at.into(), Some(name(object))),
+        });
+        (Vec::from_iter(scalars), self.is_zeroed, self.is_continued)
     }
 }
 

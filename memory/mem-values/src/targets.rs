@@ -376,10 +376,14 @@ impl TargetSets {
     }
 
     /// Interns `targets` from another table, translating their classes by `rename`, which must be
-    /// injective.
-    pub fn copy(&mut self, targets: &[Target], rename: impl Fn(Class) -> Class) -> TargetSet {
-        let renamed = |target: &Target| Target { class: rename(target.class), ..*target };
-        let mut targets = Vec::from_iter(targets.iter().map(renamed));
+    /// injective. A target whose class has no translation is left out.
+    pub fn copy(
+        &mut self,
+        targets: &[Target],
+        rename: impl Fn(Class) -> Option<Class>,
+    ) -> TargetSet {
+        let renamed = |target: &Target| Some(Target { class: rename(target.class)?, ..*target });
+        let mut targets = Vec::from_iter(targets.iter().filter_map(renamed));
         targets.sort_unstable();
         self.number_of(targets)
     }

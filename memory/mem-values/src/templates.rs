@@ -241,15 +241,6 @@ impl Relation {
         true
     }
 
-    /// Joins in the bounds of `other`, another copy of this relation, without widening. Returns
-    /// whether the bounds have grown.
-    pub fn absorb(&mut self, other: &Self) -> bool {
-        let old = self.bounds;
-        self.bounds = old.join(other.bounds);
-        self.growths = self.growths.max(other.growths);
-        self.bounds != old
-    }
-
     /// Whether the relation no longer constrains its fields.
     pub fn is_given_up(&self) -> bool {
         self.bounds.excess == Bound::Unbounded

@@ -231,7 +231,7 @@ fn ranges(known: Known) -> Ranges {
     let intervals = match known {
         Known::Nothing | Known::Lost(..) | Known::Race { .. } => Vec::new(),
         Known::Value(value) => vec![(Quantity::Operand, value)],
-        Known::Operands(_, [left, right]) => vec![(Quantity::Left, left), (Quantity::Right, right)],
+        Known::Operands([left, right]) => vec![(Quantity::Left, left), (Quantity::Right, right)],
         Known::Index { index, length } => {
             vec![(Quantity::Index, index), (Quantity::Length, length)]
         }

@@ -8,13 +8,14 @@ use std::sync::Arc;
 use cpa_core::domain::Readers;
 use mem_values::flags::{FieldId, FlagVector, Flags};
 use mem_values::targets::Class;
+use serde::{Deserialize, Serialize};
 
 use super::{Actor, ActorId, ThreadId, Threads};
 use crate::{HEAP_FIELD_COST, Heap};
 
 /// What code may do that can run between any two steps: other threads, or handlers. The values that
 /// it writes are in the invariants of the fields.
-#[derive(Clone, PartialEq, Default, Debug)]
+#[derive(Clone, PartialEq, Default, Debug, Serialize, Deserialize)]
 pub struct Interference {
     /// A mask of the fields that the code reads or writes.
     pub uses: FlagVector,
