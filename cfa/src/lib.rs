@@ -18,7 +18,7 @@
 //!   [`firmware`], [`threads`].
 //! - Analyses: [`loops`], [`liveness`], [`postdominators`], `reachability`, `scc`, `relevance`.
 //! - Transformations: [`builder`], [`cursor`], `rewrite`, `slice`, `path_program`, `summarized`.
-//! - Source mapping: [`location`], [`encoding`], [`names`], [`lvalues`], [`sites`], [`cexpr`], [`dump`].
+//! - Source mapping: [`location`], [`encoding`], [`names`], [`types`], [`lvalues`], [`sites`], [`cexpr`], [`dump`].
 
 pub mod addresses;
 pub mod assertions;
@@ -66,6 +66,7 @@ mod summarized;
 mod table;
 pub mod termination;
 pub mod threads;
+pub mod types;
 pub mod verify;
 
 pub use behaviours::{Behaviour, Behaviours};

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The structures whose members the program accesses. An operation has only an address, so this is
-//! all that is left of the type of `p` in `p->next`.
+//! The structures whose members the program accesses. An operation has only an address, so this table
+//! tells where `next` lies for the load of `p->next`.
 
 use rustc_hash::FxHashMap;
 

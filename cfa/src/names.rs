@@ -5,8 +5,9 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use crate::checked::CheckedModule;
-use crate::ids::{NodeId, VarId};
+use crate::ids::{NodeId, ObjectId, VarId};
 use crate::ir::Span;
+use crate::types::Type;
 
 /// A declared name and its scope.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -20,8 +21,17 @@ pub struct Declaration {
     /// string for a scalar. The list is empty if the object lies in memory, or if the name denotes
     /// no object.
     pub parts: Vec<(VarId, Arc<str>)>,
-    /// Whether the declared object is a pointer.
-    pub pointer: bool,
+    /// The object that holds the value, if that lies in memory at a fixed address.
+    pub object: Option<ObjectId>,
+    /// The declared type; [`Type::Other`] if the name denotes no object.
+    pub ty: Type,
+}
+
+impl Declaration {
+    /// Whether the name denotes a pointer that a variable of the module holds.
+    pub fn is_pointer_variable(&self) -> bool {
+        matches!(self.ty, Type::Pointer(_)) && !self.parts.is_empty()
+    }
 }
 
 /// How a loop is written.
@@ -59,27 +69,28 @@ pub struct Name {
 }
 
 impl CheckedModule {
+    /// The declarations in scope at a byte offset that no other one hides, the latest first.
+    pub fn declarations_at(&self, file: u32, at: u32) -> Vec<&Declaration> {
+        let is_visible = |it: &&Declaration| {
+            it.visible.file == file && (it.visible.start..it.visible.end).contains(&at)
+        };
+        let mut found = Vec::from_iter(self.declarations.iter().filter(is_visible));
+        found.sort_by_key(|declaration| declaration.visible.start);
+        found.reverse();
+        let mut names = rustc_hash::FxHashSet::default();
+        found.retain(|declaration| names.insert(&*declaration.name));
+        found
+    }
+
     /// The variables in scope at a byte offset, with their names.
     pub fn names_at(&self, file: u32, at: u32) -> BTreeMap<VarId, Name> {
-        // Later declarations shadow earlier ones.
-        let mut meant: BTreeMap<&str, &Declaration> = BTreeMap::new();
-        for declaration in &self.declarations {
-            let visible = declaration.visible;
-            if visible.file == file && visible.start <= at && at < visible.end {
-                let known = meant.entry(&declaration.name).or_insert(declaration);
-                if known.visible.start <= visible.start {
-                    *known = declaration;
-                }
+        let mut names = BTreeMap::new();
+        for declaration in self.declarations_at(file, at) {
+            for (var, path) in &declaration.parts {
+                let text = format!("{}{path}", declaration.name);
+                names.insert(*var, Name { text, pointer: declaration.is_pointer_variable() });
             }
         }
-        let named = |declaration: &&Declaration| {
-            let Declaration { name, pointer, .. } = *declaration;
-            let (name, pointer) = (name.clone(), *pointer);
-            declaration.parts.clone().into_iter().map(move |(var, path)| {
-                let text = format!("{name}{path}");
-                (var, Name { text, pointer: pointer && path.is_empty() })
-            })
-        };
-        meant.values().flat_map(named).collect()
+        names
     }
 }

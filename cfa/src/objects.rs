@@ -333,6 +333,8 @@ pub struct Module {
     pub has_argument_strings: bool,
     /// The expressions that occur with pointer type.
     pub pointers: FxHashSet<ExprId>,
+    /// The structures and unions of the program.
+    pub records: Arc<[crate::types::Record]>,
     /// The expressions that select members of structures.
     pub members: crate::Members,
     /// The alignment in bytes that an allocation guarantees, by edge, unless it is `malloc`'s.

@@ -4,7 +4,7 @@
 use std::sync::Arc;
 
 /// What a variable or an object holds.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Hash)]
 pub enum Role {
     /// A variable or object without a special role.
     #[default]
@@ -30,6 +30,10 @@ pub enum Role {
     /// The address of a new object of the library, which the program reaches only through unmodelled
     /// pointers. Its contents are no inputs.
     UnmodelledObject,
+    /// A number on its way to a member of a union. A pointer in another member is invalid afterwards.
+    VariantNumber,
+    /// The size in bytes of the member array that bounds a pointer, or 0 if only its object does.
+    MemberSize,
 }
 
 /// What a function is for.

@@ -71,17 +71,11 @@ fn protocol(summary: &Summary) -> Option<Check> {
 pub(crate) fn send_states(session: &Session, loaded: &Loaded) -> Result<(), Failure> {
     let lines = verifier::Lines { files: session.args.states_of.clone(), number: None };
     let mut sent = Ok(());
-    let ended = session.verifier().states_at(
-        loaded,
-        session.debug_info(),
-        lines,
-        &session.cancel,
-        &mut |found| {
-            let found = found.clone().into_iter();
-            let lines = found.map(|((file, line), states)| LineStates { file, line, states });
-            sent = send(&Event::States(lines.collect()));
-        },
-    );
+    let ended = session.verifier().states_at(loaded, lines, &session.cancel, &mut |found| {
+        let found = found.clone().into_iter();
+        let lines = found.map(|((file, line), states)| LineStates { file, line, states });
+        sent = send(&Event::States(lines.collect()));
+    });
     match ended {
         Ok(()) => sent,
         // The analysis knows only that it was cancelled, and the session knows for which limit.

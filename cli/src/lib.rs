@@ -25,7 +25,6 @@
 //! | `causes`, `timeline` | why checks are open and what to do next; where the time went |
 //! | `results`, `output`, `dump`, `explain` | printed results and output files |
 //! | `suggestions` | candidate invariants that would close open lines |
-//! | `debug_info` | the types of variables, for `--state-at` and hovers |
 //! | `confirm`, `validate` | native execution of counterexamples; witness validation |
 //! | [`patching`] | `cpa-loopabs` |
 
@@ -34,7 +33,7 @@ mod cache;
 mod causes;
 mod confirm;
 mod crash;
-mod debug_info;
+
 mod description;
 pub mod driver;
 mod dump;

@@ -14,7 +14,6 @@ use cfa_c::{Executable, Loaded};
 use cpa_core::{CancelToken, Check, Metric, Outcome, Reason, Statistics, Stop, Verdict};
 use report::summary::Summary;
 use report::verdict::VerdictLine;
-use verifier::debug_info::DebugInfo;
 use verifier::resources::memory_used;
 use verifier::schedule::Schedule;
 use verifier::{
@@ -23,7 +22,6 @@ use verifier::{
 };
 
 use crate::args::{Args, Dump, DumpFormat, SourceLine};
-use crate::debug_info::DeclaredTypes;
 use crate::entry::{Caller, Entry};
 use crate::input::{self, Input, Purpose};
 use crate::ledger::{Ledger, is_cancelled};
@@ -64,8 +62,6 @@ pub(crate) struct Session {
     /// The program lowered for concrete execution. Set during loading, if the program is run on
     /// test cases.
     executable: OnceLock<Arc<Executable>>,
-    /// Set during loading, if states are to be described.
-    debug_info: OnceLock<Arc<DebugInfo>>,
     /// The state of `--self-check`, if requested. Set once the program is loaded.
     self_check: OnceLock<Arc<SelfCheck>>,
     /// The state of the incremental analysis with `--cache`. Set once the program is loaded.
@@ -133,7 +129,6 @@ impl Session {
             caller: OnceLock::new(),
             executable: OnceLock::new(),
             substituted: OnceLock::new(),
-            debug_info: OnceLock::new(),
             self_check: OnceLock::new(),
             incremental: OnceLock::new(),
         })
@@ -218,11 +213,7 @@ impl Session {
             }
             let caller = entry.caller();
             let is_tested = self.samples.applies(args, config, entry.options(), caller)?;
-            let mut types = None;
             let lowered = entry.load(kept, is_tested, |linkable| {
-                if args.state_at.is_some() || !args.states_of.is_empty() {
-                    types = Some(DeclaredTypes::of(&linkable.linked));
-                }
                 std::mem::replace(&mut is_announced, true)
                     || description::announce(linkable, args, config, &self.samples)
             })?;
@@ -231,9 +222,6 @@ impl Session {
             let Some((loaded, executable)) = lowered else {
                 return Ok(ControlFlow::Break(String::new()));
             };
-            if let Some(types) = types {
-                self.debug_info.get_or_init(|| types.located_in(loaded.checked()).into());
-            }
             if let Some(executable) = executable {
                 _ = self.executable.set(executable.into());
             }
@@ -256,10 +244,6 @@ impl Session {
             incremental: None,
             testing: None,
         }
-    }
-
-    pub(crate) fn debug_info(&self) -> Arc<DebugInfo> {
-        self.debug_info.get().cloned().unwrap_or_default()
     }
 
     fn caller(&self) -> Caller {
@@ -286,7 +270,7 @@ impl Session {
         let wanted = verifier::Lines { files: vec![file.into()], number: Some(place.line) };
         let mut states = None;
         self.verifier()
-            .states_at(loaded, self.debug_info(), wanted, &self.cancel, &mut |found| {
+            .states_at(loaded, wanted, &self.cancel, &mut |found| {
                 states = found.values().cloned().reduce(|one, other| [one, other].concat());
             })
             .map_err(|stop| format!("nothing is known at {name}, since {stop}; raise the limit"))?;

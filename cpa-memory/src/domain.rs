@@ -20,7 +20,6 @@ use mem_values::flags::Flags;
 use mem_values::layers::Layers;
 use rustc_hash::FxHasher;
 
-use crate::debug_info::DebugInfo;
 use crate::facts::{Fact, Facts};
 use crate::state::{Cell, Frame, State, Value};
 use crate::transfer::Transfer;
@@ -48,7 +47,6 @@ pub struct MemoryDomain {
     layers: Layers,
     /// Whether the passes over the whole program analyse its threads.
     with_threads: bool,
-    debug_info: Arc<DebugInfo>,
 }
 
 impl MemoryDomain {
@@ -60,7 +58,6 @@ impl MemoryDomain {
             heap,
             layers: Layers::all(),
             with_threads: false,
-            debug_info: Arc::default(),
         }
     }
 
@@ -69,12 +66,6 @@ impl MemoryDomain {
     #[must_use]
     pub fn with_threads(self) -> Self {
         Self { with_threads: analyses_threads(&self.heap.ir), ..self }
-    }
-
-    /// Supplies the names and types with which states are described.
-    #[must_use]
-    pub fn with_debug_info(self, debug_info: Arc<DebugInfo>) -> Self {
-        Self { debug_info, ..self }
     }
 
     /// The objects that the latest pass has found to be accessed by several threads.
@@ -458,6 +449,6 @@ impl Passes for MemoryDomain {
     }
 
     fn describe(&mut self, states: &[&State], place: Span) -> Vec<String> {
-        crate::export::describe(states, &self.heap, &self.debug_info, place)
+        crate::export::describe(states, &self.heap, place)
     }
 }

@@ -2,7 +2,6 @@
 //! States in terms of the source: as text for a person, and as conditions for a witness.
 
 mod conditions;
-pub mod debug_info;
 mod description;
 mod quantities;
 mod snapshot;

@@ -76,7 +76,6 @@ mod units;
 mod visibility;
 
 pub use domain::{MemoryDomain, analyses_threads};
-pub use export::debug_info;
 pub use mem_unknowns::threads::SharedObject;
 pub use mem_values::layers::Layers;
 pub use state::State;

@@ -9,7 +9,6 @@ use algo_campaign::FuzzerOptions;
 use cfa::Program;
 use cfa_passes::Loaded;
 use cpa_core::{CancelToken, Cx, Facts, Stop};
-use cpa_memory::debug_info::DebugInfo;
 use steps::Steps;
 
 use crate::resources::Meter;
@@ -70,7 +69,6 @@ impl Verifier {
     pub fn states_at(
         &self,
         loaded: &Loaded,
-        debug_info: Arc<DebugInfo>,
         lines: Lines,
         cancel: &CancelToken,
         report: &mut dyn FnMut(&LineStates),
@@ -79,7 +77,6 @@ impl Verifier {
         let internal = |error: Error| Stop::Internal(error.to_string());
         let mut run =
             Run::new(&silent, &meter, loaded, &[], &Facts::default()).map_err(internal)?;
-        run.facts.publish(debug_info);
         run.wanted.lines = Some(lines);
         let mut ended = Ok(());
         for (pass, budget) in DESCRIBING_PASSES {

@@ -88,7 +88,6 @@ pub use algo_bmc_sat::induction::Refutations;
 pub use campaign::{CampaignResults, Testing};
 pub use cfa_interp::{Need, PossibleViolation};
 pub use config::Config;
-pub use cpa_memory::debug_info;
 pub use error::Error;
 pub use incremental::{IncrementalRun, Record};
 pub use induction::InductionReport;

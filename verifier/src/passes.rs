@@ -118,7 +118,6 @@ impl Run<'_> {
             && self.expectations().is_none_or(|cached_run| !cached_run.lacks_fixpoint);
         let mut task = ModuleTask {
             checked: Arc::clone(self.loaded.checked()),
-            debug_info: facts.results().next().unwrap_or_default(),
             config: self.queue[id].stage.config.clone(),
             workers: None,
             self_check: self.verifier.self_check.clone(),

@@ -12,7 +12,6 @@ use cfa_passes::Lowered;
 use cfa_smt::Encoding;
 use cpa_core::domain::Interpretable;
 use cpa_core::{Engine, Workers};
-use cpa_memory::debug_info::DebugInfo;
 use cpa_predicate::region::Library;
 use cpa_predicate::{Manager, Settings};
 use invgen::SpareCore;
@@ -45,8 +44,6 @@ pub struct Task {
 #[derive(Clone)]
 pub(crate) struct ModuleTask {
     pub(crate) checked: Arc<CheckedModule>,
-    /// Empty unless states are to be described.
-    pub(crate) debug_info: Arc<DebugInfo>,
     pub(crate) config: Config,
     pub(crate) workers: Option<Workers>,
     pub(crate) self_check: Option<Arc<SelfCheck>>,
@@ -104,7 +101,6 @@ impl Task {
     pub(crate) fn on_module(&self) -> ModuleTask {
         ModuleTask {
             checked: Arc::clone(&self.program.checked),
-            debug_info: Arc::default(),
             config: self.config.clone(),
             workers: self.spare_core.as_ref().map(|core| core.workers.clone()),
             self_check: self.self_check.clone(),

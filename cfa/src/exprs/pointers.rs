@@ -112,6 +112,23 @@ impl Exprs {
         self.intern(ExprKind::Pointer(PointerExpr::Distance(left, right)), ty)
     }
 
+    /// The signed [distance](Self::distance) of `pointer` from `start` as a sum of subscripts, if `pointer` is
+    /// written as `start` plus some offsets.
+    pub fn evident_distance(&mut self, pointer: ExprId, start: ExprId) -> Option<ExprId> {
+        let ty = signed(self.ty(pointer));
+        let (start, displacement) = self.as_displaced(start).unwrap_or((start, 0));
+        let (mut rest, mut sum) = (pointer, self.constant(ty, -displacement));
+        while rest != start {
+            let ExprKind::Pointer(PointerExpr::Offset { base, index, scale }) = self.get(rest).kind
+            else {
+                return None;
+            };
+            let index = self.cast(index, ty);
+            (rest, sum) = (base, self.integer_offset(sum, index, scale));
+        }
+        Some(sum)
+    }
+
     /// Builds the conversion of a pointer to an unsigned integer of the same width, as in
     /// `(uintptr_t)p`, which exposes the pointer's object.
     pub fn expose(&mut self, pointer: ExprId) -> ExprId {

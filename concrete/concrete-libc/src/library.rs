@@ -126,7 +126,8 @@ impl Definition {
 
 const MEMBER: Definition = function(Executable::MEMBER_BOUNDS, |call| {
     let [start, room] = call.arguments();
-    call.libc.members.push(start..start.wrapping_add(room));
+    // A pointer that only its object bounds has the greatest room.
+    call.libc.members.extend(start.checked_add(room).map(|end| start..end));
     Ok(0)
 })
 .repeatable();

@@ -11,12 +11,12 @@
 use std::borrow::Cow;
 
 use cfa::Span;
+use cfa::types::Type;
 use itertools::Itertools;
 use mem_unknowns::Heap;
 use mem_values::flags::Flags;
 use numeric::Interval;
 
-use super::debug_info::{DebugInfo, Type};
 use super::quantities::{Cases, Column};
 use super::snapshot::Snapshot;
 use crate::state::State;
@@ -37,14 +37,11 @@ const DEFECTS: [(Flags, &str); 5] = [
 ];
 
 /// What holds in all `states` for the variables in scope at `place`, and for what they point to.
-pub(crate) fn describe(
-    states: &[&State],
-    heap: &Heap,
-    info: &DebugInfo,
-    place: Span,
-) -> Vec<String> {
-    let (variables, mut scratch) = (info.variables_at(place), Cow::Borrowed(heap));
-    let snapshots = states.iter().map(|it| Snapshot::new(it, heap, &mut scratch, info, &variables));
+pub(crate) fn describe(states: &[&State], heap: &Heap, place: Span) -> Vec<String> {
+    let (variables, mut scratch) =
+        (heap.ir.declarations_at(place.file, place.start), Cow::Borrowed(heap));
+    let snapshots =
+        states.iter().map(|it| Snapshot::new(it, heap, &mut scratch, &heap.ir, &variables));
     let cases = Cases { snapshots: snapshots.collect(), machine: heap.module().machine };
     let columns = cases.columns();
 

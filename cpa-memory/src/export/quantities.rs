@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The integers that C can compute from lvalues, with their bounds and their pairwise relations.
 
+use cfa::types::Type;
 use cfa::{IntTy, MachineModel};
 use itertools::Itertools;
 use mem_numbers::form::Form;
@@ -8,7 +9,6 @@ use mem_unknowns::comparisons::{Comparison, Operand, Shape};
 use mem_values::flags::Flags;
 use numeric::Interval;
 
-use super::debug_info::Type;
 use super::snapshot::{Lvalue, Snapshot};
 
 /// The greatest factor and the greatest constant in a relation.

@@ -8,7 +8,9 @@
 use std::borrow::Cow;
 use std::collections::VecDeque;
 
-use cfa::{IntTy, Scope, VarId};
+use cfa::names::Declaration;
+use cfa::types::{RecordId, Type};
+use cfa::{CheckedModule, IntTy, Scope, VarId};
 use cfa_analysis::Damage;
 use cpa_core::domain::Detail;
 use mem_numbers::form::Form;
@@ -16,7 +18,6 @@ use mem_unknowns::Heap;
 use mem_values::targets::{Class, Place};
 use numeric::Interval;
 
-use super::debug_info::{DebugInfo, Type, Variable};
 use crate::cells::Location;
 use crate::state::{ObjectIndex, State, Value};
 
@@ -52,21 +53,21 @@ impl<'d> Snapshot<'d> {
         state: &State,
         heap: &Heap,
         scratch: &mut Cow<'_, Heap>,
-        info: &'d DebugInfo,
-        variables: &[&'d Variable],
+        checked: &'d CheckedModule,
+        variables: &[&'d Declaration],
     ) -> Self {
         let mut reader = Reader {
             original: state,
             heap,
             scratch,
-            info,
+            checked,
             state: state.clone(),
             lvalues: Vec::new(),
             unfollowed: VecDeque::new(),
             followed: Vec::new(),
             dereferences: 0,
         };
-        let is_local = |variable: &&Variable| variable.declaration.visible.end != u32::MAX;
+        let is_local = |variable: &&Declaration| variable.visible.end != u32::MAX;
         let (mut locals, globals): (Vec<_>, Vec<_>) = variables.iter().copied().partition(is_local);
         locals.reverse();
         reader.read_all(&locals);
@@ -83,7 +84,7 @@ impl<'d> Snapshot<'d> {
 #[derive(Clone, Copy)]
 enum Storage<'d> {
     /// In the variables of the module that make up this variable.
-    Parts(&'d Variable),
+    Parts(&'d Declaration),
     /// At a distance from the anchor of an object.
     Memory(ObjectIndex, Form),
 }
@@ -92,7 +93,7 @@ struct Reader<'a, 'h, 'd> {
     original: &'a State,
     heap: &'a Heap,
     scratch: &'a mut Cow<'h, Heap>,
-    info: &'d DebugInfo,
+    checked: &'d CheckedModule,
     /// The original state after the loads so far.
     state: State,
     lvalues: Vec<Lvalue<'d>>,
@@ -105,7 +106,7 @@ struct Reader<'a, 'h, 'd> {
 
 impl<'d> Reader<'_, '_, 'd> {
     /// Lists some variables, and then what they point to, breadth first.
-    fn read_all(&mut self, variables: &[&'d Variable]) {
+    fn read_all(&mut self, variables: &[&'d Declaration]) {
         self.dereferences = 0;
         for &variable in variables {
             if variable.ty == Type::Other || self.lvalues.len() >= MAX_LVALUES {
@@ -118,7 +119,7 @@ impl<'d> Reader<'_, '_, 'd> {
                 }
                 None => Storage::Parts(variable),
             };
-            self.read(variable.declaration.name.to_string(), &variable.ty, storage);
+            self.read(variable.name.to_string(), &variable.ty, storage);
         }
         while let Some(pointer) = self.unfollowed.pop_front() {
             if pointer.dereferences < MAX_DEREFERENCES && self.lvalues.len() < MAX_LVALUES {
@@ -140,7 +141,7 @@ impl<'d> Reader<'_, '_, 'd> {
                 is_used.then(|| Value::pointer(object, offset, self.heap.word))
             }
             (_, Storage::Memory(object, offset)) => self.value_in_memory(object, offset, ty),
-            (_, Storage::Parts(Variable { declaration, .. })) => {
+            (_, Storage::Parts(declaration)) => {
                 let path = &text[declaration.name.len()..];
                 let part = declaration.parts.iter().find(|(_, own)| **own == *path);
                 part.and_then(|&(var, _)| self.value_of_variable(var, ty))
@@ -167,8 +168,8 @@ impl<'d> Reader<'_, '_, 'd> {
     }
 
     /// Lists the members of a record. `prefix` ends with `.` or `->`.
-    fn read_members(&mut self, prefix: &str, record: usize, storage: Storage<'d>) {
-        for member in &self.info.records[record] {
+    fn read_members(&mut self, prefix: &str, record: RecordId, storage: Storage<'d>) {
+        for member in &self.checked.module.record(record).members {
             let storage = match storage {
                 Storage::Parts(_) => storage,
                 Storage::Memory(object, start) => {
@@ -317,7 +318,7 @@ impl<'d> Reader<'_, '_, 'd> {
     fn is_optimised_out(&self, place: Place) -> bool {
         let object = self.heap.class(place.class).declared();
         let mut ranges =
-            object.and_then(|it| self.info.optimised_out.get(&it)).into_iter().flatten();
+            object.and_then(|it| self.heap.tables.optimised_out.get(&it)).into_iter().flatten();
         ranges.any(|it| place.overlaps(Place::scalar(place.class, it.start, it.end - it.start)))
     }
 }

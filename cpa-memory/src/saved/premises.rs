@@ -62,6 +62,8 @@ pub(super) fn of(heap: &Heap, outline: &Outline) -> Option<Premises> {
         is_released: _,
         restored: _,
         list_heads: _,
+        character_arrays: _,
+        optimised_out: _,
         sizes: _,
     } = &*heap.tables;
     if !heap.is_saved_completely() || frames.is_some() || threads.is_some() {

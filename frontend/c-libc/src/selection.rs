@@ -27,9 +27,7 @@ use crate::declared::{self, STRUCTURES, integer_name};
 use crate::format::literal_format;
 use crate::locale::changes_locale;
 use crate::translations::TRANSLATE;
-use crate::{
-    environment, getopt, heap, math, member_in, names, scanf, signals, sscanf, streams, threads,
-};
+use crate::{environment, getopt, heap, math, names, scanf, signals, sscanf, streams, threads};
 use c_syntax::usage::{Usage, usages};
 
 /// The name of the generated source file that holds the C models of library functions.
@@ -428,12 +426,9 @@ pub fn called_name(name: &str) -> &str {
     }
 }
 
-/// Whether some call may be given a member array.
+/// Whether some call may be given a member array, directly or through a variable.
 fn passes_member(ast: &Ast<'_>) -> bool {
-    ast.exprs.iter().any(|(expr, _)| match expr {
-        Expr::Call(_, args) => args.iter().any(|&arg| member_in(ast, arg).is_some()),
-        _ => false,
-    })
+    ast.exprs.iter().any(|(expr, _)| matches!(expr, Expr::Member { .. }))
 }
 
 /// Whether a program names one of some functions or variables, even in a call whose result is

@@ -28,6 +28,7 @@
 //! | [`expressions`], `qualification`, `builtins` | the types and qualifiers of expressions |
 //! | `selection`, [`overloads`] | what `_Generic` and `<tgmath.h>` select |
 //! | `unaligned` | accesses through a typedef that lowers an alignment |
+//! | [`member_bounds`], `unions` | which member a pointer may reach, and which stores invalidate a pointer |
 //! | [`object_sizes`] | the results of `__builtin_object_size` |
 //! | `constants` | the values of constant expressions |
 //! | [`types`], [`qualifiers`] | C types and conversions |
@@ -62,6 +63,7 @@ pub mod initialisers;
 pub mod layout;
 pub mod linker;
 pub mod literals;
+pub mod member_bounds;
 pub mod model;
 pub mod object_sizes;
 pub mod overloads;
@@ -85,6 +87,7 @@ mod tests;
 pub mod types;
 mod unaligned;
 pub mod undeclared;
+mod unions;
 
 pub use c_spec::Fact;
 pub use model::{SemanticModel, UnitModel};

@@ -98,7 +98,15 @@ impl Outline {
             Scope::Global => None,
         };
         let variables = Vec::from_iter(module.vars.iter().map(|var| {
-            namer.name(("variable", &var.name, owner(var.scope), var.ty, var.float, var.temporary))
+            namer.name((
+                "variable",
+                &var.name,
+                owner(var.scope),
+                var.ty,
+                var.float,
+                var.temporary,
+                var.role,
+            ))
         }));
         let objects = Vec::from_iter(module.objects.iter().map(|object| {
             let layout = (object.size, object.align, object.constant);

@@ -391,8 +391,12 @@ fn callback_origin() -> HavocOrigin {
 fn call_with_any_arguments(code: &mut Builder<'_>, callee: FuncId) {
     let mut args = Vec::new();
     for param in code.module.funcs[callee.index()].params.clone() {
+        let cfa::Var { ty, ghost, .. } = code.module.vars[param.index()];
+        if ghost {
+            args.push(code.module.exprs.constant(ty, 0));
+            continue;
+        }
         let param = code.module.read(param);
-        let ty = code.module.exprs.ty(param);
         let arg = code.havoc(callback_origin(), ty);
         if code.module.pointers.contains(&param) {
             code.module.pointers.insert(arg);

@@ -16,6 +16,7 @@
 //! ```
 
 mod arenas;
+mod character_arrays;
 mod effects;
 mod frames;
 mod roles;
@@ -23,6 +24,7 @@ mod scans;
 mod threads;
 
 use std::collections::BTreeSet;
+use std::ops::Range;
 
 use cfa::objects::Check;
 use cfa::{
@@ -37,6 +39,7 @@ use mem_values::initialisers::{InitialContents, initial_contents};
 use rustc_hash::{FxHashMap, FxHashSet};
 
 pub use crate::arenas::BumpAllocators;
+pub use crate::character_arrays::{CharacterArray, CharacterArrays};
 pub use crate::effects::{Effect, Effects};
 pub use crate::frames::FrameTables;
 pub use crate::roles::Role;
@@ -165,6 +168,11 @@ pub struct Tables {
     pub threads: Option<ThreadTables>,
     /// What each function may change.
     pub effects: Effects,
+    /// The bytes of each object whose stores the passes have removed, since nothing loads them. States may
+    /// have stale values for them.
+    pub optimised_out: FxHashMap<ObjectId, Vec<Range<i64>>>,
+    /// Where the types of the program have arrays of characters.
+    pub character_arrays: CharacterArrays,
 }
 
 impl Tables {
@@ -360,6 +368,8 @@ impl Tables {
             outputs: outputs(checked, &edges),
             sizes,
             interference: Interference::new(checked),
+            optimised_out: removed_stores(checked),
+            character_arrays: CharacterArrays::new(checked),
         }
     }
 
@@ -370,6 +380,21 @@ impl Tables {
             && data.visible.is_none()
             && !self.interference.changes_object(cfa_analysis::Damage::Pointer, object)
     }
+}
+
+fn removed_stores(checked: &CheckedModule) -> FxHashMap<ObjectId, Vec<Range<i64>>> {
+    let (exprs, mut removed) = (&checked.module.exprs, FxHashMap::<_, Vec<_>>::default());
+    for (before, after) in checked.replay_graph.edges.iter().zip(&checked.module.graph.edges) {
+        let (address, bytes) = match (&before.op, &after.op) {
+            (&Op::Store { addr, value, .. }, Op::Skip) => (addr, exprs.ty(value).bits / 8),
+            (&Op::Zero { addr, .. }, Op::Skip) => (addr, u32::MAX),
+            _ => continue,
+        };
+        if let Some((object, offset)) = exprs.as_address(address) {
+            removed.entry(object).or_default().push(offset..offset + i64::from(bytes));
+        }
+    }
+    removed
 }
 
 fn checked_loads(module: &Module, edges: &[usize]) -> FixedBitSet {

@@ -203,8 +203,11 @@ impl<'a> Tracer<'a> {
         let targets = program.guards.iter().filter_map(|guard| guard.target);
         let failing =
             targets.flat_map(|target| &program.node(target).entering).map(|&id| program.edge(id));
-        let pointers =
-            program.checked.declarations.iter().filter(|declaration| declaration.pointer);
+        let pointers = program
+            .checked
+            .declarations
+            .iter()
+            .filter(|declaration| declaration.is_pointer_variable());
         Self {
             program,
             sources,

@@ -220,7 +220,9 @@ impl<'a> Explainer<'a> {
                 "the pointer is uninitialized or points to no object".into()
             }
             (Fault::UninitializedRead, _) => {
-                self.declared(named.filter(|found| after.is_empty() || !found.pointer));
+                self.declared(
+                    named.filter(|found| after.is_empty() || !found.is_pointer_variable()),
+                );
                 "this value has not been initialized".into()
             }
             (Fault::IncompatibleCall, operands) => {
@@ -250,7 +252,7 @@ impl<'a> Explainer<'a> {
                 format!("{value} is outside the range {} to {}", to.min(), to.max())
             }
             (_, Operands::Index { index, length }) => {
-                self.declared(named.filter(|found| !found.pointer));
+                self.declared(named.filter(|found| !found.is_pointer_variable()));
                 let elements = count(self.value(length)?, "element");
                 format!("index {} is outside an array of {elements}", self.value(index)?)
             }

@@ -28,9 +28,7 @@ pub(crate) fn is_selected(config: &Config) -> bool {
 /// Builds the abstract interpreter for `task`.
 pub(crate) fn interpreter(mut task: ModuleTask) -> AbstractInterpreter {
     let layers = !Layers::from_iter(task.config.absint_without_layers.iter().copied());
-    let domain = MemoryDomain::of(&task.checked)
-        .with_layers(layers)
-        .with_debug_info(Arc::clone(&task.debug_info));
+    let domain = MemoryDomain::of(&task.checked).with_layers(layers);
     let floor =
         task.config.absint_floor.then(|| PointsTo::of(&task.checked, domain.tables())).flatten();
     if cpa_memory::analyses_threads(&task.checked) {

@@ -143,7 +143,10 @@ pub(super) fn of_callback(
         }
         arguments.push(word);
     }
-    if executable.module.funcs[function.index()].params.len() > parameters.len() {
+    let module = &executable.module;
+    let declared =
+        module.funcs[function.index()].params.iter().filter(|it| !module.vars[it.index()].ghost);
+    if declared.count() > parameters.len() {
         let list = NativeList::of_rest(call, [integers, reals, stack].map(|rest| rest.as_slice()))?;
         arguments.push(call.handle_of(list)?);
     }

@@ -121,7 +121,7 @@ impl<'a> Lower<'a> {
             return self.unsupported_value(construct, range);
         }
         self.check_call_of_body(func, call, &values);
-        let result = self.call_values(func, values, range);
+        let result = self.call_arguments(func, call.args, values, range);
         // The caller reads the result with the type that it has declared.
         let is_scalar = ty.ret.storage(self.machine).is_some() || ty.ret.is_multiword();
         if uses_result && is_scalar && result.ty() != ty.ret {

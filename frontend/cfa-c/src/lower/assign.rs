@@ -51,7 +51,10 @@ impl Lower<'_> {
             }
         };
         let value = self.convert_implicitly(value, &ty, range);
-        self.store(var, value, range);
+        match self.unit().resolve(left).filter(|_| op.is_none()) {
+            Some(id) => self.store_with_bounds((id, var), right, value, range),
+            None => self.store(var, value, range),
+        }
         self.read(var, &ty)
     }
 

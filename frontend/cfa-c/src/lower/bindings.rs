@@ -6,9 +6,9 @@ use c_sema::undeclared::may_be_declared;
 use cfa::names::Declaration;
 
 use crate::ast::{Expr, ExprRef, Range};
-use crate::types::Type;
 
 use super::assumptions::Assumption;
+use super::kept_types::kept_type;
 use super::lvalue::{Place, Slot};
 use super::{Binding, Lower};
 
@@ -18,13 +18,18 @@ impl Lower<'_> {
     pub(super) fn bind(&mut self, id: DeclarationId, binding: Binding, from: u32) {
         let declaration = self.unit().declaration(id);
         let part = |slot: &Slot| Some((slot.var, self.vars[slot.var.index()].member.clone()?));
-        let (parts, pointer) = match &binding {
-            Binding::Var(var, ty) => (vec![(*var, "".into())], matches!(ty, Type::Pointer(_))),
+        let (parts, object) = match binding {
+            Binding::Var(var, _) => (vec![(var, "".into())], None),
             // A union or a structure of bit-fields is one variable without a name for its bits.
-            Binding::Place(Place::Vars(slots, 0), _) => {
-                (slots.iter().filter_map(part).collect(), false)
+            Binding::Place(Place::Vars(ref slots, 0), _) => {
+                (slots.iter().filter_map(part).collect(), None)
             }
-            _ => (Vec::new(), false),
+            Binding::Place(Place::Memory(address), _)
+                if let Some((object, 0)) = self.exprs.as_address(address) =>
+            {
+                (Vec::new(), Some(object))
+            }
+            _ => (Vec::new(), None),
         };
         let visible = self.span((from, declaration.scope.1));
         if self.file < self.library
@@ -33,7 +38,13 @@ impl Lower<'_> {
             object.visible.get_or_insert(visible);
         }
         let name = declaration.name.into();
-        self.declarations.push(Declaration { name, visible, parts, pointer });
+        self.declarations.push(Declaration {
+            name,
+            visible,
+            parts,
+            object,
+            ty: kept_type(&declaration.ty),
+        });
         if declaration.qualification.top().volatile
             || self.unit().has_volatile_member(&declaration.ty)
         {
@@ -51,7 +62,13 @@ impl Lower<'_> {
             if let DeclarationKind::Typedef | DeclarationKind::Enumerator(_) = declaration.kind {
                 let (name, parts) = (declaration.name.into(), Vec::new());
                 let visible = self.span((declaration.at, declaration.scope.1));
-                self.declarations.push(Declaration { name, visible, parts, pointer: false });
+                self.declarations.push(Declaration {
+                    name,
+                    visible,
+                    parts,
+                    object: None,
+                    ty: cfa::types::Type::Other,
+                });
             }
         }
         for &(reliance, range) in unit.reliances() {

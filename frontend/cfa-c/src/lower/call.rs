@@ -333,6 +333,17 @@ impl<'a> Lower<'a> {
     }
 
     pub(super) fn call_values(&mut self, func: FuncId, values: Vec<Val>, range: Range) -> Val {
+        self.call_arguments(func, &[], values, range)
+    }
+
+    /// Calls `func` with `values`, which the expressions `args` have yielded, as far as there are any.
+    pub(super) fn call_arguments(
+        &mut self,
+        func: FuncId,
+        args: &[ExprRef],
+        values: Vec<Val>,
+        range: Range,
+    ) -> Val {
         let signature = self.signatures[func.index()].clone();
         let name = self.funcs[func.index()].name.clone();
         if values.len() < signature.params.len() {
@@ -391,6 +402,7 @@ impl<'a> Lower<'a> {
             }
             None => {}
         }
+        passed.extend(self.position_arguments(func, args, &lists));
         self.call_site(&name, range);
         let result =
             signature.ret.storage(self.machine).map(|_| self.typed_temporary(&signature.ret));

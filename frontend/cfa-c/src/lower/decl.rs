@@ -285,7 +285,7 @@ impl<'a> Lower<'a> {
             (Binding::Var(var, ty), Some(init)) => {
                 self.note_copy_to_variable(init, var, &ty);
                 let value = self.initial_value(init, &ty);
-                self.store(var, value, range);
+                self.store_with_bounds((id, var), init, value, range);
             }
             (Binding::Place(place, ty), Some(init)) => {
                 self.initialise(&place, &ty, init, false, range)

@@ -105,6 +105,7 @@ impl<'a> Lower<'a> {
         signature.arguments = arguments;
         signature.ret_parts = ret_parts;
         signature.ret_address = ret_address;
+        self.add_position_parameters(func, params);
     }
 
     pub(super) fn function(
@@ -146,6 +147,7 @@ impl<'a> Lower<'a> {
                 self.parameter(id, slots, range);
             }
         }
+        self.start_bounded_variables(pending.range);
         self.save_arguments((pending.range.0, pending.range.0));
         if is_whole_process {
             self.run_hooks(false, (pending.range.0, pending.range.0));

@@ -45,11 +45,21 @@ pub(super) struct Lvalue {
     pub(super) is_atomic: bool,
     /// Whether the lvalue has the qualifier `__flash`.
     pub(super) is_in_flash: bool,
+    /// Whether the lvalue is a number whose store invalidates the pointers in other members of a union.
+    pub(super) is_variant_number: bool,
 }
 
 impl Lvalue {
     pub(super) fn new(place: Place, ty: Type) -> Self {
-        Lvalue { place, ty, bits: None, is_input: false, is_atomic: false, is_in_flash: false }
+        Lvalue {
+            place,
+            ty,
+            bits: None,
+            is_input: false,
+            is_atomic: false,
+            is_in_flash: false,
+            is_variant_number: false,
+        }
     }
 
     fn unmodelled(why: impl Into<Rc<str>>, ty: Type) -> Self {
@@ -72,6 +82,9 @@ impl<'a> Lower<'a> {
         {
             self.annotations.firmware.volatile.insert(address);
         }
+        lvalue.is_variant_number = matches!(lvalue.place, Place::Memory(_))
+            && self.is_checked(cfa::Fault::OutOfBoundsPointer)
+            && self.unit().is_variant_number(at);
         self.note_lvalue(at, &lvalue);
         lvalue
     }
@@ -98,6 +111,7 @@ impl<'a> Lower<'a> {
                         Lvalue::new(Place::Memory(expr), plain)
                     }
                     Val::Int(expr, Type::Pointer(inner)) => {
+                        self.check_member_bounds(*arg, expr, &inner, range);
                         c_expand::arith::check_alignment(&mut self.emitter(range), expr, &inner);
                         Lvalue::new(Place::Memory(expr), (*inner).clone())
                     }
@@ -115,6 +129,7 @@ impl<'a> Lower<'a> {
                 // An array may be a member of a packed structure.
                 let checks_alignment = self.is_checked(cfa::Fault::MisalignedAccess)
                     && matches!(self.unit().type_of(*array), Type::Pointer(_));
+                let subscripted = *array;
                 let first = self.subscripted_value(*array);
                 let mut pending = [self.subscripted(first, self.expr_range(*array))];
                 let (length, second) = (self.array_length(*array), *index);
@@ -129,6 +144,9 @@ impl<'a> Lower<'a> {
                 match array {
                     Val::Int(base, Type::Pointer(element)) => {
                         self.check_subscript(&index, length, &element, range);
+                        if length.is_none() {
+                            self.check_start_of_trailing_array(subscripted, &index, range);
+                        }
                         if let Some(counter) = counter {
                             self.check_count(counter, &index, &element, range);
                         }
@@ -146,6 +164,7 @@ impl<'a> Lower<'a> {
                             &element,
                             false,
                         );
+                        self.check_member_bounds(subscripted, addr, &element, range);
                         Lvalue::new(Place::Memory(addr), (*element).clone())
                     }
                     Val::Opaque(Type::Pointer(element), why) => {
@@ -184,6 +203,13 @@ impl<'a> Lower<'a> {
                     Some(member) => {
                         self.forget_member_of_stream(&record, field, &member, range);
                         self.note_member(&record, field, &member, range);
+                        if let (&Place::Memory(address), Type::Array(..)) =
+                            (&member.place, &member.ty)
+                        {
+                            self.note_start_of_member(at, address);
+                        } else if let (&Place::Memory(start), true) = (&record.place, *arrow) {
+                            self.check_member_bounds(*object, start, &record.ty, range);
+                        }
                         member
                     }
                     None => {
@@ -465,7 +491,14 @@ impl<'a> Lower<'a> {
                 return self.read(var, &lvalue.ty);
             }
             let overwritten = self.is_overwritten(value, &lvalue.place);
-            self.store_at(&lvalue.place, value, range);
+            let mut stored = value;
+            if lvalue.is_variant_number {
+                stored = self.saved_as(value, &lvalue.ty, range);
+                for var in self.exprs.vars(stored) {
+                    self.vars[var.index()].role = cfa::Role::VariantNumber;
+                }
+            }
+            self.store_at(&lvalue.place, stored, range);
             self.note_store(lvalue);
             let format = lvalue.ty.format();
             let value =

@@ -33,6 +33,7 @@ mod implicit_calls;
 mod init;
 mod installed;
 mod intrinsic;
+mod kept_types;
 mod labels;
 mod libc;
 mod linkage;
@@ -427,6 +428,7 @@ impl<'a> Lower<'a> {
         self.has_only_signals = !c_sema::preanalysis::has_interrupts_or_threads(own, library);
         self.preemptible =
             !self.has_only_signals || c_sema::preanalysis::has_model(library, DELIVER_SIGNAL);
+        self.find_bounded_variables();
         for file in 0..self.asts.len() {
             self.file = file;
             pending.extend(self.file_scope().map_err(|error| self.locate(error))?);

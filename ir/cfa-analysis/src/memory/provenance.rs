@@ -436,6 +436,12 @@ impl Provenance {
                 let offset = if is_ambiguous { Offset::Top } else { Offset::Bottom };
                 Source::Object(Tag::Invalid as usize, offset)
             }
+            ExprKind::Var(var)
+                if module.vars[var.index()].role == cfa::Role::VariantNumber
+                    && exprs.ty(id).bits < word.bits =>
+            {
+                Source::Number
+            }
             ExprKind::Var(var) => Source::Var(var),
             ExprKind::Pointer(PointerExpr::Address(object, offset)) => {
                 Source::Object(Self::declared(object), Offset::Constant(word.wrap(offset.into())))

@@ -6,6 +6,7 @@ mod arithmetic;
 mod byte_copies;
 mod counts;
 mod lifetimes;
+mod member_bounds;
 mod pointers;
 mod preconditions;
 mod queries;
@@ -36,6 +37,7 @@ pub(super) struct Checks {
     decayed: Option<(Range, ExprId)>,
     /// The counter of the member that was last selected.
     counter: Option<counts::Counter>,
+    members: member_bounds::MemberBounds,
     /// The statement that was last begun.
     pub(super) statement: Range,
     /// The source offset of the last label or call of `setjmp`.

@@ -56,7 +56,9 @@ impl<'a> Lower<'a> {
         if !self.is_checked(Fault::OutOfBoundsPointer) {
             return None;
         }
-        let member = c_libc::member_in(self.ast(), arg)?;
+        let Some(member) = c_libc::member_in(self.ast(), arg) else {
+            return self.room_of_bounded_variable(arg, pointer, range);
+        };
         let ty @ Type::Array(_, Some(length)) = self.unit().type_of(member) else { return None };
         // A short array before other members often only marks where they start.
         let is_marker = length < 2 && !self.unit().is_last_member(member);

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Guards that need C types: array subscripts, the scaling of indices, and array lengths.
 
-use cfa::{ExprId, Fault};
+use cfa::{ExprId, Fault, IntTy, Operands};
 
 use crate::ast::{ExprRef, Range};
 use crate::lower::lvalue::{Lvalue, Place};
@@ -93,6 +93,32 @@ impl Lower<'_> {
             return self.check_scaling(index, of, range);
         };
         c_expand::arith::check_index(&mut self.emitter(range), index, length, usage.fault());
+    }
+
+    /// Guards a store to `array[index]` against a negative index, if `array` is the last member of a structure.
+    /// Such an array may be longer than it is declared, but it does not start earlier.
+    pub(in crate::lower) fn check_start_of_trailing_array(
+        &mut self,
+        array: ExprRef,
+        index: &Val,
+        range: Range,
+    ) {
+        if let &Val::Int(index, Type::Int(_)) = index
+            && !self.exprs.is_constant(index)
+            && self.is_checked(Fault::OutOfBoundsPointer)
+            && self.checks.uses.get(&self.span(range)) == Some(&Use::Write)
+            && matches!(self.unit().type_of(array), Type::Array(..))
+            && self.unit().is_last_member(array)
+        {
+            let index = self.exprs.cast(index, IntTy { signed: true, ..self.machine.size_type() });
+            let is_negative = self.exprs.outside(index, 0, i128::MAX);
+            self.guard_if_possible(
+                Fault::OutOfBoundsWrite,
+                is_negative,
+                Operands::Value(index),
+                range,
+            );
+        }
     }
 
     /// Guards `array + index` like a subscript, if the sum is dereferenced.
