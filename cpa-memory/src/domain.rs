@@ -361,8 +361,8 @@ impl Passes for MemoryDomain {
                     && !state.may_have_relations(heap, cell.object)
             });
             // An invariant can only relate a cursor to a terminator that is there before the loop.
-            for object in Vec::from_iter(state.frame().iter().filter_map(|entry| entry.1.object)) {
-                Facts::find_terminator(state, &mut self.heap, object);
+            for (object, offset) in state.pointers_in_frame() {
+                Facts::is_terminated(state, &mut self.heap, object, &offset);
             }
         }
         if is_forced || state.numbers.ranges.len().max(state.objects.len()) > MAX_GARBAGE {

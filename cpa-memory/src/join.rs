@@ -512,7 +512,9 @@ impl Join<'_> {
             _ => self.forms.offset(deltas),
         };
         let is_displaced = values.iter().flatten().any(|value| value.is_displaced);
-        Value { is_displaced, is_initialised, ..Value::pointer(index, form, ty) }
+        let pointer = Value { is_displaced, is_initialised, ..Value::pointer(index, form, ty) };
+        Facts::join_pointer(self, values, &pointer);
+        pointer
     }
 
     /// Whether the anchor of `object` may point into an object in operand `side` of the join.
@@ -808,7 +810,17 @@ impl Join<'_> {
                 [Some(ours), Some(theirs)] => self.common_value(ours, theirs),
                 _ => self.value(values, Side::Absent),
             };
-            self.matches.push(Match { cell: Cell { object, offset, value, ..*cell }, positions });
+            // A pointer that overlaps a smaller clean cell allows for that cell already.
+            let spares_pointers = |own: &Cell| {
+                own.is_variant_number || !own.is_dirty && own.value.ty.bits < self.heap.word.bits
+            };
+            let is_variant_number = (0..2).all(|side| {
+                positions[side].is_none_or(|at| spares_pointers(&self.sides[side].cells[at]))
+            });
+            self.matches.push(Match {
+                cell: Cell { object, offset, value, is_variant_number, ..*cell },
+                positions,
+            });
         }
     }
 

@@ -26,6 +26,8 @@ const MAX_NULL_CONTEXT_EDGES: usize = 100;
 /// The maximum total number of edges in the units of a function that has one for each call, or for
 /// each constant.
 const MAX_SPECIALISED_EDGES: usize = 20_000;
+/// The same for a function that has a unit for each size of the member arrays that it gets.
+const MAX_MEMBER_EDGES: usize = 3000;
 /// The most combinations of masks for which a dispatcher has a unit.
 const MAX_MASK_CONTEXTS: usize = 16;
 
@@ -74,7 +76,9 @@ impl MemoryDomain {
     fn specialised_context(&self, func: FuncId, entry: &State) -> Option<Context> {
         let heap = &self.heap;
         let is_wrapper = heap.tables.allocation_wrappers.contains(&func);
-        if is_wrapper || starts_thread(heap, func) {
+        let is_sorting = heap.module().is_model(func)
+            && cfa::plain_name(&heap.module().funcs[func.index()].name).ends_with("qsort");
+        if is_wrapper || is_sorting || starts_thread(heap, func) {
             return Some(smallvec::smallvec![Passed::Site(entry.call?)]);
         }
         // `NVIC_EnableIRQ(5)` starts the thread of one handler, and its wrappers pass the number on.
@@ -107,6 +111,12 @@ impl MemoryDomain {
             return (context, MAX_SPECIALISED_EDGES / size.max(1));
         }
         let passed = |&(param, value): &(VarId, Value)| {
+            if heap.module().vars[param.index()].role == cfa::Role::MemberSize {
+                return Some(Passed::Constant(
+                    param,
+                    value.as_constant().filter(|&size| size != 0)?,
+                ));
+            }
             if !heap.tables.manages_objects.contains(func.index()) {
                 let class = entry.object(value.object?).declared?;
                 return (!heap.class(class).is_fixed).then_some(Passed::Object(class, None));
@@ -141,7 +151,14 @@ impl MemoryDomain {
             object.is_some_and(|object| object.scope != Scope::Global && object.visible.is_none())
         };
         let has_temporary = context.iter().any(is_temporary);
-        let most = if has_temporary { MAX_VARIADIC_EDGES } else { MAX_CLONED_EDGES };
+        let has_member = context.iter().any(|it| matches!(it, Passed::Constant(..)));
+        let most = if has_temporary {
+            MAX_VARIADIC_EDGES
+        } else if has_member {
+            MAX_MEMBER_EDGES
+        } else {
+            MAX_CLONED_EDGES
+        };
         (context, most / size.max(1))
     }
 }

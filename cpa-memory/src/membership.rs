@@ -373,6 +373,17 @@ impl Membership<'_> {
         }
         let (status, unit) =
             (self.heap.known_status(class), &self.heap.flags[self.state.unit.index()]);
+        let is_declared = self.heap.class(class).declared().is_some();
+        for text in self.heap.class(class).known_texts().iter().filter(|_| is_declared) {
+            let has_zero = |start: i64| {
+                (start..start + text.place.bytes).any(|at| self.is_zero_at(instance, at.into()))
+            };
+            let is_claimed =
+                !self.state.changes.get(text.status, &unit.entry).contains(Flags::NO_TERMINATOR);
+            require(!is_claimed || text.place.elements().all(has_zero), || {
+                "a member array has no zero byte".into()
+            })?;
+        }
         let is_string = status.is_some_and(|status| {
             self.heap.is_text(class)
                 && self.heap.is_relied_on_as_string(class)

@@ -203,6 +203,8 @@ pub(crate) struct Cell {
     /// Whether the value has not been committed, so that the invariant of the cell's field need not
     /// include it yet.
     pub(crate) is_dirty: bool,
+    /// Whether the commit of the value invalidates the pointers that it overlaps, instead of making them numbers.
+    pub(crate) is_variant_number: bool,
     /// The store that has written the cell.
     pub(crate) provenance: Provenance,
 }
@@ -299,6 +301,11 @@ impl State {
     #[inline]
     pub(crate) fn frame(&self) -> &Frame {
         self.frames.last().expect("a function is active")
+    }
+
+    /// The object and the offset of each pointer in the variables of the current call.
+    pub(crate) fn pointers_in_frame(&self) -> Vec<(ObjectIndex, Form)> {
+        self.frame().iter().filter_map(|(_, value)| Some((value.object?, value.form))).collect()
     }
 
     pub(crate) fn frame_mut(&mut self) -> &mut Frame {
@@ -433,6 +440,7 @@ impl State {
         };
         if heap.is_fixed_string(class) {
             Facts::assume_terminator(
+                heap,
                 &mut object,
                 Form::constant(size - 1),
                 length == Some(size - 1),
@@ -557,9 +565,7 @@ impl State {
             return Values::only(flags - Flags::DANGLING - Flags::SUPERSEDED);
         }
         flags |= Flags::VALUE;
-        if !Facts::find_terminator(self, heap, index)
-            .is_some_and(|end| self.numbers.is_at_most(&value.form, &end))
-        {
+        if !Facts::is_terminated(self, heap, index, &value.form) {
             flags |= Flags::UNTERMINATED;
         }
         let room = self.object(index).room.minus(&value.form);
@@ -664,7 +670,7 @@ impl State {
         object.room = self.numbers.any_in(Interval::new(hull.room.min(most - 1), most));
         if is_string {
             let end = self.numbers.any_in(Interval::new(0, most - 1));
-            Facts::assume_terminator(&mut object, end, true);
+            Facts::assume_terminator(heap, &mut object, end, true);
         }
         Value::pointer(self.add_object(object), Form::ZERO, ty)
     }

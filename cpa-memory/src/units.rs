@@ -112,9 +112,9 @@ impl State {
     /// Makes everything in this entry state that the callee may access visible to the callee.
     /// Returns the cells that can be passed to the callee.
     fn export(&mut self, heap: &mut Heap, uses: Option<&FlagVector>) -> Vec<Cell> {
-        for object in Vec::from_iter(self.frame().iter().filter_map(|entry| entry.1.object)) {
+        for (object, offset) in self.pointers_in_frame() {
             self.publish(heap, object);
-            Facts::find_terminator(self, heap, object);
+            Facts::find_terminator(self, heap, object, &offset);
         }
         for (param, value) in self.frame().clone() {
             if let Some(object) = value.object.filter(|_| heap.tables.is_released.contains(&param))

@@ -349,6 +349,8 @@ impl State {
             terminator = self.copied_terminator(heap, &from).filter(|_| is_indivisible);
         }
         let (starts, extents) = self.extents(heap, &to, length);
+        let is_string =
+            terminator.is_some_and(|end| self.numbers.is_at_most(&from.length, &end.shifted(1)));
         let mut writes = Vec::new();
         for (start, extent) in starts.iter().zip(&extents) {
             for field in heap.fields_with_extents(start.class) {
@@ -366,6 +368,9 @@ impl State {
                     Facts::on_field_copy(heap, field, &own, source.filter(|_| is_prefix));
                     values = values.join(&own, &mut heap.sets);
                 }
+                if is_string && place == Place::scalar(start.class, extent.end() - 1, 1) {
+                    values = Values::only(Flags::ZERO | values.flags & Flags::UNINITIALISED);
+                }
                 if !may_be_uninitialised || !wild.is_empty() {
                     values.flags.set(Flags::UNINITIALISED, may_be_uninitialised);
                 }
@@ -374,8 +379,7 @@ impl State {
         }
         let pending = self.objects.iter().filter(|object| object.pending.is_some());
         let pending = Vec::from_iter(pending.map(|object| object.targets));
-        let is_string =
-            terminator.is_some_and(|end| self.numbers.is_at_most(&from.length, &end.shifted(1)));
+
         self.clear(heap, &to, &extents, if is_string { Written::Text } else { Written::Anything });
         self.spill(heap, to.object, self.is_whole(&to, length));
         let is_certain = starts.len() == 1 && self.is_certain(heap, to.object);
@@ -423,7 +427,8 @@ impl State {
     /// The distance from the start of the block `from` to a zero byte, if one is known to lie
     /// within the block.
     fn copied_terminator(&mut self, heap: &mut Heap, from: &Block) -> Option<Form> {
-        let end = Facts::find_terminator(self, heap, from.object)?.minus(&from.offset)?;
+        let end =
+            Facts::find_terminator(self, heap, from.object, &from.offset)?.minus(&from.offset)?;
         let is_inside = self.numbers.entails(&end.negated())
             && self.numbers.is_at_most(&end.shifted(1), &from.length);
         (is_inside && !self.object(from.object).flags.intersects(Flags::WILD)).then_some(end)

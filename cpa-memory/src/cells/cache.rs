@@ -54,6 +54,17 @@ impl Location {
 }
 
 impl Cell {
+    pub(crate) fn clean(object: ObjectIndex, offset: Form, value: Value) -> Self {
+        Self {
+            object,
+            offset,
+            value,
+            is_dirty: false,
+            is_variant_number: false,
+            provenance: Provenance::default(),
+        }
+    }
+
     pub(crate) fn location(&self) -> Location {
         Location { object: self.object, offset: self.offset, bytes: self.value.bytes() }
     }
@@ -311,13 +322,17 @@ impl State {
         let Some(field) = heap.known_field(place).filter(|_| place.is_scalar()) else { return };
         let value = self.resolved(cell.value);
         let excluded = match value.object {
-            Some(_) => {
-                let flags = self.pointer_flags(&value);
+            Some(object) => {
+                let mut flags = self.pointer_flags(&value);
+                flags.set(
+                    Flags::UNTERMINATED,
+                    !Facts::is_known_terminated(self, object, &value.form),
+                );
                 if flags.intersects(Flags::UNDEFINED | Flags::WILD) {
                     return;
                 }
                 // A pointer that is computed from a number has no other flag.
-                (Flags::ZERO | Flags::DANGLING | Flags::UNDEFINED) - flags
+                (Flags::ZERO | Flags::DANGLING | Flags::UNDEFINED | Flags::UNTERMINATED) - flags
             }
             None => {
                 let range =
@@ -492,10 +507,7 @@ impl State {
         if let Some(object) = value.object.filter(|_| !values.flags.contains(Flags::DANGLING)) {
             self.object_mut(object).flags -= Flags::DANGLING;
         }
-        let is_terminated = |object| {
-            let end = self.object(object).terminator();
-            end.is_some_and(|end| self.numbers.is_at_most(&value.form, &end))
-        };
+        let is_terminated = |object| Facts::is_known_terminated(self, object, &value.form);
         match (value.object, values.hull.numbers) {
             (Some(object), None)
                 if !values.flags.contains(Flags::UNTERMINATED) && !is_terminated(object) =>
@@ -503,6 +515,7 @@ impl State {
                 let length = self.numbers.any_in(Interval::new(0, HUGE));
                 if let Some(end) = value.form.plus(1, &length) {
                     Facts::assume_terminator(
+                        heap,
                         self.object_mut(object),
                         end,
                         value.form == Form::ZERO,
@@ -536,13 +549,7 @@ impl State {
             let is_pointer = is_pointer && ty.bits == heap.word.bits;
             let value =
                 if is_pointer { self.anonymous_pointer(heap, ty) } else { self.any_number(ty) };
-            return Ok(Cell {
-                object,
-                offset,
-                value,
-                is_dirty: false,
-                provenance: Provenance::default(),
-            });
+            return Ok(Cell::clean(object, offset, value));
         }
         let places = self.places(heap, object, &offset, bytes);
         let extent = Form::constant(bytes.into());
@@ -577,14 +584,14 @@ impl State {
                 || Facts::is_written(self, &location.block()));
         if let Some(value) = self.part_of_cell(location, ty) {
             let value = Value { is_initialised, ..value };
-            return Ok(Cell { object, offset, value, is_dirty: false, provenance });
+            return Ok(Cell { provenance, ..Cell::clean(object, offset, value) });
         }
         let value = Value { is_initialised, ..self.instance(heap, values, ty, is_pointer)? };
         if let Some(loaded) = value.object.filter(|&loaded| self.object(loaded).declared.is_none())
         {
             self.object_mut(loaded).provenance = provenance;
         }
-        Ok(Cell { object, offset, value, is_dirty: false, provenance })
+        Ok(Cell { provenance, ..Cell::clean(object, offset, value) })
     }
 
     /// The value of type `ty` at `location`, if that is a part of a larger cell that holds a number, as a
@@ -721,7 +728,17 @@ impl State {
         let source = self.cells.iter().find(|cell| cell.value.is_same(&value) && !cell.is_dirty);
         let field = source.and_then(|cell| cell.provenance.field);
         let provenance = Provenance { field, cause: Some(heap.users_edge) };
-        self.add_cell(heap, Cell { object, offset, value, is_dirty: true, provenance });
+        self.add_cell(
+            heap,
+            Cell {
+                object,
+                offset,
+                value,
+                is_dirty: true,
+                is_variant_number: stores_variant_number(heap),
+                provenance,
+            },
+        );
         let last = self.cells.len() - 1;
         let is_fixed = places.iter().any(|place| heap.class(place.class).is_fixed);
         let is_indeterminate = value.object.map(|it| self.object(it)).is_some_and(|it| {
@@ -782,4 +799,16 @@ impl State {
         Facts::before_dirtying(self, heap, &cell);
         self.cells[at].is_dirty = true;
     }
+}
+
+/// Whether the current edge stores a number to a union, which invalidates the pointers in its other members.
+fn stores_variant_number(heap: &Heap) -> bool {
+    let module = heap.module();
+    let cfa::Op::Store { value, .. } = module.graph.edges[heap.edge.index()].op else {
+        return false;
+    };
+    module
+        .exprs
+        .converted_var(value)
+        .is_some_and(|var| module.vars[var.index()].role == cfa::Role::VariantNumber)
 }

@@ -93,6 +93,7 @@ impl State {
         let function = &ir.module.funcs[func.index()];
         let summary: ModelSummary = match cfa::plain_name(&function.name) {
             "memmove" => Self::memmove,
+            "__qsort_exchange_bytes" => Self::exchange,
             // Their bodies are loops over bytes only if a handler may interrupt them.
             "memcpy" if heap.tables.interrupts.contains_key(&func) => Self::memmove,
             "memset" if heap.tables.interrupts.contains_key(&func) => Self::memset,
@@ -101,8 +102,9 @@ impl State {
         let arguments: Option<Vec<Value>> =
             function.params.iter().map(|&param| self.local(param)).collect();
         let (arguments, name) = (arguments?, cfa::plain_name(&function.name));
-        let written =
-            arguments.first().copied().filter(|_| name == "strcpy" || !name.starts_with("str"));
+        let written = arguments.first().copied().filter(|_| {
+            matches!(name, "strcpy" | "strncpy" | "strlcpy") || !name.starts_with("str")
+        });
         let dispatcher = heap.tables.interrupts.get(&func).map(|it| it.dispatcher);
         let calls_other_code =
             dispatcher.is_none() && heap.tables.calls_user.contains(func.index());
@@ -110,7 +112,7 @@ impl State {
             return None;
         }
         let exits = summary(self.clone(), heap, &arguments)?;
-        if !name.starts_with("mem") {
+        if !name.starts_with("mem") && !name.starts_with("__qsort") {
             self.check_characters(heap, &arguments[usize::from(written.is_some())..], alarms);
         }
         let with_result = |(mut state, value): Exit| {
@@ -184,6 +186,19 @@ impl State {
             .unwrap_or_else(|| vec![self]);
         cases.iter_mut().for_each(|case| case.copy(heap, blocks, 1, false));
         Some(cases.into_iter().map(|case| (case, to)).collect())
+    }
+
+    /// The summary of the exchange of two elements by `qsort`. Either element may get the members of either.
+    fn exchange(mut self, heap: &mut Heap, arguments: &[Value]) -> Option<Vec<Exit>> {
+        let &[left, right, size] = arguments else { return None };
+        let length = Form::constant(
+            size.as_constant().filter(|_| !heap.tracks_shapes() && left.object == right.object)?,
+        );
+        let block = self.writable(heap, left, length).and(self.writable(heap, right, length))?;
+        let offsets = self.offsets(&left.form).join(self.offsets(&right.form));
+        let blocks = [(); 2].map(|()| Block { offset: self.any_offset(offsets), ..block });
+        self.copy(heap, blocks, 1, false);
+        Some(vec![(self, left)])
     }
 
     /// The summary of `memset` for the byte 0. Its call has already checked the block.

@@ -254,7 +254,7 @@ declare_fact! {
     /// The pending contents of `object` are about to reach the fields of `class`.
     fn before_settling(state: &mut State, heap: &mut Heap, object: ObjectIndex, class: Class);
     /// An object has been settled, and is about to cease to be private.
-    fn before_publication(state: &mut State, heap: &mut Heap);
+    fn before_publication(state: &mut State, heap: &mut Heap, object: ObjectIndex);
     /// The anchor `other`, which lay `distance` bytes after `kept`, has been replaced by it.
     fn on_unification(state: &mut State, kept: ObjectIndex, other: ObjectIndex, distance: &Form);
     /// What the program does may depend on the bounds of `object`, or on the bytes beyond them.
@@ -377,10 +377,21 @@ declare_fact! {
 
     /// The distance from the anchor to a zero byte within `object`, as far as it is at hand.
     fn terminator(object: &Object) -> Option<Form>;
-    /// The same, even if it must be derived from the fields.
-    fn find_terminator(state: &mut State, heap: &mut Heap, object: ObjectIndex) -> Option<Form>;
+    /// The same for a zero byte at or after `offset`, even if it must be derived from the fields.
+    fn find_terminator(
+        state: &mut State,
+        heap: &mut Heap,
+        object: ObjectIndex,
+        offset: &Form,
+    ) -> Option<Form>;
+    /// Whether there is such a byte.
+    fn is_terminated(state: &mut State, heap: &mut Heap, object: ObjectIndex, offset: &Form) -> bool;
+    /// The same, as far as it is at hand.
+    fn is_known_terminated(state: &State, object: ObjectIndex, offset: &Form) -> bool;
+    /// Whether `object` has a null pointer that does not end before the offset `end`.
+    fn ends_within_vector(state: &State, heap: &Heap, object: ObjectIndex, end: &Form) -> bool;
     /// The invariants show a zero byte at `end`, which may be the first one from the anchor on.
-    fn assume_terminator(object: &mut Object, end: Form, is_first: bool);
+    fn assume_terminator(heap: &Heap, object: &mut Object, end: Form, is_first: bool);
     /// A copy has written a zero byte at `end`.
     fn on_copied_terminator(state: &mut State, heap: &mut Heap, object: ObjectIndex, end: Form);
     /// Reads the characters before the terminator at `pointer`, if that is certainly valid.
@@ -457,6 +468,8 @@ declare_fact! {
     fn keeps_declared(join: &Join<'_>, objects: [ObjectIndex; 2]) -> bool;
     /// Computes the data of the `result` that stands for `pair`.
     fn join_object(join: &mut Join<'_>, pair: &[Side; 2], result: &mut Object);
+    /// The `values` of the operands have become the pointer `result`.
+    fn join_pointer(join: &mut Join<'_>, values: [Option<&Value>; 2], result: &Value);
     /// Joins those contents of the result's `object` that may lead to further objects.
     fn join_contents(join: &mut Join<'_>, object: ObjectIndex);
     /// Joins all other forms, once the objects are known.

@@ -54,6 +54,12 @@ impl State {
             self.publish(heap, object);
         }
         let mut values = self.stored_values(heap, &cell.value);
+        if cell.is_variant_number
+            && cell.value.ty.bits == heap.word.bits
+            && values.flags != Flags::ZERO
+        {
+            values = as_invalid_pointer(&values);
+        }
         self.cells[at].is_dirty = false;
         if let Some(pending) = &mut self.object_mut(cell.object).pending {
             pending.has_spilled = true;
@@ -129,6 +135,8 @@ impl State {
             {
                 // It stays indeterminate until its last byte is written.
                 *values
+            } else if cell.is_variant_number && i128::from(own.bytes) == heap.word_bytes() {
+                as_invalid_pointer(values)
             } else {
                 values.fragmented(&mut heap.sets)
             };
@@ -170,7 +178,7 @@ impl State {
     pub(crate) fn publish(&mut self, heap: &mut Heap, object: ObjectIndex) {
         if self.object(object).is_private() {
             self.settle(heap, object);
-            Facts::before_publication(self, heap);
+            Facts::before_publication(self, heap, object);
             self.object_mut(object).sharing = Sharing::Young;
         }
     }
@@ -249,4 +257,9 @@ impl State {
         values.flags |= value.initialisation_flag(heap);
         values
     }
+}
+
+/// What a pointer holds after `values` have been stored to another member of its union.
+fn as_invalid_pointer(values: &Values) -> Values {
+    Values::only(Flags::UNDEFINED | Flags::ZERO | values.flags & Flags::UNINITIALISED)
 }

@@ -38,6 +38,9 @@ impl State {
         flags: Flags,
         birth: Birth,
     ) -> Value {
+        if size.content() == heap.word_bytes() && size.constant % heap.word_bytes() == 0 {
+            heap.expect_vectors(class);
+        }
         heap.add_size(class, self.numbers.bounds(&size).meet(Interval::of_type(heap.word)));
         let status = heap.status(class);
         self.add_flags(heap, status, Flags::ALLOCATED);

@@ -65,9 +65,8 @@ impl State {
 
     /// Whether the position `end` bytes from the anchor lies at or before the end of `object`.
     fn ends_within(&self, object: ObjectIndex, end: &Form) -> bool {
-        let data = self.object(object);
         self.bounds_of(object).admit_end(end)
-            || data.terminator().is_some_and(|zero| self.numbers.is_at_most(end, &zero.shifted(1)))
+            || Facts::is_known_terminated(self, object, &end.shifted(-1))
     }
 
     /// Whether `pointer` provably lies within its object or just past its end, supposing that its
@@ -104,7 +103,7 @@ impl State {
         if !self.starts_within(object, offset) {
             return false;
         }
-        if self.ends_within(object, &end) {
+        if self.ends_within(object, &end) || Facts::ends_within_vector(self, heap, object, &end) {
             return true;
         }
         if heap.detail >= Detail::Modes

@@ -126,6 +126,8 @@ impl Purpose {
 pub enum Witness {
     /// The least value that the form has in the other state.
     Least,
+    /// The same, for an offset in bytes. Two constant offsets keep their distance as a stride, however large.
+    Offset,
     /// The greatest value of a symbol minus the given amount. Lower bounds then hold for the
     /// placeholder, and no upper bounds are kept.
     Huge(i128),
@@ -243,7 +245,7 @@ impl<'a> Generalisation<'a> {
     /// Joins two `forms` for an offset in bytes. At least one of the two must be present.
     #[inline]
     pub fn offset(&mut self, forms: [Option<Form>; 2]) -> Form {
-        let form = self.form(forms, Interval::new(-HUGE, HUGE), Witness::Least);
+        let form = self.form(forms, Interval::new(-HUGE, HUGE), Witness::Offset);
         if let Some((symbol, _)) = form.as_term() {
             let limits = &mut self.symbols[symbol.index()].limits;
             *limits = limits.meet(Interval::new(-FAR, FAR));
@@ -295,6 +297,7 @@ impl<'a> Generalisation<'a> {
                 }
                 // Unrelated constants would share a symbol, and then lose their bounds together.
                 let is_step = scale.abs() <= 1 << 8
+                    || matches!(witness, Witness::Offset)
                     || first.as_constant().is_none()
                     || self.effort == Effort::THOROUGH;
                 let (scale, constant) = if is_step && scale.abs() <= MAX_COEFFICIENT {
@@ -309,9 +312,9 @@ impl<'a> Generalisation<'a> {
             [a, b] => {
                 let (side, own) = (usize::from(a.is_none()), a.or(b).expect("one side has it"));
                 let (scale, constant) = match (own.as_constant(), witness) {
-                    (Some(_), Witness::Least) => return own,
+                    (Some(_), Witness::Least | Witness::Offset) => return own,
                     (Some(_), Witness::Huge(_)) => (1, 0),
-                    (None, Witness::Least) => (own.content(), own.constant),
+                    (None, Witness::Least | Witness::Offset) => (own.content(), own.constant),
                     (None, Witness::Huge(_)) => {
                         (own.content(), 0.max(own.constant) % own.content())
                     }
@@ -320,7 +323,9 @@ impl<'a> Generalisation<'a> {
                     if (own.constant - constant) % scale == 0 { (scale, constant) } else { (1, 0) };
                 let mut instances = [own.shifted(-constant).divided(scale).expect("it divides"); 2];
                 instances[1 - side] = Form::constant(match witness {
-                    Witness::Least => self.sides[side].interval(&instances[side]).low,
+                    Witness::Least | Witness::Offset => {
+                        self.sides[side].interval(&instances[side]).low
+                    }
                     Witness::Huge(less) => (HUGE - less - constant) / scale,
                 });
                 (instances, scale, constant, Some(1 - side))

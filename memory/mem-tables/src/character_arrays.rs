@@ -6,7 +6,7 @@
 
 use cfa::types::{RecordId, Type};
 use cfa::{CheckedModule, Module, ObjectId};
-use rustc_hash::FxHashMap;
+use rustc_hash::{FxHashMap, FxHashSet};
 
 /// An array of characters in an object, such as `name` in `struct { int id; char name[32]; } users[8]`.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -26,6 +26,7 @@ pub struct CharacterArray {
 pub struct CharacterArrays {
     of_objects: FxHashMap<ObjectId, Vec<CharacterArray>>,
     by_size: FxHashMap<u64, Vec<CharacterArray>>,
+    arrays_of_pointers: FxHashSet<ObjectId>,
 }
 
 /// The most arrays that are listed for one type.
@@ -40,6 +41,10 @@ impl CharacterArrays {
                 && declaration.ty != Type::Other
             {
                 all.of_objects.insert(object, arrays_of(module, &declaration.ty, &mut known));
+                if matches!(&declaration.ty, Type::Array(element, _) if matches!(**element, Type::Pointer(_)))
+                {
+                    all.arrays_of_pointers.insert(object);
+                }
             }
         }
         for record in (0..module.records.len()).map(RecordId) {
@@ -52,6 +57,11 @@ impl CharacterArrays {
             }
         }
         all
+    }
+
+    /// Whether a declared object is an array of pointers, which a null pointer may end.
+    pub fn is_array_of_pointers(&self, object: ObjectId) -> bool {
+        self.arrays_of_pointers.contains(&object)
     }
 
     /// The arrays in a declared object.

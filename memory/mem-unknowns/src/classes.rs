@@ -12,6 +12,7 @@ use mem_values::targets::{Class, END, Place};
 use numeric::Interval;
 use serde::{Deserialize, Serialize};
 
+use crate::MemberText;
 use crate::heap::{Heap, LAST_LANDMARKS};
 
 /// How the objects of a class are created.
@@ -55,6 +56,10 @@ pub struct ClassData {
     /// Whether the class is the array `argv`. The flags of its fields leave out the terminating
     /// null pointer.
     pub is_vector: bool,
+    /// Whether the terminators in the objects are aligned null pointers, instead of zero bytes.
+    pub ends_with_null: bool,
+    /// `None` until [`Heap::member_texts`] has chosen them.
+    pub(crate) texts: Option<Vec<MemberText>>,
     /// Whether the object keeps the contents of its initialiser for ever. Such a class has no
     /// fields.
     pub is_fixed: bool,
@@ -129,6 +134,8 @@ impl ClassData {
             alignment: 1,
             is_read_only: false,
             is_vector: false,
+            ends_with_null: false,
+            texts: None,
             is_fixed: false,
             size,
             size_updates: 0,
@@ -151,7 +158,7 @@ impl ClassData {
 
     /// Gives the unknowns of the class their greatest values. `word` is the type of sizes.
     pub(crate) fn saturate(&mut self, word: cfa::IntTy) {
-        self.first_terminator = 0;
+        (self.first_terminator, self.ends_with_null) = (0, false);
         if self.size.is_empty() {
             (self.size, self.is_many) = (Interval::of_type(word), true);
         }
@@ -185,6 +192,11 @@ impl ClassData {
         };
     }
 
+    /// The member texts, if they have been chosen already.
+    pub fn known_texts(&self) -> &[MemberText] {
+        self.texts.as_deref().unwrap_or_default()
+    }
+
     /// The sizes found so far for the objects of the class, for use in a message.
     pub fn known_size(&self) -> Interval {
         self.size
@@ -216,6 +228,8 @@ pub(crate) fn declared_classes(module: &Module, tables: &Tables) -> Vec<ClassDat
         classes.push(ClassData {
             alignment: object.align.into(),
             is_read_only: object.constant,
+            ends_with_null: tables.character_arrays.is_array_of_pointers(id)
+                && !initialisers.is_fixed(id),
             is_fixed: initialisers.is_fixed(id),
             ..ClassData::new(kind, Some(Origin::Declared(id)), size)
         });
@@ -258,20 +272,28 @@ impl Heap {
         *self.fixed_lengths.entry(class).or_insert_with(|| initialisers.length(object))
     }
 
-    /// Whether `class` is a declared, writable array of characters. The status field of such a
-    /// class says whether the array holds a string.
+    /// Whether `class` is a declared, writable array of characters or of pointers.
     pub fn is_text(&self, class: Class) -> bool {
         let data = self.class(class);
         let object = data.declared().map(|object| &self.module().objects[object.index()]);
-        !data.is_fixed && object.is_some_and(|object| object.align == 1 && object.size > 1)
+        !data.is_fixed
+            && object
+                .is_some_and(|object| object.align == 1 && object.size > 1 || data.ends_with_null)
     }
 
-    /// Whether the last byte of a declared object is zero at the start of the program.
+    /// Whether the flag `NO_TERMINATOR` in the status of `class` tells if each of its objects has a terminator.
+    pub fn has_status_of_text(&self, class: Class) -> bool {
+        self.is_text(class)
+            || matches!(self.class(class).kind, Kind::Heap | Kind::Stack) && self.has_fields()
+    }
+
+    /// Whether a declared object ends with a terminator at the start of the program.
     pub(crate) fn starts_terminated(&self, class: Class) -> bool {
         let initialisers = Initialisers { module: self.module(), contents: &self.tables.initial };
         let object = self.class(class).declared().expect("it is declared");
         let size = self.module().objects[object.index()].size as i64;
-        initialisers.number(object, size - 1, 1) == Some(0)
+        let width = if self.class(class).ends_with_null { self.word_bytes() as i64 } else { 1 };
+        (size - width..size).all(|at| initialisers.number(object, at, 1) == Some(0))
     }
 
     /// The allocation site for the current edge under the active `calls`.
@@ -353,7 +375,8 @@ impl Heap {
     pub fn add_size(&mut self, class: Class, new: Interval) {
         let largest = i128::from(self.module().machine.largest_object());
         let (most, data) = (self.word.max(), &mut self.classes[class.index()]);
-        if data.size.is_empty() {
+        let is_first = data.size.is_empty();
+        if is_first {
             data.size = new;
         } else if new.leq(data.size) {
             return;
@@ -372,6 +395,9 @@ impl Heap {
         }
         data.size_updates += if new.as_constant().is_some() { 1 } else { VARIABLE_SIZE_WEIGHT };
         self.schedule.wake(&mut data.readers);
+        if is_first && !self.member_texts(class).is_empty() {
+            self.outdate_footprints(class);
+        }
     }
 
     /// Whether only the latest object of `class` is ever accessed (Balakrishnan and Reps, 2006).

@@ -34,6 +34,7 @@
 //! | `exposure`, `wild_accesses` | the objects that numbers may point to; what an access through one does |
 //! | `relations`, `variants`, `description` | invariants between two fields; tagged unions; their text |
 //! | [`comparisons`] | linear constraints as conditions in C |
+//! | `texts` | the arrays in which strings and vectors are expected |
 //! | `owners` | the fields that hold the only pointers to their objects |
 //! | `saturation` | the heap without fields |
 //! | `threads`, `handlers` | what threads and handlers do to each other |
@@ -54,6 +55,7 @@ mod relations;
 mod saturation;
 mod saved;
 mod segments;
+mod texts;
 pub mod threads;
 mod variants;
 mod wild_accesses;
@@ -64,6 +66,7 @@ pub use entries::UnitFlags;
 pub use heap::{Field, Heap, Source};
 pub use relations::RelationId;
 pub use saved::{Restoration, SavedHeap};
+pub use texts::MemberText;
 pub use variants::UNTRACKED;
 pub use wild_accesses::{Footprint, Reach, Release, WildAccess};
 

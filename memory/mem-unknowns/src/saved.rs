@@ -245,7 +245,9 @@ impl<'a> Restoration<'a> {
         assert!(heap.fields.is_empty(), "only the analysis of a unit adds fields");
         for (field, data) in (0..).map(FieldId).zip(&self.saved.fields) {
             let place = if data.place.bytes == 0 {
-                let is_status = self.saved.classes[data.place.class.index()].status == Some(field);
+                let class = &self.saved.classes[data.place.class.index()];
+                let is_status = class.status == Some(field)
+                    || class.known_texts().iter().any(|text| text.status == field);
                 self.class(data.place.class)
                     .filter(|_| is_status)
                     .map(|class| Place { class, ..data.place })
@@ -282,6 +284,10 @@ impl<'a> Restoration<'a> {
             data.holders = self.fields(&data.holders);
             data.status = data.status.and_then(|status| self.field(status));
             data.tag.iter_mut().for_each(|tag| tag.place.class = class);
+            for text in data.texts.iter_mut().flatten() {
+                text.place.class = class;
+                text.status = self.field(text.status).expect("it is restored with its class");
+            }
             heap.classes[class.index()].adopt(data);
             if let Some(representative) = self.class(representative).filter(|&it| it != class) {
                 heap.sets.merge_class(class, representative);
@@ -332,6 +338,7 @@ impl<'a> Restoration<'a> {
         (0..heap.relations.len() as u32).for_each(|id| heap.initialise_relation(RelationId(id)));
         let restored = FxHashSet::from_iter(self.classes.iter().flatten());
         for class in (0..heap.classes.len() as u32).map(Class) {
+            heap.initialise_texts(class);
             if !restored.contains(&class) {
                 heap.outdate_footprints(class);
             } else if heap.exposure.is_transitive && heap.class(class).is_exposed {

@@ -185,6 +185,9 @@ impl Heap {
             self.add_to_footprint(field, flags, footprint);
         }
         footprint.flags.add(self.status(class), Flags::CLOBBERED | flags & Flags::SPOILED);
+        self.member_texts(class)
+            .iter()
+            .for_each(|text| footprint.flags.add(text.status, Flags::NO_TERMINATOR));
         for holder in self.class(class).holders.clone() {
             self.add_to_footprint(holder, Flags::UNTERMINATED, footprint);
         }

@@ -127,6 +127,7 @@ impl State {
             offset: Form::ZERO,
             value: Value::constant(number, IntTy { bits: 8 * size as u32, signed: false }),
             is_dirty: false,
+            is_variant_number: false,
             provenance: Default::default(),
         };
         if self.identifies_thread(heap, &cell) {
@@ -144,6 +145,9 @@ impl State {
             }
             let status = heap.status(class);
             self.changes.add(status, Flags::NO_TERMINATOR);
+            heap.member_texts(class)
+                .iter()
+                .for_each(|text| self.changes.add(text.status, Flags::NO_TERMINATOR));
             self.add_initial_cell(heap, object);
         }
         for field in heap.fields_of(Class::GLOBALS) {

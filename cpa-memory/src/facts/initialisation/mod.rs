@@ -163,7 +163,7 @@ impl Fact for Initialisation {
         Ok(())
     }
 
-    fn before_publication(state: &mut State, heap: &mut Heap) {
+    fn before_publication(state: &mut State, heap: &mut Heap, _: ObjectIndex) {
         state.promote_prefixes(heap);
     }
 

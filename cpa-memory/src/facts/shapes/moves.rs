@@ -34,8 +34,18 @@ impl State {
         for cell in std::mem::take(&mut self.cells) {
             let offset =
                 image(cell.offset).filter(|_| self.contains(&from, &cell.location().block()));
-            let pair = offset
-                .map(|offset| [cell, Cell { object: to.object, offset, is_dirty: true, ..cell }]);
+            let pair = offset.map(|offset| {
+                [
+                    cell,
+                    Cell {
+                        object: to.object,
+                        offset,
+                        is_dirty: true,
+                        is_variant_number: false,
+                        ..cell
+                    },
+                ]
+            });
             let is_private = cell.value.object.is_some_and(|it| self.object(it).is_private());
             let is_pointer = is_private || self.element_stride(heap, &cell).is_some();
             let is_member =

@@ -226,7 +226,14 @@ impl State {
     ) {
         let value = Value { object: target, ..Value::constant(0, heap.word) }.initialised(heap);
         let provenance = Provenance::default();
-        self.cells.push(Cell { object: holder, offset, value, is_dirty: true, provenance });
+        self.cells.push(Cell {
+            object: holder,
+            offset,
+            value,
+            is_dirty: true,
+            is_variant_number: false,
+            provenance,
+        });
     }
 
     /// Adds a private object of the kind `node`, with a range for each of its members.
@@ -244,7 +251,7 @@ impl State {
         });
         Facts::on_birth(self, heap, object, Birth::Unfolded);
         if let Some(end) = terminator {
-            Facts::assume_terminator(self.object_mut(object), end, true);
+            Facts::assume_terminator(heap, self.object_mut(object), end, true);
             heap.note_terminator(node.class, 0);
         }
         for &Member { offset, pointers } in &node.members {

@@ -86,6 +86,7 @@ impl Import<'_> {
         if (known.is_none() || has_object && data.declared.is_none())
             && let Some(end) = self.form(&end).plus(1, &shift)
         {
+            known.into_iter().for_each(|old| self.caller.add_terminated(theirs, old));
             let object = self.caller.object_mut(theirs);
             object.facts.strings.terminator = Some(end);
             object.facts.strings.is_first_zero =

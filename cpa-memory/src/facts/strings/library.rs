@@ -10,15 +10,18 @@ use numeric::Interval;
 
 use crate::cells::{Block, Exit, ModelSummary};
 use crate::facts::{Fact, Facts};
-use crate::state::{Cell, Provenance, State, Value};
+use crate::state::{Cell, State, Value};
 
 /// The summary of the model `name`.
 pub(super) fn summary_of(name: &str) -> Option<ModelSummary> {
     Some(match name {
         "strlen" => State::strlen,
         "strcpy" => State::strcpy,
-        "strcmp" => State::strcmp,
-        "strncmp" => State::strncmp,
+        "strcmp" | "strcasecmp" => State::strcmp,
+        "strstr" | "strcasestr" => State::strstr,
+        "strncpy" => State::strncpy,
+        "strlcpy" => State::strlcpy,
+        "strncmp" | "strncasecmp" => State::strncmp,
         "strspn" | "strcspn" => State::strspn,
         "strchr" | "strrchr" => State::strchr,
         "__print_character_char" => State::print_character,
@@ -47,7 +50,9 @@ impl State {
         let &[to, from] = arguments else { return None };
         let text = self.read_string(heap, from)?;
         let source = Block { length: text.length.shifted(1), ..text };
-        let target = self.writable(heap, to, source.length)?;
+        let target = self
+            .writable(heap, to, source.length)
+            .filter(|it| !self.may_be_vector(heap, it.object))?;
         if !heap.tables.checks_overlap && self.may_alias(heap, target.object, source.object) {
             return None;
         }
@@ -57,6 +62,68 @@ impl State {
         self.object_mut(target.object).facts.strings.is_first_zero =
             is_appended || target.offset == Form::ZERO;
         Some(vec![(self, to)])
+    }
+
+    /// Reads the string at `from` for a copy to a buffer of `size` bytes at `to`, which must not overlap it.
+    /// Returns the buffer and the string.
+    fn prepare_bounded_copy(&mut self, heap: &mut Heap, arguments: &[Value]) -> Option<[Block; 2]> {
+        let &[to, from, size] = arguments else { return None };
+        let (text, size) = (self.read_string(heap, from)?, self.unsigned(heap, size));
+        let buffer = self.writable(heap, to, size)?;
+        let may_overlap =
+            self.may_intersect(heap, &buffer, &Block { length: text.length.shifted(1), ..text });
+        (!may_overlap && !self.may_be_vector(heap, buffer.object)).then_some([buffer, text])
+    }
+
+    fn strncpy(mut self, heap: &mut Heap, arguments: &[Value]) -> Option<Vec<Exit>> {
+        let [buffer, text] = self.prepare_bounded_copy(heap, arguments)?;
+        if self.numbers.is_at_most(&text.length.shifted(1), &buffer.length) {
+            self.fill_with_text(heap, buffer);
+            self.set_terminator(heap, buffer.object, buffer.offset.plus(1, &text.length)?);
+        } else {
+            self.fill(heap, buffer, Values::only(Flags::NUMBER));
+        }
+        Some(vec![(self, arguments[0])])
+    }
+
+    fn strlcpy(mut self, heap: &mut Heap, arguments: &[Value]) -> Option<Vec<Exit>> {
+        let [buffer, text] = self.prepare_bounded_copy(heap, arguments)?;
+        if self.numbers.bounds(&buffer.length).low < 1 {
+            return None;
+        }
+        let count = self.any_up_to(&buffer.length.shifted(-1))?;
+        self.numbers.assume_at_most(&count, &text.length).ok()?;
+        self.fill_with_text(heap, Block { length: count.shifted(1), ..buffer });
+        self.set_terminator(heap, buffer.object, buffer.offset.plus(1, &count)?);
+        Some(vec![(self, Value::number(text.length, heap.word))])
+    }
+
+    /// Writes any characters to `block`, which is not empty, and then a zero to its last byte.
+    fn fill_with_text(&mut self, heap: &mut Heap, block: Block) {
+        let length = block.length.shifted(-1);
+        let Some(offset) = block.offset.plus(1, &length) else {
+            return self.fill(heap, block, Values::only(Flags::NUMBER));
+        };
+        // In this order, each pointer stays terminated.
+        let last = Block { offset, length: Form::constant(1), ..block };
+        self.fill(heap, last, Values::only(Flags::ZERO));
+        self.set_terminator(heap, block.object, offset);
+        self.fill(heap, Block { length, ..block }, Values::only(Flags::NUMBER));
+        Facts::on_fill(self, heap, block, true);
+    }
+
+    fn strstr(mut self, heap: &mut Heap, arguments: &[Value]) -> Option<Vec<Exit>> {
+        let &[text, part] = arguments else { return None };
+        let wanted = self.read_string(heap, part)?.length;
+        let Block { object, length, .. } = self.read_string(heap, text)?;
+        let mut exits = vec![(self.clone(), Value::constant(0, text.ty))];
+        if self.numbers.assume_at_most(&wanted, &length).is_ok() {
+            let index = self.any_up_to(&length.minus(&wanted)?)?;
+            let found = self.displaced(text, index);
+            self.add_terminated(object, found.form.shifted(self.numbers.interval(&wanted).low));
+            exits.push((self, found));
+        }
+        Some(exits)
     }
 
     fn strcmp(self, heap: &mut Heap, arguments: &[Value]) -> Option<Vec<Exit>> {
@@ -108,16 +175,14 @@ impl State {
         if self.numbers.assume(&length.negated().shifted(1)).is_ok() {
             let index = self.any_up_to(&length.shifted(-1))?;
             let found = self.displaced(text, index);
-            let (offset, provenance) = (found.form, Provenance::default());
+            let offset = found.form;
+            self.add_terminated(object, offset.shifted(1));
             if self.find_cell(object, &offset, 1).is_none() {
                 let character = Block { object, offset, length: Form::constant(1) };
                 let is_initialised = heap.tables.checks_initialisation
                     && !self.may_be_uninitialised(heap, character);
                 let wanted = Value { is_initialised, ..wanted };
-                self.add_cell(
-                    heap,
-                    Cell { object, offset, value: wanted, is_dirty: false, provenance },
-                );
+                self.add_cell(heap, Cell::clean(object, offset, wanted));
             }
             exits.push((self, found));
         }
@@ -138,7 +203,8 @@ impl State {
             let block =
                 self.writable(heap, text, end).or_else(|| self.writable(heap, text, size))?;
             let length = self.any_up_to(&block.length)?;
-            self.numbers.assume_at_most(&length, &size).ok()?;
+            let is_positive = self.numbers.bounds(&size).low > 0;
+            self.numbers.assume_at_most(&length, &size.shifted(-i128::from(is_positive))).ok()?;
             // The fill only bounds what may change, and so says nothing about what is initialised.
             self.fill_bytes(heap, Block { length, ..block }, Values::only(Flags::NUMBER), false);
             if self.numbers.is_at_most(&end.shifted(1), &size)

@@ -1,15 +1,24 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Strings: an anchor may know a zero byte in its object, which bounds each scan.
+//! Strings, and vectors that end with a null pointer. That zero byte or null pointer is their *terminator*.
+//!
+//! A scan is valid if its pointer is [terminated]. A copy also needs a length, so an object may name the
+//! offset of one of its [terminators].
 
 mod join;
 mod library;
+mod members;
+mod terminated;
 mod terminators;
 
+use self::members::TextSet;
+use self::terminated::{Terminated, terminator_size};
 use cfa_replay::{Mismatch, require};
 use mem_numbers::form::Form;
 use mem_numbers::generalisation::Purpose;
 use mem_unknowns::Heap;
 use mem_values::flags::Flags;
+use mem_values::flags::{Changes, FlagVector};
+use mem_values::targets::Class;
 use numeric::Interval;
 use serde::{Deserialize, Serialize};
 
@@ -20,9 +29,11 @@ use crate::membership::{MAX_STRING, Membership};
 use crate::state::{Cell, Object, ObjectIndex, State, Value};
 use crate::units::Import;
 
-/// All data of this fact is in the objects and the flags.
+/// The data of this fact that is neither in the objects nor in the flags.
 #[derive(Clone, PartialEq, Default, Debug, Serialize, Deserialize)]
-pub(crate) struct Strings;
+pub(crate) struct Strings {
+    terminated: Vec<Terminated>,
+}
 
 /// Where the string at an anchor ends.
 #[derive(Clone, Copy, PartialEq, Default, Debug, Serialize, Deserialize)]
@@ -31,6 +42,8 @@ pub(crate) struct End {
     terminator: Option<Form>,
     /// Whether `terminator` is the first zero byte from the anchor on.
     is_first_zero: bool,
+    /// The member texts that have a zero byte in this object.
+    members: TextSet,
 }
 
 impl State {
@@ -39,22 +52,46 @@ impl State {
         let Block { object, offset, length } = write.block;
         self.shorten_strings(heap, object, &offset, write.places);
         if !matches!(write.written, Written::Zeros) {
-            let effect = if matches!(write.written, Written::Text) {
-                Flags::EXTENDED
-            } else {
-                Flags::CLOBBERED
-            };
+            let effect =
+                if matches!(write.written, Written::Text) && !self.may_be_vector(heap, object) {
+                    Flags::EXTENDED
+                } else {
+                    Flags::CLOBBERED
+                };
             self.overwrite_terminators(heap, object, (&offset, &length), write.places, effect);
         } else if self.numbers.bounds(&length).low > 0
             && let Some(end) = write.block.end()
         {
-            self.found_terminator(heap, object, end.shifted(-1));
+            self.terminate_members(heap, write.block);
+            let size = terminator_size(heap, self.object(object).targets);
+            if self.numbers.bounds(&length).low >= size
+                && self.is_element_of_text(heap, object, &end.shifted(-size), size as i64)
+            {
+                self.found_terminator(heap, object, end.shifted(-size));
+            }
         }
     }
 }
 
 impl Fact for Strings {
+    fn before_declaration(state: &mut State, heap: &mut Heap, class: Class) {
+        state.unterminate_members(heap, class, TextSet::default());
+    }
+
+    fn before_publication(state: &mut State, heap: &mut Heap, object: ObjectIndex) {
+        state.publish_texts(heap, object);
+    }
+
+    fn on_flags(state: &mut State, heap: &mut Heap, written: &FlagVector) {
+        state.forget_members(heap, written);
+    }
+
+    fn mentions(state: &State, object: ObjectIndex) -> bool {
+        state.facts.strings.offsets_in(object).next().is_some()
+    }
+
     fn on_new_thread(state: &mut State, heap: &Heap) {
+        state.facts.strings.terminated.clear();
         for object in &mut state.objects {
             if object.declared.is_some_and(|class| heap.is_always_confined(class)) {
                 object.facts.strings = End::default();
@@ -63,17 +100,27 @@ impl Fact for Strings {
     }
 
     fn on_unification(state: &mut State, kept: ObjectIndex, other: ObjectIndex, distance: &Form) {
+        let theirs = Vec::from_iter(
+            state.facts.strings.offsets_in(other).chain(state.object(other).terminator()),
+        );
+        theirs
+            .iter()
+            .filter_map(|it| it.plus(1, distance))
+            .for_each(|offset| state.add_terminated(kept, offset));
         if state.object(kept).facts.strings.terminator.is_none() {
             let terminator =
                 state.object(other).facts.strings.terminator.and_then(|end| end.plus(1, distance));
-            state.object_mut(kept).facts.strings = End { terminator, is_first_zero: false };
+            let end = &mut state.object_mut(kept).facts.strings;
+            (end.terminator, end.is_first_zero) = (terminator, false);
         }
     }
 
     fn on_cell_tested(state: &mut State, heap: &mut Heap, cell: &Cell) -> Outcome {
         if cell.value.ty.bits == 8 {
             state.locate_in_table(heap, cell)?;
-            if state.numbers.interval(&cell.value.form) == Interval::constant(0) {
+            if state.numbers.interval(&cell.value.form) == Interval::constant(0)
+                && !state.may_be_vector(heap, cell.object)
+            {
                 state.locate_zero(heap, cell)?;
             }
         }
@@ -81,34 +128,62 @@ impl Fact for Strings {
     }
 
     fn on_cell_known(state: &mut State, heap: &mut Heap, cell: &Cell) -> Outcome {
-        if !state.object(cell.object).flags.intersects(Flags::NO_OBJECT)
-            && state.is_nonzero_character(&cell.value)
-            && let Some(end) = state.terminator(heap, cell.object)
-            && let Some(distance) = cell.offset.minus(&end)
-        {
-            state.numbers.assume_nonzero(&distance)?;
-        }
-        Ok(())
+        state.pass_element(heap, cell)
     }
 
     fn on_disturbance(state: &mut State, object: ObjectIndex, effect: Flags) {
         state.disturb_terminator(object, effect);
+        if effect.contains(Flags::OVERWRITTEN) {
+            state.facts.strings.terminated.retain(|it| it.object != object);
+            state.object_mut(object).facts.strings.members = TextSet::default();
+        }
     }
 
     fn terminator(object: &Object) -> Option<Form> {
         object.facts.strings.terminator
     }
 
-    fn find_terminator(state: &mut State, heap: &mut Heap, object: ObjectIndex) -> Option<Form> {
-        state.terminator(heap, object)
+    fn find_terminator(
+        state: &mut State,
+        heap: &mut Heap,
+        object: ObjectIndex,
+        offset: &Form,
+    ) -> Option<Form> {
+        state.terminator_from(heap, object, offset)
     }
 
-    fn assume_terminator(object: &mut Object, end: Form, is_first: bool) {
-        object.facts.strings = End { terminator: Some(end), is_first_zero: is_first };
+    fn is_terminated(
+        state: &mut State,
+        heap: &mut Heap,
+        object: ObjectIndex,
+        offset: &Form,
+    ) -> bool {
+        state.is_terminated(heap, object, offset)
+    }
+
+    fn is_known_terminated(state: &State, object: ObjectIndex, offset: &Form) -> bool {
+        state.is_known_terminated(object, offset)
+    }
+
+    fn ends_within_vector(state: &State, heap: &Heap, object: ObjectIndex, end: &Form) -> bool {
+        let size = terminator_size(heap, state.object(object).targets);
+        size > 1 && state.is_known_terminated(object, &end.shifted(-size))
+    }
+
+    fn assume_terminator(heap: &Heap, object: &mut Object, end: Form, is_first: bool) {
+        let is_string =
+            !heap.sets.get(object.targets).iter().any(|it| heap.class(it.class).ends_with_null);
+        object.facts.strings = End {
+            terminator: Some(end),
+            is_first_zero: is_first && is_string,
+            ..object.facts.strings
+        };
     }
 
     fn on_copied_terminator(state: &mut State, heap: &mut Heap, object: ObjectIndex, end: Form) {
-        state.set_terminator(heap, object, end);
+        if !state.may_be_vector(heap, object) {
+            state.set_terminator(heap, object, end);
+        }
     }
 
     fn read_string(state: &mut State, heap: &mut Heap, pointer: Value) -> Option<Block> {
@@ -116,8 +191,11 @@ impl Fact for Strings {
     }
 
     fn before_join(heap: &mut Heap, first: &mut State, second: &mut State, purpose: Purpose) {
-        if purpose == Purpose::Widen(0) {
-            first.adopt_texts(heap, second);
+        if matches!(purpose, Purpose::Merge | Purpose::Widen(0)) {
+            first.adopt_texts(heap, second, purpose != Purpose::Merge);
+        }
+        if !purpose.is_interface() {
+            second.adopt_texts(heap, first, false);
         }
     }
 
@@ -136,11 +214,21 @@ impl Fact for Strings {
 
     fn join_object(join: &mut Join<'_>, pair: &[Side; 2], result: &mut Object) {
         if let Some((end, is_first)) = join.terminator_of(pair) {
-            Self::assume_terminator(result, end, is_first);
+            Self::assume_terminator(join.heap, result, end, is_first);
         }
+        let existing = join.objects_of(pair).filter(|it| !it.targets.is_empty());
+        result.facts.strings.members = existing
+            .map(|it| it.facts.strings.members)
+            .reduce(TextSet::intersection)
+            .unwrap_or_default();
+    }
+
+    fn join_pointer(join: &mut Join<'_>, values: [Option<&Value>; 2], result: &Value) {
+        join.join_terminated(values, result);
     }
 
     fn join_forms(join: &mut Join<'_>) {
+        join.join_subscripts();
         if matches!(join.purpose, Purpose::Merge | Purpose::Widen(0)) {
             for object in 0..join.pairs.len() {
                 join.match_current_character(ObjectIndex(object as u32));
@@ -165,12 +253,33 @@ impl Fact for Strings {
         Ok(())
     }
 
+    fn export(state: &State, _: &mut Heap, entry: &mut State, _: &mut Changes) {
+        entry.facts.strings.clone_from(&state.facts.strings);
+    }
+
+    fn import_rest(import: &mut Import<'_>, _: cfa::FuncId) {
+        for pointer in &import.exit.facts.strings.terminated {
+            if let Some((object, shift)) = import.objects[pointer.object.index()]
+                && let Some(offset) = import.form(&pointer.offset).plus(1, &shift)
+            {
+                import.caller.add_terminated(object, offset);
+            }
+        }
+    }
+
     fn import_object(import: &mut Import<'_>, object: &mut Object) {
         object.facts.strings.terminator =
             object.facts.strings.terminator.map(|end| import.form(&end));
     }
 
     fn admits(test: &Membership<'_>) -> Result<(), Mismatch> {
+        for pointer in &test.state.facts.strings.terminated {
+            if let Some((instance, offset)) = test.address(pointer.object, &pointer.offset) {
+                require(test.may_be_terminated(instance, offset), || {
+                    format!("no zero follows the offset {offset}")
+                })?;
+            }
+        }
         for index in test.state.indices() {
             let Some(end) = test.state.object(index).facts.strings.terminator else { continue };
             if let Some((instance, offset)) = test.address(index, &end) {
@@ -208,8 +317,9 @@ impl Fact for Strings {
         let (Block { object, offset, length }, places) = (write.block, write.places);
         let is_zero =
             value.object.is_none() && state.numbers.interval(&value.form) == Interval::constant(0);
-        let is_terminator = is_zero && value.bytes() == 1;
-        let was_nonzero = old.is_some_and(|old| state.is_nonzero_character(&old));
+        let is_element = state.is_element_of_text(heap, object, &offset, value.bytes());
+        let is_terminator = is_zero && is_element;
+        let was_nonzero = is_element && old.is_some_and(|old| state.is_nonzero_element(&old));
         // The rest of a string that is split in two is still read.
         let is_split = was_nonzero && state.object(object).facts.strings.terminator.is_some();
         let ends_string = is_terminator && state.rely_on_first_zero(heap, object, &offset);

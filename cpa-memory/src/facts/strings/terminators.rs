@@ -9,12 +9,14 @@ use mem_numbers::numbers::{HUGE, Infeasible};
 use mem_unknowns::Heap;
 use mem_values::flags::Flags;
 use mem_values::layers::Layers;
+use mem_values::targets::Class;
 use mem_values::targets::{Offsets, Place, Target};
 use numeric::Interval;
 
 use super::End;
 use crate::cells::{Block, Location};
 use crate::facts::{Fact, Facts};
+use crate::state::Object;
 use crate::state::{Cell, ObjectIndex, State, Value};
 
 use rustc_hash::FxHashSet;
@@ -23,35 +25,110 @@ use rustc_hash::FxHashSet;
 const MAX_SCAN: i64 = 256;
 
 impl State {
-    /// The distance from the anchor of the object at `index` to a zero byte in it, if one is known.
-    /// If the state has none, tries to derive one from the fields and remembers it.
-    pub(super) fn terminator(&mut self, heap: &mut Heap, index: ObjectIndex) -> Option<Form> {
-        if !heap.layers.contains(Layers::STRINGS) {
+    /// The distance from the anchor of `object` to a terminator at or after `offset`, if there certainly is one.
+    pub(super) fn terminator_from(
+        &mut self,
+        heap: &mut Heap,
+        object: ObjectIndex,
+        offset: &Form,
+    ) -> Option<Form> {
+        self.limit_to_member(heap, object, offset);
+        if let Some(end) = self.object(object).terminator()
+            && self.numbers.is_at_most(offset, &end)
+        {
+            return Some(end);
+        }
+        if !self.is_known_terminated(object, offset) {
+            return self.derive_terminator(heap, object, offset);
+        }
+        let rest = self.object(object).room.minus(offset)?;
+        let longest = self.numbers.interval(&rest).high.clamp(1, heap.word.max()) - 1;
+        self.new_terminator(heap, object, offset, longest)
+    }
+
+    /// Derives such a terminator from the fields, and remembers it.
+    pub(super) fn derive_terminator(
+        &mut self,
+        heap: &mut Heap,
+        index: ObjectIndex,
+        offset: &Form,
+    ) -> Option<Form> {
+        let object = *self.object(index);
+        if !heap.layers.contains(Layers::STRINGS)
+            || object.targets.is_empty()
+            || object.flags.contains(Flags::SUPERSEDED)
+        {
             return None;
         }
+        let (targets, last) = (Arc::clone(heap.sets.get(object.targets)), object.room.shifted(-1));
+        if targets.iter().all(|target| self.ends_with_zero(heap, index, target.class)) {
+            let is_before = self.numbers.is_at_most(offset, &last);
+            if is_before || object.terminator().is_none() {
+                self.set_terminator(heap, index, last);
+            }
+            if is_before {
+                return Some(last);
+            }
+        }
+        if let Some(longest) = self.longest_string(heap, index, offset) {
+            return self.new_terminator(heap, index, offset, longest);
+        }
+        if self.object(index).terminator().is_none()
+            && *offset != Form::ZERO
+            && !self.has_class(heap, index, |class| !class.known_texts().is_empty())
+        {
+            self.derive_terminator(heap, index, &Form::ZERO);
+        }
+        None
+    }
+
+    /// The greatest length of the string at `offset` in `object`, if the fields show that the string ends.
+    pub(super) fn longest_string(
+        &self,
+        heap: &mut Heap,
+        object: ObjectIndex,
+        offset: &Form,
+    ) -> Option<i128> {
+        let first = heap.sets.get(self.object(object).targets).first()?.class;
+        if heap.member_texts(first).is_empty()
+            && !heap.is_text(first)
+            && !heap.class(first).is_fixed
+            && !heap.has_strings(first)
+        {
+            return None;
+        }
+        let targets = self.targets_at(heap, object, offset);
+        let mut longest = None;
+        for target in Arc::clone(heap.sets.get(targets)).iter() {
+            let own = self.longest_in_member(heap, object, target).or_else(|| {
+                let (size, offsets) = (heap.size(target.class), target.offsets.range);
+                let has_end = offsets.leq(Interval::new(0, size.low - 1))
+                    && self.ends_with_zero(heap, object, target.class)
+                    || self.starts_string(heap, object, target);
+                has_end.then(|| (size.high - 1 - offsets.low).max(0))
+            })?;
+            longest = longest.max(Some(own));
+        }
+        longest
+    }
+
+    /// Names the first terminator from `offset` on, which lies at most `longest` bytes further.
+    fn new_terminator(
+        &mut self,
+        heap: &mut Heap,
+        index: ObjectIndex,
+        offset: &Form,
+        longest: i128,
+    ) -> Option<Form> {
         let object = *self.object(index);
-        let has_fields = object.pending.is_none() && !object.flags.contains(Flags::SUPERSEDED);
-        if object.facts.strings.terminator.is_some() || object.targets.is_empty() || !has_fields {
-            return object.facts.strings.terminator;
-        }
-        let targets = Arc::clone(heap.sets.get(object.targets));
-        // A dirty cell may hold the last byte.
-        let is_character = |cell: &Cell| {
-            cell.is_dirty
-                && cell.value.as_constant() != Some(0)
-                && self.may_alias(heap, cell.object, index)
-        };
-        let has_dirty_character = self.cells.iter().any(is_character);
-        if !has_dirty_character && targets.iter().all(|target| self.ends_with_zero(heap, target)) {
-            self.set_terminator(heap, index, object.room.shifted(-1));
-        } else if targets.iter().all(|target| self.starts_string(heap, target)) {
-            let sizes = targets.iter().map(|target| heap.size(target.class).high);
-            let end = self.numbers.any_in(Interval::new(0, sizes.max().unwrap_or(1) - 1));
+        let end = offset.plus(1, &self.numbers.any_in(Interval::new(0, longest)))?;
+        if *offset == Form::ZERO || self.is_live(index) {
             self.numbers.learn(object.room.minus(&end), Interval::at_least(1));
-            self.set_terminator(heap, index, end);
-            self.object_mut(index).facts.strings.is_first_zero = true;
         }
-        self.object(index).facts.strings.terminator
+        self.set_terminator(heap, index, end);
+        self.object_mut(index).facts.strings.is_first_zero =
+            *offset == Form::ZERO && !self.may_be_vector(heap, index);
+        Some(end)
     }
 
     /// Whether the position at `distance` from the anchor lies between the anchor and the first
@@ -89,13 +166,16 @@ impl State {
     /// unless `pointer` provably points to a terminated string in a live object.
     pub(super) fn read_string(&mut self, heap: &mut Heap, pointer: Value) -> Option<Block> {
         let (object, start) = (self.live_object(heap, pointer)?, pointer.form);
-        let most = self.terminator(heap, object)?.minus(&start)?;
+        if self.may_be_vector(heap, object) {
+            return None;
+        }
+        let most = self.terminator_from(heap, object, &start)?.minus(&start)?;
         Facts::on_block_access(
             self,
             heap,
             Block { object, offset: start, length: most.shifted(1) },
         );
-        if !self.starts_within(object, &start) || !self.numbers.entails(&most.negated()) {
+        if !self.starts_within(object, &start) {
             return None;
         }
         let mut length = most;
@@ -145,7 +225,7 @@ impl State {
             }
         }
         for other in self.indices() {
-            let End { terminator: Some(end), is_first_zero: true } =
+            let End { terminator: Some(end), is_first_zero: true, .. } =
                 self.object(other).facts.strings
             else {
                 continue;
@@ -175,24 +255,70 @@ impl State {
         }
     }
 
-    /// Derives in this state the terminator of each declared character array that has one in
-    /// `later`, where a loop has begun to scan the array. A join of both states can then keep the
-    /// terminator.
-    pub(super) fn adopt_texts(&mut self, heap: &mut Heap, later: &Self) {
-        let strings =
-            later.objects.iter().filter(|object| object.facts.strings.terminator.is_some());
-        for class in strings.filter_map(|object| object.declared) {
-            if heap.is_text(class) {
+    /// Derives in this state the terminators that `other` has in the same declared objects, and for the same
+    /// variables. A join of both states can then keep those terminators.
+    pub(super) fn adopt_texts(&mut self, heap: &mut Heap, other: &Self, is_loop: bool) {
+        for theirs in other.objects.iter().filter(|it| is_loop && it.terminator().is_some()) {
+            if let Some(class) = theirs
+                .declared
+                .filter(|&it| heap.is_text(it) || !heap.class(it).known_texts().is_empty())
+            {
                 let index = self.declared(heap, class);
-                self.terminator(heap, index);
+                self.adopt_text(heap, index, Form::ZERO, other, theirs);
+            }
+        }
+        for &(var, value) in other.frame() {
+            if let Some(theirs) =
+                value.object.map(|it| other.object(it)).filter(|it| it.terminator().is_some())
+                && let Some(Value { object: Some(index), form, .. }) = self.local(var)
+                && (is_loop || theirs.targets != self.object(index).targets)
+            {
+                self.adopt_text(heap, index, form, other, theirs);
             }
         }
     }
 
-    /// Whether a target is the start of a declared object that has a zero byte.
-    fn starts_string(&self, heap: &mut Heap, &Target { class, offsets }: &Target) -> bool {
-        if offsets != Offsets::constant(0) || !heap.is_text(class) {
-            return offsets == Offsets::constant(0) && heap.is_fixed_string(class);
+    /// Derives a terminator from `offset` on, or in the member array in which the object `theirs` of `other` has one.
+    fn adopt_text(
+        &mut self,
+        heap: &mut Heap,
+        index: ObjectIndex,
+        offset: Form,
+        other: &Self,
+        theirs: &Object,
+    ) {
+        let start_of_member = || {
+            let class = heap
+                .sets
+                .only_class(theirs.targets)
+                .filter(|_| theirs.targets == self.object(index).targets)?;
+            let ends = other.offsets(&theirs.before.plus(1, &theirs.terminator()?)?);
+            let text = heap
+                .class(class)
+                .known_texts()
+                .iter()
+                .find(|it| it.place.is_scalar() && it.positions(ends).is_some())?;
+            Form::constant(text.place.first.into()).minus(&self.object(index).before)
+        };
+        let offset = start_of_member().unwrap_or(offset);
+        self.limit_to_member(heap, index, &offset);
+        self.is_terminated(heap, index, &offset);
+    }
+
+    /// Whether a target of `object` is the start of an object that has a terminator.
+    fn starts_string(
+        &self,
+        heap: &mut Heap,
+        object: ObjectIndex,
+        &Target { class, offsets }: &Target,
+    ) -> bool {
+        if offsets != Offsets::constant(0)
+            || !heap.has_status_of_text(class)
+            || self.object(object).is_private()
+            || !heap.is_text(class) && !heap.may_hit_terminator(Place::scalar(class, 0, 1))
+            || !heap.member_texts(class).is_empty()
+        {
+            return false;
         }
         // From now on, all writes to it are noted in its status.
         heap.note_terminator(class, 0);
@@ -200,22 +326,46 @@ impl State {
         !self.flags_of(heap, status).contains(Flags::NO_TERMINATOR)
     }
 
-    /// Whether the objects of a class have one size, hold an array of characters, and end with a zero.
-    fn ends_with_zero(&self, heap: &mut Heap, target: &Target) -> bool {
-        if heap.class(target.class).is_fixed {
-            return heap.is_fixed_string(target.class);
+    /// Whether `object` holds an array of characters and ends with a zero, if it is of `class`.
+    fn ends_with_zero(&self, heap: &mut Heap, object: ObjectIndex, class: Class) -> bool {
+        if heap.class(class).is_fixed {
+            return heap.is_fixed_string(class);
         }
-        let Some(size @ 1..) = heap.size(target.class).as_constant() else { return false };
+        let Some(size @ 1..) = heap.size(class).as_constant() else { return false };
         let reaches_end = |&field: &mem_values::flags::FieldId| {
             let place = heap.field(field).place;
             place.stride == 1 && place.bytes == 1 && i128::from(place.last) + 2 >= size
         };
-        heap.class(target.class).fields.iter().any(reaches_end)
-            && self.values_at(heap, Place::scalar(target.class, size as i64 - 1, 1)).0.flags
-                == Flags::ZERO
+        !heap.class(class).ends_with_null
+            && heap.class(class).fields.iter().any(reaches_end)
+            && self.is_always_zero(heap, object, Place::scalar(class, size as i64 - 1, 1))
+    }
+
+    /// Whether the fields show that `object` has zeros at `place`, if it is of the class of that place.
+    pub(super) fn is_always_zero(
+        &self,
+        heap: &mut Heap,
+        object: ObjectIndex,
+        place: Place,
+    ) -> bool {
+        if self.object(object).pending.is_some()
+            || heap.size(place.class).low < place.end().into()
+            || self.values_at(heap, place).0.flags != Flags::ZERO
+        {
+            return false;
+        }
+        !self.cells.iter().any(|cell| {
+            cell.is_dirty
+                && cell.value.as_constant() != Some(0)
+                && self.may_alias(heap, cell.object, object)
+                && self.places_of(heap, cell).iter().any(|own| own.overlaps(place))
+        })
     }
 
     pub(super) fn set_terminator(&mut self, heap: &mut Heap, index: ObjectIndex, distance: Form) {
+        if let Some(old) = self.object(index).terminator().filter(|&old| old != distance) {
+            self.add_terminated(index, old);
+        }
         let object = self.object_mut(index);
         (object.facts.strings.terminator, object.facts.strings.is_first_zero) =
             (Some(distance), false);
@@ -223,16 +373,20 @@ impl State {
         for target in Arc::clone(heap.sets.get(self.object(index).targets)).iter() {
             heap.note_terminator(target.class, target.offsets.range.low.saturating_add(least));
         }
+        self.terminate_members(
+            heap,
+            Block { object: index, offset: distance, length: Form::constant(1) },
+        );
         self.note_string(heap, index);
     }
 
-    /// If the object at `index` has a terminator and is a declared character array, notes in the
+    /// If the object at `index` has a terminator and is the only one of its class, notes in the
     /// status field of its class that the array has a zero byte.
     fn note_string(&mut self, heap: &mut Heap, index: ObjectIndex) {
         let object = self.object(index);
         if object.facts.strings.terminator.is_some()
             && let Some(class) = heap.sets.only_class(object.targets)
-            && heap.is_text(class)
+            && heap.has_status_of_text(class)
             && self.is_certain(heap, index)
         {
             let status = heap.status(class);
@@ -248,10 +402,26 @@ impl State {
             distance.as_constant().is_some() && self.numbers.is_at_most(&distance, &known)
         };
         // A flag in a structure, or a global variable, ends no string.
-        let is_flag = self.object(index).declared.is_some_and(|class| !heap.is_text(class))
-            && distance.as_constant().is_some();
+        let is_in_text = |class, at| {
+            heap.is_text(class)
+                || heap
+                    .class(class)
+                    .known_texts()
+                    .iter()
+                    .any(|it| it.positions(Offsets::constant(at)).is_some())
+        };
+        let is_flag = self
+            .object(index)
+            .declared
+            .zip(distance.as_constant())
+            .is_some_and(|(class, at)| !is_in_text(class, at));
         if !is_flag && !self.object(index).facts.strings.terminator.is_some_and(is_better) {
             self.set_terminator(heap, index, distance);
+        } else {
+            self.terminate_members(
+                heap,
+                Block { object: index, offset: distance, length: Form::constant(1) },
+            );
         }
     }
 
@@ -302,8 +472,18 @@ impl State {
         places: &[Place],
         mut effect: Flags,
     ) {
-        let after = offset.plus(1, bytes).zip(self.object(index).facts.strings.terminator);
-        if after.is_some_and(|(after, end)| self.numbers.is_at_most(&after, &end)) {
+        let after = offset.plus(1, bytes);
+        let last = after.filter(|_| effect == Flags::EXTENDED).map(|after| after.shifted(-1));
+        let later = after
+            .zip(self.object(index).terminator())
+            .filter(|(after, end)| self.numbers.is_at_most(after, end));
+        self.overwrite_members(
+            heap,
+            Block { object: index, offset: *offset, length: *bytes },
+            places,
+            last.or(later.map(|it| it.1)),
+        );
+        if after.is_some_and(|after| self.is_known_terminated(index, &after)) {
             effect = Flags::EXTENDED;
         }
         let (mut hit, mut is_acquired) = (false, None);
@@ -355,15 +535,23 @@ impl State {
         if !hit {
             return;
         }
+        if effect != Flags::EXTENDED {
+            let mut terminated = std::mem::take(&mut self.facts.strings.terminated);
+            terminated.retain(|it| !self.may_alias(heap, index, it.object));
+            self.facts.strings.terminated = terminated;
+        }
+        let size = if self.may_be_vector(heap, index) { heap.word_bytes() } else { 1 };
         for other in self.indices() {
             let Some(end) = self.object(other).facts.strings.terminator else { continue };
             let is_spared = if other == index {
                 offset.plus(1, bytes).is_some_and(|after| self.numbers.is_at_most(&after, &end))
-                    || self.numbers.is_at_most(&end.shifted(1), offset)
+                    || self.numbers.is_at_most(&end.shifted(size), offset)
             } else {
                 !self.may_alias(heap, index, other) || {
                     let own = self.places(heap, other, &end, 1);
-                    !own.iter().any(|own| own.overlapped(places).next().is_some())
+                    !own.iter().any(|&own| {
+                        Place { bytes: size as i64, ..own }.overlapped(places).next().is_some()
+                    })
                 }
             };
             if !is_spared {

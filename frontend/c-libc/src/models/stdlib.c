@@ -133,11 +133,7 @@ void qsort(void *base, size_t count, size_t size, int (*compare)(const void *, c
       int order = compare(left, right);
       if (order < 0) break;
       if (order == 0 && (!memcmp(left, right, size) || !__unmodelled_bool())) break;
-      for (size_t k = 0; k < size; k++) {
-        char byte = left[k];
-        left[k] = right[k];
-        right[k] = byte;
-      }
+      __qsort_exchange(left, right, size);
     }
   }
 }
@@ -161,6 +157,22 @@ void __qsort_BYTES(void *base, size_t count, int (*compare)(const void *, const 
   }
 }
 
+// If the array is too short, this fails before it has moved a part of an element.
+void __qsort_exchange(char *left, char *right, size_t size) {
+  if (size == 0) return;
+  char first = left[0], last = left[size - 1];
+  first = right[0], last = right[size - 1];
+  __qsort_exchange_bytes(left, right, size);
+}
+
+void __qsort_exchange_bytes(char *left, char *right, size_t size) {
+  for (size_t k = 0; k < size; k++) {
+    char byte = left[k];
+    left[k] = right[k];
+    right[k] = byte;
+  }
+}
+
 // Stands for `qsort` if the comparator has side effects: any sequence of comparisons and exchanges.
 void __any_order_qsort(void *base, size_t count, size_t size, int (*compare)(const void *, const void *)) {
   if (count < 2) return;
@@ -174,11 +186,7 @@ void __any_order_qsort(void *base, size_t count, size_t size, int (*compare)(con
       compare(left, right);
       continue;
     }
-    for (size_t k = 0; k < size; k++) {
-      char byte = left[k];
-      left[k] = right[k];
-      right[k] = byte;
-    }
+    __qsort_exchange(left, right, size);
   }
 }
 
