@@ -12,6 +12,7 @@ use cpa_core::{Cx, Invariants, Stop, Workers};
 use rustc_hash::FxHashSet;
 use steps::{Deadline, Steps};
 
+use crate::MissingFact;
 use crate::blocks::{Exceptions, Functions};
 use crate::erased::{AnyDomain, State};
 use crate::findings::{Findings, Log, Visit};
@@ -73,6 +74,7 @@ pub(crate) type Erased = Analyser<dyn AnyDomain>;
 /// The methods that work on copies of the domain, which not every domain permits.
 #[derive(Clone, Copy)]
 struct Copying {
+    try_hypotheses: fn(&mut Erased, &Cx, &Solver) -> Result<Vec<MissingFact>, Stop>,
     resume_in_groups: fn(&mut Erased, &Cx, &Solver, Precision) -> Result<(), Stop>,
     pass_in_copy: fn(&mut Erased, &Cx, Precision, &Request) -> Result<Exports, Stop>,
 }
@@ -159,6 +161,7 @@ impl<D: Interpretable> Analyser<D> {
         Self {
             threads: Threads::new(workers),
             copying: Some(Copying {
+                try_hypotheses: Analyser::try_hypotheses::<D>,
                 resume_in_groups: Analyser::resume_in_groups::<D>,
                 pass_in_copy: Analyser::pass_in_copy::<D>,
             }),
@@ -402,6 +405,14 @@ impl Analyser<dyn AnyDomain> {
             && request.described.is_empty();
         // Both must agree on which calls have units.
         is_refinement.then_some(Precision { detail, reused_loop, ..precision })
+    }
+
+    /// The facts that the last fixpoint lacks; `None` if there is no fixpoint that can be copied.
+    pub(crate) fn missing_facts(&mut self, cx: &Cx) -> Option<Result<Vec<MissingFact>, Stop>> {
+        let (copying, fixpoint) = (self.copying?, self.fixpoint.take()?);
+        let found = (copying.try_hypotheses)(self, cx, &fixpoint);
+        self.fixpoint = Some(fixpoint);
+        Some(found)
     }
 
     /// Whether other passes can run while one has paused.

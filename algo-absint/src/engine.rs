@@ -103,6 +103,8 @@ pub struct Wanted {
     pub head_start: Option<HeadStart>,
     /// The passes that do not run.
     pub skipped: Vec<Precision>,
+    /// Whether each [`MissingFact`](crate::MissingFact) of the first fixpoint is published.
+    pub missing_facts: bool,
 }
 
 /// Runs the passes of abstract interpretation, and publishes their results. It never reports a violation.
@@ -199,6 +201,7 @@ impl AbstractInterpreter {
                 Err(Stop::GaveUp(_)) if precision.detail == Detail::Coarse => self.next += 1,
                 ended => ended?,
             }
+            self.publish_missing_facts(cx)?;
             let is_met = |goal: &Goal| goal.first_alarm(&self.facts).is_none();
             if !self.wanted.all_passes && self.goal.as_ref().is_none_or(is_met) {
                 break;
@@ -209,6 +212,16 @@ impl AbstractInterpreter {
         let Some(first) = goal.first_alarm(&self.facts) else { return Ok(Verdict::True) };
         let place = goal.program.place(first);
         Err(Stop::GaveUp(format!("the invariants do not exclude {place}")))
+    }
+
+    fn publish_missing_facts(&mut self, cx: &Cx) -> Result<(), Stop> {
+        if self.wanted.missing_facts
+            && let Some(found) = self.analyser.missing_facts(cx)
+        {
+            self.wanted.missing_facts = false;
+            found?.into_iter().for_each(|fact| self.facts.publish(Arc::new(fact)));
+        }
+        Ok(())
     }
 
     /// Runs the pass of `floor`, and publishes its proofs. Returns whether it has covered the program.

@@ -90,7 +90,7 @@ impl Solver {
     }
 
     /// A copy of this fixpoint in which `units` are stale, and have a higher `precision`.
-    fn reopened(
+    pub(crate) fn reopened(
         &self,
         domain: &mut dyn AnyDomain,
         units: FxHashSet<Unit>,

@@ -33,6 +33,7 @@
 //! | `segments`, `saved` | what is kept for the next analysis of a unit, and for later runs |
 //! | `precision`, `analyser`, `findings`, `reachable` | the passes; their results |
 //! | `erased` | any domain as a trait object, so that the other modules are compiled only once |
+//! | `missing_facts` | the facts that would close open checks, each confirmed by a trial |
 //! | `lines` | the states at lines, in terms of the source |
 //! | `self_check` | [`SelfCheck`], which tests each pass |
 //! | `engine` | [`AbstractInterpreter`], the analysis as a stage of a portfolio |
@@ -53,6 +54,7 @@ mod interrupts;
 mod iterator;
 mod lines;
 mod memoization;
+mod missing_facts;
 mod modular;
 mod orders;
 mod precision;
@@ -74,6 +76,7 @@ pub use cpa_core::domain::Cause;
 pub use engine::{AbstractInterpreter, HeadStart, INVARIANT_PASS, PassResult, Wanted};
 pub use findings::{Alarm, CallStatus, Visit};
 pub use lines::{LineStates, Lines};
+pub use missing_facts::MissingFact;
 pub use precision::{
     COARSE, Extent, FLOOR, INLINING, MODES, MODULAR, Nesting, OPEN_FUNCTIONS, PRECISE, PRECISIONS,
     Precision, SHORT_LOOPS,

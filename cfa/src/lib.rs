@@ -94,7 +94,7 @@ pub use machine_model::{
     MachineModel, Packing, ZeroedPadding,
 };
 pub use marks::{Mark, cut_edges};
-pub use members::{Member, Members};
+pub use members::{Member, Members, PointerVariant};
 pub use numeric::{Congruence, floats};
 pub use objects::{Filling, Module, ObjectOp, PointerExpr, removed_by_passes};
 pub use program::{Allocation, MAX_ARGC, Options, Program, Source, UndefinedFunctions, Unwinding};

@@ -7,12 +7,23 @@ use rustc_hash::FxHashMap;
 use crate::{ExprId, Span};
 
 /// Where a member lies in the outermost structure that its expression names.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub struct Member {
     /// The distance in bytes from the start of the structure.
     pub offset: u32,
     /// The size in bytes of the structure, without a last member that is an array or a union.
     /// Programs often allocate only a part of such a member.
+    pub structure_size: u32,
+    /// What the member points to, if it is one of several pointers in a union.
+    pub variant: Option<PointerVariant>,
+}
+
+/// The structure to which a member of a union points.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, serde::Serialize, serde::Deserialize)]
+pub struct PointerVariant {
+    /// Whether its first scalar is a pointer. Two structures that differ in this have no common initial sequence.
+    pub starts_with_pointer: bool,
+    /// Its [size](Member::structure_size).
     pub structure_size: u32,
 }
 

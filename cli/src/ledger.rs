@@ -614,6 +614,7 @@ impl Ledger {
         }
         let known =
             known.into_iter().chain(summary).reduce(|known, calls| format!("{known}; {calls}"));
+        let is_counter = check.kind == CheckKind::Fault(cfa::Fault::SignedOverflow) && alarm.is_some_and(|it| matches!(&it.values, cpa_core::domain::Known::Operands([_, step]) if step.as_constant() == Some(1))) && ["++", "--", "+=", "-="].iter().any(|it| self.loaded.checked().text(check.span).contains(it));
         let alarm = alarm.map(|alarm| alarm.cause);
         let is_alarm_the_reason = is_limit(reason)
             && self.outlook.is_beyond_search
@@ -630,6 +631,8 @@ impl Ledger {
             },
             calls,
             possible: None,
+            is_counter,
+            missing_facts: verifier::missing_facts(&self.facts, check),
             is_own: alarm.is_some() || check.kind.limitation().is_some(),
         }
     }

@@ -5,6 +5,7 @@ mod arrays;
 mod blocks;
 mod cache;
 mod library;
+pub(crate) mod plain_data;
 
 pub(crate) use arrays::array_at;
 pub(crate) use blocks::Block;

@@ -17,6 +17,7 @@ mod segments;
 mod sentinels;
 mod shapes;
 mod strings;
+mod unions;
 mod variants;
 
 use serde::{Deserialize, Serialize};
@@ -60,6 +61,7 @@ register! {
     relations: Relations,
     segments: Segments,
     variants: Variants,
+    unions: Unions with Selection,
     initialisation: Initialisation,
     shapes: Shapes,
 }

@@ -87,7 +87,8 @@ impl State {
             && !is_observed
             && objects.all(|object| {
                 !self.object(object).flags.intersects(Flags::WILD)
-                    && !self.has_field_among(heap, object, &handlers.writes)
+                    && (self.object(object).is_private()
+                        || !self.has_field_among(heap, object, &handlers.writes))
             })
     }
 }

@@ -738,6 +738,18 @@ impl Join<'_> {
             && self.cells_of(0, one).any(|(_, cell)| is_different(cell) == Some(true))
     }
 
+    /// Whether the cells at `positions` are clean, and were loaded as a pointer and as any number. Their fields then say
+    /// more than their join.
+    fn would_lose_pointer(&self, positions: [usize; 2]) -> bool {
+        let cells = each_side(|side| &self.sides[side].cells[positions[side]]);
+        let is_wild = |side: usize| {
+            self.sides[side].pointer_flags(&cells[side].value).intersects(Flags::WILD)
+        };
+        cells[0].value.object.is_some() != cells[1].value.object.is_some()
+            && cells.iter().all(|cell| !cell.is_dirty)
+            && is_wild(0) != is_wild(1)
+    }
+
     /// Matches the cells of `object` at constant offsets, or else all that have no match yet.
     fn match_cells(&mut self, object: ObjectIndex, is_constant: bool) {
         let pair = &self.pairs[object.index()];
@@ -806,19 +818,24 @@ impl Join<'_> {
                 let Some(found) = found.filter(|at| !is_element(at)) else { continue };
                 (positions[1], values[1]) = (Some(found), Some(&self.sides[1].cells[found].value));
             }
+            if let [Some(one), Some(other)] = positions
+                && self.would_lose_pointer([one, other])
+            {
+                continue;
+            }
             let value = match values {
                 [Some(ours), Some(theirs)] => self.common_value(ours, theirs),
                 _ => self.value(values, Side::Absent),
             };
             // A pointer that overlaps a smaller clean cell allows for that cell already.
             let spares_pointers = |own: &Cell| {
-                own.is_variant_number || !own.is_dirty && own.value.ty.bits < self.heap.word.bits
+                own.is_plain_data || !own.is_dirty && own.value.ty.bits < self.heap.word.bits
             };
-            let is_variant_number = (0..2).all(|side| {
+            let is_plain_data = (0..2).all(|side| {
                 positions[side].is_none_or(|at| spares_pointers(&self.sides[side].cells[at]))
             });
             self.matches.push(Match {
-                cell: Cell { object, offset, value, is_variant_number, ..*cell },
+                cell: Cell { object, offset, value, is_plain_data, ..*cell },
                 positions,
             });
         }

@@ -26,8 +26,8 @@ const MAX_NULL_CONTEXT_EDGES: usize = 100;
 /// The maximum total number of edges in the units of a function that has one for each call, or for
 /// each constant.
 const MAX_SPECIALISED_EDGES: usize = 20_000;
-/// The same for a function that has a unit for each size of the member arrays that it gets.
-const MAX_MEMBER_EDGES: usize = 3000;
+/// The same for a function that has a unit for each size of the member arrays that it gets, or for each table of pointers.
+const MAX_MEMBER_EDGES: usize = 4000;
 /// The most combinations of masks for which a dispatcher has a unit.
 const MAX_MASK_CONTEXTS: usize = 16;
 
@@ -151,10 +151,18 @@ impl MemoryDomain {
             object.is_some_and(|object| object.scope != Scope::Global && object.visible.is_none())
         };
         let has_temporary = context.iter().any(is_temporary);
-        let has_member = context.iter().any(|it| matches!(it, Passed::Constant(..)));
+        let has_member_or_table = context.iter().any(|&passed| match passed {
+            Passed::Constant(..) => true,
+            Passed::Object(class, _) => heap
+                .class(class)
+                .declared()
+                .and_then(|it| heap.tables.initial.get(&it))
+                .is_some_and(|it| it.has_addresses()),
+            _ => false,
+        });
         let most = if has_temporary {
             MAX_VARIADIC_EDGES
-        } else if has_member {
+        } else if has_member_or_table {
             MAX_MEMBER_EDGES
         } else {
             MAX_CLONED_EDGES

@@ -9,5 +9,6 @@ mod devices;
 mod estimates;
 mod eval;
 mod floats;
+mod hypotheses;
 mod products;
 mod wrapping;

@@ -203,8 +203,8 @@ pub(crate) struct Cell {
     /// Whether the value has not been committed, so that the invariant of the cell's field need not
     /// include it yet.
     pub(crate) is_dirty: bool,
-    /// Whether the commit of the value invalidates the pointers that it overlaps, instead of making them numbers.
-    pub(crate) is_variant_number: bool,
+    /// Whether the value is [plain data](crate::cells::plain_data).
+    pub(crate) is_plain_data: bool,
     /// The store that has written the cell.
     pub(crate) provenance: Provenance,
 }
@@ -628,7 +628,7 @@ impl State {
                 }
             });
         }
-        if is_device {
+        if is_device || hull.numbers.is_some() && !hull.has_addresses {
             // No object lies there.
             flags |= Flags::UNDEFINED;
         } else if let Some(range) = &hull.numbers {

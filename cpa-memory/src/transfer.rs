@@ -8,6 +8,7 @@ use cfa::{
 };
 use cfa_analysis::stack_slots::slot_of;
 use cfa_analysis::{Damage, Interference};
+use cpa_core::domain::Hypothesis;
 use cpa_core::domain::{Alarms, Detail, Env};
 use mem_numbers::form::Form;
 use mem_numbers::numbers::{Infeasible, Range};
@@ -91,6 +92,7 @@ impl State {
 
     fn block(&mut self, heap: &mut Heap, start: ExprId, length: Form) -> Result<Block, Infeasible> {
         let pointer = self.evaluate(heap, start)?;
+        Facts::before_block(self, heap, &pointer);
         let (object, pointer) = self.as_pointer(heap, pointer);
         self.note_access(heap, object);
         Facts::on_block_access(self, heap, Block { object, offset: pointer.form, length });
@@ -206,10 +208,14 @@ impl Transfer<'_, '_> {
                 let old_objects = state.objects.len();
                 let mut value = state.load(heap, object, offset, ty, is_pointer)?;
                 state.narrow_by(heap, value, heap.estimates.results.get(&heap.edge), old_objects);
+                state.assume_hypothesis(heap, value, None)?;
                 if may_stray && value.object.is_none() && !is_pointer {
                     value = state.any_number(ty);
                 }
                 let location = Location { object, offset, bytes: value.bytes() };
+                if heap.tables.is_stored.contains(var.index()) {
+                    value = state.as_copied(heap, location, value);
+                }
                 if is_pointer
                     && !Facts::is_atomic_access(&state, heap)
                     && let Some((address, mut null)) = state.split_by_device(heap, location)
@@ -312,6 +318,12 @@ impl Transfer<'_, '_> {
                 }
                 return state.uninitialised(heap, var);
             }
+            HavocOrigin::Nondet { function }
+                if heap.hypothesis == Some(Hypothesis::AllocationsSucceed)
+                    && Choice::of(function) == Some(Choice::AllocationFailure) =>
+            {
+                return Value::constant(0, ty);
+            }
             // Code without a body may write an address byte by byte.
             HavocOrigin::Output { .. } => true,
             HavocOrigin::Nondet { function } => {
@@ -350,7 +362,8 @@ impl Transfer<'_, '_> {
             // The addresses of a ROM among the devices count as having no object.
             let may_be_rom =
                 flags.contains(Flags::UNDEFINED) && !heap.module().device_memory.is_empty();
-            if !may_be_code && !may_be_rom && !flags.intersects(Flags::WILD) {
+            let is_data = pointer.object.is_some_and(|it| state.is_data_among_functions(heap, it));
+            if !may_be_code && !may_be_rom && (is_data || !flags.intersects(Flags::WILD)) {
                 // It is no function, so the call is undefined.
                 return Err(Infeasible);
             }

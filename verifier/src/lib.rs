@@ -93,8 +93,8 @@ pub use incremental::{IncrementalRun, Record};
 pub use induction::InductionReport;
 pub use observer::{Activity, Observer, QueryLog, Work};
 pub use results::{
-    DeadCode, Outlook, SearchReport, StageReport, Verification, may_reach, object_invariants,
-    rankings,
+    DeadCode, Outlook, SearchReport, StageReport, Verification, may_reach, missing_facts,
+    object_invariants, rankings,
 };
 pub use task::Task;
 pub use threads::shared_objects;

@@ -123,6 +123,7 @@ impl Run<'_> {
             self_check: self.verifier.self_check.clone(),
             wanted: Wanted {
                 head_start: has_head_start.then_some(HEAD_START),
+                missing_facts: self.passes.decide_checks && self.expectations().is_none(),
                 ..self.wanted.clone()
             },
             incremental: self.verifier.incremental.clone(),

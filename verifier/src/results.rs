@@ -175,3 +175,13 @@ impl SearchReport {
 pub fn may_reach(facts: &Facts, point: cfa::PointId) -> bool {
     facts.results::<algo_absint::PassResult>().all(|pass| pass.reachable.reaches(point))
 }
+
+/// The unproved facts from each of which `check` would follow, according to the trials in a run with these facts.
+pub fn missing_facts(facts: &Facts, check: &cpa_core::Check) -> Vec<cpa_core::domain::Hypothesis> {
+    let Some(latest) = facts.results::<algo_absint::PassResult>().last() else { return Vec::new() };
+    let open = Vec::from_iter(check.targets.iter().filter(|&&it| latest.reachable.reaches(it)));
+    let all = facts.results::<algo_absint::MissingFact>();
+    all.filter(|fact| !open.is_empty() && open.iter().all(|it| fact.closed.contains(it)))
+        .map(|fact| fact.hypothesis.clone())
+        .collect()
+}

@@ -7,7 +7,9 @@
 use std::any::Any;
 use std::sync::Arc;
 
+use super::{Hypothesis, Known};
 use cfa::Span;
+use cfa::{EdgeId, Fault};
 use cfa_analysis::outline::{Correspondence, Name, Outline};
 use serde::{Deserialize, Serialize};
 
@@ -52,6 +54,15 @@ pub trait Unknowns {
     fn invariants(&self) -> Vec<(Span, String)> {
         Vec::new()
     }
+
+    /// The facts whose lack may explain several of the `alarms`, the most promising first. An alarm is its edge, its
+    /// fault and what is known there. Each fact comes with the edges of its alarms.
+    fn hypotheses(&self, _alarms: &[(EdgeId, Fault, Known)]) -> Vec<(Hypothesis, Vec<EdgeId>)> {
+        Vec::new()
+    }
+
+    /// Lets all further analyses assume `hypothesis`, so that their results are no proofs.
+    fn assume(&mut self, _hypothesis: Hypothesis) {}
 }
 
 /// A schedule alone is the empty set of unknowns.

@@ -11,6 +11,7 @@ use num_integer::gcd;
 use numeric::Interval;
 
 use crate::cells::Places;
+use crate::cells::plain_data::{invalid_pointer, writes_text};
 use crate::facts::{Fact, Facts, Overwrite, Written};
 use crate::fields::Write;
 use crate::state::{ObjectIndex, Pending, State};
@@ -258,6 +259,8 @@ impl State {
         self.spill(heap, block.object, is_whole);
         let is_certain = starts.len() == 1 && self.is_certain(heap, block.object);
         let garbage = byte.fragmented(&mut heap.sets);
+        let invalid = (is_zero && heap.tables.checks_bounds || writes_text(heap))
+            .then(|| invalid_pointer(&byte));
         for (start, extent) in starts.into_iter().zip(extents) {
             let fields = heap.fields_with_extents(start.class);
             let is_covered = |&field: &FieldId| {
@@ -276,7 +279,9 @@ impl State {
                             || self.flags_of(heap, field) == Flags::ZERO);
                 let how =
                     Write { is_strong: is_certain && coverage == Coverage::All, ..Write::WEAK };
-                let values = if is_exact { &byte } else { &garbage };
+                let invalid =
+                    invalid.as_ref().filter(|_| i128::from(place.bytes) == heap.word_bytes());
+                let values = if is_exact { &byte } else { invalid.unwrap_or(&garbage) };
                 self.update(heap, field, values, how);
                 Facts::on_field_write(
                     self,
@@ -367,6 +372,9 @@ impl State {
                         self.copied_values(heap, elements, start.offsets, *origin, *read);
                     Facts::on_field_copy(heap, field, &own, source.filter(|_| is_prefix));
                     values = values.join(&own, &mut heap.sets);
+                }
+                if i128::from(place.bytes) == heap.word_bytes() && writes_text(heap) {
+                    values = invalid_pointer(&values);
                 }
                 if is_string && place == Place::scalar(start.class, extent.end() - 1, 1) {
                     values = Values::only(Flags::ZERO | values.flags & Flags::UNINITIALISED);

@@ -60,7 +60,7 @@ impl Cell {
             offset,
             value,
             is_dirty: false,
-            is_variant_number: false,
+            is_plain_data: false,
             provenance: Provenance::default(),
         }
     }
@@ -447,6 +447,14 @@ impl State {
         self.announce_use(heap, location);
         self.forget_if_shared(heap, object);
         Facts::before_access(self, heap, location, false)?;
+        if is_pointer
+            && let Some(at) = self.cell_at(location)
+            && !self.cells[at].is_dirty
+            && self.is_any_word(heap, &self.cells[at].value)
+        {
+            // An earlier load as a number has lost what the fields say about the pointer.
+            self.cells.remove(at);
+        }
         if let Some(at) = self.find_cell(object, &offset, bytes) {
             let mut value = self.cells[at].value;
             value.is_initialised =
@@ -728,16 +736,10 @@ impl State {
         let source = self.cells.iter().find(|cell| cell.value.is_same(&value) && !cell.is_dirty);
         let field = source.and_then(|cell| cell.provenance.field);
         let provenance = Provenance { field, cause: Some(heap.users_edge) };
+        let is_plain_data = self.is_plain_data(heap, location, &value);
         self.add_cell(
             heap,
-            Cell {
-                object,
-                offset,
-                value,
-                is_dirty: true,
-                is_variant_number: stores_variant_number(heap),
-                provenance,
-            },
+            Cell { object, offset, value, is_dirty: true, is_plain_data, provenance },
         );
         let last = self.cells.len() - 1;
         let is_fixed = places.iter().any(|place| heap.class(place.class).is_fixed);
@@ -799,16 +801,4 @@ impl State {
         Facts::before_dirtying(self, heap, &cell);
         self.cells[at].is_dirty = true;
     }
-}
-
-/// Whether the current edge stores a number to a union, which invalidates the pointers in its other members.
-fn stores_variant_number(heap: &Heap) -> bool {
-    let module = heap.module();
-    let cfa::Op::Store { value, .. } = module.graph.edges[heap.edge.index()].op else {
-        return false;
-    };
-    module
-        .exprs
-        .converted_var(value)
-        .is_some_and(|var| module.vars[var.index()].role == cfa::Role::VariantNumber)
 }

@@ -178,6 +178,7 @@ impl State {
         let &[to, from, count] = arguments else { return None };
         let length = self.unsigned(heap, count);
         let blocks = [to, from].map(|pointer| {
+            Facts::before_block(&mut self, heap, &pointer);
             let (object, pointer) = self.as_pointer(heap, pointer);
             self.note_access(heap, object);
             Block { object, offset: pointer.form, length }

@@ -259,6 +259,8 @@ declare_fact! {
     fn on_unification(state: &mut State, kept: ObjectIndex, other: ObjectIndex, distance: &Form);
     /// What the program does may depend on the bounds of `object`, or on the bytes beyond them.
     fn on_use_of_bounds(state: &State, heap: &mut Heap, object: ObjectIndex);
+    /// An access to `block` may leave its object.
+    fn on_excess(state: &mut State, heap: &mut Heap, block: Block);
     /// The contents of `object` have ceased to exist.
     fn on_discard(state: &mut State, heap: &mut Heap, object: ObjectIndex);
     /// The lifetime of an object of `class` may end.
@@ -280,6 +282,8 @@ declare_fact! {
 
     /// An access through a pointer to `object` is about to be checked.
     fn before_check(state: &mut State, heap: &mut Heap, object: ObjectIndex) -> Outcome;
+    /// A function of the library is about to access a block at `pointer`.
+    fn before_block(state: &mut State, heap: &mut Heap, pointer: &Value);
     /// The program reads, writes or releases `object`.
     fn on_object_access(state: &State, heap: &mut Heap, object: ObjectIndex);
     /// The program reads or writes `block` through a pointer.

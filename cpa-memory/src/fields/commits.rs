@@ -8,6 +8,7 @@ use mem_values::hull::Values;
 use mem_values::targets::{Offsets, Place};
 use numeric::Interval;
 
+use crate::cells::plain_data::invalid_pointer;
 use crate::facts::{Fact, Facts};
 use crate::state::{Cell, ObjectIndex, Sharing, State, Value, worst};
 
@@ -54,11 +55,12 @@ impl State {
             self.publish(heap, object);
         }
         let mut values = self.stored_values(heap, &cell.value);
-        if cell.is_variant_number
-            && cell.value.ty.bits == heap.word.bits
-            && values.flags != Flags::ZERO
-        {
-            values = as_invalid_pointer(&values);
+        if cell.is_plain_data && cell.value.ty.bits == heap.word.bits {
+            values.hull.has_addresses = false;
+            // A `double` may serve to copy all of a union, but one of several counts does not.
+            if cell.value.object.is_some() && cell.value.ty.signed {
+                values = invalid_pointer(&values);
+            }
         }
         self.cells[at].is_dirty = false;
         if let Some(pending) = &mut self.object_mut(cell.object).pending {
@@ -135,8 +137,8 @@ impl State {
             {
                 // It stays indeterminate until its last byte is written.
                 *values
-            } else if cell.is_variant_number && i128::from(own.bytes) == heap.word_bytes() {
-                as_invalid_pointer(values)
+            } else if cell.is_plain_data && i128::from(own.bytes) == heap.word_bytes() {
+                invalid_pointer(values)
             } else {
                 values.fragmented(&mut heap.sets)
             };
@@ -257,9 +259,4 @@ impl State {
         values.flags |= value.initialisation_flag(heap);
         values
     }
-}
-
-/// What a pointer holds after `values` have been stored to another member of its union.
-fn as_invalid_pointer(values: &Values) -> Values {
-    Values::only(Flags::UNDEFINED | Flags::ZERO | values.flags & Flags::UNINITIALISED)
 }

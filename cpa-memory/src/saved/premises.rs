@@ -62,6 +62,7 @@ pub(super) fn of(heap: &Heap, outline: &Outline) -> Option<Premises> {
         is_released: _,
         restored: _,
         list_heads: _,
+        guesses: _,
         character_arrays: _,
         optimised_out: _,
         sizes: _,
@@ -84,8 +85,9 @@ pub(super) fn of(heap: &Heap, outline: &Outline) -> Option<Premises> {
             heap.estimates.results.get(&edge),
             redundant.contains(edge.index()),
             outputs.contains(&edge),
+            mem_tables::accessed_member(module, edge),
         );
-        if premise != (None, false, false) {
+        if premise != (None, false, false, None) {
             functions[module.func_of(edge.index()).index()].include((outline.edge(edge), premise));
         }
     }

@@ -243,6 +243,7 @@ impl State {
         let is_inside = self.is_inside(heap, object, &offset, &bytes);
         if !is_inside {
             Facts::on_use_of_bounds(self, heap, object);
+            Facts::on_excess(self, heap, Block { object, offset, length: bytes });
             let known = self.position(heap, object, &offset, &bytes);
             let is_scan = !write && bytes.as_constant() == Some(1);
             let cause =
@@ -426,6 +427,7 @@ impl State {
             Check::Access { pointer, bytes, write } => {
                 let (pointer, bytes) =
                     (self.evaluate(heap, pointer)?, self.exact_value(heap, bytes)?);
+                Facts::before_block(&mut self, heap, &pointer);
                 self.check_access(heap, pointer, bytes, write, alarms)?;
             }
             Check::Disjoint { pointers, bytes } => {

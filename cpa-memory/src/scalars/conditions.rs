@@ -4,6 +4,7 @@
 use cfa::{CmpOp, ExprId, ExprKind, MARGIN, ObjectOp, PointerExpr, Scope};
 use mem_numbers::form::Form;
 use mem_numbers::generalisation::Purpose;
+use mem_numbers::numbers::HUGE;
 use mem_numbers::numbers::{Infeasible, Range};
 use mem_unknowns::{Heap, Kind};
 use mem_values::flags::Flags;
@@ -527,7 +528,33 @@ impl State {
             };
             self.select_holders(heap, is_tested, Self::may_be_among)?;
         }
+        self.undo_wrap_around(difference)?;
         self.announce_test(heap, difference)
+    }
+
+    /// Equates the result of each remembered conversion in `tested` with its operand, once it is clear how often that
+    /// has wrapped around. So `(size_t)n <= 100` also shows that the `int` `n` is not negative.
+    fn undo_wrap_around(&mut self, tested: &Form) -> Result<(), Infeasible> {
+        for conversion in self.operations.iter().filter(|it| it.op.is_none() && it.ty.bits <= 64) {
+            if !conversion
+                .result
+                .as_symbol()
+                .is_some_and(|it| tested.terms().iter().any(|term| term.0 == it))
+            {
+                continue;
+            }
+            let (operand, bits) = (conversion.operands[0], conversion.ty.bits);
+            let results = self.numbers.interval(&conversion.result);
+            let excess =
+                (self.numbers.interval(&operand) - results).meet(Interval::new(-HUGE, HUGE));
+            let wraps = Interval::new(-(-excess.low >> bits), excess.high >> bits);
+            if let Some(wraps) = wraps.as_constant().filter(|it| it.abs() <= 1) {
+                let operand = operand.shifted(-(wraps << bits));
+                self.numbers.assume_within(&operand, results)?;
+                self.numbers.learn(operand.minus(&conversion.result), Interval::constant(0));
+            }
+        }
+        Ok(())
     }
 
     /// Tells the facts about the cells that a test of the form `tested` has narrowed.

@@ -74,6 +74,7 @@ impl State {
             let old_objects = self.objects.len();
             let value = self.load(heap, globals, offset, ty, is_pointer)?;
             self.narrow_by(heap, value, heap.estimates.globals.get(&var), old_objects);
+            self.assume_hypothesis(heap, value, Some(var))?;
             return Ok(value);
         }
         if let Some(value) = self.local(var) {

@@ -56,6 +56,7 @@ void __assert_fail(const char *, const char *, unsigned, const char *) __attribu
 #define cpa_is_allocated(pointer, size) \
   (__CPROVER_rw_ok(pointer, size) && __CPROVER_DYNAMIC_OBJECT(pointer) && __CPROVER_POINTER_OFFSET(pointer) == 0)
 #define cpa_type_invariant(type, name, ...) cpa_numbered_(__COUNTER__, type *name, __VA_ARGS__)
+#define cpa_global_invariant(...) cpa_numbered_(__COUNTER__, void, __VA_ARGS__)
 #define cpa_numbered_(number, ...) cpa_declare_invariant_(number, __VA_ARGS__)
 #define cpa_declare_invariant_(number, parameter, ...) \
   void __CPROVER_type_invariant_##number(parameter) __CPROVER_requires(__VA_ARGS__);
@@ -76,6 +77,7 @@ void __assert_fail(const char *, const char *, unsigned, const char *) __attribu
 #define cpa_invariant(...)
 #define cpa_decreases(...)
 #define cpa_type_invariant(...)
+#define cpa_global_invariant(...)
 #define cpa_protocol(...)
 #endif
 

@@ -8,12 +8,14 @@
 use std::borrow::Cow;
 use std::collections::BTreeSet;
 
+use c_syntax::ast::Binary;
 use c_syntax::ast::{Ast, Declarator, Expr, ExprRef, Item, Range, Stmt, StmtRef, Unary};
 use c_syntax::error::LoadError;
 use cfa::{Options, Source};
 
 use crate::code::{self, Origins, Writer};
 use crate::fresh_set;
+use crate::stores::StoreCheck;
 use crate::unit::Unit;
 
 /// The redirection of a function's uses to its stand-in, with the prototype that must be inserted
@@ -79,6 +81,7 @@ pub(crate) struct UnitChanges {
     pub(crate) measures: Vec<Measure>,
     pub(crate) guards: Vec<Guard>,
     pub(crate) head_checks: Vec<HeadCheck>,
+    pub(crate) store_checks: Vec<StoreCheck>,
     /// The template of the new functions and variables.
     pub(crate) definitions: String,
 }
@@ -151,6 +154,7 @@ impl<'s> Changes<'s> {
             }
             remove_contracts(ast, &changes.measures);
             changes.head_checks.iter().rev().for_each(|check| add_head_check(ast, check));
+            changes.store_checks.iter().for_each(|check| add_store_check(ast, check));
             changes.measures.iter().for_each(|measure| state_measure(ast, measure));
             changes.redirections.iter().for_each(|redirection| rename(ast, redirection, origins));
             add_guards(ast, &changes.guards, origins);
@@ -241,6 +245,46 @@ fn add_head_check<'a>(ast: &mut Ast<'a>, check: &'a HeadCheck) {
         *body = push_stmt(ast, Stmt::Block(vec![first, *body]), ast.stmt_range(*body));
     }
     *stmt_mut(ast, check.stmt) = stmt;
+}
+
+/// Asserts after a store that the callee of `check` returns true. The store keeps its value.
+fn add_store_check<'a>(ast: &mut Ast<'a>, check: &'a StoreCheck) {
+    let (place, target) = (ast.expr_range(check.store), check.target);
+    let arguments = match *ast.expr(target) {
+        Expr::Member { object, arrow: true, .. } => vec![object],
+        Expr::Member { object, .. } => {
+            vec![push_expr(ast, Expr::Unary(Unary::AddrOf, object), place)]
+        }
+        _ => Vec::new(),
+    };
+    let original = ast.expr(check.store).clone();
+    let mut push = |expr| push_expr(ast, expr, place);
+    let [callee, failure] =
+        [&check.callee, cfa::assertions::FAILURE].map(|name| push(Expr::Ident(name)));
+    let details =
+        [Expr::Str("\"invariant\""), Expr::Str("\"\""), Expr::Number("0"), Expr::Str("\"\"")]
+            .map(&mut push);
+    let fails = vec![push(Expr::Call(failure, details.into())), push(Expr::Number("0"))];
+    let (holds, fails) = (push(Expr::Call(callee, arguments)), push(Expr::Comma(fails)));
+    let assertion = push(Expr::Binary(Binary::Or, holds, fails));
+    if let Some(stmt) = check.after {
+        let assertion = push_stmt(ast, Stmt::Expr(assertion), place);
+        return enclose(ast, stmt, &[], &[assertion]);
+    }
+    let sequence = match original {
+        // An earlier conjunct has been added, which may guard this one.
+        Expr::Comma(mut sequence) => {
+            sequence[1] = push(Expr::Comma(vec![sequence[1], assertion]));
+            sequence
+        }
+        // The old value is the result of the same step, once that has been undone.
+        Expr::Update { increment, prefix: false, .. } => {
+            let undone = push(Expr::Update { increment: !increment, prefix: true, target });
+            vec![push(original.clone()), assertion, undone, push(original)]
+        }
+        _ => vec![push(original), assertion, target],
+    };
+    ast.exprs[check.store.0 as usize].0 = Expr::Comma(sequence);
 }
 
 fn add_guards<'a>(ast: &mut Ast<'a>, guards: &'a [Guard], origins: &Origins) {

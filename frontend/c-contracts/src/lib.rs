@@ -35,7 +35,7 @@
 //! | `reach`, `prototypes` | what a function and its callees may do; what one without a body may do |
 //! | `termination` | bounds on the loops and the recursion that checked clauses run |
 //! | `loops` | the clauses of loop contracts |
-//! | `type_invariants`, `driver_loops` | the invariants of types; the loops of the driver that check them |
+//! | `type_invariants`, `driver_loops`, `stores` | the invariants of types; the loops or stores that check them |
 
 mod changes;
 mod clauses;
@@ -53,6 +53,7 @@ mod prototypes;
 mod reach;
 mod region;
 mod stand_ins;
+mod stores;
 mod target_functions;
 mod termination;
 mod type_invariants;

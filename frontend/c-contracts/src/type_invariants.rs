@@ -11,6 +11,8 @@
 //! while (check(&ring), more()) put(&ring);
 //! ```
 //!
+//! Without such a loop, and for `cpa_global_invariant`, the [stores] check it instead.
+//!
 //! Nothing is assumed or replaced, so each failure is a real execution. An engine that proves the loop
 //! by induction finds its hypothesis in these assertions.
 
@@ -18,6 +20,7 @@ use c_sema::SemanticModel;
 use c_sema::model::Declaration;
 use c_sema::types::Type;
 use c_syntax::ast::{Declarator, Item, Stmt, TypeSpec};
+use c_syntax::ast::{ExprRef, Storage};
 use c_syntax::error::{LoadError, ParseError};
 use cfa::assertions::FAILURE;
 use cfa::{FunctionRole, Source};
@@ -28,6 +31,7 @@ use crate::code::marker;
 use crate::conditions::conjuncts;
 use crate::driver_loops::{self, Boundary};
 use crate::stand_ins::Contract;
+use crate::stores;
 use crate::termination::bounded;
 use crate::unit::Unit;
 use crate::{functions, reach};
@@ -51,7 +55,7 @@ struct Invariant<'u, 'a> {
     name: &'a str,
     /// The type as it is written, such as `struct ring`.
     spelling: String,
-    /// The name of the pointer in the condition.
+    /// The name of the pointer in the condition; empty for an invariant of global variables.
     parameter: &'a str,
     /// Whether the type is itself a pointer, rather than a structure or union.
     is_pointer: bool,
@@ -60,6 +64,15 @@ struct Invariant<'u, 'a> {
 impl<'u, 'a> Invariant<'u, 'a> {
     /// `None` unless the type is a structure, a union or a typedef name for a pointer.
     fn of(contract: Contract<'u, 'a>) -> Option<Self> {
+        if contract.declaration.ty.params.is_empty() {
+            return Some(Self {
+                contract,
+                name: "globals",
+                spelling: "void".into(),
+                parameter: "",
+                is_pointer: false,
+            });
+        }
         let [parameter] = contract.declaration.declarator.params()? else { return None };
         let [Type::Pointer(ty)] = &contract.declaration.ty.params[..] else { return None };
         let Declarator::Pointer(inner, _) = &parameter.declarator else { return None };
@@ -104,6 +117,102 @@ impl<'u, 'a> Invariant<'u, 'a> {
             reach::refusal_of_effects(units, unit, clauses.iter()),
             bounded(unit, assertions),
         )
+    }
+
+    /// The function `name`, which returns the truth of `conjunct`.
+    fn predicate(&self, units: &[Unit<'a>], name: &str, conjunct: ExprRef) -> String {
+        let Self { spelling, parameter, contract: Contract { unit, clauses, .. }, .. } = self;
+        let star = if parameter.is_empty() || self.is_pointer { "" } else { "*" };
+        let (place, refusal) = (
+            marker(unit.ast.expr_range(conjunct)),
+            reach::refusal_of_effects(units, unit, clauses.iter()),
+        );
+        format!(
+            "{place}int {name}({spelling} {star}{parameter}) {{ {refusal} if ({}) return 1; return 0; }}",
+            unit.quote(conjunct)
+        )
+    }
+
+    /// Whether the lvalue `target` of `unit` is one of the members or global variables with these `names`.
+    fn concerns(
+        &self,
+        model: &SemanticModel<'_>,
+        unit: &Unit<'_>,
+        target: ExprRef,
+        names: &[&str],
+    ) -> bool {
+        if !self.parameter.is_empty() {
+            return stores::selected_member(unit, target).is_some_and(|(ty, member)| {
+                names.contains(&member) && model.names_record(self.name, &ty)
+            });
+        }
+        let Some(name) = unit
+            .identifier(target)
+            .filter(|name| names.contains(name) && stores::is_global(unit, target))
+        else {
+            return false;
+        };
+        let is_static = |unit: &Unit<'_>| {
+            unit.model
+                .at_file_scope(name)
+                .is_some_and(|id| unit.model.declaration(id).storage == Storage::Static)
+        };
+        std::ptr::eq(unit.source, self.contract.unit.source)
+            || !is_static(unit) && !is_static(self.contract.unit)
+    }
+
+    /// Adds to `own` a function for each conjunct, whose name starts with `prefix`, and its calls at the stores.
+    /// Returns the notes for the user.
+    ///
+    /// # Errors
+    /// If no store would check one of the conjuncts.
+    fn check_at_stores(
+        &self,
+        model: &SemanticModel<'_>,
+        units: &[Unit<'a>],
+        (own, home): (&mut [UnitChanges], usize),
+        prefix: &str,
+    ) -> Result<Vec<String>, LoadError> {
+        let Contract { unit: declaring, clauses, header, .. } = self.contract;
+        let parameter = Some(self.parameter).filter(|it| !it.is_empty());
+        let subject = if parameter.is_some() {
+            format!("'{}'", self.spelling)
+        } else {
+            "global variables".into()
+        };
+        let mut notes = vec![format!(
+            "the invariant of {subject} at {} is checked at the assignments that name its operands",
+            declaring.location(header.0)
+        )];
+        let all = clauses
+            .iter()
+            .flat_map(|clause| &clause.operands)
+            .flat_map(|operand| conjuncts(declaring, operand.value));
+        for (number, conjunct) in all.enumerate() {
+            let (callee, names) =
+                (format!("{prefix}_{number}"), stores::subjects(declaring, conjunct, parameter));
+            let mut is_checked = false;
+            for (unit, own) in units.iter().zip(&mut *own) {
+                for check in stores::checks(unit, &callee, names.len() > 1, |target| {
+                    self.concerns(model, unit, target, &names)
+                }) {
+                    if stores::is_repeatable(unit, check.target) {
+                        own.store_checks.push(check);
+                        is_checked = true;
+                    } else {
+                        let place = unit.location(unit.ast.expr_range(check.target).0);
+                        notes.push(format!("the invariant of {subject} is not checked at {place}, whose lvalue has side effects"));
+                    }
+                }
+            }
+            if !is_checked {
+                let construct = format!("an invariant of {subject} that is never checked");
+                let remedy = "name in each conjunct a member or variable that the program assigns, or let a driver pass the object to calls in a loop";
+                return Err(declaring.locate(ParseError::new(header.0, construct, remedy)));
+            }
+            own[home].definitions += &self.predicate(units, &callee, conjunct);
+        }
+        Ok(notes.into_iter().unique().collect())
     }
 
     /// Whether a `variable` of `unit` is or points to an object of the type.
@@ -178,15 +287,9 @@ pub(crate) fn apply(
         let callee = format!("__invariant{}_of_{}", number + 1, invariant.name);
         let mut described = boundaries.clone();
         described.retain(|it| invariant.describes(model, &units[it.unit], it.variable));
-        if described.is_empty() {
-            let construct = format!("an invariant of '{spelling}' that is never checked");
-            let remedy =
-                "let the driver set up a variable of that type and pass it to calls in a loop";
-            return Err(contract.unit.locate(ParseError::new(
-                contract.header.0,
-                construct,
-                remedy,
-            )));
+        if described.is_empty() || invariant.parameter.is_empty() {
+            changes.notes.extend(invariant.check_at_stores(model, units, (own, home), &callee)?);
+            continue;
         }
         for Boundary { unit: index, stmt, variable: Declaration { name, ty, .. } } in described {
             let driver = &units[index];

@@ -79,7 +79,12 @@ pub fn call_model(out: &mut impl Caller, call: &Call<'_>, func: FuncId) -> Val {
         return value;
     }
     let (name, params) = (call.name, out.parameters(func).to_vec());
-    let values = out.values(&params);
+    let mut values = out.values(&params);
+    if call.args.iter().any(|&arg| crate::member_in(call.ast, arg).is_some())
+        && out.is_in_function()
+    {
+        save_sizes(out, &mut values);
+    }
     // The program may have set the variable through `environ`.
     if call.program.exposes_environment && matches!(name, "getopt" | "getopt_long") {
         let is_set = out.constant(1, Type::Bool);
@@ -101,5 +106,20 @@ pub fn call_model(out: &mut impl Caller, call: &Call<'_>, func: FuncId) -> Val {
     match returned {
         Val::Int(result, ty) => Val::Int(unspecified_result(out, call, result), ty),
         value => value,
+    }
+}
+
+/// Moves each computed size among `values` to a variable, so that an analysis keeps what the checks show of it.
+fn save_sizes(out: &mut impl Caller, values: &mut [Val]) {
+    for value in values {
+        if let Val::Int(size, ty) = value
+            && *ty == Type::Int(out.machine().size_type())
+            && !matches!(
+                out.exprs().get(*size).kind,
+                cfa::ExprKind::Const(_) | cfa::ExprKind::Var(_)
+            )
+        {
+            *size = out.saved_as(*size, ty);
+        }
     }
 }

@@ -448,7 +448,7 @@ impl UnitModel<'_> {
     }
 
     /// The type of the structure in `object.member`, or with `arrow` in `object->member`.
-    pub(crate) fn accessed_type(self, object: ExprRef, arrow: bool) -> Type {
+    pub fn accessed_type(self, object: ExprRef, arrow: bool) -> Type {
         if arrow { self.unary_type(Unary::Deref, object) } else { self.type_of(object) }
     }
 

@@ -46,7 +46,13 @@ impl<'a> UnitModel<'a> {
         let (ty, machine) = (self.type_of(at), self.machine());
         let size = |ty: &Type| size_align(ty, self.records(), machine).map_or(u64::MAX, |it| it.0);
         let word = u64::from(machine.pointer_bits / 8);
-        let is_too_narrow = match ty {
+        let is_no_address = match ty {
+            // An address is computed in a member of its own, not in one of several counts.
+            Type::Int(int) if int.signed && size(&ty) == word => {
+                unions.iter().all(|(union, variant)| {
+                    size(&variant.ty) > 2 * word || !self.has_pointer_member(union)
+                })
+            }
             Type::Bool | Type::Int(_) => size(&ty) < word,
             Type::Float(..) => word == 8 && size(&ty) <= word,
             _ => false,
@@ -60,9 +66,39 @@ impl<'a> UnitModel<'a> {
             Type::Int(int) => int.bits < machine.int_bits && !int.signed,
             _ => false,
         };
-        is_too_narrow
+        is_no_address
             && !unions.iter().any(may_be_part_of_pointer)
             && unions.iter().any(|(union, _)| self.has_pointer_member(union))
+    }
+
+    /// Whether the structure `target` starts with a pointer. `None` unless `record` is a union whose pointers all lead to
+    /// structures, of which some start with a pointer and some do not.
+    pub fn start_of_variant(self, record: usize, target: &Type) -> Option<bool> {
+        let Record { union: true, members: Some(members), .. } = &self.records()[record] else {
+            return None;
+        };
+        let start = |target: &Type| {
+            self.starts_with_pointer(target).filter(|_| matches!(target, Type::Record(_)))
+        };
+        let (own, mut has_other) = (start(target)?, false);
+        for member in members {
+            if let Type::Pointer(other) = &member.ty {
+                has_other |= start(other)? != own;
+            }
+        }
+        has_other.then_some(own)
+    }
+
+    /// Whether the first scalar of `ty` is a pointer; `None` if that is not certain.
+    fn starts_with_pointer(self, ty: &Type) -> Option<bool> {
+        match *ty {
+            Type::Pointer(_) => Some(true),
+            Type::Bool | Type::Int(_) | Type::Float(..) => Some(false),
+            Type::Record(record) if !self.records()[record].union => {
+                self.starts_with_pointer(&self.records()[record].members.as_ref()?.first()?.ty)
+            }
+            _ => None,
+        }
     }
 
     fn has_pointer_member(self, record: &Record) -> bool {

@@ -4,6 +4,7 @@
 //!
 //! Which bytes are affected is not modelled. So each later access to such an object stays open.
 
+use cfa::Construct;
 use cfa::cursor::Builder;
 use cfa::objects::Check;
 use cfa::{ExprId, FuncId, Module, ObjectOp, Op, Options, VarId};
@@ -48,7 +49,10 @@ pub(crate) fn refuse_accesses(
         let tags = Vec::from_iter(protected.objects().map(|object| provenance.objects[object].tag));
         // Objects of one kind of storage may share a page.
         let may_share_page = |object: usize| tags.contains(&provenance.objects[object].tag);
-        let affected = accesses.iter().filter(|&&(at, pointer)| {
+        // Like `munmap`, `mremap` is defined only for mappings, and its call stays open.
+        let is_mapping =
+            protected.may_be(Tag::Unknown) && creates_mappings(module) && only_remaps(module, var);
+        let affected = accesses.iter().filter(|_| !is_mapping).filter(|&&(at, pointer)| {
             if is_users(at) {
                 may_be_anywhere || may_access(pointer, &may_share_page)
             } else {
@@ -68,6 +72,16 @@ fn accessed_pointer(op: &Op) -> Option<ExprId> {
         (_, Some(&ObjectOp::Check(Check::Access { pointer, .. }))) => Some(pointer),
         _ => None,
     }
+}
+
+/// Whether each pointer that is assigned to `protected` is an argument of `mremap`.
+fn only_remaps(module: &Module, protected: VarId) -> bool {
+    let is_remapping = |op: &Op| matches!(op, Op::Unsupported { construct } if matches!(construct.innermost(), Construct::UnmodelledCall(name, _) if &**name == "mremap"));
+    let edges = || module.graph.edges.iter();
+    let calls = Vec::from_iter(edges().filter(|edge| is_remapping(&edge.op)).map(|edge| edge.span));
+    edges()
+        .filter(|edge| edge.op.written() == Some(protected))
+        .all(|edge| calls.contains(&edge.span))
 }
 
 /// Whether the module has the model of `mmap`.

@@ -19,6 +19,7 @@ mod arenas;
 mod character_arrays;
 mod effects;
 mod frames;
+mod guesses;
 mod roles;
 mod scans;
 mod threads;
@@ -42,6 +43,9 @@ pub use crate::arenas::BumpAllocators;
 pub use crate::character_arrays::{CharacterArray, CharacterArrays};
 pub use crate::effects::{Effect, Effects};
 pub use crate::frames::FrameTables;
+pub use crate::guesses::{
+    Guesses, Storage, Traced, accessed_address, accessed_member, checked_subscript,
+};
 pub use crate::roles::Role;
 pub use crate::scans::Scan;
 pub use crate::threads::{ThreadTables, analyses_threads};
@@ -173,6 +177,8 @@ pub struct Tables {
     pub optimised_out: FxHashMap<ObjectId, Vec<Range<i64>>>,
     /// Where the types of the program have arrays of characters.
     pub character_arrays: CharacterArrays,
+    /// What the uses of global variables and members suggest about their values.
+    pub guesses: Guesses,
 }
 
 impl Tables {
@@ -370,6 +376,7 @@ impl Tables {
             interference: Interference::new(checked),
             optimised_out: removed_stores(checked),
             character_arrays: CharacterArrays::new(checked),
+            guesses: Guesses::new(checked),
         }
     }
 

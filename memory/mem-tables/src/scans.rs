@@ -111,8 +111,17 @@ fn incremented(module: &Module, edge: usize) -> Option<VarId> {
 /// The string scan around the edge `load`, if the edge loads `text[index]`.
 fn scan(module: &Module, load: usize, index: VarId) -> Option<Scan> {
     let Op::Load { var: character, addr, .. } = module.graph.edges[load].op else { return None };
+    // The constant of `(text + 7)[index]` is added last.
+    let element = match module.exprs.get(addr).kind {
+        ExprKind::Pointer(PointerExpr::Offset { base, index, .. })
+            if module.exprs.as_const(index).is_some() =>
+        {
+            base
+        }
+        _ => addr,
+    };
     let ExprKind::Pointer(PointerExpr::Offset { base, index: offset, scale: 1 }) =
-        module.exprs.get(addr).kind
+        module.exprs.get(element).kind
     else {
         return None;
     };

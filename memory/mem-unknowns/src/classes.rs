@@ -58,6 +58,8 @@ pub struct ClassData {
     pub is_vector: bool,
     /// Whether the terminators in the objects are aligned null pointers, instead of zero bytes.
     pub ends_with_null: bool,
+    /// The members of unions to which pointers to the objects are stored.
+    stored_as: Vec<cfa::PointerVariant>,
     /// `None` until [`Heap::member_texts`] has chosen them.
     pub(crate) texts: Option<Vec<MemberText>>,
     /// Whether the object keeps the contents of its initialiser for ever. Such a class has no
@@ -136,6 +138,7 @@ impl ClassData {
             is_vector: false,
             ends_with_null: false,
             texts: None,
+            stored_as: Vec::new(),
             is_fixed: false,
             size,
             size_updates: 0,
@@ -424,6 +427,23 @@ impl Heap {
         if known.len() < MAX_ARRAYS && !known.contains(&array) {
             known.push(array);
         }
+    }
+
+    /// Notes that a pointer to an object of `class` is stored to a union as `variant`.
+    pub fn note_stored_as(&mut self, class: Class, variant: cfa::PointerVariant) {
+        let data = &mut self.classes[class.index()];
+        if !data.stored_as.contains(&variant) {
+            data.stored_as.push(variant);
+            self.schedule.wake(&mut data.readers);
+        }
+    }
+
+    /// Whether unions get pointers to the objects of `class`, but only as structures that are unrelated to `variant`.
+    pub fn is_other_variant(&mut self, class: Class, variant: cfa::PointerVariant) -> bool {
+        let data = &mut self.classes[class.index()];
+        self.schedule.read(&mut data.readers);
+        !data.stored_as.is_empty()
+            && data.stored_as.iter().all(|it| it.starts_with_pointer != variant.starts_with_pointer)
     }
 
     /// Notes that a class is not [single](Self::is_single).

@@ -170,13 +170,13 @@ impl Heap {
     }
 }
 
-fn is_in_name(c: char) -> bool {
+pub(crate) fn is_in_name(c: char) -> bool {
     c.is_alphanumeric() || c == '_'
 }
 
 /// The variable or member that a load with this source text reads, as `p->size` in `p->size += 4`
 /// or `++p->size`. `None` if the text has any other form.
-fn loaded_lvalue(text: &str) -> Option<&str> {
+pub(crate) fn loaded_lvalue(text: &str) -> Option<&str> {
     let target = match text.split_once('=') {
         Some((target, _)) => target.strip_suffix(['+', '-', '*', '/'])?,
         None => text,

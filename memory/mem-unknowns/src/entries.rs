@@ -6,7 +6,9 @@
 
 use std::sync::Arc;
 
+use cfa::{EdgeId, Fault};
 use cpa_core::domain::{Dependences, Schedule, Unit, Unknowns};
+use cpa_core::domain::{Hypothesis, Known};
 use indexmap::IndexMap;
 use mem_values::flags::{Changes, FieldId, FlagVector, Flags};
 use rustc_hash::FxBuildHasher;
@@ -57,6 +59,14 @@ impl NewFields {
 }
 
 impl Unknowns for Heap {
+    fn hypotheses(&self, alarms: &[(EdgeId, Fault, Known)]) -> Vec<(Hypothesis, Vec<EdgeId>)> {
+        self.guess_hypotheses(alarms)
+    }
+
+    fn assume(&mut self, hypothesis: Hypothesis) {
+        self.hypothesis = Some(hypothesis);
+    }
+
     fn schedule(&mut self) -> &mut Schedule {
         &mut self.schedule
     }

@@ -7,7 +7,9 @@
 use std::sync::Arc;
 
 use cfa::{CheckedModule, EdgeId, IntTy, Module, ObjectId, Scope, VarId};
+use cpa_core::domain::Hypothesis;
 use cpa_core::domain::{Detail, Estimates, Origin, Readers, Schedule, Unit};
+use mem_tables::Storage;
 use mem_tables::Tables;
 use mem_values::flags::{FieldId, FlagVector, Flags};
 use mem_values::hull::{Hull, Values};
@@ -171,6 +173,8 @@ pub struct Heap {
     /// All offsets in the [anonymous](Class::ANONYMOUS) classes; empty if the heap has fields.
     pub anywhere: mem_values::targets::TargetSet,
     pub(crate) new_fields: NewFields,
+    /// What the states assume on trial. Their proofs do not count then.
+    pub hypothesis: Option<Hypothesis>,
 }
 
 impl Heap {
@@ -209,6 +213,7 @@ impl Heap {
             background: Default::default(),
             anywhere: Default::default(),
             new_fields: NewFields::default(),
+            hypothesis: None,
         }
     }
 
@@ -226,6 +231,11 @@ impl Heap {
     #[inline]
     pub fn module(&self) -> &Module {
         &self.ir.module
+    }
+
+    /// The member of a structure that the current edge accesses, if the source names one.
+    pub fn accessed_member(&self) -> Option<cfa::Member> {
+        mem_tables::accessed_member(self.module(), self.edge)
     }
 
     /// The size of a pointer in bytes.
@@ -515,6 +525,12 @@ impl Heap {
     }
 
     pub(crate) fn initial_values(&mut self, object: ObjectId, place: Place) -> Values {
+        if self.tables.checks_bounds
+            && place.first as u64 >= self.module().objects[object.index()].size
+        {
+            // No valid access gets there.
+            return Values::only(Flags::UNDEFINED);
+        }
         let initialisers = Initialisers { module: &self.ir.module, contents: &self.tables.initial };
         initialisers.values(object, place, &mut self.sets)
     }
@@ -605,7 +621,15 @@ impl Heap {
         let weight = data.growths.entry(edge).or_default();
         *weight += source.weight();
         if *weight >= WIDENING_WEIGHT {
+            let needed = grown.numbers;
             grown = old.widen(new, data.place.bytes, *weight < FINAL_WEIGHT, &mut self.sets);
+            // The guess is assumed at the loads until a store exceeds it.
+            if let (Some(range), Some(needed)) = (&mut grown.numbers, needed)
+                && let Some(storage) = Storage::at(&self.ir.module, edge)
+                && let Some(guess) = self.tables.guesses.threshold(storage, needed.interval.high)
+            {
+                range.interval.high = range.interval.high.min(guess);
+            }
         }
         if let Some(range) = &mut grown.numbers {
             (range.landmarks, range.tests, range.is_assumed) = (Interval::TOP, 0, false);

@@ -35,6 +35,7 @@
 //! | `relations`, `variants`, `description` | invariants between two fields; tagged unions; their text |
 //! | [`comparisons`] | linear constraints as conditions in C |
 //! | `texts` | the arrays in which strings and vectors are expected |
+//! | `hypotheses` | the facts about one field whose lack may explain many alarms |
 //! | `owners` | the fields that hold the only pointers to their objects |
 //! | `saturation` | the heap without fields |
 //! | `threads`, `handlers` | what threads and handlers do to each other |
@@ -49,6 +50,7 @@ mod entries;
 mod exposure;
 mod handlers;
 mod heap;
+mod hypotheses;
 mod merging;
 mod owners;
 mod relations;

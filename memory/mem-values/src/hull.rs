@@ -14,6 +14,8 @@ use crate::targets::{TargetSet, TargetSets};
 pub struct Hull {
     /// The integers that the field may hold; `None` if there are none.
     pub numbers: Option<Range>,
+    /// Whether one of the `numbers` may be an address. Otherwise they are invalid as pointers.
+    pub has_addresses: bool,
     /// The targets of the pointers that the field may hold.
     pub targets: TargetSet,
     /// A lower bound of the bytes from each pointer in the field to the end of its object.
@@ -25,8 +27,13 @@ pub struct Hull {
 
 impl Hull {
     /// No values.
-    pub const EMPTY: Self =
-        Self { numbers: None, targets: TargetSet::EMPTY, room: HUGE, fragments: TargetSet::EMPTY };
+    pub const EMPTY: Self = Self {
+        numbers: None,
+        has_addresses: false,
+        targets: TargetSet::EMPTY,
+        room: HUGE,
+        fragments: TargetSet::EMPTY,
+    };
 
     /// The least hull that includes both.
     pub fn join(&self, other: &Self, sets: &mut TargetSets) -> Self {
@@ -37,6 +44,7 @@ impl Hull {
             },
             targets: sets.union(self.targets, other.targets),
             room: self.room.min(other.room),
+            has_addresses: self.has_addresses || other.has_addresses,
             fragments: sets.union(self.fragments, other.fragments),
         }
     }
@@ -100,7 +108,7 @@ impl Values {
         range.interval.low += i128::from(range.interval.low == 0);
         range.interval.high -= i128::from(range.interval.high == 0);
         range.excludes_zero = true;
-        Self { flags, hull: Hull { numbers: Some(range), ..Hull::EMPTY } }
+        Self { flags, hull: Hull { numbers: Some(range), has_addresses: true, ..Hull::EMPTY } }
     }
 
     /// One number.

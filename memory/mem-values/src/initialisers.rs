@@ -31,6 +31,11 @@ pub struct InitialContents {
 }
 
 impl InitialContents {
+    /// Whether the object starts with a pointer to an object.
+    pub fn has_addresses(&self) -> bool {
+        self.scalars.values().any(|(_, scalar)| matches!(scalar, Scalar::Address(..)))
+    }
+
     /// Whether no later initialiser writes to the object.
     pub fn is_complete(&self) -> bool {
         !self.is_continued

@@ -476,8 +476,23 @@ impl TargetSets {
         if let Some(&known) = self.moves.get(&(set, bytes)) {
             return known;
         }
-        let moved = |target: &Target| Target { offsets: target.offsets.plus(bytes), ..*target };
-        let result = self.of(self.get(set).iter().map(moved).collect());
+        let mut moved = Vec::with_capacity(self.get(set).len());
+        let Interval { low, high } = bytes.range;
+        for &Target { class, offsets } in self.get(set).iter() {
+            // `&node->left` or `&node->right` in an array of nodes is no other member.
+            let selects_member = bytes.stride >= MIN_DISTANCE
+                && high.saturating_sub(low) == bytes.stride
+                && offsets.stride > 2 * bytes.stride;
+            if selects_member {
+                moved.extend(
+                    [low, high]
+                        .map(|at| Target { class, offsets: offsets.plus(Offsets::constant(at)) }),
+                );
+            } else {
+                moved.push(Target { class, offsets: offsets.plus(bytes) });
+            }
+        }
+        let result = self.of(moved);
         self.moves.insert((set, bytes), result);
         result
     }

@@ -47,6 +47,10 @@ pub struct Doubt {
     pub possible: Option<Box<Violation>>,
     /// Whether the cause lies in the check itself. Otherwise another operation keeps it open.
     pub is_own: bool,
+    /// Whether the check is that a counter does not overflow in a step of 1.
+    pub is_counter: bool,
+    /// The unproved facts from each of which the check would follow, as a trial has confirmed.
+    pub missing_facts: Vec<cpa_core::domain::Hypothesis>,
 }
 
 /// A call site of the function that contains an open check, with whether the check is proved for

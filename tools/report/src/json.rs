@@ -157,6 +157,8 @@ impl Summary {
             "statistics": Value::from_iter(statistics),
             "times": Value::from_iter(times),
             "drafts": self.drafts,
+            "missing_facts": review.missing_facts(),
+            "minor_lines": review.minor_lines(),
             "obsolete": self.change.as_ref().map(|change| &change.obsolete),
             "lines": review.total(),
             "runs": self.runs.as_ref().map(|runs| runs.json(&self.checks)),

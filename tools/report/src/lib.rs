@@ -52,6 +52,7 @@ pub mod instrument;
 mod json;
 pub mod lcov;
 pub mod lint;
+mod missing_facts;
 pub mod needs;
 mod objects;
 pub mod observer;

@@ -4,7 +4,7 @@
 #include <cpa.h>
 
 struct counter { unsigned long value; };
-static void step(struct counter *c) { c->value += 2; }
+static void step(struct counter *c) { *c = (struct counter){2}; }
 
 cpa_type_invariant(struct counter, c,
   c->value == 1)

@@ -127,7 +127,7 @@ impl State {
             offset: Form::ZERO,
             value: Value::constant(number, IntTy { bits: 8 * size as u32, signed: false }),
             is_dirty: false,
-            is_variant_number: false,
+            is_plain_data: false,
             provenance: Default::default(),
         };
         if self.identifies_thread(heap, &cell) {

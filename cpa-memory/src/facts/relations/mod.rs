@@ -20,6 +20,7 @@ use mem_values::templates::{Bound, Bounds, Compared, MAX_EXCESS, Quantity, Templ
 use serde::{Deserialize, Serialize};
 use smallvec::SmallVec;
 
+use crate::cells::Block;
 use crate::cells::{Location, Places};
 use crate::facts::{Fact, Outcome};
 use crate::fields::MAX_GUESSED_PLACES;
@@ -385,6 +386,49 @@ impl State {
 }
 
 impl Fact for Relations {
+    /// Guesses from a use such as `if (i < list->count) list->items[i]` that `items` is counted by `count`.
+    fn on_excess(state: &mut State, heap: &mut Heap, block: Block) {
+        let element = block.offset.content();
+        if element == 0
+            || !heap.has_fields()
+            || !heap.layers.contains(Layers::RELATIONS)
+            || heap.tracks_shapes()
+            || state.object(block.object).room.as_constant().is_some()
+        {
+            return;
+        }
+        let holder = state
+            .cells
+            .iter()
+            .rfind(|it| it.value.object == Some(block.object) && it.value.form == Form::ZERO);
+        let (Some(pointer), Some(end)) = (holder, block.end()) else { return };
+        for count in
+            state.cells.iter().filter(|it| it.object == pointer.object && it.value.object.is_none())
+        {
+            let field = |cell: &Cell| {
+                heap.known_field(state.only_place(heap, cell.location())?)
+                    .filter(|&it| heap.field(it).place.is_scalar())
+            };
+            if count.value.form.as_symbol().is_some_and(|it| state.numbers.is_related(it))
+                && count
+                    .value
+                    .form
+                    .times(element)
+                    .is_some_and(|bytes| state.numbers.is_at_most(&end, &bytes))
+                && let [Some(lesser), Some(greater)] = [count, pointer].map(field)
+                && !heap.field(lesser).place.overlaps(heap.field(greater).place)
+            {
+                heap.propose(
+                    [lesser, greater],
+                    Template {
+                        types: [count.value.ty, pointer.value.ty],
+                        kind: Compared::Capacity(element),
+                    },
+                );
+            }
+        }
+    }
+
     /// Guesses from a test such as `ring->next == ring->size`, whose operands have a `difference`, that
     /// a member stays below a capacity of the same object.
     fn before_disequality(state: &State, heap: &mut Heap, difference: &Form) {

@@ -41,7 +41,7 @@ impl State {
                         object: to.object,
                         offset,
                         is_dirty: true,
-                        is_variant_number: false,
+                        is_plain_data: false,
                         ..cell
                     },
                 ]

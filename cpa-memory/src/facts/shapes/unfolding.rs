@@ -231,7 +231,7 @@ impl State {
             offset,
             value,
             is_dirty: true,
-            is_variant_number: false,
+            is_plain_data: false,
             provenance,
         });
     }

@@ -145,6 +145,10 @@ impl State {
                 let bounds = [count, lengths[other]].map(|form| self.numbers.interval(&form).low);
                 Form::constant(bounds[0].min(bounds[1]))
             };
+            let text = [left, right][one];
+            if let (Some(object), Some(offset)) = (text.object, text.form.plus(1, &least)) {
+                equal.add_terminated(object, offset);
+            }
             equal.numbers.assume_at_most(&least, &lengths[one]).is_ok()
         });
         let mut exits = Vec::from_iter(is_feasible.then_some((equal, Value::constant(0, int))));

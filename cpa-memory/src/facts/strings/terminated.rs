@@ -223,9 +223,9 @@ impl Join<'_> {
         let (joined, theirs) = self.forms.translated(side, &offset)?;
         let (theirs, object) = (theirs.plus(1, &their_shift)?, ObjectIndex(at as u32));
         let most = if self.is_list_final() { 0 } else { 1 };
-        let is_listed = self.facts.strings.offsets_in(object).any(|it| it.has_same_terms(&joined));
+
         let back = (0..=most).find(|&back| {
-            !is_listed && self.sides[1 - side].is_known_terminated(other, &theirs.shifted(-back))
+            self.sides[1 - side].is_known_terminated(other, &theirs.shifted(-back))
         })?;
         self.facts.strings.add(object, joined.shifted(-back));
         Some(())

@@ -71,7 +71,18 @@ impl State {
             }
         }
         if let Some(longest) = self.longest_string(heap, index, offset) {
-            return self.new_terminator(heap, index, offset, longest);
+            let least = self.offsets(offset).range.low;
+            let end = self.new_terminator(heap, index, offset, longest)?;
+            if let [target] = targets[..]
+                && self.is_live(index)
+                && object.before.as_constant().is_some()
+                && target.offsets.as_constant().is_some()
+                && heap.class(target.class).known_texts().iter().all(|text| text.place.is_scalar())
+            {
+                // The array ends where it does, wherever in it the string starts.
+                self.numbers.learn(Some(end), Interval::at_most(least + longest));
+            }
+            return Some(end);
         }
         if self.object(index).terminator().is_none()
             && *offset != Form::ZERO
@@ -121,7 +132,14 @@ impl State {
         longest: i128,
     ) -> Option<Form> {
         let object = *self.object(index);
-        let end = offset.plus(1, &self.numbers.any_in(Interval::new(0, longest)))?;
+        let end = self.numbers.any_in(
+            (self.numbers.bounds(offset) + Interval::new(0, longest))
+                .meet(Interval::new(-HUGE, HUGE))
+                .non_empty()?,
+        );
+        if offset.as_constant().is_none() {
+            self.numbers.learn(end.minus(offset), Interval::new(0, longest));
+        }
         if *offset == Form::ZERO || self.is_live(index) {
             self.numbers.learn(object.room.minus(&end), Interval::at_least(1));
         }

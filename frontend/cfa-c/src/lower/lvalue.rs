@@ -302,19 +302,33 @@ impl<'a> Lower<'a> {
         };
         let Some((bit, _)) = crate::layout::find_member(self.records, index, name) else { return };
         let span = self.span(range);
-        let outer = self
-            .memory
-            .members
-            .at(start, span)
-            .unwrap_or(cfa::Member { offset: 0, structure_size: 0 });
+        let outer = self.memory.members.at(start, span).unwrap_or(cfa::Member {
+            offset: 0,
+            structure_size: 0,
+            variant: None,
+        });
         let [offset, end] = [bit / 8, self.size_of_fixed_part(&record.ty)]
             .map(|bytes| u64::from(outer.offset) + bytes);
         if self.exprs.as_address(address).is_none() && offset.max(end) < MAX_STRUCTURE_SIZE {
             let structure_size = outer.structure_size.max(end as u32);
+            let target =
+                if let Type::Pointer(target) = &member.ty { Some(&**target) } else { None };
+            // A union that is no part of a structure has no tag, and often serves to convert a pointer.
+            let variant = target
+                .filter(|_| {
+                    outer.structure_size > 0 && self.is_checked(cfa::Fault::OutOfBoundsPointer)
+                })
+                .and_then(|target| {
+                    let starts_with_pointer = self.unit().start_of_variant(index, target)?;
+                    Some(cfa::PointerVariant {
+                        starts_with_pointer,
+                        structure_size: self.size_of_fixed_part(target) as u32,
+                    })
+                });
             self.memory.members.add(
                 address,
                 span,
-                cfa::Member { offset: offset as u32, structure_size },
+                cfa::Member { offset: offset as u32, structure_size, variant },
             );
         }
     }

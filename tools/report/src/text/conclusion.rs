@@ -22,12 +22,12 @@ const SCREEN_LINES: usize = 30;
 const MIN_VIOLATIONS: usize = 5;
 /// Up to so many open lines are listed one by one, in place of their causes.
 const FEW_OPEN_LINES: usize = 6;
-/// The number of places that are named as causes of open lines.
+/// The number of places with open lines, and of missing facts, that are named.
 const MAX_PLACES: usize = 3;
 /// The most characters of source text in one line.
 const MAX_QUOTED: usize = 40;
 
-/// A place in the program that keeps some lines open.
+/// A function with open lines, or an operation that blocks some lines.
 struct Place {
     /// The location, followed by what is there.
     label: String,
@@ -46,6 +46,9 @@ impl Summary {
         let mut rest = Vec::from_iter(totals(total));
         if !style.lists_open() {
             rest.extend(open_lines(review, &places));
+        }
+        if total.open > FEW_OPEN_LINES {
+            rest.extend(missing_facts(review, style));
         }
         rest.extend(super::functions::lines(&self.functions, style));
         rest.extend(self.runs.iter().flat_map(|it| it.text(&self.checks, style.lists_open())));
@@ -145,6 +148,9 @@ impl Summary {
         if let Some(step) = &self.suggestion {
             return Some(step.clone());
         }
+        if !review.missing_facts().is_empty() {
+            return Some("review the stores that may break the first missing fact. If it is a range, state it with cpa_global_invariant or cpa_type_invariant, which check each store.".into());
+        }
         Some(format!("at the first place above, {}", places.first()?.cause.next_step))
     }
 }
@@ -206,31 +212,59 @@ fn totals(counts: LineCounts) -> Option<String> {
     Some(text)
 }
 
-/// The open lines if they are few, and otherwise the places that cause most of them.
+/// The open lines if they are few, and otherwise the places that have most of them.
 fn open_lines(review: &Review<'_>, places: &[Place]) -> Vec<String> {
     if review.total().open <= FEW_OPEN_LINES {
         let groups = review.groups.iter();
         return groups.flat_map(|group| group.entries(FEW_OPEN_LINES, Style::default())).collect();
     }
-    let mut lines = vec!["Main causes of open lines (all with --list-open):".to_owned()];
+    let mut lines = vec!["Most open lines (all with --list-open):".to_owned()];
     for Place { label, open_lines, cause } in places.iter().take(MAX_PLACES) {
         lines.push(format!("  {label}: {} where {}", count(*open_lines, "line"), cause.title));
     }
     lines
 }
 
-/// The places that keep lines open, those with the most lines first. A line counts for the operation
-/// that blocks it, or else for its origin, or else for its own function.
+/// The facts that would close most lines, and the numbers of lines of minor interest.
+fn missing_facts(review: &Review<'_>, style: Style) -> Vec<String> {
+    let (facts, minor) = (review.missing_facts(), review.minor_lines());
+    let mut lines = Vec::new();
+    if !facts.is_empty() {
+        lines.push(
+            "Missing facts, each with the lines that were proved when it was assumed:".to_owned(),
+        );
+    }
+    for it in facts.iter().take(if style.lists_open() { usize::MAX } else { MAX_PLACES }) {
+        lines.push(format!(
+            "  {}: {}, such as {}",
+            it.fact,
+            count(it.lines.len(), "line"),
+            it.lines[0]
+        ));
+    }
+    let kinds = [
+        (minor.counter_overflow, "the overflow of a counter"),
+        (minor.failed_allocation, "a failed allocation"),
+    ];
+    let counts = kinds
+        .iter()
+        .filter(|it| it.0 > 0)
+        .map(|&(lines, kind)| format!("for {kind}: {}", count(lines, "line")))
+        .join("; ");
+    lines.extend((!counts.is_empty()).then(|| format!("Open only {counts}")));
+    lines
+}
+
+/// The places with open lines, those with the most lines first. A line counts for the operation that blocks it, or else
+/// for its function.
 fn places(review: &Review<'_>) -> Vec<Place> {
     let mut causes = BTreeMap::<String, Vec<&'static Cause>>::new();
     for group in &review.groups {
         for checks in &group.lines {
             let (check, location) = (checks[0], &checks[0].source.location);
-            let mut origins = checks.iter().filter_map(|check| check.doubt()?.origin.as_ref());
+
             let label = if let Some(blocker) = check.doubt().and_then(|it| it.blocker.as_ref()) {
                 blocker.clone()
-            } else if let Some(origin) = origins.next() {
-                format!("{}: {}", origin.location, quote(origin))
             } else if let Some(function) = check.function_name() {
                 format!("{}, function `{function}`", location.file)
             } else {

@@ -35,9 +35,7 @@ impl Review<'_> {
         let mut lines = vec!["Where knowledge was lost:".to_owned()];
         for Origin { source, checks } in origins {
             let title = checks[0].doubt().map_or("", |doubt| doubt.cause.title);
-            let (place, text, open) =
-                (&source.location, source.text(), count(checks.len(), "open line"));
-            lines.push(format!("  {place}: `{text}`: {open} where {title}"));
+            lines.push(format!("  {}: `{}`, after which {title}", source.location, source.text()));
         }
         lines.extend(wrap(
             "  ",

@@ -1,0 +1,131 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Pointers to unrelated structures that share a union.
+//!
+//! ```c
+//! struct value { int kind; union { struct text *text; struct item *list; } as; };
+//! value->as.list->next = 0;    // fails if the pointer was stored as `text`, and so changes no text
+//! ```
+
+use cfa::PointerVariant;
+use mem_numbers::form::Form;
+use mem_unknowns::{Heap, Kind};
+use mem_values::flags::Flags;
+use mem_values::targets::{Offsets, TargetSet};
+use serde::{Deserialize, Serialize};
+
+use crate::cells::Location;
+use crate::facts::{Fact, ObjectFacts, Outcome, Overwrite};
+use crate::join::{Join, Side};
+use crate::state::{Object, ObjectIndex, State, Value};
+
+/// All data of this fact is in the objects and the classes.
+#[derive(Clone, PartialEq, Default, Debug, Serialize, Deserialize)]
+pub(crate) struct Unions;
+
+/// The member of a union from which all variables have got their pointers to an object.
+#[derive(Clone, Copy, PartialEq, Default, Debug, Serialize, Deserialize)]
+pub(crate) struct Selection(Option<PointerVariant>);
+
+/// The `targets` except for those that are only ever stored as another variant than `variant`.
+fn valid_targets(heap: &mut Heap, targets: TargetSet, variant: PointerVariant) -> TargetSet {
+    let mut kept = heap.sets.get(targets).to_vec();
+    kept.retain(|target| {
+        let class = heap.class(target.class);
+        class.kind != Kind::Heap
+            || class.is_merged
+            || target.offsets != Offsets::constant(0)
+            || !heap.is_other_variant(target.class, variant)
+    });
+    heap.sets.of(kept)
+}
+
+/// Makes the anchor of `object` an invalid pointer where it was stored as another variant than the selected one.
+fn exclude_other_variants(heap: &mut Heap, object: &mut Object) {
+    let Selection(Some(variant)) = object.facts.unions else { return };
+    let valid = valid_targets(heap, object.targets, variant);
+    if std::mem::replace(&mut object.targets, valid) != valid {
+        object.taint(Flags::UNDEFINED, Some(heap.users_edge));
+    }
+}
+
+impl Fact for Unions {
+    fn before_write(state: &mut State, heap: &mut Heap, write: &Overwrite<'_>) {
+        if let Some((_, Value { object: Some(object), .. })) = write.as_store()
+            && heap.has_fields()
+            && let Some(variant) = heap.accessed_member().and_then(|it| it.variant)
+        {
+            state
+                .classes_of(heap, object)
+                .into_iter()
+                .for_each(|class| heap.note_stored_as(class, variant));
+        }
+    }
+
+    /// Gives the loaded variable an object of its own, since other variables may use another member.
+    fn after_load(
+        state: &mut State,
+        heap: &mut Heap,
+        _: Location,
+        value: Value,
+        _: &mut Vec<State>,
+    ) -> Outcome {
+        let Some(index) = value.object.filter(|_| heap.has_fields() && !heap.tracks_shapes())
+        else {
+            return Ok(());
+        };
+        state.object_mut(index).facts.unions = Selection(None);
+        let object = *state.object(index);
+        if let Some(variant) = heap.accessed_member().and_then(|it| it.variant)
+            && !object.is_private()
+            && object.declared.is_none()
+            && value.form == Form::ZERO
+            && let Some(var) =
+                heap.ir.edge(heap.edge).op.written().filter(|&var| state.local(var).is_some())
+        {
+            let facts = ObjectFacts {
+                unions: Selection(Some(variant)),
+                strings: object.facts.strings,
+                ..ObjectFacts::default()
+            };
+            if valid_targets(heap, object.targets, variant) != object.targets {
+                let own = state.add_object(Object { facts, ..object });
+                state.set_local(var, Value { object: Some(own), ..value });
+            }
+        }
+        Ok(())
+    }
+
+    fn before_check(state: &mut State, heap: &mut Heap, object: ObjectIndex) -> Outcome {
+        let object = state.object_mut(object);
+        if object.facts.unions.0.is_some_and(|variant| {
+            heap.accessed_member().is_some_and(|it| it.structure_size == variant.structure_size)
+        }) {
+            exclude_other_variants(heap, object);
+        }
+        Ok(())
+    }
+
+    /// A block at the start of the object may be meant for any variant, but a later one is a member.
+    fn before_block(state: &mut State, heap: &mut Heap, pointer: &Value) {
+        if let Some(object) = pointer.object.filter(|_| pointer.form.constant > 0) {
+            exclude_other_variants(heap, state.object_mut(object));
+        }
+    }
+
+    fn on_unification(state: &mut State, kept: ObjectIndex, _: ObjectIndex, _: &Form) {
+        state.object_mut(kept).facts.unions = Selection(None);
+    }
+
+    /// An operand without a selection does not matter if it has no target that the selection excludes.
+    fn join_object(join: &mut Join<'_>, pair: &[Side; 2], result: &mut Object) {
+        let Some(variant) = join.objects_of(pair).find_map(|it| it.facts.unions.0) else { return };
+        let others = Vec::from_iter(
+            join.objects_of(pair)
+                .filter(|it| it.facts.unions.0 != Some(variant))
+                .map(|it| it.targets),
+        );
+        if others.into_iter().all(|targets| valid_targets(join.heap, targets, variant) == targets) {
+            result.facts.unions = Selection(Some(variant));
+        }
+    }
+}
