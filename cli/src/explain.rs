@@ -108,7 +108,7 @@ fn more_time(outlook: &Outlook, limit: Option<&Stop>) -> Option<String> {
     let (ended, wanted) = outlook.passes;
     let mut gains = Vec::new();
     if outlook.are_passes_gaining {
-        gains.push(format!("abstract interpretation has got to pass {ended} of {wanted}"));
+        gains.push(format!("abstract interpretation has completed {ended} of its {wanted} passes"));
     }
     if outlook.is_coverage_growing {
         gains.push("the fuzzer was still reaching new code".into());
