@@ -790,7 +790,7 @@ mod tests {
         let Ok(Reply::Result(summary)) = session.conclude(&ledger, None) else { panic!() };
         let style = report::text::Style { list_open: true, ..Default::default() };
         let text = summary.lines(style).join("\n");
-        assert!(text.contains("`1 / n`: 3 open lines where an index"), "{text}");
+        assert!(text.contains("`1 / n`, after which an index"), "{text}");
         let result = serde_json::to_value(summary.json()).unwrap();
         assert_eq!([&result["origins"][0]["line"], &result["origins"][0]["open_lines"]], [2, 3]);
         assert_eq!(result["checks"][1]["origin"]["line"], 2);

@@ -81,7 +81,7 @@ const ALLOWED: &[(&str, &[&str])] = &[
     ("mem-numbers", &["numeric", "cfa", "steps"]),
     ("mem-values", &["numeric", "cfa", "mem-numbers"]),
     ("mem-checks", &["cfa", "cpa-core"]),
-    ("mem-tables", &["cfa", "cfa-analysis", "mem-values"]),
+    ("mem-tables", &["cfa", "cfa-analysis", "mem-values", "numeric"]),
     (
         "mem-unknowns",
         &["cfa", "cfa-analysis", "cpa-core", "mem-tables", "mem-values", "numeric", "steps"],

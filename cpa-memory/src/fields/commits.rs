@@ -55,7 +55,10 @@ impl State {
             self.publish(heap, object);
         }
         let mut values = self.stored_values(heap, &cell.value);
-        if cell.is_plain_data && cell.value.ty.bits == heap.word.bits {
+        if cell.is_plain_data
+            && cell.value.ty.bits == heap.word.bits
+            && !(cell.value.ty.signed && heap.converts_addresses())
+        {
             values.hull.has_addresses = false;
             // A `double` may serve to copy all of a union, but one of several counts does not.
             if cell.value.object.is_some() && cell.value.ty.signed {

@@ -292,6 +292,11 @@ impl State {
                 let pointer = self.evaluate(heap, pointer)?;
                 if let Some(object) = pointer.object {
                     self.expose(heap, object);
+                    if !self.object(object).targets.is_empty()
+                        || self.object(object).flags.contains(Flags::FOREIGN)
+                    {
+                        heap.note_conversion();
+                    }
                 }
                 Value { ty, ..pointer }
             }

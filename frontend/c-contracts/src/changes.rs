@@ -267,16 +267,14 @@ fn add_store_check<'a>(ast: &mut Ast<'a>, check: &'a StoreCheck) {
     let fails = vec![push(Expr::Call(failure, details.into())), push(Expr::Number("0"))];
     let (holds, fails) = (push(Expr::Call(callee, arguments)), push(Expr::Comma(fails)));
     let assertion = push(Expr::Binary(Binary::Or, holds, fails));
-    if let Some(stmt) = check.after {
-        let assertion = push_stmt(ast, Stmt::Expr(assertion), place);
-        return enclose(ast, stmt, &[], &[assertion]);
-    }
+
     let sequence = match original {
         // An earlier conjunct has been added, which may guard this one.
         Expr::Comma(mut sequence) => {
             sequence[1] = push(Expr::Comma(vec![sequence[1], assertion]));
             sequence
         }
+        _ if !check.is_used => vec![push(original), assertion],
         // The old value is the result of the same step, once that has been undone.
         Expr::Update { increment, prefix: false, .. } => {
             let undone = push(Expr::Update { increment: !increment, prefix: true, target });

@@ -170,6 +170,12 @@ impl Selection {
         }
         if self.checks_types {
             type_invariants::apply(&model, &units, &mut own, &mut changes)?;
+            if own.iter().all(|it| it.head_checks.is_empty() && it.guards.is_empty())
+                && units.iter().all(|it| it.predicates.is_empty())
+            {
+                // The checks at stores are ordinary assertions, so the program can still be run.
+                changes.options.has_contracts = options.has_contracts;
+            }
         }
         if self.requires_termination && !self.applies_loops {
             units.iter().zip(&mut own).for_each(|(unit, own)| own.measures = loops::measures(unit));

@@ -3,8 +3,8 @@
 //!
 //! ```text
 //! cpa_type_invariant(struct stack, s, s->top < 200 && s->top <= s->size)
-//! p->top++;                    p->top++, assert(p->top < 200);
-//! p->size = 0; p->top = 0;     p->size = 0; p->top = 0, assert(p->top < 200); assert(p->top <= p->size);
+//! p->top++;                    p->top++, assert(p->top < 200), assert(p->top <= p->size);
+//! p->size = 0; p->top = 0;     p->size = 0; p->top = 0, assert(p->top < 200), assert(p->top <= p->size);
 //! ```
 //!
 //! Nothing is assumed. An execution ends at a failed assertion, so the invariant of the field gets only the
@@ -12,7 +12,7 @@
 
 use c_sema::model::DeclarationKind;
 use c_sema::types::Type;
-use c_syntax::ast::{Expr, ExprRef, Stmt, StmtRef};
+use c_syntax::ast::{Expr, ExprRef, Stmt};
 use itertools::Itertools;
 
 use crate::unit::Unit;
@@ -23,8 +23,8 @@ pub(crate) struct StoreCheck {
     pub(crate) store: ExprRef,
     /// The lvalue that it changes.
     pub(crate) target: ExprRef,
-    /// The statement after which the call comes, if it does not follow the store at once.
-    pub(crate) after: Option<StmtRef>,
+    /// Whether the program may use the value of the store.
+    pub(crate) is_used: bool,
     /// The function that evaluates the conjunct.
     pub(crate) callee: String,
 }
@@ -57,12 +57,11 @@ pub(crate) fn selected_member<'a>(unit: &Unit<'a>, target: ExprRef) -> Option<(T
     Some((unit.model.accessed_type(object, arrow), field))
 }
 
-/// The checks by `callee` of the stores of `unit` whose lvalues `is_subject` accepts. A conjunct that
-/// `is_relation` between several subjects is checked after the last of consecutive statements that store to those.
+/// The checks by `callee` of the stores of `unit` whose lvalues `is_subject` accepts. A store has none if a later
+/// statement of its block completes the update, by a store to another subject in the same object.
 pub(crate) fn checks(
     unit: &Unit<'_>,
     callee: &str,
-    is_relation: bool,
     is_subject: impl Fn(ExprRef) -> bool,
 ) -> Vec<StoreCheck> {
     let target = |at| match *unit.ast.expr(at) {
@@ -72,30 +71,69 @@ pub(crate) fn checks(
         _ => None,
     };
     let check = |&store| {
-        Some(StoreCheck { store, target: target(store)?, after: None, callee: callee.into() })
+        Some(StoreCheck { store, target: target(store)?, is_used: true, callee: callee.into() })
     };
     let mut found = Vec::from_iter(unit.exprs.iter().filter_map(check));
-    for &block in unit.stmts.iter().filter(|_| is_relation) {
-        let Stmt::Block(list) = unit.ast.stmt(block) else { continue };
-        let has_store = |&stmt: &StmtRef| {
-            matches!(unit.ast.stmt(stmt), Stmt::Expr(_))
-                && unit.region(unit.ast.stmt_range(stmt)).exprs().any(|at| target(at).is_some())
-        };
-        for run in list.split(|stmt| !has_store(stmt)) {
-            let (Some(&first), Some(&last)) = (run.first(), run.last()) else { continue };
-            let region = unit.region((unit.ast.stmt_range(first).0, unit.ast.stmt_range(last).1));
-            found
-                .iter_mut()
-                .filter(|it| region.contains(unit.ast.expr_range(it.store).0))
-                .for_each(|it| it.after = Some(last));
+    let is_value = |stmt| {
+        unit.ast
+            .exprs
+            .iter()
+            .any(|(it, _)| matches!(it, Expr::Block(list) if list.last() == Some(&stmt)))
+    };
+    for &stmt in &unit.stmts {
+        match *unit.ast.stmt(stmt) {
+            Stmt::Expr(store)
+                if let Some(check) = found.iter_mut().find(|it| it.store == store) =>
+            {
+                check.is_used = is_value(stmt)
+            }
+            Stmt::Block(ref list) => {
+                let simple = list.iter().filter(|&&it| matches!(unit.ast.stmt(it), Stmt::Expr(_)));
+                let exprs = simple.flat_map(|&it| unit.region(unit.ast.stmt_range(it)).exprs());
+                let mut stores = Vec::from_iter(
+                    exprs.filter_map(|at| Some((at, object_and_name(unit, target(at)?)))),
+                );
+                // In `p->count = p->size = 0`, the outer store comes last.
+                stores.sort_by_key(|&(at, _)| {
+                    let (start, end) = unit.ast.expr_range(at);
+                    (end, std::cmp::Reverse(start))
+                });
+                for ((store, (object, name)), (_, later)) in stores.iter().tuple_combinations() {
+                    if later.0 == *object && later.1 != *name {
+                        found.retain(|it| it.store != *store);
+                    }
+                }
+            }
+            _ => {}
         }
     }
     found
 }
 
-/// Whether the lvalue `target` can be evaluated a second time.
-pub(crate) fn is_repeatable(unit: &Unit<'_>, target: ExprRef) -> bool {
-    !unit.region(unit.ast.expr_range(target)).has_expr(|it| {
-        matches!(it, Expr::Assign(..) | Expr::Update { .. } | Expr::Call(..) | Expr::Block(_))
-    })
+/// The spelling of the object of the lvalue `target`, which is empty for a variable, and the name of its subject.
+fn object_and_name<'a>(unit: &Unit<'a>, target: ExprRef) -> (String, Option<&'a str>) {
+    match *unit.ast.expr(target) {
+        Expr::Member { object, field, .. } => {
+            (unit.spelling(unit.ast.expr_range(object)), Some(field))
+        }
+        _ => (String::new(), unit.identifier(target)),
+    }
+}
+
+/// Whether the lvalue of `check` denotes the same object after its store, and can then yield the value of the store.
+pub(crate) fn is_repeatable(unit: &Unit<'_>, check: &StoreCheck) -> bool {
+    let is_same_object = match *unit.ast.expr(check.target) {
+        Expr::Member { object, field, .. } => {
+            !unit.region(unit.ast.expr_range(object)).has_expr(|it| match *it {
+                Expr::Member { field: inner, .. } => inner == field,
+                Expr::Assign(..) | Expr::Update { .. } | Expr::Call(..) | Expr::Block(_) => true,
+                _ => false,
+            })
+        }
+        _ => true,
+    };
+    let qualifiers = unit.model.qualification(check.target).top();
+    let is_reversible = matches!(unit.model.type_of(check.target), Type::Int(_) | Type::Pointer(_));
+    is_same_object
+        && (!check.is_used || is_reversible && !qualifiers.volatile && !qualifiers.atomic)
 }

@@ -193,21 +193,24 @@ impl<'u, 'a> Invariant<'u, 'a> {
                 (format!("{prefix}_{number}"), stores::subjects(declaring, conjunct, parameter));
             let mut is_checked = false;
             for (unit, own) in units.iter().zip(&mut *own) {
-                for check in stores::checks(unit, &callee, names.len() > 1, |target| {
+                for check in stores::checks(unit, &callee, |target| {
                     self.concerns(model, unit, target, &names)
                 }) {
-                    if stores::is_repeatable(unit, check.target) {
+                    if stores::is_repeatable(unit, &check) {
                         own.store_checks.push(check);
                         is_checked = true;
                     } else {
                         let place = unit.location(unit.ast.expr_range(check.target).0);
-                        notes.push(format!("the invariant of {subject} is not checked at {place}, whose lvalue has side effects"));
+                        notes.push(format!("the invariant of {subject} is not checked at {place}, whose lvalue cannot be evaluated twice"));
                     }
                 }
             }
             if !is_checked {
-                let construct = format!("an invariant of {subject} that is never checked");
-                let remedy = "name in each conjunct a member or variable that the program assigns, or let a driver pass the object to calls in a loop";
+                let text = declaring.spelling(declaring.ast.expr_range(conjunct));
+                let construct =
+                    format!("an invariant of {subject} that is never checked (`{text}`)");
+                let remedy = "name in each conjunct a scalar variable, or a direct member of the type, that the \
+                    program assigns by name; or let a driver pass the object to calls in a loop";
                 return Err(declaring.locate(ParseError::new(header.0, construct, remedy)));
             }
             own[home].definitions += &self.predicate(units, &callee, conjunct);

@@ -42,11 +42,7 @@ impl UnitModel<'_> {
             }
             Expr::Update { target, .. } | Expr::Assign(_, target, _) => self.derivation(target),
             // `container_of` leaves the member on purpose.
-            Expr::Binary(Binary::Sub, _, right)
-                if matches!(ast.expr(right), Expr::Offsetof(..)) =>
-            {
-                None
-            }
+            Expr::Binary(Binary::Sub, _, right) if self.is_distance_to_header(right) => None,
             Expr::Binary(Binary::Add | Binary::Sub, left, right)
                 if self.type_of(pointer).is_pointer_like() =>
             {
@@ -69,6 +65,9 @@ impl UnitModel<'_> {
     /// to a structure may be meant to reach all of that structure.
     pub fn converted_derivation(self, pointer: ExprRef, ty: &Type) -> Option<Derivation> {
         let Type::Pointer(target) = ty else { return None };
+        if **target == Type::Void && self.is_first_member(pointer) {
+            return None;
+        }
         let derivation = self.derivation(pointer)?;
         let is_same = || {
             crate::compatibility::interchangeable(
@@ -78,6 +77,19 @@ impl UnitModel<'_> {
             )
         };
         (!matches!(**target, Type::Record(_)) || is_same()).then_some(derivation)
+    }
+
+    /// Whether `at` is an `offsetof` or a `sizeof`, by which a pointer steps back to the start of its structure.
+    fn is_distance_to_header(self, at: ExprRef) -> bool {
+        match *self.ast().expr(at) {
+            Expr::Cast(_, operand) => self.is_distance_to_header(operand),
+            // The address is that of `&((type *)0)->member`.
+            Expr::Offsetof(..)
+            | Expr::SizeofType(_)
+            | Expr::SizeofValue(_)
+            | Expr::Unary(Unary::AddrOf, _) => true,
+            _ => false,
+        }
     }
 
     fn is_first_member(self, at: ExprRef) -> bool {
@@ -117,11 +129,11 @@ impl BoundedVariables {
     ) -> Self {
         let (mut found, parameters) =
             (Self::default(), parameters(units, symbols, has_unseen_calls));
-        let is_in_memory = units
+        let unbounded = units
             .iter()
             .enumerate()
-            .flat_map(|(file, &unit)| written_indirectly(unit).map(move |id| (file, id)));
-        let is_in_memory = FxHashSet::from_iter(is_in_memory);
+            .flat_map(|(file, &unit)| unbounded_variables(unit).map(move |id| (file, id)));
+        let unbounded = FxHashSet::from_iter(unbounded);
         let (mut sources, mut flows) =
             (Vec::new(), FxHashMap::<Variable, Vec<Variable>>::default());
         for (file, &unit) in units.iter().enumerate() {
@@ -157,7 +169,7 @@ impl BoundedVariables {
                     && declaration.storage != Storage::Static;
                 if !is_automatic
                     || declaration.qualification.top().volatile
-                    || is_in_memory.contains(&target)
+                    || unbounded.contains(&target)
                 {
                     continue;
                 }
@@ -223,11 +235,14 @@ fn parameters<'a>(
     found
 }
 
-/// The variables of `unit` that may change without an assignment that names them.
-fn written_indirectly(unit: UnitModel<'_>) -> impl Iterator<Item = DeclarationId> {
+/// The variables of `unit` that may change without an assignment that names them, or that leave their members on purpose.
+fn unbounded_variables(unit: UnitModel<'_>) -> impl Iterator<Item = DeclarationId> {
     let lvalues = unit.ast().exprs.iter().flat_map(move |(expr, _)| match *expr {
         Expr::Unary(Unary::AddrOf, operand) => vec![operand],
         Expr::Assign(_, left, _) if unit.chosen(left) != left => vec![left],
+        Expr::Assign(Some(Binary::Sub), left, right) if unit.is_distance_to_header(right) => {
+            vec![left]
+        }
         Expr::Assembly(ref assembly) => assembly.outputs.iter().map(|output| output.1).collect(),
         _ => Vec::new(),
     });

@@ -121,6 +121,11 @@ impl Guesses {
         guesses
     }
 
+    /// Whether a single load gives `var` its values.
+    pub fn is_loaded(&self, module: &Module, var: VarId) -> bool {
+        matches!(self.definitions.get(&var), Some(Some(edge)) if matches!(module.graph.edges[edge.index()].op, Op::Load { .. }))
+    }
+
     /// The storage from which `operand` seems to come.
     pub fn trace(&self, module: &Module, mut operand: ExprId) -> Option<Traced> {
         let mut addend = 0;

@@ -58,8 +58,8 @@ pub struct ClassData {
     pub is_vector: bool,
     /// Whether the terminators in the objects are aligned null pointers, instead of zero bytes.
     pub ends_with_null: bool,
-    /// The members of unions to which pointers to the objects are stored.
-    stored_as: Vec<cfa::PointerVariant>,
+    /// The members of unions to which pointers to the objects are stored. `None` stands for any member.
+    stored_as: Vec<Option<cfa::PointerVariant>>,
     /// `None` until [`Heap::member_texts`] has chosen them.
     pub(crate) texts: Option<Vec<MemberText>>,
     /// Whether the object keeps the contents of its initialiser for ever. Such a class has no
@@ -429,12 +429,14 @@ impl Heap {
         }
     }
 
-    /// Notes that a pointer to an object of `class` is stored to a union as `variant`.
-    pub fn note_stored_as(&mut self, class: Class, variant: cfa::PointerVariant) {
+    /// Notes that a pointer to an object of `class` is stored to a union as `variant`, or perhaps as any variant.
+    pub fn note_stored_as(&mut self, class: Class, variant: Option<cfa::PointerVariant>) {
         let data = &mut self.classes[class.index()];
         if !data.stored_as.contains(&variant) {
             data.stored_as.push(variant);
-            self.schedule.wake(&mut data.readers);
+            if data.stored_as != [None] {
+                self.schedule.wake(&mut data.readers);
+            }
         }
     }
 
@@ -443,7 +445,9 @@ impl Heap {
         let data = &mut self.classes[class.index()];
         self.schedule.read(&mut data.readers);
         !data.stored_as.is_empty()
-            && data.stored_as.iter().all(|it| it.starts_with_pointer != variant.starts_with_pointer)
+            && data.stored_as.iter().all(|it| {
+                it.is_some_and(|it| it.starts_with_pointer != variant.starts_with_pointer)
+            })
     }
 
     /// Notes that a class is not [single](Self::is_single).

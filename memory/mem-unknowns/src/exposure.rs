@@ -17,6 +17,8 @@ use crate::wild_accesses::WildAccess;
 #[derive(Clone, Default, Serialize, Deserialize)]
 pub(crate) struct Exposure {
     pub(crate) is_total: bool,
+    /// Whether the program converts the address of an object to an integer.
+    pub(crate) has_conversion: bool,
     /// Whether a load through a number has happened, which exposes what exposed objects point to.
     pub(crate) is_transitive: bool,
     pub(crate) classes: Vec<Class>,
@@ -72,6 +74,19 @@ impl Heap {
     /// targets of such a pointer add no information.
     pub fn may_point_anywhere(&self, flags: Flags) -> bool {
         flags.intersects(Flags::WILD) && self.exposure.is_total
+    }
+
+    /// Notes that the program converts the address of an object to an integer.
+    pub fn note_conversion(&mut self) {
+        if !std::mem::replace(&mut self.exposure.has_conversion, true) {
+            self.schedule.wake(&mut self.exposure.readers);
+        }
+    }
+
+    /// Whether the program does so. Otherwise an integer gets an address only from overlapping bytes.
+    pub fn converts_addresses(&mut self) -> bool {
+        self.schedule.read(&mut self.exposure.readers);
+        self.exposure.has_conversion
     }
 
     /// Exposes all objects: a number may from now on be the address of any object.

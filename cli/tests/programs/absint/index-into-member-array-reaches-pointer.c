@@ -25,7 +25,7 @@ struct context { long marks[8]; void (*hook)(int); } *context;
 int main(void) {
   if (!(context = calloc(1, sizeof *context))) return 1;
   for (int c; (c = getchar()) != EOF;) {
-    long *mark = context->marks;
+    long *mark = (long *)context;
     mark[sysconf(84)] = c * 1000L;
     note(c);
     if (context->hook) context->hook(c);

@@ -3,7 +3,7 @@
 // output: 2 open
 // output: [assertion] `top++`
 // output: [assertion] `list->count = getchar()`
-// The stores are open in place of the uses. The relation is checked after both of its stores.
+// The stores are open in place of the uses. The relation is checked after the second of its stores.
 #include <cpa.h>
 #include <stdio.h>
 int stack[200], top;

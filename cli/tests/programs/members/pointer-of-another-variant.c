@@ -5,7 +5,7 @@
 // The store fails its own check if the pointer was stored as a name. So it changes no name.
 #include <stdio.h>
 #include <stdlib.h>
-struct number { long value; };
+struct number { long value, scale; };
 struct name { const char *text; };
 struct slot { int unused; union { struct number *number; struct name *name; } as; } slots[256];
 int main(void) {

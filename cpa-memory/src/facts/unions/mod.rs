@@ -6,6 +6,7 @@
 //! value->as.list->next = 0;    // fails if the pointer was stored as `text`, and so changes no text
 //! ```
 
+use cfa::Op;
 use cfa::PointerVariant;
 use mem_numbers::form::Form;
 use mem_unknowns::{Heap, Kind};
@@ -50,10 +51,21 @@ fn exclude_other_variants(heap: &mut Heap, object: &mut Object) {
 
 impl Fact for Unions {
     fn before_write(state: &mut State, heap: &mut Heap, write: &Overwrite<'_>) {
-        if let Some((_, Value { object: Some(object), .. })) = write.as_store()
-            && heap.has_fields()
-            && let Some(variant) = heap.accessed_member().and_then(|it| it.variant)
-        {
+        let (Some((_, Value { object: Some(object), .. })), &Op::Store { value, .. }) =
+            (write.as_store(), &heap.ir.edge(heap.edge).op)
+        else {
+            return;
+        };
+        let (member, var) = (heap.accessed_member(), heap.module().exprs.converted_var(value));
+        let variant = member.and_then(|it| it.variant);
+        // An initialiser, or a store through the address of a member, names no variant.
+        let keeps_variant = var.is_some_and(|var| {
+            heap.tables.guesses.is_loaded(heap.module(), var)
+                && !heap.tables.is_pointer[var.index()]
+        });
+        let is_no_union =
+            member.is_some() && var.is_none_or(|var| heap.tables.is_pointer[var.index()]);
+        if heap.has_fields() && (variant.is_some() || !keeps_variant && !is_no_union) {
             state
                 .classes_of(heap, object)
                 .into_iter()

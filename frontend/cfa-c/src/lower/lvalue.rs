@@ -311,26 +311,34 @@ impl<'a> Lower<'a> {
             .map(|bytes| u64::from(outer.offset) + bytes);
         if self.exprs.as_address(address).is_none() && offset.max(end) < MAX_STRUCTURE_SIZE {
             let structure_size = outer.structure_size.max(end as u32);
-            let target =
-                if let Type::Pointer(target) = &member.ty { Some(&**target) } else { None };
             // A union that is no part of a structure has no tag, and often serves to convert a pointer.
-            let variant = target
-                .filter(|_| {
-                    outer.structure_size > 0 && self.is_checked(cfa::Fault::OutOfBoundsPointer)
-                })
-                .and_then(|target| {
-                    let starts_with_pointer = self.unit().start_of_variant(index, target)?;
-                    Some(cfa::PointerVariant {
-                        starts_with_pointer,
-                        structure_size: self.size_of_fixed_part(target) as u32,
-                    })
-                });
+            let variant = if outer.structure_size > 0 {
+                self.pointer_variant(index, &member.ty)
+            } else {
+                None
+            };
             self.memory.members.add(
                 address,
                 span,
                 cfa::Member { offset: offset as u32, structure_size, variant },
             );
         }
+    }
+
+    /// The variant that a member of type `ty` selects, if `record` is a union of pointers to structures that their
+    /// sizes tell apart.
+    fn pointer_variant(&self, record: usize, ty: &Type) -> Option<cfa::PointerVariant> {
+        let variant = |ty: &Type| {
+            let Type::Pointer(target) = ty else { return None };
+            Some(cfa::PointerVariant {
+                starts_with_pointer: self.unit().start_of_variant(record, target)?,
+                structure_size: self.size_of_fixed_part(target) as u32,
+            })
+        };
+        let own = variant(ty).filter(|_| self.is_checked(cfa::Fault::OutOfBoundsPointer))?;
+        let mut all =
+            self.records[record].members.iter().flatten().filter_map(|it| variant(&it.ty));
+        all.all(|other| other == own || other.structure_size != own.structure_size).then_some(own)
     }
 
     /// The size in bytes of `ty` without the array or union in which it ends, and without padding.

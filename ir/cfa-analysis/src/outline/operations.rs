@@ -33,7 +33,10 @@ impl<'a> OperationNames<'a> {
     fn operator(&self, kind: &ExprKind) -> Name {
         match *kind {
             ExprKind::Const(value) => Name::of(value),
-            ExprKind::Var(var) => self.outline.variable(var),
+            // An expression that no edge uses may name a variable or an object that has been discarded.
+            ExprKind::Var(var) => {
+                self.outline.variables.get(var.index()).copied().unwrap_or_default()
+            }
             ExprKind::Unary(op, _) => Name::of(op),
             ExprKind::Binary(op, _, _) => Name::of(op),
             ExprKind::Cmp(op, _, _) => Name::of(op),
@@ -44,7 +47,7 @@ impl<'a> OperationNames<'a> {
             | ExprKind::FloatToInt(format, _)
             | ExprKind::FloatToFloat(format, _) => Name::of(format),
             ExprKind::Pointer(PointerExpr::Address(object, offset)) => {
-                Name::of((self.outline.object(object), offset))
+                Name::of((self.outline.objects.get(object.index()), offset))
             }
             ExprKind::Pointer(PointerExpr::Offset { scale, base: _, index: _ }) => Name::of(scale),
             ExprKind::Pointer(PointerExpr::Distance(_, _)) => Name::of("distance"),

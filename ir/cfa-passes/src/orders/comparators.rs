@@ -9,6 +9,9 @@ use rustc_hash::FxHashSet;
 
 use super::Orders;
 
+/// The start of the names of the helpers by which the model of `qsort` moves elements.
+const EXCHANGE: &str = "__qsort_exchange";
+
 impl Orders<'_> {
     /// Chooses the model for each call of `qsort` or `bsearch`: the exact one if the comparator has
     /// no side effects, and otherwise one that compares elements in any order. No execution makes
@@ -29,7 +32,10 @@ impl Orders<'_> {
                 self.module.graph.edges[at].op = Op::Skip;
             } else if let Some(&(exact, any_order)) = sorts.iter().find(|sort| sort.0 == callee) {
                 let comparator = *args.last().expect("each model takes it last");
-                let nodes = nodes_called_by(self.module, &leaving, provenance, exact, comparator);
+                let mut nodes =
+                    nodes_called_by(self.module, &leaving, provenance, exact, comparator);
+                let name_at = |node| &self.module.funcs[self.module.graph.func(node).index()].name;
+                nodes.retain(|&node| !name_at(node).starts_with(EXCHANGE));
                 if !self.only_compares(&nodes, &leaving) {
                     self.module.graph.edges[at].op = Op::Call { callee: any_order, args, result };
                 }

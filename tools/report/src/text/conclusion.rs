@@ -149,7 +149,8 @@ impl Summary {
             return Some(step.clone());
         }
         if !review.missing_facts().is_empty() {
-            return Some("review the stores that may break the first missing fact. If it is a range, state it with cpa_global_invariant or cpa_type_invariant, which check each store.".into());
+            return Some("decide whether the first missing fact holds; --list-open shows where it was lost. State \
+                 a range with cpa_global_invariant or cpa_type_invariant, which check each store.".into());
         }
         Some(format!("at the first place above, {}", places.first()?.cause.next_step))
     }
