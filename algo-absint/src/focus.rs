@@ -13,6 +13,7 @@ use cpa_core::{Check, CheckKind, Cx, Stop};
 use rustc_hash::FxHashSet;
 
 use crate::analyser::Request;
+use crate::blocks::Functions;
 use crate::erased::AnyDomain;
 use crate::findings::Obligation;
 use crate::iterator::Pass;
@@ -109,19 +110,24 @@ impl Solver {
     }
 }
 
+/// The reachable callers of each function that `is_wanted` accepts, by the index of that function.
+fn callers(functions: &Functions, mut is_wanted: impl FnMut(FuncId) -> bool) -> Vec<Vec<FuncId>> {
+    let mut callers = vec![Vec::new(); functions.cfg.funcs().len()];
+    for caller in functions.calls.reachable([functions.cfg.main()]) {
+        for &callee in functions.calls.callees(caller).iter().filter(|&&it| is_wanted(it)) {
+            callers[callee.index()].push(caller);
+        }
+    }
+    callers
+}
+
 impl Pass<'_> {
     /// Raises the precision of the functions `open`, and of the callers into which that `precision`
     /// inlines them.
     pub(crate) fn focus_on(&mut self, open: BTreeSet<FuncId>, precision: Precision) {
         let outside = std::mem::replace(&mut self.precision, precision);
-        let mut hosts = vec![Vec::new(); self.cfg.funcs().len()];
-        for caller in self.functions.calls.reachable([self.cfg.main()]) {
-            for &callee in self.functions.calls.callees(caller) {
-                if self.cfg.is_model(callee) || self.is_small(callee) {
-                    hosts[callee.index()].push(caller);
-                }
-            }
-        }
+        let functions = self.functions;
+        let hosts = callers(functions, |callee| self.cfg.is_model(callee) || self.is_small(callee));
         self.precision = outside;
         let funcs = cfa::reachable(open, |func| hosts[func.index()].clone());
         self.solver.focus_on_functions(funcs, self.cfg.main(), precision);
@@ -155,10 +161,7 @@ impl Analyser<dyn AnyDomain> {
         let origins = self.findings.obligations.values().flatten().filter_map(|it| it.origin);
         let mut open = self.open_functions(&BTreeSet::new());
         open.extend(origins.filter_map(|span| definitions.function_at(span)));
-        let mut callers = vec![Vec::new(); cfg.funcs().len()];
-        for caller in calls.reachable([cfg.main()]) {
-            calls.callees(caller).iter().for_each(|callee| callers[callee.index()].push(caller));
-        }
+        let callers = callers(&self.functions, |_| true);
         let mut needed = cfa::reachable(open.iter().copied(), |func| callers[func.index()].clone());
         needed.extend(open.iter().flat_map(|&func| calls.callees(func)));
         needed

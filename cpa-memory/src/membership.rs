@@ -102,6 +102,13 @@ impl State {
             let mut pending = other.objects.iter().filter(|object| object.pending.is_some());
             pending.any(|object| heap.sets.has_class(object.targets, class))
         };
+        // So may those of an object that only this state has, which supersedes the others.
+        let has_object = |state: &Self, class| {
+            state.objects.iter().any(|it| heap.sets.has_class(it.targets, class))
+        };
+        let has_newer_object = |class| {
+            heap.class(class).is_renewed && has_object(self, class) && !has_object(other, class)
+        };
         // A fact may say that a field is initialised, although its flags do not.
         let has_fact = |class| {
             let mut objects =
@@ -115,6 +122,7 @@ impl State {
                 || lacking == Flags::UNINITIALISED && has_fact(class)
                 || has_cell(class)
                 || has_pending_object(class)
+                || has_newer_object(class)
         };
         (!heap.has_fields() || (0..heap.fields.len() as u32).map(FieldId).all(has_flags))
             && self.frames.iter().zip(&other.frames).all(includes)

@@ -64,7 +64,7 @@ impl State {
         if targets.iter().all(|target| self.ends_with_zero(heap, index, target.class)) {
             let is_before = self.numbers.is_at_most(offset, &last);
             if is_before || object.terminator().is_none() {
-                self.set_terminator(heap, index, last);
+                self.name_terminator(heap, index, last);
             }
             if is_before {
                 return Some(last);
@@ -143,7 +143,7 @@ impl State {
         if *offset == Form::ZERO || self.is_live(index) {
             self.numbers.learn(object.room.minus(&end), Interval::at_least(1));
         }
-        self.set_terminator(heap, index, end);
+        self.name_terminator(heap, index, end);
         self.object_mut(index).facts.strings.is_first_zero =
             *offset == Form::ZERO && !self.may_be_vector(heap, index);
         Some(end)
@@ -380,7 +380,18 @@ impl State {
         })
     }
 
+    /// Notes a new terminator in the object at `index`, and in the flags of its texts.
     pub(super) fn set_terminator(&mut self, heap: &mut Heap, index: ObjectIndex, distance: Form) {
+        self.name_terminator(heap, index, distance);
+        self.terminate_members(
+            heap,
+            Block { object: index, offset: distance, length: Form::constant(1) },
+        );
+        self.note_string(heap, index);
+    }
+
+    /// Makes a terminator that is known already the one that the object at `index` names.
+    fn name_terminator(&mut self, heap: &mut Heap, index: ObjectIndex, distance: Form) {
         if let Some(old) = self.object(index).terminator().filter(|&old| old != distance) {
             self.add_terminated(index, old);
         }
@@ -391,11 +402,6 @@ impl State {
         for target in Arc::clone(heap.sets.get(self.object(index).targets)).iter() {
             heap.note_terminator(target.class, target.offsets.range.low.saturating_add(least));
         }
-        self.terminate_members(
-            heap,
-            Block { object: index, offset: distance, length: Form::constant(1) },
-        );
-        self.note_string(heap, index);
     }
 
     /// If the object at `index` has a terminator and is the only one of its class, notes in the
