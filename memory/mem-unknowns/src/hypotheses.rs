@@ -12,7 +12,7 @@ use numeric::Interval;
 use rustc_hash::FxBuildHasher;
 
 use crate::Heap;
-use crate::description::{is_in_name, loaded_lvalue};
+use crate::description::{is_in_name, loaded_lvalue, source_name};
 
 /// The fewest operations with an alarm that make a fact worth a trial.
 const MIN_ALARMS: usize = 4;
@@ -97,7 +97,7 @@ impl Heap {
     /// `claim` for all reads of the storage of `traced`; `None` if the source has no name for that storage.
     fn hypothesis(&self, traced: Traced, claim: Claim) -> Option<Hypothesis> {
         if let Storage::Variable(var) = traced.storage {
-            let name = self.ir.var(var).name.rsplit("::").next()?.split('#').next()?.to_owned();
+            let name = source_name(self.ir.var(var))?;
             let hypothesis =
                 Hypothesis::OfValue { name, variable: Some(var), loads: [].into(), claim };
             return self.tables.is_users[var.index()].then_some(hypothesis);
