@@ -4,15 +4,14 @@
 //! A pointer that such a write overlaps becomes invalid, so an access through it fails its own check. After any
 //! other write it is a number, and may point to each exposed object.
 
-use crate::cells::Location;
-use crate::state::ObjectIndex;
-use crate::state::{State, Value};
-
-use cfa::{Op, Role};
+use cfa::{BinOp, ExprKind, Op, Role};
 use mem_unknowns::Heap;
 use mem_values::flags::Flags;
 use mem_values::hull::Values;
 use numeric::Interval;
+
+use crate::cells::Location;
+use crate::state::{ObjectIndex, State, Value};
 
 /// The starts of the names of the library models that write only text.
 const TEXT_WRITERS: [&str; 4] = ["str", "stp", "__print_", "fgets"];
@@ -29,22 +28,32 @@ pub(crate) fn writes_text(heap: &Heap) -> bool {
         && TEXT_WRITERS.iter().any(|start| name().starts_with(start))
 }
 
-/// Whether the current edge stores a number to a union in place of a pointer, or a signed integer to a member
-/// that is too small for an address.
-fn stores_plain_number(heap: &Heap) -> bool {
+/// Whether the current edge stores a number to a union in place of a pointer.
+fn stores_variant_number(heap: &Heap) -> bool {
     let module = heap.module();
     let Op::Store { value, .. } = module.graph.edges[heap.edge.index()].op else { return false };
-    let ty = module.exprs.ty(value);
-    let is_count =
-        heap.tables.checks_bounds && ty.signed && (16..heap.word.bits).contains(&ty.bits);
     module
         .exprs
         .converted_var(value)
         .is_some_and(|var| module.vars[var.index()].role == Role::VariantNumber)
-        || is_count
-            && heap
-                .accessed_member()
-                .is_some_and(|it| i128::from(it.structure_size) > heap.word_bytes())
+}
+
+/// Whether the number in `range` that the current edge stores is no half of an address. A small number is none. Nor
+/// is a signed member that is a sum or has a known bound, whereas a member that is only copied may be one.
+fn is_count(heap: &Heap, range: Interval) -> bool {
+    if range.abs().high < SMALL {
+        return true;
+    }
+    let module = heap.module();
+    let Op::Store { value, .. } = module.graph.edges[heap.edge.index()].op else { return false };
+    let cfa::Expr { kind, ty } = module.exprs.get(value);
+    let is_sum = matches!(kind, ExprKind::Binary(BinOp::Add | BinOp::Sub, ..));
+    let is_bounded = range.fits(*ty) && range.low > -SMALL;
+    ty.signed
+        && (is_sum || is_bounded)
+        && heap
+            .accessed_member()
+            .is_some_and(|it| i128::from(it.structure_size) > heap.word_bytes())
 }
 
 /// What a pointer holds after the plain data `values` has overwritten some of its bytes.
@@ -62,14 +71,14 @@ impl State {
         let is_part = value.ty.bits < heap.word.bits
             && heap.tables.checks_bounds
             && heap.module().device_memory.is_empty();
-        stores_plain_number(heap)
+        stores_variant_number(heap)
             || is_part
                 && match location.bytes {
                     1 => {
                         value.as_constant().is_some() && location.offset.as_constant().is_none()
                             || writes_text(heap)
                     }
-                    4 => self.numbers.interval(&value.form).abs().high < SMALL,
+                    4 => is_count(heap, self.numbers.interval(&value.form)),
                     _ => false,
                 }
     }
