@@ -95,6 +95,7 @@ pub use machine_model::{
 };
 pub use marks::{Mark, cut_edges};
 pub use members::{Member, Members, PointerVariant};
+pub use names::source_name;
 pub use numeric::{Congruence, floats};
 pub use objects::{Filling, Module, ObjectOp, PointerExpr, removed_by_passes};
 pub use program::{Allocation, MAX_ARGC, Options, Program, Source, UndefinedFunctions, Unwinding};

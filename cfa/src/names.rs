@@ -9,6 +9,13 @@ use crate::ids::{NodeId, ObjectId, VarId};
 use crate::ir::Span;
 use crate::types::Type;
 
+/// The name of a variable, object or function as the source has it, without the function and the
+/// number that make it unique: `main::x#2` becomes `x`.
+pub fn source_name(unique: &str) -> &str {
+    let own = unique.rsplit_once("::").map_or(unique, |(_, own)| own);
+    own.split_once('#').map_or(own, |(name, _)| name)
+}
+
 /// A declared name and its scope.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Declaration {

@@ -91,8 +91,7 @@ impl Ranking {
     pub fn describe(&self, checked: &CheckedModule) -> String {
         let name = |var: VarId| {
             let var = checked.var(var);
-            let qualified = var.name.split('#').next().unwrap_or_default();
-            let name = qualified.rsplit("::").next().unwrap_or_default();
+            let name = crate::source_name(&var.name);
             let member = var.member.as_deref().filter(|member| !name.ends_with(member));
             format!("{name}{}", member.unwrap_or_default())
         };

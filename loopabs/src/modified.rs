@@ -164,7 +164,7 @@ impl Site<'_> {
 }
 
 pub(crate) fn out_of_scope(qualified_name: &str) -> String {
-    let name = qualified_name.rsplit("::").next().unwrap_or(qualified_name);
+    let name = cfa::source_name(qualified_name);
     format!("the loop may modify '{name}', which is not in scope")
 }
 

@@ -74,7 +74,7 @@ impl Origin {
         match self {
             Self::Declared(object) => {
                 let name = &checked.module.objects[object.index()].name;
-                format!("object `{}`", name.rsplit("::").next().unwrap_or_default())
+                format!("object `{}`", cfa::source_name(name))
             }
             Self::Allocated(edge) => {
                 let place = checked.location(checked.edge(edge).span);

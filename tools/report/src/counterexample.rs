@@ -3,13 +3,12 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use cfa::{Program, Span, Step, Var, floats};
+use cfa::{Program, Span, Step, Var, floats, source_name};
 use cpa_core::Counterexample;
 
 use crate::environment;
 use crate::external;
 use crate::inputs::{self, Input, Origin};
-use crate::objects::short;
 use crate::source::{Excerpt, SourceMap, is_word};
 
 /// The most bytes of an array that are shown.
@@ -126,17 +125,20 @@ fn line(
                     c_libc::called_name(&program.func(program.node(edge.src).func).name)
                 )
             };
-            let name =
-                if var.temporary { String::new() } else { format!("{} = ", short(&var.name)) };
+            let name = if var.temporary {
+                String::new()
+            } else {
+                format!("{} = ", source_name(&var.name))
+            };
             // Truth values only select a behaviour of the model.
             (!function.ends_with("_bool")).then(|| format!("{reader} obtains {name}{value}"))
         }
-        Origin::Function(function) | Origin::Output(function) => {
-            Some(match (!var.temporary).then(|| short(&var.name)).or_else(|| receiver(&source)) {
+        Origin::Function(function) | Origin::Output(function) => Some(
+            match (!var.temporary).then(|| source_name(&var.name)).or_else(|| receiver(&source)) {
                 Some(name) => format!("{place}: {name} = {function}() = {value}"),
                 None => format!("{place}: {function}() = {value}"),
-            })
-        }
+            },
+        ),
         Origin::External(origin) => {
             let span = input.step.and_then(|step| interrupted.get(&step).copied());
             let span = span.unwrap_or(program.edge(input.edge).span);
@@ -153,7 +155,7 @@ fn line(
             (input.value != 0).then(|| format!("{place}: {}", choice.describe(input.value)))
         }
         Origin::Uninitialised => (!var.temporary)
-            .then(|| format!("{place}: {} = {value} (uninitialised)", short(&var.name))),
+            .then(|| format!("{place}: {} = {value} (uninitialised)", source_name(&var.name))),
     }
 }
 

@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 
 use cfa::names::Declaration;
-use cfa::{AllocKind, Program, Role, Span};
+use cfa::{AllocKind, Program, Role, Span, source_name};
 
 use crate::source::is_word;
 
@@ -60,7 +60,7 @@ impl<'a> Objects<'a> {
         };
         let start = match object.origin {
             Origin::Fixed(fixed) if fixed.role == Role::StringLiteral => fixed.name.to_string(),
-            Origin::Fixed(fixed) => format!("&{}", short(&fixed.name)),
+            Origin::Fixed(fixed) => format!("&{}", source_name(&fixed.name)),
             Origin::Allocated(_, span) => {
                 format!("<object of line {}>", program.location(span).line)
             }
@@ -113,13 +113,6 @@ pub(crate) fn identifier(program: &Program, declaration: &Declaration) -> Option
     let end = text.floor_char_boundary(visible.start as usize + name.len());
     let start = text[..end].rmatch_indices(&**name).map(|(at, _)| at).find(is_whole)? as u32;
     Some(Span { start, end: start + name.len() as u32, ..*visible })
-}
-
-/// The source name of a variable, without the function and the number that make it unique:
-/// `main::x#2` becomes `x`.
-pub(crate) fn short(name: &str) -> &str {
-    let own = name.rsplit("::").next().unwrap_or(name);
-    own.split('#').next().unwrap_or(own)
 }
 
 /// A number with a noun in the singular or plural.

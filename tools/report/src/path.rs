@@ -10,14 +10,16 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use cfa::ir::{HavocOrigin, Scope};
 use cfa::location::Location;
-use cfa::{EdgeId, ExprId, Guard, NodeId, Op, Operands, Program, RegionId, Span, VarId};
+use cfa::{
+    EdgeId, ExprId, Guard, NodeId, Op, Operands, Program, RegionId, Span, VarId, source_name,
+};
 use cpa_core::{Counterexample, Step};
 use itertools::Itertools;
 
 use crate::external;
 use crate::final_state::input_at;
 use crate::inputs::{decimal, inputs};
-use crate::objects::{Objects, Origin, short};
+use crate::objects::{Objects, Origin};
 use crate::source::{Excerpt, SourceMap};
 use crate::type_invariant::LastCall;
 
@@ -298,7 +300,9 @@ impl<'a> Tracer<'a> {
     /// The names and values of those variables that have a name in the source.
     fn values(&self, vars: impl IntoIterator<Item = VarId>) -> Vec<(String, String)> {
         let named = vars.into_iter().filter(|&var| !self.program.var(var).temporary);
-        named.map(|var| (short(&self.program.var(var).name).into(), self.value(var))).collect()
+        named
+            .map(|var| (source_name(&self.program.var(var).name).into(), self.value(var)))
+            .collect()
     }
 
     fn step(&mut self, index: usize, step: Step) -> Event {
@@ -510,7 +514,7 @@ impl<'a> Tracer<'a> {
                 (shown.kind, shown.text) = (StepKind::Input, text);
             }
             (_, Op::Havoc { var, origin }) => {
-                let name = short(&program.var(*var).name);
+                let name = source_name(&program.var(*var).name);
                 shown.values = self.values([*var]);
                 shown.text = match origin.unmodelled() {
                     Some(what) => format!("{name} is any {what}"),
@@ -563,7 +567,7 @@ impl<'a> Tracer<'a> {
         for var in self.read(&[cond]).sorted_by_key(name).rev() {
             let is_temporary = self.program.var(var).temporary;
             let source =
-                if is_temporary { self.source_texts.get(&var)? } else { short(name(&var)) };
+                if is_temporary { self.source_texts.get(&var)? } else { source_name(name(&var)) };
             text = text.replace(name(&var), source);
         }
         Some(text)

@@ -2,7 +2,7 @@
 //! Explains a counterexample: the operands of the faulty operation and the history of its object.
 
 use cfa::names::Declaration;
-use cfa::{AllocKind, ExprId, Fault, Guard, IntTy, Operands, Program, Span};
+use cfa::{AllocKind, ExprId, Fault, Guard, IntTy, Operands, Program, Span, source_name};
 use cfa_interp::{Interpreter, PossibleViolation};
 use cpa_core::interleaving::{Ending, Interleaving};
 use cpa_core::{Check, CheckKind, Counterexample};
@@ -10,7 +10,7 @@ use itertools::Itertools;
 
 use crate::final_state::final_state;
 use crate::needs::{Condition, conditions};
-use crate::objects::{Origin, count, identifier, resolve, short};
+use crate::objects::{Origin, count, identifier, resolve};
 use crate::path::{PathStep, Tracer};
 use crate::runs::{Priority, Reproducer};
 use crate::schedule::{self, ScheduledStep};
@@ -288,7 +288,7 @@ impl<'a> Explainer<'a> {
     /// The name of the function at an address.
     fn function_at(&self, address: i128) -> Option<&'a str> {
         let object = self.program.objects.iter().find(|it| i128::from(it.addr) == address)?;
-        Some(short(&object.name))
+        Some(source_name(&object.name))
     }
 
     /// The message for a `call` whose type is incompatible with the function `name`. Also records
@@ -296,7 +296,7 @@ impl<'a> Explainer<'a> {
     fn callee(&mut self, name: &str, call: Span) -> String {
         let program = self.program;
         let definitions = program.funcs.iter().filter(|func| {
-            short(&func.name) == name && func.body.is_some() && program.is_users(func.span)
+            source_name(&func.name) == name && func.body.is_some() && program.is_users(func.span)
         });
         // Several files may have a static function of that name.
         let Some(definition) = definitions.max_by_key(|func| func.span.file == call.file) else {

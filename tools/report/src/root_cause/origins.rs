@@ -61,8 +61,7 @@ impl Slice {
             }
             let cfa::Var { name, scope, temporary, .. } = &module.vars[var.index()];
             if is_direct && !temporary {
-                let name = name.rsplit("::").next().and_then(|name| name.split('#').next());
-                slice.names.extend(name.map(String::from));
+                slice.names.insert(cfa::source_name(name).into());
             }
             let is_direct = is_direct && *temporary;
             let body = module.funcs[graph.func(node).index()].body;
