@@ -7,9 +7,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
+use std::sync::Arc;
 
 use crate::ids::{EdgeId, ExprId, FuncId, NodeId, VarId};
 use crate::ir::{IntTy, Op, Span};
+use crate::types::Type;
 
 /// Which statement a loop is.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -25,6 +27,11 @@ pub enum SiteKind {
 /// The loop statements of a program and the names around them.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct LoopSites {
+    /// The types of the expressions in the user's files that are pointers or arrays, and of the
+    /// assigned lvalues other than bit-fields.
+    pub types: Arc<BTreeMap<Span, Type>>,
+    /// Whether the storage unit of a bit-field may extend beyond its object.
+    pub has_packed_fields: bool,
     /// The loop statements outside library models; a loop precedes the loops nested in it.
     pub sites: Vec<LoopSite>,
     /// The variables declared at file scope.
@@ -105,6 +112,8 @@ pub struct LoopSyntax {
 pub struct Visible {
     /// The variable's name.
     pub name: String,
+    /// The declared type.
+    pub ty: Type,
     /// How the CFA represents the variable.
     pub storage: VisibleStorage,
     /// Scalar lvalues that together cover the variable; `None` if there are none such, or too many.

@@ -253,12 +253,14 @@ impl Trials<'_> {
         checks.sort_by_key(|check| Reverse(origin(check).map_or(0, |span| sizes[&span])));
         checks.truncate(MAX_LINES);
 
+        let checked = self.ledger.loaded.checked();
         let Input { sources, unused, options, .. } = &self.session.input;
         self.session.input.with_trees(sources, unused, options, Kept::Reachable, |parsed| {
             let model = SemanticModel::of_program(parsed.sources, &parsed.asts, &parsed.options);
             let mut found = Vec::new();
             for (file, ast) in parsed.asts.iter().enumerate() {
-                let guesser = LazyCell::new(|| Guesser::new(model.unit(file, ast)));
+                let guesser =
+                    LazyCell::new(|| Guesser::new(checked, file as u32, model.unit(file, ast)));
                 let is_here = |span: &Span| span.file as usize == file;
                 let origins = checks.iter().filter_map(|check| origin(check)).unique();
                 found.extend(origins.filter(is_here).flat_map(|span| guesser.for_origin(span)));

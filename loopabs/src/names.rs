@@ -2,7 +2,8 @@
 //! Name resolution at a loop head: from variables and objects of the CFA to C lvalues.
 
 use cfa::names::Name;
-use cfa::{Part, ScalarType, VarId, Visible, VisibleStorage};
+use cfa::types::Type;
+use cfa::{Part, ScalarType, Span, VarId, Visible, VisibleStorage};
 
 use crate::context::Site;
 
@@ -21,6 +22,11 @@ impl<'p> Site<'p> {
                     }
                 })
         })
+    }
+
+    /// The type of the expression in a range of the loop's file, if [`cfa::LoopSites::types`] has it.
+    pub(crate) fn type_at(&self, (start, end): (u32, u32)) -> Option<&'p Type> {
+        self.program.loop_sites.types.get(&Span { start, end, ..self.statement.span })
     }
 
     /// Whether a block-scope declaration hides a name of file scope.

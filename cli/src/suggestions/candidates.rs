@@ -6,11 +6,11 @@
 //! `t->slots[i]` gives `0 <= i`, `i < t->size`, `t->slots != 0` and many false guesses.
 
 use c_sema::UnitModel;
-use c_sema::layout::size_align;
 use c_sema::model::{DeclarationId, DeclarationKind};
-use c_sema::types::Type;
 use c_syntax::ast::{Binary, Expr, ExprRef, Range, Stmt, StmtRef};
-use cfa::Span;
+use cfa::names::Declaration;
+use cfa::types::Type;
+use cfa::{CheckedModule, IntTy, Module, Span};
 use itertools::Itertools;
 
 use super::comparability::{Comparability, Entity};
@@ -44,15 +44,20 @@ impl Candidate {
     }
 }
 
-/// Guesses the candidates in one translation unit.
+/// Guesses the candidates in one translation unit. The semantic model resolves its names, and the
+/// module has their types.
 pub(super) struct Guesser<'a> {
+    checked: &'a CheckedModule,
+    /// The last declaration of each name at file scope, which has the most complete type.
+    globals: Vec<&'a Declaration>,
     unit: UnitModel<'a>,
     comparability: Comparability<'a>,
 }
 
 impl<'a> Guesser<'a> {
-    pub(super) fn new(unit: UnitModel<'a>) -> Self {
-        Self { unit, comparability: Comparability::of(unit) }
+    pub(super) fn new(checked: &'a CheckedModule, file: u32, unit: UnitModel<'a>) -> Self {
+        let globals = checked.declarations_at(file, u32::MAX - 1);
+        Self { checked, globals, unit, comparability: Comparability::of(unit) }
     }
 
     /// The candidates for the open check at `operation`: before its statement, and before its loop.
@@ -80,6 +85,9 @@ impl<'a> Guesser<'a> {
         let is_declaration = matches!(ast.stmt(statement), Stmt::Decl(_));
         let all = (0..ast.exprs.len() as u32).map(ExprRef);
         Scope {
+            module: &self.checked.module,
+            globals: &self.globals,
+            visible: self.checked.declarations_at(file, start),
             unit: self.unit,
             comparability: &self.comparability,
             site: Site { statement: Span { file, start, end }, side, is_declaration },
@@ -101,13 +109,13 @@ struct Term<'a> {
 
 impl<'a> Term<'a> {
     fn is_integer(&self) -> bool {
-        matches!(self.ty, Type::Int(_))
+        matches!(self.ty, Type::Integer(_))
     }
 
     /// A member of the record that this term is or points to.
     fn member(&self, name: &'a str, ty: Type) -> Self {
         let mut dereferenced = self.dereferenced.clone();
-        let operator = if self.ty.is_pointer_like() { "->" } else { "." };
+        let operator = if self.ty.target().is_some() { "->" } else { "." };
         if let Type::Pointer(_) = self.ty {
             dereferenced.push(self.text.clone());
         }
@@ -122,6 +130,9 @@ impl<'a> Term<'a> {
 
 /// What can be named at a site.
 struct Scope<'a> {
+    module: &'a Module,
+    globals: &'a [&'a Declaration],
+    visible: Vec<&'a Declaration>,
     unit: UnitModel<'a>,
     site: Site,
     statement: StmtRef,
@@ -185,7 +196,7 @@ impl<'a> Scope<'a> {
         }
         texts.extend([format!("0 < {name}"), format!("{name} == 0")]);
         for term in terms {
-            if let Type::Array(_, Some(length)) = term.ty {
+            if let Type::Array(_, length) = term.ty {
                 texts.extend([format!("{name} <= {length}"), format!("{name} < {length}")]);
             }
         }
@@ -195,11 +206,7 @@ impl<'a> Scope<'a> {
     /// The candidate that `pointer` has room for `count` elements.
     fn capacity(&self, pointer: &Term<'a>, count: &Term<'a>) -> Option<Candidate> {
         let Type::Pointer(element) = &pointer.ty else { return None };
-        let size = match **element {
-            Type::Void => 1,
-            Type::Function(_) => return None,
-            _ => size_align(element, self.unit.records(), self.unit.machine())?.0,
-        };
+        let size = if **element == Type::Void { 1 } else { self.module.size_of(element)? };
         let divisor = if size > 1 { format!(" / sizeof *{}", pointer.text) } else { String::new() };
         let text = format!("{} <= cpa_bytes_left({}){divisor}", count.text, pointer.text);
         Some(Candidate {
@@ -223,8 +230,8 @@ impl<'a> Scope<'a> {
 
     fn members(&self, holder: &Term<'a>) -> Vec<Term<'a>> {
         let target = if let Type::Pointer(target) = &holder.ty { target } else { &holder.ty };
-        let &Type::Record(index) = target else { return Vec::new() };
-        let members = self.unit.records()[index].members.iter().flatten();
+        let &Type::Record(record) = target else { return Vec::new() };
+        let members = self.module.record(record).members.iter();
         members.filter_map(|it| Some(holder.member(it.name.as_ref()?, it.ty.clone()))).collect()
     }
 
@@ -249,29 +256,44 @@ impl<'a> Scope<'a> {
         };
         let (left, right) = (self.path(left)?, self.path(right)?);
         let text = format!("{} {operator} {}", left.text, right.text);
+        let machine = self.module.machine;
+        let ty = if left.ty.target().is_some() && right.ty.target().is_some() {
+            IntTy { signed: true, ..machine.size_type() }
+        } else {
+            // The usual arithmetic conversions.
+            let operands = [left.ty.integer()?, right.ty.integer()?, machine.int()];
+            operands.into_iter().max_by_key(|ty| (ty.bits, !ty.signed))?
+        };
         let dereferenced = [left.dereferenced, right.dereferenced].concat();
-        Some(Term { text, ty: self.unit.type_of(at), entity: left.entity, dereferenced })
-            .filter(Term::is_integer)
+        Some(Term { text, ty: Type::Integer(ty), entity: left.entity, dereferenced })
     }
 
     /// The expression as a term, if it is a variable or member that means the same at the site.
     fn path(&self, at: ExprRef) -> Option<Term<'a>> {
         match *self.unit.ast().expr(at) {
             Expr::Member { object, field, .. } => {
-                Some(self.path(object)?.member(field, self.unit.type_of(at)))
+                let holder = self.path(object)?;
+                let record = holder.ty.target().unwrap_or(&holder.ty);
+                Some(holder.member(field, self.module.type_of_member(record, field)?.clone()))
             }
-            Expr::Ident(name) if self.is_usable(self.unit.resolve(at)?) => Some(Term {
-                text: name.into(),
-                ty: self.unit.type_of(at),
-                entity: Entity::Variable(self.unit.resolve(at)?.index()),
-                dereferenced: Vec::new(),
-            }),
+            Expr::Ident(name) => {
+                let id = self.unit.resolve(at)?;
+                let is_global = self.unit.declaration(id).has_file_scope();
+                let declarations = if is_global { self.globals } else { &self.visible };
+                let ty = &declarations.iter().find(|it| *it.name == *name)?.ty;
+                self.is_usable(id, ty).then(|| Term {
+                    text: name.into(),
+                    ty: ty.clone(),
+                    entity: Entity::Variable(id.index()),
+                    dereferenced: Vec::new(),
+                })
+            }
             _ => None,
         }
     }
 
     /// Whether a declaration is of a variable that is in scope and seems to have a value.
-    fn is_usable(&self, id: DeclarationId) -> bool {
+    fn is_usable(&self, id: DeclarationId, ty: &Type) -> bool {
         let (unit, declaration) = (self.unit, self.unit.declaration(id));
         let Span { start, end, .. } = self.site.statement;
         let offset = if self.site.side == Side::Before { start } else { end };
@@ -284,7 +306,7 @@ impl<'a> Scope<'a> {
             }
             DeclarationKind::Object => {
                 let has_value = declaration.initialiser.is_some()
-                    || matches!(declaration.ty, Type::Array(..))
+                    || matches!(ty, Type::Array(..))
                     || self.expressions.iter().any(is_earlier_use);
                 has_value && self.locals.contains(&id)
             }

@@ -49,12 +49,18 @@ pub(crate) fn describe(states: &[&State], heap: &Heap, place: Span) -> Vec<Strin
     for (position, column) in columns.iter().enumerate() {
         let mut own = Vec::new();
         match column[0].ty {
-            &Type::Integer(ty) => own.extend(cases.integer(column, ty)),
+            ty @ (Type::Bool | Type::Integer(_)) => {
+                own.extend(ty.integer().and_then(|ty| cases.integer(column, ty)))
+            }
             Type::Pointer(target) => {
                 lines.extend(describe_pointer(&cases, &scratch, column));
                 own.extend(cases.bytes_left(column, target));
             }
-            Type::Array(..) | Type::Record(_) | Type::Other => {}
+            Type::Void
+            | Type::Array(..)
+            | Type::UnsizedArray { .. }
+            | Type::Record(_)
+            | Type::Other(_) => {}
         }
         own.extend(columns[..position].iter().filter_map(|other| cases.distance(other, column)));
         // That a structure fits into its object goes without saying.

@@ -107,7 +107,12 @@ impl Cases<'_> {
         let element_bits = match target {
             Type::Integer(ty) => ty.bits,
             Type::Pointer(_) => self.machine.pointer_bits,
-            Type::Array(..) | Type::Record(_) | Type::Other => 8,
+            Type::Bool
+            | Type::Void
+            | Type::Array(..)
+            | Type::UnsizedArray { .. }
+            | Type::Record(_)
+            | Type::Other(_) => 8,
         };
         Some(Quantity {
             nullable: flags.contains(Flags::ZERO).then(|| text.clone()),
@@ -138,11 +143,11 @@ impl Cases<'_> {
         let (to, from) = (to[0], from[0]);
         let are_arrays = matches!((to.ty, from.ty), (Type::Array(..), Type::Array(..)));
         let target = to.ty.target()?;
-        if are_arrays || from.ty.target() != Some(target) || *target == Type::Other {
+        let is_opaque = matches!(target, Type::Void | Type::UnsizedArray { .. } | Type::Other(_));
+        if are_arrays || from.ty.target() != Some(target) || is_opaque {
             return None;
         }
-        let cast =
-            if matches!(target, Type::Integer(ty) if ty.bits == 8) { "" } else { "(char *)" };
+        let cast = if target.integer().is_some_and(|ty| ty.bits == 8) { "" } else { "(char *)" };
         let text = format!("{cast}{} - {cast}{}", to.text, from.text);
         let ty = IntTy { signed: true, ..self.machine.size_type() };
         self.quantity(

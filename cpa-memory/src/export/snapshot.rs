@@ -109,7 +109,9 @@ impl<'d> Reader<'_, '_, 'd> {
     fn read_all(&mut self, variables: &[&'d Declaration]) {
         self.dereferences = 0;
         for &variable in variables {
-            if variable.ty == Type::Other || self.lvalues.len() >= MAX_LVALUES {
+            if matches!(variable.ty, Type::Void | Type::UnsizedArray { .. } | Type::Other(_))
+                || self.lvalues.len() >= MAX_LVALUES
+            {
                 continue;
             }
             let storage = match variable.object {
@@ -154,11 +156,9 @@ impl<'d> Reader<'_, '_, 'd> {
 
     fn list(&mut self, text: String, ty: &'d Type, mut value: Value) {
         let mut is_in_bounds = false;
-        match (ty, value.object) {
-            (Type::Integer(_), Some(_)) => return,
-            (&Type::Integer(ty), None) => {
-                value = Value::number(self.state.exact(value.form, ty), ty)
-            }
+        match (ty.integer(), value.object) {
+            (Some(_), Some(_)) => return,
+            (Some(ty), None) => value = Value::number(self.state.exact(value.form, ty), ty),
             (_, Some(object)) => is_in_bounds = self.is_inside(object, value.form, 0),
             (_, None) => {}
         }
@@ -170,10 +170,11 @@ impl<'d> Reader<'_, '_, 'd> {
     /// Lists the members of a record. `prefix` ends with `.` or `->`.
     fn read_members(&mut self, prefix: &str, record: RecordId, storage: Storage<'d>) {
         for member in &self.checked.module.record(record).members {
+            let Some(offset) = member.offset else { continue };
             let storage = match storage {
                 Storage::Parts(_) => storage,
                 Storage::Memory(object, start) => {
-                    Storage::Memory(object, start.shifted(member.offset.into()))
+                    Storage::Memory(object, start.shifted(offset.into()))
                 }
             };
             if let Some(name) = &member.name {
@@ -227,18 +228,13 @@ impl<'d> Reader<'_, '_, 'd> {
         if let Some(constant) = index.as_constant() {
             return Some(constant.to_string());
         }
-        let is_equal =
-            |it: &&Lvalue<'_>| matches!(it.ty, Type::Integer(_)) && it.value.form == *index;
+        let is_equal = |it: &&Lvalue<'_>| it.ty.integer().is_some() && it.value.form == *index;
         self.lvalues.iter().find(is_equal).map(|lvalue| lvalue.text.clone())
     }
 
     /// The type in which the module holds an integer or pointer.
     fn representation(&self, ty: &Type) -> Option<IntTy> {
-        match *ty {
-            Type::Integer(ty) => Some(ty),
-            Type::Pointer(_) => Some(self.heap.word),
-            Type::Array(..) | Type::Record(_) | Type::Other => None,
-        }
+        if let Type::Pointer(_) = ty { Some(self.heap.word) } else { ty.integer() }
     }
 
     fn is_inside(&mut self, object: ObjectIndex, offset: Form, bytes: i64) -> bool {

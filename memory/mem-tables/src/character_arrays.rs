@@ -38,7 +38,10 @@ impl CharacterArrays {
         let mut known = FxHashMap::default();
         for declaration in &checked.declarations {
             if let Some(object) = declaration.object
-                && declaration.ty != Type::Other
+                && !matches!(
+                    declaration.ty,
+                    Type::Void | Type::UnsizedArray { .. } | Type::Other(_)
+                )
             {
                 all.of_objects.insert(object, arrays_of(module, &declaration.ty, &mut known));
                 if matches!(&declaration.ty, Type::Array(element, _) if matches!(**element, Type::Pointer(_)))
@@ -98,16 +101,21 @@ fn arrays_of(
         Type::Record(record) => {
             let mut arrays = Vec::new();
             for member in &module.record(record).members {
-                let moved = |it: CharacterArray| CharacterArray {
-                    offset: it.offset + member.offset as i64,
-                    ..it
-                };
+                let Some(offset) = member.offset else { continue };
+                let moved =
+                    |it: CharacterArray| CharacterArray { offset: it.offset + offset as i64, ..it };
                 arrays.extend(arrays_of(module, &member.ty, known).into_iter().map(moved));
             }
             arrays.truncate(MAX_ARRAYS);
             known.insert(record, arrays.clone());
             arrays
         }
-        Type::Array(..) | Type::Integer(_) | Type::Pointer(_) | Type::Other => Vec::new(),
+        Type::Void
+        | Type::Bool
+        | Type::Integer(_)
+        | Type::Pointer(_)
+        | Type::Array(..)
+        | Type::UnsizedArray { .. }
+        | Type::Other(_) => Vec::new(),
     }
 }

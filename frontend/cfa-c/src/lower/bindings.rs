@@ -8,7 +8,6 @@ use cfa::names::Declaration;
 use crate::ast::{Expr, ExprRef, Range};
 
 use super::assumptions::Assumption;
-use super::kept_types::kept_type;
 use super::lvalue::{Place, Slot};
 use super::{Binding, Lower};
 
@@ -43,7 +42,7 @@ impl Lower<'_> {
             visible,
             parts,
             object,
-            ty: kept_type(&declaration.ty),
+            ty: self.kept_type(&declaration.ty),
         });
         if declaration.qualification.top().volatile
             || self.unit().has_volatile_member(&declaration.ty)
@@ -67,7 +66,7 @@ impl Lower<'_> {
                     visible,
                     parts,
                     object: None,
-                    ty: cfa::types::Type::Other,
+                    ty: cfa::types::Type::Other(None),
                 });
             }
         }

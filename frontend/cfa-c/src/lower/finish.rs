@@ -67,7 +67,7 @@ impl Lower<'_> {
             has_argument_strings: false,
             has_kernel: self.options.firmware.kernel.is_some(),
             pointers: memory.pointers,
-            records: self.records.iter().map(super::kept_types::kept_record).collect(),
+            records: self.records.iter().map(|record| self.kept_record(record)).collect(),
             members: memory.members,
             alignments: memory.alignments,
             behaviours,

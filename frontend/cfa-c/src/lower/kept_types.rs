@@ -3,30 +3,43 @@
 
 use cfa::types::{Member, Record, RecordId, Type};
 
+use super::Lower;
 use crate::{layout, types};
 
-pub(super) fn kept_type(ty: &types::Type) -> Type {
-    match ty {
-        types::Type::Bool | types::Type::Int(_) => ty.integer().map_or(Type::Other, Type::Integer),
-        types::Type::Pointer(target) => Type::Pointer(kept_type(target).into()),
-        types::Type::Array(element, Some(length)) => {
-            Type::Array(kept_type(element).into(), *length)
+impl Lower<'_> {
+    pub(super) fn kept_type(&self, ty: &types::Type) -> Type {
+        match ty {
+            types::Type::Void => Type::Void,
+            types::Type::Bool => Type::Bool,
+            types::Type::Int(ty) => Type::Integer(*ty),
+            types::Type::Pointer(target) => Type::Pointer(self.kept_type(target).into()),
+            types::Type::Array(element, Some(length)) => {
+                Type::Array(self.kept_type(element).into(), *length)
+            }
+            types::Type::Array(element, None) | types::Type::Vla(element, _) => {
+                Type::UnsizedArray {
+                    element: self.kept_type(element).into(),
+                    is_variable: matches!(ty, types::Type::Vla(..)),
+                }
+            }
+            types::Type::Record(index) => Type::Record(RecordId(*index)),
+            types::Type::Function(_) => Type::Other(None),
+            _ => Type::Other(
+                layout::size_align(ty, self.records, self.machine).map(|(size, _)| size),
+            ),
         }
-        types::Type::Record(index) => Type::Record(RecordId(*index)),
-        _ => Type::Other,
     }
-}
 
-pub(super) fn kept_record(record: &layout::Record) -> Record {
-    let members = record
-        .members
-        .iter()
-        .flatten()
-        .filter(|member| record.layout.is_some() && member.width.is_none());
-    let kept = |it: &layout::Member| Member {
-        name: it.name.clone(),
-        offset: it.bit / 8,
-        ty: kept_type(&it.ty),
-    };
-    Record { size: record.layout.map(|layout| layout.size), members: members.map(kept).collect() }
+    pub(super) fn kept_record(&self, record: &layout::Record) -> Record {
+        let kept = |it: &layout::Member| Member {
+            name: it.name.clone(),
+            offset: (record.layout.is_some() && it.width.is_none()).then_some(it.bit / 8),
+            ty: self.kept_type(&it.ty),
+        };
+        Record {
+            is_union: record.union,
+            size: record.layout.map(|layout| layout.size),
+            members: record.members.iter().flatten().map(kept).collect(),
+        }
+    }
 }

@@ -2,12 +2,14 @@
 //! Records loop statements and the names in scope there, if [`cfa::Options::loop_sites`] is set.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 pub(super) use c_expand::{Header, Sites};
+use c_sema::model::DeclarationId;
 use c_sema::parts::{parts, scalar};
 use cfa::sites::{FileFunction, FileVariable, LoopSite, Visible, VisibleStorage};
 
-use crate::ast::{Declarator, Item};
+use crate::ast::{Declarator, Expr, ExprRef, Item};
 use crate::types::Type;
 
 use super::lvalue::{Place, Slot};
@@ -23,7 +25,7 @@ impl<'a> Lower<'a> {
         let (unit, mut locals, mut hidden) = (self.unit(), Vec::new(), BTreeSet::new());
         for id in unit.locals_at(self.ast().stmt_range(header.body).0) {
             let name = unit.declaration(id).name;
-            match self.binding_of(id).and_then(|binding| self.visible(name, binding)) {
+            match self.binding_of(id).and_then(|binding| self.visible(id, binding)) {
                 Some(visible) => locals.push(visible),
                 None => {
                     hidden.insert(name.to_owned());
@@ -53,8 +55,8 @@ impl<'a> Lower<'a> {
         }
     }
 
-    /// Records the global variables and functions of the current file for loop abstraction, if loop
-    /// sites are wanted.
+    /// Records the global variables, functions and types of the current file for loop abstraction,
+    /// if loop sites are wanted.
     pub(super) fn record_file(&mut self) {
         if !self.sites.wanted() {
             return;
@@ -77,9 +79,9 @@ impl<'a> Lower<'a> {
         let file = u32::try_from(self.file).expect("few files");
         let (mut variables, mut functions) = (Vec::new(), Vec::new());
         for (name, declared) in declared {
-            let last = self.unit().at_file_scope(name);
-            let Some(binding) = last.and_then(|id| self.binding_of(id)) else { continue };
-            if let Some(variable) = self.visible(name, binding) {
+            let Some(id) = self.unit().at_file_scope(name) else { continue };
+            let Some(binding) = self.binding_of(id) else { continue };
+            if let Some(variable) = self.visible(id, binding) {
                 variables.push(FileVariable { file, declared, variable });
             }
             if let Binding::Func(func) = binding {
@@ -100,9 +102,30 @@ impl<'a> Lower<'a> {
         }
         self.sites.result.variables.extend(variables);
         self.sites.result.functions.extend(functions);
+        if self.file < self.library {
+            self.record_types();
+        }
     }
 
-    fn visible(&self, name: &str, binding: &Binding) -> Option<Visible> {
+    /// Records the types that emitted C needs of the expressions in the current file.
+    fn record_types(&mut self) {
+        let (unit, ast) = (self.unit(), self.ast());
+        let assigned = ast.exprs.iter().filter_map(|(expr, _)| match *expr {
+            Expr::Assign(_, target, _) | Expr::Update { target, .. } => Some(target),
+            _ => None,
+        });
+        let all = (0..ast.exprs.len() as u32).map(ExprRef);
+        let pointers = all.filter(|&at| unit.type_of(at).is_pointer_like());
+        for at in assigned.filter(|&at| unit.bit_width(at).is_none()).chain(pointers) {
+            let (span, ty) = (self.span(ast.expr_range(at)), self.kept_type(&unit.type_of(at)));
+            // Generated expressions come later, and have the range of what they stand for.
+            Arc::make_mut(&mut self.sites.result.types).entry(span).or_insert(ty);
+        }
+        self.sites.result.has_packed_fields = self.model.has_packed_fields();
+    }
+
+    fn visible(&self, id: DeclarationId, binding: &Binding) -> Option<Visible> {
+        let declaration = self.unit().declaration(id);
         let (storage, ty) = match binding {
             Binding::Var(var, ty) => (VisibleStorage::Vars(vec![(0, *var)]), ty),
             Binding::Place(Place::Vars(slots, 0), ty) => (
@@ -120,7 +143,12 @@ impl<'a> Lower<'a> {
             Binding::Func(_) => return None,
         };
         let in_memory = !matches!(storage, VisibleStorage::Vars(_));
-        let parts = parts(name, ty, in_memory, self.records, self.machine);
-        Some(Visible { name: name.to_owned(), storage, parts })
+        let parts = parts(declaration.name, ty, in_memory, self.records, self.machine);
+        Some(Visible {
+            name: declaration.name.to_owned(),
+            ty: self.kept_type(&declaration.ty),
+            storage,
+            parts,
+        })
     }
 }

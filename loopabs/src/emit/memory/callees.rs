@@ -9,19 +9,25 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use c_sema::UnitModel;
 use c_sema::model::{Declaration, DeclarationKind};
-use c_sema::types::Type;
 use c_syntax::ast::{Binary, Expr, ExprRef, Item, Range, Storage, Unary};
 use c_syntax::tokens::tokenize;
+use cfa::types::Type;
 
 use super::contract::any_index;
 use super::names::operand;
 use super::stores::exprs_within;
+use crate::context::Site;
 use crate::emit::Template;
 
 /// Adds to `template` a contract for each function of the file that `exprs` may call, or else the
 /// advice to write one.
-pub(super) fn add_contracts(unit: UnitModel<'_>, exprs: &[ExprRef], template: &mut Template) {
-    let mut callees = Callees { unit, frames: BTreeMap::new() };
+pub(super) fn add_contracts(
+    site: &Site<'_>,
+    unit: UnitModel<'_>,
+    exprs: &[ExprRef],
+    template: &mut Template,
+) {
+    let mut callees = Callees { site, unit, frames: BTreeMap::new() };
     for &at in exprs {
         if let Expr::Call(callee, _) = *unit.ast().expr(at)
             && let Some(definition) = callees.definition(callee)
@@ -131,6 +137,7 @@ enum Reach {
 }
 
 struct Callees<'a> {
+    site: &'a Site<'a>,
     unit: UnitModel<'a>,
     /// What each function writes; `None` if that is unknown, or is still being computed.
     frames: BTreeMap<Definition<'a>, Option<BTreeSet<Place<'a>>>>,
@@ -218,8 +225,8 @@ impl<'a> Callees<'a> {
         let read_only = self.unit.read_only_parameters(self.unit.resolve(callee)?);
         let mut places = Vec::new();
         for (&argument, &is_read_only) in args.iter().zip(read_only) {
-            let ty = self.unit.type_of(argument);
-            if !is_read_only && matches!(ty, Type::Pointer(_) | Type::Array(..) | Type::Vla(..)) {
+            let ty = self.site.type_at(self.unit.ast().expr_range(argument));
+            if !is_read_only && ty.and_then(Type::target).is_some() {
                 places.push(self.pointee(argument, Reach::AnyElement)?);
             }
         }
@@ -251,10 +258,10 @@ impl<'a> Callees<'a> {
             | Expr::Update { target: start, .. } => return self.pointee(start, Reach::AnyElement),
             _ => {}
         }
-        let ty = self.unit.type_of(pointer);
-        let subscript = any_index(&ty, self.unit.machine());
-        let step = match &ty {
-            Type::Array(..) | Type::Vla(..) => Step::Part(subscript),
+        let ty = self.site.type_at(self.unit.ast().expr_range(pointer))?;
+        let subscript = any_index(ty, self.site.program.machine);
+        let step = match ty {
+            Type::Array(..) | Type::UnsizedArray { .. } => Step::Part(subscript),
             Type::Pointer(target) if **target == Type::Void => return None,
             Type::Pointer(_) if reach == Reach::Target && !self.is_assigned(pointer) => {
                 Step::Dereference

@@ -4,8 +4,8 @@
 
 use std::collections::BTreeMap;
 
-use c_sema::types::Type;
 use cfa::names::Name;
+use cfa::types::Type;
 use cfa::{ExprId, ExprKind, Op, VarId};
 
 use super::code::Code;
@@ -48,7 +48,7 @@ fn current(names: &Names<'_>, invariant: &Invariant<'_>, var: VarId) -> Option<N
         return names.source(&base_of(iteration, var)?);
     }
     let Some(cell) = cell else {
-        return names.variable(var).filter(|named| matches!(named.ty, Type::Int(_)));
+        return names.variable(var).filter(|named| matches!(named.ty, Type::Integer(_)));
     };
     let (base, start) = place_of(iteration, cell)?;
     names.integer(&base, start, cell.ty)
@@ -200,7 +200,7 @@ impl<'a> Conditions<'a> {
         }
         let exprs = self.invariant.builder.exprs();
         let text = c_expression(self.names.site.program, &exprs, term.id, &names)?;
-        Some(Named { text: format!("({text})"), ty: Type::Int(term.ty()), guard: None })
+        Some(Named { text: format!("({text})"), ty: Type::Integer(term.ty()), guard: None })
     }
 
     /// A cast that keeps C from overflowing. ACSL computes with mathematical integers.
@@ -362,7 +362,7 @@ impl<'a> Conditions<'a> {
             1 => format!("({} - {})", high.text, low.text),
             stride => format!("({stride} * ({} - {}))", high.text, low.text),
         };
-        Some(Named { text, ty: Type::Int(COUNT), guard: None })
+        Some(Named { text, ty: Type::Integer(COUNT), guard: None })
     }
 
     /// If each side of a comparison in ACSL has one pointer, turns it into pointer arithmetic, as in
@@ -386,8 +386,8 @@ impl<'a> Conditions<'a> {
             *factor /= stride;
         }
         // Like integers, the pointers are now printed as they are.
-        one.ty = Type::Int(COUNT);
-        other.ty = Type::Int(COUNT);
+        one.ty = Type::Integer(COUNT);
+        other.ty = Type::Integer(COUNT);
         Some(stride)
     }
 

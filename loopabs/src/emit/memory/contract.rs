@@ -3,7 +3,7 @@
 //!
 //! The loop stays as it is, and the other verifier checks all clauses.
 
-use c_sema::types::Type;
+use cfa::types::Type;
 use cfa::{MachineModel, Scope, SiteKind};
 
 use super::code::Code;
@@ -48,7 +48,7 @@ pub(super) fn print(
     let targets = targets.join(", ");
     let mut template = Template::default();
     template.pieces = if names.dialect == Dialect::Acsl {
-        callees::add_contracts(names.unit, &code.exprs, &mut template);
+        callees::add_contracts(names.site, names.unit, &code.exprs, &mut template);
         let mut text = "/*@ ".to_owned();
         text.extend(invariants.iter().map(|holds| format!("loop invariant {holds};\n    ")));
         let targets = if targets.is_empty() { "\\nothing" } else { &targets };
@@ -92,7 +92,7 @@ fn objects(names: &Names<'_>, own: &Base, values: &Values) -> Option<String> {
 /// A target of the clause `assigns`.
 fn assigned(names: &Names<'_>, base: &Base, extent: Extent) -> Option<String> {
     let is_acsl = names.dialect == Dialect::Acsl;
-    let ((start, end), machine) = (extent.bounds(), names.unit.machine());
+    let ((start, end), machine) = (extent.bounds(), names.site.program.machine);
     if extent == Extent::Whole {
         if !is_acsl {
             return Some(format!("__CPROVER_object_whole({})", names.source(base)?.text));
@@ -118,7 +118,7 @@ fn assigned(names: &Names<'_>, base: &Base, extent: Extent) -> Option<String> {
 
 /// An lvalue, or in ACSL the set of its elements if it is an array.
 fn all_elements(lvalue: &str, ty: &Type, machine: MachineModel) -> String {
-    let (Type::Array(element, _) | Type::Vla(element, _)) = ty else {
+    let Some(element) = ty.element() else {
         return lvalue.to_owned();
     };
     all_elements(&(operand(lvalue) + &any_index(ty, machine)), element, machine)
@@ -126,7 +126,7 @@ fn all_elements(lvalue: &str, ty: &Type, machine: MachineModel) -> String {
 
 /// The subscript of ACSL for all elements that an array or a pointer of the type `ty` can reach.
 pub(super) fn any_index(ty: &Type, machine: MachineModel) -> String {
-    if let Type::Array(_, Some(_)) = ty {
+    if let Type::Array(..) = ty {
         return "[..]".to_owned();
     }
     // WP needs bounds. A range never leaves its object, so those of `ptrdiff_t` will do.

@@ -110,6 +110,7 @@ pub(crate) fn templates(
     let cfa::CheckedModule { module, replay_graph, sources, .. } = &*program.checked;
     let sources = &sources[..module.library];
     let trees = Vec::from_iter(sources.iter().map(|source| c_syntax::parse(&source.text).ok()));
+    // The model resolves names and evaluates constants. The types are those of the module.
     let mut model = SemanticModel::new(&program.options);
     let unparsed = Default::default();
     for (ast, source) in trees.iter().zip(sources) {
@@ -146,7 +147,7 @@ pub(crate) fn templates(
         if let Some(interference) = &interference {
             interference.check(&mut code, &frame)?;
         }
-        let names = Names::new(&site, unit, &frame, dialect, model.has_packed_fields());
+        let names = Names::new(&site, unit, &frame, dialect);
 
         let builder = Builder::new(&site);
         let iteration = Iteration::of(&builder);

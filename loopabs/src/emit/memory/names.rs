@@ -6,14 +6,13 @@
 use std::cell::RefCell;
 
 use c_sema::UnitModel;
-use c_sema::types::Type;
 use c_syntax::tokens::tokenize;
+use cfa::types::Type;
 use cfa::{IntTy, VarId, Visible};
 
 use super::Dialect;
 use super::frame::{Base, Extent, Frame};
 use crate::context::Site;
-use crate::emit::clauses_at;
 
 /// A side-effect-free unary expression of C.
 #[derive(Clone)]
@@ -30,6 +29,10 @@ pub(super) fn operand(text: &str) -> String {
 }
 
 impl Named {
+    fn of(Visible { name, ty, .. }: &Visible) -> Self {
+        Self { text: name.clone(), ty: ty.clone(), guard: None }
+    }
+
     /// The expression as the operand of a postfix operator.
     pub(super) fn operand(&self) -> String {
         operand(&self.text)
@@ -41,11 +44,11 @@ impl Named {
 
     /// A pointer to the start of this lvalue.
     pub(super) fn address(&self) -> Self {
-        let (text, target) = match &self.ty {
-            Type::Array(element, _) | Type::Vla(element, _) => (self.text.clone(), element.clone()),
-            ty => (format!("&{}", self.text), ty.clone().into()),
+        let (text, target) = match self.ty.element() {
+            Some(element) => (self.text.clone(), element),
+            None => (format!("&{}", self.text), &self.ty),
         };
-        Self { text, ty: Type::Pointer(target), guard: self.guard.clone() }
+        Self { text, ty: Type::Pointer(target.clone().into()), guard: self.guard.clone() }
     }
 }
 
@@ -62,8 +65,6 @@ pub(super) struct Names<'a> {
     pub(super) unit: UnitModel<'a>,
     pub(super) frame: &'a Frame,
     pub(super) dialect: Dialect,
-    /// Whether the storage unit of a bit-field may extend beyond its object.
-    has_packed_fields: bool,
     saved: RefCell<Vec<Saved>>,
 }
 
@@ -73,9 +74,8 @@ impl<'a> Names<'a> {
         unit: UnitModel<'a>,
         frame: &'a Frame,
         dialect: Dialect,
-        has_packed_fields: bool,
     ) -> Self {
-        Self { site, unit, frame, dialect, has_packed_fields, saved: RefCell::default() }
+        Self { site, unit, frame, dialect, saved: RefCell::default() }
     }
 
     pub(super) fn is_contract(&self) -> bool {
@@ -138,40 +138,30 @@ impl<'a> Names<'a> {
     }
 
     pub(super) fn size_of(&self, ty: &Type) -> Option<i64> {
-        let (size, _) = c_sema::layout::size_align(ty, self.unit.records(), self.unit.machine())?;
+        let size = self.site.program.checked.module.size_of(ty)?;
         size.try_into().ok().filter(|size| *size > 0)
     }
 
     /// The size of what a pointer points to, if it has arithmetic.
     pub(super) fn stride(&self, pointer: &Named) -> Option<i64> {
         let Type::Pointer(target) = &pointer.ty else { return None };
-        self.size_of(target).filter(|_| !matches!(**target, Type::Void | Type::Function(_)))
-    }
-
-    fn declared(&self, Visible { name, .. }: &Visible) -> Option<Named> {
-        let body = clauses_at(self.site.file(), self.site.statement.span)?.body.start;
-        let body = u32::try_from(body).ok()?;
-        let locals = self.unit.locals_at(body).into_iter().map(|id| self.unit.declaration(id));
-        let global = self.unit.at_file_scope(name).map(|id| self.unit.declaration(id));
-        let mut visible = locals.filter(|local| local.at < body).chain(global);
-        let ty = visible.find(|declaration| declaration.name == name)?.ty.clone();
-        Some(Named { text: name.clone(), ty, guard: None })
+        self.size_of(target)
     }
 
     /// The lvalue of a variable of the automaton.
     pub(super) fn variable(&self, var: VarId) -> Option<Named> {
         let (owner, offset) = self.site.owner_of_var(var)?;
         let size = self.site.program.var(var).ty.bits / 8;
-        self.part(self.declared(owner)?, offset.try_into().ok()?, size.into())
+        self.part(Named::of(owner), offset.try_into().ok()?, size.into())
     }
 
     /// The C variable at whose start a base is.
     pub(super) fn object(&self, base: &Base) -> Option<Named> {
-        self.declared(match base {
+        Some(Named::of(match base {
             Base::Object(object) => self.site.owner_of_object(*object)?,
             Base::Value(var) => self.site.owner_at(*var)?,
             Base::Loaded(..) | Base::Element { .. } | Base::Allocated(_) => return None,
-        })
+        }))
     }
 
     /// The expression that has the value of a base at the entry of the loop.
@@ -179,7 +169,12 @@ impl<'a> Names<'a> {
         if let Some(object) = self.object(base) {
             let mut address = object.address();
             // ACSL does not convert an array to a pointer.
-            if self.dialect == Dialect::Acsl && matches!(object.ty, Type::Array(..)) {
+            if self.dialect == Dialect::Acsl
+                && matches!(
+                    object.ty,
+                    Type::Array(..) | Type::UnsizedArray { is_variable: false, .. }
+                )
+            {
                 address.text = format!("&{}[0]", object.text);
             }
             return Some(address);
@@ -189,7 +184,7 @@ impl<'a> Names<'a> {
             Base::Loaded(holder, start) => {
                 let typed = self.typed(holder, *start, self.pointer_size());
                 typed.filter(Named::is_pointer).or_else(|| {
-                    let byte = Type::Int(IntTy { bits: 8, signed: true });
+                    let byte = Type::Integer(IntTy { bits: 8, signed: true });
                     self.cast(holder, *start, "char **", Type::Pointer(byte.into()))
                 })
             }
@@ -198,7 +193,7 @@ impl<'a> Names<'a> {
                 let Type::Pointer(element) = &array.ty else { return None };
                 let text = format!("{}[{}]", array.operand(), subscript.text);
                 let guard = self.object(holder).is_none().then(|| array.text.clone());
-                let is_plain = subscript.ty == Type::Int(self.site.program.var(*index).ty);
+                let is_plain = subscript.ty == Type::Integer(self.site.program.var(*index).ty);
                 Some(Named { text, ty: (**element).clone(), guard })
                     .filter(|it| is_plain && it.is_pointer())
             }
@@ -245,8 +240,8 @@ impl<'a> Names<'a> {
     /// An lvalue of an integer type with the width of `ty`.
     pub(super) fn integer(&self, base: &Base, start: i64, ty: IntTy) -> Option<Named> {
         let typed = self.typed(base, start, (ty.bits / 8).into());
-        (typed.filter(|named| matches!(named.ty, Type::Int(_))))
-            .or_else(|| self.cast(base, start, &format!("{} *", ty.c_name()), Type::Int(ty)))
+        (typed.filter(|named| matches!(named.ty, Type::Integer(_))))
+            .or_else(|| self.cast(base, start, &format!("{} *", ty.c_name()), Type::Integer(ty)))
     }
 
     /// The address of `size` bytes at `start` from a base.
@@ -257,7 +252,8 @@ impl<'a> Names<'a> {
     }
 
     fn cast(&self, base: &Base, start: i64, pointer_type: &str, ty: Type) -> Option<Named> {
-        let pointer = self.base(base).filter(|_| !self.has_packed_fields)?.text;
+        let pointer =
+            self.base(base).filter(|_| !self.site.program.loop_sites.has_packed_fields)?.text;
         let text = match start {
             0 => format!("*({pointer_type}){pointer}"),
             _ => format!("*({pointer_type})((char *){pointer} + {start})"),
@@ -272,6 +268,7 @@ impl<'a> Names<'a> {
             return None;
         }
         let inner = |text, ty: &Type| Named { text, ty: ty.clone(), guard: whole.guard.clone() };
+        let module = &self.site.program.checked.module;
         let found = match &whole.ty {
             Type::Array(element, _) => {
                 let stride = self.size_of(element)?;
@@ -279,15 +276,14 @@ impl<'a> Names<'a> {
                 self.part(inner(text, element), start % stride, size)
             }
             // A member of a union need not be able to hold the values of the others.
-            Type::Record(index) if !self.unit.records()[*index].union => {
-                let members = self.unit.records()[*index].members.iter().flatten();
-                members.filter(|member| member.width.is_none()).find_map(|member| {
+            &Type::Record(record) if !module.record(record).is_union => {
+                module.record(record).members.iter().find_map(|member| {
                     let name = member.name.as_ref()?;
                     let text = match whole.text.strip_prefix('*') {
                         Some(pointer) => format!("{pointer}->{name}"),
                         None => format!("{}.{name}", whole.text),
                     };
-                    let offset = i64::try_from(member.bit / 8).ok()?;
+                    let offset = i64::try_from(member.offset?).ok()?;
                     self.part(inner(text, &member.ty), start - offset, size)
                 })
             }

@@ -3,9 +3,9 @@
 
 use std::collections::BTreeSet;
 
-use c_sema::types::Type;
 use c_syntax::edit::Wrapper;
 use c_syntax::tokens::Token;
+use cfa::types::Type;
 use cfa::{Fault, IntTy, ScalarType, Scope, SiteKind, Span, VarId};
 
 use super::code::Code;
@@ -565,7 +565,7 @@ enum Test {
 fn scalar(ty: &Type) -> Option<ScalarType> {
     match *ty {
         Type::Bool => Some(ScalarType::Bool),
-        Type::Int(ty) => Some(ScalarType::Int(ty)),
+        Type::Integer(ty) => Some(ScalarType::Int(ty)),
         _ => None,
     }
 }

@@ -15,6 +15,7 @@ use cfa_passes::iteration::{self, Writes, Written};
 
 use super::code::Code;
 use super::frame::Base;
+use crate::context::Site;
 
 /// An assignment or a copy in the text of the loop.
 pub(super) struct Store {
@@ -48,7 +49,9 @@ pub(super) fn checkable(code: &Code<'_>, unit: UnitModel<'_>, writes: &mut Write
             fits && unit.ast().expr_range(**at) == (span.start, span.end)
         };
         let cause = code.exprs.iter().find(is_cause);
-        let Some(mut store) = cause.and_then(|at| Store::of(unit, *at)) else { continue };
+        let Some(mut store) = cause.and_then(|at| Store::of(code.site, unit, *at)) else {
+            continue;
+        };
         if let [write] = group
             && let Written::Memory(Some(access)) = &write.written
         {
@@ -76,14 +79,13 @@ fn base_of(code: &Code<'_>, guess: &iteration::Base) -> Option<Base> {
 }
 
 impl Store {
-    fn of(unit: UnitModel<'_>, at: ExprRef) -> Option<Self> {
+    fn of(site: &Site<'_>, unit: UnitModel<'_>, at: ExprRef) -> Option<Self> {
         let ast = unit.ast();
         match *ast.expr(at) {
-            Expr::Assign(_, target, _) | Expr::Update { target, .. }
-                if unit.bit_width(target).is_none() =>
-            {
-                let ty = unit.type_of(target);
-                let (width, _) = c_sema::layout::size_align(&ty, unit.records(), unit.machine())?;
+            Expr::Assign(_, target, _) | Expr::Update { target, .. } => {
+                // A bit-field has no address, and its type is not listed.
+                let ty = site.type_at(ast.expr_range(target))?;
+                let width = site.program.checked.module.size_of(ty)?;
                 Some(Self { target, size: None, width: Some(width), array: None })
             }
             Expr::Call(callee, ref args)
