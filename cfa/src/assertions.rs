@@ -5,6 +5,10 @@
 /// assertion function the source uses.
 pub const FAILURE: &str = "__assert_fail";
 
+/// The start of the names of the generated functions that evaluate one conjunct of an invariant at
+/// a store. Their bodies end with `if (CONJUNCT) return 1; return 0;`.
+pub const CONJUNCT_PREFIX: &str = "__invariant_conjunct_";
+
 /// Failure handlers whose names are so specific that a call is a failure even if the program
 /// defines them, as embedded programs do.
 pub const REPLACEABLE_HANDLERS: [&str; 9] = [

@@ -10,7 +10,12 @@ use crate::ir::Span;
 use crate::types::Type;
 
 /// The name of a variable, object or function as the source has it, without the function and the
-/// number that make it unique: `main::x#2` becomes `x`.
+/// number that make it unique.
+///
+/// ```
+/// assert_eq!(cfa::source_name("main::x#2"), "x");
+/// assert_eq!(cfa::source_name("x"), "x");
+/// ```
 pub fn source_name(unique: &str) -> &str {
     let own = unique.rsplit_once("::").map_or(unique, |(_, own)| own);
     own.split_once('#').map_or(own, |(name, _)| name)

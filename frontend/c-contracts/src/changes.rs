@@ -8,10 +8,13 @@
 use std::borrow::Cow;
 use std::collections::BTreeSet;
 
-use c_syntax::ast::Binary;
-use c_syntax::ast::{Ast, Declarator, Expr, ExprRef, Item, Range, Stmt, StmtRef, Unary};
+use c_syntax::ast::{
+    Ast, Binary, Decl, Declarator, Expr, ExprRef, Item, Range, Stmt, StmtRef, Storage, TypeSpec,
+    Unary,
+};
 use c_syntax::error::LoadError;
 use cfa::{Options, Source};
+use itertools::Itertools;
 
 use crate::code::{self, Origins, Writer};
 use crate::fresh_set;
@@ -154,7 +157,10 @@ impl<'s> Changes<'s> {
             }
             remove_contracts(ast, &changes.measures);
             changes.head_checks.iter().rev().for_each(|check| add_head_check(ast, check));
-            changes.store_checks.iter().for_each(|check| add_store_check(ast, check));
+            let sorted = changes.store_checks.iter().sorted_by_key(|check| check.store);
+            for checks in sorted.as_slice().chunk_by(|one, other| one.store == other.store) {
+                add_store_checks(ast, checks);
+            }
             changes.measures.iter().for_each(|measure| state_measure(ast, measure));
             changes.redirections.iter().for_each(|redirection| rename(ast, redirection, origins));
             add_guards(ast, &changes.guards, origins);
@@ -247,17 +253,16 @@ fn add_head_check<'a>(ast: &mut Ast<'a>, check: &'a HeadCheck) {
     *stmt_mut(ast, check.stmt) = stmt;
 }
 
-/// Asserts after a store that the callee of `check` returns true. The store keeps its value.
-fn add_store_check<'a>(ast: &mut Ast<'a>, check: &'a StoreCheck) {
-    let (place, target) = (ast.expr_range(check.store), check.target);
+/// The assertion that the callee of `check` returns true for the lvalue `target`.
+fn store_assertion<'a>(ast: &mut Ast<'a>, check: &'a StoreCheck, target: ExprRef) -> ExprRef {
+    let place = ast.expr_range(check.store);
     let arguments = match *ast.expr(target) {
         Expr::Member { object, arrow: true, .. } => vec![object],
         Expr::Member { object, .. } => {
             vec![push_expr(ast, Expr::Unary(Unary::AddrOf, object), place)]
         }
-        _ => Vec::new(),
+        _ => Vec::from_iter(check.passes_value.then_some(target)),
     };
-    let original = ast.expr(check.store).clone();
     let mut push = |expr| push_expr(ast, expr, place);
     let [callee, failure] =
         [&check.callee, cfa::assertions::FAILURE].map(|name| push(Expr::Ident(name)));
@@ -266,23 +271,69 @@ fn add_store_check<'a>(ast: &mut Ast<'a>, check: &'a StoreCheck) {
             .map(&mut push);
     let fails = vec![push(Expr::Call(failure, details.into())), push(Expr::Number("0"))];
     let (holds, fails) = (push(Expr::Call(callee, arguments)), push(Expr::Comma(fails)));
-    let assertion = push(Expr::Binary(Binary::Or, holds, fails));
+    push(Expr::Binary(Binary::Or, holds, fails))
+}
 
-    let sequence = match original {
-        // An earlier conjunct has been added, which may guard this one.
-        Expr::Comma(mut sequence) => {
-            sequence[1] = push(Expr::Comma(vec![sequence[1], assertion]));
-            sequence
-        }
-        _ if !check.is_used => vec![push(original), assertion],
+/// Adds all `checks` of one store, in their order, since one may guard the next. The store keeps its value.
+fn add_store_checks<'a>(ast: &mut Ast<'a>, checks: &[&'a StoreCheck]) {
+    let checked = match &checks[0].new_value {
+        Some(name) => split_store(ast, checks, name),
+        None => store_then_check(ast, checks),
+    };
+    ast.exprs[checks[0].store.0 as usize].0 = checked;
+}
+
+/// The store of `checks`, followed by them.
+fn store_then_check<'a>(ast: &mut Ast<'a>, checks: &[&'a StoreCheck]) -> Expr<'a> {
+    let StoreCheck { store, target, is_used, .. } = *checks[0];
+    let (original, place) = (ast.expr(store).clone(), ast.expr_range(store));
+    let mut sequence = vec![push_expr(ast, original.clone(), place)];
+    sequence.extend(checks.iter().map(|check| store_assertion(ast, check, target)));
+    match original {
+        _ if !is_used => {}
         // The old value is the result of the same step, once that has been undone.
         Expr::Update { increment, prefix: false, .. } => {
-            let undone = push(Expr::Update { increment: !increment, prefix: true, target });
-            vec![push(original.clone()), assertion, undone, push(original)]
+            let undone = Expr::Update { increment: !increment, prefix: true, target };
+            sequence.extend([undone, original].map(|step| push_expr(ast, step, place)));
         }
-        _ => vec![push(original), assertion, target],
+        _ => sequence.push(target),
+    }
+    Expr::Comma(sequence)
+}
+
+/// A block that computes the value of the store of `checks` in the new variable `name`. The leading checks
+/// that need only this value precede the store.
+fn split_store<'a>(ast: &mut Ast<'a>, checks: &[&'a StoreCheck], name: &'a str) -> Expr<'a> {
+    let StoreCheck { store, target, is_used, .. } = *checks[0];
+    let (original, place) = (ast.expr(store).clone(), ast.expr_range(store));
+    let new = push_expr(ast, Expr::Ident(name), ast.expr_range(target));
+    let step = |increment| Expr::Update { increment, prefix: true, target: new };
+    let (initialiser, change) = match original {
+        Expr::Assign(None, _, value) => (value, None),
+        Expr::Assign(operator, _, value) => (target, Some(Expr::Assign(operator, new, value))),
+        Expr::Update { increment, .. } => (target, Some(step(increment))),
+        _ => unreachable!("`stores::checks` selects stores"),
     };
-    ast.exprs[check.store.0 as usize].0 = Expr::Comma(sequence);
+    let declaration = Decl {
+        storage: Storage::None,
+        spec: TypeSpec::Unqualified(TypeSpec::TypeofValue(target).into()),
+        items: vec![(Declarator::Name(name, (place.0, place.0)), Some(initialiser), place)],
+    };
+
+    let leading = checks.iter().take_while(|check| check.new_value.is_some()).count();
+    let mut sequence = Vec::from_iter(change.map(|change| push_expr(ast, change, place)));
+    sequence.extend(checks[..leading].iter().map(|check| store_assertion(ast, check, new)));
+    sequence.push(push_expr(ast, Expr::Assign(None, target, new), place));
+    sequence.extend(checks[leading..].iter().map(|check| store_assertion(ast, check, target)));
+    sequence.push(match original {
+        Expr::Update { increment, prefix: false, .. } if is_used => {
+            push_expr(ast, step(!increment), place)
+        }
+        _ => new,
+    });
+    let statements =
+        std::iter::once(Stmt::Decl(declaration.into())).chain(sequence.into_iter().map(Stmt::Expr));
+    Expr::Block(statements.map(|stmt| push_stmt(ast, stmt, place)).collect())
 }
 
 fn add_guards<'a>(ast: &mut Ast<'a>, guards: &'a [Guard], origins: &Origins) {

@@ -76,9 +76,11 @@ fn chooses(region: Region<'_, '_>) -> bool {
 }
 
 /// The boundaries in the `entry` function, and in the functions that choose values and that the driver
-/// calls, directly or through functions without parameters.
+/// calls, directly or through functions without parameters. If none of them chooses a value, the program
+/// is no driver, and has no boundaries.
 pub(crate) fn boundaries<'a>(units: &[Unit<'a>], entry: &str) -> Vec<Boundary<'a>> {
     let (mut found, mut seen) = (Vec::new(), BTreeSet::new());
+    let mut is_driver = false;
     let mut open =
         Vec::from_iter(units.iter().position(|it| it.defines(entry)).map(|it| (it, entry)));
     while let Some((index, name)) = open.pop() {
@@ -89,7 +91,9 @@ pub(crate) fn boundaries<'a>(units: &[Unit<'a>], entry: &str) -> Vec<Boundary<'a
         let definition = unit.declarations(name).find_map(|it| Some((it, it.body?)));
         let (function, body) = definition.expect("the unit defines it");
         let body = unit.region(unit.ast.stmt_range(body));
-        if name == entry || chooses(body) {
+        let has_choice = chooses(body);
+        is_driver |= has_choice;
+        if name == entry || has_choice {
             let loops = body.stmts().filter_map(|stmt| Loop::of(unit, stmt)).collect();
             found.extend(DriverFunction { units, body, loops }.boundaries(index));
         } else if !function.ty.params.is_empty() {
@@ -101,7 +105,7 @@ pub(crate) fn boundaries<'a>(units: &[Unit<'a>], entry: &str) -> Vec<Boundary<'a
             open.extend(home.map(|home| (home, callee)));
         }
     }
-    found
+    if is_driver { found } else { Vec::new() }
 }
 
 struct DriverFunction<'u, 'a> {

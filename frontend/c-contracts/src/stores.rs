@@ -9,15 +9,18 @@
 //!
 //! Nothing is assumed. An execution ends at a failed assertion, so the invariant of the field gets only the
 //! values that pass, and proves the uses.
+//!
+//! A signal handler may run between a store and a later check. So a condition on the value of one global
+//! integer is checked before the store: `top++` becomes `({ int new = top; new++; assert(new < 200); top = new; })`.
 
 use c_sema::model::DeclarationKind;
 use c_sema::types::Type;
-use c_syntax::ast::{Expr, ExprRef, Stmt};
+use c_syntax::ast::{Expr, ExprRef, Stmt, Unary};
 use itertools::Itertools;
 
 use crate::unit::Unit;
 
-/// A call that checks one conjunct of an invariant after a store.
+/// A call that checks one conjunct of an invariant at a store.
 pub(crate) struct StoreCheck {
     /// The assignment, increment or decrement.
     pub(crate) store: ExprRef,
@@ -27,6 +30,41 @@ pub(crate) struct StoreCheck {
     pub(crate) is_used: bool,
     /// The function that evaluates the conjunct.
     pub(crate) callee: String,
+    /// Whether the callee takes the value of the target.
+    pub(crate) passes_value: bool,
+    /// The name of a variable for the new value, if that can be checked before it is stored.
+    pub(crate) new_value: Option<String>,
+}
+
+/// The global integer on whose value alone `conjunct` depends, if there is one.
+pub(crate) fn sole_integer<'a>(unit: &Unit<'a>, conjunct: ExprRef) -> Option<&'a str> {
+    let [name] = subjects(unit, conjunct, None)[..] else { return None };
+    let is_arithmetic = |at| match unit.ast.expr(at) {
+        Expr::Ident(_) => matches!(unit.model.type_of(at), Type::Int(_)),
+        Expr::Unary(operator, _) => !matches!(operator, Unary::AddrOf | Unary::Deref),
+        Expr::Number(_)
+        | Expr::Char(_)
+        | Expr::SizeofType(_)
+        | Expr::Binary(..)
+        | Expr::Cond(..)
+        | Expr::Cast(..) => true,
+        _ => false,
+    };
+    unit.region(unit.ast.expr_range(conjunct)).exprs().all(is_arithmetic).then_some(name)
+}
+
+/// Whether a store means the same if its value is computed in a variable of a new block.
+fn can_be_split(unit: &Unit<'_>, store: ExprRef, target: ExprRef) -> bool {
+    let is_compound = matches!(unit.ast.expr(store), Expr::Assign(Some(_), ..));
+    let is_obstacle = |expr: &Expr<'_>| match expr {
+        // A compound assignment reads its target only after the call, which may change it.
+        Expr::Call(..) | Expr::Block(_) => is_compound,
+        // The block would end its lifetime.
+        Expr::Compound(..) => true,
+        _ => false,
+    };
+    !unit.model.qualification(target).top().atomic
+        && !unit.region(unit.ast.expr_range(store)).has_expr(is_obstacle)
 }
 
 /// The members of `parameter` that `conjunct` names or, without a parameter, its global variables.
@@ -62,6 +100,7 @@ pub(crate) fn selected_member<'a>(unit: &Unit<'a>, target: ExprRef) -> Option<(T
 pub(crate) fn checks(
     unit: &Unit<'_>,
     callee: &str,
+    passes_value: bool,
     is_subject: impl Fn(ExprRef) -> bool,
 ) -> Vec<StoreCheck> {
     let target = |at| match *unit.ast.expr(at) {
@@ -71,7 +110,18 @@ pub(crate) fn checks(
         _ => None,
     };
     let check = |&store| {
-        Some(StoreCheck { store, target: target(store)?, is_used: true, callee: callee.into() })
+        let target = target(store)?;
+        let variable =
+            unit.identifier(target).filter(|_| passes_value && can_be_split(unit, store, target));
+        let new_value = variable.map(|name| format!("__new_{name}"));
+        Some(StoreCheck {
+            store,
+            target,
+            is_used: true,
+            callee: callee.into(),
+            passes_value,
+            new_value,
+        })
     };
     let mut found = Vec::from_iter(unit.exprs.iter().filter_map(check));
     let is_value = |stmt| {

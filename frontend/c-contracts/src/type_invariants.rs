@@ -22,7 +22,7 @@ use c_sema::types::Type;
 use c_syntax::ast::{Declarator, Item, Stmt, TypeSpec};
 use c_syntax::ast::{ExprRef, Storage};
 use c_syntax::error::{LoadError, ParseError};
-use cfa::assertions::FAILURE;
+use cfa::assertions::{CONJUNCT_PREFIX, FAILURE};
 use cfa::{FunctionRole, Source};
 use itertools::Itertools;
 
@@ -119,16 +119,28 @@ impl<'u, 'a> Invariant<'u, 'a> {
         )
     }
 
-    /// The function `name`, which returns the truth of `conjunct`.
-    fn predicate(&self, units: &[Unit<'a>], name: &str, conjunct: ExprRef) -> String {
+    /// The function `name`, which returns the truth of `conjunct`. If `integer` names a global variable,
+    /// a parameter takes its place.
+    fn predicate(
+        &self,
+        units: &[Unit<'a>],
+        name: &str,
+        conjunct: ExprRef,
+        integer: Option<&str>,
+    ) -> String {
         let Self { spelling, parameter, contract: Contract { unit, clauses, .. }, .. } = self;
         let star = if parameter.is_empty() || self.is_pointer { "" } else { "*" };
+        let parameter = match integer {
+            // The callers see no prototype, so they promote the argument.
+            Some(variable) => format!("__typeof__(+{variable}) {variable}"),
+            None => format!("{spelling} {star}{parameter}"),
+        };
         let (place, refusal) = (
             marker(unit.ast.expr_range(conjunct)),
             reach::refusal_of_effects(units, unit, clauses.iter()),
         );
         format!(
-            "{place}int {name}({spelling} {star}{parameter}) {{ {refusal} if ({}) return 1; return 0; }}",
+            "{place}int {name}({parameter}) {{ {refusal} if ({}) return 1; return 0; }}",
             unit.quote(conjunct)
         )
     }
@@ -191,9 +203,10 @@ impl<'u, 'a> Invariant<'u, 'a> {
         for (number, conjunct) in all.enumerate() {
             let (callee, names) =
                 (format!("{prefix}_{number}"), stores::subjects(declaring, conjunct, parameter));
+            let integer = stores::sole_integer(declaring, conjunct);
             let mut is_checked = false;
             for (unit, own) in units.iter().zip(&mut *own) {
-                for check in stores::checks(unit, &callee, |target| {
+                for check in stores::checks(unit, &callee, integer.is_some(), |target| {
                     self.concerns(model, unit, target, &names)
                 }) {
                     if stores::is_repeatable(unit, &check) {
@@ -213,7 +226,7 @@ impl<'u, 'a> Invariant<'u, 'a> {
                     program assigns by name; or let a driver pass the object to calls in a loop";
                 return Err(declaring.locate(ParseError::new(header.0, construct, remedy)));
             }
-            own[home].definitions += &self.predicate(units, &callee, conjunct);
+            own[home].definitions += &self.predicate(units, &callee, conjunct, integer);
         }
         Ok(notes.into_iter().unique().collect())
     }
@@ -291,7 +304,8 @@ pub(crate) fn apply(
         let mut described = boundaries.clone();
         described.retain(|it| invariant.describes(model, &units[it.unit], it.variable));
         if described.is_empty() || invariant.parameter.is_empty() {
-            changes.notes.extend(invariant.check_at_stores(model, units, (own, home), &callee)?);
+            let prefix = format!("{CONJUNCT_PREFIX}{number}");
+            changes.notes.extend(invariant.check_at_stores(model, units, (own, home), &prefix)?);
             continue;
         }
         for Boundary { unit: index, stmt, variable: Declaration { name, ty, .. } } in described {

@@ -21,7 +21,7 @@ use crate::final_state::input_at;
 use crate::inputs::{decimal, inputs};
 use crate::objects::{Objects, Origin};
 use crate::source::{Excerpt, SourceMap};
-use crate::type_invariant::LastCall;
+use crate::type_invariant::{LastCall, evaluates_conjunct};
 
 /// The kind of a trace step.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -114,6 +114,8 @@ enum Slot {
 struct Event {
     step: PathStep,
     is_visible: bool,
+    /// For a hidden branch in the conjunct of an invariant, the store that it checks.
+    checked_store: Option<Span>,
     defined: Vec<Slot>,
     used: Vec<Slot>,
     /// The number of active calls.
@@ -145,10 +147,11 @@ pub fn lines(steps: &[PathStep], all: bool) -> Vec<String> {
     lines
 }
 
-/// Marks the backward slice of the last branch and of the slots that are `needed` at the end.
-fn dynamic_slice(events: &mut [Event], mut needed: BTreeSet<Slot>) {
+/// Marks the backward slice of the last branch and of the slots that are `needed` at the `error`.
+fn dynamic_slice(events: &mut [Event], error: Span, mut needed: BTreeSet<Slot>) {
     let is_branch = |event: &Event| event.step.kind == StepKind::Branch;
-    let last = events.iter().rposition(|event| is_branch(event) && event.is_visible);
+    let is_criterion = |event: &Event| event.is_visible || event.checked_store == Some(error);
+    let last = events.iter().rposition(|event| is_branch(event) && is_criterion(event));
     let has_criterion = last.is_some() || !needed.is_empty();
     // The call depths at which a controlling branch is still needed.
     let mut controlled: BTreeSet<usize> = BTreeSet::new();
@@ -240,7 +243,7 @@ impl<'a> Tracer<'a> {
             | Operands::Index { index: a, length: b }
             | Operands::Access { address: a, bytes: b, .. } => vec![a, b],
         };
-        dynamic_slice(&mut events, self.read(&operands).map(Slot::Var).collect());
+        dynamic_slice(&mut events, error, self.read(&operands).map(Slot::Var).collect());
         let node = guard.and_then(|guard| guard.node).unwrap_or(run.end(program));
         let error = PathStep {
             place: program.is_users(error).then(|| self.sources.excerpt(error).location),
@@ -322,6 +325,7 @@ impl<'a> Tracer<'a> {
                 edge: Some(step.edge()),
             },
             is_visible: false,
+            checked_store: None,
             defined: Vec::new(),
             used: self.read(&edge.op.operands()).map(Slot::Var).collect(),
             depth: 0,
@@ -348,6 +352,11 @@ impl<'a> Tracer<'a> {
         } else if is_guard || program.is_shadow(&edge.op) || edge.op.written().is_some_and(is_ghost)
         {
             event.defined.clear();
+        } else if evaluates_conjunct(program, edge) {
+            if let Op::Assume { .. } = edge.op {
+                event.step.kind = StepKind::Branch;
+                event.checked_store = self.callers().next();
+            }
         } else {
             let is_telling = self.describe(index, step, &mut event.step);
             event.is_visible = is_telling && (is_users || event.step.kind == StepKind::Input);

@@ -2,12 +2,13 @@
 //! The checks of type invariants: where their conjuncts are written, and the call that has broken one.
 //!
 //! The generated function for an invariant asserts each conjunct on a line of its own:
-//! `if (!(CONJUNCT)) __assert_fail("type invariant", ...);`.
+//! `if (!(CONJUNCT)) __assert_fail("type invariant", ...);`. A store instead asserts the result
+//! of one function for each conjunct.
 
 use std::collections::BTreeMap;
 
-use cfa::assertions::FAILURE;
-use cfa::{CheckedModule, FuncId, FunctionRole, Op, Program, Span};
+use cfa::assertions::{CONJUNCT_PREFIX, FAILURE};
+use cfa::{CheckedModule, Edge, FuncId, FunctionRole, Op, Program, Span};
 use cpa_core::{Check, CheckKind, Step};
 use itertools::Itertools;
 
@@ -25,6 +26,23 @@ pub(crate) fn conjunct_at(checked: &CheckedModule, span: Span) -> Option<Span> {
     let end = start_of_line + test.len();
     let start = end - test.trim_start().strip_prefix("if (!(")?.len();
     Some(Span { start: start as u32, end: end as u32, ..span })
+}
+
+/// The text of the conjunct that the function `name` evaluates at stores, if it is such a function.
+pub(crate) fn conjunct_of<'p>(checked: &'p CheckedModule, name: &str) -> Option<&'p str> {
+    if !name.starts_with(CONJUNCT_PREFIX) {
+        return None;
+    }
+    let function = checked.module.funcs.iter().find(|function| *function.name == *name)?;
+    let (_, test) = checked.text(function.span).split_once(" if (")?;
+    Some(test.rsplit_once(") return 1;")?.0)
+}
+
+/// Whether an edge calls, or belongs to, a function that evaluates a conjunct at stores.
+pub(crate) fn evaluates_conjunct(program: &Program, edge: &Edge) -> bool {
+    let is_conjunct = |func| program.func(func).name.starts_with(CONJUNCT_PREFIX);
+    is_conjunct(program.node(edge.src).func)
+        || matches!(edge.op, Op::Call { callee, .. } if is_conjunct(callee))
 }
 
 /// Says that the load at `span` yields `value`. A load that is returned has the span of its statement.

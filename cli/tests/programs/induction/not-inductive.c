@@ -12,5 +12,5 @@ cpa_type_invariant(struct counter, c,
 
 int main(void) {
   struct counter counter = {0};
-  for (;;) step(&counter);
+  while (cpa_nondet_bool()) step(&counter);
 }

@@ -1,6 +1,7 @@
 // expect: FALSE
 // run: --64 --sample=program
 // output: `top = argc + 9`
+// output: the invariant `top < 10` does not hold
 // A program with checks at its stores still runs.
 #include <cpa.h>
 int top;
