@@ -26,6 +26,12 @@ pub enum Behaviour {
     Allocates,
     /// It copies or fills as many bytes as its third argument says, at its first one.
     WritesBlock,
+    /// It writes only text to the memory of the program, and so no part of an address.
+    WritesText,
+    /// It sorts an array whose elements may have any type.
+    Sorts,
+    /// It only assumes what holds anyway, for the sake of proofs.
+    StatesInvariant,
     /// Its model installs a signal handler.
     InstallsHandler,
     /// It creates a thread or a task.
@@ -37,14 +43,14 @@ pub enum Behaviour {
 }
 
 impl Behaviour {
-    fn bit(self) -> u16 {
-        1 << self as u16
+    fn bit(self) -> u32 {
+        1 << self as u32
     }
 }
 
 /// A set of behaviours.
 #[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
-pub struct Behaviours(u16);
+pub struct Behaviours(u32);
 
 impl Behaviours {
     /// Whether the set has `behaviour`.
@@ -69,5 +75,10 @@ impl Module {
     /// name has `behaviour`.
     pub fn has_behaviour(&self, function: &str, behaviour: Behaviour) -> bool {
         self.behaviours.get(function).is_some_and(|known| known.contains(behaviour))
+    }
+
+    /// Whether `func` is the model of a library function that has `behaviour`.
+    pub fn is_model_with(&self, func: crate::FuncId, behaviour: Behaviour) -> bool {
+        self.is_model(func) && self.has_behaviour(&self.funcs[func.index()].name, behaviour)
     }
 }

@@ -391,6 +391,20 @@ impl Op {
         }
     }
 
+    /// The address at which the operation loads or stores, or for which it checks an access.
+    pub fn accessed_address(&self) -> Option<ExprId> {
+        match (self, self.as_object()) {
+            (Op::Load { addr, .. } | Op::Store { addr, .. }, _)
+            | (
+                _,
+                Some(crate::ObjectOp::Check(crate::objects::Check::Access {
+                    pointer: addr, ..
+                })),
+            ) => Some(*addr),
+            _ => None,
+        }
+    }
+
     /// The variable that the operation writes.
     pub fn written(&self) -> Option<VarId> {
         match self {

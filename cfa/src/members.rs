@@ -37,6 +37,11 @@ impl Members {
         self.0.entry(address).or_default().push((span, member));
     }
 
+    /// The member that `edge` accesses through a pointer, if the source names one.
+    pub fn accessed_by(&self, edge: &crate::Edge) -> Option<Member> {
+        self.at(edge.op.accessed_address()?, edge.span)
+    }
+
     /// The member at `address` that an expression within `span` selects.
     pub fn at(&self, address: ExprId, span: Span) -> Option<Member> {
         let is_within = |inner: Span| {

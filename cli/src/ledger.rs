@@ -8,6 +8,8 @@ use std::sync::Arc;
 use algo_campaign::Finding;
 use cfa_c::Loaded;
 use cfa_vm::FailureKind;
+use cpa_core::domain::Hypothesis;
+use cpa_core::domain::Known;
 use cpa_core::{
     Assurance, Check, CheckId, CheckKind, Counterexample, Facts, Outcome, Reason, Stop, Verdict,
 };
@@ -614,7 +616,11 @@ impl Ledger {
         }
         let known =
             known.into_iter().chain(summary).reduce(|known, calls| format!("{known}; {calls}"));
-        let is_counter = check.kind == CheckKind::Fault(cfa::Fault::SignedOverflow) && alarm.is_some_and(|it| matches!(&it.values, cpa_core::domain::Known::Operands([_, step]) if step.as_constant() == Some(1))) && ["++", "--", "+=", "-="].iter().any(|it| self.loaded.checked().text(check.span).contains(it));
+        let has_step_one = |alarm: &Alarm| matches!(&alarm.values, Known::Operands([_, step]) if step.as_constant() == Some(1));
+        let text = self.loaded.checked().text(check.span);
+        let is_counter = check.kind == CheckKind::Fault(cfa::Fault::SignedOverflow)
+            && alarm.is_some_and(has_step_one)
+            && ["++", "--", "+=", "-="].iter().any(|it| text.contains(it));
         let alarm = alarm.map(|alarm| alarm.cause);
         let is_alarm_the_reason = is_limit(reason)
             && self.outlook.is_beyond_search
@@ -632,9 +638,24 @@ impl Ledger {
             calls,
             possible: None,
             is_counter,
-            missing_facts: verifier::missing_facts(&self.facts, check),
+            missing_facts: self.missing_facts(check),
             is_own: alarm.is_some() || check.kind.limitation().is_some(),
         }
+    }
+
+    /// The facts from each of which `check` would follow. A fact is refuted if it would prove a check that a run fails.
+    fn missing_facts(&self, check: &Check) -> Vec<Hypothesis> {
+        let mut facts = verifier::missing_facts(&self.facts, check);
+        if facts.iter().all(|fact| *fact == Hypothesis::AllocationsSucceed) {
+            return facts;
+        }
+        for failed in
+            self.checks.iter().filter(|it| matches!(self.verdict(it.id), Verdict::False(_)))
+        {
+            let refuted = verifier::missing_facts(&self.facts, failed);
+            facts.retain(|fact| *fact == Hypothesis::AllocationsSucceed || !refuted.contains(fact));
+        }
+        facts
     }
 }
 

@@ -318,6 +318,10 @@ impl Domain for MemoryDomain {
             && heap.module().is_model(heap.module().func_of(heap.edge.index()));
         let has_read_zero = (is_in_model || heap.detail >= Detail::Modes && level == Level::Flags)
             && state.cells.last().is_some_and(|cell| !cell.is_dirty && is_zero_character(cell));
+        // A copy of a string ends at the terminator, or else at the end of its buffer, which then gets one.
+        let has_copied_zero = level == Level::Flags
+            && matches!(&state.cells[..], [.., source, copy]
+ if is_zero_character(source) && is_zero_character(copy) && copy.offset.as_constant().is_none());
         // A signal may arrive between the store of a result and its test.
         let stored = state.cells.last().filter(|cell| cell.is_dirty && level == Level::Flags);
         let has_stored_null = stored.is_some_and(|cell| {
@@ -331,7 +335,7 @@ impl Domain for MemoryDomain {
             self.outcome(state, is_void),
             state.modes(heap, level),
             features,
-            has_read_zero,
+            has_read_zero || has_copied_zero,
             has_stored_null,
             of_facts.finish(),
         ))

@@ -553,6 +553,8 @@ impl Join<'_> {
             }
             [None, None] => false,
         };
+        let shift = self.shift_into_array(objects, deltas);
+        let is_moved = is_moved || shift.is_some();
         let is_declared = |known: &Object| known.declared.is_some();
         let is_same = |known: &[Side; 2]| {
             (0..2).all(|side| match (&known[side], &pair[side]) {
@@ -581,7 +583,9 @@ impl Join<'_> {
         // A loop invariant keeps its anchors, which could otherwise move on in each iteration.
         let is_invariant = matches!(self.purpose, Purpose::Widen(1..) | Purpose::Inclusion(false));
         let deltas = match deltas[1].minus(&deltas[0]) {
-            _ if let Some(shift) = self.shift_to_common_anchor(pair) => [Form::ZERO, shift],
+            _ if let Some(shift) = shift.or_else(|| self.shift_to_common_anchor(pair)) => {
+                [Form::ZERO, shift]
+            }
             Some(difference)
                 if is_invariant && deltas[0].as_constant().is_some() && objects[0].is_some() =>
             {
@@ -602,6 +606,23 @@ impl Join<'_> {
             }
         }
         self.add_pair(pair, false)
+    }
+
+    /// If the first operand has a pointer such as `&table[i].name` relative to the array, and the second one relative
+    /// to itself: the distance from the second anchor to the first. Different anchors would blur the stride.
+    fn shift_into_array(&self, objects: [Option<&Object>; 2], deltas: [Form; 2]) -> Option<Form> {
+        let [Some(ours), Some(theirs)] = objects else { return None };
+        let is_member_of_element = !self.purpose.is_interface()
+            && deltas[0].content() > self.heap.word_bytes()
+            && ours.before.as_constant().is_some()
+            && ours.before != theirs.before;
+        if !is_member_of_element
+            || self.heap.sets.only_class(ours.targets)?
+                != self.heap.sets.only_class(theirs.targets)?
+        {
+            return None;
+        }
+        ours.before.minus(&theirs.before)
     }
 
     /// If several arguments of a call point into the object of `pair`: the distance from its anchor in the

@@ -3,6 +3,7 @@
 
 use std::sync::Arc;
 
+use cfa::Behaviour;
 use cfa::{EdgeId, FuncId, Scope, VarId};
 use mem_unknowns::Heap;
 use mem_unknowns::threads::ActorId;
@@ -54,7 +55,11 @@ pub(crate) type Context = smallvec::SmallVec<[Passed; 4]>;
 
 /// Whether `func` is a model that must be inlined, since threads and locks are named by the calls
 /// and the states of the user's code. The other functions of a kernel are too large for that.
+/// An invariant of the library, too, is of use only in the state of its caller.
 pub(crate) fn needs_inlining(heap: &Heap, func: FuncId) -> bool {
+    if heap.module().is_model_with(func, Behaviour::StatesInvariant) {
+        return true;
+    }
     if !heap.threads.are_analysed || !heap.module().is_model(func) {
         return false;
     }
@@ -70,14 +75,24 @@ pub(crate) fn starts_thread(heap: &Heap, func: FuncId) -> bool {
     heap.threads.are_analysed && heap.thread_tables().starts_thread.contains(func.index())
 }
 
+/// The member array of characters at whose start `pointer` is. A function that copies a string to several such
+/// members would seem to leave each of them unterminated.
+fn passed_text(heap: &Heap, entry: &State, pointer: Value) -> Option<Passed> {
+    let object = entry.object(pointer.object?);
+    let class = heap.sets.only_class(object.targets)?;
+    let offset = object.before.plus(1, &pointer.form)?.as_constant()?;
+    let is_start =
+        heap.class(class).known_texts().iter().any(|text| offset == text.place.first.into());
+    is_start.then_some(Passed::Object(class, Some(offset)))
+}
+
 impl MemoryDomain {
     /// The context of the current call of `func`, if joining it with other calls would mix objects,
     /// threads or handlers that have nothing to do with each other.
     fn specialised_context(&self, func: FuncId, entry: &State) -> Option<Context> {
         let heap = &self.heap;
         let is_wrapper = heap.tables.allocation_wrappers.contains(&func);
-        let is_sorting = heap.module().is_model(func)
-            && cfa::plain_name(&heap.module().funcs[func.index()].name).ends_with("qsort");
+        let is_sorting = heap.module().is_model_with(func, Behaviour::Sorts);
         if is_wrapper || is_sorting || starts_thread(heap, func) {
             return Some(smallvec::smallvec![Passed::Site(entry.call?)]);
         }
@@ -110,12 +125,19 @@ impl MemoryDomain {
         if let Some(context) = self.specialised_context(func, entry) {
             return (context, MAX_SPECIALISED_EDGES / size.max(1));
         }
+        let has_member_size = entry
+            .frame()
+            .iter()
+            .any(|(param, _)| heap.module().vars[param.index()].role == cfa::Role::MemberSize);
         let passed = |&(param, value): &(VarId, Value)| {
             if heap.module().vars[param.index()].role == cfa::Role::MemberSize {
                 return Some(Passed::Constant(
                     param,
                     value.as_constant().filter(|&size| size != 0)?,
                 ));
+            }
+            if has_member_size && let Some(text) = passed_text(heap, entry, value) {
+                return Some(text);
             }
             if !heap.tables.manages_objects.contains(func.index()) {
                 let class = entry.object(value.object?).declared?;

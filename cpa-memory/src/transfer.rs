@@ -362,7 +362,7 @@ impl Transfer<'_, '_> {
             // The addresses of a ROM among the devices count as having no object.
             let may_be_rom =
                 flags.contains(Flags::UNDEFINED) && !heap.module().device_memory.is_empty();
-            let is_data = pointer.object.is_some_and(|it| state.is_data_among_functions(heap, it));
+            let is_data = pointer.object.is_some_and(|it| state.leads_to_no_other_code(heap, it));
             if !may_be_code && !may_be_rom && (is_data || !flags.intersects(Flags::WILD)) {
                 // It is no function, so the call is undefined.
                 return Err(Infeasible);

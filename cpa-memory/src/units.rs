@@ -26,6 +26,8 @@ const WIDENING_DELAY: u32 = 2;
 const MAX_PASSED_CELLS: usize = 16;
 /// The maximum number of cells that are passed to a function, and back, in a coarse pass.
 const FEW_PASSED_CELLS: usize = 2;
+/// The same for the return from a library model. `getopt` has results in several variables.
+const CELLS_FROM_MODEL: usize = 8;
 
 /// What a function does for all calls of its unit.
 #[derive(Clone, Default, Serialize, Deserialize)]
@@ -79,13 +81,13 @@ impl State {
     }
 
     /// Removes the clean cells at variable offsets, and the oldest clean cells beyond the number
-    /// that is passed across a call. Dirty cells stay.
-    fn keep_latest_cells(&mut self, heap: &Heap) {
+    /// that is passed across a call, which is `few` in a coarse pass. Dirty cells stay.
+    fn keep_latest_cells(&mut self, heap: &Heap, few: usize) {
         let mut cells = std::mem::take(&mut self.cells);
         cells.sort_by_key(|cell| self.is_remembered(cell) || Facts::pins(self, heap, cell));
         self.cells = cells;
         self.cells.retain(|cell| cell.is_dirty || cell.offset.as_constant().is_some());
-        let most = if heap.is_coarse() { FEW_PASSED_CELLS } else { MAX_PASSED_CELLS };
+        let most = if heap.is_coarse() { few } else { MAX_PASSED_CELLS };
         let clean = self
             .cells
             .iter()
@@ -180,7 +182,7 @@ impl State {
             actor: self.actor,
             ..Self::empty(0)
         };
-        entry.keep_latest_cells(heap);
+        entry.keep_latest_cells(heap, FEW_PASSED_CELLS);
         for object in &mut entry.objects {
             (object.sharing, object.pending) = (Sharing::Shared, None);
         }
@@ -201,7 +203,10 @@ impl State {
         Facts::promote(self, heap);
         Facts::on_exit(self);
         self.evict_library_cells(heap);
-        self.keep_latest_cells(heap);
+        self.keep_latest_cells(
+            heap,
+            if heap.module().is_model(func) { CELLS_FROM_MODEL } else { FEW_PASSED_CELLS },
+        );
     }
 
     /// Applies the `changes` of a callee to the flags of this state, and to all objects and cells

@@ -107,9 +107,7 @@ impl Machine {
                 if declared.role == Role::StringLiteral {
                     "a string literal"
                 } else if declared.visible.is_some() {
-                    // The unique name is `function::variable#2`.
-                    let name = declared.name.rsplit("::").next().unwrap_or_default();
-                    return format!("`{}` ({size})", name.split('#').next().unwrap_or(name));
+                    return format!("`{}` ({size})", cfa::source_name(&declared.name));
                 } else {
                     "an object"
                 }

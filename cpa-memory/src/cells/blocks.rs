@@ -11,7 +11,7 @@ use num_integer::gcd;
 use numeric::Interval;
 
 use crate::cells::Places;
-use crate::cells::plain_data::{invalid_pointer, writes_text};
+use crate::cells::plain_data::{invalid_pointer, is_inner_cursor, writes_text};
 use crate::facts::{Fact, Facts, Overwrite, Written};
 use crate::fields::Write;
 use crate::state::{ObjectIndex, Pending, State};
@@ -356,8 +356,10 @@ impl State {
         let (starts, extents) = self.extents(heap, &to, length);
         let is_string =
             terminator.is_some_and(|end| self.numbers.is_at_most(&from.length, &end.shifted(1)));
+
         let mut writes = Vec::new();
         for (start, extent) in starts.iter().zip(&extents) {
+            let is_at_inner_cursor = is_inner_cursor(heap, *start);
             for field in heap.fields_with_extents(start.class) {
                 let place = heap.field(field).place;
                 if !place.overlaps(*extent) {
@@ -373,7 +375,12 @@ impl State {
                     Facts::on_field_copy(heap, field, &own, source.filter(|_| is_prefix));
                     values = values.join(&own, &mut heap.sets);
                 }
-                if i128::from(place.bytes) == heap.word_bytes() && writes_text(heap) {
+                let texts = heap.class(start.class).known_texts();
+                let leaves_text =
+                    is_at_inner_cursor && texts.iter().all(|text| !text.place.overlaps(place));
+                if i128::from(place.bytes) == heap.word_bytes()
+                    && (leaves_text || writes_text(heap))
+                {
                     values = invalid_pointer(&values);
                 }
                 if is_string && place == Place::scalar(start.class, extent.end() - 1, 1) {

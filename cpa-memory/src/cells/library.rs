@@ -102,10 +102,9 @@ impl State {
         let arguments: Option<Vec<Value>> =
             function.params.iter().map(|&param| self.local(param)).collect();
         let (arguments, name) = (arguments?, cfa::plain_name(&function.name));
-        let written = arguments
-            .first()
-            .copied()
-            .filter(|_| name.ends_with("cpy") || !name.starts_with("str"));
+        let written = arguments.first().copied().filter(|_| {
+            ir.module.is_model_with(func, cfa::Behaviour::WritesText) || !name.starts_with("str")
+        });
         let dispatcher = heap.tables.interrupts.get(&func).map(|it| it.dispatcher);
         let calls_other_code =
             dispatcher.is_none() && heap.tables.calls_user.contains(func.index());

@@ -85,7 +85,7 @@ pub(super) fn of(heap: &Heap, outline: &Outline) -> Option<Premises> {
             heap.estimates.results.get(&edge),
             redundant.contains(edge.index()),
             outputs.contains(&edge),
-            mem_tables::accessed_member(module, edge),
+            module.members.accessed_by(&module.graph.edges[edge.index()]),
         );
         if premise != (None, false, false, None) {
             functions[module.func_of(edge.index()).index()].include((outline.edge(edge), premise));

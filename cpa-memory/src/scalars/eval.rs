@@ -479,7 +479,20 @@ impl State {
         }
         self.remembered(None, ty, [form, Form::ZERO], |state| {
             let range = state.numbers.range_with(&form, bounds).wrapped(ty);
-            let reduced = state.numbers.any(range);
+            // A size such as `count * sizeof *table` remains a number of whole words.
+            let word = i128::from(ty.bits / 8);
+            let reduced = if !ty.signed
+                && word >= 4
+                && form.content() % word == 0
+                && form.constant % word == 0
+            {
+                let Interval { low, high } = range.interval;
+                let words =
+                    state.numbers.any_in(Interval::new((low + word - 1) / word, high / word));
+                words.times(word).expect("the factor is small")
+            } else {
+                state.numbers.any(range)
+            };
             if bounds.low >= 0 {
                 // Truncation does not increase a number.
                 state.numbers.learn(form.minus(&reduced), Interval::NATURAL);

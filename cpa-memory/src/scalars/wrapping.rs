@@ -44,10 +44,14 @@ impl State {
         scale: i64,
     ) -> Value {
         let bytes = index.times(scale.into()).unwrap_or_else(|| self.any_distance(1));
+        // Only the user's code makes an address by adding a number to a null pointer.
+        let is_in_model = || heap.module().is_model(heap.module().func_of(heap.edge.index()));
         let is_subscript_of_null = pointer.as_constant() == Some(0)
             && bytes.as_constant().is_none()
             && heap.module().device_memory.is_empty()
-            && (scale.abs() > 1 || heap.word.bits == 64 && self.lies_in(&bytes, AROUND_NULL));
+            && (scale.abs() > 1
+                || is_in_model()
+                || heap.word.bits == 64 && self.lies_in(&bytes, AROUND_NULL));
         let pointer = if is_subscript_of_null {
             self.stray_pointer(heap, Flags::ZERO, pointer.ty)
         } else {

@@ -20,6 +20,7 @@ const IMPLIED: &[(Fact, Behaviour)] = &[
     (Fact::ClosesAllStreams, Behaviour::ClosesAllStreams),
     (Fact::Allocates, Behaviour::Allocates),
     (Fact::WritesBlock, Behaviour::WritesBlock),
+    (Fact::PrintsToBuffer, Behaviour::WritesText),
     (Fact::InstallsHandler, Behaviour::InstallsHandler),
     (Fact::CreatesThread, Behaviour::CreatesThread),
     (Fact::Gated, Behaviour::Gated),
@@ -30,7 +31,23 @@ pub fn behaviours_of(name: &str) -> Behaviours {
     let name = target_of(name);
     let implied = IMPLIED.iter().filter(|(fact, _)| fact.holds_for(name));
     let thread_unsafe = updates_hidden_state(name).then_some(Behaviour::ThreadUnsafe);
-    implied.map(|&(_, behaviour)| behaviour).chain(thread_unsafe).collect()
+    implied
+        .map(|&(_, behaviour)| behaviour)
+        .chain(thread_unsafe)
+        .chain(behaviour_of_model(cfa::plain_name(name)))
+        .collect()
+}
+
+/// What a model or its helper does, apart from the facts about the real function.
+fn behaviour_of_model(name: &str) -> Option<Behaviour> {
+    match name {
+        crate::getopt::OPTION_INVARIANT => Some(Behaviour::StatesInvariant),
+        _ if name.starts_with("__print_") || Fact::WritesText.holds_for(name) => {
+            Some(Behaviour::WritesText)
+        }
+        _ if name.ends_with("qsort") => Some(Behaviour::Sorts),
+        _ => None,
+    }
 }
 
 /// Whether the entry of a function says that some call writes hidden state without a lock.

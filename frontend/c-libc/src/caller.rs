@@ -183,6 +183,8 @@ pub trait Caller: Emitter + Sized {
     /// Appends a check operation, such as the validity of an access, if the user has selected that
     /// kind of check.
     fn check(&mut self, check: Check);
+    /// Appends a guard that fails if `cond` is non-zero, after which the execution goes on.
+    fn survivable_guard(&mut self, fault: Fault, cond: ExprId);
     /// Lets the checks of accesses at `pointer` belong to the call, even if the argument is `&x`.
     fn report_at_call(&mut self, pointer: ExprId);
     /// Stores `pointer` where it keeps its object from counting as leaked.

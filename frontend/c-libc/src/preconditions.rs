@@ -177,7 +177,12 @@ fn require(
             if let Some(length) = length_that_permits_null(out, call) {
                 null = out.exprs().and(null, arg(length)?);
             }
-            out.guard(Fault::NullDereference, null, Operands::None);
+            if at == 1 && Fact::WritesBlock.holds_for(plain_name(call.name)) {
+                // Programs survive a copy of no bytes from a null pointer. The check of the access ends the other executions.
+                out.survivable_guard(Fault::NullDereference, null);
+            } else {
+                out.guard(Fault::NullDereference, null, Operands::None);
+            }
         }
         Capacity => return require(out, call, Writes(0, &[1]), values),
         WideCapacity if values.get(1)?.pointee().is_some() => {}

@@ -148,6 +148,8 @@ facts! {
     WritesNothing,
     /// Writes as many bytes as its third argument says, at its first one.
     WritesBlock,
+    /// Writes only the characters of strings.
+    WritesText,
     /// Writes at most through its arguments. Builtins are listed without their prefix.
     WritesOnlyArguments,
     /// Writes at most through its arguments and to `errno`.

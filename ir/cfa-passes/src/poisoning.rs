@@ -6,8 +6,8 @@
 
 use cfa::Construct;
 use cfa::cursor::Builder;
-use cfa::objects::Check;
-use cfa::{ExprId, FuncId, Module, ObjectOp, Op, Options, VarId};
+
+use cfa::{FuncId, Module, Op, Options, VarId};
 use cfa_analysis::memory::Tag;
 
 use crate::survey::Surveys;
@@ -25,7 +25,7 @@ pub(crate) fn refuse_accesses(
     }
     let survey = surveys.of_edges(module, annotations, options)?;
     let provenance = survey.provenance();
-    let with_pointer = |at: usize| Some((at, accessed_pointer(&module.graph.edges[at].op)?));
+    let with_pointer = |at: usize| Some((at, module.graph.edges[at].op.accessed_address()?));
     let accesses = Vec::from_iter(survey.edges().filter_map(with_pointer));
     let is_users = |at: usize| !survey.module.is_model(survey.module.func_of(at));
     let may_access = |pointer, is_affected: &dyn Fn(usize) -> bool| {
@@ -63,15 +63,6 @@ pub(crate) fn refuse_accesses(
         refuse_once_set(module, var, affected.map(|&(at, _)| at), what);
     }
     Ok(())
-}
-
-/// The pointer through which `op` accesses memory, or whose access it checks.
-fn accessed_pointer(op: &Op) -> Option<ExprId> {
-    match (op, op.as_object()) {
-        (&(Op::Load { addr, .. } | Op::Store { addr, .. }), _) => Some(addr),
-        (_, Some(&ObjectOp::Check(Check::Access { pointer, .. }))) => Some(pointer),
-        _ => None,
-    }
 }
 
 /// Whether each pointer that is assigned to `protected` is an argument of `mremap`.

@@ -40,21 +40,6 @@ pub struct Traced {
     pub addend: i128,
 }
 
-/// The address at which `edge` accesses memory, or checks an access.
-pub fn accessed_address(module: &Module, edge: EdgeId) -> Option<ExprId> {
-    let op = &module.graph.edges[edge.index()].op;
-    match (op, op.as_object()) {
-        (Op::Load { addr, .. } | Op::Store { addr, .. }, _)
-        | (_, Some(ObjectOp::Check(Check::Access { pointer: addr, .. }))) => Some(*addr),
-        _ => None,
-    }
-}
-
-/// The member of a structure that `edge` accesses through a pointer, if the source names one.
-pub fn accessed_member(module: &Module, edge: EdgeId) -> Option<cfa::Member> {
-    module.members.at(accessed_address(module, edge)?, module.graph.edges[edge.index()].span)
-}
-
 /// The index and the length of the subscript that `edge` checks, if the length is constant.
 pub fn checked_subscript(module: &Module, edge: EdgeId) -> Option<(ExprId, i128)> {
     let &ObjectOp::Check(Check::Guard { operands: Operands::Index { index, length }, .. }) =
@@ -68,15 +53,16 @@ pub fn checked_subscript(module: &Module, edge: EdgeId) -> Option<(ExprId, i128)
 impl Storage {
     /// What the load, store or assignment at `edge` accesses.
     pub fn at(module: &Module, edge: EdgeId) -> Option<Self> {
-        let Some(address) = accessed_address(module, edge) else {
-            let var = module.graph.edges[edge.index()].op.written()?;
+        let edge = &module.graph.edges[edge.index()];
+        let Some(address) = edge.op.accessed_address() else {
+            let var = edge.op.written()?;
             return (module.vars[var.index()].scope == Scope::Global)
                 .then_some(Self::Variable(var));
         };
         if module.exprs.as_address(address).is_some() {
             return Some(Self::Declared(address));
         }
-        accessed_member(module, edge).map(Self::Member)
+        module.members.accessed_by(edge).map(Self::Member)
     }
 }
 

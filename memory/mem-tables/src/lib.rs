@@ -43,9 +43,7 @@ pub use crate::arenas::BumpAllocators;
 pub use crate::character_arrays::{CharacterArray, CharacterArrays};
 pub use crate::effects::{Effect, Effects};
 pub use crate::frames::FrameTables;
-pub use crate::guesses::{
-    Guesses, Storage, Traced, accessed_address, accessed_member, checked_subscript,
-};
+pub use crate::guesses::{Guesses, Storage, Traced, checked_subscript};
 pub use crate::roles::Role;
 pub use crate::scans::Scan;
 pub use crate::threads::{ThreadTables, analyses_threads};
@@ -571,7 +569,16 @@ fn allocators(module: &Module, edges: &[usize], arenas: &BumpAllocators) -> FxHa
                     flows.entry(source).or_default().push(var);
                 }
             }
-            Op::Call { callee, result: Some(result), .. } => {
+            Op::Call { callee, result: Some(result), ref args } => {
+                // As in `return strcpy(xmalloc(size), text)`.
+                if [Behaviour::WritesText, Behaviour::WritesBlock]
+                    .into_iter()
+                    .any(|it| module.is_model_with(callee, it))
+                    && let Some(source) =
+                        args.first().and_then(|&it| module.exprs.converted_var(it))
+                {
+                    flows.entry(source).or_default().push(result);
+                }
                 if let Some(ret) = module.funcs[callee.index()].ret {
                     flows.entry(ret).or_default().push(result);
                 }

@@ -44,7 +44,7 @@ impl Heap {
         let Field { place, read_at, .. } = *self.field(field);
         if place.class == Class::GLOBALS {
             let var = self.ir.var(Self::variable_at(place.first));
-            let member = source_name(var)?;
+            let member = cfa::source_name(&var.name).to_owned();
             return Some(Spelling { holder: String::new(), member, ty: var.ty, structure: None });
         }
         let edge = self.ir.edge(read_at?);
@@ -168,11 +168,6 @@ impl Heap {
             described.chain(fields.flat_map(|field| self.describe_variants(checked, field)));
         described.unique_by(|(_, text)| text.clone()).collect()
     }
-}
-
-/// The name of `var` without its function, and without the number that tells namesakes apart.
-pub(crate) fn source_name(var: &cfa::Var) -> Option<String> {
-    Some(var.name.rsplit("::").next()?.split('#').next()?.to_owned())
 }
 
 pub(crate) fn is_in_name(c: char) -> bool {

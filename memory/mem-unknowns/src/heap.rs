@@ -235,7 +235,7 @@ impl Heap {
 
     /// The member of a structure that the current edge accesses, if the source names one.
     pub fn accessed_member(&self) -> Option<cfa::Member> {
-        mem_tables::accessed_member(self.module(), self.edge)
+        self.module().members.accessed_by(self.ir.edge(self.edge))
     }
 
     /// The size of a pointer in bytes.

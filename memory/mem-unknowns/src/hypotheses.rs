@@ -7,12 +7,12 @@ use cfa::{EdgeId, ExprKind, Fault, Op, PointerExpr};
 use cpa_core::domain::{Claim, Hypothesis, Known, Loss};
 use indexmap::IndexMap;
 use itertools::Itertools;
-use mem_tables::{Storage, Traced, accessed_address, checked_subscript};
+use mem_tables::{Storage, Traced, checked_subscript};
 use numeric::Interval;
 use rustc_hash::FxBuildHasher;
 
 use crate::Heap;
-use crate::description::{is_in_name, loaded_lvalue, source_name};
+use crate::description::{is_in_name, loaded_lvalue};
 
 /// The fewest operations with an alarm that make a fact worth a trial.
 const MIN_ALARMS: usize = 4;
@@ -70,7 +70,7 @@ impl Heap {
         if let Some((index, length)) = checked_subscript(module, edge) {
             return within(index, length);
         }
-        let (mut pointer, mut subscript) = (accessed_address(module, edge)?, None);
+        let (mut pointer, mut subscript) = (self.ir.edge(edge).op.accessed_address()?, None);
         while let ExprKind::Pointer(PointerExpr::Offset { base, index, scale }) =
             module.exprs.get(pointer).kind
         {
@@ -97,7 +97,7 @@ impl Heap {
     /// `claim` for all reads of the storage of `traced`; `None` if the source has no name for that storage.
     fn hypothesis(&self, traced: Traced, claim: Claim) -> Option<Hypothesis> {
         if let Storage::Variable(var) = traced.storage {
-            let name = source_name(self.ir.var(var))?;
+            let name = cfa::source_name(&self.ir.var(var).name).to_owned();
             let hypothesis =
                 Hypothesis::OfValue { name, variable: Some(var), loads: [].into(), claim };
             return self.tables.is_users[var.index()].then_some(hypothesis);

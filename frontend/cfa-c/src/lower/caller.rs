@@ -45,6 +45,7 @@ impl<'a> Caller for Construct<'_, 'a, Call<'_, 'a>> {
         fn call_model(model: &str, values: Vec<Val>) -> Option<Val> = call_if_linked;
         fn state(name: &str, types: Vec<IntTy>) -> Vec<VarId> = state_of;
         fn forget_lists(values: &[Val]) = forget_lists;
+        fn survivable_guard(fault: Fault, cond: ExprId) = survivable_guard;
         fn check(check: Check) = check_for_library;
         fn query(query: Query, pointer: ExprId) -> ExprId = query;
         fn havoc(origin: HavocOrigin, ty: &Type) -> Val = havoc;

@@ -114,6 +114,14 @@ impl Lower<'_> {
         setting.unwrap_or(is_selected)
     }
 
+    /// Emits a guard after whose failure the execution goes on, unless `cond` is constantly false.
+    pub(super) fn survivable_guard(&mut self, fault: Fault, cond: ExprId, range: Range) {
+        if self.checks.has(fault) && self.exprs.as_const(cond) != Some(0) {
+            let (span, operands) = (self.span(range), Operands::None);
+            self.check(Check::Guard { fault, span, cond, operands, is_fatal: false }, range);
+        }
+    }
+
     /// Emits a guard for a fault that occurs if `cond` is non-zero.
     pub(super) fn guard(&mut self, fault: Fault, cond: ExprId, operands: Operands, range: Range) {
         if self.checks.has(fault) {

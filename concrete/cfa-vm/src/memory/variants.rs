@@ -1,0 +1,46 @@
+// SPDX-License-Identifier: Apache-2.0
+//! As which structures the pointers to a block have been stored in unions.
+
+use super::{Address, HEAP_PATTERN, Kind, Memory};
+
+/// Whether a block has been stored as a structure that starts with a number, and as one that starts with a pointer.
+pub(super) type Variants = [bool; 2];
+
+impl Memory {
+    /// The window of the live block on the heap that starts at `pointer`.
+    fn block_at(&self, pointer: Address) -> Option<usize> {
+        let window = self.window_of_object(pointer)?;
+        let object = &self.objects[window];
+        (object.is_live && object.kind == Kind::Heap && object.address == pointer).then_some(window)
+    }
+
+    /// Notes that `pointer` is stored in a union as a pointer to such a structure.
+    #[inline(never)]
+    pub(crate) fn note_variant(&mut self, pointer: Address, starts_with_pointer: bool) {
+        let variant = usize::from(starts_with_pointer);
+        if let Some(window) = self.block_at(pointer)
+            && !self.objects[window].variants[variant]
+        {
+            self.object_mut(window).variants[variant] = true;
+        }
+    }
+
+    /// Whether `pointer` may be used as a pointer to such a structure. A blank block has no type yet
+    /// (C17 6.5p6), and gets one by this use.
+    #[inline(never)]
+    pub(crate) fn use_as_variant(&mut self, pointer: Address, starts_with_pointer: bool) -> bool {
+        let Some(object) = self.block_at(pointer).map(|window| &self.objects[window]) else {
+            return true;
+        };
+        if object.variants[usize::from(starts_with_pointer)]
+            || object.variants == Variants::default()
+        {
+            return true;
+        }
+        let is_blank = object.bytes.iter().all(|&byte| byte == 0 || byte == HEAP_PATTERN);
+        if is_blank {
+            self.note_variant(pointer, starts_with_pointer);
+        }
+        is_blank
+    }
+}
