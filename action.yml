@@ -7,10 +7,10 @@ branding:
 
 inputs:
   arguments:
-    description: The arguments of cpa-verify, with the quoting of a shell, such as `-p build src/main.c --timelimit 60s`
-    required: true
+    description: The arguments of cpa-verify, with the quoting of a shell, such as `-p build src/main.c --timelimit 60s`. Without them, the programs are those of cpa.toml
+    default: ""
   since:
-    description: A git revision, which must have been fetched. Only the checks that are new or worse since then fail the step
+    description: A git revision, which must have been fetched. The step then fails only on evidence that the change since then has broken something
     default: ""
   wheel:
     description: The path or URL of a wheel of cpa-tools. Without it the first run builds cpa-verify from source, which takes about a quarter of an hour, and caches the build
@@ -45,6 +45,12 @@ runs:
       with:
         key: ${{ steps.cache.outputs.key }}
         path: ${{ steps.cache.outputs.path }}
+    - if: inputs.since != ''
+      uses: actions/cache/restore@v4
+      with:
+        key: cpa-verify-${{ github.job }}-${{ github.sha }}-${{ github.run_attempt }}
+        restore-keys: cpa-verify-${{ github.job }}-
+        path: .git/cpa-verify
     - id: verify
       shell: bash
       # The inputs are variables, so that no shell expands their text.
@@ -54,3 +60,8 @@ runs:
         CPA_SINCE: ${{ inputs.since }}
         CPA_WHEEL: ${{ inputs.wheel }}
       run: '"$GITHUB_ACTION_PATH/contrib/ci/action"'
+    - if: ${{ !cancelled() && inputs.since != '' }}
+      uses: actions/cache/save@v4
+      with:
+        key: cpa-verify-${{ github.job }}-${{ github.sha }}-${{ github.run_attempt }}
+        path: .git/cpa-verify

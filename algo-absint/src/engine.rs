@@ -44,6 +44,8 @@ pub struct PassResult {
     pub passes: usize,
     /// Which code the pass has analysed; `None` for the floor.
     pub extent: Option<Extent>,
+    /// Whether the pass has ended at a limit, with results for only some functions.
+    pub is_cut_off: bool,
     /// The points that are not proved unreachable.
     pub reachable: Reachable,
     /// The guards that are not proved, by their targets.
@@ -238,7 +240,7 @@ impl AbstractInterpreter {
         }
         self.analyser.domain.start_from(Arc::new(floor.domain.estimates()));
         self.analyser.adopt_floor(cx, floor.findings)?;
-        self.publish(cx, 0, Invariants::new(), LineStates::new());
+        self.publish(cx, 0, false, Invariants::new(), LineStates::new());
         Ok(true)
     }
 
@@ -282,12 +284,19 @@ impl AbstractInterpreter {
             // A line that was not analysed gets one state without facts.
             states.entry(line).or_insert_with(|| vec![Vec::new()]);
         }
-        self.publish(cx, passes, invariants, states);
+        self.publish(cx, passes, ended.is_err(), invariants, states);
         ended
     }
 
     /// Publishes the findings so far as the result of the pass with a number.
-    fn publish(&mut self, cx: &mut Cx, passes: usize, invariants: Invariants, states: LineStates) {
+    fn publish(
+        &mut self,
+        cx: &mut Cx,
+        passes: usize,
+        is_cut_off: bool,
+        invariants: Invariants,
+        states: LineStates,
+    ) {
         steps::charge(PUBLISHED_NODE_COST, self.analyser.functions.cfg.node_count());
         let analyser = &self.analyser;
         let (alarms, reachable) = (analyser.alarms(), analyser.reachable());
@@ -300,6 +309,7 @@ impl AbstractInterpreter {
             domain: analyser.domain().name(),
             passes,
             extent: self.precisions[..passes].last().map(|precision| precision.extent),
+            is_cut_off,
             reachable,
             alarms,
             doubtful_accesses,

@@ -90,7 +90,9 @@ pub(crate) enum WitnessFormat {
 /// FALSE unless there is a --spec, 0 for the other verdicts, 1 for wrong arguments, configuration or input,
 /// 3 for an internal error, 130 or 143 after an interrupt or termination. With --exit-code-verdict: 0 TRUE,
 /// 10 FALSE, 20 UNKNOWN, 1 wrong arguments or configuration, 2 input that cannot be read. With --baseline
-/// or --since: 10 for a new violation, 20 for a new open check, and otherwise 0.
+/// or --since: 10 for a new violation, 20 for a lost proof, 30 if the comparison is incomplete, and otherwise 0.
+///
+/// Without a program, it runs the project of the file cpa.toml in the working directory or above.
 #[derive(Clone, Parser, Debug)]
 #[command(name = "cpa-verify", version, max_term_width = 100)]
 pub(crate) struct Args {
@@ -98,7 +100,7 @@ pub(crate) struct Args {
     /// library, and a header among them says which functions are public.
     #[arg(value_name = "PROGRAM.c")]
     #[arg(required_unless_present_any = [
-        "compile_commands", "print_options", "print_presets", "print_header", "completions", "man", "lsp"
+        "compile_commands", "print_options", "print_presets", "print_header", "completions", "man", "lsp", "init"
     ])]
     pub(crate) programs: Vec<PathBuf>,
 
@@ -115,17 +117,34 @@ pub(crate) struct Args {
     /// Send the abstract states at all lines of the files with this name, and verify nothing.
     #[arg(long, hide = true, value_name = "FILE", requires = "events")]
     pub(crate) states_of: Vec<PathBuf>,
-    /// Show only the checks that are new or worse than in this file, and those that are mended.
+    /// Check the change since a git revision. Fails only on evidence: an input that fails now and passed before, or a
+    /// lost proof. If the revision has no open check, any open check fails.
+    #[arg(long, value_name = "REVISION", help_heading = "Review of a change")]
+    #[arg(conflicts_with_all = ["baseline", "write_baseline", "dump", "state_at", "validate_witness"])]
+    pub(crate) since: Option<String>,
+    /// Set a project up for --since: build it, record its tests, and write cpa.toml and a workflow for GitHub.
+    #[arg(long, help_heading = "Review of a change")]
+    pub(crate) init: bool,
+    /// Like --since, for the version whose result is in this file.
     #[arg(long, value_name = "FILE", help_heading = "Review of a change")]
     pub(crate) baseline: Option<PathBuf>,
-    /// Write the open and violated checks to a file, and accept them.
+    /// Write the result to a file, and so accept its open and violated checks.
     #[arg(long, value_name = "FILE", conflicts_with = "baseline")]
     #[arg(help_heading = "Review of a change")]
     pub(crate) write_baseline: Option<PathBuf>,
-    /// Like --baseline, for the same command on a git revision.
-    #[arg(long, value_name = "REVISION", help_heading = "Review of a change")]
-    #[arg(conflicts_with_all = ["baseline", "write_baseline"])]
-    pub(crate) since: Option<String>,
+    /// With --since or --baseline, also fail on each open check and each assumption that is new or worse.
+    #[arg(long, help_heading = "Review of a change")]
+    pub(crate) strict: bool,
+    /// With --since, keep nothing. By default, the cache is the directory cpa-verify within that of git.
+    #[arg(long, requires = "since", conflicts_with = "cache", help_heading = "Review of a change")]
+    pub(crate) no_cache: bool,
+    /// The size beyond which the entries of the cache that were used longest ago are removed.
+    #[arg(long, value_name = "SIZE", default_value = project::DEFAULT_CACHE_LIMIT)]
+    #[arg(help_heading = "Review of a change")]
+    pub(crate) cache_limit: bytesize::ByteSize,
+    /// Keep the result in the cache under this digest, unless it is there; --since verifies a revision this way.
+    #[arg(long, hide = true, requires = "cache")]
+    pub(crate) old_version: Option<String>,
     /// Generate no driver for a library; --since passes this if the working tree has an entry function.
     #[arg(long, hide = true)]
     pub(crate) no_driver: bool,
@@ -260,6 +279,9 @@ pub(crate) struct Args {
     /// Write the result as a SARIF log to a file, in addition to the printed result.
     #[arg(long, value_name = "FILE", help_heading = "Output")]
     pub(crate) write_sarif: Option<PathBuf>,
+    /// In a job of GitHub Actions, annotate the lines of the findings and add the result to the job's summary.
+    #[arg(long, help_heading = "Output")]
+    pub(crate) github: bool,
     /// Encode the verdict in the exit code.
     #[arg(long, help_heading = "Output")]
     pub(crate) exit_code_verdict: bool,
@@ -283,6 +305,20 @@ pub(crate) struct Args {
     pub(crate) print_presets: bool,
     #[command(flatten)]
     pub(crate) description: SelfDescription,
+}
+
+impl Args {
+    /// Parses the `arguments` that follow the name of the command.
+    pub(crate) fn of_command_line(arguments: &[String]) -> Result<Self, clap::Error> {
+        let all = ["cpa-verify".to_owned()].into_iter().chain(arguments.iter().cloned());
+        let args = Self::try_parse_from(crate::input::flags::respell(all.map(expand_preset)))?;
+        Ok(Self { command_line: arguments.to_vec(), ..args })
+    }
+
+    /// Whether the result is compared with that of another version, now or later.
+    pub(crate) fn is_compared(&self) -> bool {
+        self.baseline.is_some() || self.write_baseline.is_some() || self.input.cache.is_some()
+    }
 }
 
 /// Rewrites `--NAME` to `--preset=NAME` if that is a preset.
@@ -497,7 +533,7 @@ pub(crate) struct InputArgs {
     /// When to run the system's C preprocessor (`cc -E`).
     #[arg(long, value_name = "WHEN", default_value = "auto", help_heading = "Compiling")]
     pub(crate) preprocess: Preprocess,
-    /// A directory that keeps the preprocessed files and the invariants of a run, so that the run after an
+    /// A directory that keeps the result, the invariants and the test cases of a run, so that the run after an
     /// edit is faster. It may be shared, also with projects.
     #[arg(long, value_name = "DIR", value_parser = crate::cache::RunCache::open, help_heading = "Compiling")]
     pub(crate) cache: Option<crate::cache::RunCache>,

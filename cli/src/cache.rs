@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! What `--cache` keeps of a single run: the preprocessed units, the record of its analysis, the refuted
+//! What `--cache` keeps of a single run: the preprocessed units, its result, the record of its analysis, the refuted
 //! queries of its induction, and its corpus. The directory is the same in which a project keeps its results.
 
 use std::fmt;
@@ -7,16 +7,30 @@ use std::path::Path;
 use std::sync::{Arc, Mutex};
 use std::time::SystemTime;
 
+use baseline::Baseline;
 use c_build::{Compiler, PreprocessorCache, Unit};
 use project::{Cache, Dependencies, Digests};
+use serde::{Deserialize, Serialize};
+use tempfile::TempDir;
 use test_case::TestCase;
-use verifier::{Config, Record, Refutations};
+use verifier::{Config, Limits, Record, Refutations};
 
+use crate::args::Args;
 use crate::description::{add_compiler, read_files};
 use crate::input::Input;
 
 /// The most bytes of all test cases that are kept for one program.
 const MAX_CORPUS_BYTES: usize = 16 << 20;
+
+/// The cache of `--since` within the directory of git, unless the user names another.
+const DEFAULT_DIRECTORY: &str = "cpa-verify";
+
+/// What is kept of the run on one version, for `--since`.
+#[derive(Default, Serialize, Deserialize)]
+pub(crate) struct KeptResult {
+    pub(crate) baseline: Baseline,
+    limits: Limits,
+}
 
 /// A handle to the directory of `--cache`, which keeps preprocessed files, analysis records and
 /// test cases between runs. Clones share the memoised file digests and compiler output.
@@ -29,6 +43,8 @@ struct Shared {
     /// The `-v` output of each compiler queried so far. The output also shows the options that a
     /// compiler wrapper adds.
     messages: Mutex<Vec<(Compiler, String)>>,
+    /// The directory, if it lasts only for this run.
+    temporary: Mutex<Option<TempDir>>,
 }
 
 /// Omits the directory of the cache: the directory has no effect on a result, so it must not enter
@@ -47,7 +63,54 @@ impl RunCache {
             cache,
             digests: Digests::default(),
             messages: Mutex::default(),
+            temporary: Mutex::default(),
         })))
+    }
+
+    /// The cache of a comparison for which the user has named none. With `is_temporary`, it lasts only for this run.
+    pub(crate) fn open_default(is_temporary: bool) -> Result<Self, String> {
+        if !is_temporary {
+            let directory = baseline::revision::git_directory()?.join(DEFAULT_DIRECTORY);
+            return Self::open(&directory.to_string_lossy());
+        }
+        let directory =
+            tempfile::tempdir().map_err(|error| format!("cannot create a directory: {error}"))?;
+        let cache = Self::open(&directory.path().to_string_lossy())?;
+        *cache.0.temporary.lock().expect("no other thread has it") = Some(directory);
+        Ok(cache)
+    }
+
+    pub(crate) fn directory(&self) -> &Path {
+        self.0.cache.directory()
+    }
+
+    /// Prunes the cache to `limit` bytes, or removes it if it is temporary.
+    pub(crate) fn close(&self, limit: u64) {
+        self.0.cache.prune(limit);
+        drop(self.0.temporary.lock().map(|mut directory| directory.take()));
+    }
+
+    fn key_of_result(&self, version: &str) -> String {
+        self.0.cache.key(["result", version])
+    }
+
+    /// Waits until no other process analyses the code with the digest `version`, and keeps others waiting.
+    pub(crate) fn lock(&self, version: &str) -> Option<std::fs::File> {
+        self.0.cache.lock(&self.key_of_result(version))
+    }
+
+    /// The result for the code with the digest `version`, unless a run within the limits of `config` may get further.
+    pub(crate) fn result(&self, version: &str, config: &Config) -> Option<KeptResult> {
+        let result: KeptResult = self.0.cache.get(&self.key_of_result(version))?;
+        (result.baseline.is_clean() || !Limits::of(config).exceed(result.limits)).then_some(result)
+    }
+
+    /// Stores the `baseline` of a run within the limits of `config`, unless an earlier result is as good.
+    pub(crate) fn keep_result(&self, version: &str, config: &Config, baseline: Baseline) {
+        if self.result(version, config).is_none_or(|kept| kept.baseline.depth < baseline.depth) {
+            let limits = Limits::of(config);
+            self.0.cache.put(&self.key_of_result(version), &KeptResult { baseline, limits });
+        }
     }
 
     /// The `-v` output of `compiler`. Each compiler is queried only once.
@@ -61,67 +124,70 @@ impl RunCache {
         Some(messages)
     }
 
-    /// The cache key of the record for one `version` of the code, with the settings of `input` and `config`.
-    fn key_of_record(&self, input: &Input, config: &Config, version: impl fmt::Debug) -> String {
-        self.0.cache.key(["record", &format!("{version:?}"), &settings(input, config)])
+    fn key_of_record(&self, version: &str) -> String {
+        self.0.cache.key(["record", version])
     }
 
-    /// The record for this `version` of the code, or else that of the last run that started from scratch on
-    /// files of the same names. Fails with a reason if there is a record that cannot be used.
+    /// The record for the code with the digest `version`, or else that of the last run that started from scratch on
+    /// the `program`, with the result of that run. Fails with a reason if there is a record that cannot be used.
     pub(crate) fn record(
         &self,
-        input: &Input,
-        config: &Config,
-        version: impl fmt::Debug,
-    ) -> Result<Option<Record>, &'static str> {
+        program: &ProgramKey,
+        version: &str,
+    ) -> Result<Option<(Baseline, Record)>, &'static str> {
         const DAMAGED: &str = "the cache is damaged";
         let cache = &self.0.cache;
-        let mut key = self.key_of_record(input, config, version);
+        let mut key = self.key_of_record(version);
         if !cache.contains(&key) {
-            let latest = key_of_latest(input, config);
-            if !cache.contains(&latest) {
+            if !cache.contains(&program.0) {
                 return Ok(None);
             }
-            let (build, record): (String, String) = cache.get(&latest).ok_or(DAMAGED)?;
+            let (build, record): (String, String) = cache.get(&program.0).ok_or(DAMAGED)?;
             if build != cache.key([]) {
                 return Err("another version of cpa-verify has written the cache");
             }
             key = record;
         }
-        cache.get(&key).map(Some).ok_or(DAMAGED)
+        if cache.contains(&key) { cache.get(&key).map(Some).ok_or(DAMAGED) } else { Ok(None) }
     }
 
-    /// Stores `record` for its version of the code, and as the latest one for `input` and `config`.
-    pub(crate) fn keep_record(&self, input: &Input, config: &Config, record: &Record) {
-        let (cache, key) = (&self.0.cache, self.key_of_record(input, config, record.version()));
-        cache.put(&key, record);
-        cache.put(&key_of_latest(input, config), &(cache.key([]), key));
+    /// Stores the `record` and the `baseline` of one `version`, which becomes the latest one of the `program`.
+    pub(crate) fn keep_record(
+        &self,
+        program: &ProgramKey,
+        version: &str,
+        baseline: &Baseline,
+        record: &Record,
+    ) {
+        let (cache, key) = (&self.0.cache, self.key_of_record(version));
+        cache.put(&key, &(baseline, record));
+        cache.put(&program.0, &(cache.key([]), key));
     }
 
-    fn key_of_refutations(&self, input: &Input, config: &Config) -> String {
-        self.0.cache.key(["refutations", &key_of_latest(input, config)])
+    fn key_of_refutations(&self, program: &ProgramKey) -> String {
+        self.0.cache.key(["refutations", &program.0])
     }
 
-    /// The queries that proofs by induction have refuted for any version of `input`.
-    pub(crate) fn refutations(&self, input: &Input, config: &Config) -> Refutations {
-        self.0.cache.get(&self.key_of_refutations(input, config)).unwrap_or_default()
+    /// The queries that proofs by induction have refuted for any version of the `program`.
+    pub(crate) fn refutations(&self, program: &ProgramKey) -> Refutations {
+        self.0.cache.get(&self.key_of_refutations(program)).unwrap_or_default()
     }
 
-    /// Replaces the cached refutations for `input` and `config`.
-    pub(crate) fn keep_refutations(&self, input: &Input, config: &Config, all: &Refutations) {
-        self.0.cache.put(&self.key_of_refutations(input, config), all);
+    /// Replaces the cached refutations for the `program`.
+    pub(crate) fn keep_refutations(&self, program: &ProgramKey, all: &Refutations) {
+        self.0.cache.put(&self.key_of_refutations(program), all);
     }
 
     /// The cache key of the fuzzing corpus for `input`. The key depends only on the names of its
-    /// files, since test cases stay useful when the options or the code change.
-    fn key_of_corpus(&self, input: &Input) -> String {
+    /// files, since test cases stay useful when the options, the code or the verifier change.
+    pub(crate) fn key_of_corpus(&self, input: &Input) -> String {
         let paths = Vec::from_iter(input.units.iter().map(|unit| &unit.path));
-        self.0.cache.key(["corpus", &relocatable(&paths)])
+        project::digest(["corpus", &relocatable(&paths)])
     }
 
-    /// The test cases that the last campaign on some version of the input has kept.
-    pub(crate) fn corpus(&self, input: &Input) -> Vec<TestCase> {
-        self.0.cache.get(&self.key_of_corpus(input)).unwrap_or_default()
+    /// The test cases that the last campaign has kept under this [`key`](Self::key_of_corpus).
+    pub(crate) fn corpus(&self, key: &str) -> Vec<TestCase> {
+        self.0.cache.get(key).unwrap_or_default()
     }
 
     /// Replaces the cached test cases for `input` by those of `corpus`, taken in order. A test case
@@ -151,16 +217,34 @@ fn relocatable(value: &impl fmt::Debug) -> String {
 }
 
 /// The options of an analysis, without its files and its limits.
-fn settings(input: &Input, config: &Config) -> String {
+pub(crate) fn settings(args: &Args, input: &Input, config: &Config) -> String {
     let Input { options, property, contracts, substitutions, .. } = input;
     let options = cfa::Options { cores: 0, ..options.clone() };
-    let config = Config { memory: None, time_cpu: None, steps: None, cores: 0, ..config.clone() };
-    relocatable(&(options, property, contracts, substitutions, config.values()))
+    let (memory, time_cpu, steps, change_steps) = Default::default();
+    let config = Config { memory, time_cpu, steps, change_steps, cores: 0, ..config.clone() };
+    relocatable(&(
+        options,
+        property,
+        contracts,
+        substitutions,
+        config.values(),
+        args.max_len,
+        args.max_depth,
+    ))
 }
 
-/// The cache key under which any build of the verifier names its latest record for the files of `input`.
-fn key_of_latest(input: &Input, config: &Config) -> String {
-    project::digest(["latest", &relocatable(&input.units), &settings(input, config)])
+/// Names all versions of a program by its files and its settings. Any build of the verifier keeps the key of its
+/// latest record under this key.
+pub(crate) struct ProgramKey(String);
+
+impl ProgramKey {
+    pub(crate) fn of(args: &Args, input: &Input, config: &Config) -> Self {
+        Self(project::digest([
+            "latest",
+            &relocatable(&input.units),
+            &settings(args, input, config),
+        ]))
+    }
 }
 
 impl PreprocessorCache for RunCache {

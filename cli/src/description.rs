@@ -100,6 +100,7 @@ fn without_paths(args: &Args) -> Args {
     args.command_line.clear();
     (args.config, args.timelimit, args.memlimit) = (None, None, None);
     args.report = args.report.map(|_| PathBuf::new());
+    args.write_baseline = None;
     args.input.preprocessor.0.clear();
     (args.input.cc, args.input.compile_commands) = (None, None);
     args
@@ -271,6 +272,16 @@ fn entered_files(text: &str) -> impl Iterator<Item = EnteredFile> {
 /// The names of the files that the preprocessor has read for a text.
 pub(crate) fn read_files(text: &str) -> impl Iterator<Item = String> {
     entered_files(text).map(|file| file.name).filter(|name| !is_built_in(name))
+}
+
+/// The same without the system's headers.
+pub(crate) fn users_files(text: &str) -> impl Iterator<Item = String> {
+    let all = Vec::from_iter(entered_files(text));
+    let system =
+        BTreeSet::from_iter(all.iter().filter(|file| file.is_system).map(|file| file.name.clone()));
+    all.into_iter()
+        .map(|file| file.name)
+        .filter(move |name| !is_built_in(name) && !system.contains(name))
 }
 
 /// The files, compiler programs and search directories on which a task depends; `None` if some are

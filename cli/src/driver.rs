@@ -13,10 +13,12 @@ use std::sync::{Arc, OnceLock};
 use std::time::{Duration, Instant};
 use std::{panic, thread};
 
-use baseline::{Baseline, Severity};
+use baseline::{BaselineFile, Severity};
 use clap::Parser;
 use clap::error::{ContextKind, ErrorKind};
 use cpa_core::Stop;
+use project::Interruption;
+use report::change::Change;
 use report::summary::Summary;
 use report::verdict::VerdictLine;
 use report::verdict::{EXIT_OPEN, EXIT_VIOLATED};
@@ -25,11 +27,13 @@ use verifier::config::PRESETS;
 use verifier::resources::{memory_used, stack_size};
 use verifier::{Config, Error};
 
-use crate::args::{Args, Dump, expand_preset};
+use crate::args::{Args, Dump};
+use crate::cache::RunCache;
 use crate::limits::Deadline;
 use crate::output::{print, print_json, style, write, write_json_file};
 use crate::session::{Reply, Session};
-use crate::{Failure, VERSION, help, input, limits, patience, since, suggestions};
+use crate::since::Since;
+use crate::{Failure, VERSION, help, init, limits, patience, since, suggestions};
 
 /// How long a cancelled analysis may take to return before the results are written without it.
 const GRACE: Duration = Duration::from_secs(2);
@@ -47,11 +51,6 @@ pub fn main(arguments: impl Iterator<Item = String>) -> ExitCode {
         return exit_code(project::run_litani_job(&arguments[2..])).into();
     }
     let is_project = arguments.iter().any(|it| it == "--project" || it.starts_with("--project="));
-    if (is_project || arguments.iter().any(|it| it == "--lsp"))
-        && let Some(revision) = since::take_revision(&mut arguments)
-    {
-        return exit_code(since::run(&revision, &arguments[1..])).into();
-    }
     if let Some(at) = arguments.iter().position(|it| it == "--lsp") {
         arguments.remove(at);
         let served = own_path().and_then(|verifier| lsp::serve(&verifier, arguments.split_off(1)));
@@ -63,12 +62,18 @@ pub fn main(arguments: impl Iterator<Item = String>) -> ExitCode {
     if arguments[1..] == ["-h"] {
         return u8::from(print(help::SHORT).is_err()).into();
     }
-    let command_line = arguments[1..].to_vec();
-    let arguments = arguments.into_iter();
     limits::bound_reservations();
     crate::crash::report_fatal_signals();
-    let args = match Args::try_parse_from(input::flags::respell(arguments.map(expand_preset))) {
-        Ok(args) => Args { command_line, ..args },
+    let parsed = Args::of_command_line(&arguments[1..]);
+    if parsed.is_err()
+        && let Some(file) = project_file()
+        && let with_project = [&arguments[..], &[format!("--project={}", file.display())]].concat()
+        && project::Args::try_parse_from(&with_project).is_ok_and(|args| args.names_no_proof())
+    {
+        return run_project(with_project).into();
+    }
+    let args = match parsed {
+        Ok(args) => args,
         Err(error) if error.kind() == ErrorKind::DisplayVersion => {
             let printed = print(&format!("cpa-verify {VERSION} ({})", smt_z3::version()));
             return u8::from(printed.is_err()).into();
@@ -103,6 +108,14 @@ fn run_project(arguments: Vec<String>) -> u8 {
     exit_code(own_path().and_then(|verifier| project::run(&args, &verifier)))
 }
 
+/// The project file in the working directory, or in the nearest directory above it that has one.
+fn project_file() -> Option<PathBuf> {
+    let depth = std::env::current_dir().ok()?.ancestors().count();
+    let mut candidates =
+        (0..depth).map(|steps| PathBuf::from("../".repeat(steps) + project::FILE_NAME));
+    candidates.find(|file| file.is_file())
+}
+
 pub(crate) fn own_path() -> Result<PathBuf, String> {
     std::env::current_exe().map_err(|error| format!("cannot find itself: {error}"))
 }
@@ -125,14 +138,60 @@ fn run(args: &Args) -> Result<i32, Failure> {
         presets(args.verbose)
     } else if let Some(text) = args.description.text::<Args>() {
         text
+    } else if args.init {
+        return init::run(args).map(|()| 0);
+    } else if args.input.list_contracts {
+        Session::new(args, configuration(args)?)?.input.enforceable()?.join("\n")
     } else {
-        let session = Session::new(args, configuration(args)?)?;
-        if !args.input.list_contracts {
-            return supervise(&Arc::new(session));
+        let mut args = args.clone();
+        if args.strict && args.since.is_none() && args.baseline.is_none() {
+            Err("--strict needs --since or --baseline; without them, use --exit-code-verdict"
+                .to_owned())?;
         }
-        session.input.enforceable()?.join("\n")
+        if let (Some(revision), None) = (&args.since, &args.input.cache) {
+            let cache = RunCache::open_default(args.no_cache);
+            args.input.cache =
+                Some(cache.map_err(|why| format!("cannot compare with {revision}: {why}"))?);
+        }
+        let code = verify(&args);
+        // A project prunes its cache once, and the old version is needed right after its run.
+        if let Some(cache) =
+            args.input.cache.filter(|_| !args.describe && args.old_version.is_none())
+        {
+            cache.close(args.cache_limit.0);
+        }
+        return code;
     };
     print(text.trim_end()).map(|()| 0)
+}
+
+/// Verifies the program, or the change since a revision. Returns the exit code.
+fn verify(args: &Args) -> Result<i32, Failure> {
+    let config = configuration(args)?;
+    let old_version = args.input.cache.as_ref().zip(args.old_version.as_ref());
+    let _lock = old_version.and_then(|(cache, version)| cache.lock(version));
+    if old_version.is_some_and(|(cache, version)| cache.result(version, &config).is_some()) {
+        return Ok(0);
+    }
+    let mut session = Session::new(args, config)?;
+    let interruption = Interruption::watch()?;
+    if let Some(revision) = args.since.as_ref().filter(|_| args.states_of.is_empty()) {
+        // The old version has limits of its own.
+        let pause = session.limits.pause();
+        session.since = Some(since::find(&session, revision, &interruption)?);
+        session.limits.resume(pause);
+    }
+    if let Some(code) = interruption.exit_code() {
+        return Ok(code.into());
+    }
+    if let Some(Since::Unchanged) = session.since {
+        let change = Some(Change { revision: args.since.clone(), ..Change::default() });
+        let reason =
+            Some("the code is the same as in the old version, and has not been analysed".into());
+        return write_summary(args, &Summary { change, reason, ..session.input.summary() })
+            .map(|()| 0);
+    }
+    supervise(&Arc::new(session), &interruption)
 }
 
 /// The text of `--print-presets`: each preset's name with the leading comment of its TOML file or,
@@ -177,10 +236,8 @@ fn configuration(args: &Args) -> Result<Config, Failure> {
 }
 
 /// Runs a session under the watchdog and prints its reply. Returns the exit code.
-fn supervise(session: &Arc<Session>) -> Result<i32, Failure> {
-    let (args, interruption) = (&session.args, project::Interruption::watch()?);
-    args.since.as_deref().map_or(Ok(()), since::require_revision)?;
-    let mut baseline = args.baseline.as_deref().map(Baseline::read).transpose()?;
+fn supervise(session: &Arc<Session>, interruption: &Interruption) -> Result<i32, Failure> {
+    let args = &session.args;
     let signal = || interruption.signal();
     let panic_message = Arc::new(OnceLock::new());
     let slot = Arc::clone(&panic_message);
@@ -216,32 +273,15 @@ fn supervise(session: &Arc<Session>) -> Result<i32, Failure> {
     if args.explain_unknown && signal() == 0 {
         suggestions::add(session, &mut summary, || signal() != 0);
     }
-    if let Some(revision) = args.since.as_ref().filter(|_| signal() == 0) {
-        let findings = session.monitor.ledger().as_ref().map(|it| it.campaign.findings.clone());
-        let failing =
-            Vec::from_iter(findings.unwrap_or_default().values().map(|it| it.case.clone()));
-        let mut arguments = args.command_line.clone();
-        if session.monitor.ledger().as_ref().is_some_and(|it| it.driver.is_none()) {
-            // Under a driver, the old code would have faults that the old program did not have.
-            arguments.insert(0, "--no-driver".into());
-        }
-        let earlier = since::baseline(revision, &arguments, &failing, &interruption)?;
-        baseline = Some(earlier).filter(|_| signal() == 0);
-    }
-    if let Some(baseline) = &baseline {
-        summary.compare_with(baseline);
-    }
+    session.compare(&mut summary);
     summary.printed = session.monitor.printed().clone();
-    print_summary(args, &summary)?;
-    if let Some(path) = &args.write_sarif {
-        write_json_file(path, &summary.sarif())?;
-    }
+    write_summary(args, &summary)?;
     if signal() != 0 {
         return Ok(128 + signal());
     }
+    session.keep_result(&summary);
     if let Some(path) = &args.write_baseline {
-        let findings = summary.findings().into_iter().map(|(_, finding)| finding);
-        return write(path, &Baseline::new(findings).to_string()).map(|()| 0);
+        return write(path, &BaselineFile::of_run(&summary.baseline()).to_string()).map(|()| 0);
     }
     // The process ends now, and freeing the results of a large program takes long.
     Ok(exit_code_of(args, Box::leak(summary)))
@@ -249,21 +289,28 @@ fn supervise(session: &Arc<Session>) -> Result<i32, Failure> {
 
 /// The exit code for the findings that neither a review nor a baseline accepts.
 fn exit_code_of(args: &Args, summary: &Summary) -> i32 {
-    let severity = match &summary.change {
-        Some(change) => change.severity,
-        None => summary.unreviewed_severity(),
-    };
-    let is_open = summary.verdict != VerdictLine::True;
-    let is_strict = args.exit_code_verdict && is_open || summary.change.is_some();
-    match severity {
+    if let Some(change) = &summary.change {
+        return change.exit_code().into();
+    }
+    let is_strict = args.exit_code_verdict && summary.verdict != VerdictLine::True;
+    match summary.unreviewed_severity() {
         // The rules of the competition count any other code as a failure of the tool.
         Some(Severity::Violated) if is_strict || args.input.spec.is_none() => EXIT_VIOLATED.into(),
         Some(Severity::Blocked | Severity::Open | Severity::Suspect) if is_strict => {
             EXIT_OPEN.into()
         }
-        Some(Severity::Assumed) if summary.change.is_some() => EXIT_OPEN.into(),
         _ => 0,
     }
+}
+
+/// Prints the result, and writes it as `--github` and `--write-sarif` request.
+fn write_summary(args: &Args, summary: &Summary) -> Result<(), Failure> {
+    print_summary(args, summary)?;
+    if args.github {
+        let log = serde_json::to_value(summary.sarif()).expect("all keys are strings");
+        report::github::publish(&log, &summary.lines(Default::default()).join("\n"))?;
+    }
+    args.write_sarif.as_ref().map_or(Ok(()), |path| write_json_file(path, &summary.sarif()))
 }
 
 /// Prints an internal error in place of all results. Returns the exit code.

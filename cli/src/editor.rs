@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::thread;
 use std::time::{Duration, Instant};
 
-use baseline::Baseline;
+use baseline::{Judgement, Standing};
 use c_harness::library::PROTOCOL;
 use cfa::Location;
 use cfa_c::Loaded;
@@ -85,11 +85,10 @@ pub(crate) fn send_states(session: &Session, loaded: &Loaded) -> Result<(), Fail
 
 /// Starts a thread that sends progress and intermediate results until the process ends.
 pub(crate) fn send_updates(session: &Arc<Session>) -> Result<(), Failure> {
-    let baseline = session.args.baseline.as_deref().map(Baseline::read).transpose()?;
     let session = Arc::clone(session);
     let run = move || {
         // Sending fails if the server has ended, and then nobody needs the results.
-        if follow(&session, baseline.as_ref()).is_err() {
+        if follow(&session).is_err() {
             session.cancel.cancel();
         }
     };
@@ -97,7 +96,7 @@ pub(crate) fn send_updates(session: &Arc<Session>) -> Result<(), Failure> {
     Ok(thread.spawn(run).map(drop).map_err(verifier::Error::Thread)?)
 }
 
-fn follow(session: &Session, baseline: Option<&Baseline>) -> Result<(), Failure> {
+fn follow(session: &Session) -> Result<(), Failure> {
     let (mut sent, mut sent_at, mut cost) = (Tally::default(), Instant::now(), Duration::ZERO);
     loop {
         let counts = session.monitor.ledger().as_ref().map(Ledger::progress);
@@ -111,7 +110,7 @@ fn follow(session: &Session, baseline: Option<&Baseline>) -> Result<(), Failure>
         // Working on a copy keeps the ledger free for the analysis.
         let ledger = session.monitor.ledger().as_ref().filter(is_due).cloned();
         if let Some(ledger) = ledger {
-            send(&intermediate_results(session, &ledger, baseline))?;
+            send(&intermediate_results(session, &ledger))?;
             (sent, sent_at, cost) = (tally(&ledger), Instant::now(), start.elapsed());
         }
         thread::sleep(PAUSE);
@@ -144,11 +143,9 @@ fn can_send(ledger: &Ledger) -> bool {
             .all(|(&id, _)| ledger.finding(id).is_some() || ledger.counterexample(id).is_some())
 }
 
-fn intermediate_results(session: &Session, ledger: &Ledger, baseline: Option<&Baseline>) -> Event {
+fn intermediate_results(session: &Session, ledger: &Ledger) -> Event {
     let mut summary = ledger.summary(&session.input, true);
-    if let Some(baseline) = baseline {
-        summary.compare_with(baseline);
-    }
+    session.compare_so_far(&mut summary);
     for result in &mut summary.checks {
         if let Status::Unknown(doubt) = &mut result.status
             && is_cancelled(&ledger.outcomes[&result.id])
@@ -170,12 +167,12 @@ fn intermediate_results(session: &Session, ledger: &Ledger, baseline: Option<&Ba
 fn check(summary: &Summary, result: &CheckResult) -> Check {
     let origin = result.doubt().and_then(|doubt| doubt.origin.as_ref());
 
-    let mut message = result.message();
+    let mut message = summary.message(result);
     // Space is scarce in an editor, and the known ranges say more than why the search has ended.
     if let Some(doubt) = result.doubt()
-        && let Some(short) = message.strip_suffix(&format!("; {}", doubt.reason))
+        && doubt.known.is_some()
     {
-        message = short.into();
+        message = message.replacen(&format!("; {}", doubt.reason), "", 1);
     }
     if let Some(reason) = &result.accepted_because {
         message += &format!(" (reviewed: {reason})");
@@ -199,8 +196,14 @@ fn severity(summary: &Summary, result: &CheckResult) -> Option<Severity> {
     if result.accepted_because.is_some() || summary.is_worse(result) == Some(false) {
         return None;
     }
-    let is_suspect = result.findings.iter().any(|it| it.severity == baseline::Severity::Suspect);
+    let difference = summary.difference(result);
+    let is_suspect =
+        result.finding.as_ref().is_some_and(|it| it.severity == baseline::Severity::Suspect)
+            || difference.is_some_and(|it| it.judgement == Judgement::Open);
     match result.status {
+        _ if difference.is_some_and(|it| matches!(it.standing, Standing::LostProof { .. })) => {
+            Some(Severity::Suspect)
+        }
         Status::Violated(_) => Some(Severity::Violated),
         Status::Unknown(_) | Status::Bounded(_) if is_suspect => Some(Severity::Suspect),
         Status::Unknown(_) | Status::Bounded(_) => Some(Severity::Open),

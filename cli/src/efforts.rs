@@ -27,6 +27,10 @@ pub(crate) struct Efforts {
     current: Option<usize>,
     /// For each check, the index of the pass or stage that decided the check.
     deciders: BTreeMap<CheckId, usize>,
+    /// The steps of all searches so far, and their number when a search decided each check.
+    pub(crate) search_steps: Steps,
+    search_steps_at_decision: BTreeMap<CheckId, Steps>,
+    is_searching: bool,
     /// For each stage, the CPU time of the work that it has not reported yet.
     unreported_time: BTreeMap<String, Duration>,
 }
@@ -48,7 +52,8 @@ impl Efforts {
         self.all[index].steps += work.steps;
         self.all[index].has_pass_ended |= work.ends_pass;
         self.all[index].cpu_time += self.unreported_time.remove(work.stage).unwrap_or_default();
-        self.current = Some(index);
+        (self.current, self.is_searching) = (Some(index), work.is_search);
+        self.search_steps += work.steps * u32::from(work.is_search);
     }
 
     pub(crate) fn charge(&mut self, stage: &str, time: Duration) {
@@ -60,6 +65,14 @@ impl Efforts {
         if let Some(current) = self.current {
             self.deciders.insert(check, current);
         }
+        if self.is_searching {
+            self.search_steps_at_decision.insert(check, self.search_steps);
+        }
+    }
+
+    /// The steps of all searches up to the decision of `check`, if a search has decided it.
+    pub(crate) fn search_steps_until(&self, check: CheckId) -> Option<Steps> {
+        self.search_steps_at_decision.get(&check).copied()
     }
 
     /// The name of the latest pass, if it has not ended.

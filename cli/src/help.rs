@@ -15,8 +15,8 @@ Usage: cpa-verify [OPTIONS] PROGRAM.c...
   --timelimit TIME     The most CPU time, such as 20s
   --sample COMMAND     Search for bugs from a command that runs the program
   --unwind N           Search only the executions with N visits of each loop
-  --since REVISION     Show only what has changed since a git revision
-  --baseline FILE      The same for a file of --write-baseline
+  --since REVISION     Tell what has broken since a git revision
+  --init               Set a project up for that, with its tests and CI
   --confirm            Compile the program, and run each counterexample
   --list-open          Print all checks that are not decided
   --state-at LINE      Print what is known at a line

@@ -5,7 +5,8 @@ use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use algo_campaign::Finding;
+use algo_campaign::{Finding, OldBehaviour};
+use baseline::{Replay, Severity};
 use cfa_c::Loaded;
 use cfa_vm::FailureKind;
 use cpa_core::domain::Hypothesis;
@@ -14,8 +15,10 @@ use cpa_core::{
     Assurance, Check, CheckId, CheckKind, Counterexample, Facts, Outcome, Reason, Stop, Verdict,
 };
 use itertools::Itertools;
+use report::change::Version;
 use report::checks::{Call, Cause, CheckResult, Doubt, Status};
 use report::identity::{Identities, anonymous_finding, count_masked};
+use report::listing::Listing;
 use report::reviewed::Comments;
 use report::root_cause::RootCause;
 use report::source::{Excerpt, SourceMap};
@@ -25,7 +28,7 @@ use report::verdict::VerdictLine;
 use report::violation::Violation;
 use test_case::TestCase;
 use verifier::{
-    Alarm, CallStatus, CampaignResults, DeadCode, Outlook, PossibleViolation, Reachable,
+    Alarm, AlarmCause, CallStatus, CampaignResults, DeadCode, Outlook, PossibleViolation, Reachable,
 };
 
 use crate::causes::{self, cause};
@@ -97,9 +100,8 @@ pub(crate) struct Ledger {
     /// The steps that count towards the step limit. Unlike the efforts, they include the searches for
     /// dead code, and the stages that follow the result.
     pub(crate) steps: steps::Steps,
-    /// Whether the findings will be compared with those of another run. Identifying them takes longer
-    /// than all other output.
-    pub(crate) identifies_findings: bool,
+    /// The lines of the program; empty unless the result will be compared with that of another run.
+    pub(crate) listing: Arc<Listing>,
     /// The total length of the counterexamples, each of which is replayed for the output.
     pub(crate) path_steps: usize,
     /// Set if the run is to end when it has stopped improving.
@@ -130,7 +132,7 @@ impl Ledger {
             sites: sites.collect(),
             assumptions: stated_assumptions::list(checked).into(),
             outcomes: checks.iter().map(|check| (check.id, cancelled.clone())).collect(),
-            identifies_findings: true,
+            listing: Arc::default(),
             path_steps: 0,
             patience: None,
             open_checks: checks.len(),
@@ -153,6 +155,23 @@ impl Ledger {
             violations: 0,
             is_closed: false,
         }
+    }
+
+    /// Prepares for a comparison of the result, given the `listing` of the program's files.
+    pub(crate) fn list(&mut self, mut listing: Listing) {
+        listing.complete(self.loaded.checked(), self.sites.iter().map(|site| &site.source));
+        self.listing = listing.into();
+    }
+
+    /// Whether the findings get their places in a baseline, which takes longer than all other output.
+    pub(crate) fn identifies_findings(&self) -> bool {
+        !self.listing.lines.is_empty()
+    }
+
+    /// Where `check` is in the listing.
+    pub(crate) fn site(&self, check: &Check) -> Option<baseline::Site<'static>> {
+        let position = self.checks.partition_point(|other| other.id < check.id);
+        self.listing.site(&self.sites[position].source, report::checks::rule(&check.kind))
     }
 
     /// Finds the comments that accept open checks, in the files that have a check or an assumption.
@@ -391,7 +410,7 @@ impl Ledger {
                 _ => report::assertion::subject(checked, check),
             },
             function: site.function.clone(),
-            findings: Vec::new(),
+            finding: None,
             accepted_because: None,
             status: match self.verdict(check.id) {
                 Verdict::True => match self.dead.get(&check.id) {
@@ -446,7 +465,7 @@ impl Ledger {
             },
         };
         let values = self.alarms.get(&check.id).map(|alarm| alarm.values);
-        result.findings = anonymous_finding(&result, values).map_or_else(Vec::new, |it| vec![it]);
+        result.finding = anonymous_finding(&result, values);
         if let Status::Violated(violation) = &mut result.status {
             let failed_call = self.finding(check.id).filter(|it| it.case.failure.is_some());
             let failed_call = failed_call.and_then(|finding| finding.failed_call);
@@ -471,12 +490,27 @@ impl Ledger {
         let sources = SourceMap::new(checked);
         let results = self.checks.iter().map(|check| self.result(&sources, check, explain));
         let mut results = Vec::from_iter(results);
-        let is_identified = self.identifies_findings || !self.assumptions.is_empty();
-        if is_identified {
+        if self.identifies_findings() || !self.assumptions.is_empty() {
             summary.stated_assumptions = self.identify(&sources, &mut results);
         }
+        if self.identifies_findings() {
+            let listing = crate::comparison::proved_lines(self, &results);
+            // A dead line has no proofs, so its checks need not be set apart from them.
+            let is_dead_line = |it: &baseline::Finding| {
+                it.row.is_none_or(|row| listing.lines[row].proof.is_none())
+            };
+            for result in &mut results {
+                result.finding.take_if(|it| it.severity == Severity::Dead && is_dead_line(it));
+            }
+            summary.version_of_code = Some(Version {
+                listing,
+                depth: self.outlook.depth,
+                search_steps: self.efforts.search_steps.count(),
+                notes: summary.notes.clone(),
+            });
+        }
         self.reviews.apply(&mut results, &mut summary);
-        if is_identified {
+        if self.identifies_findings() {
             count_masked(&mut results);
         }
         summary.set_checks(results);
@@ -506,11 +540,20 @@ impl Ledger {
         results: &mut [CheckResult],
     ) -> Vec<StatedAssumption> {
         let places = self.checks.iter().zip(&*self.sites).map(|(it, site)| (it.span, &site.source));
-        let mut identities = Identities::new(sources, places);
+        let identities = Identities::new(sources, &self.listing, places);
         for (check, result) in self.checks.iter().zip(results) {
-            let values = self.alarms.get(&result.id).map(|alarm| alarm.values);
-            result.findings =
-                identities.findings(check.span, result, &self.open_calls(result.id), values);
+            let alarm = self.alarms.get(&check.id);
+            identities.identify(check, result, alarm.map(|alarm| alarm.values));
+            let Some(finding) = &mut result.finding else { continue };
+            finding.has_alarm = alarm.is_some_and(|alarm| alarm.cause != AlarmCause::NotAnalysed);
+            finding.open_calls = Some(self.open_calls(check.id).len()).filter(|&calls| calls > 0);
+            finding.replay =
+                self.finding(check.id).and_then(|it| it.old_behaviour).map(|old| match old {
+                    OldBehaviour::Passes => Replay::Passes,
+                    OldBehaviour::FailsAlike => Replay::FailsAlike,
+                    OldBehaviour::FailsElsewhere => Replay::Fails,
+                    OldBehaviour::Unknown => Replay::Inconclusive,
+                });
         }
         self.assumptions.iter().map(|assumption| assumption.identified(&identities)).collect()
     }
@@ -662,6 +705,14 @@ impl Ledger {
 /// Whether more time or more steps would have let the search go on.
 fn is_limit(reason: &Reason) -> bool {
     matches!(reason, Reason::Stopped(stop) if stop.is_lack_of_effort() || *stop == stall())
+}
+
+/// Whether a limit of the whole run has ended the work on a check.
+pub(crate) fn is_at_limit(outcome: &Outcome) -> bool {
+    matches!(
+        outcome.verdict(),
+        Verdict::Unknown(Reason::Stopped(Stop::Timeout | Stop::StepLimit | Stop::MemoryOut))
+    )
 }
 
 fn is_open(outcome: &Outcome) -> bool {

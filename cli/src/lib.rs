@@ -16,7 +16,8 @@
 //! | `description`, `cache` | what a proof reaches and reads, for the cache of a project; what that keeps of one run |
 //! | `testing` | samples, reproducers and their confirmation |
 //! | `editor` | the events that a run sends to the language server |
-//! | `since` | the comparison with a git revision |
+//! | `version`, `since`, `comparison` | the lines of a version; the old version in git; the answer about a change |
+//! | `init` | sets a project up for `--since` |
 //! | `session` | one invocation, from the input to the summary |
 //! | `monitor`, `progress`, `queries` | the observer: status line, graphs, SMT logs |
 //! | `live`, `patience` | prints violations as they are found; ends a run that has stopped improving |
@@ -31,6 +32,7 @@
 mod args;
 mod cache;
 mod causes;
+mod comparison;
 mod confirm;
 mod crash;
 
@@ -42,6 +44,7 @@ mod efforts;
 mod entry;
 mod explain;
 mod help;
+mod init;
 mod input;
 mod ledger;
 mod library;
@@ -62,6 +65,7 @@ mod testing;
 mod timeline;
 mod vacuity;
 mod validate;
+mod version;
 
 const VERSION: &str = env!("CARGO_PKG_VERSION");
 

@@ -99,7 +99,7 @@ pub(crate) fn output_time(args: &Args, ledger: &Ledger) -> Duration {
     let only_if = |is_wanted: bool, time: Duration| time * u32::from(is_wanted);
     let (has_report, has_directory) = (args.report.is_some(), args.output_path.is_some());
     let per_check = cost::CHECK
-        + only_if(ledger.identifies_findings, cost::IDENTITY)
+        + only_if(ledger.identifies_findings(), cost::IDENTITY)
         + only_if(has_directory, cost::CHECK)
         + only_if(has_report, cost::CHECK_IN_HTML)
         + only_if(args.sarif || args.write_sarif.is_some(), cost::CHECK_IN_SARIF);
@@ -133,6 +133,12 @@ pub(crate) enum Deadline {
     Output(Duration),
 }
 
+/// The start of a period that does not count towards the limits.
+pub(crate) struct Pause {
+    start: Instant,
+    cpu_time: Duration,
+}
+
 /// The limits of the process.
 pub(crate) struct Limits {
     cpu: Option<Duration>,
@@ -156,13 +162,15 @@ impl Limits {
         }
     }
 
-    /// Does `work` whose time does not count towards the limits.
-    pub(crate) fn exempt<T>(&mut self, work: impl FnOnce() -> T) -> T {
-        let (start, cpu_at_start) = (Instant::now(), cpu_time());
-        let result = work();
-        self.start += start.elapsed();
-        self.inherited += cpu_time().saturating_sub(cpu_at_start);
-        result
+    /// Starts a period whose time does not count towards the limits.
+    pub(crate) fn pause(&self) -> Pause {
+        Pause { start: Instant::now(), cpu_time: cpu_time() }
+    }
+
+    /// Ends that period.
+    pub(crate) fn resume(&mut self, pause: Pause) {
+        self.start += pause.start.elapsed();
+        self.inherited += cpu_time().saturating_sub(pause.cpu_time);
     }
 
     /// The CPU time since the start.

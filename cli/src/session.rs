@@ -6,12 +6,14 @@ use std::path::Path;
 use std::sync::{Arc, Mutex, OnceLock};
 use std::time::Duration;
 
+use baseline::{Baseline, BaselineFile};
 use c_sema::substitution::Decisions;
 use cfa::{CheckedModule, Program, Property, SummarizedCfa};
 use cfa_analysis::Blocks;
 use cfa_c::link::Kept;
 use cfa_c::{Executable, Loaded};
 use cpa_core::{CancelToken, Check, Metric, Outcome, Reason, Statistics, Stop, Verdict};
+use itertools::Itertools;
 use report::summary::Summary;
 use report::verdict::VerdictLine;
 use verifier::resources::memory_used;
@@ -22,6 +24,7 @@ use verifier::{
 };
 
 use crate::args::{Args, Dump, DumpFormat, SourceLine};
+use crate::cache::ProgramKey;
 use crate::entry::{Caller, Entry};
 use crate::input::{self, Input, Purpose};
 use crate::ledger::{Ledger, is_cancelled};
@@ -29,10 +32,14 @@ use crate::limits::{Deadline, FreeMemory, Limits, set_free_memory};
 use crate::monitor::{Monitor, Observed};
 use crate::patience::{Patience, Standing, stall};
 use crate::results::Results;
+use crate::since::Since;
 use crate::testing::Samples;
 use crate::timeline::{Phase, Timeline};
 use crate::validate::{self, Validator, Validity};
-use crate::{Failure, description, dump, explain, library, limits, output, vacuity};
+use crate::version::Code;
+use crate::{
+    Failure, cache, comparison, description, dump, explain, library, limits, output, vacuity,
+};
 
 /// How long cancelled stages get to report their statistics.
 const STATISTICS_GRACE: Duration = Duration::from_millis(500);
@@ -55,6 +62,14 @@ pub(crate) struct Session {
     /// The limit for which the run was cancelled, if it was not by a signal.
     pub(crate) limit_reached: OnceLock<Stop>,
     pub(crate) monitor: Arc<Monitor>,
+    /// The lines of the program, if its result is compared with that of another version.
+    pub(crate) code: Code,
+    /// The name of this version of the program in the cache, if there is a cache.
+    pub(crate) digest: Option<String>,
+    /// The result in the file of `--baseline`.
+    pub(crate) baseline: Option<Baseline>,
+    /// The version in the revision of `--since`.
+    pub(crate) since: Option<Since>,
     samples: Samples,
     /// How the entry function gets its arguments. Set once the sources are parsed.
     caller: OnceLock<Caller>,
@@ -75,6 +90,29 @@ fn search_for(ledger: &Ledger, search: &SearchReport) -> SearchReport {
     SearchReport { stages, log, ..SearchReport::new(Default::default(), outcome) }
 }
 
+/// Reads the program that `args` name. Afterwards, they name its translation units.
+pub(crate) fn read_input(args: &mut Args, config: &Config) -> Result<Input, Failure> {
+    let named = args.programs.clone();
+    let witness =
+        input::task::expand(&mut args.programs, &mut args.input).map_err(Failure::Input)?;
+    args.validate_witness = args.validate_witness.take().or(witness);
+    let has_witness = args.witness.is_some() || args.validate_witness.is_some() || args.self_check;
+    let purpose = if has_witness { Purpose::Witness } else { Purpose::Verification };
+    let library = library::Request::new(args);
+    let mut input = Input::read(&args.programs, &args.input, config, purpose, library.as_ref())
+        .map_err(Failure::Input)?;
+    if input.property.faults.contains(&cfa::Fault::NonTermination)
+        && (args.validate_witness.is_some() || args.self_check)
+    {
+        let text =
+            "witnesses for termination cannot be validated; omit the option that asks for it";
+        return Err(Failure::Usage(text.into()));
+    }
+    input.named_files.take_if(|_| args.programs != named);
+    args.programs = input.units.iter().map(|unit| unit.path.clone()).collect();
+    Ok(input)
+}
+
 impl Session {
     pub(crate) fn new(args: &Args, config: Config) -> Result<Self, Failure> {
         let mut limits = Limits::new(&config);
@@ -86,29 +124,17 @@ impl Session {
         }
         let mut samples = Samples::read(args)?;
         let mut args = output::with_default_paths(args);
-        let named = args.programs.clone();
-        let witness =
-            input::task::expand(&mut args.programs, &mut args.input).map_err(Failure::Input)?;
-        args.validate_witness = args.validate_witness.or(witness);
-        let has_witness =
-            args.witness.is_some() || args.validate_witness.is_some() || args.self_check;
-        let purpose = if has_witness { Purpose::Witness } else { Purpose::Verification };
-        let library = library::Request::new(&args);
-        let mut input =
-            Input::read(&args.programs, &args.input, &config, purpose, library.as_ref())
-                .map_err(Failure::Input)?;
-        if input.property.faults.contains(&cfa::Fault::NonTermination)
-            && (args.validate_witness.is_some() || args.self_check)
-        {
-            let text =
-                "witnesses for termination cannot be validated; omit the option that asks for it";
-            return Err(Failure::Usage(text.into()));
-        }
+        let baseline = args.baseline.as_deref().map(BaselineFile::read).transpose()?;
+        let input = read_input(&mut args, &config)?;
+        let code = if args.is_compared() { Code::of(&input) } else { Code::default() };
+        let digest =
+            || code.digest(&input, &cache::settings(&args, &input, &config), str::to_owned);
+        let digest = args.old_version.clone().or_else(|| args.input.cache.is_some().then(digest));
         for command in &args.tests.samples_from {
-            limits.exempt(|| samples.record(command, &input.sources))?;
+            let pause = limits.pause();
+            samples.record(command, &input.sources)?;
+            limits.resume(pause);
         }
-        input.named_files.take_if(|_| args.programs != named);
-        args.programs = input.units.iter().map(|unit| unit.path.clone()).collect();
         let monitor = Arc::new(Monitor {
             args: args.clone(),
             query_directory,
@@ -125,6 +151,10 @@ impl Session {
             cancel: CancelToken::new(),
             limit_reached: OnceLock::new(),
             monitor,
+            code,
+            digest,
+            baseline: baseline.map(BaselineFile::into_run),
+            since: None,
             samples,
             caller: OnceLock::new(),
             executable: OnceLock::new(),
@@ -187,9 +217,10 @@ impl Session {
     }
 
     /// The stopping condition: the first violation with `--spec` or `--stop-on-fail`, and otherwise
-    /// that all checks are decided.
+    /// that all checks are decided. A comparison must not stop at an old violation.
     fn until(&self) -> Until {
-        if self.args.input.spec.is_some() || self.args.stop_on_fail {
+        let is_for_comparison = self.since.is_some() || self.args.old_version.is_some();
+        if (self.args.input.spec.is_some() || self.args.stop_on_fail) && !is_for_comparison {
             Until::FirstViolation
         } else {
             Until::AllDecided
@@ -256,9 +287,59 @@ impl Session {
         let executable = Arc::clone(self.executable.get()?);
         let mut testing = self.samples.testing(executable, args, input, self.caller())?;
         if let Some(cache) = &args.input.cache {
-            testing.plan.earlier_corpus.extend(cache.corpus(input));
+            // The names of the files may have changed since the old version.
+            let of_old_version =
+                self.since.as_ref().and_then(Since::old_version).map(|old| old.corpus.clone());
+            let keys = [cache.key_of_corpus(input)].into_iter().chain(of_old_version).dedup();
+            testing.plan.earlier_corpus.extend(keys.flat_map(|key| cache.corpus(&key)));
         }
         Some(testing)
+    }
+
+    /// Whether the program is run on test cases.
+    pub(crate) fn is_tested(&self) -> bool {
+        self.executable.get().is_some()
+    }
+
+    /// Prepares the analysis of the checks in `ledger` to start from what the cache has.
+    fn resume(&self, ledger: &Ledger) -> Option<IncrementalRun> {
+        let (cache, program) = (self.args.input.cache.as_ref()?, self.program_key());
+        let checked = ledger.loaded.checked();
+        let earlier = match self.since.as_ref().and_then(Since::old_version) {
+            Some(old) => {
+                let record =
+                    cache.record(&program, &old.digest).ok().flatten().map(|(_, record)| record);
+                Ok(Some(comparison::earlier(
+                    ledger,
+                    &old.result.baseline,
+                    record,
+                    self.purpose(old),
+                )))
+            }
+            // No record shortens the search within an unwinding bound.
+            None if checked.options.unwinding != cfa::Unwinding::default() => return None,
+            None => cache.record(&program, self.digest.as_ref()?).map(|found| {
+                let (baseline, record) =
+                    found.filter(|(_, record)| self.can_resume_from(record))?;
+                Some(comparison::earlier(
+                    ledger,
+                    &baseline,
+                    Some(record),
+                    verifier::Purpose::Resume,
+                ))
+            }),
+        };
+        Some(IncrementalRun::new(
+            checked,
+            &ledger.checks,
+            &self.config,
+            earlier,
+            cache.refutations(&program),
+        ))
+    }
+
+    fn program_key(&self) -> ProgramKey {
+        ProgramKey::of(&self.args, &self.input, &self.config)
     }
 
     /// The text for `--state-at`.
@@ -405,29 +486,20 @@ impl Session {
         ledger.caller = self.caller();
         ledger.driver.clone_from(&input.driver);
         ledger.judge = library::questions::Judge::new(self.executable.get().cloned()).into();
-        ledger.identifies_findings = args.sarif
-            || args.write_sarif.is_some()
-            || args.baseline.is_some()
-            || args.since.is_some()
-            || args.write_baseline.is_some();
+        if args.is_compared() {
+            ledger.list(self.code.listing.clone());
+        }
         ledger.patience = Patience::of_run(args, &self.config, &ledger, self.limits.cpu_time());
         ledger.read_reviews().map_err(Failure::Input)?;
         let checks = ledger.checks.clone();
-        *self.monitor.ledger() = Some(ledger);
-        // No record shortens the search within an unwinding bound.
-        if let Some(cache) = &args.input.cache
-            && checked.options.unwinding == cfa::Unwinding::default()
-        {
-            let earlier = |version| {
-                Ok(cache
-                    .record(input, &self.config, version)?
-                    .filter(|it| self.can_resume_from(it)))
-            };
-            let refutations = cache.refutations(input, &self.config);
-            let incremental =
-                IncrementalRun::new(checked, &checks, &self.config, earlier, refutations);
+        if let Some(incremental) = self.resume(&ledger) {
             self.incremental.get_or_init(|| Arc::new(incremental));
         }
+        let mut testing = self.testing();
+        if let (Some(testing), Some(Since::Changed(old))) = (&mut testing, &self.since) {
+            self.aim_at_change(testing, &ledger, old);
+        }
+        *self.monitor.ledger() = Some(ledger);
         if args.self_check {
             self.begin_phase(Phase::Validation, "finding runs for the self-check");
             let check = self.verifier().prepare_self_check(loaded.program(), &self.cancel);
@@ -436,7 +508,7 @@ impl Session {
         self.begin_phase(Phase::Verifier(Activity::Search), "analysing");
         let mut verifier = self.verifier();
         verifier.incremental = self.incremental.get().cloned();
-        verifier.testing = self.testing().map(Arc::new);
+        verifier.testing = testing.map(Arc::new);
         verifier.skipped_functions = self.input.skipped_functions(checked);
         if args.self_check {
             let Config { time_cpu, time_wall, .. } = &mut verifier.config;
@@ -551,8 +623,7 @@ impl Session {
             summary.functions = library::functions::rows(results.ledger, &summary);
             library::functions::mark_dead_calls(self, results.ledger, &mut summary)?;
         }
-        summary.resumption = self.incremental.get().and_then(|it| it.note()).map(String::from);
-        summary.notes.extend(summary.resumption.clone());
+        summary.notes.extend(self.incremental.get().and_then(|it| it.note()).map(String::from));
         if let Some(check) = self.self_check.get() {
             let Tested { passes, invariants, runs, states } = check.tested();
             summary.notes.push(format!(
@@ -595,7 +666,7 @@ impl Session {
             summary.reason.is_some() || summary.checks.iter().any(|it| it.doubt().is_some());
         summary.times = if args.explain_unknown && is_open { self.times() } else { Vec::new() };
         summary.advice.retain(|_| args.explain_unknown);
-        self.keep_record(ledger);
+        self.keep_record(ledger, &summary);
         self.keep_refutations(ledger);
         self.keep_corpus(ledger);
         Ok(Reply::Result(summary.into()))
@@ -609,22 +680,37 @@ impl Session {
 
     /// Leaves the record of the analysis in the cache, unless that was cut short by anything but its time limit
     /// or its patience.
-    fn keep_record(&self, ledger: &Ledger) {
+    fn keep_record(&self, ledger: &Ledger, summary: &Summary) {
         let is_cut_short = self.cancel.is_cancelled()
             && ![Stop::Timeout, stall()].contains(&self.stop())
             || ledger.violations > 0 && self.until() == Until::FirstViolation;
         if let (Some(cache), Some(incremental)) = (&self.args.input.cache, self.incremental.get())
+            && let Some(digest) = &self.digest
             && !is_cut_short
             && let Some(record) = incremental.record(
                 &ledger.loaded,
                 &ledger.checks,
                 |id| &*ledger.outcomes[&id],
                 &ledger.alarms,
-                &ledger.facts,
             )
             && self.can_resume_from(&record)
         {
-            cache.keep_record(&self.input, &self.config, &record);
+            cache.keep_record(&self.program_key(), digest, &summary.baseline(), &record);
+        }
+    }
+
+    /// Leaves the result in the cache, for a later comparison with this version. A run that has stopped at a violation
+    /// has not made its usual effort.
+    pub(crate) fn keep_result(&self, summary: &Summary) {
+        let has_stopped_early = match &summary.change {
+            Some(change) => self.since.is_some() && change.judgement != baseline::Judgement::Passed,
+            None => self.until() == Until::FirstViolation && summary.violation().is_some(),
+        };
+        if let (Some(cache), Some(digest)) = (&self.args.input.cache, &self.digest)
+            && summary.version_of_code.is_some()
+            && !has_stopped_early
+        {
+            cache.keep_result(digest, &self.config, summary.baseline());
         }
     }
 
@@ -633,7 +719,7 @@ impl Session {
         if let (Some(cache), Some(incremental)) = (&self.args.input.cache, self.incremental.get())
             && let Some(refutations) = incremental.refutations(&ledger.facts)
         {
-            cache.keep_refutations(&self.input, &self.config, &refutations);
+            cache.keep_refutations(&self.program_key(), &refutations);
         }
     }
 

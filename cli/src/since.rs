@@ -1,198 +1,224 @@
 // SPDX-License-Identifier: Apache-2.0
-//! `--since REVISION`: a run on that revision writes the baseline for the run on the working tree.
+//! `--since REVISION`: finds the old version of the program, and its result.
 //!
-//! The revision is verified last, and starts from the test cases that fail in the working tree.
-//! Otherwise an old bug would count as new whenever only one of the two searches happens to find it.
-//! A project and the language server need their baseline from the start, so they get it first.
+//! The old version is read in a copy of the work tree. Its result comes from the cache. If the cache lacks it, another
+//! process verifies the copy first, so each version is analysed once.
 //!
-//! If the change adds the harness, the revision's run verifies the old code with the new harness. If the
-//! revision cannot be verified at all, the baseline is empty, so that every finding counts as new.
+//! If the change adds the harness, the old version is the old code with the new harness. If the revision cannot be
+//! verified at all, there is no old version, so that every finding counts as new.
 
+mod old_version;
+
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
-use std::process::{Command, ExitStatus, Stdio};
-use std::{fs, io};
+use std::process::{Command, Stdio};
+use std::{env, fs, io};
 
-use baseline::revision::Checkout;
-use baseline::{Baseline, Finding};
+use baseline::Baseline;
+use baseline::revision::{Checkout, Revision};
 use project::Interruption;
-use report::verdict::{EXIT_OPEN, EXIT_VIOLATED};
-use test_case::TestCase;
 
-const OPTION: &str = "--since";
+pub(crate) use self::old_version::{OldProgram, OldVersion};
+use crate::args::Args;
+use crate::cache::{KeptResult, RunCache};
+use crate::description::read_files;
+use crate::session::{Session, read_input};
+use crate::version::Code;
 
-/// The options that name an output. The run on the revision must not overwrite the user's files.
-const OUTPUTS: [&str; 9] = [
+/// The options with a value that the run on the revision does without: its outputs would overwrite the user's files,
+/// and the checkout has no build to test.
+const OPTIONS_OF_WORK_TREE: [&str; 15] = [
+    "--cache",
     "--crash-file",
     "--harness",
     "--lcov",
     "--output-path",
     "--report",
     "--reproducers",
+    "--samples-from",
+    "--since",
+    "--states-of",
+    "--suggest-for",
     "--witness",
     "--write-dictionary",
+    "--write-recorded",
     "--write-sarif",
 ];
+/// The same for the options without a value.
+const FLAGS_OF_WORK_TREE: [&str; 8] = [
+    "--confirm",
+    "--events",
+    "--explain-unknown",
+    "--github",
+    "--no-cache",
+    "--self-check",
+    "--stop-on-fail",
+    "--strict",
+];
 
-/// Fails unless the revision can be checked out, so that the user need not wait for this error.
-pub(crate) fn require_revision(revision: &str) -> Result<(), String> {
-    Checkout::new(revision)
-        .map(drop)
-        .map_err(|why| format!("cannot compare with {revision}: {why}"))
+/// What the work tree is compared with.
+pub(crate) enum Since {
+    /// The program is the same, so there is nothing to analyse.
+    Unchanged,
+    Changed(std::sync::Arc<OldVersion>),
+    /// The revision cannot be verified, for this reason.
+    Unverifiable(String),
 }
 
-/// Verifies `revision` with `arguments`, starting from the `failing` test cases, and returns its findings.
-pub(crate) fn baseline(
+/// Finds the version of the program of `session` in the `revision` with this name.
+pub(crate) fn find(
+    session: &Session,
     revision: &str,
-    arguments: &[String],
-    failing: &[TestCase],
     interruption: &Interruption,
-) -> Result<Baseline, String> {
-    let verify = || {
-        let test_cases = tempfile::NamedTempFile::new()?;
-        fs::write(&test_cases, serde_json::to_vec(failing)?)?;
-        let mut arguments = arguments.to_vec();
-        take_revision(&mut arguments);
-        EarlierRun {
-            verifier: &std::env::current_exe()?,
-            interruption,
-            revision,
-            arguments: &arguments,
-            test_cases: Some(test_cases.path()),
-        }
-        .baseline()
-    };
-    let (baseline, note) =
-        verify().map_err(|error| format!("cannot compare with {revision}: {error}"))?;
-    if let Some(note) = note {
-        eprintln!("Note: {note}");
-    }
-    Ok(baseline)
+) -> Result<Since, String> {
+    let cache = session
+        .args
+        .input
+        .cache
+        .as_ref()
+        .expect("a comparison has a cache, if only a temporary one");
+    let finder = Finder { session, cache, interruption, name: revision };
+    finder.find().map_err(|why| format!("cannot compare with {revision}: {why}"))
 }
 
-/// Removes `--since` from a command line, and returns the revision.
-pub(crate) fn take_revision(arguments: &mut Vec<String>) -> Option<String> {
-    take_value(OPTION, arguments)
-}
-
-/// Removes an option with its value from a command line, and returns the value.
-fn take_value(option: &str, arguments: &mut Vec<String>) -> Option<String> {
-    let joined = format!("{option}=");
-    let at = arguments.iter().position(|it| it == option || it.starts_with(&joined))?;
-    if let Some(revision) = arguments[at].strip_prefix(&joined).map(String::from) {
-        arguments.remove(at);
-        return Some(revision);
-    }
-    arguments.get(at + 1)?;
-    arguments.drain(at..=at + 1).next_back()
-}
-
-/// Runs the verifier with `arguments` twice: on `revision` to write a baseline, and on the working
-/// tree to compare with that baseline. Returns the exit code of the second run.
-pub(crate) fn run(revision: &str, arguments: &[String]) -> Result<u8, String> {
-    let failed = |error: io::Error| format!("cannot compare with {revision}: {error}");
-    let verifier = std::env::current_exe().map_err(failed)?;
-    let interruption = Interruption::watch()?;
-    let earlier = EarlierRun {
-        verifier: &verifier,
-        interruption: &interruption,
-        revision,
-        arguments,
-        test_cases: None,
-    };
-    let (baseline, note) = earlier.baseline().map_err(failed)?;
-    if let Some(code) = interruption.exit_code() {
-        return Ok(code);
-    }
-    let file = tempfile::NamedTempFile::new().map_err(failed)?;
-    fs::write(&file, baseline.to_string()).map_err(failed)?;
-
-    let mut current = Command::new(&verifier);
-    current.args(arguments).arg("--baseline").arg(file.path());
-    let status = wait_for(current, &interruption).map_err(failed)?;
-    let code = status.code().ok_or(format!("the verifier has ended with {status}"))? as u8;
-    // If the second run has failed too, its error is the only message.
-    if let Some(note) = note.filter(|_| [0, EXIT_VIOLATED, EXIT_OPEN].contains(&code)) {
-        eprintln!("Note: {note}");
-    }
-    Ok(code)
-}
-
-/// The verification of the earlier revision.
-struct EarlierRun<'a> {
-    verifier: &'a Path,
+struct Finder<'a> {
+    session: &'a Session,
+    cache: &'a RunCache,
     interruption: &'a Interruption,
-    revision: &'a str,
-    arguments: &'a [String],
-    /// A file for `--first-test-cases`.
-    test_cases: Option<&'a Path>,
+    /// The name of the revision.
+    name: &'a str,
 }
 
-impl EarlierRun<'_> {
-    /// The findings of the revision, with a note if the revision was not verified as it is.
-    fn baseline(&self) -> io::Result<(Baseline, Option<String>)> {
-        let revision = self.revision;
-        let check_out = || Checkout::new(revision).map_err(io::Error::other);
+impl Finder<'_> {
+    fn find(&self) -> Result<Since, String> {
+        let revision = Revision::new(self.name)?;
+        // An editor shows the checks of unchanged code too.
+        let may_skip = !self.session.args.events;
+        if may_skip && !revision.may_affect(&self.files_of_program()) {
+            return Ok(Since::Unchanged);
+        }
+        let check_out = || Checkout::new(&revision, self.cache.directory());
         let first = check_out()?;
-        let attempts = additions(&first, self.arguments);
+        let attempts = additions(&first, &self.session.args.command_line);
         let (mut unused, mut reason) = (Some(first), None);
-        for added in attempts {
-            if self.interruption.exit_code().is_some() {
-                break;
-            }
+        for added in attempts.into_iter().take_while(|_| self.interruption.exit_code().is_none()) {
             let checkout = unused.take().map_or_else(check_out, Ok)?;
-            added.iter().try_for_each(|file| checkout.add(file))?;
-            match self.verify(&checkout)? {
-                Ok(baseline) if added.is_empty() => return Ok((baseline, None)),
-                Ok(baseline) => {
-                    let old = baseline.findings().iter().filter(|it| !lies_in(it, &added));
-                    let note = format!(
-                        "{revision} lacks files that this command needs, so the baseline is the \
-                         old code together with the new files"
-                    );
-                    return Ok((Baseline::new(old.cloned()), Some(note)));
+            added
+                .iter()
+                .try_for_each(|file| checkout.add(file))
+                .map_err(|error| error.to_string())?;
+            let arguments = self.arguments(&checkout);
+            let old = self.read(&checkout, &arguments).map_err(|error| error.to_string())?;
+            let is_same = |old: &OldVersion| Some(&old.digest) == self.session.digest.as_ref();
+            if may_skip && added.is_empty() && old.as_ref().is_ok_and(is_same) {
+                return Ok(Since::Unchanged);
+            }
+            match old.and_then(|old| Ok((self.result(&old, &checkout, &arguments)?, old))) {
+                Ok((result, old)) => {
+                    return Ok(Since::Changed(old.with_result(result, &added).into()));
                 }
-                Err(error) => reason = reason.or(Some(error)),
+                Err(error) => reason = reason.or(Some(checkout.restored(&error))),
             }
         }
-        let note = reason.map(|reason| {
-            format!("all findings count as new, because {revision} cannot be verified: {reason}")
-        });
-        Ok((Baseline::default(), note))
+        Ok(Since::Unverifiable(reason.unwrap_or_else(|| "the run was interrupted".into())))
     }
 
-    /// Runs the verifier in a checkout. Returns the findings, or the verifier's error message.
-    fn verify(&self, checkout: &Checkout) -> io::Result<Result<Baseline, String>> {
-        let scratch = tempfile::tempdir()?;
-        let (baseline, errors) = (scratch.path().join("baseline"), scratch.path().join("errors"));
-        let mut arguments = Vec::from_iter(self.arguments.iter().map(|it| checkout.redirected(it)));
-        let mut command = Command::new(self.verifier);
-        for option in OUTPUTS {
-            if take_value(option, &mut arguments).is_some() {
-                command.arg(option).arg(scratch.path().join(option));
-            }
-        }
-        // The checkout has no build to test.
-        while take_value("--samples-from", &mut arguments).is_some() {}
-        // Nobody reads the suggestions for the revision.
-        take_value("--suggest-for", &mut arguments);
-        arguments.retain(|argument| argument != "--explain-unknown");
-        if let Some(file) = self.test_cases {
-            command.arg("--first-test-cases").arg(file);
-        }
-        command.args(arguments).arg("--write-baseline").arg(&baseline);
-        command.current_dir(checkout.working_directory());
-        command.stdout(Stdio::null()).stderr(fs::File::create(&errors)?);
-        let status = wait_for(command, self.interruption)?;
-        let Ok(findings) = fs::read_to_string(&baseline) else {
-            let errors = checkout.restored(&fs::read_to_string(errors)?);
-            return Ok(Err(match errors.split_once("rror: ") {
-                Some((_, message)) => message.trim().into(),
-                None => format!("the verifier has ended with {status}"),
-            }));
-        };
-        fs::write(&baseline, checkout.restored(&findings))?;
-        Ok(Baseline::read(&baseline))
+    /// The canonical paths of the files that the program or the command line names.
+    fn files_of_program(&self) -> BTreeSet<PathBuf> {
+        let Session { args, input, .. } = self.session;
+        let read =
+            input.sources.iter().flat_map(|source| read_files(&source.text)).map(PathBuf::from);
+        let words = args.command_line.iter().flat_map(|word| word.split('=')).map(PathBuf::from);
+        let all = read
+            .chain(words)
+            .chain(args.programs.iter().cloned())
+            .chain(input.answers.iter().cloned());
+        BTreeSet::from_iter(all).into_iter().filter_map(|path| path.canonicalize().ok()).collect()
     }
+
+    /// The command line for the program in `checkout`.
+    fn arguments(&self, checkout: &Checkout) -> Vec<String> {
+        let mut arguments = self.session.args.command_line.clone();
+        for option in OPTIONS_OF_WORK_TREE {
+            while remove_option(option, &mut arguments) {}
+        }
+        arguments.retain(|argument| !FLAGS_OF_WORK_TREE.contains(&argument.as_str()));
+        if self.session.input.driver.is_none() {
+            // Under a driver, the old code would have faults that the old program did not have.
+            arguments.insert(0, "--no-driver".into());
+        }
+        arguments.iter().map(|argument| checkout.redirected(argument)).collect()
+    }
+
+    /// Preprocesses the program in `checkout`. The inner error says why that is no valid program.
+    fn read(
+        &self,
+        checkout: &Checkout,
+        arguments: &[String],
+    ) -> io::Result<Result<OldVersion, String>> {
+        let read = || {
+            let mut args = Args::of_command_line(arguments).map_err(|error| error.to_string())?;
+            let input =
+                read_input(&mut args, &self.session.config).map_err(|error| error.to_string())?;
+            let (code, corpus) = (Code::of(&input), self.cache.key_of_corpus(&input));
+            let settings = crate::cache::settings(&args, &input, &self.session.config);
+            let digest = code.digest(&input, &settings, |text| checkout.restored(text));
+            let expansions = code.expansions(&input, |text| checkout.restored(text));
+            Ok(OldVersion::new(args, input, code, digest, expansions, corpus))
+        };
+        // The paths of the command line are relative, and no other thread works yet.
+        let here = env::current_dir()?;
+        env::set_current_dir(checkout.working_directory())?;
+        let old = read();
+        env::set_current_dir(here).map(|()| old)
+    }
+
+    /// The result of the `old` version from the cache, which a run in `checkout` fills if need be.
+    fn result(
+        &self,
+        old: &OldVersion,
+        checkout: &Checkout,
+        arguments: &[String],
+    ) -> Result<KeptResult, String> {
+        let kept = || self.cache.result(&old.digest, &self.session.config);
+        if let Some(result) = kept() {
+            return Ok(result);
+        }
+        if !self.session.args.quiet {
+            eprintln!("Verifying {} first; the cache keeps its result.", self.name);
+        }
+        let verify = || {
+            let errors = tempfile::NamedTempFile::new()?;
+            let mut command = Command::new(env::current_exe()?);
+            command
+                .arg("--old-version")
+                .arg(&old.digest)
+                .arg("--cache")
+                .arg(self.cache.directory());
+            command.args(arguments).current_dir(checkout.working_directory());
+            let mut child = command
+                .stdin(Stdio::null())
+                .stdout(Stdio::null())
+                .stderr(errors.reopen()?)
+                .spawn()?;
+            let status = self.interruption.passed_on(child.id(), || child.wait())?;
+            io::Result::Ok(project::first_error(&fs::read_to_string(errors)?, status))
+        };
+        let error = verify().map_err(|error| error.to_string())?;
+        kept().ok_or(error)
+    }
+}
+
+/// Removes an option with its value from a command line. Returns whether it was there.
+fn remove_option(option: &str, arguments: &mut Vec<String>) -> bool {
+    let joined = format!("{option}=");
+    let Some(at) = arguments.iter().position(|it| it == option || it.starts_with(&joined)) else {
+        return false;
+    };
+    if arguments.remove(at) == option && at < arguments.len() {
+        arguments.remove(at);
+    }
+    true
 }
 
 /// The sets of new files with which the revision is tried, in order, until a run succeeds.
@@ -200,10 +226,6 @@ impl EarlierRun<'_> {
 /// New files are added only if needed, since a fault that they cause in old code then counts as
 /// old.
 fn additions(checkout: &Checkout, arguments: &[String]) -> Vec<Vec<PathBuf>> {
-    // What looks like a new harness may be the old program, renamed and edited.
-    if checkout.has_deleted_source() {
-        return vec![Vec::new()];
-    }
     let all = Vec::from_iter(checkout.new_files().iter().filter(|file| file.is_file()).cloned());
     let named = arguments.iter().filter_map(|argument| fs::canonicalize(argument).ok());
     let harnesses = Vec::from_iter(named.filter(|file| all.contains(file) && defines_entry(file)));
@@ -224,19 +246,16 @@ fn defines_entry(file: &Path) -> bool {
     c_build::defined_names(&text).iter().any(|name| ["main", c_harness::FUZZ_TARGET].contains(name))
 }
 
-/// Whether a finding may lie in one of the files, which are given by absolute paths.
-fn lies_in(finding: &Finding, files: &[PathBuf]) -> bool {
-    let path = Path::new(&finding.line.file);
-    match path.canonicalize() {
-        Ok(path) => files.iter().any(|file| file.canonicalize().is_ok_and(|file| file == path)),
-        // The path may be relative to a project file.
-        Err(_) => files.iter().any(|file| file.file_name() == path.file_name()),
+impl Since {
+    /// The baseline against which the work tree is judged.
+    pub(crate) fn baseline(&self) -> Option<&Baseline> {
+        self.old_version().map(|old| &old.result.baseline)
     }
-}
 
-/// Runs `command` to its end. An interrupt or termination signal that this process receives
-/// meanwhile is forwarded to the child.
-fn wait_for(mut command: Command, interruption: &Interruption) -> io::Result<ExitStatus> {
-    let mut child = command.spawn()?;
-    interruption.passed_on(child.id(), || child.wait())
+    pub(crate) fn old_version(&self) -> Option<&OldVersion> {
+        match self {
+            Self::Changed(old) => Some(old),
+            Self::Unchanged | Self::Unverifiable(_) => None,
+        }
+    }
 }

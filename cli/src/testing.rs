@@ -11,7 +11,7 @@
 pub(crate) mod findings;
 mod native;
 mod outputs;
-mod recording;
+pub(crate) mod recording;
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -69,9 +69,17 @@ pub(crate) struct TestArgs {
     /// Write the lines that the runs have reached, as a tracefile of lcov.
     #[arg(long, value_name = "FILE", help_heading = "Test cases")]
     pub(crate) lcov: Option<PathBuf>,
-    /// Test cases in JSON that are run before any search; --since passes the failing ones of the working tree.
-    #[arg(long, hide = true)]
-    pub(crate) first_test_cases: Option<PathBuf>,
+    /// Write the runs of --samples-from that reach new code to a file, with the files and variables that they read.
+    #[arg(long, value_name = "FILE", requires = "samples_from", help_heading = "Test cases")]
+    pub(crate) write_recorded: Option<PathBuf>,
+    /// Start from the runs in such a file, as if --samples-from had recorded them; may be repeated.
+    #[arg(
+        long,
+        value_name = "FILE",
+        conflicts_with = "no_test_cases",
+        help_heading = "Test cases"
+    )]
+    pub(crate) recorded: Vec<PathBuf>,
     /// Do not run the program on test cases. Proofs get all the time, and violations have paths in place of commands.
     #[arg(long, help_heading = "Test cases")]
     #[arg(conflicts_with_all = ["samples", "corpus", "dictionary", "write_dictionary", "reproducers", "lcov"])]
@@ -84,6 +92,7 @@ impl TestArgs {
         let options = [
             ("--sample", !self.samples.is_empty()),
             ("--samples-from", !self.samples_from.is_empty()),
+            ("--recorded", !self.recorded.is_empty()),
             ("--corpus", !self.corpus.is_empty()),
             ("--dictionary", !self.dictionary.is_empty()),
             ("--write-dictionary", self.write_dictionary.is_some()),
@@ -109,8 +118,8 @@ pub(crate) struct Samples {
     tokens: Vec<Bytes>,
     /// Each command of `--samples-from`, with its runs of the program.
     recordings: Vec<(String, test_recorder::Recording)>,
-    /// The test cases of `--first-test-cases`.
-    first_cases: Vec<TestCase>,
+    /// The test cases in the files of `--recorded`.
+    recorded_earlier: Vec<TestCase>,
 }
 
 impl Samples {
@@ -126,11 +135,12 @@ impl Samples {
             template: (TestCase::default(), Part::Input),
             tokens: Vec::new(),
             recordings: Vec::new(),
-            first_cases: Vec::new(),
+            recorded_earlier: Vec::new(),
         };
-        if let Some(path) = &args.tests.first_test_cases {
-            let malformed = |error| Failure::Input(format!("{}: {error}", path.display()));
-            samples.first_cases = serde_json::from_slice(&read(path)?).map_err(malformed)?;
+        for path in &args.tests.recorded {
+            samples
+                .recorded_earlier
+                .extend(recording::parse(&read(path)?, path).map_err(Failure::Input)?);
         }
         for command in &args.tests.samples {
             samples.add_command(command, !args.tests.corpus.is_empty())?;
@@ -194,7 +204,8 @@ impl Samples {
     }
 
     fn recorded_cases(&self) -> Vec<TestCase> {
-        self.recordings.iter().flat_map(|(_, recording)| recording.cases.clone()).collect()
+        let recorded = self.recordings.iter().flat_map(|(_, recording)| &recording.cases);
+        recorded.chain(&self.recorded_earlier).cloned().collect()
     }
 
     /// A digest of all that was read.
@@ -205,7 +216,10 @@ impl Samples {
 
     /// Whether the user has given neither test cases nor dictionary tokens.
     pub(crate) fn is_empty(&self) -> bool {
-        self.cases.is_empty() && self.tokens.is_empty() && self.recordings.is_empty()
+        self.cases.is_empty()
+            && self.tokens.is_empty()
+            && self.recordings.is_empty()
+            && self.recorded_earlier.is_empty()
     }
 
     /// Whether the program will be run on test cases, and so must also be lowered for concrete
@@ -222,7 +236,9 @@ impl Samples {
     ) -> Result<bool, Failure> {
         let starts_normally =
             caller == Caller::Fuzzer || caller == Caller::Startup && options.entry == "main";
-        let has_commands = !self.commands.is_empty() || !self.recordings.is_empty();
+        let has_commands = !self.commands.is_empty()
+            || !self.recordings.is_empty()
+            || !self.recorded_earlier.is_empty();
         match obstacle(args, options) {
             Some(why) => self.refuse(why).map(|()| false),
             None if caller == Caller::Fuzzer && has_commands => Err(Failure::Usage(
@@ -263,7 +279,6 @@ impl Samples {
         let plan = Plan {
             samples: self.cases.clone(),
             recorded: self.recorded_cases(),
-            earlier_corpus: self.first_cases.clone(),
             read_entry: Some(test_case::read_entry),
             dictionary: self.tokens.clone(),
             ..Plan::new(
@@ -272,7 +287,10 @@ impl Samples {
             )
         };
         let max_proved_input = args.max_len.map(|bytes| bytes as usize);
-        let is_coverage_wanted = args.tests.lcov.is_some() || args.tests.write_dictionary.is_some();
+        let is_coverage_wanted =
+            [&args.tests.lcov, &args.tests.write_dictionary, &args.tests.write_recorded]
+                .iter()
+                .any(|it| it.is_some());
         let asks_for_paths = args.witness.is_some() || args.harness.is_some();
         let has_paths = plan.has_only_choices();
         let is_wanted = self.requested_by.is_some() || has_paths || !asks_for_paths;

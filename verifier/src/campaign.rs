@@ -82,7 +82,7 @@ pub(crate) struct Tests {
     aimed_at: Option<usize>,
     /// Whether the campaign alone is no reason to continue the run.
     pub(crate) has_given_up: bool,
-    results: CampaignResults,
+    pub(crate) results: CampaignResults,
 }
 
 impl Tests {
@@ -93,6 +93,14 @@ impl Tests {
             unsent,
             results: CampaignResults { takes_input, ..Default::default() },
             ..Self::default()
+        }
+    }
+
+    /// Lets all workers aim at the `operations` that have lost their proofs.
+    pub(crate) fn suspect(&mut self, operations: Arc<[Span]>) {
+        self.has_given_up = false;
+        for unsent in &mut self.unsent {
+            unsent.push(Message::Suspects(Arc::clone(&operations)));
         }
     }
 
@@ -118,6 +126,9 @@ impl<'a> Run<'a> {
     /// Whether a run that resumes has decided all that the cached run has, and its campaign has then had
     /// time for the checks that were open.
     fn has_repeated_campaign(&self) -> bool {
+        if self.is_comparing() {
+            return self.has_compared(Kind::Campaign);
+        }
         !self.set_aside.is_empty()
             && self.is_finished()
             && self.queue[Kind::Campaign].account.steps >= RESUMED_STEPS
@@ -216,7 +227,11 @@ impl<'a> Run<'a> {
             Verdict::True => false,
             Verdict::False(_) => {
                 // A buffer that is too small for `fgets` is a violation at once, but only a long line shows it.
-                let may_get_worse = |finding: &Arc<Finding>| is_about_argument(&finding.failure);
+                // Another input for a fault of the old version may be a regression.
+                let may_get_worse = |finding: &Arc<Finding>| {
+                    is_about_argument(&finding.failure)
+                        || self.is_comparing() && !finding.is_regression()
+                };
                 let CampaignResults { takes_input, findings, .. } = &self.campaign.results;
                 *takes_input && findings.get(&check.id).is_none_or(may_get_worse)
             }
@@ -268,7 +283,10 @@ impl<'a> Run<'a> {
             FailureKind::Assertion => true,
         };
         if !is_checked {
-            if finding.failure.kind == FailureKind::Fault(Fault::UninitializedRead) {
+            // A comparison cannot tell whether a warning is new.
+            if finding.failure.kind == FailureKind::Fault(Fault::UninitializedRead)
+                && !self.is_comparing()
+            {
                 self.campaign.results.warnings.entry(finding.failure.span).or_insert(finding);
             }
             return;
@@ -279,13 +297,15 @@ impl<'a> Run<'a> {
             // Two workers may find the same failure before they hear of each other.
             let key = |it: &Finding| (it.failure.span, it.failure.kind, it.severity());
             let is_known = self.campaign.results.unlisted.iter().any(|it| key(it) == key(&finding));
-            if finding.failure.kind != FailureKind::Assertion && !is_known {
+            let is_old = self.is_comparing() && !finding.is_regression();
+            if finding.failure.kind != FailureKind::Assertion && !is_known && !is_old {
                 self.campaign.results.unlisted.push(finding);
             }
             return;
         };
+        let rank = |it: &Finding| (!it.is_regression(), it.severity());
         let is_news = match self.campaign.results.findings.get(&check.id) {
-            Some(known) => finding.severity() < known.severity(),
+            Some(known) => rank(&finding) < rank(known),
             None => is_proved(check) || self.lacks_test_case(check),
         };
         if !is_news {

@@ -54,7 +54,7 @@ choice! {
         TestInput = "test-input",
         /// Is run on test cases, and chooses nondeterministic values, as a harness does.
         TestChoices = "test-choices",
-        /// Is run on test cases that the user has given.
+        /// Is run on test cases that the user has given, or that were kept for an old version.
         Samples = "samples",
         /// The run has more than one core.
         SpareCore = "spare-core",
@@ -124,7 +124,8 @@ pub(crate) fn run_features(checked: &CheckedModule, verifier: &Verifier) -> BTre
         found.insert(Feature::TestCases);
         found.extend(testing.plan.takes_input().then_some(Feature::TestInput));
         found.extend(testing.plan.has_choices().then_some(Feature::TestChoices));
-        found.extend((testing.plan.has_samples()).then_some(Feature::Samples));
+        let has_kept = testing.plan.change.is_some() && testing.plan.takes_input();
+        found.extend((testing.plan.has_samples() || has_kept).then_some(Feature::Samples));
     }
     found
 }

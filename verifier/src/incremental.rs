@@ -8,14 +8,16 @@
 //! It may leave a check open that a run from nothing decides: the invariants of the earlier version still
 //! count as possible, and the checks that were open then get only a short search. So the passes start
 //! from nothing after the edit of a function in which the analysis had lost what an open check needs.
+//!
+//! The caller matches the checks of the two versions, and gives each check its [`Precedent`].
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
-use algo_absint::{FixpointStore, PassResult, SavedFixpoint};
+use algo_absint::{FixpointStore, SavedFixpoint};
 use cfa::{CheckedModule, FuncId, PointId};
-use cfa_analysis::outline::{Correspondence, Name, Namer, Outline};
+use cfa_analysis::outline::{Correspondence, Outline};
 use cfa_passes::Loaded;
 use cpa_core::{Check, CheckId, Facts, Outcome, Reason, Verdict};
 use cpa_memory::MemoryDomain;
@@ -35,20 +37,21 @@ const MAX_REFUTATIONS: usize = 20_000;
 
 /// The CPU time limit and the step limit of a run, saved to detect whether a later run may get
 /// further.
-#[derive(Clone, Copy, Serialize, Deserialize)]
-struct Limits {
+#[derive(Clone, Copy, Default, Serialize, Deserialize)]
+pub struct Limits {
     cpu_time: Duration,
     steps: Steps,
 }
 
 impl Limits {
-    fn of(config: &Config) -> Self {
+    /// The limits of `config`.
+    pub fn of(config: &Config) -> Self {
         let cpu_time = config.time_cpu.unwrap_or(Duration::MAX);
         Self { cpu_time, steps: config.steps.unwrap_or(Steps::MAX) }
     }
 
     /// Whether a run may get further than one with the `other` limits.
-    fn exceed(self, other: Self) -> bool {
+    pub fn exceed(self, other: Self) -> bool {
         self.cpu_time > other.cpu_time || self.steps > other.steps
     }
 }
@@ -60,13 +63,8 @@ pub struct Record {
     outline: Arc<Outline>,
     fixpoints: Vec<Arc<SavedFixpoint<MemoryDomain>>>,
     limits: Limits,
-    /// The number of passes that the recorded run completed.
-    passes: usize,
-    decided: BTreeSet<Name>,
-    /// The decided checks that no pass has proved.
-    searched: BTreeSet<Name>,
     violations: Vec<SavedRun>,
-    open: BTreeSet<Name>,
+    is_complete: bool,
     /// The functions that have open checks.
     unsettled: BTreeSet<FuncId>,
     /// The functions that have the [origin](Alarm::origin) of an open check.
@@ -77,12 +75,7 @@ impl Record {
     /// Whether the recorded run decided all checks. A run that resumes from such a record postpones
     /// no checks.
     pub fn is_complete(&self) -> bool {
-        self.open.is_empty()
-    }
-
-    /// A hash of the code of the recorded program. It does not depend on paths, lines or comments.
-    pub fn version(&self) -> Name {
-        Name::of(&self.outline)
+        self.is_complete
     }
 
     /// Why a run after `edit` cannot resume from this record; `None` if it can.
@@ -91,8 +84,9 @@ impl Record {
         checked: &CheckedModule,
         edit: &Correspondence,
         limits: Limits,
+        purpose: Purpose,
     ) -> Option<String> {
-        if !self.is_complete() && limits.exceed(self.limits) {
+        if purpose == Purpose::Resume && !self.is_complete && limits.exceed(self.limits) {
             return Some("the cached run had less time".into());
         }
         let edited = edit.edited_functions().filter(|&func| is_users(checked, func)).count();
@@ -116,10 +110,52 @@ fn is_users(checked: &CheckedModule, func: FuncId) -> bool {
     function.body.is_some() && checked.is_users(function.span)
 }
 
-/// What a run that resumes from a cached record expects of its checks: which will stay open, and
+/// How an earlier version has fared with a check.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Precedent {
+    /// Abstract interpretation has proved it.
+    Proved {
+        /// The [depth](crate::Outlook::depth) that the proof has taken.
+        depth: usize,
+    },
+    /// A search has proved it.
+    Searched,
+    /// It was violated.
+    Violated,
+    /// It was left open.
+    Open,
+}
+
+/// Why a run is told of an earlier version.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
+pub enum Purpose {
+    /// To get a result like that of the earlier run in less time.
+    #[default]
+    Resume,
+    /// To find evidence that the change has broken a check.
+    Compare,
+    /// The same, and to decide all checks that were not open.
+    CompareStrictly,
+}
+
+/// What is known of an earlier version of the program.
+pub struct Earlier {
+    /// Why the run is told.
+    pub purpose: Purpose,
+    /// The record of that version or of a similar one. Only a comparison can do without.
+    pub record: Option<Record>,
+    /// The precedent of each check that the earlier version has too.
+    pub precedents: BTreeMap<CheckId, Precedent>,
+    /// The [depth](crate::Outlook::depth) of the run on that version.
+    pub depth: usize,
+}
+
+/// What a run expects of its checks after an [`Earlier`] one: which will stay open, and
 /// which earlier violations to retry.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(crate) struct Expectations {
+    pub(crate) purpose: Purpose,
+    pub(crate) precedents: BTreeMap<CheckId, Precedent>,
     /// The checks that were open in the recorded run, and the new checks in edited functions that
     /// had open checks. The run does not wait for these checks to be decided.
     pub(crate) open: BTreeSet<CheckId>,
@@ -130,22 +166,63 @@ pub(crate) struct Expectations {
     /// The targets for which no pass raises its precision: those of the `searched` checks, and those of
     /// the checks that were open unless they `may_be_mended`.
     pub(crate) ignored: BTreeSet<PointId>,
-    /// The number of passes that the recorded run completed. The resumed run repeats them before
-    /// any search.
-    pub(crate) passes: usize,
-    /// Whether the recorded run has saved no fixpoint, so that this run should not wait for one.
-    pub(crate) lacks_fixpoint: bool,
+    /// The depth of the earlier run. A resumed run repeats its passes before any search.
+    pub(crate) depth: usize,
+    /// Whether the passes resume from saved fixpoints.
+    pub(crate) has_fixpoints: bool,
     /// The inputs of the earlier violations.
     pub(crate) violations: Vec<SavedRun>,
+}
+
+/// What an edit has done to the function of a check.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Scope {
+    Unchanged,
+    Edited,
+    /// The function is edited, and had open checks.
+    EditedAndUnsettled,
+}
+
+impl Expectations {
+    /// Sorts the `checks` by their precedents into those that are open, searched and ignored.
+    fn classify(&mut self, checks: &[Check], scope_of: impl Fn(&Check) -> Scope) {
+        for check in checks {
+            let (precedent, scope) = (self.precedents.get(&check.id), scope_of(check));
+            let is_ignored = match precedent {
+                None | Some(Precedent::Open) if scope == Scope::EditedAndUnsettled => {
+                    self.open.insert(check.id);
+                    false
+                }
+                Some(Precedent::Open) => {
+                    self.open.insert(check.id);
+                    // A strict comparison also compares the values at such a check.
+                    !self.may_be_mended && self.purpose != Purpose::CompareStrictly
+                }
+                // A comparison does not wait for the old faults to be found again.
+                Some(Precedent::Violated) if self.purpose != Purpose::Resume => {
+                    self.open.insert(check.id);
+                    self.purpose == Purpose::Compare
+                }
+                Some(Precedent::Violated | Precedent::Searched) if scope == Scope::Unchanged => {
+                    self.searched.insert(check.id);
+                    true
+                }
+                None
+                | Some(Precedent::Violated | Precedent::Searched | Precedent::Proved { .. }) => {
+                    false
+                }
+            };
+            if is_ignored {
+                self.ignored.extend(&check.targets);
+            }
+        }
+    }
 }
 
 /// The state with which a run resumes from an earlier record, or prepares a record for later runs.
 pub struct IncrementalRun {
     outline: Arc<Outline>,
     limits: Limits,
-    /// The name under which a record identifies each check, in the order of the checks.
-    names: Vec<Name>,
-    definitions: cfa::Definitions,
     pub(crate) store: Arc<FixpointStore<MemoryDomain>>,
     /// What the earlier record says about the checks; `None` unless the run resumes.
     pub(crate) expectations: Option<Expectations>,
@@ -156,33 +233,24 @@ pub struct IncrementalRun {
 
 impl IncrementalRun {
     /// Prepares a run on the `checks` of a program within the limits of `config`. It resumes from an `earlier` one
-    /// with the same options, unless that would lose too much. `earlier` gets the [version](Record::version) of the
-    /// program, and may fail with the reason why a record cannot be read.
+    /// with the same options, unless that would lose too much. An error is the reason why the cache cannot be read.
     pub fn new(
         checked: &Arc<CheckedModule>,
         checks: &[Check],
         config: &Config,
-        earlier: impl FnOnce(Name) -> Result<Option<Record>, &'static str>,
+        earlier: Result<Option<Earlier>, &'static str>,
         refutations: Refutations,
     ) -> Self {
-        let (definitions, mut namer) = (cfa::Definitions::of(checked), Namer::default());
-        let name = |check: &Check| {
-            let func = definitions.function_at(check.span).map(|func| &checked.func(func).name);
-            let words = Vec::from_iter(checked.text(check.span).split_whitespace());
-            namer.name((func, &check.kind, words.concat()))
-        };
         let outline = Arc::new(Outline::of(checked));
         let mut incremental = Self {
             limits: Limits::of(config),
-            names: checks.iter().map(name).collect(),
-            definitions,
             store: Arc::new(FixpointStore::empty(checked, &outline)),
             outline,
             expectations: None,
             refutations: refutations.into(),
             note: None,
         };
-        match earlier(Name::of(&incremental.outline)) {
+        match earlier {
             Ok(Some(earlier)) => incremental.resume(checked, checks, earlier),
             Ok(None) => {}
             Err(why) => incremental.start_from_nothing(why),
@@ -190,59 +258,81 @@ impl IncrementalRun {
         incremental
     }
 
+    /// The same run, with passes that start from nothing.
+    pub(crate) fn without_fixpoints(&self, checked: &Arc<CheckedModule>) -> Self {
+        Self {
+            outline: Arc::clone(&self.outline),
+            limits: self.limits,
+            store: Arc::new(FixpointStore::empty(checked, &self.outline)),
+            expectations: self.expectations.clone(),
+            refutations: Arc::clone(&self.refutations),
+            note: None,
+        }
+    }
+
     fn start_from_nothing(&mut self, why: &str) {
         self.note = Some(format!("the analysis has started from nothing: {why}"));
     }
 
-    fn resume(&mut self, checked: &Arc<CheckedModule>, checks: &[Check], earlier: Record) {
-        let edit = Correspondence::between(&earlier.outline, &self.outline);
-        if let Some(why) = earlier.obstacle(checked, &edit, self.limits) {
-            return self.start_from_nothing(&why);
+    fn resume(&mut self, checked: &Arc<CheckedModule>, checks: &[Check], earlier: Earlier) {
+        let Earlier { purpose, record, precedents, depth } = earlier;
+        let with_edit =
+            |record: Record| (Correspondence::between(&record.outline, &self.outline), record);
+        let mut resumed = record.map(with_edit);
+        if let Some((edit, record)) = &resumed
+            && let Some(why) = record.obstacle(checked, edit, self.limits, purpose)
+        {
+            self.start_from_nothing(&why);
+            resumed = None;
         }
-        let edited_origin = earlier.edited_origin(&edit);
-        let mut expectations = Expectations {
-            passes: earlier.passes,
-            lacks_fixpoint: earlier.fixpoints.is_empty(),
-            may_be_mended: edited_origin.is_some(),
-            ..Expectations::default()
-        };
-        let unsettled = earlier.unsettled.iter().filter_map(|&func| edit.function(func));
-        let unsettled = BTreeSet::from_iter(unsettled);
-        for (check, name) in checks.iter().zip(&self.names) {
-            let edited =
-                self.definitions.function_at(check.span).filter(|&it| !edit.is_unchanged(it));
-            if edited.is_some_and(|func| unsettled.contains(&func))
-                && !earlier.decided.contains(name)
-            {
-                expectations.open.insert(check.id);
-            } else if earlier.open.contains(name) {
-                expectations.open.insert(check.id);
-                if !expectations.may_be_mended {
-                    expectations.ignored.extend(&check.targets);
-                }
-            } else if earlier.searched.contains(name) && edited.is_none() {
-                expectations.searched.insert(check.id);
-                expectations.ignored.extend(&check.targets);
+        let mut expectations =
+            Expectations { purpose, precedents, depth, ..Expectations::default() };
+        let Some((edit, mut record)) = resumed else {
+            if purpose != Purpose::Resume {
+                expectations.classify(checks, |_| Scope::Unchanged);
+                self.expectations = Some(expectations);
             }
-        }
-        expectations.violations = earlier.violations;
+            return;
+        };
+        // A comparison asks what is broken, and not what is mended.
+        let edited_origin = record.edited_origin(&edit).filter(|_| purpose == Purpose::Resume);
+        expectations.may_be_mended = edited_origin.is_some();
+        let unsettled =
+            BTreeSet::from_iter(record.unsettled.iter().filter_map(|&it| edit.function(it)));
+        let definitions = cfa::Definitions::of(checked);
+        expectations.classify(checks, |check| {
+            match definitions.function_at(check.span).filter(|&func| !edit.is_unchanged(func)) {
+                Some(func) if purpose == Purpose::Resume && unsettled.contains(&func) => {
+                    Scope::EditedAndUnsettled
+                }
+                Some(_) => Scope::Edited,
+                None => Scope::Unchanged,
+            }
+        });
         let mut note = "the analysis has resumed from the cached run".to_owned();
         if !expectations.open.is_empty() {
             note += ", and has made only a short search for the checks that were open then; a \
                      run with a longer --timelimit, or without --cache, starts from nothing";
         }
-        let mut fixpoints = earlier.fixpoints;
         if let Some(func) = edited_origin {
             // The saved invariants include what the old version of that function has stored.
-            fixpoints.clear();
+            record.fixpoints.clear();
             let name = &checked.func(func).name;
             note += &format!(
                 "; the invariants are computed from nothing: '{name}' was edited, which may mend \
                  open checks elsewhere"
             );
         }
-        self.store = Arc::new(FixpointStore::of_earlier(checked, &self.outline, edit, fixpoints));
+        (expectations.violations, expectations.has_fixpoints) =
+            (record.violations, !record.fixpoints.is_empty());
+        self.store =
+            Arc::new(FixpointStore::of_earlier(checked, &self.outline, edit, record.fixpoints));
         (self.expectations, self.note) = (Some(expectations), Some(note));
+    }
+
+    /// Whether the run has all its time for all checks, and starts from nothing.
+    pub fn is_fresh(&self) -> bool {
+        self.expectations.is_none()
     }
 
     /// What the user should know about the use of an earlier run, if there was one.
@@ -260,57 +350,50 @@ impl IncrementalRun {
         Some(kept)
     }
 
-    /// The record of the run, given the `outcome` of each of its `checks`, the `alarms` of the open
-    /// checks, and its `facts`. `None` if the run has resumed, so that behaviour which one edit
-    /// made possible does not outlive that edit.
+    /// The record of the run, given the `outcome` of each of its `checks` and the `alarms` of the open
+    /// checks. `None` if the run has resumed, so that behaviour which one edit made possible does not outlive
+    /// that edit.
     pub fn record<'o>(
         &self,
         loaded: &Loaded,
         checks: &[Check],
         outcome: impl Fn(CheckId) -> &'o Outcome,
         alarms: &BTreeMap<CheckId, Alarm>,
-        facts: &Facts,
     ) -> Option<Record> {
-        if self.expectations.is_some() {
+        if self
+            .expectations
+            .as_ref()
+            .is_some_and(|it| it.purpose == Purpose::Resume || it.has_fixpoints)
+        {
             return None;
         }
-        let last_pass = facts.results::<PassResult>().last();
-        let is_left =
-            |&target: &PointId| last_pass.as_ref().is_none_or(|it| it.reachable.reaches(target));
-        let (decided, searched, violations, open, unsettled, blamed) = Default::default();
         let mut record = Record {
             outline: self.outline.clone(),
             fixpoints: self.store.fixpoints(),
-            limits: self.limits,
-            passes: facts.results::<PassResult>().count(),
-            decided,
-            searched,
-            violations,
-            open,
-            unsettled,
-            blamed,
+            // A comparison has not used its time.
+            limits: if self.is_fresh() { self.limits } else { Limits::default() },
+            violations: Vec::new(),
+            is_complete: true,
+            unsettled: BTreeSet::new(),
+            blamed: BTreeSet::new(),
         };
-        for (check, &name) in checks.iter().zip(&self.names) {
-            if let Verdict::False(run) = outcome(check.id).verdict()
-                && !run.is_test_case
-                && record.violations.len() < MAX_VIOLATIONS
-            {
-                record.violations.push(SavedRun::of(loaded.program(), run));
-            }
-            // A blocked check has a proof.
-            if let Verdict::True | Verdict::False(_) | Verdict::Unknown(Reason::Blocked(_)) =
-                outcome(check.id).verdict()
-            {
-                record.decided.insert(name);
-                if check.targets.iter().any(is_left) {
-                    record.searched.insert(name);
+        let definitions = cfa::Definitions::of(loaded.checked());
+        for check in checks {
+            match outcome(check.id).verdict() {
+                Verdict::False(run)
+                    if !run.is_test_case && record.violations.len() < MAX_VIOLATIONS =>
+                {
+                    record.violations.push(SavedRun::of(loaded.program(), run));
                 }
-                continue;
+                // A blocked check has a proof.
+                Verdict::True | Verdict::False(_) | Verdict::Unknown(Reason::Blocked(_)) => {}
+                Verdict::Unknown(_) => {
+                    record.is_complete = false;
+                    record.unsettled.extend(definitions.function_at(check.span));
+                    let origin = alarms.get(&check.id).and_then(|alarm| alarm.origin);
+                    record.blamed.extend(origin.and_then(|span| definitions.function_at(span)));
+                }
             }
-            record.open.insert(name);
-            record.unsettled.extend(self.definitions.function_at(check.span));
-            let origin = alarms.get(&check.id).and_then(|alarm| alarm.origin);
-            record.blamed.extend(origin.and_then(|span| self.definitions.function_at(span)));
         }
         Some(record)
     }

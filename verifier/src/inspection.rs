@@ -96,7 +96,7 @@ impl Verifier {
     }
 
     /// A copy for auxiliary runs, without an observer, a self-check or exported invariants.
-    fn silent(&self) -> Self {
+    pub(crate) fn silent(&self) -> Self {
         Self { invariants: false, self_check: None, observer: Arc::new(()), ..self.clone() }
     }
 

@@ -38,6 +38,7 @@
 //! | `unsequenced` | checks that an open one in another operand of their expression may hide |
 //! | `passes` | the stage in which abstract interpretation proves most checks at once |
 //! | `campaign`, `attribution` | the stage that searches for test cases; the check that a failure of a test case belongs to |
+//! | `incremental`, `comparison`, `depth` | a run that resumes from an earlier one; a run that looks for what a change has broken; how their efforts are compared |
 //! | `induction` | the stage that proves a sequence of calls by induction |
 //! | `search` | the stage that searches groups of checks, each by a portfolio of engines on a slice |
 //! | `threads` | what is different for a program that starts threads |
@@ -52,9 +53,11 @@
 mod attribution;
 mod blocked;
 mod campaign;
+mod comparison;
 mod concretise;
 pub mod config;
 mod decisions;
+mod depth;
 pub mod domains;
 pub mod engines;
 mod error;
@@ -88,13 +91,14 @@ pub use algo_bmc_sat::induction::Refutations;
 pub use campaign::{CampaignResults, Testing};
 pub use cfa_interp::{Need, PossibleViolation};
 pub use config::Config;
+pub use depth::depths_of_proofs;
 pub use error::Error;
-pub use incremental::{IncrementalRun, Record};
+pub use incremental::{Earlier, IncrementalRun, Limits, Precedent, Purpose, Record};
 pub use induction::InductionReport;
 pub use observer::{Activity, Observer, QueryLog, Work};
 pub use results::{
     DeadCode, Outlook, SearchReport, StageReport, Verification, may_reach, missing_facts,
-    object_invariants, rankings,
+    object_invariants, rankings, reached_spans,
 };
 pub use task::Task;
 pub use threads::shared_objects;

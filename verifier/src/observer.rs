@@ -32,6 +32,8 @@ pub struct Work<'a> {
     pub stage: &'a str,
     /// The pass of abstract interpretation to which the steps belong, if any.
     pub pass: Option<&'static str>,
+    /// Whether the steps belong to a search or to the induction, which prove checks without a pass.
+    pub is_search: bool,
     /// The number of steps.
     pub steps: Steps,
     /// Whether these steps complete `pass`.

@@ -24,7 +24,7 @@ use crate::queue::{Event, JobId};
 use crate::run::Run;
 use crate::schedule::Kind;
 use crate::task::ModuleTask;
-use crate::{Alarm, AlarmCause, Error, SearchReport, StageReport};
+use crate::{Alarm, AlarmCause, Error, SearchReport, StageReport, depth};
 
 /// The steps within which a run that resumes may repeat the passes of the earlier one.
 const REPETITION_STEPS: Steps = Steps::giga(60);
@@ -60,12 +60,14 @@ pub(crate) struct Passes<'a> {
     pub(crate) is_large: bool,
 }
 
-impl Run<'_> {
+impl<'a> Run<'a> {
     /// Prepares a run whose passes decide checks, and takes over the passes in its facts.
     pub(crate) fn expect_passes(&mut self) {
         self.passes.decide_checks = true;
         self.passes.is_large = estimated_edges(self.decisions.checked) >= MANY_OPERATIONS;
         self.outlook.passes = (0, PRECISIONS.len());
+        let is_resumed = self.expectations().is_some_and(|it| it.has_fixpoints);
+        self.outlook.fresh_depth = (is_resumed && self.is_comparing()).then_some(0);
         self.update_outlook();
         self.read_passes();
     }
@@ -82,13 +84,17 @@ impl Run<'_> {
     }
 
     pub(crate) fn has_work_for_passes(&self) -> bool {
-        !self.are_passes_over() && !self.is_finished()
+        !self.are_passes_over() && !self.is_finished() && !self.has_compared(Kind::Passes)
     }
 
     /// Whether the run resumes from the cache, and has not yet repeated the passes of the cached run.
     /// Resumed passes are fast and leave little to search, so the other stages wait for them.
     pub(crate) fn is_repeating_passes(&self) -> bool {
         let Some(expected) = self.expectations() else { return false };
+        if self.is_comparing() && !expected.has_fixpoints {
+            // Passes from nothing may take all the time.
+            return false;
+        }
         let is_for_passes = |check: &Check| !expected.searched.contains(&check.id);
         self.lacks_passes_of(expected)
             && (self.pending().any(is_for_passes) || self.may_pass_mend_checks())
@@ -103,7 +109,7 @@ impl Run<'_> {
 
     /// Whether the cached run has completed a pass that this run is still to repeat.
     fn lacks_passes_of(&self, cached_run: &Expectations) -> bool {
-        self.facts.results::<PassResult>().count() < cached_run.passes
+        self.outlook.depth < cached_run.depth
             && !self.are_passes_over()
             && self.queue[Kind::Passes].account.steps < REPETITION_STEPS
     }
@@ -115,7 +121,7 @@ impl Run<'_> {
             self.queue.waiting().into_iter().any(|kind| self.queue[kind].stage.after_passes == 1);
         let has_head_start = self.passes.decide_checks
             && !is_awaited
-            && self.expectations().is_none_or(|cached_run| !cached_run.lacks_fixpoint);
+            && self.expectations().is_none_or(|cached_run| cached_run.depth >= depth::COARSE);
         let mut task = ModuleTask {
             checked: Arc::clone(self.loaded.checked()),
             config: self.queue[id].stage.config.clone(),
@@ -216,6 +222,8 @@ impl Run<'_> {
         let (open, proved): (Vec<&Check>, Vec<&Check>) =
             self.decisions.open().partition(|check| check.targets.iter().any(reaches));
         self.outlook.passes.0 = result.passes;
+        self.outlook.depth = depth::of(&self.facts);
+        self.note_pass_for_comparison();
         // The modular pass sees no whole program, so what it proves says nothing about the others.
         self.outlook.are_passes_gaining = result.passes < self.outlook.passes.1
             && (result.passes <= 1
@@ -253,6 +261,16 @@ impl Run<'_> {
         self.passes.latest = Some(result);
         self.update_outlook();
         self.block(&BTreeSet::new());
+    }
+
+    /// Reports those of the open `checks` that the `result` of another run on the same program proves.
+    pub(crate) fn adopt_proofs(&mut self, result: &Arc<PassResult>, checks: &[&'a Check]) {
+        let is_proved =
+            |check: &&Check| !check.targets.iter().any(|&it| result.reachable.reaches(it));
+        let proved = Vec::from_iter(checks.iter().copied().filter(is_proved));
+        self.note_independent(result, &proved);
+        self.report_proofs(&proved);
+        self.passes.alarms.retain(|id, _| proved.iter().all(|check| check.id != *id));
     }
 
     /// Notes the proved checks that no execution gets to.

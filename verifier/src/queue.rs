@@ -260,6 +260,7 @@ impl<'a> Queue<'a> {
         let &Quantum { steps, billed, status, ref event } = quantum;
         steps::advance(steps);
         self.verifier.observer.worked(&Work {
+            is_search: matches!(id.stage, Kind::Search | Kind::Induction),
             stage: &self[id].stage.name,
             pass: status.pass,
             steps,

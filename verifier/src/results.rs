@@ -96,6 +96,12 @@ pub struct Outlook {
     pub is_beyond_search: bool,
     /// The passes of abstract interpretation that have ended, and how many there are.
     pub passes: (usize, usize),
+    /// How far the passes have come: 1 after the modular pass alone, 2 after the coarse pass alone, 3 after both, and
+    /// one more after each further pass. A proof counts as lost only in a run of at least its depth.
+    pub depth: usize,
+    /// If a comparison has resumed from cached fixpoints, the same number for the passes that it has repeated from
+    /// nothing. Only these show that a proof is lost.
+    pub fresh_depth: Option<usize>,
     /// Whether passes are left, and the latest one has still proved a fair part of the open checks.
     pub are_passes_gaining: bool,
     /// Why the passes have ended early while the run went on: too little memory, or an internal error.
@@ -174,6 +180,14 @@ impl SearchReport {
 /// Whether no pass of abstract interpretation in the `facts` of a run has excluded `point`.
 pub fn may_reach(facts: &Facts, point: cfa::PointId) -> bool {
     facts.results::<algo_absint::PassResult>().all(|pass| pass.reachable.reaches(point))
+}
+
+/// The operations of `checked` that the passes in `facts` have not excluded; all if no pass has ended.
+pub fn reached_spans(facts: &Facts, checked: &cfa::CheckedModule) -> Vec<cfa::Span> {
+    match facts.results::<algo_absint::PassResult>().last() {
+        Some(latest) => Vec::from_iter(latest.reachable.executed_spans(checked)),
+        None => checked.module.graph.edges.iter().map(|edge| edge.span).collect(),
+    }
 }
 
 /// The unproved facts from each of which `check` would follow, according to the trials in a run with these facts.

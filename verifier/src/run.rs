@@ -11,6 +11,7 @@ use cfa_passes::Loaded;
 use cpa_core::{Check, CheckId, Cx, Facts, Outcome, Reason, Stop, Verdict};
 
 use crate::campaign::Tests;
+use crate::comparison::Comparison;
 use crate::decisions::{Decisions, under_assumptions};
 use crate::features::{Feature, run_features};
 use crate::incremental::Expectations;
@@ -43,6 +44,7 @@ pub(crate) struct Run<'a> {
     pub(crate) campaign: Tests,
     pub(crate) induction: Induction<'a>,
     pub(crate) search: Search<'a>,
+    pub(crate) comparison: Comparison,
     /// The events of the run, each with the wall time since its start.
     log: Vec<(Duration, String)>,
     /// The proved checks that no execution gets to.
@@ -94,6 +96,7 @@ impl<'a> Run<'a> {
             ),
             induction: Induction::default(),
             search: Search::default(),
+            comparison: Comparison::default(),
             features,
             queue,
             log: Vec::new(),
@@ -146,7 +149,7 @@ impl<'a> Run<'a> {
     /// Follows the schedule of the configuration.
     pub(crate) fn verify(mut self, cx: &Cx) -> Result<Verification, Error> {
         for stage in self.schedule.stages.iter().filter(|stage| stage.applies(&self.features)) {
-            self.queue.add_stage(stage.clone());
+            self.queue.add_stage(self.limited(stage));
         }
         if self.queue.get(Kind::Passes).is_some() {
             if let Some(expectations) =
@@ -156,8 +159,8 @@ impl<'a> Run<'a> {
             }
             self.expect_passes();
         }
-        let followed = self.follow_schedule(cx);
-        if followed.is_ok() {
+        let followed = self.follow_schedule(cx).and_then(|()| self.pursue_lost_proofs(cx));
+        if followed.is_ok() && !self.is_comparing() {
             self.complete_invariants(cx);
         }
         followed.and(self.shut_down(cx))?;
@@ -234,6 +237,8 @@ impl<'a> Run<'a> {
         let gave_up = |why: &str| Reason::Stopped(Stop::GaveUp(why.into()));
         let reason = if let Err(limit) = cx.check() {
             Reason::Stopped(limit)
+        } else if self.is_comparing() {
+            gave_up("a comparison with an old version makes only a short search")
         } else if has_search && !self.set_aside.is_empty() {
             gave_up("a run that resumes from the cache makes only a short search")
         } else if has_search {

@@ -61,6 +61,9 @@ impl Run<'_> {
         if self.is_refuted() {
             return Vec::new();
         }
+        if self.awaits_kept_test_cases() {
+            return vec![Kind::Campaign];
+        }
         if self.is_repeating_passes() {
             return vec![Kind::Passes];
         }
@@ -71,13 +74,15 @@ impl Run<'_> {
                 || self.completed_passes() >= self.queue[stage].stage.after_passes;
             match stage {
                 Kind::Passes => passes_have_work,
+                _ if self.has_compared(stage) => false,
                 Kind::Campaign => may_start && self.has_work_for_campaign(),
                 Kind::Induction => may_start && self.has_work_for_induction(),
                 Kind::Search => may_start && self.has_work_for_search(cx),
                 Kind::Suggestions => false,
             }
         });
-        if ready == [Kind::Campaign] && self.campaign.has_given_up {
+        let has_own_budget = self.is_comparing() && self.is_large_with_input();
+        if ready == [Kind::Campaign] && self.campaign.has_given_up && !has_own_budget {
             ready.clear();
         }
         ready
@@ -173,7 +178,9 @@ impl Run<'_> {
         let steps = (before + watch.elapsed()).saturating_sub(entry.account.steps);
         if steps > Steps::ZERO {
             entry.account.charge(steps, steps);
-            let work = Work { stage: &entry.stage.name, pass: None, steps, ends_pass: false };
+            let is_search = matches!(stage, Kind::Search | Kind::Induction);
+            let work =
+                Work { stage: &entry.stage.name, is_search, pass: None, steps, ends_pass: false };
             self.verifier.observer.worked(&work);
         }
         result

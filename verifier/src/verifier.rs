@@ -11,7 +11,7 @@ use cfa_passes::Loaded;
 use cpa_core::{CancelToken, Check, Counterexample, Cx, Facts};
 use steps::Cost;
 
-use crate::concretise::SavedRun;
+use crate::concretise::{Concretisation, SavedRun};
 use crate::features::{features, run_features};
 use crate::resources::Meter;
 use crate::run::{Run, targets};
@@ -129,6 +129,24 @@ impl Verifier {
     ) -> Option<Counterexample> {
         let (cx, _) = self.start(cancel);
         SavedRun::of(from, run).tried_on(&cx, to, targets)
+    }
+
+    /// Whether the `old` version of a program fails a check of `property` on the inputs of a counterexample of
+    /// the `new` version. The inputs are matched by the operations that read them, and then by their order.
+    pub fn fails_on_inputs(
+        &self,
+        (new, run): (&Program, &Counterexample),
+        old: &Program,
+        property: &cfa::Property,
+        cancel: &CancelToken,
+    ) -> bool {
+        let targets = &old.targets(property);
+        let in_order = Concretisation { from: new, run, to: old, targets };
+        self.repeat(new, run, old, targets, cancel).is_some()
+            || matches!(
+                in_order.of_abstraction(&self.start(cancel).0, |_| false, false),
+                Ok(Some(_))
+            )
     }
 
     /// Describes which stages would run on `program`, and why the others would not.

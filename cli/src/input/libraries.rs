@@ -51,6 +51,11 @@ impl InstalledLibraries {
         &self.resolution.get_or_init(|| self.resolve(linked, compiler)).addresses
     }
 
+    /// What the libraries define, once they are chosen.
+    pub(crate) fn defined(&self) -> Option<&InstalledAddresses> {
+        Some(&self.resolution.get()?.addresses)
+    }
+
     /// The libraries, once they are chosen.
     pub(crate) fn chosen(&self) -> Option<&Arc<Libraries>> {
         Some(&self.resolution.get()?.libraries)

@@ -52,6 +52,9 @@ impl Results<'_> {
         if let Some(path) = &tests.lcov {
             write(path, &runs.lcov())?;
         }
+        if let Some(path) = &tests.write_recorded {
+            write(path, &samples.useful_recordings(report))?;
+        }
         if let Some(path) = &tests.write_dictionary {
             write(path, &dictionary::print(&report.tokens))?;
         }

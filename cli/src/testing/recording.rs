@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 //! `--samples-from`: the runs of the program under the project's own tests.
 
+use std::path::Path;
 use std::process::{Command, Stdio};
 
 use algo_campaign::Report;
 use cfa::Source;
 use itertools::Itertools;
 use report::summary::Summary;
+use test_case::TestCase;
 use test_recorder::{Recording, Strings};
 
 use super::Samples;
@@ -15,7 +17,38 @@ use crate::Failure;
 /// A shorter string occurs in too many executables to tell them apart.
 const MIN_LITERAL: usize = 3;
 
+/// The most bytes of the test cases in the file of `--write-recorded`, which is meant to be committed.
+const MAX_WRITTEN_BYTES: usize = 1 << 20;
+
+/// Reads the `bytes` of the file of `--recorded` at `path`, which has one test case on each line.
+pub(super) fn parse(bytes: &[u8], path: &Path) -> Result<Vec<TestCase>, String> {
+    let malformed = |error: serde_json::Error| {
+        let (name, line, column) = (path.display(), error.line(), error.column().max(1));
+        format!(
+            "{name}:{line}:{column}: this is no recorded run; write the file again with --write-recorded"
+        )
+    };
+    serde_json::Deserializer::from_slice(bytes)
+        .into_iter()
+        .map(|case| case.map_err(malformed))
+        .collect()
+}
+
 impl Samples {
+    /// The text for `--write-recorded`: the recorded runs that have reached new code, as far as they fit. The files
+    /// of the machine, outside the working directory, are left out.
+    pub(super) fn useful_recordings(&self, report: &Report) -> String {
+        let (all, mut room, mut text) = (self.recorded_cases(), MAX_WRITTEN_BYTES, String::new());
+        for case in report.recorded.kept.iter().map(|&index| &all[index]) {
+            if let Some(rest) = room.checked_sub(case.size()) {
+                let case = TestCase { system_files: Default::default(), ..case.clone() };
+                text += &(serde_json::to_string(&case).expect("all keys are strings") + "\n");
+                room = rest;
+            }
+        }
+        text
+    }
+
     /// Runs a shell `command`, and adds its runs of the program that has these `sources`.
     pub(crate) fn record(&mut self, command: &str, sources: &[Source]) -> Result<(), Failure> {
         let failed =
@@ -56,7 +89,7 @@ impl Samples {
                 summary.warnings.push(text);
             }
         }
-        let algo_campaign::RecordedRuns { tried, kept } = report.recorded;
+        let (tried, kept) = (report.recorded.tried, report.recorded.kept.len());
         if all > 0 {
             summary
                 .notes

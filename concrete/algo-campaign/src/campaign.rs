@@ -6,6 +6,7 @@
 
 mod choices;
 mod exchange;
+mod regressions;
 mod schedules;
 mod script;
 mod warnings;
@@ -32,6 +33,8 @@ use test_case::{Bytes, Part, Source, TestCase};
 use self::choices::{Choosing, SHORTEST_WORK, TURN_WORK};
 pub use self::exchange::Discoveries;
 use self::exchange::KeptRun;
+pub use self::regressions::{Change, OldBehaviour, OldVersion};
+use self::regressions::{FailedRun, Regressions};
 use self::schedules::Schedules;
 use self::warnings::Warnings;
 use crate::checksums::MismatchFinder;
@@ -82,6 +85,8 @@ const USUAL_VARIABLES: [&str; 10] =
     ["DISPLAY", "EDITOR", "HOME", "LANG", "LOGNAME", "PATH", "PWD", "SHELL", "TERM", "USER"];
 /// Concolic execution gets one in this many steps of the campaign.
 const SOLVER_SHARE: u32 = 8;
+/// The same for a campaign that aims at a change.
+const AIMED_SOLVER_SHARE: u32 = 4;
 /// One in this many steps goes to mutating the arguments, environment and file tree of seeds that
 /// read input. No snapshot speeds up such mutants.
 const SETTING_SHARE: u32 = 5;
@@ -180,6 +185,8 @@ pub struct Campaign {
     random: Pcg64Mcg,
     /// The failures seen so far, each with whether it needed an injected failure of a library call.
     failed: FxHashMap<Symptom, bool>,
+    /// `None` unless the campaign aims at a change.
+    regressions: Option<Regressions>,
     findings: Vec<Finding>,
     warnings: Warnings,
     samples: Vec<SampleRun>,
@@ -300,8 +307,11 @@ impl Campaign {
     /// If the program cannot be started.
     pub fn worker(cx: &Cx, plan: &Plan, number: u64) -> Result<Self, Ending> {
         let code = Arc::new(Code::new(Arc::clone(&plan.executable), &|_, _| false));
-        let (guidance, mut complete) =
+        let (mut guidance, mut complete) =
             (Guidance::new(&code), new_process(cx, Arc::clone(&code), &plan.options)?);
+        if let Some(change) = &plan.change {
+            guidance.add_suspects(change.operations.iter().copied());
+        }
         complete.observe(true);
         let mut focused = new_process(cx, Arc::clone(&code), &plan.options)?;
         let races = || Rc::new(RefCell::new(Races::new(Arc::clone(&code))));
@@ -340,6 +350,7 @@ impl Campaign {
             explorer: Explorer::default(),
             random: Pcg64Mcg::seed_from_u64(seed),
             failed: FxHashMap::default(),
+            regressions: plan.change.as_ref().map(Regressions::new),
             findings: Vec::new(),
             warnings: Warnings::default(),
             samples: Vec::new(),
@@ -380,6 +391,11 @@ impl Campaign {
     /// Directs the search to `open`, the spans of the operations with open checks.
     pub(crate) fn aim_at(&mut self, open: FxHashSet<Span>) {
         self.guidance.set_open(open);
+    }
+
+    /// Aims at these `operations` as at those of the [change](Plan::change), since they have lost their proofs.
+    pub fn suspect(&mut self, operations: impl Iterator<Item = Span>) {
+        self.guidance.add_suspects(operations);
     }
 
     /// Lets the next run with a known failure be a finding again.
@@ -427,7 +443,7 @@ impl Campaign {
         let is_covered = &self.guidance.is_covered;
         Report {
             samples: self.samples.clone(),
-            recorded: self.recorded_runs,
+            recorded: self.recorded_runs.clone(),
             coverage: self.guidance.coverage(self.complete.machine().code()),
             corpus: self
                 .corpus
@@ -435,6 +451,7 @@ impl Campaign {
                 .into_iter()
                 .chain(self.earlier_corpus.iter().cloned())
                 .collect(),
+            untried: self.earlier_corpus.len(),
             tokens: self.dictionary.tokens.iter().cloned().collect(),
             obstacle: obstacle
                 .map(|((what, span), &runs)| (Ending::Unsupported(what.clone(), *span), runs)),
@@ -489,7 +506,9 @@ impl Campaign {
             self.corpus.reweigh(&self.importance);
             steps::charge(INSTRUCTION_COST, 10 * self.importance.len());
         }
-        if self.solver_steps * SOLVER_SHARE < self.steps
+        let solver_share =
+            if self.regressions.is_some() { AIMED_SOLVER_SHARE } else { SOLVER_SHARE };
+        if self.solver_steps * solver_share < self.steps
             && let Some((case, id)) = self.next_to_explore()
         {
             let watch = Stopwatch::start();
@@ -529,6 +548,7 @@ impl Campaign {
         let targets = Targets {
             is_open: self.guidance.is_open(),
             is_covered: Box::new(move |block| is_covered[block.index()]),
+            preferred: self.guidance.preferred(),
         };
         let max_work = if self.corpus[id].is_sample { EXPLORED_SAMPLE_WORK } else { EXPLORED_WORK };
         let max_work = max_work.min(self.corpus[id].known_work());
@@ -809,6 +829,7 @@ impl Campaign {
         values.iter().for_each(|values| values.borrow_mut().end_run());
         let (has_choices, size) = (values.is_some(), self.focused.completed_size());
         self.runs += 1;
+        let is_regression = self.is_regression_of_inherited_failure(&case);
         let machine = self.focused.machine();
         // The first valid input may take far longer than its seed, which the program has rejected.
         if matches!(ending, Ending::Exhausted(Resource::Work, _))
@@ -823,6 +844,7 @@ impl Campaign {
             return ending;
         }
         let is_interesting = match ending {
+            _ if is_regression => true,
             _ if machine.failures().iter().any(|failure| self.is_new(failure, &case)) => true,
             // A run with a failing call is no seed, but it reaches lines.
             _ if case.failure.is_some() => {
@@ -858,6 +880,26 @@ impl Campaign {
             self.examine(self.focused.completed_case(), max_work, Origin::Mutant { work });
         }
         ending
+    }
+
+    /// Whether the latest mutant, `case`, has a failure that both versions have on other inputs, and passes in the
+    /// old version.
+    fn is_regression_of_inherited_failure(&mut self, case: &Rc<TestCase>) -> bool {
+        let (machine, watch) = (self.focused.machine(), Stopwatch::start());
+        if let Some(regressions) = &mut self.regressions
+            && let Some(failure) = machine.failures().last()
+            && regressions.is_inherited(failure)
+            && regressions.is_due(self.steps)
+            && !case.is_disturbed()
+            && self.guidance.relevance(machine.counts()).reaches_change()
+        {
+            let work = self.focused.work_from_start();
+            let behaviour = regressions
+                .replay(&self.limits, FailedRun { case, failure, failed_call: None, work });
+            regressions.charge(watch);
+            return behaviour == OldBehaviour::Passes;
+        }
+        false
     }
 
     fn is_new(&self, failure: &Failure, case: &TestCase) -> bool {
@@ -900,8 +942,8 @@ impl Campaign {
             self.split_samples.extend(peers::line_by_line(&case, observations));
         }
         if origin == Origin::Recorded {
+            self.recorded_runs.kept.extend(has_new_block.then_some(self.recorded_runs.tried));
             self.recorded_runs.tried += 1;
-            self.recorded_runs.kept += usize::from(has_new_block);
             self.redundant_steps += watch.elapsed() * u32::from(is_redundant);
         }
         let is_cut_off = has_choices && matches!(ending, Ending::Exhausted(Resource::Work, _));
@@ -963,24 +1005,32 @@ impl Campaign {
         }
         let (failed_call, choices) = (observations.failed_call, transcript(&self.complete));
         for (position, failure) in failures.iter().enumerate() {
-            if self.is_new(failure, &case) {
-                let sample =
-                    if let Origin::Sample(position) = origin { Some(position) } else { None };
-                let earlier_failure = failures[..position].first().cloned();
-                let case = TestCase::clone(&case);
-                self.report_failure(
-                    Finding {
-                        case,
-                        choices: choices.clone(),
-                        failure: failure.clone(),
-                        earlier_failure,
-                        failed_call,
-                        sample,
-                        unset_variables: Vec::new(),
-                        schedule_need: ScheduleNeed::Unknown,
+            let (is_new, watch) = (self.is_new(failure, &case), Stopwatch::start());
+            if !is_new && !self.regressions.as_ref().is_some_and(|it| it.is_inherited(failure)) {
+                continue;
+            }
+            let failed = FailedRun { case: &case, failure, failed_call, work };
+            let old_behaviour = self.regressions.as_mut().map(|it| it.replay(&self.limits, failed));
+            if is_new || old_behaviour == Some(OldBehaviour::Passes) {
+                let finding = Finding {
+                    case: TestCase::clone(&case),
+                    choices: choices.clone(),
+                    failure: failure.clone(),
+                    earlier_failure: failures[..position].first().cloned(),
+                    failed_call,
+                    sample: if let Origin::Sample(position) = origin {
+                        Some(position)
+                    } else {
+                        None
                     },
-                    work,
-                );
+                    unset_variables: Vec::new(),
+                    schedule_need: ScheduleNeed::Unknown,
+                    old_behaviour,
+                };
+                self.report_failure(finding, work);
+            }
+            if let Some(regressions) = self.regressions.as_mut().filter(|_| !is_new) {
+                regressions.charge(watch);
             }
         }
         if has_new_block && self.is_modelled && self.complete.machine().has_started_threads() {
@@ -991,21 +1041,28 @@ impl Campaign {
     /// Minimises the test case of a new `finding`, and adds the finding to the campaign's results.
     /// `work` is the number of instructions of the failing run.
     fn report_failure(&mut self, mut finding: Finding, work: u64) {
-        if !self.is_modelled {
+        // The user is not shown a failure that the old version has too.
+        if !self.is_modelled && finding.old_behaviour != Some(OldBehaviour::FailsAlike) {
             self.minimise(&mut finding);
             finding.unset_variables = self.variables_that_matter(&finding, work);
             finding.schedule_need = self.schedule_need(&finding, work);
         }
+        if let (Some(regressions), Some(behaviour)) = (&mut self.regressions, finding.old_behaviour)
+        {
+            regressions.note(&finding.failure, behaviour);
+        }
         self.discoveries.is_progress = true;
         for failure in [finding.failure.clone()].into_iter().chain(finding.failure.counterparts()) {
-            if self.is_new(&failure, &finding.case) {
-                self.failed.insert(symptom(&failure), finding.case.is_disturbed());
+            if self.is_new(&failure, &finding.case) || finding.is_regression() {
+                *self.failed.entry(symptom(&failure)).or_insert(true) &=
+                    finding.case.is_disturbed();
                 self.findings.push(Finding { failure, ..finding.clone() });
             }
         }
     }
 
-    /// Makes the test case of a `finding` smaller.
+    /// Makes the test case of a `finding` smaller. A regression stays one, unless a part of its test case shows the
+    /// same failure in the old version: the rest, such as a new option, has then only led to an old fault.
     pub(crate) fn minimise(&mut self, finding: &mut Finding) {
         let (key, work) = (symptom(&finding.failure), finding.choices.work);
         let is_short = finding.failure.is_survived || self.choosing.is_some();
@@ -1014,19 +1071,36 @@ impl Campaign {
             if self.choosing.is_some() { work + RUN_WORK } else { 2 * work + MUTANT_WORK };
         let (deadline, process) = (Deadline::after(steps), &mut self.complete);
         let is_worthwhile = INSTRUCTION_COST.of(work as usize) < steps;
-        let mut acts = finding.case.acts.take();
+        let (mut acts, mut size) = (finding.case.acts.take(), finding.case.size());
         finding.case = minimise(finding.case.clone(), |case| {
-            if !is_worthwhile || deadline.is_over() || self.limits.check().is_err() {
+            let is_inherited = finding.old_behaviour == Some(OldBehaviour::FailsAlike);
+            if !is_worthwhile || is_inherited || deadline.is_over() || self.limits.check().is_err()
+            {
                 return Verdict::GiveUp;
             }
             steps::charge(INSTRUCTION_COST, case.size().min(MAX_CHARGED_BYTES));
-            run(process, &Rc::new(case.clone()), max_work);
+            let case = &Rc::new(case.clone());
+            run(process, case, max_work);
             let failures = process.machine().failures();
             let Some(position) = failures.iter().position(|failure| symptom(failure) == key) else {
                 return Verdict::Lost;
             };
             if position > 0 && finding.earlier_failure.is_none() {
                 return Verdict::Lost;
+            }
+            if let Some(regressions) = &mut self.regressions {
+                let (failure, failed_call) =
+                    (&failures[position], process.observations().failed_call);
+                let behaviour = regressions
+                    .replay(&self.limits, FailedRun { case, failure, failed_call, work });
+                let is_old_fault = behaviour == OldBehaviour::FailsAlike && case.size() < size;
+                if finding.old_behaviour == Some(OldBehaviour::Passes)
+                    && behaviour != OldBehaviour::Passes
+                    && !is_old_fault
+                {
+                    return Verdict::Lost;
+                }
+                (finding.old_behaviour, size) = (Some(behaviour), case.size());
             }
             finding.failure = failures[position].clone();
             finding.earlier_failure = failures[..position].first().cloned();

@@ -15,6 +15,7 @@ use test_case::{Bytes, EntryKind, FailingCall, Part, TestCase};
 
 use crate::checksums::Checksum;
 use crate::comparisons::Replacement;
+use crate::guidance::Relevance;
 
 /// The number of buckets into which the hit counts of a block are grouped, as in AFL.
 const CLASSES: usize = 8;
@@ -65,6 +66,8 @@ pub(crate) struct Seed {
     pub(crate) is_cut_off: bool,
     pub(crate) is_sample: bool,
     pub(crate) has_arguments_of_sample: bool,
+    /// How near the run comes to the change at which the campaign aims.
+    pub(crate) relevance: Relevance,
     pub(crate) requests: Requests,
     pub(crate) start_up: StartUp,
     /// The library calls of the seed's run into which a failure has yet to be injected. What
@@ -318,7 +321,8 @@ impl Corpus {
     pub(crate) fn next_unexplored(&self) -> Option<SeedId> {
         let are_samples_due = self.are_samples_due(|seed| u64::from(seed.is_explored));
         self.least_by(are_samples_due, |seed, weight| {
-            (!seed.is_explored).then_some(if seed.is_sample { f32::MIN } else { -weight })
+            let is_first = seed.is_sample && seed.relevance.reaches_change();
+            (!seed.is_explored).then_some(if is_first { f32::MIN } else { -weight })
         })
     }
 
@@ -370,13 +374,14 @@ impl Feature {
 }
 
 fn weight(seed: &Seed, merit: f32) -> f32 {
-    if !seed.is_sample {
-        merit.sqrt()
-    } else if seed.probes.is_empty() {
-        merit.sqrt() + SAMPLE_WEIGHT
+    let bonus = if !seed.is_sample {
+        0.0
+    } else if seed.probes.is_empty() || !seed.relevance.reaches_change() {
+        SAMPLE_WEIGHT
     } else {
-        merit.sqrt() + PROBED_SAMPLE_WEIGHT
-    }
+        PROBED_SAMPLE_WEIGHT
+    };
+    (merit.sqrt() + bonus) * seed.relevance.factor()
 }
 
 impl std::ops::Index<SeedId> for Corpus {

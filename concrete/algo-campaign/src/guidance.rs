@@ -4,10 +4,14 @@
 //! A block matters if it has an open check, and more if an open check that no run has reached is only a few
 //! uncovered blocks behind it. This is directed fuzzing (Böhme et al., AFLGo, 2017, section 3.2), with all
 //! open checks as its targets.
+//!
+//! A campaign that aims at a change also has *suspects*: the operations that the change affects, and those that have
+//! lost their proofs. Most work then goes to the seeds that reach a suspect, or come near one.
 
 use std::collections::VecDeque;
 use std::rc::Rc;
 
+use algo_concolic::Preferred;
 use cfa::{FuncId, Span};
 use cfa_vm::{Block, Code, Counter};
 use rustc_hash::FxHashSet;
@@ -22,6 +26,32 @@ const HAS_OPEN_CHECK: f32 = 1.0;
 /// by the distance.
 const NEAR_UNREACHED_CHECK: f32 = 6.0;
 
+/// The same for a suspect, which also gives its own block this importance.
+const NEAR_SUSPECT: f32 = 60.0;
+/// The weight of a seed that misses all suspects by one block, against one that reaches a suspect.
+const NEAR_MISS: f32 = 0.25;
+/// The solver prefers the blocks that lead to an unreached suspect within so many blocks.
+const MAX_PREFERRED_DISTANCE: u32 = 12;
+
+/// The least number of blocks from a run to a suspect; 0 if it reaches one, or if there is none.
+#[derive(Clone, Copy)]
+pub(crate) struct Relevance(u32);
+
+impl Relevance {
+    pub(crate) fn reaches_change(self) -> bool {
+        self.0 == 0
+    }
+
+    /// The factor for the weight of a seed.
+    pub(crate) fn factor(self) -> f32 {
+        if self.reaches_change() {
+            1.0
+        } else {
+            NEAR_MISS / self.0.min(MAX_PREFERRED_DISTANCE) as f32
+        }
+    }
+}
+
 pub(crate) struct Guidance {
     blocks: Vec<Block>,
     predecessors: Vec<Vec<Counter>>,
@@ -30,6 +60,9 @@ pub(crate) struct Guidance {
     /// The operations with open checks; `None` as long as all are open.
     open: Option<Rc<FxHashSet<Span>>>,
     has_open_check: Vec<bool>,
+    suspects: FxHashSet<Span>,
+    /// The distance of each block to a suspect; empty if no block has one.
+    suspect_distances: Vec<Option<u32>>,
 }
 
 impl Guidance {
@@ -42,7 +75,74 @@ impl Guidance {
             }
         }
         let (is_covered, has_open_check) = (vec![false; blocks.len()], vec![true; blocks.len()]);
-        Self { blocks, predecessors, is_covered, open: None, has_open_check }
+        let (suspects, suspect_distances) = Default::default();
+        Self {
+            blocks,
+            predecessors,
+            is_covered,
+            open: None,
+            has_open_check,
+            suspects,
+            suspect_distances,
+        }
+    }
+
+    pub(crate) fn add_suspects(&mut self, operations: impl Iterator<Item = Span>) {
+        self.suspects.extend(operations);
+        let is_suspect =
+            |block: usize| self.blocks[block].spans.iter().any(|it| self.suspects.contains(it));
+        self.suspect_distances = self.distances(is_suspect, |_| true);
+        if !self.suspect_distances.contains(&Some(0)) {
+            self.suspect_distances.clear();
+        }
+    }
+
+    fn is_suspect(&self, block: usize) -> bool {
+        self.suspect_distances.get(block) == Some(&Some(0))
+    }
+
+    /// How near the run with these block `counts` comes to a suspect.
+    pub(crate) fn relevance(&self, counts: &[u8]) -> Relevance {
+        let entered = self.suspect_distances.iter().zip(counts).filter(|&(_, &count)| count > 0);
+        Relevance(entered.map(|(distance, _)| distance.unwrap_or(u32::MAX)).min().unwrap_or(0))
+    }
+
+    /// The suspects, and the blocks on the way to those that no run has reached.
+    pub(crate) fn preferred(&self) -> Preferred {
+        if self.suspect_distances.is_empty() {
+            return Preferred::default();
+        }
+        let distances = self.distances_to_unreached(|block| self.is_suspect(block));
+        let is_near =
+            |block: &usize| distances[*block].is_some_and(|it| it <= MAX_PREFERRED_DISTANCE);
+        let blocks = (0..self.blocks.len()).filter(is_near).map(Counter::new).collect();
+        Preferred { operations: self.suspects.clone(), blocks }
+    }
+
+    /// The number of blocks from each block to one that `is_target`, on a path through blocks that are `passable`.
+    fn distances(
+        &self,
+        is_target: impl Fn(usize) -> bool,
+        is_passable: impl Fn(usize) -> bool,
+    ) -> Vec<Option<u32>> {
+        let mut queue = VecDeque::from_iter((0..self.blocks.len()).filter(|&it| is_target(it)));
+        let mut distances = vec![None; self.blocks.len()];
+        queue.iter().for_each(|&block| distances[block] = Some(0u32));
+        while let Some(block) = queue.pop_front() {
+            let distance = distances[block].map(|distance| distance + 1);
+            for predecessor in self.predecessors[block].iter().map(|counter| counter.index()) {
+                if distances[predecessor].is_none() {
+                    distances[predecessor] = distance;
+                    queue.extend(is_passable(predecessor).then_some(predecessor));
+                }
+            }
+        }
+        distances
+    }
+
+    /// The distances to the targets that no run has reached, through the blocks that no run has reached.
+    fn distances_to_unreached(&self, is_target: impl Fn(usize) -> bool) -> Vec<Option<u32>> {
+        self.distances(|it| is_target(it) && !self.is_covered[it], |it| !self.is_covered[it])
     }
 
     pub(crate) fn set_open(&mut self, open: FxHashSet<Span>) {
@@ -78,25 +178,24 @@ impl Guidance {
     /// A score for each basic block, from which seeds get their weights. A block scores higher if
     /// it has an open check, or if it is close to an open check that no run has reached.
     pub(crate) fn importance(&self) -> Vec<f32> {
-        let is_target = |&block: &usize| self.has_open_check[block] && !self.is_covered[block];
-        let mut queue = VecDeque::from_iter((0..self.blocks.len()).filter(is_target));
-        let mut distances = vec![None; self.blocks.len()];
-        queue.iter().for_each(|&block| distances[block] = Some(0u32));
-        while let Some(block) = queue.pop_front() {
-            let distance = distances[block].map(|distance| distance + 1);
-            for predecessor in self.predecessors[block].iter().map(|counter| counter.index()) {
-                if distances[predecessor].is_none() {
-                    distances[predecessor] = distance;
-                    queue.extend((!self.is_covered[predecessor]).then_some(predecessor));
-                }
+        let nearness = |weight: f32, distance: Option<u32>| {
+            distance.map_or(0.0, |distance| weight / distance.max(1) as f32)
+        };
+        let of_check = |(distance, &has_open_check): (Option<u32>, &bool)| {
+            let own = if has_open_check { HAS_OPEN_CHECK } else { 0.0 };
+            BASE + nearness(NEAR_UNREACHED_CHECK, distance) + own
+        };
+        let distances = self.distances_to_unreached(|block| self.has_open_check[block]);
+        let mut scores =
+            Vec::from_iter(distances.into_iter().zip(&self.has_open_check).map(of_check));
+        if !self.suspect_distances.is_empty() {
+            let distances = self.distances_to_unreached(|block| self.is_suspect(block));
+            for (block, distance) in distances.into_iter().enumerate() {
+                let distance = if self.is_suspect(block) { Some(0) } else { distance };
+                scores[block] += nearness(NEAR_SUSPECT, distance);
             }
         }
-        let importance = |(distance, &has_open_check): (Option<u32>, &bool)| {
-            let nearness =
-                distance.map_or(0.0, |distance| NEAR_UNREACHED_CHECK / distance.max(1) as f32);
-            BASE + nearness + if has_open_check { HAS_OPEN_CHECK } else { 0.0 }
-        };
-        distances.into_iter().zip(&self.has_open_check).map(importance).collect()
+        scores
     }
 
     /// What the runs have reached of each function of `code`.

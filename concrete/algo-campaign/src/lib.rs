@@ -24,8 +24,8 @@
 //!
 //! | Modules | Contents |
 //! |---|---|
-//! | `campaign` | the main loop, and what it does with each run; other schedules; how workers share their results |
-//! | `corpus`, `guidance` | the test cases that are kept and their schedule; the distance to open checks |
+//! | `campaign` | the main loop, and what it does with each run; other schedules; runs of an old version; how workers share their results |
+//! | `corpus`, `guidance` | the test cases that are kept and their schedule; the distance to open checks and to a change |
 //! | `comparisons`, `probes`, `fields` | changes that the comparisons and the requests of a run suggest, and the fields of a sample |
 //! | `checksums` | repairs the checksums that a mutation has broken |
 //! | `mutation`, `havoc`, `dictionary` | random changes of test cases and of bytes; tokens and sizes for them |
@@ -64,7 +64,7 @@ use concrete_libc::Options;
 use rustc_hash::FxHashSet;
 use test_case::{Bytes, Entry, TestCase};
 
-pub use campaign::{Campaign, Discoveries};
+pub use campaign::{Campaign, Change, Discoveries, OldBehaviour, OldVersion};
 pub use engine::{Fuzzer, FuzzerOptions, sample_runs};
 pub use minimisation::minimise_iterations;
 pub use replay::Transcript;
@@ -89,6 +89,8 @@ pub struct Plan {
     pub read_entry: Option<fn(&Path) -> Option<Entry>>,
     /// The corpus of an earlier campaign on some version of the program.
     pub earlier_corpus: Vec<TestCase>,
+    /// The change at which the campaign aims, if it compares two versions.
+    pub change: Option<Change>,
     /// The user's tokens.
     pub dictionary: Vec<Bytes>,
     /// The approximate maximum length of a run on generated values, in iterations of loops.
@@ -109,6 +111,7 @@ impl Plan {
             recorded: Vec::new(),
             read_entry: None,
             earlier_corpus: Vec::new(),
+            change: None,
             dictionary: Vec::new(),
             max_length: Self::MAX_LENGTH,
             seed: 0,

@@ -6,7 +6,7 @@ use cfa_vm::Failure;
 use concrete_libc::Ending;
 use test_case::{Bytes, TestCase};
 
-use crate::Transcript;
+use crate::{OldBehaviour, Transcript};
 
 /// A test case that fails a check.
 #[derive(Clone, Debug)]
@@ -28,6 +28,8 @@ pub struct Finding {
     pub sample: Option<usize>,
     /// Whether the failure depends on the order in which threads run.
     pub schedule_need: ScheduleNeed,
+    /// What the old version does on the test case, if the campaign aims at a [change](crate::Plan::change).
+    pub old_behaviour: Option<OldBehaviour>,
 }
 
 /// Whether a failure depends on the order in which threads run.
@@ -60,6 +62,11 @@ pub enum Severity {
 }
 
 impl Finding {
+    /// Whether the test case passes in the old version.
+    pub fn is_regression(&self) -> bool {
+        self.old_behaviour == Some(OldBehaviour::Passes)
+    }
+
     /// How much the finding matters to a user.
     pub fn severity(&self) -> Severity {
         if self.failure.is_survived {
@@ -84,12 +91,12 @@ pub struct SampleRun {
 }
 
 /// What has become of the [recorded](crate::Plan::recorded) test cases.
-#[derive(Clone, Copy, Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub struct RecordedRuns {
     /// How many have been run.
     pub tried: usize,
-    /// How many of these have reached new code.
-    pub kept: usize,
+    /// The indices of those that have reached new code.
+    pub kept: Vec<usize>,
 }
 
 /// What the runs have reached of one function.
@@ -116,6 +123,8 @@ pub struct Report {
     pub coverage: Vec<FunctionCoverage>,
     /// The test cases that together cover all that has been covered without a failing call.
     pub corpus: Vec<TestCase>,
+    /// The number of test cases of the [earlier corpus](crate::Plan::earlier_corpus) that have not been run.
+    pub untried: usize,
     /// The strings that the program has compared its input with.
     pub tokens: Vec<Bytes>,
     /// The unsupported construct that has ended the most runs, with the number of those runs.

@@ -28,7 +28,8 @@
 //! let mut process = Process::new(code.into(), Default::default()).unwrap();
 //! let case = Rc::new(TestCase { input: b"ab"[..].into(), ..TestCase::default() });
 //!
-//! let targets = Targets { is_open: Box::new(|_| true), is_covered: Box::new(|_| true) };
+//! let (is_open, is_covered) = (Box::new(|_| true), Box::new(|_| true));
+//! let targets = Targets { is_open, is_covered, preferred: Default::default() };
 //! let candidates = Explorer::default().explore(&mut process, &case, 1_000, targets);
 //! assert!(candidates.into_iter().any(|it| process.run(&it.apply(&case).into(), 1_000) == Ending::Failed));
 //! # Ok::<(), cfa_c::LoadError>(())
@@ -50,7 +51,7 @@ use cfa::Span;
 use cfa_vm::Counter;
 use concrete_libc::Process;
 use itertools::Itertools;
-use rustc_hash::FxHashMap;
+use rustc_hash::{FxHashMap, FxHashSet};
 use sat_circuit::Solver;
 use steps::{Cost, Deadline, Steps};
 use test_case::{Part, TestCase};
@@ -80,6 +81,27 @@ pub struct Targets {
     pub is_open: Box<dyn Fn(Span) -> bool>,
     /// Whether some run has entered a block.
     pub is_covered: Box<dyn Fn(Counter) -> bool>,
+    /// The targets that are tried first.
+    pub preferred: Preferred,
+}
+
+/// The targets that matter most, such as those of a change.
+#[derive(Default)]
+pub struct Preferred {
+    /// The operations whose checks are to fail.
+    pub operations: FxHashSet<Span>,
+    /// The blocks that are to be entered.
+    pub blocks: FxHashSet<Counter>,
+}
+
+impl Preferred {
+    fn contains(&self, aim: Aim) -> bool {
+        match aim {
+            Aim::Fail(operation) => self.operations.contains(&operation),
+            Aim::Enter(block) => self.blocks.contains(&block),
+            Aim::Match { .. } => false,
+        }
+    }
 }
 
 /// New values for a few bytes of a test case.
@@ -132,8 +154,9 @@ impl Explorer {
         process: &mut Process,
         case: &Rc<TestCase>,
         max_work: u64,
-        targets: Targets,
+        mut targets: Targets,
     ) -> Vec<Candidate> {
+        let preferred = std::mem::take(&mut targets.preferred);
         let shadow = Rc::new(RefCell::new(Shadow::new(targets)));
         process.run_with(shadow.clone(), case, max_work);
         steps::charge(INSTRUCTION_COST, (process.work().min(max_work) * SLOWDOWN) as usize);
@@ -143,7 +166,9 @@ impl Explorer {
         let attempts = |aim| self.attempts.get(&aim).copied().unwrap_or(0);
         let is_match = |aim| matches!(aim, Aim::Match { .. });
         goals.retain(|it| attempts(it.aim) < if is_match(it.aim) { 1 } else { MAX_ATTEMPTS });
-        goals.sort_by_key(|goal| (is_match(goal.aim), attempts(goal.aim)));
+        goals.sort_by_key(|goal| {
+            (!preferred.contains(goal.aim), is_match(goal.aim), attempts(goal.aim))
+        });
 
         let (deadline, mut candidates) = (Deadline::after(SOLVING_STEPS), Vec::new());
         for batch in goals.chunks(QUERIES_PER_SOLVER).take_while(|_| !deadline.is_over()) {

@@ -46,6 +46,25 @@ pub struct Goal<'a> {
     pub headers: &'a [PathBuf],
 }
 
+/// The database that `path` names: itself, or the one in that directory.
+fn database_file(path: &Path) -> PathBuf {
+    if path.is_dir() { path.join("compile_commands.json") } else { path.into() }
+}
+
+/// The C files that the database at `path` compiles.
+///
+/// # Errors
+///
+/// If the database cannot be read.
+pub fn compiled_files(path: &Path) -> Result<Vec<PathBuf>, String> {
+    let commands = database::commands(&database_file(path), &[])?;
+    Ok(commands
+        .into_iter()
+        .filter(|command| command.is_c)
+        .map(|command| command.unit.path)
+        .collect())
+}
+
 /// Reads the program that consists of the `named` files and of what they and the entry function
 /// need from the database at `path`. Named directories limit the search to them.
 ///
@@ -59,7 +78,7 @@ pub fn read_build(
     goal: Goal<'_>,
     remarks: &mut Remarks,
 ) -> Result<Preprocessed, String> {
-    let path = if path.is_dir() { path.join("compile_commands.json") } else { path.into() };
+    let path = database_file(path);
     let database = path.strip_prefix(".").unwrap_or(&path).display().to_string();
     let mut commands = database::commands(&path, settings.ignored_flags)?;
     let (in_assembly, named): (Vec<_>, Vec<_>) =

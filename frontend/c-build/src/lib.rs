@@ -44,7 +44,7 @@ use std::collections::BTreeSet;
 use std::fs;
 use std::path::Path;
 
-pub use build::{Goal, read_build};
+pub use build::{Goal, compiled_files, read_build};
 pub use compiler::{Compiler, HEADER, Mode, first_error, is_built_in, is_clang, is_installed};
 pub use libraries::LinkOptions;
 pub use outline::defined_names;

@@ -3,70 +3,72 @@
 
 use std::collections::BTreeMap;
 
-use baseline::{Baseline, Finding, Severity, Standing};
+use baseline::{Baseline, BaselineFile, Finding, Judgement, Severity, Standing, Strictness};
 
 use crate::file::Proof;
 use crate::outcome::{Outcome, Problem, Verdict};
 
-/// The comparison of a project's results with a baseline: the problems that are not accepted, and
-/// the findings of the baseline that are gone.
+/// The problems of a project's results that are not accepted.
 pub(crate) struct Acceptance {
-    /// The new or worse problems by proof name, the most urgent first.
+    /// The problems that fail, by proof name, the most urgent first.
     new: BTreeMap<String, Vec<Problem>>,
-    pub(crate) obsolete: Vec<Finding>,
+    /// The number of the open and violated checks of the baseline that are fixed or gone.
+    pub(crate) obsolete: usize,
 }
 
-/// Whether this run replaces the baseline's `finding`: its proof has a result in `outcomes`, or is
-/// no longer among `all` proofs of the project.
-fn is_superseded(finding: &Finding, outcomes: &[Outcome<'_>], all: &[Proof]) -> bool {
-    outcomes.iter().any(|outcome| outcome.proof.name == finding.proof && outcome.output.is_ok())
-        || all.iter().all(|proof| proof.name != finding.proof)
-}
-
-/// The baseline that accepts all problems in `outcomes` except errors. Proofs without a result keep
-/// their findings from `old`.
-pub(crate) fn updated(old: &Baseline, outcomes: &[Outcome<'_>], all: &[Proof]) -> Baseline {
-    let kept = old.findings().iter().filter(|it| !is_superseded(it, outcomes, all)).cloned();
-    let problems = outcomes.iter().flat_map(Outcome::problems);
-    Baseline::new(kept.chain(problems.filter_map(|problem| problem.finding)))
+/// The file that accepts all problems in `outcomes` except errors. Those of `all` proofs that have no result keep
+/// their baselines from `old`.
+pub(crate) fn updated(
+    mut old: BaselineFile,
+    outcomes: &[Outcome<'_>],
+    all: &[Proof],
+) -> BaselineFile {
+    old.0.retain(|name, _| all.iter().any(|proof| proof.name == *name));
+    for outcome in outcomes {
+        if let Ok(output) = &outcome.output {
+            old.0.insert(outcome.proof.name.clone(), output.baseline.clone());
+        }
+    }
+    old
 }
 
 impl Acceptance {
-    /// Compares `outcomes`, which cover some of `all` proofs, with `baseline`. Without a baseline,
-    /// every problem that no `cpa-reviewed` comment accepts is new, and an assumption is not a
-    /// problem.
+    /// Compares `outcomes` with the baselines in `file`. Without a file, every problem that no `cpa-reviewed`
+    /// comment accepts fails, and an assumption is not a problem.
     pub(crate) fn new(
-        baseline: Option<&Baseline>,
+        file: Option<&BaselineFile>,
+        strictness: Strictness,
         outcomes: &[Outcome<'_>],
-        all: &[Proof],
     ) -> Self {
-        let mut problems = Vec::from_iter(outcomes.iter().map(Outcome::problems));
-        if baseline.is_none() {
-            let is_assumption = |it: &Finding| it.severity == Severity::Assumed;
-            for of_proof in &mut problems {
-                of_proof.retain(|problem| !problem.finding.as_ref().is_some_and(is_assumption));
-            }
-        }
-        let findings = problems.iter().flatten().filter_map(|problem| problem.finding.clone());
-        let comparison =
-            baseline.unwrap_or(&Baseline::default()).compare(&Vec::from_iter(findings));
-        let mut standings = comparison.standings.into_iter();
-        let mut new = BTreeMap::new();
-        for (outcome, mut problems) in outcomes.iter().zip(problems) {
-            problems.retain_mut(|problem| {
-                let standing = problem.finding.as_ref().and_then(|_| standings.next());
-                if let Some(Standing::Worse(how)) = &standing {
-                    problem.message += &format!(" (worse than when it was accepted: {how})");
+        let (mut acceptance, none) =
+            (Self { new: BTreeMap::new(), obsolete: 0 }, Baseline::default());
+        for outcome in outcomes {
+            let mut problems = outcome.problems();
+            match (&outcome.output, file) {
+                (Ok(output), Some(file)) => {
+                    let old = file.0.get(&outcome.proof.name).unwrap_or(&none);
+                    let comparison = old.compare(&output.baseline, strictness);
+                    acceptance.obsolete += comparison.obsolete.len();
+                    problems.retain_mut(|problem| {
+                        let Some(index) = problem.finding else { return true };
+                        problem.verdict = comparison.judgements[index].into();
+                        problem.message += &remark(&comparison.standings[index]);
+                        comparison.judgements[index] != Judgement::Passed
+                    });
+                    problems.sort_by_key(|problem| std::cmp::Reverse(problem.verdict));
                 }
-                standing != Some(Standing::Accepted)
-            });
-            // A check may have a finding for each call.
-            problems.dedup_by(|one, other| one.message == other.message);
-            new.insert(outcome.proof.name.clone(), problems);
+                (Ok(output), None) => {
+                    let fails =
+                        |it: &Finding| it.severity > Severity::Assumed && it.review.is_none();
+                    problems.retain(|it| {
+                        it.finding.is_none_or(|it| fails(&output.baseline.findings[it]))
+                    });
+                }
+                (Err(_), _) => {}
+            }
+            acceptance.new.insert(outcome.proof.name.clone(), problems);
         }
-        let mut obsolete = comparison.obsolete;
-        obsolete.retain(|finding| is_superseded(finding, outcomes, all));
-        Self { new, obsolete }
+        acceptance
     }
 
     /// The problems of a proof that are new or worse.
@@ -77,5 +79,15 @@ impl Acceptance {
     /// The verdict of a proof, counting only its new or worse problems.
     pub(crate) fn judge(&self, outcome: &Outcome<'_>) -> Verdict {
         self.new_problems(outcome).first().map_or(Verdict::Proved, |problem| problem.verdict)
+    }
+}
+
+/// What is added to the message of a problem with this `standing`.
+fn remark(standing: &Standing) -> String {
+    match standing {
+        Standing::Worse(how) => format!(" (worse than when it was accepted: {how})"),
+        Standing::LostProof { .. } => " (it is proved in the baseline)".into(),
+        Standing::Unrepeated(_) => " (the time did not suffice to repeat its proof)".into(),
+        Standing::Accepted | Standing::New | Standing::Broken => String::new(),
     }
 }

@@ -3,13 +3,14 @@
 //!
 //! An entry is one file, which appears at once by a rename. Its first line is the digest of its key and
 //! its text, so a damaged or misplaced entry is a miss. Writers need no lock: all results for one key
-//! are valid.
+//! are valid. The time of modification of an entry is that of its last use, and the entries that were used
+//! longest ago are removed when the directory is too large.
 
 use std::collections::BTreeMap;
 use std::fs::{self, File};
 use std::io::{self, Read, Write};
 use std::path::{Path, PathBuf};
-use std::time::SystemTime;
+use std::time::{Duration, SystemTime};
 
 use report::witness::file_hash;
 use serde::Serialize;
@@ -20,6 +21,11 @@ use crate::snapshot::{Digests, Snapshot};
 
 /// The compiler may heed the environment variables whose names have one of these parts.
 const COMPILER_VARIABLES: [&str; 6] = ["PATH", "FLAGS", "CC", "CLANG", "SDK", "SYSROOT"];
+
+/// The size to which a cache is pruned, unless the user gives another.
+pub const DEFAULT_CACHE_LIMIT: &str = "1GB";
+/// A temporary file or a lock of this age belongs to no running process.
+const ABANDONED: Duration = Duration::from_secs(24 * 60 * 60);
 
 /// The SHA-256 of a list of byte strings, in hexadecimal. Different lists have different encodings.
 pub fn digest(parts: impl IntoIterator<Item = impl AsRef<[u8]>>) -> String {
@@ -54,10 +60,12 @@ impl Cache {
         let at = |path: &Path, error| format!("{}: {error}", path.display());
         fs::create_dir_all(directory).map_err(|error| at(directory, error))?;
         let verifier = build_id(verifier).map_err(|error| at(verifier, error))?;
-        Ok(Self { directory: directory.into(), verifier })
+        let directory = directory.canonicalize().map_err(|error| at(directory, error))?;
+        Ok(Self { directory, verifier })
     }
 
-    pub(crate) fn directory(&self) -> &Path {
+    /// The absolute path of the directory.
+    pub fn directory(&self) -> &Path {
         &self.directory
     }
 
@@ -82,7 +90,10 @@ impl Cache {
 
     /// The value for a key; `None` if there is none, or it is damaged.
     pub fn get<T: DeserializeOwned>(&self, key: &str) -> Option<T> {
-        let entry = fs::read_to_string(self.directory.join(key)).ok()?;
+        let mut file = File::open(self.directory.join(key)).ok()?;
+        // Only the owner may set the time, and others then lose the entry sooner.
+        let _ = file.set_modified(SystemTime::now());
+        let entry = io::read_to_string(&mut file).ok()?;
         let (checksum, text) = entry.split_once('\n')?;
         serde_json::from_str((checksum == digest([key, text])).then_some(text)?).ok()
     }
@@ -98,6 +109,44 @@ impl Cache {
         };
         if let Err(error) = write() {
             eprintln!("Warning: cannot write to {}: {error}", self.directory.display());
+        }
+    }
+
+    /// Waits until no other process computes the value for `key`, and keeps others waiting until the file is
+    /// closed or the process ends. `None` if the file system has no locks, which costs only time.
+    pub fn lock(&self, key: &str) -> Option<File> {
+        let file = File::create(self.directory.join(key).with_extension("lock")).ok()?;
+        file.lock().ok().map(|()| file)
+    }
+
+    /// Removes the entries that were used longest ago until the others have at most `limit` bytes, and the files
+    /// that killed processes have left. Files that the cache has not written stay.
+    pub fn prune(&self, limit: u64) {
+        let mut entries = Vec::new();
+        for entry in fs::read_dir(&self.directory).into_iter().flatten().flatten() {
+            let name = entry.file_name().to_string_lossy().into_owned();
+            let Ok((time, size)) = entry.metadata().and_then(|it| Ok((it.modified()?, it.len())))
+            else {
+                continue;
+            };
+            let is_key =
+                |text: &str| text.len() == 64 && text.bytes().all(|it| it.is_ascii_hexdigit());
+            let is_transient =
+                name.starts_with(".tmp") || name.strip_suffix(".lock").is_some_and(is_key);
+            if is_key(&name) {
+                entries.push((std::cmp::Reverse(time), size, entry.path()));
+            } else if is_transient && time.elapsed().is_ok_and(|age| age > ABANDONED) {
+                // Another process may have removed it.
+                let _ = fs::remove_file(entry.path());
+            }
+        }
+        entries.sort();
+        let mut total = 0;
+        for (_, size, path) in entries {
+            total += size;
+            if total > limit {
+                let _ = fs::remove_file(path);
+            }
         }
     }
 
@@ -149,6 +198,22 @@ fn build_id(executable: &Path) -> io::Result<String> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn pruning_removes_the_entries_that_were_used_longest_ago() {
+        let directory = tempfile::tempdir().unwrap();
+        let cache = Cache::open(directory.path(), &std::env::current_exe().unwrap()).unwrap();
+        let keys = ["a", "b", "c"].map(|name| cache.key([name]));
+        keys.iter().for_each(|key| cache.put(key, &123));
+        for name in keys.iter().map(String::as_str).chain([".tmpAbC", "notes"]) {
+            let file = File::options().append(true).create(true).open(directory.path().join(name));
+            file.unwrap().set_modified(SystemTime::UNIX_EPOCH).unwrap();
+        }
+        assert_eq!(cache.get(&keys[0]), Some(123));
+        cache.prune(100);
+        assert_eq!(keys.map(|key| cache.contains(&key)), [true, false, false]);
+        assert_eq!([".tmpAbC", "notes"].map(|name| cache.contains(name)), [false, true]);
+    }
 
     #[test]
     fn damaged_and_misplaced_entries_are_misses() {

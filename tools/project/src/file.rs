@@ -40,6 +40,7 @@ struct Settings {
     timelimit: Option<String>,
     memlimit: Option<String>,
     samples: Vec<String>,
+    recorded: Vec<Spanned<String>>,
     corpus: Vec<Spanned<String>>,
     dictionaries: Vec<Spanned<String>>,
     arguments: Vec<String>,
@@ -77,19 +78,6 @@ impl Proof {
             }
         }
         (format!("{:?}", LIMITS.map(|option| self.option(option))), others)
-    }
-
-    /// The path of `file` relative to the directory of the proof. The path stays absolute if the
-    /// two share only the root.
-    pub(crate) fn relative_path(&self, file: &str) -> String {
-        let (Ok(directory), path) = (self.directory.canonicalize(), Path::new(file)) else {
-            return file.into();
-        };
-        let mut bases = directory.ancestors().filter(|base| base.parent().is_some()).enumerate();
-        let relative = bases.find_map(|(steps, base)| {
-            Some("../".repeat(steps) + &path.strip_prefix(base).ok()?.to_string_lossy())
-        });
-        relative.unwrap_or_else(|| file.into())
     }
 
     /// The last value of an option such as `--cores`.
@@ -285,6 +273,7 @@ impl Settings {
             .iter()
             .chain(&self.specifications)
             .chain(&self.include)
+            .chain(&self.recorded)
             .chain(&self.corpus)
             .chain(&self.dictionaries)
             .chain(&self.compile_commands)
@@ -304,6 +293,7 @@ fn options(defaults: &Settings, own: &Settings, uses_contracts: bool) -> Vec<Str
         let replaced = settings.replace.iter();
         arguments.extend(replaced.map(|it| format!("--replace-call-with-contract={it}")));
         arguments.extend(settings.samples.iter().map(|command| format!("--sample={command}")));
+        arguments.extend(settings.recorded.iter().map(|it| format!("--recorded={}", it.get_ref())));
         arguments.extend(settings.corpus.iter().map(|it| format!("--corpus={}", it.get_ref())));
         let dictionaries = settings.dictionaries.iter();
         arguments.extend(dictionaries.map(|file| format!("--dictionary={}", file.get_ref())));

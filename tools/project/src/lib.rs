@@ -48,26 +48,32 @@ use std::io::Write;
 use std::num::NonZeroUsize;
 use std::path::{Path, PathBuf};
 
-use baseline::Baseline;
+use baseline::{BaselineFile, Strictness};
+use bytesize::ByteSize;
 use cluster::Shard;
 use indicatif::{ProgressBar, ProgressStyle};
 use rayon::iter::{IntoParallelIterator, ParallelBridge, ParallelIterator};
-use report::verdict::{EXIT_OPEN, EXIT_VIOLATED};
+use report::verdict::{EXIT_INCOMPLETE, EXIT_OPEN, EXIT_VIOLATED};
 
 use crate::acceptance::Acceptance;
-pub use crate::cache::{Cache, digest};
+pub use crate::cache::{Cache, DEFAULT_CACHE_LIMIT, digest};
 pub use crate::description::{Body, Dependencies, Description, Layout};
 use crate::file::Proof;
 pub use crate::interruption::Interruption;
 pub use crate::litani::{LITANI_OPTION, run_litani_job};
 use crate::outcome::{Outcome, Verdict};
+pub use crate::runner::first_error;
 use crate::runner::{NOT_RUN, Runner};
 pub use crate::snapshot::{Digests, has_hidden_input};
+
+/// The name of the project file that `cpa-verify` looks for if it is given no program.
+pub const FILE_NAME: &str = "cpa.toml";
 
 /// Runs the proofs of a project file in parallel.
 ///
 /// Exit codes: 0 if all are proved or their findings are in the baseline; otherwise 2 if a proof cannot
-/// be run, 10 if a check is violated, or else 20. 1 for wrong arguments or a wrong project file. After SIGINT
+/// be run, 10 if a check is violated, 20 if one is open, or 30 if a comparison is incomplete.
+/// 1 for wrong arguments or a wrong project file. After SIGINT
 /// or SIGTERM the results so far are written, and the code is 130 or 143.
 #[derive(clap::Parser, Debug)]
 #[command(name = "cpa-verify", max_term_width = 100)]
@@ -90,18 +96,30 @@ pub struct Args {
     /// A directory in which results are kept and found again. It may be shared.
     #[arg(long, value_name = "DIR")]
     cache: Option<PathBuf>,
+    /// The size beyond which the entries of the cache that were used longest ago are removed.
+    #[arg(long, value_name = "SIZE", default_value = DEFAULT_CACHE_LIMIT)]
+    cache_limit: ByteSize,
+    /// With --since, keep nothing in the directory of git.
+    #[arg(long, conflicts_with = "cache")]
+    no_cache: bool,
     /// Write junit.xml, results.sarif, coverage.info, index.html and a report of each proof to a directory.
     #[arg(long, value_name = "DIR")]
     output_path: Option<PathBuf>,
-    /// Fail only on open or violated checks that this file does not list.
+    /// Fail only on a violation that this file does not list, or a proof that it has and the run has lost.
     #[arg(long, value_name = "FILE")]
     baseline: Option<PathBuf>,
     /// Write the open and violated checks to a file, and accept them. Its entries for other proofs stay.
     #[arg(long, value_name = "FILE", conflicts_with = "baseline")]
     write_baseline: Option<PathBuf>,
-    /// Like --baseline, for the same command on a git revision.
-    #[arg(long, value_name = "REVISION")]
+    /// Fail only on evidence that the change since a git revision has broken something.
+    #[arg(long, value_name = "REVISION", conflicts_with_all = ["baseline", "write_baseline", "slurm"])]
     since: Option<String>,
+    /// With --since or --baseline, fail on each open check and each assumption that is new or worse.
+    #[arg(long)]
+    strict: bool,
+    /// In a job of GitHub Actions, annotate the lines of the findings and add the result to the job's summary.
+    #[arg(long)]
+    github: bool,
     /// Submit the proofs to SLURM as an array of N shards, which fill the cache. Submitting again resumes.
     #[arg(long, value_name = "N", requires = "cache")]
     #[arg(conflicts_with_all = ["shard", "baseline", "write_baseline", "list"])]
@@ -112,6 +130,23 @@ pub struct Args {
     /// Print the command of each selected proof, and exit.
     #[arg(long)]
     list: bool,
+}
+
+impl Args {
+    /// Whether all proofs are to be run.
+    pub fn names_no_proof(&self) -> bool {
+        self.names.is_empty()
+    }
+
+    /// The options that make the verifier compare a proof with the revision of `--since`, if there is one.
+    fn comparison(&self) -> Vec<String> {
+        let Some(revision) = &self.since else { return Vec::new() };
+        let mut options =
+            vec![format!("--since={revision}"), format!("--cache-limit={}", self.cache_limit.0)];
+        options.extend(self.strict.then(|| "--strict".into()));
+        options.extend(self.no_cache.then(|| "--no-cache".into()));
+        options
+    }
 }
 
 /// Runs the selected proofs with a `verifier`, prints the table, and returns the exit code.
@@ -125,7 +160,8 @@ pub fn run(args: &Args, verifier: &Path) -> Result<u8, String> {
     let cache = cache.as_ref();
     let interruption = &Interruption::watch()?;
     let (writes_reports, digests) = (args.output_path.is_some(), Default::default());
-    let runner = Runner { verifier, cache, writes_reports, interruption, digests };
+    let comparison = args.comparison();
+    let runner = Runner { verifier, cache, writes_reports, comparison, interruption, digests };
     let selected = select(&all, args)?.into_par_iter();
     let mut proofs: Vec<_> = selected.map(|proof| complete(proof, args, &runner)).collect();
     starter_kit::refuse_conflicts(&mut proofs, verifier);
@@ -144,20 +180,29 @@ pub fn run(args: &Args, verifier: &Path) -> Result<u8, String> {
         return print(&String::from_iter(proofs.iter().map(line))).map(|()| 0);
     }
     let mut baseline = match (&args.baseline, &args.write_baseline) {
-        (Some(path), _) => Baseline::read(path)?,
+        (Some(path), _) => BaselineFile::read(path)?,
         // It is written anew if it is missing or damaged.
-        (None, Some(path)) => Baseline::read(path).unwrap_or_default(),
-        (None, None) => Baseline::default(),
+        (None, Some(path)) => BaselineFile::read(path).unwrap_or_default(),
+        (None, None) => BaselineFile::default(),
     };
     let outcomes = run_all(&proofs, &runner, args.jobs)?;
+    cache.inspect(|cache| cache.prune(args.cache_limit.0));
     // The checks that a signal has left open are no findings to accept.
     let new_baseline = args.write_baseline.as_ref().filter(|_| interruption.exit_code().is_none());
     if new_baseline.is_some() {
-        baseline = acceptance::updated(&baseline, &outcomes, &all);
+        baseline = acceptance::updated(baseline, &outcomes, &all);
     }
     let has_baseline = args.baseline.is_some() || args.write_baseline.is_some();
-    let acceptance = Acceptance::new(has_baseline.then_some(&baseline), &outcomes, &all);
-    print(&reports::table(&outcomes, &acceptance, all.len()))?;
+    let strictness = if args.strict { Strictness::Strict } else { Strictness::Evidence };
+    let acceptance = Acceptance::new(has_baseline.then_some(&baseline), strictness, &outcomes);
+    let text = match args.since {
+        Some(_) => reports::answers(&outcomes),
+        None => reports::table(&outcomes, &acceptance, all.len()),
+    };
+    print(&text)?;
+    if args.github {
+        report::github::publish(&sarif::log(&outcomes), &text)?;
+    }
     if let Some(path) = new_baseline {
         write(path, &baseline.to_string())?;
     }
@@ -169,6 +214,7 @@ pub fn run(args: &Args, verifier: &Path) -> Result<u8, String> {
     }
     Ok(match outcomes.iter().map(|it| acceptance.judge(it)).max() {
         None | Some(Verdict::Proved) => 0,
+        Some(Verdict::Incomplete) => EXIT_INCOMPLETE,
         Some(Verdict::Open) => EXIT_OPEN,
         Some(Verdict::Violated) => EXIT_VIOLATED,
         Some(Verdict::Error) => 2,
@@ -218,7 +264,10 @@ fn run_all<'p>(
         progress.set_message(proof.name.clone());
         let outcome = runner.run(proof);
         progress.inc(1);
-        if outcome.time.is_some() && runner.interruption.exit_code().is_none() {
+        if outcome.time.is_some()
+            && runner.comparison.is_empty()
+            && runner.interruption.exit_code().is_none()
+        {
             let (done, verdict) = (progress.position(), outcome.verdict().name());
             let line = format!("[{done}/{}] {}: {verdict}", proofs.len(), proof.name);
             // A closed standard error must not end the run.

@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use baseline::{Finding, Severity};
+use baseline::{Baseline, Judgement, Severity};
 use report::summary::{CoveredLine, UsedContract};
 use report::verdict::VerdictLine;
 use serde::{Deserialize, Serialize};
@@ -21,6 +21,8 @@ pub(crate) struct Output {
     /// The `run` object of the verifier's SARIF log.
     pub(crate) run: Value,
     pub(crate) report: Option<String>,
+    /// The lines and findings of the run; empty with `--since`, where the verifier compares them itself.
+    pub(crate) baseline: Baseline,
     /// Whether the report shows an earlier version of the files, which differs in unreached code.
     pub(crate) is_report_older: bool,
     pub(crate) coverage: Vec<CoveredLine>,
@@ -37,10 +39,23 @@ struct Properties {
     verdict: String,
     contracts: Vec<UsedContract>,
     lines: Lines,
+    change: Option<Answer>,
+}
+
+/// What the verifier says about the change with `--since`.
+#[derive(Serialize, Deserialize)]
+pub(crate) struct Answer {
+    pub(crate) result: Judgement,
+    /// The lines that a single run would print.
+    pub(crate) text: Vec<String>,
 }
 
 impl Output {
-    pub(crate) fn new(sarif: &str, report: Option<String>) -> serde_json::Result<Self> {
+    pub(crate) fn new(
+        sarif: &str,
+        report: Option<String>,
+        baseline: Baseline,
+    ) -> serde_json::Result<Self> {
         let mut log: Value = serde_json::from_str(sarif)?;
         let mut run = log.pointer_mut("/runs/0").map(Value::take).unwrap_or_default();
         let properties = Properties::deserialize(&run["properties"])?;
@@ -50,6 +65,7 @@ impl Output {
             properties,
             run,
             report,
+            baseline,
             is_report_older: false,
             coverage,
             unreached: Vec::new(),
@@ -93,6 +109,8 @@ pub(crate) struct Lines {
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Verdict {
     Proved,
+    /// The comparison with an old version has ended before it could tell.
+    Incomplete,
     Open,
     Violated,
     Error,
@@ -102,6 +120,7 @@ impl Verdict {
     pub(crate) fn name(self) -> &'static str {
         match self {
             Self::Proved => "TRUE",
+            Self::Incomplete => "INCOMPLETE",
             Self::Open => "UNKNOWN",
             Self::Violated => "FALSE",
             Self::Error => "ERROR",
@@ -109,11 +128,22 @@ impl Verdict {
     }
 }
 
+impl From<Judgement> for Verdict {
+    fn from(judgement: Judgement) -> Self {
+        match judgement {
+            Judgement::Passed => Self::Proved,
+            Judgement::Incomplete => Self::Incomplete,
+            Judgement::Open => Self::Open,
+            Judgement::Violated => Self::Violated,
+        }
+    }
+}
+
 /// A check that is open or violated, or another reason why a proof has failed.
 pub(crate) struct Problem {
     pub(crate) verdict: Verdict,
-    /// What a baseline may accept; `None` for an error.
-    pub(crate) finding: Option<Finding>,
+    /// The index of the finding in the baseline of the run; `None` for an error.
+    pub(crate) finding: Option<usize>,
     pub(crate) message: String,
 }
 
@@ -133,6 +163,11 @@ impl Outcome<'_> {
             Some(VerdictLine::False { .. }) => Verdict::Violated,
             Some(VerdictLine::Unknown) | None => Verdict::Open,
         }
+    }
+
+    /// The answer about the change, with `--since`.
+    pub(crate) fn answer(&self) -> Option<&Answer> {
+        self.output.as_ref().ok()?.properties.change.as_ref()
     }
 
     pub(crate) fn lines(&self) -> Lines {
@@ -160,43 +195,37 @@ impl Outcome<'_> {
                 return vec![Problem { verdict: Verdict::Error, finding: None, message }];
             }
         };
-        let idle = Vec::deserialize(&output.run["properties"]["idle_reviews"]).unwrap_or_default();
-        let mut problems =
-            Vec::from_iter(idle.into_iter().map(|it| self.problem(it, String::new())));
+        if let Some(Answer { result, text }) = self.answer() {
+            let problem =
+                Problem { verdict: (*result).into(), finding: None, message: text.join("\n") };
+            return Vec::from_iter((*result != Judgement::Passed).then_some(problem));
+        }
+        let findings = &output.baseline.findings;
+        let problem = |holder: &Value, message: String| {
+            let index = usize::deserialize(&holder["finding"]).ok()?;
+            let is_violation = findings.get(index)?.severity == Severity::Violated;
+            let verdict = if is_violation { Verdict::Violated } else { Verdict::Open };
+            Some(Problem { verdict, finding: Some(index), message })
+        };
+        let mut problems = Vec::new();
         for assumption in sarif::items(&output.run["properties"]["stated_assumptions"]) {
-            let message =
-                format!("it assumes that {}", assumption["clause"].as_str().unwrap_or_default());
-            let finding = Finding::deserialize(&assumption["finding"]);
-            problems.extend(finding.map(|it| self.problem(it, message)));
+            let clause = assumption["clause"].as_str().unwrap_or_default();
+            problems.extend(problem(assumption, format!("it assumes that {clause}")));
         }
         // A callback that is assumed not to run has open checks, on which TRUE does not depend.
         if self.verdict() == Verdict::Proved {
             return problems;
         }
         let reason = output.notifications().last().unwrap_or("it is not proved");
-        let of_run = Finding::deserialize(&output.run["properties"]["finding"]);
-        problems.extend(of_run.map(|it| self.problem(it, reason.into())));
+        problems.extend(problem(&output.run["properties"], reason.into()));
         for result in sarif::items(&output.run["results"]).flat_map(sarif::with_same_cause) {
-            let findings = Vec::deserialize(&result["properties"]["findings"]);
-            let findings = findings.expect("the verifier gives each result its findings");
-            problems.extend(findings.into_iter().map(|it| self.problem(it, message(result))));
+            problems.extend(problem(&result["properties"], message(result)));
         }
         // An unsupported construct tends to be the cause of the other open checks.
         let is_cause =
-            |it: &Problem| it.finding.as_ref().is_some_and(|it| it.rule == "unsupported");
+            |it: &Problem| it.finding.is_some_and(|it| findings[it].rule == "unsupported");
         problems.sort_by_key(|problem| std::cmp::Reverse((problem.verdict, is_cause(problem))));
         problems
-    }
-
-    fn problem(&self, finding: Finding, message: String) -> Problem {
-        let is_violation = finding.severity == Severity::Violated;
-        let verdict = if is_violation { Verdict::Violated } else { Verdict::Open };
-        let mut finding = Finding { proof: self.proof.name.clone(), ..finding };
-        // A Makefile names its sources by absolute paths, which another checkout does not have.
-        for line in [&mut finding.line].into_iter().chain(&mut finding.call) {
-            line.file = self.proof.relative_path(&line.file);
-        }
-        Problem { verdict, finding: Some(finding), message }
     }
 }
 

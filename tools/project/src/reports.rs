@@ -4,6 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
+use baseline::Judgement;
 use comfy_table::CellAlignment;
 use quick_xml::escape::escape;
 use report::text::some_of;
@@ -18,8 +19,6 @@ const MAX_FINDINGS: usize = 3;
 pub(crate) const MAX_WRITTEN_FINDINGS: usize = 50;
 /// The most assumptions that are printed.
 const MAX_ASSUMPTIONS: usize = 20;
-/// The most lines with obsolete findings that are printed.
-const MAX_OBSOLETE: usize = 12;
 
 pub(crate) const HEADINGS: [&str; 8] =
     ["Proof", "Result", "proved", "dead", "violated", "open", "assumed", "time"];
@@ -125,7 +124,12 @@ fn conclusion(outcomes: &[Outcome<'_>], acceptance: &Acceptance, total: usize) -
     lines.extend(errors.iter().map(|(error, names)| format!("{}: {error}", some_of(names, 1))));
     lines.extend(assumptions(outcomes));
     lines.extend(caveats(outcomes));
-    lines.extend(baseline::describe_obsolete(&acceptance.obsolete, MAX_OBSOLETE));
+    if acceptance.obsolete > 0 {
+        lines.push(format!(
+            "Checks of the baseline that are fixed or gone: {}",
+            acceptance.obsolete
+        ));
+    }
     for outcome in outcomes {
         if let reviewed @ 1.. = outcome.lines().reviewed {
             lines.push(format!("{}: reviewed lines, not proved: {reviewed}", outcome.proof.name));
@@ -144,6 +148,31 @@ fn conclusion(outcomes: &[Outcome<'_>], acceptance: &Acceptance, total: usize) -
     }
     lines.push(last);
     lines
+}
+
+/// The answers of `--since`. The proofs whose code is the same are only counted, unless there is only one proof.
+pub(crate) fn answers(outcomes: &[Outcome<'_>]) -> String {
+    let (mut paragraphs, mut unchanged) = (Vec::new(), 0);
+    for outcome in outcomes {
+        let name = &outcome.proof.name;
+        match (&outcome.output, outcome.answer()) {
+            (Err(error), _) => paragraphs.push(format!("{name}: {error}")),
+            (_, Some(answer)) if outcomes.len() == 1 => paragraphs.push(answer.text.join("\n")),
+            (_, Some(answer)) if answer.text.len() > 1 => {
+                paragraphs.push(format!("{name}:\n{}", answer.text.join("\n")));
+            }
+            (Ok(_), _) => unchanged += 1,
+        }
+    }
+    if outcomes.len() > 1 {
+        let has_passed =
+            |it: &&Outcome<'_>| it.answer().is_some_and(|it| it.result == Judgement::Passed);
+        let (passed, all) = (outcomes.iter().filter(has_passed).count(), outcomes.len());
+        paragraphs.push(format!(
+            "{passed} of {all} proofs have passed; the code of {unchanged} is the same."
+        ));
+    }
+    paragraphs.join("\n\n") + "\n"
 }
 
 pub(crate) fn table(outcomes: &[Outcome<'_>], acceptance: &Acceptance, total: usize) -> String {
@@ -189,7 +218,7 @@ fn junit(outcomes: &[Outcome<'_>], acceptance: &Acceptance) -> String {
         "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n\
          <testsuite name=\"cpa-verify\" tests=\"{}\" failures=\"{}\" errors=\"{}\">\n{}</testsuite>\n",
         outcomes.len(),
-        count(Verdict::Open) + count(Verdict::Violated),
+        count(Verdict::Incomplete) + count(Verdict::Open) + count(Verdict::Violated),
         count(Verdict::Error),
         String::from_iter(outcomes.iter().map(case))
     )
@@ -208,6 +237,6 @@ pub(crate) fn write_all(
     let coverage = coverage::by_file(outcomes);
     crate::write(&directory.join("coverage.info"), &coverage::lcov(&coverage))?;
     crate::write(&directory.join("junit.xml"), &junit(outcomes, acceptance))?;
-    crate::write(&directory.join("results.sarif"), &sarif::log(outcomes))?;
+    crate::write(&directory.join("results.sarif"), &sarif::log(outcomes).to_string())?;
     crate::write(&directory.join("index.html"), &index::page(outcomes, acceptance, &coverage))
 }

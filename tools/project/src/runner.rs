@@ -12,7 +12,8 @@ use std::path::Path;
 use std::process::{Child, ChildStdout, Command, Stdio};
 use std::time::{Instant, SystemTime};
 
-use report::verdict::EXIT_VIOLATED;
+use baseline::{Baseline, BaselineFile};
+use report::verdict::{EXIT_INCOMPLETE, EXIT_OPEN, EXIT_VIOLATED};
 use serde::{Deserialize, Serialize};
 use tempfile::TempDir;
 
@@ -31,6 +32,9 @@ pub(crate) struct Runner<'a> {
     pub(crate) verifier: &'a Path,
     pub(crate) cache: Option<&'a Cache>,
     pub(crate) writes_reports: bool,
+    /// The options with which each proof is compared with a revision; empty without `--since`. The verifier then
+    /// keeps its own results.
+    pub(crate) comparison: Vec<String>,
     pub(crate) interruption: &'a Interruption,
     /// The digests of the files. The files no longer change once the sources are generated.
     pub(crate) digests: Digests,
@@ -72,6 +76,9 @@ impl Runner<'_> {
     }
 
     fn output(&self, proof: &Proof, is_cached: &mut bool) -> Result<Output, String> {
+        if !self.comparison.is_empty() {
+            return self.start(proof)?.verify();
+        }
         let (directory, (limits, arguments)) =
             (&proof.directory, proof.limits_and_other_arguments());
         let first_level =
@@ -84,12 +91,7 @@ impl Runner<'_> {
             *is_cached = true;
             return Ok(output);
         }
-        if self.interruption.exit_code().is_some() {
-            return Err(NOT_RUN.into());
-        }
-        let start = SystemTime::now();
-        let mut process =
-            self.start(proof).map_err(|error| format!("cannot start the verifier: {error}"))?;
+        let (start, mut process) = (SystemTime::now(), self.start(proof)?);
         let Some(description) = process.description() else { return process.verify() };
         let mut output = match self.cache {
             None => process.verify()?,
@@ -125,16 +127,27 @@ impl Runner<'_> {
         Ok(output)
     }
 
-    fn start(&self, proof: &Proof) -> io::Result<Process<'_>> {
+    fn start(&self, proof: &Proof) -> Result<Process<'_>, String> {
+        if self.interruption.exit_code().is_some() {
+            return Err(NOT_RUN.into());
+        }
+        self.spawn(proof).map_err(|error| format!("cannot start the verifier: {error}"))
+    }
+
+    fn spawn(&self, proof: &Proof) -> io::Result<Process<'_>> {
         let scratch = tempfile::tempdir()?;
         let mut command = Command::new(self.verifier);
         command.args(&proof.arguments).arg("--sarif").current_dir(&proof.directory);
-        // A later run may want the report of a result in the cache.
-        if self.writes_reports || self.cache.is_some() {
-            command.arg("--report").arg(scratch.path().join(REPORT)).arg("--describe");
+        if self.comparison.is_empty() {
+            command.arg("--write-baseline").arg(scratch.path().join(BASELINE));
+            // A later run may want the report of a result in the cache.
+            if self.writes_reports || self.cache.is_some() {
+                command.arg("--report").arg(scratch.path().join(REPORT)).arg("--describe");
+            }
         }
+        command.args(&self.comparison);
         if let Some(cache) = self.cache {
-            command.arg("--cache").arg(std::path::absolute(cache.directory())?);
+            command.arg("--cache").arg(cache.directory());
         }
         if !proof.arguments.iter().any(|it| it.starts_with("--cores")) {
             command.arg("--cores=1");
@@ -167,6 +180,7 @@ fn key_for<'k>([general, limited]: &'k [String; 2], output: &Output) -> &'k str 
 /// The name of the HTML report in the scratch directory of a proof.
 const REPORT: &str = "report.html";
 const ERRORS: &str = "errors";
+const BASELINE: &str = "baseline";
 
 /// A running verifier.
 struct Process<'r> {
@@ -200,11 +214,15 @@ impl Process<'_> {
         let status = self.child.wait().map_err(unreadable)?;
         let read = |name| crate::read(&self.scratch.path().join(name)).ok();
         let is_interrupted = was_interrupted(status);
-        if !status.success() && status.code() != Some(EXIT_VIOLATED.into()) && !is_interrupted {
+        let codes = [0, EXIT_VIOLATED, EXIT_OPEN, EXIT_INCOMPLETE].map(|code| Some(code.into()));
+        if !codes.contains(&status.code()) && !is_interrupted {
             return Err(first_error(&read(ERRORS).unwrap_or_default(), status));
         }
-        let mut output =
-            Output::new(&self.printed, read(REPORT)).map_err(|error| unreadable(error.into()))?;
+        let file = self.scratch.path().join(BASELINE);
+        let baseline =
+            if file.exists() { BaselineFile::read(&file)?.into_run() } else { Baseline::default() };
+        let mut output = Output::new(&self.printed, read(REPORT), baseline)
+            .map_err(|error| unreadable(error.into()))?;
         output.is_interrupted = is_interrupted;
         Ok(output)
     }
@@ -218,8 +236,8 @@ impl Drop for Process<'_> {
     }
 }
 
-/// The message of a verifier that has failed.
-pub(crate) fn first_error(errors: &str, status: std::process::ExitStatus) -> String {
+/// The message of a verifier that has failed, given its standard error.
+pub fn first_error(errors: &str, status: std::process::ExitStatus) -> String {
     match ["Error: ", "error: "].iter().find_map(|prefix| errors.split_once(prefix)) {
         Some((_, rest)) => rest.split("\n\n").next().unwrap_or(rest).trim().into(),
         None => format!("the verifier ended with {status}"),

@@ -13,7 +13,7 @@ use crate::outcome::Outcome;
 /// Merges the results of all proofs into one SARIF log, with paths relative to the working
 /// directory. A finding that several proofs share becomes one result, whose property `proofs` names
 /// them.
-pub(crate) fn log(outcomes: &[Outcome<'_>]) -> String {
+pub(crate) fn log(outcomes: &[Outcome<'_>]) -> Value {
     let root = std::env::current_dir().unwrap_or_default();
     let (mut rules, mut notifications) = (BTreeMap::new(), Vec::new());
     let mut results = BTreeMap::<String, Value>::new();
@@ -55,7 +55,7 @@ pub(crate) fn log(outcomes: &[Outcome<'_>]) -> String {
         }],
         "results": Vec::from_iter(results.into_values()),
     });
-    json!({"version": "2.1.0", "runs": [run]}).to_string()
+    json!({"version": "2.1.0", "runs": [run]})
 }
 
 /// A result, and the violations that are listed beneath it.

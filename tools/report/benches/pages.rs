@@ -78,7 +78,7 @@ fn main() {
         let explain = || Violation::new(&program, &sources, &check, &run);
         group.bench_function(id("steps"), |bench| bench.iter(|| black_box(explain())));
         let (source, status) = (sources.excerpt(check.span), Status::Violated(explain().into()));
-        let (Check { id: check, kind, .. }, (function, findings, accepted_because)) =
+        let (Check { id: check, kind, .. }, (function, finding, accepted_because)) =
             (check, Default::default());
         let checks = vec![CheckResult {
             id: check,
@@ -87,7 +87,7 @@ fn main() {
             subject: None,
             function,
             status,
-            findings,
+            finding,
             accepted_because,
         }];
         let verdict = VerdictLine::False { property: None };

@@ -1,85 +1,143 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The result of a run as a change against a baseline.
+//! The result of a run as an answer about a change: what it broke, and how well its lines are checked.
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use baseline::{Baseline, Finding, Severity, Standing};
+use baseline::{Baseline, Comparison, Finding, Judgement, Severity, Standing, Strictness, gist};
+use cfa::Location;
 use cpa_core::CheckId;
+use itertools::Itertools;
+use serde::Serialize;
 
-use crate::checks::{CheckResult, Status};
-use crate::reviewed::KEYWORD;
+use crate::checks::CheckResult;
+use crate::listing::Listing;
 use crate::summary::Summary;
-use crate::verdict::VerdictLine;
+use crate::verdict::{EXIT_INCOMPLETE, EXIT_OPEN, EXIT_VIOLATED, VerdictLine};
 
-/// The difference between a run and its baseline: the findings that are new or worse, and those
-/// that are gone.
+/// What a finding is about.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
+pub enum Subject {
+    /// A check.
+    Check(CheckId),
+    /// The [stated assumption](Summary::stated_assumptions) with this index.
+    Assumption(usize),
+    /// A review comment that accepts nothing.
+    IdleReview,
+    /// The run as a whole.
+    Run,
+}
+
+/// How a finding differs from the old version.
+#[derive(Clone, Debug)]
+pub struct Difference {
+    /// The kind of the difference; never [`Standing::Accepted`].
+    pub standing: Standing,
+    /// What the difference means for the answer.
+    pub judgement: Judgement,
+    /// For a lost proof, what held at the check in the old version, as a condition in C.
+    pub before: Option<String>,
+}
+
+/// The changed lines by how well they are checked.
+#[derive(Clone, Default, Debug, Serialize)]
+pub struct ChangedLines {
+    /// The lines that may be executed, and whose checks all hold.
+    pub proved: usize,
+    /// The lines with an open check that a run has executed.
+    pub tested: usize,
+    /// The lines with an open check that no run has executed, and those that are dead, each as `FILE:LINE`.
+    pub never_reached: Vec<String>,
+    /// The lines with a violation.
+    pub violated: usize,
+    /// The other lines, such as declarations and functions that the program does not call.
+    pub without_analysed_code: usize,
+    /// The lines that are deleted without a replacement.
+    pub deleted: usize,
+}
+
+/// The difference between a run and its baseline.
 #[derive(Clone, Default, Debug)]
 pub struct Change {
+    /// The git revision of the old version; `None` for the file of a baseline.
+    pub revision: Option<String>,
+    /// The answer.
+    pub judgement: Judgement,
     /// The checks that are new or worse.
-    pub worse: BTreeSet<CheckId>,
-    /// The number of further checks that are now blocked, if a new or worse check can be the cause.
-    pub blocked: usize,
-    /// The number of stated assumptions that are new or edited.
-    pub assumptions: usize,
-    /// The greatest severity of a new or worse finding, including a finding about the whole run.
-    pub severity: Option<Severity>,
-    /// The findings of the baseline that the run does not have.
-    pub obsolete: Vec<Finding>,
+    pub checks: BTreeMap<CheckId, Difference>,
+    /// The stated assumptions that are new or edited, each with what it means for the answer.
+    pub assumptions: Vec<(Location, Judgement)>,
+    /// Why the comparison is incomplete, or why the run as a whole is worse.
+    pub reason: Option<String>,
+    /// The changed lines; `None` if the code is the same, so that nothing has been analysed.
+    pub lines: Option<ChangedLines>,
+    /// The assumptions, notes and warnings that the old version did not have, each with such a label.
+    pub remarks: Vec<String>,
+    /// The number of the violations of the old version whose checks are proved or gone.
+    pub fixed_violations: usize,
 }
 
 impl Change {
-    /// Lists the violations that the baseline accepts and then the others, at most `limit` of each.
-    pub(crate) fn old_and_new_violations(
-        &self,
-        checks: &[CheckResult],
-        limit: usize,
-    ) -> Vec<String> {
-        let violated = checks.iter().filter(|check| check.violation().is_some());
-        let (new, old): (Vec<_>, Vec<_>) =
-            violated.partition(|check| self.worse.contains(&check.id));
-        let mut lines = Vec::new();
-        for (heading, checks) in
-            [("Old violations, which the baseline accepts", old), ("New or worse violations", new)]
-        {
-            if checks.is_empty() {
-                continue;
-            }
-            lines.push(format!("{heading}: {}", checks.len()));
-            for check in checks.iter().take(limit) {
-                let source = &check.source;
-                lines.push(format!(
-                    "  {}: [{}] `{}`",
-                    source.location,
-                    check.rule(),
-                    source.text()
-                ));
-            }
-            if checks.len() > limit {
-                lines.push(format!("  ... and {} more (all with --verbose)", checks.len() - limit));
-            }
+    /// The exit code of the run.
+    pub fn exit_code(&self) -> u8 {
+        exit_code(self.judgement)
+    }
+
+    /// Makes the comparison incomplete for a `reason`, unless it has evidence already.
+    pub fn cut_short(&mut self, reason: String) {
+        if self.judgement <= Judgement::Incomplete {
+            (self.judgement, self.reason) = (Judgement::Incomplete, Some(reason));
         }
-        lines
+    }
+}
+
+/// The exit code for the answer of a comparison.
+pub fn exit_code(judgement: Judgement) -> u8 {
+    match judgement {
+        Judgement::Passed => 0,
+        Judgement::Incomplete => EXIT_INCOMPLETE,
+        Judgement::Open => EXIT_OPEN,
+        Judgement::Violated => EXIT_VIOLATED,
+    }
+}
+
+/// What a baseline needs of a run besides its findings.
+#[derive(Clone, Default)]
+pub struct Version {
+    /// The lines, with their proofs.
+    pub listing: Listing,
+    /// As [`Baseline::depth`].
+    pub depth: usize,
+    /// As [`Baseline::search_steps`].
+    pub search_steps: u64,
+    /// The notes on how the input was read.
+    pub notes: Vec<String>,
+}
+
+impl std::fmt::Debug for Version {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        write!(f, "{} lines", self.listing.lines.len())
     }
 }
 
 impl Summary {
-    /// The findings, also the reviewed ones, each with its check if it has one.
-    pub fn findings(&self) -> Vec<(Option<CheckId>, Finding)> {
-        let with_id = |check: &CheckResult| {
-            Vec::from_iter(check.findings.iter().map(|finding| (Some(check.id), finding.clone())))
-        };
-        let mut findings = Vec::from_iter(self.checks.iter().flat_map(with_id));
-        findings.extend(self.idle_reviews.iter().map(|finding| (None, finding.clone())));
-        findings.extend(self.stated_assumptions.iter().map(|it| (None, it.finding.clone())));
-        findings.extend(self.finding_of_run().map(|finding| (None, finding)));
+    /// The findings, also the reviewed ones, in the order of their rows.
+    pub fn findings(&self) -> Vec<(Subject, Finding)> {
+        let of_checks =
+            self.checks.iter().filter_map(|it| Some((Subject::Check(it.id), it.finding.clone()?)));
+        let mut findings = Vec::from_iter(of_checks);
+        findings.extend(self.idle_reviews.iter().map(|it| (Subject::IdleReview, it.clone())));
+        for (index, assumption) in self.stated_assumptions.iter().enumerate() {
+            findings.push((Subject::Assumption(index), assumption.finding.clone()));
+        }
+        findings.extend(self.finding_of_run().map(|finding| (Subject::Run, finding)));
+        findings.sort_by_key(|(_, finding)| finding.row);
         findings
     }
 
     /// The greatest severity of the [findings](Self::findings) without a review.
     pub fn unreviewed_severity(&self) -> Option<Severity> {
         let of_run = self.finding_of_run();
-        let findings = (self.checks.iter().flat_map(|check| &check.findings))
-            .chain(&self.idle_reviews)
+        let findings = (self.checks.iter().flat_map(|check| &check.finding))
             .chain(self.stated_assumptions.iter().map(|it| &it.finding))
             .chain(&of_run);
         findings.filter(|it| it.review.is_none()).map(|it| it.severity).max()
@@ -96,61 +154,140 @@ impl Summary {
         (!is_explained).then(|| Finding::of_run(severity))
     }
 
-    /// Compares the findings with `baseline` and stores the difference in `change`, so that the
-    /// output shows only what is new, worse or gone.
-    pub fn compare_with(&mut self, baseline: &Baseline) {
-        let (checks, findings): (Vec<_>, Vec<_>) = self.findings().into_iter().unzip();
-        let comparison = baseline.compare(&findings);
-        let worse =
-            (0..findings.len()).filter(|&at| comparison.standings[at] != Standing::Accepted);
-        let all = BTreeSet::from_iter(worse.clone().filter_map(|at| checks[at]));
-        let is_blocked = |check: &CheckResult| matches!(check.status, Status::Blocked(_));
-        let causes =
-            self.checks.iter().filter(|check| all.contains(&check.id) && !is_blocked(check));
-        let causes = BTreeSet::from_iter(causes.map(|check| check.id));
-        // One certain fault blocks all that follows it, and would be lost among that.
-        let (shown, total) = (if causes.is_empty() { all.clone() } else { causes }, all.len());
-        let mut regressions = BTreeMap::new();
-        for (check, standing) in checks.iter().zip(&comparison.standings) {
-            if let (Some(check), Standing::Worse(how)) = (check, standing) {
-                regressions.insert(*check, how);
+    /// The assumptions, the notes on the input, and the warnings, each with its label.
+    fn remarks(&self) -> impl Iterator<Item = String> {
+        let is_stated =
+            |text: &&String| self.stated_assumptions.iter().any(|it| it.clause == **text);
+        let assumptions = self.assumptions.iter().filter(move |text| !is_stated(text));
+        let notes = self.version_of_code.iter().flat_map(|version| &version.notes);
+        (self.warnings.iter().map(|text| format!("Warning: {text}")))
+            .chain(assumptions.map(|text| format!("Assumed: {text}")))
+            .chain(notes.map(|text| format!("Note: {text}")))
+    }
+
+    /// The result as a baseline for later versions, with the [findings](Self::findings) in their order.
+    pub fn baseline(&self) -> Baseline {
+        let version = self.version_of_code.as_ref();
+        Baseline {
+            lines: version.map(|it| it.listing.lines.clone()).unwrap_or_default(),
+            findings: self.findings().into_iter().map(|(_, finding)| finding).collect(),
+            depth: version.map_or(0, |it| it.depth),
+            search_steps: version.map_or(0, |it| it.search_steps),
+            remarks: self.remarks().map(|text| gist(&text)).collect(),
+        }
+    }
+
+    /// Compares this result with that of an `old` version, so that the output is about the change. `new` is
+    /// the [baseline](Self::baseline) of this result, trimmed if `old` is.
+    pub fn compare_with(
+        &mut self,
+        old: &Baseline,
+        new: &Baseline,
+        strictness: Strictness,
+    ) -> &mut Change {
+        let Comparison { standings, judgements, obsolete, changed, deleted } =
+            old.compare(new, strictness);
+        let is_violation = |&&index: &&usize| old.findings[index].severity == Severity::Violated;
+        let mut change = Change {
+            judgement: judgements.iter().copied().max().unwrap_or_default(),
+            lines: Some(ChangedLines { deleted, ..self.changed_lines(new, &changed) }),
+            remarks: self.remarks().filter(|text| !old.remarks.contains(&gist(text))).collect(),
+            fixed_violations: obsolete.iter().filter(is_violation).count(),
+            ..Change::default()
+        };
+        let subjects = self.findings().into_iter().map(|(subject, _)| subject);
+        for (subject, standing, judgement) in itertools::izip!(subjects, standings, judgements) {
+            match subject {
+                _ if standing == Standing::Accepted => {}
+                Subject::Check(id) => {
+                    change.checks.insert(id, Difference { standing, judgement, before: None });
+                }
+                Subject::Assumption(index) => {
+                    change
+                        .assumptions
+                        .push((self.stated_assumptions[index].location.clone(), judgement));
+                }
+                Subject::Run => change.reason.clone_from(&self.reason),
+                Subject::IdleReview => {}
             }
         }
-        for check in self.checks.iter_mut().filter(|check| shown.contains(&check.id)) {
-            let Some(how) = regressions.get(&check.id) else { continue };
-            let mut warning =
-                format!("{}: worse than when it was accepted: {how}", check.source.location);
-            if check.accepted_because.take().is_some() {
-                warning += "; if the line is still safe, edit its review";
-            }
-            self.warnings.push(warning);
-        }
-        let of_assumptions =
-            (0..findings.len()).filter(|&at| findings[at].severity == Severity::Assumed);
-        let mut assumptions = 0;
-        for (assumption, at) in self.stated_assumptions.iter().zip(of_assumptions) {
-            if comparison.standings[at] != Standing::Accepted {
-                assumptions += 1;
-                self.warnings.push(format!(
-                    "{}: this assumption is new or edited; assert its condition instead, or accept it \
-                     with a new comment `{KEYWORD}: why it holds`",
-                    assumption.location
+        for check in &mut self.checks {
+            if change
+                .checks
+                .get(&check.id)
+                .is_some_and(|it| !matches!(it.standing, Standing::Unrepeated(_)))
+                && check.accepted_because.take().is_some()
+            {
+                let place = &check.source.location;
+                change.remarks.push(format!(
+                    "Warning: {place}: the line is worse than when it was reviewed; if it is still safe, edit its review"
                 ));
             }
         }
-        self.warnings.dedup();
-        self.change = Some(Change {
-            blocked: total - shown.len(),
-            worse: shown,
-            assumptions,
-            severity: worse.map(|at| findings[at].severity).max(),
-            obsolete: comparison.obsolete,
-        });
+        self.change.insert(change)
+    }
+
+    /// Sorts the `changed` rows of the baseline of this result.
+    fn changed_lines(&self, new: &Baseline, changed: &BTreeSet<usize>) -> ChangedLines {
+        let listing = self.version_of_code.as_ref().map(|version| &version.listing);
+        let line_of = |check: &CheckResult| {
+            let line = &listing?.lines[listing?.row(&check.source.location)?];
+            Some((&*line.file, line.number))
+        };
+        let by_line = self.checks.iter().into_group_map_by(|check| line_of(check));
+        let is_reached = |check: &&CheckResult| {
+            let Location { file, line, .. } = &check.source.location;
+            let coverage = self.runs.as_ref().and_then(|runs| runs.files.get(file));
+            coverage.and_then(|it| it.lines.get(line)).is_some_and(|&count| count > 0)
+        };
+        let mut counts = ChangedLines::default();
+        for line in changed.iter().map(|&row| &new.lines[row]) {
+            let checks =
+                by_line.get(&Some((&*line.file, line.number))).map_or(&[][..], Vec::as_slice);
+            let is_open = checks.iter().any(|check| check.doubt().is_some());
+            if checks.iter().any(|check| check.violation().is_some()) {
+                counts.violated += 1;
+            } else if !is_open && line.proof.is_some() {
+                counts.proved += 1;
+            } else if is_open && checks.iter().any(is_reached) {
+                counts.tested += 1;
+            } else if !checks.is_empty() {
+                counts.never_reached.push(format!("{}:{}", line.file, line.number));
+            } else {
+                counts.without_analysed_code += 1;
+            }
+        }
+        counts
+    }
+
+    /// How a check differs from the old version, if there is one and the check is new or worse.
+    pub fn difference(&self, check: &CheckResult) -> Option<&Difference> {
+        let difference = self.change.as_ref()?.checks.get(&check.id)?;
+        Some(difference).filter(|it| !matches!(it.standing, Standing::Unrepeated(_)))
     }
 
     /// For an open or violated check, whether it is new or worse. `None` without a baseline.
     pub fn is_worse(&self, check: &CheckResult) -> Option<bool> {
-        let change = self.change.as_ref().filter(|_| !check.findings.is_empty())?;
-        Some(change.worse.contains(&check.id))
+        let is_finding = check.doubt().is_some() || check.violation().is_some();
+        (self.change.is_some() && is_finding).then(|| self.difference(check).is_some())
+    }
+
+    /// The [message](CheckResult::message) of a check, with how it differs from the old version.
+    pub fn message(&self, check: &CheckResult) -> String {
+        let message = check.message();
+        let Some(Difference { standing, before, .. }) = self.difference(check) else {
+            return message;
+        };
+        match (standing, before) {
+            (Standing::LostProof { .. }, Some(before)) => {
+                format!("lost proof: {message}; before the change, {before} held")
+            }
+            (Standing::LostProof { .. }, None) => format!("lost proof: {message}"),
+            (Standing::Worse(how), _) => format!("{message}; worse than before the change: {how}"),
+            (
+                Standing::Accepted | Standing::New | Standing::Unrepeated(_) | Standing::Broken,
+                _,
+            ) => message,
+        }
     }
 }

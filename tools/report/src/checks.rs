@@ -134,6 +134,15 @@ impl Status {
     }
 }
 
+/// The stable identifier of a kind of check.
+pub fn rule(kind: &CheckKind) -> &'static str {
+    match kind {
+        CheckKind::Call(_) | CheckKind::Label(_) => "assertion",
+        CheckKind::Fault(fault) => fault.name(),
+        CheckKind::Unsupported(_) => "unsupported",
+    }
+}
+
 /// A check with its status.
 #[derive(Clone, Debug)]
 pub struct CheckResult {
@@ -149,9 +158,8 @@ pub struct CheckResult {
     pub function: Option<cfa::FunctionKey>,
     /// Whether the check is proved, violated or open, with the details.
     pub status: Status,
-    /// The findings that identify the check in a baseline; empty if the check is proved or
-    /// unreachable.
-    pub findings: Vec<baseline::Finding>,
+    /// The check in a baseline; `None` if the check is proved and not dead.
+    pub finding: Option<baseline::Finding>,
     /// For an open check, the reason that a [review comment](crate::reviewed) gives for accepting
     /// it.
     pub accepted_because: Option<String>,
@@ -197,11 +205,7 @@ impl CheckResult {
 
     /// The stable identifier of its kind.
     pub fn rule(&self) -> &'static str {
-        match self.kind {
-            CheckKind::Call(_) | CheckKind::Label(_) => "assertion",
-            CheckKind::Fault(fault) => fault.name(),
-            CheckKind::Unsupported(_) => "unsupported",
-        }
+        rule(&self.kind)
     }
 
     /// A noun phrase for the kind of check.

@@ -1,125 +1,85 @@
 // SPDX-License-Identifier: Apache-2.0
 //! What identifies the findings of a run in later ones.
 
-use std::collections::{BTreeMap, HashMap, HashSet, btree_map};
+use std::collections::{HashMap, HashSet};
 use std::ops::Range;
-use std::sync::Arc;
 
-use baseline::{Basis, Finding, Line, Quantity, Ranges, Repetition, Severity};
+use baseline::{Basis, Finding, Quantity, Ranges, Severity, Site};
 use cfa::{FuncId, Span};
-use cpa_core::CheckKind;
 use cpa_core::domain::{Known, Origin};
+use cpa_core::{Check, CheckKind};
 use itertools::Itertools;
 
-use crate::checks::{CheckResult, Status};
+use crate::checks::{CheckResult, Status, rule};
+use crate::listing::{Listing, with_operators};
 use crate::source::{Excerpt, SourceMap, is_word, tokens};
 use crate::witness::file_hash;
 
 /// The number of hexadecimal digits of a digest.
 const DIGEST_LENGTH: usize = 16;
 
-const OPERATORS: [&str; 21] = [
-    "->", "++", "--", "<<", ">>", "<=", ">=", "==", "!=", "&&", "||", "+=", "-=", "*=", "/=", "%=",
-    "&=", "|=", "^=", "<<=", ">>=",
-];
-
-/// The name of a file, the function, and the number of a line.
-type Place = (String, Option<FuncId>, u32);
-
-/// Computes the baseline findings of a program's checks, which identify a check by its function and
-/// source text rather than by its line number.
+/// Gives findings their places in a baseline.
 pub struct Identities<'s, 'p> {
     sources: &'s SourceMap<'p>,
-    /// The local variables of each function, each with its number in the order of their first occurrence.
-    locals: HashMap<FuncId, HashMap<&'p str, usize>>,
-    /// All lines with a check.
-    lines: BTreeMap<Place, Arc<str>>,
-    /// How a baseline identifies each line with a check, for the functions that have a finding.
-    identified: HashMap<Place, (Line, Repetition)>,
+    listing: &'s Listing,
+    /// The names of the local variables of each function.
+    locals: HashMap<&'p str, HashSet<&'p str>>,
+    /// The number of lines with a check in each function.
+    checked_lines: HashMap<Option<FuncId>, usize>,
 }
 
 impl<'s, 'p> Identities<'s, 'p> {
-    /// Indexes the source lines of `checks`, which must list all checks of the program, including
-    /// the proved ones.
+    /// Prepares for the findings of a program with these `checks`, including the proved ones.
     pub fn new<'c>(
         sources: &'s SourceMap<'p>,
+        listing: &'s Listing,
         checks: impl Iterator<Item = (Span, &'c Excerpt)>,
     ) -> Self {
-        // An access has several checks.
-        let checks = checks.dedup_by(|(one, _), (other, _)| one == other);
-        let lines = checks.map(|(span, at)| (place(sources, span, at), Arc::clone(&at.line)));
+        let lines = checks.map(|(span, at)| (sources.function_at(span), at.location.line)).unique();
         Self {
             sources,
+            listing,
             locals: locals(sources),
-            lines: lines.collect(),
-            identified: HashMap::new(),
+            checked_lines: lines.counts_by(|it| it.0),
         }
     }
 
-    /// The findings for `check`, whose `span` was given to the constructor. A proved check has
-    /// none. Any other check has one, or one for each of the `calls` of its function for which it
-    /// is not proved. `alarm` has the values at the check, unless abstract interpretation has
-    /// proved the check.
-    pub fn findings(
-        &mut self,
-        span: Span,
-        check: &CheckResult,
-        calls: &[Span],
-        alarm: Option<Known>,
-    ) -> Vec<Finding> {
-        let Some(anonymous) = anonymous_finding(check, alarm) else { return Vec::new() };
-        let place = place(self.sources, span, &check.source);
-        if !self.identified.contains_key(&place) {
-            self.identify_function(&place);
-        }
-        let (line, repetition) = self.identified[&place].clone();
-        let (tokens, rule) = (operation(&check.source), check.rule().to_owned());
-        let basis = match alarm {
-            _ if self.stands_for_function(check, &place) => {
-                let definition = |func| self.sources.checked.func(func).span;
-                place.1.map(|func| Basis::Function(self.digest(definition(func))))
+    /// Completes the [anonymous finding](anonymous_finding) in the `result` of `check`, if it has one. `alarm` has the
+    /// values at the check, unless abstract interpretation has proved the check.
+    pub fn identify(&self, check: &Check, result: &mut CheckResult, alarm: Option<Known>) {
+        let Some(finding) = &mut result.finding else { return };
+        // The result may have the kind that a run has observed.
+        self.place(finding, &result.source, rule(&check.kind));
+        let (checked, func) = (self.sources.checked, self.sources.function_at(check.span));
+        // A function body that cannot be parsed is reduced to one such check.
+        let stands_for_function = self.checked_lines[&func] == 1
+            && matches!(&check.kind, CheckKind::Unsupported(construct) if construct.may_interfere());
+        finding.basis = match alarm {
+            _ if stands_for_function => {
+                func.map(|func| Basis::Function(self.digest(checked.func(func).span)))
             }
             Some(Known::Access { object: Some(Origin::Allocated(edge)), .. })
-                if !anonymous.known.has_greatest_size() =>
+                if !finding.known.has_greatest_size() =>
             {
-                Some(Basis::Allocation(self.digest(self.sources.checked.edge(edge).span)))
+                Some(Basis::Allocation(self.digest(checked.edge(edge).span)))
             }
             _ => None,
         };
-        let finding = Finding { line, repetition, tokens, rule, basis, ..anonymous };
-        if calls.is_empty() {
-            return vec![finding];
-        }
-        let for_call = |&span: &Span| {
-            let call = self.sources.excerpt(span);
-            let line = self.line(&self::place(self.sources, span, &call), &call.line);
-            Finding { call: Some(line), ..finding.clone() }
-        };
-        calls.iter().map(for_call).collect()
     }
 
     /// The finding for an assumption that the program states.
     pub fn finding_of_assumption(&self, span: Span) -> Finding {
-        let call = self.sources.excerpt(span);
-        Finding {
-            line: self.line(&place(self.sources, span, &call), &call.line),
-            tokens: operation(&call),
-            rule: "assumption".into(),
-            basis: Some(Basis::Assumption(self.digest(span))),
-            ..Finding::of_run(Severity::Assumed)
+        let basis = Some(Basis::Assumption(self.digest(span)));
+        let mut finding = Finding { basis, ..Finding::of_run(Severity::Assumed) };
+        self.place(&mut finding, &self.sources.excerpt(span), "assumption");
+        finding
+    }
+
+    fn place(&self, finding: &mut Finding, operation: &Excerpt, rule: &str) {
+        finding.rule = rule.into();
+        if let Some(Site { row, tokens, .. }) = self.listing.site(operation, rule) {
+            (finding.row, finding.tokens) = (Some(row), tokens);
         }
-    }
-
-    /// Whether `check` belongs to a construct that may do anything, and is on the only line of its
-    /// function that has checks. A function body that cannot be parsed is reduced to such a check.
-    fn stands_for_function(&self, check: &CheckResult, (file, func, _): &Place) -> bool {
-        matches!(&check.kind, CheckKind::Unsupported(construct) if construct.may_interfere())
-            && self.lines_of(file, *func).nth(1).is_none()
-    }
-
-    /// The lines of a function that have a check.
-    fn lines_of(&self, file: &str, func: Option<FuncId>) -> btree_map::Range<'_, Place, Arc<str>> {
-        self.lines.range((file.to_owned(), func, 0)..=(file.to_owned(), func, u32::MAX))
     }
 
     /// A digest of the preprocessed tokens of some code. Local variables count by the order in which they
@@ -127,61 +87,29 @@ impl<'s, 'p> Identities<'s, 'p> {
     fn digest(&self, span: Span) -> String {
         let lines = self.sources.checked.text(span).lines();
         let text = lines.filter(|line| !line.starts_with('#')).join("\n");
-        let locals = self.sources.function_at(span).and_then(|func| self.locals.get(&func));
+        let function = self.sources.function_at(span).map(|func| self.sources.checked.func(func));
+        let locals = function.and_then(|function| self.locals.get(&*function.name));
         let (mut words, mut numbers) = (Vec::new(), HashMap::new());
         for token in with_operators(&text) {
             let word = &text[token.clone()];
-            if locals.is_some_and(|all| all.contains_key(word)) && !is_member(&text, &token) {
+            if locals.is_some_and(|all| all.contains(word)) && !is_member(&text, &token) {
                 let next = numbers.len();
-                words.push(Line::local("", *numbers.entry(word).or_insert(next)));
+                words.push(format!("@{}", numbers.entry(word).or_insert(next)));
             } else {
                 words.push(word.to_owned());
             }
         }
         file_hash(words.join(" ").as_bytes())[..DIGEST_LENGTH].to_owned()
     }
-
-    /// Computes the baseline identities of all lines in the function that contains the given place.
-    fn identify_function(&mut self, (file, func, _): &Place) {
-        let own = self.lines_of(file, *func);
-        let lines =
-            Vec::from_iter(own.map(|(place, text)| (place.clone(), self.line(place, text))));
-        let totals = lines.iter().map(|(_, line)| &line.text).counts();
-        let (mut seen, mut previous) = (HashMap::new(), "");
-        for (place, line) in &lines {
-            let before = seen.entry(&line.text).or_insert(0);
-            let others = [*before, totals[&line.text] - *before - 1];
-            let repetition = Repetition { others, previous: previous.to_owned() };
-            self.identified.insert(place.clone(), (line.clone(), repetition));
-            *before += 1;
-            previous = &line.text;
-        }
-    }
-
-    fn line(&self, (file, func, _): &Place, text: &str) -> Line {
-        let locals = func.and_then(|func| self.locals.get(&func));
-        let word = |token: Range<usize>| {
-            let number = locals.and_then(|locals| locals.get(&text[token.clone()]));
-            match number {
-                Some(&number) if !is_member(text, &token) => Line::local(&text[token], number),
-                _ => text[token].to_owned(),
-            }
-        };
-        let name = |func| self.sources.checked.func(func).name.to_string();
-        Line {
-            file: file.clone(),
-            function: func.map(name).unwrap_or_default(),
-            text: with_operators(text).into_iter().map(word).join(" "),
-            locals: locals.map_or(0, HashMap::len),
-        }
-    }
 }
 
 /// The finding for a check with only its severity and its ranges, which suffice for reviews and for the
-/// exit code; `None` if the check is proved. `alarm` is as for [`Identities::findings`].
+/// exit code; `None` if the check is proved and not dead. `alarm` is as for [`Identities::identify`].
 pub fn anonymous_finding(check: &CheckResult, alarm: Option<Known>) -> Option<Finding> {
     let severity = if check.violation().is_some() {
         Severity::Violated
+    } else if check.status.is_dead() {
+        Severity::Dead
     } else if check.doubt()?.cause.is_evidence {
         Severity::Suspect
     } else if alarm.is_none() && matches!(check.status, Status::Blocked(_)) {
@@ -199,7 +127,7 @@ pub fn count_masked(checks: &mut [CheckResult]) {
     let proved_by_function = checks.iter().filter(is_proved).into_group_map_by(|it| &it.function);
     let mut counts = Vec::new();
     for (at, failing) in checks.iter().enumerate() {
-        if !failing.findings.iter().any(is_bug) {
+        if !failing.finding.iter().any(is_bug) {
             continue;
         }
         let variables = names(&failing.source);
@@ -212,7 +140,7 @@ pub fn count_masked(checks: &mut [CheckResult]) {
         counts.push((at, masked.map(|check| &check.source.location).sorted().dedup().count()));
     }
     for (at, count) in counts {
-        checks[at].findings.iter_mut().for_each(|finding| finding.masked = Some(count));
+        checks[at].finding.iter_mut().for_each(|finding| finding.masked = Some(count));
     }
 }
 
@@ -242,36 +170,14 @@ fn ranges(known: Known) -> Ranges {
     Ranges::new(intervals.into_iter().map(|(quantity, it)| (quantity, it.low, it.high)))
 }
 
-fn place(sources: &SourceMap<'_>, span: Span, at: &Excerpt) -> Place {
-    (at.location.file.clone(), sources.function_at(span), at.location.line)
-}
-
-/// The tokens of a line, in which an operator of several characters is one.
-fn with_operators(text: &str) -> Vec<Range<usize>> {
-    let merge = |first: Range<usize>, second: Range<usize>| {
-        let both = first.start..second.end;
-        let is_operator = OPERATORS.contains(&&text[both.clone()]);
-        if is_operator { Ok(both) } else { Err((first, second)) }
-    };
-    tokens(text, 0..text.len()).into_iter().coalesce(merge).collect()
-}
-
-/// The half-open range of token indices that the excerpt `at` covers in its line.
-fn operation(at: &Excerpt) -> [usize; 2] {
-    let all = with_operators(&at.line);
-    let position = |byte| all.partition_point(|token| token.start < byte);
-    [at.range.start, at.range.end].map(position)
-}
-
 /// Whether a word follows `.` or `->`.
 fn is_member(text: &str, word: &Range<usize>) -> bool {
     let before = text[..word.start].trim_end();
     before.ends_with('.') || before.ends_with("->") && !before.ends_with("-->")
 }
 
-/// For each function, the names of its parameters and local variables, static or not, each numbered
-/// in the order of first occurrence.
-fn locals<'p>(sources: &SourceMap<'p>) -> HashMap<FuncId, HashMap<&'p str, usize>> {
+/// For each function, the names of its parameters and local variables, static or not.
+fn locals<'p>(sources: &SourceMap<'p>) -> HashMap<&'p str, HashSet<&'p str>> {
     let (checked, mut names) = (sources.checked, HashMap::<&str, HashSet<&str>>::new());
     let variables = checked.module.vars.iter().filter(|var| !var.temporary).map(|var| &var.name);
     for name in variables.chain(checked.module.objects.iter().map(|object| &object.name)) {
@@ -280,12 +186,5 @@ fn locals<'p>(sources: &SourceMap<'p>) -> HashMap<FuncId, HashMap<&'p str, usize
             names.entry(function).or_default().extend(own.split(|c| !is_word(c)).next());
         }
     }
-    let numbered = |(index, func): (usize, &cfa::Function)| {
-        let (names, text) = (names.get(&*func.name)?, checked.text(func.span));
-        let words = tokens(text, 0..text.len()).into_iter().filter(|word| !is_member(text, word));
-        let own = words.map(|word| &text[word]).filter(|word| names.contains(word));
-        Some((FuncId::new(index), own.unique().zip(0..).collect()))
-    };
-    let functions = checked.module.funcs.iter().enumerate().filter(|(_, func)| func.body.is_some());
-    functions.filter_map(numbered).collect()
+    names
 }

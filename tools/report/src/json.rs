@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The result of a run as JSON.
 
+use baseline::Standing;
 use cfa::Location;
 use serde::{Serialize, Serializer};
 use serde_json::{Map, Value, json};
 
+use crate::change::Difference;
 use crate::checks::{Call, CheckResult, Doubt};
 use crate::coverage::{Goal, GoalStatus};
 use crate::functions::PublicFunction;
@@ -159,7 +161,7 @@ impl Summary {
             "drafts": self.drafts,
             "missing_facts": review.missing_facts(),
             "minor_lines": review.minor_lines(),
-            "obsolete": self.change.as_ref().map(|change| &change.obsolete),
+            "change": self.change_as_json(),
             "lines": review.total(),
             "runs": self.runs.as_ref().map(|runs| runs.json(&self.checks)),
             "public_functions": Value::from_iter(self.functions.iter().map(public_function)),
@@ -169,6 +171,32 @@ impl Summary {
         let causes = review.groups.iter().map(CauseEntry::new).collect();
         let checks = Lazy(|| self.checks.iter().map(|it| check(it, self.is_worse(it))));
         Document { head, causes, checks }
+    }
+
+    /// The answer about the change, if the run is compared with an old version.
+    pub(crate) fn change_as_json(&self) -> Option<Value> {
+        let change = self.change.as_ref()?;
+        let entry = |check: &CheckResult| {
+            let Difference { standing, judgement, before } = change.checks.get(&check.id)?;
+            let kind = match standing {
+                Standing::Accepted | Standing::New => "new",
+                Standing::Worse(_) => "worse",
+                Standing::Unrepeated(_) => "not-compared",
+                Standing::LostProof { .. } => "lost-proof",
+                Standing::Broken => "new-violation",
+            };
+            Some(
+                json!({"check": check.id.to_string(), "kind": kind, "result": judgement, "before": before}),
+            )
+        };
+        Some(json!({
+            "since": change.revision,
+            "result": change.judgement,
+            "reason": change.reason,
+            "lines": change.lines,
+            "differences": Value::from_iter(self.checks.iter().filter_map(entry)),
+            "text": self.answer(change, Default::default()),
+        }))
     }
 }
 

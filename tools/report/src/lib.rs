@@ -13,9 +13,9 @@
 //! - [`summary`], [`checks`], [`verdict`]: the result of a run and of each check.
 //! - `review`: the same by file, function and cause.
 //! - [`functions`]: the result for each public function of a library.
-//! - [`identity`], [`change`]: its findings, and how they differ from a baseline.
+//! - [`listing`], [`identity`], [`change`]: its lines and findings, and how they differ from a baseline.
 //! - [`reviewed`]: the comments that accept open checks.
-//! - [`text`], `json`, `sarif`: its renderings.
+//! - [`text`], `json`, `sarif`, [`github`]: its renderings.
 //! - [`violation`], `objects`, `final_state`: the explanation of a counterexample.
 //! - [`runs`]: the commands that reproduce violations, and the lines that runs have reached.
 //! - [`root_cause`]: groups the violations that one fix is likely to remove.
@@ -42,6 +42,7 @@ pub mod external;
 mod fault_injection;
 mod final_state;
 pub mod functions;
+pub mod github;
 pub mod graph;
 pub mod graphml;
 pub mod harness;
@@ -52,6 +53,7 @@ pub mod instrument;
 mod json;
 pub mod lcov;
 pub mod lint;
+pub mod listing;
 mod missing_facts;
 pub mod needs;
 mod objects;

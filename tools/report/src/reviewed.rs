@@ -10,7 +10,7 @@
 
 use std::collections::{BTreeSet, HashMap};
 
-use baseline::{Finding, Ranges};
+use baseline::{Finding, Ranges, Severity};
 use cfa::{Fault, Location};
 use itertools::Itertools;
 
@@ -45,7 +45,7 @@ struct Item {
 impl Item {
     /// The item that accepts an open check as it is.
     fn of(check: &CheckResult) -> Self {
-        let known = check.findings.first().map(|finding| finding.known.clone());
+        let known = check.finding.as_ref().map(|finding| finding.known.clone());
         Self { rule: check.rule().into(), known: known.unwrap_or_default() }
     }
 
@@ -113,7 +113,7 @@ impl Comment {
 
     fn accept(&self, check: &mut CheckResult) {
         check.accepted_because = Some(self.reason.clone());
-        for finding in &mut check.findings {
+        if let Some(finding) = &mut check.finding {
             finding.review = Some(self.text());
         }
     }
@@ -186,7 +186,14 @@ impl Comments {
             let items = Vec::from_iter(own.iter().map(|check| Item::of(check)));
             let accepts_assumption = comment.accept_assumptions(&mut summary.stated_assumptions);
             if own.is_empty() {
-                summary.idle_reviews.push(Finding::of_idle_review(&place.file, comment.text()));
+                let listing = summary.version_of_code.as_ref().map(|version| &version.listing);
+                let row = listing.and_then(|it| it.row_of_line(&place.file, comment.line));
+                let review = Some(comment.text());
+                summary.idle_reviews.push(Finding {
+                    row,
+                    review,
+                    ..Finding::of_run(Severity::Proved)
+                });
             }
             if own.is_empty() && !accepts_assumption && is_analysed(comment) {
                 summary.warnings.push(format!("{place}: this review accepts no open check"));

@@ -1,17 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The result of a run in the Static Analysis Results Interchange Format, version 2.1.0.
 
+use std::collections::HashMap;
+
+use baseline::Judgement;
 use cfa::Location;
+use cpa_core::CheckId;
 use itertools::Itertools;
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_decode_str, utf8_percent_encode};
 use serde::Serialize;
 use serde_json::{Value, json};
 
+use crate::change::Subject;
 use crate::checks::{CheckResult, Doubt, Status};
 use crate::json::{CauseEntry, Lazy, MAX_STEPS, add_confirmation, add_needs, add_reproducer};
 use crate::review::Review;
-use crate::source::Excerpt;
-use crate::summary::Summary;
+use crate::source::{Excerpt, tokens};
+use crate::summary::{StatedAssumption, Summary};
 
 /// The characters that are percent-encoded in a file URI: all except `/` and the unreserved
 /// characters of RFC 3986.
@@ -34,8 +39,11 @@ struct Run<R> {
 }
 
 impl Summary {
+    /// The open and violated checks; in a comparison, only those that are new or worse.
     fn reported(&self) -> impl Iterator<Item = &CheckResult> {
-        self.checks.iter().filter(|check| check.doubt().is_some() || check.violation().is_some())
+        let findings =
+            self.checks.iter().filter(|it| it.doubt().is_some() || it.violation().is_some());
+        findings.filter(|check| self.is_worse(check) != Some(false))
     }
 
     /// The results in source order. The other violations of a finding are related locations of its first
@@ -43,8 +51,15 @@ impl Summary {
     fn results(&self) -> impl Iterator<Item = Value> {
         let findings = self.findings_by_cause().into_iter().map(|it| (it.first.id, it));
         let findings = std::collections::BTreeMap::from_iter(findings);
-        let result_of = |check| result(check, self.is_worse(check));
+        let fingerprints = self.fingerprints();
+        let indices = self.finding_indices();
         self.reported().filter_map(move |check| {
+            let result_of = |check: &CheckResult| {
+                let mut result = result(self, check);
+                result["partialFingerprints"] = json!({"check/v3": fingerprints[&check.id]});
+                result["properties"]["finding"] = json!(indices.get(&Subject::Check(check.id)));
+                result
+            };
             let mut result = result_of(check);
             if check.violation().is_some()
                 && let finding = findings.get(&check.id)?
@@ -62,14 +77,40 @@ impl Summary {
         })
     }
 
+    /// For each open or violated check, a digest of what identifies it apart from its file and its status.
+    fn fingerprints(&self) -> HashMap<CheckId, String> {
+        let mut occurrences = HashMap::new();
+        let fingerprint = |check: &CheckResult| {
+            let Excerpt { line, location, .. } = &check.source;
+            let code = tokens(line, 0..line.len()).into_iter().map(|token| &line[token]).join(" ");
+            let identity = json!((check.function_name(), code, check.source.text(), check.rule()));
+            let earlier =
+                occurrences.entry((location.file.clone(), identity.to_string())).or_insert(0);
+            *earlier += 1;
+            (check.id, crate::witness::file_hash(format!("{identity}{earlier}").as_bytes()))
+        };
+        let findings =
+            self.checks.iter().filter(|it| it.doubt().is_some() || it.violation().is_some());
+        findings.map(fingerprint).collect()
+    }
+
+    /// The index of each finding in the [baseline](Self::baseline) of the run, by which a project finds its message.
+    fn finding_indices(&self) -> HashMap<Subject, usize> {
+        self.findings().into_iter().map(|(subject, _)| subject).zip(0..).collect()
+    }
+
     /// A SARIF log with one result for each open check, and for each cause of violations.
     pub fn sarif(&self) -> impl Serialize {
         let review = Review::new(&self.checks);
         let rules = self.reported().unique_by(|check| check.rule()).map(rule);
-        let notifications = self.warnings.iter().chain(&self.reason);
+        let notifications = match &self.change {
+            Some(change) => change.remarks.iter().chain(&change.reason),
+            None => self.warnings.iter().chain(&self.reason),
+        };
         let notifications =
             notifications.map(|text| json!({"level": "warning", "message": {"text": text}}));
-        let results = Lazy(|| self.results());
+        let (results, indices) = (Lazy(|| self.results()), self.finding_indices());
+        let stated = |(index, assumption): (usize, &StatedAssumption)| json!({"clause": assumption.clause, "finding": indices[&Subject::Assumption(index)]});
         let mut head = json!({
             "tool": {"driver": {
                 "name": "cpa-verify",
@@ -77,7 +118,7 @@ impl Summary {
                 "rules": Value::from_iter(rules),
             }},
             "invocations": [{
-                "executionSuccessful": self.reason.is_none() || !self.checks.is_empty(),
+                "executionSuccessful": self.reason.is_none() || !self.checks.is_empty() || self.change.is_some(),
                 "toolExecutionNotifications": Value::from_iter(notifications),
             }],
             "properties": {
@@ -87,9 +128,9 @@ impl Summary {
                 "assumptions": self.assumptions,
                 "contracts": self.contracts,
                 "notes": self.notes,
-                "idle_reviews": self.idle_reviews,
-                "stated_assumptions": self.stated_assumptions,
-                "finding": self.finding_of_run(),
+                "stated_assumptions": Value::from_iter(self.stated_assumptions.iter().enumerate().map(stated)),
+                "finding": indices.get(&Subject::Run),
+                "change": self.change_as_json(),
                 "lines": review.total(),
                 "files": review.files,
                 "causes": Vec::from_iter(review.groups.iter().map(CauseEntry::new)),
@@ -119,35 +160,27 @@ fn rule(check: &CheckResult) -> Value {
     rule
 }
 
-/// A digest of what identifies a finding, apart from its file and its status.
-fn fingerprint(finding: &baseline::Finding) -> String {
-    let baseline::Finding { line, repetition, tokens, rule, .. } = finding;
-    // A new local variable changes the numbers of others.
-    let names = line.text.split(' ').map(baseline::Line::source_token).join(" ");
-    let identity = (&line.function, names, repetition.others[0], tokens, rule);
-    crate::witness::file_hash(json!(identity).to_string().as_bytes())
-}
-
-fn result(check: &CheckResult, is_worse: Option<bool>) -> Value {
-    let (kind, level) = match check.status {
-        Status::Violated(_) => ("fail", "error"),
-        Status::Unknown(Doubt { possible: Some(_), .. }) => ("review", "none"),
-        _ => ("open", "none"),
+fn result(summary: &Summary, check: &CheckResult) -> Value {
+    let judgement = summary.difference(check).map(|difference| difference.judgement);
+    let (kind, level) = match (judgement, &check.status) {
+        (Some(Judgement::Violated | Judgement::Open), _) | (None, Status::Violated(_)) => {
+            ("fail", "error")
+        }
+        // Only the kind "fail" may have a level.
+        (Some(Judgement::Passed | Judgement::Incomplete), _) => ("fail", "note"),
+        (None, Status::Unknown(Doubt { possible: Some(_), .. })) => ("review", "none"),
+        (None, _) => ("open", "none"),
     };
     let mut result = json!({
         "ruleId": check.rule(),
         "kind": kind,
         "level": level,
-        "message": {"text": check.message()},
+        "message": {"text": summary.message(check)},
         "locations": [{"physicalLocation": range(&check.source)}],
         "properties": {"id": check.id.to_string(), "cwe": check.cwe(), "status": check.status.name()},
     });
-    result["properties"]["findings"] = json!(check.findings);
-    if let Some(finding) = check.findings.first() {
-        result["partialFingerprints"] = json!({"check/v2": fingerprint(finding)});
-    }
-    if let Some(is_worse) = is_worse {
-        result["baselineState"] = if is_worse { "new" } else { "unchanged" }.into();
+    if judgement.is_some() {
+        result["baselineState"] = "new".into();
     }
     if let Some(reason) = &check.accepted_because {
         result["suppressions"] = json!([{"kind": "inSource", "justification": reason}]);

@@ -45,13 +45,9 @@ pub struct Summary {
     pub found_by: Option<String>,
     /// Notes on how the configuration was applied.
     pub notes: Vec<String>,
-    /// The note that says what was reused from a cached run. A comparison with a baseline shows
-    /// this note too.
-    pub resumption: Option<String>,
     /// The assumptions under which the verdict holds.
     pub assumptions: Vec<String>,
-    /// The assumptions that the program itself states, a subset of `assumptions`. A comparison with
-    /// a baseline shows only these.
+    /// The assumptions that the program itself states, a subset of `assumptions`.
     pub stated_assumptions: Vec<StatedAssumption>,
     /// The baseline entries for the `cpa-reviewed` comments that accept no check.
     pub idle_reviews: Vec<baseline::Finding>,
@@ -74,6 +70,8 @@ pub struct Summary {
     pub checks: Vec<CheckResult>,
     /// The public functions by status and name, if the program is a library with a generated driver.
     pub functions: Vec<crate::functions::PublicFunction>,
+    /// The lines of the program and the effort of the run, if the result is to be compared with another.
+    pub version_of_code: Option<crate::change::Version>,
     /// How the checks differ from a baseline, if there is one.
     pub change: Option<crate::change::Change>,
     /// Guessed specifications of the functions without a body that most open lines follow.
@@ -89,12 +87,11 @@ pub struct Summary {
 }
 
 /// A condition that the program assumes outside its harness.
-#[derive(Clone, Debug, Serialize)]
+#[derive(Clone, Debug)]
 pub struct StatedAssumption {
     /// The description of the assumption in the report, including its source location.
     pub clause: String,
     /// Where the assumption is written.
-    #[serde(skip)]
     pub location: Location,
     /// The finding that identifies the assumption in a baseline.
     pub finding: baseline::Finding,

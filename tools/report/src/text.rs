@@ -2,6 +2,7 @@
 //! The result of a run as text: diagnostics, the details that the user has asked for, and the last screen.
 
 mod assumptions;
+mod change;
 mod conclusion;
 mod functions;
 mod review;
@@ -13,7 +14,6 @@ use annotate_snippets::{AnnotationKind, Group, Level, Renderer, Snippet};
 use cpa_core::CheckId;
 use itertools::Itertools;
 
-use crate::change::Change;
 use crate::checks::{CheckResult, Status};
 use crate::review::Review;
 use crate::root_cause::RootCause;
@@ -108,16 +108,12 @@ impl Style {
 }
 
 impl Summary {
-    /// The lines that are printed; the last one is the verdict.
+    /// The lines that are printed; the last one is the verdict, or the answer about a change.
     pub fn lines(&self, style: Style) -> Vec<String> {
         let mut lines = self.dump.clone();
         lines.extend(self.statistics.iter().map(|(label, value)| format!("{label}: {value}")));
         if let Some(change) = &self.change {
-            lines.extend(self.review_of(change, style));
-            lines
-                .extend(self.stated_assumptions.iter().map(|it| format!("Assumed: {}", it.clause)));
-            lines.extend(self.warnings.iter().map(|warning| format!("Warning: {warning}")));
-            lines.push(self.verdict.to_string());
+            lines.extend(self.answer(change, style));
             return lines;
         }
         lines.extend(self.diagnostics(style));
@@ -149,39 +145,6 @@ impl Summary {
         lines.extend(self.reason.iter().map(|reason| format!("Reason: {reason}")));
         lines.extend(self.advice.iter().map(|advice| format!("  {advice}")));
         lines.extend(self.time_table());
-        lines
-    }
-
-    /// The checks that are new or worse, the findings that are gone, the old and the new violations,
-    /// and the number of lines that are new or worse.
-    fn review_of(&self, change: &Change, style: Style) -> Vec<String> {
-        let is_worse = |check: &&CheckResult| change.worse.contains(&check.id);
-        let checks = Vec::from_iter(self.checks.iter().filter(is_worse).cloned());
-        let worse = Self { checks, ..Self::default() };
-        let (review, mut lines) = (Review::new(&worse.checks), worse.diagnostics(style));
-        if !style.quiet {
-            if worse.findings_by_cause().iter().any(|finding| !finding.others.is_empty()) {
-                lines.extend(worse.violations(usize::MAX));
-            }
-            lines.extend(review.open_lines(style));
-            if change.blocked > 0 {
-                lines.push(format!("Further checks that are now blocked: {}", change.blocked));
-            }
-            let limit = if style.lists_open() { usize::MAX } else { MAX_LINES };
-            let obsolete = baseline::describe_obsolete(&change.obsolete, limit);
-            let gap = (!obsolete.is_empty()).then(String::new);
-            lines.extend(obsolete.into_iter().chain(gap));
-            lines.extend(change.old_and_new_violations(&self.checks, limit));
-        }
-        lines.extend(self.resumption.iter().map(|note| format!("Note: {note}")));
-        lines.push(match (review.total().checked + change.assumptions, &self.reason) {
-            (0, Some(reason)) if change.severity.is_some() => {
-                format!("Worse than the baseline: {reason}")
-            }
-            (0, _) => "No line is new or worse than in the baseline.".into(),
-            (1, _) => "1 line is new or worse than in the baseline.".into(),
-            (count, _) => format!("{count} lines are new or worse than in the baseline."),
-        });
         lines
     }
 

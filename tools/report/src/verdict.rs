@@ -23,6 +23,8 @@ pub enum VerdictLine {
 pub const EXIT_VIOLATED: u8 = 10;
 /// The exit code of a run that is to fail because a check stays open.
 pub const EXIT_OPEN: u8 = 20;
+/// The exit code of a comparison with an old version that has ended before it could tell.
+pub const EXIT_INCOMPLETE: u8 = 30;
 
 const PREFIX: &str = "Verification result: ";
 

@@ -38,6 +38,8 @@ pub(super) struct Focus {
 #[derive(Clone)]
 pub(super) enum Message {
     Focus(Arc<Focus>),
+    /// The operations that have lost their proofs.
+    Suspects(Arc<[Span]>),
     Discoveries(Arc<Discoveries>),
 }
 
@@ -73,6 +75,7 @@ pub(super) fn fuzz(job: &JobContext, plan: &Plan, index: usize, messages: &Recei
                     &|span, fault| focus.skipped.contains(&(span, fault)),
                     focus.open.iter().copied().collect(),
                 ),
+                Message::Suspects(operations) => campaign.suspect(operations.iter().copied()),
                 Message::Discoveries(discoveries) => campaign.adopt(&discoveries),
             }
         }

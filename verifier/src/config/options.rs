@@ -75,6 +75,10 @@ options! {
     /// on every machine, for the same `analysis.cores`. 1G steps take about a second.
     "limits.steps" in Run,
     steps: Option<Steps> = "0";
+    /// With `--since`, the steps of the search for inputs that fail now and passed before. The search gets four
+    /// times as many if a proof is lost, or if no run has reached an open check of the change.
+    "change.steps" in Run,
+    change_steps: Steps = "1500M";
     /// Limit on the resident memory of the process; 0 means no limit. Unless it is set,
     /// `cpa-verify` takes 80 % of the memory that the machine and its control group have left.
     "limits.memory" in Run,

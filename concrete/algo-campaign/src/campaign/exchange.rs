@@ -83,6 +83,7 @@ impl Campaign {
             is_cut_off: run.is_cut_off,
             is_sample: run.is_sample,
             has_arguments_of_sample: self.sample_arguments.contains(&run.case.arguments),
+            relevance: self.guidance.relevance(&run.counts),
             checksums: Vec::new(),
             requests: run.requests.clone(),
             probes: VecDeque::new(),

@@ -75,6 +75,7 @@ impl Campaign {
         let schedule_need =
             if failure.turns.is_empty() { ScheduleNeed::NoThreads } else { ScheduleNeed::Unknown };
         self.findings.push(Finding {
+            old_behaviour: None,
             case: TestCase { acts, ..case },
             choices: super::transcript(&self.complete),
             failure,

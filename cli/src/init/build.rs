@@ -1,0 +1,128 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Recognises the build system of a project, and makes it write a compilation database.
+
+use std::path::{Path, PathBuf};
+use std::process::{Command, Stdio};
+
+use crate::Failure;
+
+/// The exit status with which a shell says that a command does not exist.
+const NOT_FOUND: i32 = 127;
+
+#[derive(Clone, Copy, PartialEq, Eq, Default)]
+enum System {
+    Meson,
+    CMake,
+    /// With or without a script `configure`.
+    Make,
+    /// The C files are named one by one.
+    #[default]
+    None,
+}
+
+/// How a project is built in a fresh checkout.
+#[derive(Default)]
+pub(super) struct Build {
+    system: System,
+    /// The shell commands.
+    pub(super) commands: Vec<String>,
+    /// The Debian packages that the commands need.
+    pub(super) packages: Vec<&'static str>,
+    /// The compilation database or its directory, if there is one.
+    pub(super) database: Option<PathBuf>,
+    /// Whether the user has built the project, and has named its database.
+    is_done: bool,
+}
+
+fn exists(name: &str) -> bool {
+    Path::new(name).is_file()
+}
+
+impl Build {
+    /// The build of the project in the working directory. `database` is the one that the user has named.
+    pub(super) fn find(database: Option<&Path>) -> Self {
+        let directory =
+            database.filter(|it| it.is_dir() && *it != Path::new(".")).unwrap_or("build".as_ref());
+        let build = shlex::try_quote(&directory.to_string_lossy()).unwrap_or_default().into_owned();
+        let new = |system, commands: &[&str], packages: &[&'static str], own: &Path| Self {
+            system,
+            commands: commands.iter().map(|it| it.replace("BUILD", &build)).collect(),
+            packages: packages.into(),
+            database: Some(database.unwrap_or(own).into()),
+            is_done: database.is_some(),
+        };
+        let here = Path::new(".");
+        let recorded_make = ["./configure", "make clean", "bear -- make"];
+        if exists("meson.build") {
+            let commands =
+                ["(test -f BUILD/build.ninja || meson setup BUILD)", "meson compile -C BUILD"];
+            new(System::Meson, &commands, &["meson"], directory)
+        } else if exists("CMakeLists.txt") {
+            let commands =
+                ["cmake -S . -B BUILD -DCMAKE_EXPORT_COMPILE_COMMANDS=ON", "cmake --build BUILD"];
+            new(System::CMake, &commands, &["cmake"], directory)
+        } else if exists("configure.ac") || exists("configure.in") {
+            let commands =
+                [&["(test -f configure || autoreconf --install)"], &recorded_make[..]].concat();
+            new(System::Make, &commands, &["autoconf", "automake", "libtool", "bear"], here)
+        } else if exists("configure") {
+            new(System::Make, &recorded_make, &["bear"], here)
+        } else if ["GNUmakefile", "makefile", "Makefile"].into_iter().any(exists) {
+            new(System::Make, &["bear -- make --always-make"], &["bear"], here)
+        } else {
+            Self { database: database.map(Into::into), ..Self::default() }
+        }
+    }
+
+    /// Runs the commands, unless the user has built the project.
+    pub(super) fn run(&self) -> Result<(), Failure> {
+        for command in self.commands.iter().filter(|_| !self.is_done) {
+            eprintln!("==> {command}");
+            let mut shell = Command::new("sh");
+            shell.args(["-c", command]).stdin(Stdio::null());
+            // Bear would send the messages between its own processes to a proxy.
+            if command.starts_with("bear ") {
+                shell.env_remove("http_proxy").env_remove("https_proxy");
+            }
+            let output = shell.output().map_err(|error| format!("cannot run a shell: {error}"))?;
+            if output.status.success() {
+                continue;
+            }
+            eprint!(
+                "{}{}",
+                String::from_utf8_lossy(&output.stdout),
+                String::from_utf8_lossy(&output.stderr)
+            );
+            let remedy = if output.status.code() == Some(NOT_FOUND) {
+                format!("install these packages: {}", self.packages.join(" "))
+            } else {
+                "build the project yourself, and name its compilation database with -p".into()
+            };
+            return Err(format!("`{command}` has failed ({}); {remedy}", output.status).into());
+        }
+        Ok(())
+    }
+
+    /// The shell command that runs the tests of the built project, if it has one.
+    pub(super) fn test_command(&self) -> Option<String> {
+        let database = self.database.as_ref()?;
+        let directory = if database.is_dir() { database } else { database.parent()? };
+        let directory = shlex::try_quote(directory.to_str()?).ok()?;
+        let has_target = |target: &&str| {
+            let mut make = Command::new("make");
+            make.args(["--dry-run", target]).stdin(Stdio::null());
+            // A directory named `test` is a target for which nothing is done.
+            make.env("LC_ALL", "C")
+                .output()
+                .is_ok_and(|it| it.status.success() && !it.stdout.starts_with(b"make: "))
+        };
+        match self.system {
+            System::Meson => Some(format!("meson test -C {directory}")),
+            System::CMake => Some(format!("ctest --test-dir {directory}")),
+            System::Make => {
+                ["check", "test"].into_iter().find(has_target).map(|it| format!("make {it}"))
+            }
+            System::None => None,
+        }
+    }
+}

@@ -1,0 +1,140 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The program of the revision. It is lowered only when a failing input or a lost proof calls for it.
+
+use std::collections::{BTreeSet, HashMap};
+use std::path::{Path, PathBuf};
+use std::sync::{Arc, OnceLock};
+
+use cfa::location::LineTable;
+use cfa::{CheckedModule, Span};
+use cfa_c::link::Kept;
+use cfa_c::{Executable, InstalledAddresses, Loaded};
+use report::listing::Listing;
+
+use crate::args::Args;
+use crate::cache::KeptResult;
+use crate::entry::{Entry, Linkable};
+use crate::input::Input;
+use crate::version::Code;
+
+/// The old version of the program, with its result.
+pub(crate) struct OldVersion {
+    args: Args,
+    pub(crate) input: Input,
+    /// Its rows are the first rows of the baseline.
+    pub(crate) code: Code,
+    pub(crate) digest: String,
+    /// The [expansions](Code::expansions) of the lines.
+    pub(crate) expansions: HashMap<usize, u64>,
+    /// The key of its corpus in the cache.
+    pub(crate) corpus: String,
+    pub(crate) result: KeptResult,
+    /// The names of the files that the revision lacks, and without which it cannot be verified.
+    pub(crate) borrowed_files: BTreeSet<Arc<str>>,
+    loaded: OnceLock<Option<Loaded>>,
+}
+
+impl OldVersion {
+    /// A version that has no result yet.
+    pub(super) fn new(
+        args: Args,
+        input: Input,
+        code: Code,
+        digest: String,
+        expansions: HashMap<usize, u64>,
+        corpus: String,
+    ) -> Self {
+        let (result, borrowed_files, loaded) = Default::default();
+        Self { args, input, code, digest, expansions, corpus, result, borrowed_files, loaded }
+    }
+
+    /// The version with its `result`. The lines of the `added` files, which have absolute paths, match no new line.
+    pub(super) fn with_result(self, mut result: KeptResult, added: &[PathBuf]) -> Self {
+        let added = BTreeSet::from_iter(added.iter().filter_map(|file| file.canonicalize().ok()));
+        let baseline = &mut result.baseline;
+        // The cached run may have been made under other names and line numbers.
+        for (line, current) in baseline.lines.iter_mut().zip(&self.code.listing.lines) {
+            (line.file, line.number) = (Arc::clone(&current.file), current.number);
+        }
+        let mut borrowed_files =
+            BTreeSet::from_iter(baseline.lines.iter().map(|line| Arc::clone(&line.file)));
+        borrowed_files
+            .retain(|name| Path::new(&**name).canonicalize().is_ok_and(|it| added.contains(&it)));
+        for line in baseline.lines.iter_mut().filter(|line| borrowed_files.contains(&line.file)) {
+            line.text.clear();
+        }
+        let lines = &baseline.lines;
+        baseline.findings.retain(|it| it.row.is_none_or(|row| !lines[row].text.is_empty()));
+        Self { result, borrowed_files, ..self }
+    }
+
+    /// Links the program, and lowers it for verification if `proceed` returns true.
+    fn link(&self, mut proceed: impl FnMut(&Linkable<'_>) -> bool) -> Option<Loaded> {
+        let Self { args, input, .. } = self;
+        let options =
+            cfa::Options { marks_restrictions: args.input.spec.is_none(), ..input.options.clone() };
+        let load = |parsed: crate::input::Parsed<'_>| {
+            Entry::new(input, parsed, args)?.load(Kept::Reachable, false, &mut proceed)
+        };
+        let lowered =
+            input.with_trees(&input.sources, &input.unused, &options, Kept::Reachable, load);
+        lowered.ok()?.map(|(loaded, _)| loaded)
+    }
+
+    /// The module for proofs.
+    pub(crate) fn loaded(&self) -> Option<&Loaded> {
+        self.loaded.get_or_init(|| self.link(|_| true)).as_ref()
+    }
+}
+
+/// The old version as the campaign on the new one sees it.
+pub(crate) struct OldProgram {
+    pub(crate) version: Arc<OldVersion>,
+    /// The new version, its lines, and for each of its rows the old one from which it descends.
+    pub(crate) checked: Arc<CheckedModule>,
+    pub(crate) listing: Arc<Listing>,
+    pub(crate) old_rows: Vec<Option<usize>>,
+    /// How the new version is run, and what its installed libraries define.
+    pub(crate) options: concrete_libc::Options,
+    pub(crate) installed: InstalledAddresses,
+    /// The executable, and the line table of each of its sources.
+    pub(crate) lowered: OnceLock<Option<(Arc<Executable>, Vec<LineTable>)>>,
+}
+
+impl OldProgram {
+    fn lowered(&self) -> Option<&(Arc<Executable>, Vec<LineTable>)> {
+        let lower = || {
+            let mut lowered = None;
+            self.version.link(|Linkable { linked, sources, options, .. }| {
+                let tables =
+                    sources.iter().map(|it| LineTable::new(&it.text, options.line_markers));
+                let executable =
+                    cfa_c::lower_executable(linked, concrete_libc::provides, &self.installed);
+                lowered = executable.ok().map(|executable| (executable.into(), tables.collect()));
+                false
+            });
+            lowered
+        };
+        // The steps of a worker must not depend on whether another one has asked first.
+        let on_own_thread = || {
+            let builder =
+                std::thread::Builder::new().stack_size(verifier::resources::stack_size(1));
+            std::thread::scope(|scope| builder.spawn_scoped(scope, lower).ok()?.join().ok()?)
+        };
+        self.lowered.get_or_init(on_own_thread).as_ref()
+    }
+}
+
+impl algo_campaign::OldVersion for OldProgram {
+    fn program(&self) -> Option<(Arc<Executable>, concrete_libc::Options)> {
+        Some((Arc::clone(&self.lowered()?.0), self.options.clone()))
+    }
+
+    fn is_same_line(&self, old: Span, new: Span) -> Option<bool> {
+        let new = Some(new).filter(|&span| self.checked.is_users(span))?;
+        let ancestor = self.old_rows[self.listing.row(&self.checked.location(new))?]?;
+        let source = self.version.input.sources.get(old.file as usize)?;
+        let location = self.lowered()?.1[old.file as usize].location(&source.name, old.start);
+        Some(self.version.code.listing.row(&location)? == ancestor)
+    }
+}

@@ -1,0 +1,146 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Tells the failures that a change has caused from those that the old version has too.
+//!
+//! A *regression* is an input that fails now and passes in the old version. A check that fails in both versions
+//! may still have one, so its further failing inputs are run on the old version too (differential testing; McKeeman,
+//! 1998).
+
+use std::rc::Rc;
+use std::sync::Arc;
+
+use cfa::Span;
+use cfa_passes::Executable;
+use cfa_vm::{Code, Failure};
+use concrete_libc::{Ending, Options, Process};
+use cpa_core::Cx;
+use rustc_hash::FxHashSet;
+use steps::{Steps, Stopwatch};
+use test_case::TestCase;
+
+use super::{MUTANT_FACTOR, MUTANT_WORK, Symptom, new_process, run, symptom};
+
+/// Further inputs for the failures of both versions get one in this many steps of the campaign.
+const INHERITED_SHARE: u32 = 8;
+
+/// A change of the program, at which a campaign aims.
+#[derive(Clone)]
+pub struct Change {
+    /// The operations that may behave differently than in the old version.
+    pub operations: FxHashSet<Span>,
+    /// The program before the change.
+    pub old_version: Arc<dyn OldVersion>,
+}
+
+/// The program before a change.
+pub trait OldVersion: Send + Sync {
+    /// The program for execution, and how it is run; `None` if there is none. It is first asked for at a failure.
+    fn program(&self) -> Option<(Arc<Executable>, Options)>;
+
+    /// Whether an `old` operation is on the line from which the line of a `new` one descends. `None` if that
+    /// line has no ancestor.
+    fn is_same_line(&self, old: Span, new: Span) -> Option<bool>;
+}
+
+/// What the old version does on the test case of a failure.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum OldBehaviour {
+    /// It runs to its end without that failure, so the test case is a regression.
+    Passes,
+    /// It has the same failure.
+    FailsAlike,
+    /// Its run ends at another failure.
+    FailsElsewhere,
+    /// Its run does not end, or the test case means something else to it.
+    Unknown,
+}
+
+/// A failure of the new version, with what is needed to look for it in the old one.
+#[derive(Clone, Copy)]
+pub(super) struct FailedRun<'r> {
+    pub(super) case: &'r Rc<TestCase>,
+    pub(super) failure: &'r Failure,
+    /// The call that the test case has disturbed.
+    pub(super) failed_call: Option<Span>,
+    /// The instructions of the run.
+    pub(super) work: u64,
+}
+
+/// Runs failing test cases on the old version.
+pub(super) struct Regressions {
+    old_version: Arc<dyn OldVersion>,
+    /// `None` before the first failure, and `Some(None)` if the old version cannot be run.
+    process: Option<Option<Process>>,
+    /// The failures that are known only with inputs on which the old version fails too.
+    inherited: FxHashSet<Symptom>,
+    /// The steps that have gone to further inputs for those failures.
+    steps: Steps,
+}
+
+impl Regressions {
+    pub(super) fn new(change: &Change) -> Self {
+        let old_version = Arc::clone(&change.old_version);
+        Self { old_version, process: None, inherited: FxHashSet::default(), steps: Steps::ZERO }
+    }
+
+    /// Records what the old version does on the best test case for `failure` so far.
+    pub(super) fn note(&mut self, failure: &Failure, behaviour: OldBehaviour) {
+        if behaviour == OldBehaviour::Passes {
+            self.inherited.remove(&symptom(failure));
+        } else {
+            self.inherited.insert(symptom(failure));
+        }
+    }
+
+    pub(super) fn is_inherited(&self, failure: &Failure) -> bool {
+        self.inherited.contains(&symptom(failure))
+    }
+
+    /// Whether a further input for an inherited failure may be tried, in a campaign of so many `steps`.
+    pub(super) fn is_due(&self, steps: Steps) -> bool {
+        self.steps * INHERITED_SHARE <= steps
+    }
+
+    /// Charges the steps since `watch` was started to the inherited failures.
+    pub(super) fn charge(&mut self, watch: Stopwatch) {
+        self.steps += watch.elapsed();
+    }
+
+    /// Runs the old version on the test case of a failed run.
+    pub(super) fn replay(&mut self, cx: &Cx, failed: FailedRun<'_>) -> OldBehaviour {
+        let FailedRun { case, failure, failed_call, work } = failed;
+        // Streams are named after the edges of one version.
+        if !case.streams.is_empty() {
+            return OldBehaviour::Unknown;
+        }
+        let old_version = &*self.old_version;
+        let Some(process) = self.process.get_or_insert_with(|| start(cx, old_version)) else {
+            return OldBehaviour::Unknown;
+        };
+        let ending = run(process, case, MUTANT_FACTOR * (work + MUTANT_WORK));
+        let is_alike = |old: &Failure| {
+            old.kind == failure.kind
+                && old_version.is_same_line(old.span, failure.span) != Some(false)
+        };
+        // A new call shifts the numbers of the later ones.
+        let is_same_call = match (process.observations().failed_call, failed_call) {
+            (Some(old), Some(new)) => old_version.is_same_line(old, new) == Some(true),
+            _ => !case.is_disturbed(),
+        };
+        let machine = process.machine();
+        match ending {
+            _ if machine.failures().iter().any(is_alike) => OldBehaviour::FailsAlike,
+            _ if !is_same_call || machine.has_started_threads() => OldBehaviour::Unknown,
+            Ending::Failed => OldBehaviour::FailsElsewhere,
+            Ending::Exit(_) | Ending::Signal(_) | Ending::Waiting => OldBehaviour::Passes,
+            Ending::Unsupported(..) | Ending::Exhausted(..) => OldBehaviour::Unknown,
+        }
+    }
+}
+
+fn start(cx: &Cx, old_version: &dyn OldVersion) -> Option<Process> {
+    let (executable, options) = old_version.program()?;
+    let mut process =
+        new_process(cx, Code::new(executable, &|_, _| false).into(), &options).ok()?;
+    process.observe(true);
+    Some(process)
+}

@@ -1,0 +1,331 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Which checks of two versions are the same, and which differences are evidence that the change broke something.
+//!
+//! Two checks are the same if they are of the same kind, and the [diff](crate::diff) keeps all tokens of the operation.
+
+use std::collections::{BTreeSet, HashMap};
+
+use itertools::Itertools;
+use serde::{Deserialize, Serialize};
+
+use crate::diff::{Diff, Position};
+use crate::line::is_name;
+use crate::{Baseline, Effort, Finding, Line, Replay, Severity, Site};
+
+/// What fails a comparison.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Strictness {
+    /// A new violation or a lost proof; and any new finding if the old version [is clean](Baseline::is_clean).
+    Evidence,
+    /// Any finding that is new or worse.
+    Strict,
+}
+
+/// What the old version says about a check of the new one.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Precedent {
+    /// The operation is new, edited, or was not executed.
+    New,
+    /// The check was proved with this effort, or was not needed.
+    Proved(Effort),
+    /// The check was not proved.
+    Unproved(Severity),
+}
+
+/// How one finding compares with a baseline.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub enum Standing {
+    /// The finding is no worse than in the baseline, or has a review that is newer than the baseline.
+    Accepted,
+    /// An open check or an assumption in new code.
+    New,
+    /// The check was not proved, and is now worse. The text tells the user how.
+    Worse(String),
+    /// The check was proved with this effort, which the new run has not made.
+    Unrepeated(Effort),
+    /// The check was proved, and after an equal effort it has an alarm.
+    LostProof {
+        /// The row of the check in the baseline.
+        old_row: usize,
+    },
+    /// The check is violated, and the old version did not have this fault.
+    Broken,
+}
+
+/// The answer to a comparison, in ascending order of urgency.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Default, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub enum Judgement {
+    /// There is no evidence that the change has broken anything.
+    #[default]
+    Passed,
+    /// The new run has ended before it could be compared.
+    Incomplete,
+    /// A proof is lost, or a strict comparison has found an open check or an assumption.
+    Open,
+    /// There is a new violation.
+    Violated,
+}
+
+/// How the findings of a run differ from a baseline.
+#[derive(Clone, Default, Debug)]
+pub struct Comparison {
+    /// The standing of each finding of the run, in the order of the findings.
+    pub standings: Vec<Standing>,
+    /// What each finding means for the answer, in the same order.
+    pub judgements: Vec<Judgement>,
+    /// The indices of the open and violated findings of the baseline that are fixed, or whose code is gone.
+    pub obsolete: Vec<usize>,
+    /// The rows of the run that are new or edited.
+    pub changed: BTreeSet<usize>,
+    /// The number of lines that are deleted, and have no replacement.
+    pub deleted: usize,
+}
+
+/// The diff from a baseline to the lines of a later version.
+pub struct Correspondence<'b> {
+    old: &'b Baseline,
+    new: &'b [Line],
+    diff: Diff,
+    /// The indices of the old findings by the first token of their operation.
+    findings: HashMap<Position, Vec<usize>>,
+}
+
+impl<'b> Correspondence<'b> {
+    /// Computes the diff. No line of `new` needs to have been analysed.
+    pub fn between(old: &'b Baseline, new: &'b [Line]) -> Self {
+        let start = |(index, finding): (usize, &Finding)| {
+            let is_check = finding.severity > Severity::Proved;
+            Some(((finding.row.filter(|_| is_check)?, finding.tokens[0]), index))
+        };
+        let findings = old.findings.iter().enumerate().filter_map(start).into_group_map();
+        Self { old, new, diff: Diff::between(&old.lines, new), findings }
+    }
+
+    /// The rows at which the new version may behave differently: those that are changed, those next to a deletion,
+    /// and those that use a name whose declaration is changed.
+    pub fn affected_rows(&self) -> BTreeSet<usize> {
+        let declarations = self.diff.changed.iter().map(|&row| &self.new[row]);
+        let declarations = declarations.filter(|line| !line.is_in_function);
+        let names = BTreeSet::from_iter(declarations.flat_map(declared_names));
+        let uses = self.new.iter().positions(|line| line.tokens().any(|it| names.contains(it)));
+        uses.chain(self.diff.changed.union(&self.diff.beside_deletions).copied()).collect()
+    }
+
+    /// The old row from which the line with this `row` descends, if it has kept any token.
+    pub fn old_row(&self, row: usize) -> Option<usize> {
+        let mut indices = 0..self.new[row].tokens().count();
+        indices.find_map(|index| self.diff.origin((row, index))).map(|(row, _)| row)
+    }
+
+    /// Whether the line from which that of a new `finding` descends has a violation.
+    fn was_line_violated(&self, finding: &Finding) -> bool {
+        let old_row = finding.row.and_then(|row| self.old_row(row));
+        old_row.is_some()
+            && self
+                .old
+                .findings
+                .iter()
+                .any(|it| it.row == old_row && it.severity == Severity::Violated)
+    }
+
+    /// What the baseline says about the check at `site`.
+    pub fn precedent(&self, site: Site<'_>) -> Precedent {
+        let Some((row, earlier)) = self.earlier(site) else { return Precedent::New };
+        let severities = earlier.iter().map(|&index| self.old.findings[index].severity);
+        match (severities.max(), self.old.lines[row].proof) {
+            (Some(Severity::Dead), _) | (None, None) => Precedent::New,
+            (Some(severity), _) => Precedent::Unproved(severity),
+            (None, Some(effort)) => Precedent::Proved(effort),
+        }
+    }
+
+    /// The old row of the operation at `site`, with the indices of its findings of the same kind. `None` if a token
+    /// of the operation is new.
+    fn earlier(&self, site: Site<'_>) -> Option<(usize, Vec<usize>)> {
+        let Site { row, tokens: [start, end], rule } = site;
+        let origins = (start..end.max(start + 1)).map(|index| self.diff.origin((row, index)));
+        let origins: Vec<Position> = origins.collect::<Option<_>>()?;
+        let is_next = |(one, other): (&Position, &Position)| {
+            *other == (one.0, one.1 + 1) || *other == (one.0 + 1, 0)
+        };
+        if !origins.iter().tuple_windows().all(is_next) {
+            return None;
+        }
+        let (old_row, first) = origins[0];
+        // Only the first line of an operation is recorded, and the lines may have been broken elsewhere.
+        let is_same = |finding: &Finding| {
+            let old_end = finding.tokens[1];
+            let is_cut = old_end == self.old.lines[old_row].tokens().count()
+                || end == self.new[row].tokens().count();
+            finding.rule == rule && (old_end - first == end - start || is_cut)
+        };
+        let candidates = self.findings.get(&origins[0]).into_iter().flatten().copied();
+        Some((old_row, candidates.filter(|&index| is_same(&self.old.findings[index])).collect()))
+    }
+}
+
+/// The names that a declaration seems to introduce.
+fn declared_names(line: &Line) -> Vec<&str> {
+    let pairs = line.tokens().take_while(|&token| token != "(").tuple_windows();
+    let declarators =
+        pairs.filter(|&(name, next)| is_name(name) && ["[", "=", ";", ":"].contains(&next));
+    declarators.map(|(name, _)| name).collect()
+}
+
+impl Baseline {
+    /// Compares the result of a `new` version with this one. Each old finding matches at most one new finding.
+    pub fn compare(&self, new: &Self, strictness: Strictness) -> Comparison {
+        let correspondence = Correspondence::between(self, &new.lines);
+        let (counterparts, mut unmatched) = self.match_findings(new, &correspondence);
+        let is_strict = strictness == Strictness::Strict || self.is_clean();
+        let (mut standings, mut judgements) = (Vec::new(), Vec::new());
+        for (finding, counterpart) in new.findings.iter().zip(counterparts) {
+            let counterpart = counterpart.map(|index| &self.findings[index]);
+            let mut standing = standing(new, finding, counterpart, &correspondence);
+            // What is known at an open check also depends on the effort, so only a change at hand is worth a note.
+            let is_at_hand =
+                finding.row.is_none_or(|row| correspondence.diff.changed.contains(&row));
+            if let (Standing::Worse(_), Some(old)) = (&standing, counterpart)
+                && !(is_strict
+                    || is_at_hand
+                    || old.review.is_some()
+                    || old.severity == Severity::Assumed)
+            {
+                standing = Standing::Accepted;
+            }
+            if finding.review.is_some() && standing != Standing::Accepted {
+                // A review applies to the code as it was when the review was written.
+                let old_row = finding.row.and_then(|row| correspondence.old_row(row));
+                let is_old = self.findings.iter().enumerate().any(|(index, old)| {
+                    old.review == finding.review
+                        && (unmatched.contains(&index) && old.severity > Severity::Proved
+                            || old_row.is_some() && old.row == old_row)
+                });
+                standing = match standing {
+                    _ if !is_old => Standing::Accepted,
+                    Standing::New => {
+                        Standing::Worse("the open check is newer than its review".into())
+                    }
+                    other => other,
+                };
+            }
+            judgements.push(standing.judgement(finding.severity, is_strict));
+            standings.push(standing);
+        }
+        unmatched.retain(|&index| self.findings[index].severity >= Severity::Open);
+        let obsolete = unmatched.into_iter().collect();
+        let Diff { changed, deleted, .. } = correspondence.diff;
+        Comparison { standings, judgements, obsolete, changed, deleted }
+    }
+
+    /// For each finding of `new`, the index of the old finding for the same check; and the old findings that are left.
+    fn match_findings(
+        &self,
+        new: &Self,
+        correspondence: &Correspondence<'_>,
+    ) -> (Vec<Option<usize>>, BTreeSet<usize>) {
+        let mut unmatched = BTreeSet::from_iter(0..self.findings.len());
+        let mut counterparts = Vec::new();
+        for finding in &new.findings {
+            let mut candidates = match finding.site() {
+                Some(site) => correspondence.earlier(site).map(|it| it.1).unwrap_or_default(),
+                None => self.findings.iter().positions(|old| old.row.is_none()).collect(),
+            };
+            candidates.retain(|index| unmatched.contains(index));
+            // A macro may have several checks of one kind.
+            let is_worse = |&index: &usize| self.findings[index].regression(finding).is_some();
+            let best = candidates.into_iter().min_by_key(is_worse);
+            best.inspect(|index| _ = unmatched.remove(index));
+            counterparts.push(best);
+        }
+        // An open operation may have been extracted into a function whose parameters have other names.
+        let left = unmatched.iter().copied();
+        let mut by_shape = left.into_group_map_by(|&index| self.open_shape(&self.findings[index]));
+        by_shape.remove(&None);
+        for (finding, counterpart) in new.findings.iter().zip(&mut counterparts) {
+            if counterpart.is_none()
+                && finding.site().is_some_and(|site| correspondence.earlier(site).is_none())
+                && let Some(index) = by_shape.get_mut(&new.open_shape(finding)).and_then(Vec::pop)
+            {
+                unmatched.remove(&index);
+                *counterpart = Some(index);
+            }
+        }
+        (counterparts, unmatched)
+    }
+
+    /// The kind of an open check and its operation without names; `None` for any other finding.
+    fn open_shape<'f>(&self, finding: &'f Finding) -> Option<(&'f str, String)> {
+        let Site { row, tokens: [start, end], rule } = finding.site()?;
+        let operation = self.lines[row].tokens().take(end).skip(start);
+        let shape = operation.map(|token| if is_name(token) { "_" } else { token }).join(" ");
+        (finding.severity == Severity::Open && finding.review.is_none()).then_some((rule, shape))
+    }
+}
+
+/// The standing of a `finding` of the `new` run, without regard to its review.
+fn standing(
+    new: &Baseline,
+    finding: &Finding,
+    counterpart: Option<&Finding>,
+    correspondence: &Correspondence<'_>,
+) -> Standing {
+    let precedent = finding.site().map_or(Precedent::New, |site| correspondence.precedent(site));
+    let against =
+        |old: &Finding| old.regression(finding).map_or(Standing::Accepted, Standing::Worse);
+    match (finding.severity, counterpart) {
+        (Severity::Proved | Severity::Dead, _) => Standing::Accepted,
+        (Severity::Violated, _) => match (finding.replay, counterpart) {
+            (Some(Replay::Passes), _) => Standing::Broken,
+            (_, Some(old)) if old.severity == Severity::Violated => against(old),
+            // Two runs may charge one failure to different checks of its line.
+            (Some(Replay::FailsAlike), _) => Standing::Accepted,
+            (Some(_), _) if correspondence.was_line_violated(finding) => Standing::Accepted,
+            _ if matches!(precedent, Precedent::Proved(_)) => Standing::Broken,
+            (Some(Replay::Fails), _) => Standing::Accepted,
+            (Some(Replay::Inconclusive), Some(old)) if old.severity > Severity::Dead => {
+                against(old)
+            }
+            (Some(Replay::Inconclusive) | None, _) => Standing::Broken,
+        },
+        (_, Some(old)) if old.severity > Severity::Dead => against(old),
+        (Severity::Assumed, _) => Standing::New,
+        (Severity::Blocked, _) if precedent != Precedent::New => {
+            Standing::Worse("it is now blocked by another check".into())
+        }
+        (Severity::Blocked | Severity::Open | Severity::Suspect, _) => match precedent {
+            Precedent::Proved(effort) if !new.has_made(effort) => Standing::Unrepeated(effort),
+            Precedent::Proved(_) if finding.has_alarm => {
+                let earlier = finding.site().and_then(|site| correspondence.earlier(site));
+                Standing::LostProof { old_row: earlier.expect("the check has a precedent").0 }
+            }
+            Precedent::Proved(_) => {
+                Standing::Worse("it was proved, and is now not analysed".into())
+            }
+            Precedent::Unproved(_) => {
+                Standing::Worse("its operation has a further open check".into())
+            }
+            Precedent::New => Standing::New,
+        },
+    }
+}
+
+impl Standing {
+    /// What a finding with this standing and `severity` means for the answer.
+    fn judgement(&self, severity: Severity, is_strict: bool) -> Judgement {
+        match self {
+            Self::Accepted => Judgement::Passed,
+            Self::Broken => Judgement::Violated,
+            Self::LostProof { .. } => Judgement::Open,
+            Self::Unrepeated(effort) if is_strict || *effort <= Effort::FIRST_FIXPOINT => {
+                Judgement::Incomplete
+            }
+            Self::New | Self::Worse(_) if is_strict && severity == Severity::Violated => {
+                Judgement::Violated
+            }
+            Self::New | Self::Worse(_) if is_strict => Judgement::Open,
+            Self::New | Self::Worse(_) | Self::Unrepeated(_) => Judgement::Passed,
+        }
+    }
+}

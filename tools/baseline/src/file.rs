@@ -1,0 +1,121 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The file of `--write-baseline`: one JSON object on each line.
+//!
+//! ```text
+//! {"proof":"","depth":3,"search_steps":0,"remarks":[]}
+//! {"file":"a.c"}
+//! {"code":"table [ i ] = 1 ;","proof":{"depth":2},"findings":[{"tokens":[0,4],"rule":"out-of-bounds-write","severity":"open"}]}
+//! ```
+//!
+//! The file has no line numbers, so an edit of the program changes only the lines that it concerns.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt;
+use std::path::Path;
+use std::sync::Arc;
+
+use itertools::Itertools;
+use serde::{Deserialize, Serialize};
+
+use crate::{Baseline, Effort, Finding, Line};
+
+/// The baseline of each proof of a project. That of a single run has the empty name.
+#[derive(Clone, Default, Debug)]
+pub struct BaselineFile(pub BTreeMap<String, Baseline>);
+
+/// One line of the file.
+#[derive(Serialize, Deserialize)]
+#[serde(untagged)]
+enum Entry {
+    Run {
+        proof: String,
+        depth: usize,
+        search_steps: u64,
+        remarks: BTreeSet<String>,
+        /// The findings without a line.
+        #[serde(default, skip_serializing_if = "Vec::is_empty")]
+        findings: Vec<Finding>,
+    },
+    File {
+        file: Arc<str>,
+    },
+    Code {
+        code: String,
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        proof: Option<Effort>,
+        #[serde(default, skip_serializing_if = "Vec::is_empty")]
+        findings: Vec<Finding>,
+    },
+}
+
+impl BaselineFile {
+    /// The file for a single run, with only its analysed functions.
+    pub fn of_run(baseline: &Baseline) -> Self {
+        Self([(String::new(), baseline.trimmed())].into())
+    }
+
+    /// Removes and returns the baseline of a single run; an empty one if the file is that of a project.
+    pub fn into_run(mut self) -> Baseline {
+        self.0.remove("").unwrap_or_default()
+    }
+
+    /// Reads a file.
+    ///
+    /// # Errors
+    /// A message with the place and a remedy, if the file cannot be read or is malformed.
+    pub fn read(path: &Path) -> Result<Self, String> {
+        let name = path.display();
+        let text = std::fs::read_to_string(path)
+            .map_err(|error| format!("{name}: {error}; --write-baseline writes a baseline"))?;
+        let (mut runs, mut current_file) = (Vec::<(String, Baseline)>::new(), Arc::from(""));
+        for (number, line) in (1..).zip(text.lines()).filter(|(_, line)| !line.trim().is_empty()) {
+            match (serde_json::from_str(line), runs.last_mut()) {
+                (Ok(Entry::Run { proof, depth, search_steps, remarks, findings }), _) => {
+                    let lines = Vec::new();
+                    runs.push((proof, Baseline { lines, findings, depth, search_steps, remarks }));
+                }
+                (Ok(Entry::File { file }), Some(_)) => current_file = file,
+                (Ok(Entry::Code { code, proof, findings }), Some((_, baseline))) => {
+                    let (row, file) = (Some(baseline.lines.len()), Arc::clone(&current_file));
+                    baseline.findings.extend(findings.into_iter().map(|it| Finding { row, ..it }));
+                    let line = Line { file, number: 0, text: code, is_in_function: true, proof };
+                    baseline.lines.push(line);
+                }
+                (Err(_), _) | (_, None) => {
+                    return Err(format!(
+                        "{name}:{number}:1: this is no part of a baseline; write the file again with \
+                         --write-baseline"
+                    ));
+                }
+            }
+        }
+        Ok(Self(runs.into_iter().collect()))
+    }
+}
+
+impl fmt::Display for BaselineFile {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let mut write = |entry: Entry| {
+            writeln!(f, "{}", serde_json::to_string(&entry).map_err(|_| fmt::Error)?)
+        };
+        for (name, Baseline { lines, findings, depth, search_steps, remarks }) in &self.0 {
+            let by_row = findings.iter().map(|it| (it.row, Finding { row: None, ..it.clone() }));
+            let mut by_row = by_row.into_group_map();
+            write(Entry::Run {
+                proof: name.clone(),
+                depth: *depth,
+                search_steps: *search_steps,
+                remarks: remarks.clone(),
+                findings: by_row.remove(&None).unwrap_or_default(),
+            })?;
+            for (row, line) in lines.iter().enumerate() {
+                if row == 0 || lines[row - 1].file != line.file {
+                    write(Entry::File { file: Arc::clone(&line.file) })?;
+                }
+                let findings = by_row.remove(&Some(row)).unwrap_or_default();
+                write(Entry::Code { code: line.text.clone(), proof: line.proof, findings })?;
+            }
+        }
+        Ok(())
+    }
+}
