@@ -145,6 +145,9 @@ pub(crate) struct Args {
     /// Keep the result in the cache under this digest, unless it is there; --since verifies a revision this way.
     #[arg(long, hide = true, requires = "cache")]
     pub(crate) old_version: Option<String>,
+    /// With --since, the command line of the old version if it differs; a changed project file gives rise to this.
+    #[arg(long = "old-argument", hide = true, allow_hyphen_values = true)]
+    pub(crate) old_arguments: Vec<String>,
     /// Generate no driver for a library; --since passes this if the working tree has an entry function.
     #[arg(long, hide = true)]
     pub(crate) no_driver: bool,

@@ -157,6 +157,11 @@ impl Session {
             Some(Since::Unverifiable(reason)) => {
                 let note = format!("Note: all findings count as new, because {revision} cannot be verified: {reason}");
                 change.remarks = vec![note];
+                if change.judgement == Judgement::Passed && !change.checks.is_empty() {
+                    change.judgement = Judgement::Incomplete;
+                    change.reason = Some("the open checks have no old version to be compared with".into());
+                    return;
+                }
             }
             Some(Since::Changed(old)) if !old.borrowed_files.is_empty() => change.remarks.insert(
                 0,

@@ -65,12 +65,26 @@ pub fn main(arguments: impl Iterator<Item = String>) -> ExitCode {
     limits::bound_reservations();
     crate::crash::report_fatal_signals();
     let parsed = Args::of_command_line(&arguments[1..]);
-    if parsed.is_err()
+    if let Err(error) = &parsed
         && let Some(file) = project_file()
-        && let with_project = [&arguments[..], &[format!("--project={}", file.display())]].concat()
-        && project::Args::try_parse_from(&with_project).is_ok_and(|args| args.names_no_proof())
     {
-        return run_project(with_project).into();
+        let with_project = [&arguments[..], &[format!("--project={}", file.display())]].concat();
+        match project::Args::try_parse_from(&with_project) {
+            Ok(args) if args.names_no_proof() => return run_project(with_project).into(),
+            Err(ref refusal)
+                if error.kind() == ErrorKind::MissingRequiredArgument
+                    && refusal.kind() == ErrorKind::UnknownArgument
+                    && let Some(option) = refusal.get(ContextKind::InvalidArg) =>
+            {
+                let message = format!(
+                    "{option} is for one program, so name its C files; `cpa-verify --list` prints the arguments \
+                     of each program in {}",
+                    file.display()
+                );
+                return exit_code(Err(message)).into();
+            }
+            Ok(_) | Err(_) => {}
+        }
     }
     let args = match parsed {
         Ok(args) => args,

@@ -26,6 +26,8 @@ const WORKFLOW: &str = include_str!("init/workflow.yml");
 const RECORDINGS: &str = ".cpa";
 /// The limit of a trial, which only has to load a program and to run its tests.
 const TRIAL_LIMIT: &str = "--steplimit=3G";
+/// The limit of a trial that only loads a program.
+const LOAD_LIMIT: &str = "--steplimit=1M";
 /// The time limit for each program and version.
 const TIME_LIMIT: &str = "60s";
 
@@ -110,7 +112,7 @@ fn try_program(
         // The directory stays if another program has runs.
         let _ = (std::fs::remove_file(file), std::fs::remove_dir(RECORDINGS));
     }
-    verify(&["--steplimit=1".into()]).map(|()| None)
+    verify(&[LOAD_LIMIT.into()]).map(|()| None)
 }
 
 fn describe(program: &Program, recording: Option<&Path>, test_command: Option<&str>) -> String {
@@ -141,6 +143,11 @@ fn table(program: &Program, recording: Option<&Path>) -> String {
         program.name,
         program.sources.iter().map(quoted).join(", ")
     );
+    for (key, paths) in [("corpus", &program.corpus), ("dictionaries", &program.dictionaries)] {
+        if !paths.is_empty() {
+            table += &format!("{key} = [{}]\n", paths.iter().map(quoted).join(", "));
+        }
+    }
     if let Some(file) = recording {
         table += &format!("recorded = [{}]\n", quoted(file));
     } else if program.has_command_line {

@@ -9,7 +9,6 @@
 
 mod old_version;
 
-use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::{env, fs, io};
@@ -21,7 +20,6 @@ use project::Interruption;
 pub(crate) use self::old_version::{OldProgram, OldVersion};
 use crate::args::Args;
 use crate::cache::{KeptResult, RunCache};
-use crate::description::read_files;
 use crate::session::{Session, read_input};
 use crate::version::Code;
 
@@ -94,7 +92,7 @@ impl Finder<'_> {
         let revision = Revision::new(self.name)?;
         // An editor shows the checks of unchanged code too.
         let may_skip = !self.session.args.events;
-        if may_skip && !revision.may_affect(&self.files_of_program()) {
+        if may_skip && revision.is_unchanged() {
             return Ok(Since::Unchanged);
         }
         let check_out = || Checkout::new(&revision, self.cache.directory());
@@ -123,22 +121,11 @@ impl Finder<'_> {
         Ok(Since::Unverifiable(reason.unwrap_or_else(|| "the run was interrupted".into())))
     }
 
-    /// The canonical paths of the files that the program or the command line names.
-    fn files_of_program(&self) -> BTreeSet<PathBuf> {
-        let Session { args, input, .. } = self.session;
-        let read =
-            input.sources.iter().flat_map(|source| read_files(&source.text)).map(PathBuf::from);
-        let words = args.command_line.iter().flat_map(|word| word.split('=')).map(PathBuf::from);
-        let all = read
-            .chain(words)
-            .chain(args.programs.iter().cloned())
-            .chain(input.answers.iter().cloned());
-        BTreeSet::from_iter(all).into_iter().filter_map(|path| path.canonicalize().ok()).collect()
-    }
-
     /// The command line for the program in `checkout`.
     fn arguments(&self, checkout: &Checkout) -> Vec<String> {
-        let mut arguments = self.session.args.command_line.clone();
+        let Args { command_line, old_arguments, .. } = &self.session.args;
+        let mut arguments =
+            if old_arguments.is_empty() { command_line } else { old_arguments }.clone();
         for option in OPTIONS_OF_WORK_TREE {
             while remove_option(option, &mut arguments) {}
         }
@@ -226,6 +213,9 @@ fn remove_option(option: &str, arguments: &mut Vec<String>) -> bool {
 /// New files are added only if needed, since a fault that they cause in old code then counts as
 /// old.
 fn additions(checkout: &Checkout, arguments: &[String]) -> Vec<Vec<PathBuf>> {
+    if checkout.has_deleted_source() {
+        return vec![Vec::new()];
+    }
     let all = Vec::from_iter(checkout.new_files().iter().filter(|file| file.is_file()).cloned());
     let named = arguments.iter().filter_map(|argument| fs::canonicalize(argument).ok());
     let harnesses = Vec::from_iter(named.filter(|file| all.contains(file) && defines_entry(file)));

@@ -19,7 +19,7 @@ use crate::decisions::under_assumptions;
 use crate::domains::memory;
 use crate::engines::ENGINE_EDGE_COST;
 use crate::features::{Feature, MANY_OPERATIONS, estimated_edges};
-use crate::incremental::Expectations;
+use crate::incremental::{Expectations, Purpose};
 use crate::queue::{Event, JobId};
 use crate::run::Run;
 use crate::schedule::Kind;
@@ -101,10 +101,16 @@ impl<'a> Run<'a> {
             && self.has_work_for_passes()
     }
 
-    /// Whether a pass that has yet to be repeated may prove a check which the cached run has left open.
+    /// Whether a pass that has yet to be repeated may prove a check which the cached run has left open, or computes
+    /// the ranges that a comparison needs at such a check.
     pub(crate) fn may_pass_mend_checks(&self) -> bool {
-        self.expectations().is_some_and(|it| it.may_be_mended && self.lacks_passes_of(it))
-            && self.decisions.open().next().is_some()
+        let Some(expected) = self.expectations() else { return false };
+        let is_wanted = match expected.purpose {
+            Purpose::Resume => expected.may_be_mended,
+            Purpose::Compare => self.outlook.depth < depth::COARSE,
+            Purpose::CompareStrictly => true,
+        };
+        is_wanted && self.lacks_passes_of(expected) && self.decisions.open().next().is_some()
     }
 
     /// Whether the cached run has completed a pass that this run is still to repeat.

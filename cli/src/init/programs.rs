@@ -2,6 +2,7 @@
 //! Finds the programs of a project that are worth a check of each change.
 
 use std::collections::BTreeSet;
+use std::ffi::OsStr;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
@@ -26,12 +27,19 @@ const AUXILIARY: [&str; 10] = [
     "unittest",
 ];
 
+/// The words in the name of a directory with the inputs of a fuzz target.
+const CORPUS: [&str; 5] = ["corpus", "corpora", "inputs", "seed", "seeds"];
+
 /// A program, a fuzz target or a library, as a table of the project file names it.
 pub(super) struct Program {
     pub(super) name: String,
     pub(super) sources: Vec<PathBuf>,
     /// Whether it starts at `main`, so that a test may run it.
     pub(super) has_command_line: bool,
+    /// The directories of inputs beside a fuzz target.
+    pub(super) corpus: Vec<PathBuf>,
+    /// The dictionaries beside a fuzz target.
+    pub(super) dictionaries: Vec<PathBuf>,
 }
 
 /// The candidates in groups. A later group is for a project in which no candidate of the earlier ones can be verified:
@@ -59,6 +67,8 @@ pub(super) fn candidates(build: &Build, named: &[PathBuf]) -> Result<Vec<Vec<Pro
             name: unique_name(file, &mut names),
             sources: [file.clone()].into_iter().chain(shared.iter().cloned()).unique().collect(),
             has_command_line: defines(file, "main"),
+            corpus: beside_fuzz_target(file, |it| it.is_dir() && has_word(it.file_name(), &CORPUS)),
+            dictionaries: beside_fuzz_target(file, |it| it.extension() == Some("dict".as_ref())),
         };
         Vec::from_iter(files.into_iter().take(MAX_PROGRAMS).map(program))
     };
@@ -99,15 +109,28 @@ fn defines(file: &Path, function: &str) -> bool {
 }
 
 fn is_auxiliary(file: &Path) -> bool {
-    let path = file.to_string_lossy().to_lowercase();
-    path.split(|c: char| !c.is_ascii_alphabetic()).any(|word| AUXILIARY.contains(&word))
+    has_word(Some(file.as_os_str()), &AUXILIARY)
+}
+
+fn has_word(name: Option<&OsStr>, words: &[&str]) -> bool {
+    let name = name.unwrap_or_default().to_string_lossy().to_lowercase();
+    name.split(|c: char| !c.is_ascii_alphabetic()).any(|word| words.contains(&word))
+}
+
+/// The wanted entries of the directory of `file`; none unless the file is a fuzz target.
+fn beside_fuzz_target(file: &Path, is_wanted: impl Fn(&Path) -> bool) -> Vec<PathBuf> {
+    let Some(directory) = file.parent().filter(|_| defines(file, FUZZ_TARGET)) else {
+        return Vec::new();
+    };
+    let entries = Path::new(".").join(directory).read_dir().into_iter().flatten().flatten();
+    let paths = entries.map(|entry| directory.join(entry.file_name()));
+    paths.filter(|path| is_wanted(path)).sorted().collect()
 }
 
 /// The header that has the name of the project, or else the only header.
 fn public_header(headers: &[PathBuf]) -> Option<&PathBuf> {
-    let plain = |name: &std::ffi::OsStr| {
-        name.to_string_lossy().to_lowercase().trim_start_matches("lib").to_owned()
-    };
+    let plain =
+        |name: &OsStr| name.to_string_lossy().to_lowercase().trim_start_matches("lib").to_owned();
     let project = plain(std::env::current_dir().ok()?.file_name()?);
     let mut own = headers.iter().filter(|file| !is_auxiliary(file));
     let named =

@@ -132,9 +132,11 @@ impl algo_campaign::OldVersion for OldProgram {
 
     fn is_same_line(&self, old: Span, new: Span) -> Option<bool> {
         let new = Some(new).filter(|&span| self.checked.is_users(span))?;
-        let ancestor = self.old_rows[self.listing.row(&self.checked.location(new))?]?;
+        let ancestor = self.old_rows[self.listing.row(&self.checked.location(new))?];
         let source = self.version.input.sources.get(old.file as usize)?;
         let location = self.lowered()?.1[old.file as usize].location(&source.name, old.start);
-        Some(self.version.code.listing.row(&location)? == ancestor)
+        let old_row = Some(self.version.code.listing.row(&location)?);
+        let may_be_rewritten = ancestor.is_none() && !self.old_rows.contains(&old_row);
+        (!may_be_rewritten).then_some(ancestor == old_row)
     }
 }

@@ -7,12 +7,12 @@ use serde_json::Value;
 
 use crate::folder::Folder;
 
-/// The exit code and the output for the second text, with the baseline of the first.
+/// The exit code and the output for the second text, in a strict comparison with the baseline of the first.
 fn change(old: &str, new: &str) -> (Option<i32>, String) {
     let folder = Folder::with_program(old);
     assert!(folder.run(&[], &["--write-baseline", "known"]).status.success());
     folder.file("p.c", new);
-    let output = folder.run(&[], &["--baseline", "known"]);
+    let output = folder.run(&[], &["--baseline", "known", "--strict"]);
     (output.status.code(), String::from_utf8(output.stdout).unwrap())
 }
 
@@ -30,24 +30,24 @@ fn an_inserted_defect_does_not_take_the_place_of_an_accepted_one() {
     assert!(code == Some(10) && printed.contains("p.c:4:") && !printed.contains("--> p.c:5:"));
     let (code, printed) =
         change(&program(&[old, "sum ^= b[0];"]), &program(&["sum ^= a[0];", new]));
-    assert!(code == Some(10) && printed.contains("fixed or gone"), "{printed}");
+    assert!(code == Some(10) && printed.contains("Fixed or gone: 1 violation"), "{printed}");
 }
 
 #[test]
 fn a_defect_that_moves_to_a_line_with_the_same_text_is_new() {
     let lines = |first, second| program(&[first, "sum ^= a[i];", second, "sum ^= a[i];"]);
-    let (safe, wrong) = ("i = input() & 3;", "i = input() & 7;");
-    assert_eq!(change(&lines(wrong, safe), &lines(safe, wrong)).0, Some(10));
-    assert_eq!(change(&lines(wrong, safe), &lines(wrong, safe)).0, Some(0));
+    let old = lines("i = input() & 7;", "i = input() % 4u;");
+    assert_eq!(change(&old, &lines("i = input() & 3;", "i = input() % 8u;")).0, Some(10));
+    assert_eq!(change(&old, &old).0, Some(0));
 }
 
 #[test]
-fn what_a_certain_fault_blocks_is_only_counted() {
+fn what_a_certain_fault_blocks_is_not_listed() {
     let lines =
         |index| program(&[index, "sum ^= a[i];", "sum ^= b[input() & 3];", "sum ^= a[sum & 3];"]);
     let (code, printed) = change(&lines("i = 3;"), &lines("i = 4;"));
-    assert!(code == Some(10) && printed.contains("1 line is new or worse"), "{printed}");
-    assert!(printed.contains("Further checks that are now blocked"), "{printed}");
+    assert!(code == Some(10) && printed.contains("FAILED with 1 new violation."), "{printed}");
+    assert!(!printed.contains("p.c:6:") && !printed.contains("p.c:7:"), "{printed}");
 }
 
 #[test]
@@ -115,7 +115,10 @@ fn a_damaged_baseline_and_an_option_of_cbmc_get_advice() {
     let folder = Folder::with_program("int main(void) {}");
     folder.file("known", "main FALSE main/assertion/1\n");
     let error = |arguments| String::from_utf8(folder.run(&[], arguments).stderr).unwrap();
-    assert!(error(&["--baseline", "known"]).starts_with("Error: known:1:1: this is no finding"));
+    assert!(
+        error(&["--baseline", "known"])
+            .starts_with("Error: known:1:1: this is no part of a baseline")
+    );
     assert!(error(&["--memory-leak-check"]).contains("write --checks default,cleanup"));
 }
 
@@ -248,8 +251,8 @@ const ASSUMING: &str = "#include <cpa.h>\n#define LIMIT 100\nint main(int argc, 
 fn a_new_or_edited_assumption_fails_until_it_is_reviewed() {
     let without = ASSUMING.replace("cpa_assume(argc < LIMIT);", "");
     let (code, printed) = change(&without, ASSUMING);
-    assert!(code == Some(20) && printed.contains("p.c:4:1: this assumption is new"), "{printed}");
-    assert!(printed.contains("1 line is new or worse"), "{printed}");
+    assert!(code == Some(20) && printed.contains("New assumption: p.c:4:1"), "{printed}");
+    assert!(printed.contains("FAILED with 1 new assumption"), "{printed}");
     assert_eq!(change(ASSUMING, &ASSUMING.replace("100", "10")).0, Some(20));
     assert_eq!(change(ASSUMING, &ASSUMING.replace("argc", "count")).0, Some(0));
     let reviewed = ASSUMING.replace("LIMIT);", "LIMIT); // cpa-reviewed: the script passes two");
@@ -272,7 +275,7 @@ fn an_assumption_fails_a_project_only_against_a_baseline() {
     assert_eq!(run(&["--write-baseline", "known"]), Some(0));
     assert_eq!(run(&["--baseline", "known"]), Some(0));
     folder.file("p.c", ASSUMING.replace("100", "10"));
-    assert_eq!(run(&["--baseline", "known"]), Some(20));
+    assert_eq!(run(&["--baseline", "known", "--strict"]), Some(20));
 }
 
 #[test]

@@ -177,3 +177,18 @@ fn programs_of_a_build() {
 fn builds_tasks_and_line_markers() {
     check(include_str!("projects.md"));
 }
+
+#[test]
+fn what_fails_a_comparison() {
+    check(include_str!("evidence.md"));
+}
+
+#[test]
+fn the_cache_of_a_comparison() {
+    check(include_str!("since-cache.md"));
+}
+
+#[test]
+fn setting_a_project_up() {
+    check(include_str!("init.md"));
+}

@@ -1046,6 +1046,8 @@ impl Campaign {
             self.minimise(&mut finding);
             finding.unset_variables = self.variables_that_matter(&finding, work);
             finding.schedule_need = self.schedule_need(&finding, work);
+        } else if !self.is_modelled && finding.failure.turns.is_empty() {
+            finding.schedule_need = ScheduleNeed::NoThreads;
         }
         if let (Some(regressions), Some(behaviour)) = (&mut self.regressions, finding.old_behaviour)
         {

@@ -37,7 +37,7 @@ pub enum Precedent {
 pub enum Standing {
     /// The finding is no worse than in the baseline, or has a review that is newer than the baseline.
     Accepted,
-    /// An open check or an assumption in new code.
+    /// In new code: an open check, an assumption, or a violation whose input fails elsewhere in the old version.
     New,
     /// The check was not proved, and is now worse. The text tells the user how.
     Worse(String),
@@ -210,7 +210,13 @@ impl Baseline {
                     other => other,
                 };
             }
-            judgements.push(standing.judgement(finding.severity, is_strict));
+            judgements.push(match standing {
+                // The old run has not completed the pass that gave this proof, so no run can be asked to.
+                Standing::Unrepeated(Effort::Depth(depth)) if depth > self.depth => {
+                    Judgement::Passed
+                }
+                _ => standing.judgement(finding.severity, is_strict),
+            });
             standings.push(standing);
         }
         unmatched.retain(|&index| self.findings[index].severity >= Severity::Open);
@@ -283,6 +289,7 @@ fn standing(
             (Some(Replay::FailsAlike), _) => Standing::Accepted,
             (Some(_), _) if correspondence.was_line_violated(finding) => Standing::Accepted,
             _ if matches!(precedent, Precedent::Proved(_)) => Standing::Broken,
+            (Some(Replay::Fails), _) if precedent == Precedent::New => Standing::New,
             (Some(Replay::Fails), _) => Standing::Accepted,
             (Some(Replay::Inconclusive), Some(old)) if old.severity > Severity::Dead => {
                 against(old)

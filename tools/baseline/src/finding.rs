@@ -167,7 +167,9 @@ impl Finding {
         {
             return Some(what.into());
         }
-        if later.severity == Severity::Blocked {
+        // A run that shows each violation at once may end before any pass has computed a range.
+        let has_no_ranges = later.severity == Severity::Violated && later.known.is_empty();
+        if later.severity == Severity::Blocked || has_no_ranges {
             return None;
         }
         self.known.regression(&later.known)

@@ -4,12 +4,14 @@
 //! Untracked files, such as generated headers and compilation databases, keep their current
 //! contents, so the same command works in the copy. Of the files that the revision lacks, C files
 //! are empty and other tracked files are absent, unless [`Checkout::add`] adds them. A renamed C file has its old
-//! contents under both names.
+//! contents under both names. The directories around the copy link to those around the work tree, so that a relative
+//! path may leave it.
 
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
 use std::ffi::OsStr;
 use std::os::unix::ffi::OsStrExt;
+use std::os::unix::fs::symlink;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::{fs, io};
@@ -21,6 +23,8 @@ use tempfile::TempDir;
 const PRODUCTS: [&str; 6] = ["o", "obj", "a", "so", "rlib", "rmeta"];
 /// The name of a compilation database, whose absolute paths must be redirected into the copy.
 const DATABASE: &str = "compile_commands.json";
+/// The percentage of their words that two files share if one counts as the other under a new name.
+const MIN_SIMILARITY: usize = 50;
 /// A larger file is linked to, and not copied.
 const MAX_COPIED_BYTES: u64 = 32 << 20;
 
@@ -32,6 +36,40 @@ enum Status {
     Modified,
 }
 
+/// What a path is in a revision.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Mode {
+    /// An ordinary file, or nothing.
+    File,
+    Link,
+    Submodule,
+}
+
+/// A path at which the work tree differs from a revision.
+struct Difference {
+    /// Relative to the root.
+    file: PathBuf,
+    status: Status,
+    mode: Mode,
+}
+
+impl Difference {
+    /// Reads an entry of `git diff --raw`, whose `fields` are `:OLD-MODE NEW-MODE OLD-HASH NEW-HASH STATUS`.
+    fn parse(fields: &[u8], file: &[u8]) -> Self {
+        let status = match fields.last() {
+            Some(b'A') => Status::Added,
+            Some(b'D') => Status::Deleted,
+            _ => Status::Modified,
+        };
+        let mode = match fields.get(1..7) {
+            Some(b"120000") => Mode::Link,
+            Some(b"160000") => Mode::Submodule,
+            _ => Mode::File,
+        };
+        Self { file: OsStr::from_bytes(file).into(), status, mode }
+    }
+}
+
 /// A git revision, and the files in which the work tree differs from it.
 pub struct Revision {
     name: String,
@@ -39,8 +77,8 @@ pub struct Revision {
     root: PathBuf,
     /// The working directory, relative to the root.
     directory: PathBuf,
-    /// The differing files, relative to the root. An untracked C file counts as added unless git ignores it.
-    changes: Vec<(Status, PathBuf)>,
+    /// An untracked C file counts as added unless git ignores it.
+    changes: Vec<Difference>,
 }
 
 impl Revision {
@@ -59,33 +97,26 @@ impl Revision {
             Err(_) => name.to_owned(),
         };
         let listed =
-            run(&["diff", "--name-status", "--no-renames", "-z", "--end-of-options", &name, "--"])?;
+            run(&["diff", "--raw", "--no-renames", "-z", "--end-of-options", &name, "--"])?;
         let fields = Vec::from_iter(listed.split(|&byte| byte == 0));
-        let change = |pair: &[&[u8]]| {
-            let status = match pair[0] {
-                b"A" => Status::Added,
-                b"D" => Status::Deleted,
-                _ => Status::Modified,
-            };
-            (status, PathBuf::from(OsStr::from_bytes(pair[1])))
-        };
-        let mut changes = Vec::from_iter(fields.chunks_exact(2).map(change));
+        let mut changes =
+            Vec::from_iter(fields.chunks_exact(2).map(|pair| Difference::parse(pair[0], pair[1])));
         let untracked = run(&["ls-files", "--others", "--exclude-standard", "-z", "--", "*.c"])?;
         let untracked = untracked.split(|&byte| byte == 0).filter(|file| !file.is_empty());
-        changes.extend(untracked.map(|file| (Status::Added, OsStr::from_bytes(file).into())));
+        changes.extend(untracked.map(|file| Difference::parse(b"A", file)));
         Ok(Self { name, root, directory, changes })
     }
 
-    /// Whether the change may affect a program that reads these `files`, which have canonical paths.
-    pub fn may_affect(&self, files: &BTreeSet<PathBuf>) -> bool {
-        self.changes.iter().any(|(status, file)| {
-            let path = self.root.join(file);
-            // A submodule is a directory, and a deleted header may have hidden another one.
-            path.canonicalize().is_ok_and(|path| files.iter().any(|it| it.starts_with(&path)))
-                || file.ends_with(DATABASE)
-                || *status == Status::Deleted
-                    && (is_source(file) || file.extension() == Some("h".as_ref()))
-        })
+    /// Whether the work tree is the same as the revision.
+    pub fn is_unchanged(&self) -> bool {
+        self.changes.is_empty()
+    }
+
+    /// The text that the file at `path` has in the revision; `None` if the revision lacks it or has the same.
+    pub fn old_text(&self, path: &Path) -> Option<String> {
+        let path = path.canonicalize().ok()?;
+        let change = self.changes.iter().find(|it| self.root.join(&it.file) == path)?;
+        String::from_utf8(self.contents(&change.file).ok()?).ok()
     }
 
     /// The contents of a `file` in the revision.
@@ -95,21 +126,27 @@ impl Revision {
     }
 
     fn sources_with(&self, status: Status) -> impl Iterator<Item = &Path> {
-        let with_status = self.changes.iter().filter(move |(own, _)| *own == status);
-        with_status.map(|(_, file)| file.as_path()).filter(|file| is_source(file))
+        let with_status = self.changes.iter().filter(move |change| change.status == status);
+        with_status.map(|change| change.file.as_path()).filter(|file| is_source(file))
     }
 
-    /// Pairs each deleted C file with the added one that has most of its lines, if one is left. A command that names
-    /// the added file then finds the old code under that name.
+    /// Pairs each deleted C file with the added one that shares most of its words, if one shares at least half. A
+    /// command that names the added file then finds the old code under that name.
     fn renamed_sources(&self) -> Result<Vec<(&Path, &Path)>, String> {
+        let words = |text: &[u8]| {
+            let words = text.split(|byte| !byte.is_ascii_alphanumeric() && *byte != b'_');
+            BTreeSet::from_iter(words.filter(|word| !word.is_empty()).map(<[u8]>::to_vec))
+        };
+        let read = |new| (new, words(&fs::read(self.root.join(new)).unwrap_or_default()));
         let mut candidates = Vec::new();
         for old in self.sources_with(Status::Deleted) {
-            let text = self.contents(old)?;
-            let lines = BTreeSet::from_iter(text.split(|&byte| byte == b'\n'));
-            for new in self.sources_with(Status::Added) {
-                let text = fs::read(self.root.join(new)).unwrap_or_default();
-                let common = text.split(|&byte| byte == b'\n').filter(|line| lines.contains(line));
-                candidates.push((Reverse(common.map(<[u8]>::len).sum::<usize>()), old, new));
+            let old_words = words(&self.contents(old)?);
+            for (new, new_words) in self.sources_with(Status::Added).map(read) {
+                let common = old_words.intersection(&new_words).count();
+                let percentage = 100 * common / old_words.union(&new_words).count().max(1);
+                if percentage >= MIN_SIMILARITY {
+                    candidates.push((Reverse(percentage), old, new));
+                }
             }
         }
         let mut pairs = Vec::<(&Path, &Path)>::new();
@@ -151,11 +188,16 @@ fn is_source(file: &Path) -> bool {
 pub struct Checkout {
     /// The root of the work tree.
     original: PathBuf,
-    copy: TempDir,
+    /// The root of the copy.
+    copy: PathBuf,
+    /// The directory that stands for `/`.
+    surroundings: TempDir,
     /// The working directory, relative to the root.
     directory: PathBuf,
     /// The files that the revision lacks, as absolute paths in the work tree.
     new_files: Vec<PathBuf>,
+    /// Whether the change deletes a C file that has no successor.
+    has_deleted_source: bool,
 }
 
 impl Checkout {
@@ -166,20 +208,35 @@ impl Checkout {
     pub fn new(revision: &Revision, cache: &Path) -> Result<Self, String> {
         let Revision { root, directory, changes, .. } = revision;
         let failed = |error: io::Error| format!("cannot copy {}: {error}", root.display());
-        let (copy, directory) = (tempfile::tempdir().map_err(failed)?, directory.clone());
-        let mut checkout = Self { original: root.clone(), copy, directory, new_files: Vec::new() };
-        checkout.copy_directory(Path::new(""), cache).map_err(failed)?;
+        let surroundings = tempfile::tempdir().map_err(failed)?;
         let renamed = revision.renamed_sources()?;
-        for (status, file) in changes {
-            let target = checkout.copy.path().join(file);
-            if target.is_dir() {
+        let mut checkout = Self {
+            original: root.clone(),
+            copy: mirror_ancestors(root, surroundings.path()).map_err(failed)?,
+            surroundings,
+            directory: directory.clone(),
+            new_files: Vec::new(),
+            has_deleted_source: revision.sources_with(Status::Deleted).count() > renamed.len(),
+        };
+        checkout.copy_directory(Path::new(""), cache).map_err(failed)?;
+        // A file of the revision may be where the work tree has a directory, and the other way round.
+        for Difference { file, mode, .. } in changes {
+            if *mode == Mode::Submodule {
                 return Err(format!(
                     "the submodule {} has changed; write a baseline in a checkout of that revision",
                     file.display()
                 ));
             }
             // The file may be deleted, or be a link through which the original would be overwritten.
-            let _ = fs::remove_file(&target);
+            let target = checkout.copy.join(file);
+            let _ = fs::remove_file(&target).or_else(|_| fs::remove_dir_all(&target));
+        }
+        let is_file_in_revision =
+            |path: &Path| changes.iter().any(|it| it.file == path && it.status != Status::Added);
+        for Difference { file, status, mode } in changes {
+            if *status == Status::Added && file.ancestors().any(is_file_in_revision) {
+                continue;
+            }
             let text = match (status, renamed.iter().find(|(_, new)| new == file)) {
                 (Status::Deleted | Status::Modified, _) => revision.contents(file)?,
                 (Status::Added, Some((old, _))) if old.parent() == file.parent() => {
@@ -187,7 +244,7 @@ impl Checkout {
                 }
                 // The old file finds the headers beside it.
                 (Status::Added, Some((old, _))) => {
-                    format!("#include \"{}\"\n", checkout.copy.path().join(old).display()).into()
+                    format!("#include \"{}\"\n", checkout.copy.join(old).display()).into()
                 }
                 (Status::Added, None) => {
                     checkout.new_files.push(root.join(file));
@@ -197,8 +254,14 @@ impl Checkout {
                     Vec::new()
                 }
             };
+            let target = checkout.copy.join(file);
             target.parent().map_or(Ok(()), fs::create_dir_all).map_err(failed)?;
-            checkout.write(&target, &text).map_err(failed)?;
+            if *mode == Mode::Link {
+                symlink(checkout.redirected(&String::from_utf8_lossy(&text)), target)
+                    .map_err(failed)?;
+            } else {
+                checkout.write(&target, &text).map_err(failed)?;
+            }
         }
         Ok(checkout)
     }
@@ -208,18 +271,23 @@ impl Checkout {
         &self.new_files
     }
 
+    /// Whether the change deletes a C file, so that what looks like a new harness may be the old program.
+    pub fn has_deleted_source(&self) -> bool {
+        self.has_deleted_source
+    }
+
     /// Gives one of the [new files](Self::new_files) its current contents in the copy.
     ///
     /// # Errors
     /// If the file is outside the work tree or cannot be copied.
     pub fn add(&self, file: &Path) -> io::Result<()> {
         let relative = file.strip_prefix(&self.original).map_err(io::Error::other)?;
-        self.write(&self.copy.path().join(relative), &fs::read(file)?)
+        self.write(&self.copy.join(relative), &fs::read(file)?)
     }
 
     /// The directory of the copy that corresponds to the current working directory.
     pub fn working_directory(&self) -> PathBuf {
-        self.copy.path().join(&self.directory)
+        self.copy.join(&self.directory)
     }
 
     /// Rewrites the absolute paths in `text` that lead into the work tree so that they lead into
@@ -244,13 +312,13 @@ impl Checkout {
         replace_directory(
             &aliases.into_iter().fold(text.into(), resolve),
             &self.original,
-            self.copy.path(),
+            &self.copy,
         )
     }
 
     /// The inverse of [`Self::redirected`].
     pub fn restored(&self, text: &str) -> String {
-        replace_directory(text, self.copy.path(), &self.original)
+        replace_directory(text, &self.copy, &self.original)
     }
 
     fn write(&self, target: &Path, contents: &[u8]) -> io::Result<()> {
@@ -262,29 +330,48 @@ impl Checkout {
 
     /// Copies a directory, which is given relative to the root, but not the `cache`.
     fn copy_directory(&self, directory: &Path, cache: &Path) -> io::Result<()> {
-        fs::create_dir_all(self.copy.path().join(directory))?;
+        fs::create_dir_all(self.copy.join(directory))?;
         for entry in fs::read_dir(self.original.join(directory))? {
             let entry = entry?;
             let (source, name) = (entry.path(), directory.join(entry.file_name()));
-            let (target, metadata) = (self.copy.path().join(&name), entry.metadata()?);
+            let (target, metadata) = (self.copy.join(&name), entry.metadata()?);
             let is_product = name.extension().is_some_and(|it| PRODUCTS.iter().any(|&p| it == p));
-            if entry.file_name() == ".git" || source == self.copy.path() || source == cache {
+            if entry.file_name() == ".git" || source == self.surroundings.path() || source == cache
+            {
                 continue;
             } else if metadata.is_dir() {
                 self.copy_directory(&name, cache)?;
             } else if metadata.is_symlink() {
                 let link = self.redirected(&fs::read_link(&source)?.to_string_lossy());
-                std::os::unix::fs::symlink(link, target)?;
+                symlink(link, target)?;
             } else if name.ends_with(DATABASE) {
                 self.write(&target, &fs::read(&source)?)?;
             } else if metadata.is_file() && !is_product && metadata.len() <= MAX_COPIED_BYTES {
                 fs::copy(&source, target)?;
             } else {
-                std::os::unix::fs::symlink(source, target)?;
+                symlink(source, target)?;
             }
         }
         Ok(())
     }
+}
+
+/// Recreates the directories above `root` in `surroundings`, with links to their other entries. Returns the place of
+/// `root` there.
+fn mirror_ancestors(root: &Path, surroundings: &Path) -> io::Result<PathBuf> {
+    let (mut original, mut mirror) = (PathBuf::from("/"), surroundings.to_owned());
+    for name in root.iter().skip(1) {
+        // A directory may be entered without the right to list it.
+        for entry in fs::read_dir(&original).into_iter().flatten().flatten() {
+            if entry.file_name() != name {
+                symlink(entry.path(), mirror.join(entry.file_name()))?;
+            }
+        }
+        original.push(name);
+        mirror.push(name);
+        fs::create_dir(&mirror)?;
+    }
+    Ok(mirror)
 }
 
 /// Replaces a directory in the paths of a text, but not the start of a longer name.

@@ -191,13 +191,17 @@ pub(crate) fn read(path: &Path, verifier: &Path) -> Result<Vec<Proof>, String> {
     if path.is_dir() {
         return discover(path);
     }
-    let text = crate::read(path)?;
+    parse(&crate::read(path)?, path, verifier)
+}
+
+/// The proofs of the project file at `path`, if it has this `text`.
+pub(crate) fn parse(text: &str, path: &Path, verifier: &Path) -> Result<Vec<Proof>, String> {
     let place = |offset: usize| {
         let before = &text[..offset];
         let column = offset - before.rfind('\n').map_or(0, |at| at + 1) + 1;
         format!("{}:{}:{column}", path.display(), before.matches('\n').count() + 1)
     };
-    let File { defaults, proofs } = toml::from_str(&text).map_err(|error| {
+    let File { defaults, proofs } = toml::from_str(text).map_err(|error| {
         format!("{}: {}", place(error.span().map_or(0, |span| span.start)), error.message())
     })?;
     if proofs.is_empty() {
@@ -216,7 +220,12 @@ pub(crate) fn read(path: &Path, verifier: &Path) -> Result<Vec<Proof>, String> {
         let missing = sources.clone().find(|it| expand(directory(path), it).is_empty());
         let missing =
             missing.or_else(|| paths.find(|it| !directory(path).join(it.get_ref()).exists()));
-        let sources = Vec::from_iter(sources.flat_map(|it| expand(directory(path), it)));
+        // A source of an old version may be gone.
+        let files = |source: &Spanned<String>| match expand(directory(path), source) {
+            files if files.is_empty() => vec![source.get_ref().clone()],
+            files => files,
+        };
+        let sources = Vec::from_iter(sources.flat_map(files));
         let discovery = own.discover.as_ref().or(defaults.discover.as_ref());
         let has_contracts = discovery.is_some_and(|it| *it.get_ref() == Discovery::Contracts);
         let mut proof = Proof {

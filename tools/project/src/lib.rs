@@ -48,6 +48,7 @@ use std::io::Write;
 use std::num::NonZeroUsize;
 use std::path::{Path, PathBuf};
 
+use baseline::revision::Revision;
 use baseline::{BaselineFile, Strictness};
 use bytesize::ByteSize;
 use cluster::Shard;
@@ -84,7 +85,7 @@ pub struct Args {
     /// The proofs to run, by name or by a pattern with `*`; by default all.
     #[arg(value_name = "PROOF")]
     names: Vec<glob::Pattern>,
-    /// The CPU time limit of each proof that has none of its own, such as 20s.
+    /// The CPU time limit of each proof that has none of its own, such as 20s. With --since, that of every proof.
     #[arg(long, value_name = "TIME")]
     timelimit: Option<String>,
     /// The number of proofs that run at once; one per core by default.
@@ -117,6 +118,12 @@ pub struct Args {
     /// With --since or --baseline, fail on each open check and each assumption that is new or worse.
     #[arg(long)]
     strict: bool,
+    /// With --since, list all that is new or worse, and the old violations.
+    #[arg(long, requires = "since")]
+    list_open: bool,
+    /// Write the results of all proofs to one SARIF file.
+    #[arg(long, value_name = "FILE")]
+    write_sarif: Option<PathBuf>,
     /// In a job of GitHub Actions, annotate the lines of the findings and add the result to the job's summary.
     #[arg(long)]
     github: bool,
@@ -144,6 +151,7 @@ impl Args {
         let mut options =
             vec![format!("--since={revision}"), format!("--cache-limit={}", self.cache_limit.0)];
         options.extend(self.strict.then(|| "--strict".into()));
+        options.extend(self.list_open.then(|| "--list-open".into()));
         options.extend(self.no_cache.then(|| "--no-cache".into()));
         options
     }
@@ -160,8 +168,9 @@ pub fn run(args: &Args, verifier: &Path) -> Result<u8, String> {
     let cache = cache.as_ref();
     let interruption = &Interruption::watch()?;
     let (writes_reports, digests) = (args.output_path.is_some(), Default::default());
-    let comparison = args.comparison();
-    let runner = Runner { verifier, cache, writes_reports, comparison, interruption, digests };
+    let (comparison, old_proofs) = (args.comparison(), old_proofs(args, verifier));
+    let runner =
+        Runner { verifier, cache, writes_reports, comparison, old_proofs, interruption, digests };
     let selected = select(&all, args)?.into_par_iter();
     let mut proofs: Vec<_> = selected.map(|proof| complete(proof, args, &runner)).collect();
     starter_kit::refuse_conflicts(&mut proofs, verifier);
@@ -185,6 +194,13 @@ pub fn run(args: &Args, verifier: &Path) -> Result<u8, String> {
         (None, Some(path)) => BaselineFile::read(path).unwrap_or_default(),
         (None, None) => BaselineFile::default(),
     };
+    if let Some(revision) = &args.since {
+        // A closed standard error must not end the run.
+        let _ = writeln!(
+            std::io::stderr(),
+            "Comparing with {revision}, which is verified first unless it is in the cache."
+        );
+    }
     let outcomes = run_all(&proofs, &runner, args.jobs)?;
     cache.inspect(|cache| cache.prune(args.cache_limit.0));
     // The checks that a signal has left open are no findings to accept.
@@ -203,6 +219,9 @@ pub fn run(args: &Args, verifier: &Path) -> Result<u8, String> {
     if args.github {
         report::github::publish(&sarif::log(&outcomes), &text)?;
     }
+    if let Some(path) = &args.write_sarif {
+        write(path, &sarif::log(&outcomes).to_string())?;
+    }
     if let Some(path) = new_baseline {
         write(path, &baseline.to_string())?;
     }
@@ -219,6 +238,13 @@ pub fn run(args: &Args, verifier: &Path) -> Result<u8, String> {
         Some(Verdict::Violated) => EXIT_VIOLATED,
         Some(Verdict::Error) => 2,
     })
+}
+
+/// The proofs of the revision of `--since`, if it has a valid project file that differs from the current one.
+fn old_proofs(args: &Args, verifier: &Path) -> Vec<Proof> {
+    let revision = args.since.as_ref().and_then(|name| Revision::new(name).ok());
+    let text = revision.and_then(|revision| revision.old_text(&args.project));
+    text.and_then(|text| file::parse(&text, &args.project, verifier).ok()).unwrap_or_default()
 }
 
 fn select<'p>(all: &'p [Proof], args: &Args) -> Result<Vec<&'p Proof>, String> {
@@ -241,6 +267,9 @@ fn complete(proof: &Proof, args: &Args, runner: &Runner<'_>) -> Proof {
         && let Err(message) = starter_kit::import(&mut proof, runner.verifier, runner.cache)
     {
         proof.problem = Some(format!("{}: {message}", proof.place));
+    }
+    if args.since.is_some() && args.timelimit.is_some() {
+        proof.arguments.retain(|it| !it.starts_with("--timelimit="));
     }
     if !proof.arguments.iter().any(|it| it.starts_with("--timelimit")) {
         proof.arguments.extend(args.timelimit.iter().map(|limit| format!("--timelimit={limit}")));

@@ -35,6 +35,8 @@ pub(crate) struct Runner<'a> {
     /// The options with which each proof is compared with a revision; empty without `--since`. The verifier then
     /// keeps its own results.
     pub(crate) comparison: Vec<String>,
+    /// The proofs of that revision, if its project file is another.
+    pub(crate) old_proofs: Vec<Proof>,
     pub(crate) interruption: &'a Interruption,
     /// The digests of the files. The files no longer change once the sources are generated.
     pub(crate) digests: Digests,
@@ -134,6 +136,24 @@ impl Runner<'_> {
         self.spawn(proof).map_err(|error| format!("cannot start the verifier: {error}"))
     }
 
+    /// The arguments that the revision has for a `proof`, with the current limits; none if they are the same.
+    fn old_arguments<'p>(&'p self, proof: &'p Proof) -> Vec<&'p str> {
+        let Some(old) = self.old_proofs.iter().find(|old| old.name == proof.name) else {
+            return Vec::new();
+        };
+        let mut arguments = old.limits_and_other_arguments().1;
+        if arguments == proof.limits_and_other_arguments().1 {
+            return Vec::new();
+        }
+        for option in ["--timelimit", "--memlimit"] {
+            arguments.extend(proof.option(option).into_iter().flat_map(|limit| [option, limit]));
+        }
+        if old.option("--cores").is_none() {
+            arguments.push("--cores=1");
+        }
+        arguments
+    }
+
     fn spawn(&self, proof: &Proof) -> io::Result<Process<'_>> {
         let scratch = tempfile::tempdir()?;
         let mut command = Command::new(self.verifier);
@@ -146,6 +166,7 @@ impl Runner<'_> {
             }
         }
         command.args(&self.comparison);
+        command.args(self.old_arguments(proof).iter().map(|it| format!("--old-argument={it}")));
         if let Some(cache) = self.cache {
             command.arg("--cache").arg(cache.directory());
         }

@@ -68,6 +68,8 @@ pub struct Change {
     pub assumptions: Vec<(Location, Judgement)>,
     /// Why the comparison is incomplete, or why the run as a whole is worse.
     pub reason: Option<String>,
+    /// Whether the comparison is incomplete because the run has ended early.
+    pub is_cut_short: bool,
     /// The changed lines; `None` if the code is the same, so that nothing has been analysed.
     pub lines: Option<ChangedLines>,
     /// The assumptions, notes and warnings that the old version did not have, each with such a label.
@@ -86,6 +88,7 @@ impl Change {
     pub fn cut_short(&mut self, reason: String) {
         if self.judgement <= Judgement::Incomplete {
             (self.judgement, self.reason) = (Judgement::Incomplete, Some(reason));
+            self.is_cut_short = true;
         }
     }
 }

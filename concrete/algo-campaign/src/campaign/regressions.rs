@@ -36,8 +36,8 @@ pub trait OldVersion: Send + Sync {
     /// The program for execution, and how it is run; `None` if there is none. It is first asked for at a failure.
     fn program(&self) -> Option<(Arc<Executable>, Options)>;
 
-    /// Whether an `old` operation is on the line from which the line of a `new` one descends. `None` if that
-    /// line has no ancestor.
+    /// Whether an `old` operation is on the line from which the line of a `new` one descends. `None` if the
+    /// new line has no ancestor and the old line is gone.
     fn is_same_line(&self, old: Span, new: Span) -> Option<bool>;
 }
 

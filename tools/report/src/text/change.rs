@@ -149,6 +149,10 @@ fn list(label: &str, entries: Option<&[(&CheckResult, &Difference)]>, most: usiz
             Standing::Worse(how) => {
                 (label.replace("new open", "worse").replace("New open", "Worse"), Some(&**how))
             }
+            Standing::New if check.violation().is_some() => (
+                label.replace("open check", "violation"),
+                Some("its input fails elsewhere in the old version"),
+            ),
             _ => (label.to_owned(), known(check)),
         };
         format!(
@@ -203,13 +207,15 @@ fn changed_lines(lines: &ChangedLines, most: usize) -> String {
 
 fn next_step(change: &Change) -> Option<String> {
     match change.judgement {
-        Judgement::Incomplete => Some("run again with a longer --timelimit.".into()),
+        Judgement::Incomplete if change.is_cut_short => {
+            Some("run again with a longer --timelimit.".into())
+        }
         Judgement::Open if change.checks.values().any(|it| it.judgement == Judgement::Open) => {
             Some(format!(
                 "fix the line, or accept it with a comment `// {KEYWORD}: why it is safe`."
             ))
         }
-        Judgement::Passed | Judgement::Open | Judgement::Violated => None,
+        Judgement::Passed | Judgement::Incomplete | Judgement::Open | Judgement::Violated => None,
     }
 }
 
