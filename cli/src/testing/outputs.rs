@@ -58,7 +58,8 @@ impl Results<'_> {
         if let Some(path) = &tests.write_dictionary {
             write(path, &dictionary::print(&report.tokens))?;
         }
-        if let Some(folder) = tests.corpus.first() {
+        // The check of a change leaves the work tree as it is; the cache keeps the new inputs.
+        if let Some(folder) = tests.corpus.first().filter(|_| self.args.since.is_none()) {
             match extend_corpus(folder, samples, report) {
                 Ok(0) => {}
                 Ok(count) => summary

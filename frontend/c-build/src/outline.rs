@@ -40,6 +40,11 @@ fn outer_tokens(text: &str) -> Vec<&str> {
     let (mut outer, mut depth) = (Vec::new(), 0usize);
     for token in tokenize(text) {
         let is_outer = depth == 0;
+        // The block that a file opens for C++ compilers contains its definitions.
+        if is_outer && token.text == "{" && outer.ends_with(&["extern", "\"C\""]) {
+            outer.truncate(outer.len() - 2);
+            continue;
+        }
         match token.text {
             "(" | "[" | "{" => depth += 1,
             ")" | "]" | "}" => depth = depth.saturating_sub(1),
@@ -47,7 +52,7 @@ fn outer_tokens(text: &str) -> Vec<&str> {
         }
         if is_outer && token.text == "(" && outer.last() == Some(&"__attribute__") {
             outer.pop();
-        } else if is_outer && !token.text.starts_with('#') {
+        } else if is_outer && !token.text.starts_with(['#', '}']) {
             outer.push(token.text);
         }
     }

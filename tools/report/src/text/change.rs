@@ -150,7 +150,7 @@ fn list(label: &str, entries: Option<&[(&CheckResult, &Difference)]>, most: usiz
                 (label.replace("new open", "worse").replace("New open", "Worse"), Some(&**how))
             }
             Standing::New if check.violation().is_some() => (
-                label.replace("open check", "violation"),
+                label.replace("new open check", "violation in new code"),
                 Some("its input fails elsewhere in the old version"),
             ),
             _ => (label.to_owned(), known(check)),
