@@ -71,7 +71,7 @@ pub(crate) fn run(args: &Args) -> Result<(), Failure> {
     lines.push(format!("Wrote {}", project::FILE_NAME));
     lines.push(write_workflow(&build)?);
     lines.push(format!(
-        "Next: commit these files. `cpa-verify --since {}` then checks your changes.",
+        "Next: commit these files, but not those of the build. `cpa-verify --since {}` then checks your changes.",
         branch()
     ));
     print(&lines.join("\n"))
@@ -125,7 +125,7 @@ fn describe(program: &Program, recording: Option<&Path>, test_command: Option<&s
             )
         }
         _ if program.has_command_line => {
-            "; no test runs it, so add a command to its `samples`".into()
+            "; no run of it was recorded, so add a command to its `samples`".into()
         }
         _ => String::new(),
     };

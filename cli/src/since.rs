@@ -20,6 +20,7 @@ use project::Interruption;
 pub(crate) use self::old_version::{OldProgram, OldVersion};
 use crate::args::Args;
 use crate::cache::{KeptResult, RunCache};
+use crate::input::Input;
 use crate::session::{Session, read_input};
 use crate::version::Code;
 
@@ -107,6 +108,9 @@ impl Finder<'_> {
                 .map_err(|error| error.to_string())?;
             let arguments = self.arguments(&checkout);
             let old = self.read(&checkout, &arguments).map_err(|error| error.to_string())?;
+            if let Ok(old) = &old {
+                self.require_moved_definitions(old, checkout.new_files())?;
+            }
             let is_same = |old: &OldVersion| Some(&old.digest) == self.session.digest.as_ref();
             if may_skip && added.is_empty() && old.as_ref().is_ok_and(is_same) {
                 return Ok(Since::Unchanged);
@@ -119,6 +123,42 @@ impl Finder<'_> {
             }
         }
         Ok(Since::Unverifiable(reason.unwrap_or_else(|| "the run was interrupted".into())))
+    }
+
+    /// Fails if a definition of the `old` program has moved to one of the `new_files`, and the current program lacks
+    /// that file. Every proof that depends on the definition would seem to be lost.
+    fn require_moved_definitions(
+        &self,
+        old: &OldVersion,
+        new_files: &[PathBuf],
+    ) -> Result<(), String> {
+        let defines = |input: &Input, name: &str| {
+            let mut sources = input.sources.iter().filter(|source| source.text.contains(name));
+            sources.any(|source| c_build::defined_names(&source.text).contains(&name))
+        };
+        // A name that occurs once is only declared.
+        let is_used = |name: &str| {
+            let tokens = self.session.code.listing.lines.iter().flat_map(|line| line.tokens());
+            tokens.filter(|&token| token == name).count() > 1
+        };
+        let input = &self.session.input;
+        let is_unit = |file: &PathBuf| {
+            input.units.iter().any(|unit| unit.path.file_name() == file.file_name())
+        };
+        let is_source = |file: &&PathBuf| file.extension() == Some("c".as_ref());
+        for file in new_files.iter().filter(is_source).filter(|file| !is_unit(file)) {
+            let text = c_build::read(file).unwrap_or_default();
+            let is_missing =
+                |name: &&str| is_used(name) && defines(&old.input, name) && !defines(input, name);
+            if let Some(name) = c_build::defined_names(&text).into_iter().find(is_missing) {
+                return Err(format!(
+                    "'{name}' has moved to {}, which is not a part of the program; build again to renew the \
+                     compilation database, or add the file to the sources",
+                    file.display()
+                ));
+            }
+        }
+        Ok(())
     }
 
     /// The command line for the program in `checkout`.

@@ -153,13 +153,13 @@ impl<'a> Run<'a> {
         let fresh = Verifier { incremental: Some(incremental.into()), ..verifier.silent() };
         let mut run = Run::new(&fresh, &meter, self.loaded, &[], &Default::default())?;
         for pass in 1..=last {
-            let missing = self.missing_proofs(last);
-            if missing.is_empty() || self.outlook.fresh_depth >= Some(last) {
+            if self.missing_proofs(last).is_empty() || self.outlook.fresh_depth >= Some(last) {
                 break;
             }
             run.await_passes(cx, 1..=pass)?;
             let Some(result) = run.facts.results().last() else { break };
-            self.adopt_proofs(&result, &missing);
+            // The passes may come in another order, and so reach a greater depth than was asked for.
+            self.adopt_proofs(&result, &Vec::from_iter(self.decisions.open()));
             self.outlook.fresh_depth = Some(depth::of(&run.facts));
             self.update_outlook();
         }

@@ -125,7 +125,7 @@ impl<'a> Run<'a> {
             (self.queue.add_job(Kind::Passes), self.facts.copy(), self.queue.cores);
         let is_awaited =
             self.queue.waiting().into_iter().any(|kind| self.queue[kind].stage.after_passes == 1);
-        let has_head_start = self.passes.decide_checks
+        let has_head_start = (self.passes.decide_checks || self.is_comparing())
             && !is_awaited
             && self.expectations().is_none_or(|cached_run| cached_run.depth >= depth::COARSE);
         let mut task = ModuleTask {

@@ -53,7 +53,9 @@ impl Build {
         };
         let here = Path::new(".");
         let recorded_make = ["./configure", "make clean", "bear -- make"];
-        if exists("meson.build") {
+        // A project with both descriptions is built with CMake, unless the build directory is one of Meson.
+        let prefers_cmake = exists("CMakeLists.txt") && !directory.join("meson-info").is_dir();
+        if exists("meson.build") && !prefers_cmake {
             let commands =
                 ["(test -f BUILD/build.ninja || meson setup BUILD)", "meson compile -C BUILD"];
             new(System::Meson, &commands, &["meson"], directory)
@@ -94,7 +96,10 @@ impl Build {
                 String::from_utf8_lossy(&output.stderr)
             );
             let remedy = if output.status.code() == Some(NOT_FOUND) {
-                format!("install these packages: {}", self.packages.join(" "))
+                format!(
+                    "install these packages, or name a compilation database with -p: {}",
+                    self.packages.join(" ")
+                )
             } else {
                 "build the project yourself, and name its compilation database with -p".into()
             };

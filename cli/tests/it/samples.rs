@@ -408,9 +408,10 @@ fn the_earlier_revision_is_run_on_the_failing_test_cases() {
     );
     // Only the search in the working tree has the sample that shows the old bug.
     folder.file("secret", SECRET);
-    let output = folder.run(&COMMON[1..], &["--sample", "p secret", "--since", "HEAD"]);
-    let text = String::from_utf8(output.stdout).unwrap();
-    assert!(text.contains("Old violations") && !text.contains("New or worse violations"), "{text}");
+    folder.file("p.c", std::fs::read_to_string(folder.join("p.c")).unwrap() + "\nint added;\n");
+    let arguments = ["--sample", "p secret", "--since", "HEAD", "--list-open"];
+    let text = String::from_utf8(folder.run(&COMMON[1..], &arguments).stdout).unwrap();
+    assert!(text.contains("Old violation: ") && text.contains("PASSED"), "{text}");
 }
 
 /// The result for the program with the hidden fault, after `script` has tested its stripped build.

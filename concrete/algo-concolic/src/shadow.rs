@@ -183,8 +183,6 @@ impl Observer for Shadow {
             | Instruction::RequireSum { .. }
             | Instruction::RequireAccess { .. }
             | Instruction::RequireSameObject { .. }
-            | Instruction::NoteVariant { .. }
-            | Instruction::RequireVariant { .. }
             | Instruction::RequireRealDistance { .. }
             | Instruction::RequireInBounds { .. }
             | Instruction::SwitchPoint { .. }

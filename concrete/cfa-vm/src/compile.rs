@@ -11,7 +11,6 @@ mod expressions;
 mod operations;
 mod placement;
 mod threads;
-mod variants;
 
 use std::sync::Arc;
 
@@ -55,7 +54,6 @@ struct Compiler<'a> {
     /// The number of edges that enter each node.
     in_degrees: Vec<u32>,
     address_variables: placement::AddressVariables,
-    variants: FxHashMap<VarId, cfa::PointerVariant>,
     /// For each expression, a Bloom filter of the variables that it reads.
     variable_filters: Vec<u64>,
     imports: FxHashMap<Arc<str>, LibraryFunction>,
@@ -107,7 +105,6 @@ impl Code {
             leaving: module.graph.leaving(),
             in_degrees,
             address_variables: placement::AddressVariables::new(module),
-            variants: variants::selected_variants(module),
             variable_filters: variable_filters(module),
             imports: FxHashMap::default(),
             code: Code {

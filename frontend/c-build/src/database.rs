@@ -11,7 +11,7 @@ use crate::precompiled::{self, Header};
 use crate::{Compiler, Unit, flags, read};
 
 pub(crate) const REGENERATE: &str =
-    "generate the database anew (CMake: -DCMAKE_EXPORT_COMPILE_COMMANDS=ON)";
+    "generate the database anew (CMake: -DCMAKE_EXPORT_COMPILE_COMMANDS=ON; make: bear -- make)";
 const LAUNCHERS: [&str; 4] = ["ccache", "sccache", "distcc", "icecc"];
 
 #[derive(Deserialize)]

@@ -7,6 +7,8 @@
 //! contents under both names. The directories around the copy link to those around the work tree, so that a relative
 //! path may leave it.
 
+mod database;
+
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
 use std::ffi::OsStr;
@@ -19,10 +21,10 @@ use std::{fs, io};
 use itertools::Itertools;
 use tempfile::TempDir;
 
+use self::database::{DATABASE, with_deleted_sources};
+
 /// The extensions of build products, which the verifier does not read.
 const PRODUCTS: [&str; 6] = ["o", "obj", "a", "so", "rlib", "rmeta"];
-/// The name of a compilation database, whose absolute paths must be redirected into the copy.
-const DATABASE: &str = "compile_commands.json";
 /// The percentage of their words that two files share if one counts as the other under a new name.
 const MIN_SIMILARITY: usize = 50;
 /// A larger file is linked to, and not copied.
@@ -196,8 +198,8 @@ pub struct Checkout {
     directory: PathBuf,
     /// The files that the revision lacks, as absolute paths in the work tree.
     new_files: Vec<PathBuf>,
-    /// Whether the change deletes a C file that has no successor.
-    has_deleted_source: bool,
+    /// The C files that the change deletes without a successor, as absolute paths in the work tree.
+    deleted_sources: Vec<PathBuf>,
 }
 
 impl Checkout {
@@ -210,13 +212,15 @@ impl Checkout {
         let failed = |error: io::Error| format!("cannot copy {}: {error}", root.display());
         let surroundings = tempfile::tempdir().map_err(failed)?;
         let renamed = revision.renamed_sources()?;
+        let deleted = revision.sources_with(Status::Deleted);
+        let deleted = deleted.filter(|file| renamed.iter().all(|(old, _)| old != file));
         let mut checkout = Self {
             original: root.clone(),
             copy: mirror_ancestors(root, surroundings.path()).map_err(failed)?,
             surroundings,
             directory: directory.clone(),
             new_files: Vec::new(),
-            has_deleted_source: revision.sources_with(Status::Deleted).count() > renamed.len(),
+            deleted_sources: deleted.map(|file| root.join(file)).collect(),
         };
         checkout.copy_directory(Path::new(""), cache).map_err(failed)?;
         // A file of the revision may be where the work tree has a directory, and the other way round.
@@ -273,7 +277,7 @@ impl Checkout {
 
     /// Whether the change deletes a C file, so that what looks like a new harness may be the old program.
     pub fn has_deleted_source(&self) -> bool {
-        self.has_deleted_source
+        !self.deleted_sources.is_empty()
     }
 
     /// Gives one of the [new files](Self::new_files) its current contents in the copy.
@@ -323,7 +327,11 @@ impl Checkout {
 
     fn write(&self, target: &Path, contents: &[u8]) -> io::Result<()> {
         if target.ends_with(DATABASE) {
-            return fs::write(target, self.redirected(&String::from_utf8_lossy(contents)));
+            let text = String::from_utf8_lossy(contents).into_owned();
+            return fs::write(
+                target,
+                self.redirected(&with_deleted_sources(text, &self.deleted_sources)),
+            );
         }
         fs::write(target, contents)
     }

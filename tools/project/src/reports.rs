@@ -167,10 +167,16 @@ pub(crate) fn answers(outcomes: &[Outcome<'_>]) -> String {
     if outcomes.len() > 1 {
         let has_passed =
             |it: &&Outcome<'_>| it.answer().is_some_and(|it| it.result == Judgement::Passed);
-        let (passed, all) = (outcomes.iter().filter(has_passed).count(), outcomes.len());
-        paragraphs.push(format!(
-            "{passed} of {all} proofs have passed; the code of {unchanged} is the same."
-        ));
+        let others = outcomes.iter().filter(|it| !has_passed(it));
+        let (others, all) =
+            (Vec::from_iter(others.map(|it| it.proof.name.as_str())), outcomes.len());
+        paragraphs.push(match (&others[..], unchanged) {
+            ([], 0) => format!("All {all} programs have PASSED."),
+            ([], _) => {
+                format!("All {all} programs have PASSED; the change does not affect {unchanged}.")
+            }
+            _ => format!("Of {all} programs, these have not passed: {}.", others.join(", ")),
+        });
     }
     paragraphs.join("\n\n") + "\n"
 }

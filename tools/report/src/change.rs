@@ -214,19 +214,26 @@ impl Summary {
                 Subject::IdleReview => {}
             }
         }
+        let mut expired = BTreeMap::<_, BTreeSet<&str>>::new();
         for check in &mut self.checks {
-            if change
-                .checks
-                .get(&check.id)
-                .is_some_and(|it| !matches!(it.standing, Standing::Unrepeated(_)))
-                && check.accepted_because.take().is_some()
-            {
-                let place = &check.source.location;
-                change.remarks.push(format!(
-                    "Warning: {place}: the line is worse than when it was reviewed; if it is still safe, edit its review"
-                ));
+            let how = match change.checks.get(&check.id).map(|difference| &difference.standing) {
+                None | Some(Standing::Unrepeated(_)) => continue,
+                Some(Standing::Worse(how)) => how,
+                Some(_) => "a check is no longer proved",
+            };
+            if check.accepted_because.take().is_some() {
+                let Location { file, line, .. } = &check.source.location;
+                expired.entry((file, line)).or_default().insert(how);
             }
         }
+        let warnings = expired.into_iter().map(|((file, line), ways)| {
+            format!(
+                "Warning: {file}:{line}: the line is worse than when it was reviewed ({}); if it is still safe, \
+                 edit its review",
+                ways.iter().join("; ")
+            )
+        });
+        change.remarks.extend(warnings);
         self.change.insert(change)
     }
 

@@ -21,7 +21,6 @@ impl Compiler<'_> {
         if self.delegate(edge) {
             return true;
         }
-        self.track_variant(edge);
         match self.try_operation(edge) {
             Ok(()) => true,
             Err(construct) => {
@@ -98,7 +97,7 @@ impl Compiler<'_> {
 
     /// Emits an `instruction` that accesses `address`. The instruction gets the source span of the
     /// lvalue, like the checks of the access.
-    pub(super) fn emit_access(&mut self, address: ExprId, instruction: Instruction) {
+    fn emit_access(&mut self, address: ExprId, instruction: Instruction) {
         let outer = self.span;
         self.span = lvalue_span(&self.executable.lvalues, outer, address);
         self.emit(instruction);
