@@ -181,7 +181,10 @@ fn run(args: &Args) -> Result<i32, Failure> {
 
 /// Verifies the program, or the change since a revision. Returns the exit code.
 fn verify(args: &Args) -> Result<i32, Failure> {
-    let config = configuration(args)?;
+    let mut config = configuration(args)?;
+    if args.old_version.is_some() {
+        config = since::config_of_old_version(&config);
+    }
     let old_version = args.input.cache.as_ref().zip(args.old_version.as_ref());
     let _lock = old_version.and_then(|(cache, version)| cache.lock(version));
     if old_version.is_some_and(|(cache, version)| cache.result(version, &config).is_some()) {

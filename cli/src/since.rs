@@ -16,6 +16,7 @@ use std::{env, fs, io};
 use baseline::Baseline;
 use baseline::revision::{Checkout, Revision};
 use project::Interruption;
+use verifier::Config;
 
 pub(crate) use self::old_version::{OldProgram, OldVersion};
 use crate::args::Args;
@@ -78,6 +79,12 @@ pub(crate) fn find(
         .expect("a comparison has a cache, if only a temporary one");
     let finder = Finder { session, cache, interruption, name: revision };
     finder.find().map_err(|why| format!("cannot compare with {revision}: {why}"))
+}
+
+/// The configuration of the old version's run. It has half of the time, since the new version may have to repeat its
+/// passes twice: from the cached fixpoints, and from nothing.
+pub(crate) fn config_of_old_version(config: &Config) -> Config {
+    Config { time_cpu: config.time_cpu.map(|limit| limit / 2), ..config.clone() }
 }
 
 struct Finder<'a> {
@@ -207,7 +214,7 @@ impl Finder<'_> {
         checkout: &Checkout,
         arguments: &[String],
     ) -> Result<KeptResult, String> {
-        let kept = || self.cache.result(&old.digest, &self.session.config);
+        let kept = || self.cache.result(&old.digest, &config_of_old_version(&self.session.config));
         if let Some(result) = kept() {
             return Ok(result);
         }
