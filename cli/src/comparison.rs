@@ -25,6 +25,8 @@ use crate::since::{OldProgram, OldVersion, Since};
 const MAX_LINES_OF_OPERATION: usize = 8;
 /// The most cases of the old state that a lost proof shows.
 const MAX_CASES: usize = 2;
+/// The most facts of each such case.
+const MAX_FACTS: usize = 3;
 
 /// The precedent of each check of `ledger` in the baseline of `correspondence`, whose run had this `depth`.
 fn precedents(
@@ -281,7 +283,9 @@ fn facts_about(operation: &str, cases: &[Vec<String>]) -> Option<String> {
     };
     let operands = names(operation);
     let of_case = |facts: &Vec<String>| {
-        facts.iter().filter(|it| !names(it).is_disjoint(&operands)).join(" && ")
+        let relevant = facts.iter().filter(|it| !names(it).is_disjoint(&operands));
+        // What no condition can express is a comment in the state.
+        relevant.take(MAX_FACTS).map(|fact| fact.trim_start_matches("// ")).join(" && ")
     };
     let conditions = Vec::from_iter(cases.iter().map(of_case).unique());
     if conditions.is_empty() || conditions.iter().any(String::is_empty) {
