@@ -12,6 +12,9 @@ use crate::diff::{Diff, Position};
 use crate::line::is_name;
 use crate::{Baseline, Effort, Finding, Line, Replay, Severity, Site};
 
+/// The most rows by which an alarm may move down to the next access through the same pointer.
+const MAX_ALARM_DISTANCE: usize = 60;
+
 /// What fails a comparison.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Strictness {
@@ -183,6 +186,12 @@ impl Baseline {
         for (finding, counterpart) in new.findings.iter().zip(counterparts) {
             let counterpart = counterpart.map(|index| &self.findings[index]);
             let mut standing = standing(new, finding, counterpart, &correspondence);
+            if let Standing::LostProof { old_row } = standing
+                && let Some(index) = self.former_alarm(new, finding, old_row, &unmatched)
+            {
+                unmatched.remove(&index);
+                standing = Standing::Accepted;
+            }
             // What is known at an open check also depends on the effort, so only a change at hand is worth a note.
             let is_at_hand =
                 finding.row.is_none_or(|row| correspondence.diff.changed.contains(&row));
@@ -259,6 +268,37 @@ impl Baseline {
             }
         }
         (counterparts, unmatched)
+    }
+
+    /// The `unmatched` old finding whose alarm has moved to the `finding` of the `new` run, which was proved at `old_row`.
+    ///
+    /// In `if (p->kind) ...; p->size = 0;` only the first access is open, since the second is proved for the executions
+    /// that pass the first. If the `if` is deleted, the second access is open and no worse.
+    fn former_alarm(
+        &self,
+        new: &Self,
+        finding: &Finding,
+        old_row: usize,
+        unmatched: &BTreeSet<usize>,
+    ) -> Option<usize> {
+        let access = new.member_access(finding)?;
+        let rows = old_row.saturating_sub(MAX_ALARM_DISTANCE)..=old_row;
+        unmatched.iter().copied().rfind(|&index| {
+            let old = &self.findings[index];
+            old.severity >= finding.severity
+                && old.row.is_some_and(|row| rows.contains(&row))
+                && self.member_access(old) == Some(access)
+        })
+    }
+
+    /// For an open check of an operation `pointer->member`: the pointer, and the kind of the check without its direction.
+    fn member_access<'f>(&'f self, finding: &'f Finding) -> Option<(&'f str, &'f str)> {
+        let Site { row, tokens: [start, end], rule } = finding.site()?;
+        let (pointer, arrow, _) = self.lines[row].tokens().take(end).skip(start).collect_tuple()?;
+        let kind = rule.trim_end_matches("-read").trim_end_matches("-write");
+        let is_open = matches!(finding.severity, Severity::Open | Severity::Suspect)
+            && finding.review.is_none();
+        (arrow == "->" && is_open).then_some((pointer, kind))
     }
 
     /// The kind of an open check and its operation without names; `None` for any other finding.
