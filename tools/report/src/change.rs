@@ -219,7 +219,7 @@ impl Summary {
             let how = match change.checks.get(&check.id).map(|difference| &difference.standing) {
                 None | Some(Standing::Unrepeated(_)) => continue,
                 Some(Standing::Worse(how)) => how,
-                Some(_) => "a check is no longer proved",
+                Some(_) => "an open check is newer than its review",
             };
             if check.accepted_because.take().is_some() {
                 let Location { file, line, .. } = &check.source.location;
