@@ -194,13 +194,7 @@ fn write_workflow(build: &Build) -> Result<String, Failure> {
     ))
 }
 
-/// The default branch of the remote, or else the current branch.
+/// The branch against which changes are checked.
 fn branch() -> String {
-    let target = |name: &str| {
-        let output =
-            Command::new("git").args(["symbolic-ref", "--quiet", "--short", name]).output().ok()?;
-        let text = String::from_utf8(output.stdout).ok().filter(|_| output.status.success())?;
-        Some(text.trim().trim_start_matches("origin/").to_owned())
-    };
-    target("refs/remotes/origin/HEAD").or_else(|| target("HEAD")).unwrap_or_else(|| "main".into())
+    baseline::revision::default_branch().unwrap_or_else(|| "main".into())
 }

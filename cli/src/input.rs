@@ -14,7 +14,7 @@ pub(crate) mod task;
 mod variation;
 
 use std::collections::BTreeSet;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::sync::{Arc, OnceLock};
 
 use c_build::{Goal, Preprocessed, Remarks, Settings, Unit, read};
@@ -66,6 +66,11 @@ pub(crate) struct Input {
     spec: Option<String>,
     /// The categories of checks that are verified if there is no property file.
     pub(crate) categories: Vec<Category>,
+}
+
+/// Whether a C `file` seems to define `function`, judged without preprocessing.
+pub(crate) fn defines(file: &Path, function: &str) -> bool {
+    c_build::defined_names(&c_build::read(file).unwrap_or_default()).contains(&function)
 }
 
 /// The syntax trees of a program after the contracts and the substitutions.

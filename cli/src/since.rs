@@ -21,7 +21,7 @@ use verifier::Config;
 pub(crate) use self::old_version::{OldProgram, OldVersion};
 use crate::args::Args;
 use crate::cache::{KeptResult, RunCache};
-use crate::input::Input;
+use crate::input::{Input, defines};
 use crate::session::{Session, read_input};
 use crate::version::Code;
 
@@ -139,7 +139,7 @@ impl Finder<'_> {
         old: &OldVersion,
         new_files: &[PathBuf],
     ) -> Result<(), String> {
-        let defines = |input: &Input, name: &str| {
+        let has_definition = |input: &Input, name: &str| {
             let mut sources = input.sources.iter().filter(|source| source.text.contains(name));
             sources.any(|source| c_build::defined_names(&source.text).contains(&name))
         };
@@ -155,8 +155,9 @@ impl Finder<'_> {
         let is_source = |file: &&PathBuf| file.extension() == Some("c".as_ref());
         for file in new_files.iter().filter(is_source).filter(|file| !is_unit(file)) {
             let text = c_build::read(file).unwrap_or_default();
-            let is_missing =
-                |name: &&str| is_used(name) && defines(&old.input, name) && !defines(input, name);
+            let is_missing = |name: &&str| {
+                is_used(name) && has_definition(&old.input, name) && !has_definition(input, name)
+            };
             if let Some(name) = c_build::defined_names(&text).into_iter().find(is_missing) {
                 return Err(format!(
                     "'{name}' has moved to {}, which is not a part of the program; build again to renew the \
@@ -279,8 +280,7 @@ fn additions(checkout: &Checkout, arguments: &[String]) -> Vec<Vec<PathBuf>> {
 
 /// Whether a file seems to define `main` or a fuzz target.
 fn defines_entry(file: &Path) -> bool {
-    let text = c_build::read(file).unwrap_or_default();
-    c_build::defined_names(&text).iter().any(|name| ["main", c_harness::FUZZ_TARGET].contains(name))
+    defines(file, "main") || defines(file, c_harness::FUZZ_TARGET)
 }
 
 impl Since {

@@ -4,12 +4,13 @@
 use std::collections::BTreeSet;
 use std::ffi::OsStr;
 use std::path::{Path, PathBuf};
-use std::process::Command;
 
+use baseline::revision::tracked_files;
 use c_harness::FUZZ_TARGET;
 use itertools::Itertools;
 
 use super::build::Build;
+use crate::input::defines;
 
 /// The most programs of one kind.
 const MAX_PROGRAMS: usize = 8;
@@ -45,7 +46,7 @@ pub(super) struct Program {
 /// The candidates in groups. A later group is for a project in which no candidate of the earlier ones can be verified:
 /// first the programs and fuzz targets, then the library, and last the tests and examples.
 pub(super) fn candidates(build: &Build, named: &[PathBuf]) -> Result<Vec<Vec<Program>>, String> {
-    let (tracked_sources, headers) = (tracked("*.c")?, tracked("*.h")?);
+    let (tracked_sources, headers) = (tracked_files("*.c")?, tracked_files("*.h")?);
     let compiled = match &build.database {
         Some(database) => compiled_files(database)?,
         None => tracked_sources.clone(),
@@ -85,13 +86,6 @@ pub(super) fn candidates(build: &Build, named: &[PathBuf]) -> Result<Vec<Vec<Pro
     ])
 }
 
-/// The files in the index of git that match a `pattern`.
-fn tracked(pattern: &str) -> Result<Vec<PathBuf>, String> {
-    let output = Command::new("git").args(["ls-files", "--cached", "-z", "--", pattern]).output();
-    let output = output.map_err(|error| format!("cannot run git: {error}"))?;
-    Ok(String::from_utf8_lossy(&output.stdout).split_terminator('\0').map(PathBuf::from).collect())
-}
-
 /// The C files of a compilation `database` that lie in the working directory, by their relative paths.
 fn compiled_files(database: &Path) -> Result<Vec<PathBuf>, String> {
     let here = Path::new(".").canonicalize().map_err(|error| error.to_string())?;
@@ -102,10 +96,6 @@ fn compiled_files(database: &Path) -> Result<Vec<PathBuf>, String> {
         .sorted()
         .dedup()
         .collect())
-}
-
-fn defines(file: &Path, function: &str) -> bool {
-    c_build::defined_names(&c_build::read(file).unwrap_or_default()).contains(&function)
 }
 
 fn is_auxiliary(file: &Path) -> bool {

@@ -138,6 +138,11 @@ impl Finding {
         Some(Site { row: self.row?, tokens: self.tokens, rule: &self.rule })
     }
 
+    /// Whether the finding is an open or violated check that no review accepts.
+    pub fn is_unresolved(&self) -> bool {
+        self.severity > Severity::Assumed && self.review.is_none()
+    }
+
     /// How a finding of a later run for the same check is worse; `None` if it is not.
     pub(crate) fn regression(&self, later: &Self) -> Option<String> {
         if later.severity > self.severity {

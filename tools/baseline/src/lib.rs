@@ -65,8 +65,7 @@ pub struct Baseline {
 impl Baseline {
     /// Whether all checks are proved or accepted by reviews.
     pub fn is_clean(&self) -> bool {
-        let is_open = |it: &Finding| it.severity > Severity::Assumed && it.review.is_none();
-        !self.lines.is_empty() && !self.findings.iter().any(is_open)
+        !self.lines.is_empty() && !self.findings.iter().any(Finding::is_unresolved)
     }
 
     /// Whether the run has made at least this effort.

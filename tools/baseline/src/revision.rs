@@ -177,6 +177,27 @@ pub fn work_tree() -> Result<PathBuf, String> {
     git_path("--show-toplevel")
 }
 
+/// The files in the index of git that match a `pattern`, relative to the working directory.
+///
+/// # Errors
+/// A message if there is no repository.
+pub fn tracked_files(pattern: &str) -> Result<Vec<PathBuf>, String> {
+    let listed =
+        git(Path::new("."), &["ls-files", "--cached", "-z", "--", pattern].map(OsStr::new))?;
+    let files = listed.split(|&byte| byte == 0).filter(|file| !file.is_empty());
+    Ok(files.map(|file| OsStr::from_bytes(file).into()).collect())
+}
+
+/// The default branch of the remote `origin`, or else the current branch; `None` if there is neither.
+pub fn default_branch() -> Option<String> {
+    let target = |name: &str| {
+        let arguments = ["symbolic-ref", "--quiet", "--short", name].map(OsStr::new);
+        let text = String::from_utf8(git(Path::new("."), &arguments).ok()?).ok()?;
+        Some(text.trim().trim_start_matches("origin/").to_owned())
+    };
+    target("refs/remotes/origin/HEAD").or_else(|| target("HEAD"))
+}
+
 fn git_path(option: &str) -> Result<PathBuf, String> {
     let printed = git(Path::new("."), &["rev-parse".as_ref(), OsStr::new(option)])?;
     Ok(PathBuf::from(OsStr::from_bytes(printed.trim_ascii_end())))

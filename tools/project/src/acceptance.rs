@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use baseline::{Baseline, BaselineFile, Finding, Judgement, Severity, Standing, Strictness};
+use baseline::{Baseline, BaselineFile, Judgement, Standing, Strictness};
 
 use crate::file::Proof;
 use crate::outcome::{Outcome, Problem, Verdict};
@@ -58,10 +58,9 @@ impl Acceptance {
                     problems.sort_by_key(|problem| std::cmp::Reverse(problem.verdict));
                 }
                 (Ok(output), None) => {
-                    let fails =
-                        |it: &Finding| it.severity > Severity::Assumed && it.review.is_none();
+                    let findings = &output.baseline.findings;
                     problems.retain(|it| {
-                        it.finding.is_none_or(|it| fails(&output.baseline.findings[it]))
+                        it.finding.is_none_or(|index| findings[index].is_unresolved())
                     });
                 }
                 (Err(_), _) => {}
