@@ -137,20 +137,25 @@ impl ModRef {
     /// The combined effects of the functions `callees` and all their transitive callees. The field
     /// `callees` of the result lists all these functions.
     pub fn of_calls(&self, callees: impl IntoIterator<Item = FuncId>) -> Effects {
-        let mut effects = Effects::default();
-        for func in self.call_graph.reachable(callees) {
-            effects.callees.insert(func);
-            effects.add(&self.direct[func.index()]);
-        }
-        effects
+        self.of_bodies(self.call_graph.reachable(callees))
     }
 
     /// The combined effects of the bodies of `funcs`, excluding the functions that they call. The
     /// field `callees` of the result lists exactly `funcs`.
     pub fn of_bodies(&self, funcs: impl IntoIterator<Item = FuncId>) -> Effects {
-        let (mut effects, callees) = (Effects::default(), BTreeSet::from_iter(funcs));
-        callees.iter().for_each(|func| effects.add(&self.direct[func.index()]));
-        Effects { callees, ..effects }
+        let callees = BTreeSet::from_iter(funcs);
+        let bodies = Vec::from_iter(callees.iter().map(|func| &self.direct[func.index()]));
+        // Building a set at once is much faster than inserting its elements.
+        Effects {
+            reads: bodies.iter().flat_map(|it| &it.reads).copied().collect(),
+            writes: bodies.iter().flat_map(|it| &it.writes).copied().collect(),
+            loads: bodies.iter().flat_map(|it| &it.loads).copied().collect(),
+            stores: bodies.iter().flat_map(|it| &it.stores).copied().collect(),
+            allocations: bodies.iter().flat_map(|it| &it.allocations).copied().collect(),
+            frees: bodies.iter().any(|it| it.frees),
+            unsupported: bodies.iter().any(|it| it.unsupported),
+            callees,
+        }
     }
 
     /// Some effects together with those of their transitive callees.

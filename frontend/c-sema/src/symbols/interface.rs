@@ -169,8 +169,13 @@ const SYSTEM_FOLDERS: [&str; 3] = ["/usr/include/", "/usr/local/include/", "/usr
 /// The path in the last line marker before an offset, if the marker has the flag 3 of system headers
 /// (The C Preprocessor, "Preprocessor Output"), or the path lies in a folder of the system.
 pub fn system_header_at(text: &str, at: u32) -> Option<&str> {
-    let marker = text.get(..at as usize)?.lines().rev().find(|line| line.starts_with("# "));
-    let (path, flags) = marker?.split_once('"')?.1.rsplit_once('"')?;
+    // A file may have no markers, so the search skips from one `#` to the next instead of reading each line.
+    let text = text.get(..at as usize)?;
+    let is_marker = |&start: &usize| {
+        text[start..].starts_with("# ") && (start == 0 || text[..start].ends_with('\n'))
+    };
+    let start = text.rmatch_indices('#').map(|(start, _)| start).find(is_marker)?;
+    let (path, flags) = text[start..].lines().next()?.split_once('"')?.1.rsplit_once('"')?;
     let is_in_system_folder = SYSTEM_FOLDERS.iter().any(|folder| path.starts_with(folder));
     (flags.contains('3') || is_in_system_folder).then_some(path)
 }
