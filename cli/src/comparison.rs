@@ -5,15 +5,14 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::sync::Arc;
 
-use baseline::{
-    Baseline, Correspondence, Effort, Judgement, Replay, Severity, Standing, Strictness,
-};
+use baseline::{Baseline, Correspondence, Effort, Judgement, Severity, Standing, Strictness};
 use cfa::Span;
 use cpa_core::{Check, CheckId};
 use itertools::Itertools;
 use report::checks::CheckResult;
 use report::listing::Listing;
 use report::summary::Summary;
+use test_case::OldBehaviour;
 use verifier::{Earlier, Precedent, Purpose, Record, Testing};
 
 use crate::ledger::Ledger;
@@ -217,13 +216,16 @@ impl Session {
             .row
             .is_some_and(|row| old.borrowed_files.contains(&ledger.listing.lines[row].file))
         {
-            finding.replay = None;
+            finding.old_behaviour = None;
             return;
         }
-        if matches!(finding.replay, Some(Replay::Passes | Replay::FailsAlike | Replay::Fails)) {
+        if matches!(
+            finding.old_behaviour,
+            Some(OldBehaviour::Passes | OldBehaviour::FailsAlike | OldBehaviour::FailsElsewhere)
+        ) {
             return;
         }
-        finding.replay = Some(Replay::Inconclusive);
+        finding.old_behaviour = Some(OldBehaviour::Unknown);
         let check = ledger
             .checks
             .iter()
@@ -241,10 +243,10 @@ impl Session {
                 replayer.fails_on_inputs(new, loaded.program(), property, &Default::default());
             // The input of the library's models need not mean the same in both versions.
             let is_exact = has_only_choices || fails;
-            finding.replay = Some(match (is_exact, fails) {
-                (false, _) => Replay::Inconclusive,
-                (true, true) => Replay::Fails,
-                (true, false) => Replay::Passes,
+            finding.old_behaviour = Some(match (is_exact, fails) {
+                (false, _) => OldBehaviour::Unknown,
+                (true, true) => OldBehaviour::FailsElsewhere,
+                (true, false) => OldBehaviour::Passes,
             });
         }
     }

@@ -5,8 +5,8 @@ use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use algo_campaign::{Finding, OldBehaviour};
-use baseline::{Replay, Severity};
+use algo_campaign::Finding;
+use baseline::Severity;
 use cfa_c::Loaded;
 use cfa_vm::FailureKind;
 use cpa_core::domain::Hypothesis;
@@ -490,6 +490,7 @@ impl Ledger {
         let sources = SourceMap::new(checked);
         let results = self.checks.iter().map(|check| self.result(&sources, check, explain));
         let mut results = Vec::from_iter(results);
+        self.drop_refuted_facts(&mut results);
         if self.identifies_findings() || !self.assumptions.is_empty() {
             summary.stated_assumptions = self.identify(&sources, &mut results);
         }
@@ -547,13 +548,7 @@ impl Ledger {
             let Some(finding) = &mut result.finding else { continue };
             finding.has_alarm = alarm.is_some_and(|alarm| alarm.cause != AlarmCause::NotAnalysed);
             finding.open_calls = Some(self.open_calls(check.id).len()).filter(|&calls| calls > 0);
-            finding.replay =
-                self.finding(check.id).and_then(|it| it.old_behaviour).map(|old| match old {
-                    OldBehaviour::Passes => Replay::Passes,
-                    OldBehaviour::FailsAlike => Replay::FailsAlike,
-                    OldBehaviour::FailsElsewhere => Replay::Fails,
-                    OldBehaviour::Unknown => Replay::Inconclusive,
-                });
+            finding.old_behaviour = self.finding(check.id).and_then(|it| it.old_behaviour);
         }
         self.assumptions.iter().map(|assumption| assumption.identified(&identities)).collect()
     }
@@ -681,24 +676,25 @@ impl Ledger {
             calls,
             possible: None,
             is_counter,
-            missing_facts: self.missing_facts(check),
+            missing_facts: verifier::missing_facts(&self.facts, check),
             is_own: alarm.is_some() || check.kind.limitation().is_some(),
         }
     }
 
-    /// The facts from each of which `check` would follow. A fact is refuted if it would prove a check that a run fails.
-    fn missing_facts(&self, check: &Check) -> Vec<Hypothesis> {
-        let mut facts = verifier::missing_facts(&self.facts, check);
-        if facts.iter().all(|fact| *fact == Hypothesis::AllocationsSucceed) {
-            return facts;
+    /// Removes each missing fact that would prove a check which a run fails.
+    fn drop_refuted_facts(&self, results: &mut [CheckResult]) {
+        let failed =
+            self.checks.iter().filter(|it| matches!(self.verdict(it.id), Verdict::False(_)));
+        let mut refuted =
+            Vec::from_iter(failed.flat_map(|it| verifier::missing_facts(&self.facts, it)));
+        refuted.retain(|fact| *fact != Hypothesis::AllocationsSucceed);
+        for result in results {
+            if let Status::Unknown(doubt) | Status::Blocked(doubt) | Status::Bounded(doubt) =
+                &mut result.status
+            {
+                doubt.missing_facts.retain(|fact| !refuted.contains(fact));
+            }
         }
-        for failed in
-            self.checks.iter().filter(|it| matches!(self.verdict(it.id), Verdict::False(_)))
-        {
-            let refuted = verifier::missing_facts(&self.facts, failed);
-            facts.retain(|fact| *fact == Hypothesis::AllocationsSucceed || !refuted.contains(fact));
-        }
-        facts
     }
 }
 

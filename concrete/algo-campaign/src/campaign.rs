@@ -28,12 +28,12 @@ use rand::prelude::*;
 use rand_pcg::Pcg64Mcg;
 use rustc_hash::{FxHashMap, FxHashSet};
 use steps::{Deadline, Steps, Stopwatch};
-use test_case::{Bytes, Part, Source, TestCase};
+use test_case::{Bytes, OldBehaviour, Part, Source, TestCase};
 
 use self::choices::{Choosing, SHORTEST_WORK, TURN_WORK};
 pub use self::exchange::Discoveries;
 use self::exchange::KeptRun;
-pub use self::regressions::{Change, OldBehaviour, OldVersion};
+pub use self::regressions::{Change, OldVersion};
 use self::regressions::{FailedRun, Regressions};
 use self::schedules::Schedules;
 use self::warnings::Warnings;

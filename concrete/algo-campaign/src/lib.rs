@@ -64,7 +64,7 @@ use concrete_libc::Options;
 use rustc_hash::FxHashSet;
 use test_case::{Bytes, Entry, TestCase};
 
-pub use campaign::{Campaign, Change, Discoveries, OldBehaviour, OldVersion};
+pub use campaign::{Campaign, Change, Discoveries, OldVersion};
 pub use engine::{Fuzzer, FuzzerOptions, sample_runs};
 pub use minimisation::minimise_iterations;
 pub use replay::Transcript;

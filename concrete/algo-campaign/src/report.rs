@@ -4,9 +4,10 @@
 use cfa::Span;
 use cfa_vm::Failure;
 use concrete_libc::Ending;
+use test_case::OldBehaviour;
 use test_case::{Bytes, TestCase};
 
-use crate::{OldBehaviour, Transcript};
+use crate::Transcript;
 
 /// A test case that fails a check.
 #[derive(Clone, Debug)]

@@ -21,12 +21,14 @@
 //! | `peers`, `player` | clients, the terminal and other programs; how a real run gets them |
 //! | `schedule` | the changes of threads, and the signal from outside |
 //! | `streams` | the nondeterministic values that a harness or a model chooses |
+//! | `old_behaviour` | what an earlier version of the program does on a test case |
 //! | [`dictionary`] | the dictionaries of libFuzzer and AFL++ |
 
 mod bytes;
 mod commands;
 pub mod dictionary;
 mod folder;
+mod old_behaviour;
 mod peers;
 mod player;
 mod sample;
@@ -40,6 +42,7 @@ use serde::{Deserialize, Serialize};
 
 pub use bytes::Bytes;
 pub use folder::{INPUT_FILE, WORKING_DIRECTORY};
+pub use old_behaviour::OldBehaviour;
 pub use peers::{Act, Endpoint, Message, PeerId, Peers, ProgramResult, Transport};
 pub use player::{PLAYER_BUILDS, PLAYER_FILE};
 pub use sample::{SampleError, read_entry};

@@ -7,13 +7,14 @@ use std::collections::{BTreeSet, HashMap};
 
 use itertools::Itertools;
 use serde::{Deserialize, Serialize};
+use test_case::OldBehaviour;
 
 use crate::diff::{Diff, Position};
 use crate::line::is_name;
-use crate::{Baseline, Effort, Finding, Line, Replay, Severity, Site};
+use crate::{Baseline, Effort, Finding, Line, Severity, Site};
 
-/// The most rows by which an alarm may move down to the next access through the same pointer.
-const MAX_ALARM_DISTANCE: usize = 60;
+const DATA_RACE: &str = "data-race";
+const INHERITED_ALARM: &str = "it was proved only behind an open check with the same cause";
 
 /// What fails a comparison.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -183,14 +184,21 @@ impl Baseline {
         let (counterparts, mut unmatched) = self.match_findings(new, &correspondence);
         let is_strict = strictness == Strictness::Strict || self.is_clean();
         let (mut standings, mut judgements) = (Vec::new(), Vec::new());
-        for (finding, counterpart) in new.findings.iter().zip(counterparts) {
+        let successors = counterparts.iter().zip(&new.findings);
+        let mut successors =
+            HashMap::from_iter(successors.filter_map(|(&old, new)| Some((old?, new))));
+        for (finding, &counterpart) in new.findings.iter().zip(&counterparts) {
             let counterpart = counterpart.map(|index| &self.findings[index]);
             let mut standing = standing(new, finding, counterpart, &correspondence);
             if let Standing::LostProof { old_row } = standing
-                && let Some(index) = self.former_alarm(new, finding, old_row, &unmatched)
+                && let Some(index) = self.inherited_alarm(new, finding, old_row, &successors)
             {
+                if finding.origin.is_none() {
+                    // Nothing else ties the two alarms together, so the old one explains no further.
+                    successors.entry(index).or_insert(finding);
+                }
                 unmatched.remove(&index);
-                standing = Standing::Accepted;
+                standing = Standing::Worse(INHERITED_ALARM.into());
             }
             // What is known at an open check also depends on the effort, so only a change at hand is worth a note.
             let is_at_hand =
@@ -270,35 +278,54 @@ impl Baseline {
         (counterparts, unmatched)
     }
 
-    /// The `unmatched` old finding whose alarm has moved to the `finding` of the `new` run, which was proved at `old_row`.
+    /// The old alarm that explains why the check of `finding`, which was proved at `old_row`, is now open.
     ///
     /// In `if (p->kind) ...; p->size = 0;` only the first access is open, since the second is proved for the executions
-    /// that pass the first. If the `if` is deleted, the second access is open and no worse.
-    fn former_alarm(
+    /// that pass the first. If the `if` is deleted, skipped or left behind in a caller, the second access is open and no
+    /// worse. Such an alarm lies in the same function, is at least as severe, and has the same kind and origin. If it is
+    /// still in that function, by its `successors` in the `new` run, it must also have all operands of `finding`.
+    fn inherited_alarm(
         &self,
         new: &Self,
         finding: &Finding,
         old_row: usize,
-        unmatched: &BTreeSet<usize>,
+        successors: &HashMap<usize, &Finding>,
     ) -> Option<usize> {
-        let access = new.member_access(finding)?;
-        let rows = old_row.saturating_sub(MAX_ALARM_DISTANCE)..=old_row;
-        unmatched.iter().copied().rfind(|&index| {
-            let old = &self.findings[index];
-            old.severity >= finding.severity
-                && old.row.is_some_and(|row| rows.contains(&row))
-                && self.member_access(old) == Some(access)
+        let (old_function, new_function) =
+            (self.rows_of_function(old_row), new.rows_of_function(finding.row?));
+        let operands = new.operands(finding);
+        self.findings.iter().enumerate().position(|(index, old)| {
+            let remains = successors
+                .get(&index)
+                .filter(|it| it.row.is_some_and(|row| new_function.contains(&row)));
+            old.row.is_some_and(|row| old_function.contains(&row))
+                && old.is_unresolved()
+                && old.severity >= finding.severity
+                && old.kind() == finding.kind()
+                // A run may report a violation before any pass has looked at its check.
+                && (old.origin == finding.origin || old.severity == Severity::Violated && !old.has_alarm)
+                && remains.is_none_or(|it| {
+                    finding.origin.is_some() && new.operands(it).is_superset(&operands)
+                })
         })
     }
 
-    /// For an open check of an operation `pointer->member`: the pointer, and the kind of the check without its direction.
-    fn member_access<'f>(&'f self, finding: &'f Finding) -> Option<(&'f str, &'f str)> {
-        let Site { row, tokens: [start, end], rule } = finding.site()?;
-        let (pointer, arrow, _) = self.lines[row].tokens().take(end).skip(start).collect_tuple()?;
-        let kind = rule.trim_end_matches("-read").trim_end_matches("-write");
-        let is_open = matches!(finding.severity, Severity::Open | Severity::Suspect)
-            && finding.review.is_none();
-        (arrow == "->" && is_open).then_some((pointer, kind))
+    /// The names in the operation of `finding`, other than those of members.
+    fn operands(&self, finding: &Finding) -> BTreeSet<&str> {
+        let Some(Site { row, tokens: [start, end], .. }) = finding.site() else {
+            return BTreeSet::new();
+        };
+        let tokens = std::iter::once("").chain(self.lines[row].tokens().take(end).skip(start));
+        let is_operand =
+            |&(before, token): &(&str, &str)| is_name(token) && !["->", "."].contains(&before);
+        tokens.tuple_windows().filter(is_operand).map(|(_, token)| token).collect()
+    }
+
+    /// The rows from the start of the function around `row` to the start of the next one.
+    fn rows_of_function(&self, row: usize) -> std::ops::Range<usize> {
+        let is_start = |&row: &usize| self.lines[row].starts_function;
+        let end = (row + 1..self.lines.len()).find(is_start).unwrap_or(self.lines.len());
+        (0..=row).rfind(is_start).unwrap_or(0)..end
     }
 
     /// The kind of an open check and its operation without names; `None` for any other finding.
@@ -322,19 +349,23 @@ fn standing(
         |old: &Finding| old.regression(finding).map_or(Standing::Accepted, Standing::Worse);
     match (finding.severity, counterpart) {
         (Severity::Proved | Severity::Dead, _) => Standing::Accepted,
-        (Severity::Violated, _) => match (finding.replay, counterpart) {
-            (Some(Replay::Passes), _) => Standing::Broken,
-            (_, Some(old)) if old.severity == Severity::Violated => against(old),
-            // Two runs may charge one failure to different checks of its line.
-            (Some(Replay::FailsAlike), _) => Standing::Accepted,
-            (Some(_), _) if correspondence.was_line_violated(finding) => Standing::Accepted,
-            _ if matches!(precedent, Precedent::Proved(_)) => Standing::Broken,
-            (Some(Replay::Fails), _) if precedent == Precedent::New => Standing::New,
-            (Some(Replay::Fails), _) => Standing::Accepted,
-            (Some(Replay::Inconclusive), Some(old)) if old.severity > Severity::Dead => {
+        (Severity::Violated, _) => match (finding.old_behaviour, counterpart) {
+            // An old race is no new one because a new input, such as a new option, leads to it.
+            (_, Some(old)) if old.severity == Severity::Violated && old.rule == DATA_RACE => {
                 against(old)
             }
-            (Some(Replay::Inconclusive) | None, _) => Standing::Broken,
+            (Some(OldBehaviour::Passes), _) => Standing::Broken,
+            (_, Some(old)) if old.severity == Severity::Violated => against(old),
+            // Two runs may charge one failure to different checks of its line.
+            (Some(OldBehaviour::FailsAlike), _) => Standing::Accepted,
+            (Some(_), _) if correspondence.was_line_violated(finding) => Standing::Accepted,
+            _ if matches!(precedent, Precedent::Proved(_)) => Standing::Broken,
+            (Some(OldBehaviour::FailsElsewhere), _) if precedent == Precedent::New => Standing::New,
+            (Some(OldBehaviour::FailsElsewhere), _) => Standing::Accepted,
+            (Some(OldBehaviour::Unknown), Some(old)) if old.severity > Severity::Dead => {
+                against(old)
+            }
+            (Some(OldBehaviour::Unknown) | None, _) => Standing::Broken,
         },
         (_, Some(old)) if old.severity > Severity::Dead => against(old),
         (Severity::Assumed, _) => Standing::New,

@@ -41,6 +41,8 @@ enum Entry {
     },
     Code {
         code: String,
+        #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+        starts_function: bool,
         #[serde(default, skip_serializing_if = "Option::is_none")]
         proof: Option<Effort>,
         #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -75,10 +77,20 @@ impl BaselineFile {
                     runs.push((proof, Baseline { lines, findings, depth, search_steps, remarks }));
                 }
                 (Ok(Entry::File { file }), Some(_)) => current_file = file,
-                (Ok(Entry::Code { code, proof, findings }), Some((_, baseline))) => {
+                (
+                    Ok(Entry::Code { code, starts_function, proof, findings }),
+                    Some((_, baseline)),
+                ) => {
                     let (row, file) = (Some(baseline.lines.len()), Arc::clone(&current_file));
                     baseline.findings.extend(findings.into_iter().map(|it| Finding { row, ..it }));
-                    let line = Line { file, number: 0, text: code, is_in_function: true, proof };
+                    let line = Line {
+                        file,
+                        number: 0,
+                        text: code,
+                        is_in_function: true,
+                        starts_function,
+                        proof,
+                    };
                     baseline.lines.push(line);
                 }
                 (Err(_), _) | (_, None) => {
@@ -113,7 +125,12 @@ impl fmt::Display for BaselineFile {
                     write(Entry::File { file: Arc::clone(&line.file) })?;
                 }
                 let findings = by_row.remove(&Some(row)).unwrap_or_default();
-                write(Entry::Code { code: line.text.clone(), proof: line.proof, findings })?;
+                write(Entry::Code {
+                    code: line.text.clone(),
+                    starts_function: line.starts_function,
+                    proof: line.proof,
+                    findings,
+                })?;
             }
         }
         Ok(())

@@ -2,6 +2,7 @@
 //! Findings, and when one is worse than its earlier version.
 
 use serde::{Deserialize, Serialize};
+use test_case::OldBehaviour;
 
 use crate::Ranges;
 
@@ -24,19 +25,6 @@ pub enum Severity {
     Suspect,
     /// An execution violates the check.
     Violated,
-}
-
-/// What the old version of a program does on the input of a violation in the new one.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Replay {
-    /// The old version has no such failure.
-    Passes,
-    /// The old version has the same failure.
-    FailsAlike,
-    /// The old version fails too, though perhaps elsewhere.
-    Fails,
-    /// The input cannot be given to the old version, or its run does not end.
-    Inconclusive,
 }
 
 /// A digest of code outside the line of a finding, but relevant to it. If that code is edited, the
@@ -92,6 +80,10 @@ pub struct Finding {
     /// Whether abstract interpretation has analysed the check, and does not exclude its failure.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub has_alarm: bool,
+    /// What the alarm is blamed on: the name of the accessed object, or a digest of the operation that has allocated
+    /// the object, released it or made the pointer invalid.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub origin: Option<String>,
     /// The number of calls for which the check is not proved, if its function was analysed separately
     /// for each call.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -112,7 +104,7 @@ pub struct Finding {
     pub review: Option<String>,
     /// For a violation, what the old version does on its input; `None` if that version is not at hand.
     #[serde(skip)]
-    pub replay: Option<Replay>,
+    pub old_behaviour: Option<OldBehaviour>,
 }
 
 impl Finding {
@@ -125,17 +117,23 @@ impl Finding {
             rule: String::new(),
             severity,
             has_alarm: false,
+            origin: None,
             open_calls: None,
             known: Ranges::default(),
             basis: None,
             masked: None,
             review: None,
-            replay: None,
+            old_behaviour: None,
         }
     }
 
     pub(crate) fn site(&self) -> Option<Site<'_>> {
         Some(Site { row: self.row?, tokens: self.tokens, rule: &self.rule })
+    }
+
+    /// The kind of the check, without the direction of an access.
+    pub(crate) fn kind(&self) -> &str {
+        self.rule.trim_end_matches("-read").trim_end_matches("-write")
     }
 
     /// Whether the finding is an open or violated check that no review accepts.

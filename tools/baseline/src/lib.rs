@@ -43,7 +43,7 @@ pub use crate::comparison::{
     Comparison, Correspondence, Judgement, Precedent, Standing, Strictness,
 };
 pub use crate::file::BaselineFile;
-pub use crate::finding::{Basis, Finding, Replay, Severity, Site};
+pub use crate::finding::{Basis, Finding, Severity, Site};
 pub use crate::line::{Effort, Line};
 pub use crate::ranges::{Quantity, Ranges};
 

@@ -35,6 +35,8 @@ pub struct Line {
     pub text: String,
     /// Whether the line belongs to an analysed function.
     pub is_in_function: bool,
+    /// Whether the line is the first of an analysed function.
+    pub starts_function: bool,
     /// The effort with which all checks of the line are proved, apart from its findings. `None` if the
     /// line is dead or has not been analysed.
     pub proof: Option<Effort>,
@@ -44,7 +46,7 @@ impl Line {
     /// A line that has not been analysed.
     pub fn new<'t>(file: Arc<str>, number: u32, tokens: impl Iterator<Item = &'t str>) -> Self {
         let text = tokens.map(|token| token.replace(' ', SPACE)).join(" ");
-        Self { file, number, text, is_in_function: false, proof: None }
+        Self { file, number, text, is_in_function: false, starts_function: false, proof: None }
     }
 
     /// The tokens of the line.

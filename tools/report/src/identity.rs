@@ -54,6 +54,13 @@ impl<'s, 'p> Identities<'s, 'p> {
         // A function body that cannot be parsed is reduced to one such check.
         let stands_for_function = self.checked_lines[&func] == 1
             && matches!(&check.kind, CheckKind::Unsupported(construct) if construct.may_interfere());
+        finding.origin = match alarm {
+            Some(
+                Known::Lost(_, edge) | Known::Access { object: Some(Origin::Allocated(edge)), .. },
+            ) => Some(self.digest(checked.edge(edge).span)),
+            Some(Known::Access { object: Some(object), .. }) => Some(object.describe(checked)),
+            _ => None,
+        };
         finding.basis = match alarm {
             _ if stands_for_function => {
                 func.map(|func| Basis::Function(self.digest(checked.func(func).span)))

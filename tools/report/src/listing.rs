@@ -71,8 +71,10 @@ impl Listing {
         let defined =
             checked.module.funcs.iter().filter(|it| it.body.is_some() && checked.is_users(it.span));
         for function in defined {
-            for row in self.rows_of(checked, function.span) {
+            let rows = self.rows_of(checked, function.span);
+            for row in rows.clone() {
                 self.lines[row].is_in_function = true;
+                self.lines[row].starts_function |= row == rows.start;
             }
         }
     }

@@ -15,6 +15,7 @@ use concrete_libc::{Ending, Options, Process};
 use cpa_core::Cx;
 use rustc_hash::FxHashSet;
 use steps::{Steps, Stopwatch};
+use test_case::OldBehaviour;
 use test_case::TestCase;
 
 use super::{MUTANT_FACTOR, MUTANT_WORK, Symptom, new_process, run, symptom};
@@ -39,19 +40,6 @@ pub trait OldVersion: Send + Sync {
     /// Whether an `old` operation is on the line from which the line of a `new` one descends. `None` if the
     /// new line has no ancestor and the old line is gone.
     fn is_same_line(&self, old: Span, new: Span) -> Option<bool>;
-}
-
-/// What the old version does on the test case of a failure.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum OldBehaviour {
-    /// It runs to its end without that failure, so the test case is a regression.
-    Passes,
-    /// It has the same failure.
-    FailsAlike,
-    /// Its run ends at another failure.
-    FailsElsewhere,
-    /// Its run does not end, or the test case means something else to it.
-    Unknown,
 }
 
 /// A failure of the new version, with what is needed to look for it in the old one.
