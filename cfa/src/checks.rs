@@ -168,6 +168,7 @@ faults! {
     UncheckedCall: Memory, "unchecked-call", 628, "library call whose arguments cannot be checked";
     UncheckedOutput: Memory, "unchecked-output", 200, "data for a device, here or elsewhere, that may include bytes of an address";
     UndeclaredMemory: Memory, "undeclared-memory", 119, "an access, here or elsewhere, to a part of the memory map that neither --device-memory nor --svd declares";
+    OtherVariant: Memory, "other-variant", 843, "use of a pointer that a union holds as a pointer to another structure";
     UseAfterFree: Memory, "use-after-free", 416, "use after free";
     UseAfterScope: Memory, "use-after-scope", 825, "access to an object that is out of scope";
     OutOfBoundsRead: Memory, "out-of-bounds-read", 125, "out-of-bounds read";
@@ -234,9 +235,14 @@ impl Fault {
     }
 
     /// Whether the fault only marks operations that other proofs assume to be harmless. The guards
-    /// for such a fault fail whenever they are reached, and many guards form one check.
+    /// for such a fault fail whenever they are reached, so only abstract interpretation can prove them.
     pub fn is_reservation(self) -> bool {
-        matches!(self, Self::UncheckedOutput | Self::UndeclaredMemory)
+        matches!(self, Self::UncheckedOutput | Self::UndeclaredMemory | Self::OtherVariant)
+    }
+
+    /// Whether the fault is a reservation that the memory domain can prove although its guard is reached.
+    pub fn is_for_memory_domain(self) -> bool {
+        matches!(self, Self::UncheckedOutput | Self::OtherVariant)
     }
 
     fn is_unchecked(self) -> bool {
@@ -304,6 +310,13 @@ pub enum Operands {
     Probe(ProbeId),
     /// The access of a [`Fault::DataRace`].
     Shared(SharedAccess),
+    /// The pointer of a [`Fault::OtherVariant`].
+    Variant {
+        /// The value that has been loaded from the union.
+        pointer: ExprId,
+        /// What the loaded member points to.
+        variant: crate::PointerVariant,
+    },
 }
 
 impl Operands {
@@ -311,7 +324,9 @@ impl Operands {
     pub fn exprs_mut(&mut self) -> Vec<&mut ExprId> {
         match self {
             Self::None | Self::Cycle(_) | Self::Probe(_) => Vec::new(),
-            Self::Value(value) | Self::Conversion { value, .. } => vec![value],
+            Self::Value(value)
+            | Self::Conversion { value, .. }
+            | Self::Variant { pointer: value, .. } => vec![value],
             Self::Binary(_, one, other) | Self::Index { index: one, length: other } => {
                 vec![one, other]
             }

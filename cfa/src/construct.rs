@@ -35,6 +35,8 @@ pub enum Construct {
     Interfering(Box<Construct>),
     /// A call with the reason why it has no model, as a noun phrase: "a switch of contexts".
     Explained(Box<Construct>, Arc<str>),
+    /// An access that may read or write any memory, but changes no variable and calls nothing.
+    Access(Arc<str>),
     /// Any other construct. The text is only ever shown.
     Other(Arc<str>),
 }
@@ -79,7 +81,7 @@ impl Construct {
                 true
             }
             Self::Interfering(construct) | Self::Explained(construct, _) => construct.is_call(),
-            Self::Asynchronous(_) | Self::Other(_) => false,
+            Self::Asynchronous(_) | Self::Access(_) | Self::Other(_) => false,
         }
     }
 
@@ -97,6 +99,7 @@ impl Construct {
             | Self::Interfering(_)
             | Self::Explained(..)
             | Self::Asynchronous(_)
+            | Self::Access(_)
             | Self::Other(_) => false,
         }
     }
@@ -139,7 +142,7 @@ impl fmt::Display for Construct {
             Self::Spawn => f.write_str("the start of a thread whose code no analysis has covered"),
             Self::Interfering(construct) => construct.fmt(f),
             Self::Explained(construct, reason) => write!(f, "{construct} ({reason})"),
-            Self::Asynchronous(text) | Self::Other(text) => f.write_str(text),
+            Self::Asynchronous(text) | Self::Access(text) | Self::Other(text) => f.write_str(text),
         }
     }
 }

@@ -54,6 +54,9 @@ causes! {
          cpa_nondet_buffer (see --print-header).";
     SEVERAL_OBJECTS: "several-objects", "a pointer may refer to several objects",
         "verify the function for one caller at a time, each with a harness named by --function.";
+    VARIANT: "variant", "a union may hold a pointer to another structure",
+        "check that the code tests the tag of the union first, and that each store to the union \
+         sets that tag.";
     LIFETIME: "lifetime", "an object may be freed or out of scope",
         "review the paths that release the object; setting the pointer to NULL there often \
          settles it. --no-malloc-may-fail leaves out the clean-up after failed allocations.";
@@ -135,6 +138,7 @@ pub(crate) fn cause(
             ),
             _,
         ) => &UNSUPPORTED,
+        (CheckKind::Fault(Fault::OtherVariant), _) => &VARIANT,
         (CheckKind::Fault(Fault::UnwindingBound), _) => &UNWINDING,
         (_, Reason::Bounded(_) | Reason::BoundExceeded(_) | Reason::Skipped) => of_reason(reason),
         (CheckKind::Fault(Fault::NonTermination), _) if waits() => &WAITS_FOR_INPUT,
@@ -193,7 +197,10 @@ fn of_construct(construct: &Construct) -> &'static Cause {
             of_construct(construct)
         }
         Construct::InvalidCallee => &INVALID_CALLEE,
-        Construct::Spawn | Construct::Asynchronous(_) | Construct::Other(_) => &UNSUPPORTED,
+        Construct::Spawn
+        | Construct::Asynchronous(_)
+        | Construct::Access(_)
+        | Construct::Other(_) => &UNSUPPORTED,
     }
 }
 

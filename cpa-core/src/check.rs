@@ -43,6 +43,11 @@ impl CheckKind {
         }
     }
 
+    /// Whether the target is reached whenever the operation is, and yet the memory domain may prove the check.
+    pub fn is_for_memory_domain(&self) -> bool {
+        matches!(self, CheckKind::Fault(fault) if fault.is_for_memory_domain())
+    }
+
     /// What is not supported, if reaching the target makes the check unknown instead of violated.
     pub fn limitation(&self) -> Option<cfa::Construct> {
         match self {

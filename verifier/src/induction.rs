@@ -13,7 +13,7 @@ use algo_bmc_sat::induction::{
     Agenda, Conditions, Driver, FailedStep, Proof, Refutations, Scenario, Suspects, Worker,
 };
 use cfa::{Fault, FuncId, NodeId};
-use cpa_core::{Check, CheckId, CheckKind, Cx, Outcome, Stop};
+use cpa_core::{Check, CheckId, Cx, Outcome, Stop};
 use steps::Steps;
 
 use crate::decisions::under_assumptions;
@@ -94,7 +94,7 @@ impl Run<'_> {
     /// Whether a check is not pending, but may yet be proved for some of the functions that reach it.
     fn is_tried_for_single_functions(&self, check: &Check) -> bool {
         self.features.contains(&Feature::TypeInvariants)
-            && check.kind != CheckKind::Fault(Fault::UncheckedOutput)
+            && !check.kind.is_for_memory_domain()
             && (self.decisions.outcomes[&check.id].is_violation()
                 || self.set_aside.contains(&check.id) && !self.decisions.is_settled(check))
     }

@@ -13,8 +13,8 @@ mod worker;
 
 use std::sync::Arc;
 
-use cfa::{Fault, Program};
-use cpa_core::{Check, CheckKind, Cx, Outcome, Reason, Stop, Verdict};
+use cfa::Program;
+use cpa_core::{Check, Cx, Outcome, Reason, Stop, Verdict};
 use steps::Steps;
 
 use self::groups::{Bisection, Division, Group};
@@ -214,13 +214,12 @@ impl<'a> Run<'a> {
         };
     }
 
-    /// The pending checks that are given to a search. While the passes run, the checks for unchecked
-    /// output are left out: their guards fail whenever they are reached, so a search would settle
+    /// The pending checks that are given to a search. While the passes run, the reservations that they may
+    /// prove are left out: their guards fail whenever they are reached, so a search would settle
     /// these checks before the passes can prove them.
     pub(crate) fn searchable(&self) -> Vec<&'a Check> {
         let are_passes_over = self.are_passes_over();
-        let is_for_passes = |check: &Check| check.kind == CheckKind::Fault(Fault::UncheckedOutput);
-        self.pending().filter(|check| are_passes_over || !is_for_passes(check)).collect()
+        self.pending().filter(|it| are_passes_over || !it.kind.is_for_memory_domain()).collect()
     }
 
     /// The program without the guards that the passes have proved.

@@ -183,6 +183,8 @@ impl Observer for Shadow {
             | Instruction::RequireSum { .. }
             | Instruction::RequireAccess { .. }
             | Instruction::RequireSameObject { .. }
+            | Instruction::NoteVariant { .. }
+            | Instruction::RequireVariant { .. }
             | Instruction::RequireRealDistance { .. }
             | Instruction::RequireInBounds { .. }
             | Instruction::SwitchPoint { .. }

@@ -11,6 +11,7 @@ mod expressions;
 mod operations;
 mod placement;
 mod threads;
+mod variants;
 
 use std::sync::Arc;
 
@@ -54,6 +55,7 @@ struct Compiler<'a> {
     /// The number of edges that enter each node.
     in_degrees: Vec<u32>,
     address_variables: placement::AddressVariables,
+    variants: FxHashMap<VarId, cfa::PointerVariant>,
     /// For each expression, a Bloom filter of the variables that it reads.
     variable_filters: Vec<u64>,
     imports: FxHashMap<Arc<str>, LibraryFunction>,
@@ -105,6 +107,7 @@ impl Code {
             leaving: module.graph.leaving(),
             in_degrees,
             address_variables: placement::AddressVariables::new(module),
+            variants: variants::selected_variants(module),
             variable_filters: variable_filters(module),
             imports: FxHashMap::default(),
             code: Code {

@@ -324,6 +324,16 @@ pub enum Instruction {
         size: Register,
         is_write: bool,
     },
+    /// Notes that a pointer is stored in a union as a pointer to a structure of one of two kinds.
+    NoteVariant {
+        pointer: Register,
+        starts_with_pointer: bool,
+    },
+    /// Fails if a pointer has been stored only as a pointer to the other kind of structure.
+    RequireVariant {
+        pointer: Register,
+        starts_with_pointer: bool,
+    },
     /// Fails unless two pointers have the same object.
     RequireSameObject {
         left: Register,

@@ -440,6 +440,14 @@ impl Machine {
                     };
                     leave_unless!(result.is_some());
                 }
+                Instruction::NoteVariant { pointer, starts_with_pointer } => {
+                    memory.note_variant(registers.get(pointer), starts_with_pointer)
+                }
+                Instruction::RequireVariant { pointer, starts_with_pointer } => {
+                    leave_unless!(
+                        memory.may_be_variant(registers.get(pointer), starts_with_pointer)
+                    );
+                }
                 Instruction::RequireSameObject { left, right } => {
                     leave_unless!(
                         memory.may_have_same_object(registers.get(left), registers.get(right))
@@ -565,6 +573,11 @@ impl Machine {
             }
             Instruction::RequireRealDistance { .. } => {
                 return Err(Stop::unsupported("the distance of two objects on the stack"));
+            }
+            Instruction::RequireVariant { .. } => {
+                let detail = "the pointer was stored as another member of its union, and leads to another structure";
+                return Err(self
+                    .fail(crate::FailureKind::Fault(cfa::Fault::OtherVariant), detail.to_owned()));
             }
             _ => self.fail_guard(code)?,
         }

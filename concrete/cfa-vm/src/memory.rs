@@ -14,6 +14,7 @@
 
 mod foreign;
 mod processes;
+mod variants;
 
 use std::cell::RefCell;
 use std::collections::VecDeque;
@@ -106,6 +107,7 @@ pub(crate) struct Object {
     pub(crate) is_live: bool,
     /// The value of all bytes of the object beyond the stored prefix `bytes`.
     padding: u8,
+    variants: variants::Variants,
     pub(crate) size: u64,
     pub(crate) kind: Kind,
     /// The instruction that started the lifetime of the object. `ended_at` is the instruction that
@@ -693,6 +695,7 @@ impl Memory {
             padding,
             size,
             kind,
+            variants: Default::default(),
             created_at: self.site,
             ended_at: None,
         };

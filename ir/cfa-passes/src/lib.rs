@@ -48,6 +48,7 @@ mod survey;
 mod tail_recursion;
 mod threads;
 mod unmapping;
+mod variants;
 
 use cfa::objects::Check;
 use cfa::{ExprId, ObjectOp, Op};

@@ -54,7 +54,9 @@ pub(crate) fn refuse_if_outside(module: &mut Module, accesses: &[(usize, ExprId)
             let is_outside = exprs.cmp(CmpOp::Le, size, offset);
             let has_object = exprs.truth(size);
             let strays = exprs.and(has_object, is_outside);
-            code.unsupported_if(strays, "an access through an integer that has left its object");
+            let what = "an access through an integer that has left its object";
+            let construct = cfa::Construct::Access(what.into());
+            code.when(strays, |code| code.emit(Op::Unsupported { construct }));
         });
     }
 }

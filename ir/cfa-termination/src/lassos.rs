@@ -157,6 +157,7 @@ impl Counters {
                 !overview.is_users(module, callee)
                     && overview.calls.reachable([callee]).iter().any(|it| impure.contains(it))
             }
+            Op::Havoc { .. } if overview.choices.contains(at) => false,
             ref op => is_effect(op, options),
         };
         let users = functions.iter().filter(|&&func| overview.is_users(module, func));

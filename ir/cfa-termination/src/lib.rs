@@ -62,6 +62,26 @@ pub struct Annotations<'a> {
     pub stubs: FxHashSet<FuncId>,
     /// The ranking functions that the user states in `decreases` clauses.
     pub measures: &'a [Measure],
+    /// The calls in the source.
+    pub sites: &'a cfa::objects::Sites,
+}
+
+/// Whether `function` gives a harness its values. Unlike input, those never run out, so the same ones may come for
+/// ever. A Boolean does not count: by such a choice a driver decides whether to go on, and that loop is no fault.
+fn chooses_values(function: &str) -> bool {
+    function.strip_prefix("__VERIFIER_nondet_").is_some_and(|ty| !["bool", "_Bool"].contains(&ty))
+}
+
+/// The first edges after the calls in the source that [choose values](chooses_values). A call of the library that
+/// is expanded in place, such as `scanf`, has edges of the same kind, but no such site.
+fn choices(module: &Module, sites: &cfa::objects::Sites) -> FxHashSet<usize> {
+    let (edges, leaving) = (&module.graph.edges, module.graph.leaving());
+    let edges_from = |node: cfa::NodeId| leaving.of(node.index()).iter().map(|&at| at as usize);
+    let calls = sites.calls.iter().filter(|(name, ..)| chooses_values(name));
+    let nodes = cfa::reachable(calls.map(|&(_, node, _)| node), |node| {
+        edges_from(node).filter(|&at| edges[at].op == Op::Skip).map(|at| edges[at].dst)
+    });
+    nodes.into_iter().flat_map(edges_from).collect()
 }
 
 /// What [`instrument`] has added.
@@ -85,6 +105,8 @@ struct Overview {
     is_pointer: Vec<bool>,
     /// The functions that stand for code without a body.
     stubs: FxHashSet<FuncId>,
+    /// The edges of the calls that [choose values](chooses_values).
+    choices: FxHashSet<usize>,
     /// Whether a thread or foreign code may change memory at any time.
     has_interference: bool,
 }
@@ -101,6 +123,7 @@ impl Overview {
             reachable.iter().map(|&at| (module.func_of(at), &module.graph.edges[at].op));
         let interferes = |&at: &usize| matches!(&module.graph.edges[at].op, Op::Unsupported { construct } if construct.may_interfere());
         Self {
+            choices: choices(module, annotations.sites),
             has_interference: module.has_threads() || reachable.iter().any(interferes),
             edges,
             calls: CallGraph::from_operations(module.funcs.len(), operations),

@@ -450,6 +450,15 @@ impl Heap {
             })
     }
 
+    /// Whether a union may get a pointer to some object of `class` as a structure that is unrelated to `variant`.
+    pub fn may_be_other_variant(&mut self, class: Class, variant: cfa::PointerVariant) -> bool {
+        let data = &mut self.classes[class.index()];
+        self.schedule.read(&mut data.readers);
+        let is_other =
+            |it: &cfa::PointerVariant| it.starts_with_pointer != variant.starts_with_pointer;
+        data.kind == Kind::Heap && (data.is_merged || data.stored_as.iter().flatten().any(is_other))
+    }
+
     /// Notes that a class is not [single](Self::is_single).
     pub fn note_many(&mut self, class: Class) {
         let data = &mut self.classes[class.index()];

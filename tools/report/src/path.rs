@@ -235,7 +235,11 @@ impl<'a> Tracer<'a> {
         let mut events =
             Vec::from_iter(run.steps.iter().enumerate().map(|(at, &step)| self.step(at, step)));
         let operands = match guard.map_or(Operands::None, |guard| guard.operands) {
-            Operands::None | Operands::Cycle(_) | Operands::Probe(_) | Operands::Shared(_) => {
+            Operands::None
+            | Operands::Cycle(_)
+            | Operands::Probe(_)
+            | Operands::Shared(_)
+            | Operands::Variant { .. } => {
                 vec![]
             }
             Operands::Value(value) | Operands::Conversion { value, .. } => vec![value],

@@ -68,6 +68,7 @@ fn phrases(fault: Fault) -> &'static [&'static str] {
         | Fault::UncheckedCall
         | Fault::UncheckedOutput
         | Fault::UndeclaredMemory
+        | Fault::OtherVariant
         | Fault::UnwindingBound
         | Fault::OutsideFrame => &[],
         Fault::IncompatibleCall | Fault::IncompatibleObject | Fault::InvalidPrimitive => &[],

@@ -178,12 +178,14 @@ impl Summary {
         self.violation().or_else(|| Some(self.possible().first()?.1))
     }
 
-    /// Stores the results of the checks, without the limitations of the verifier that are not
-    /// unknown. Adds notes and warnings if proofs depend on other checks, for example on an
+    /// Stores the results of the checks, without the limitations of the verifier that are neither
+    /// unknown nor violated. Adds notes and warnings if proofs depend on other checks, for example on an
     /// unchecked operation being harmless.
     pub fn set_checks(&mut self, mut checks: Vec<CheckResult>) {
         let is_unknown = |check: &CheckResult| matches!(check.status, Status::Unknown(_));
-        checks.retain(|check| check.kind.limitation().is_none() || is_unknown(check));
+        checks.retain(|check| {
+            check.kind.limitation().is_none() || is_unknown(check) || check.violation().is_some()
+        });
         let has_proofs = checks.iter().any(|check| {
             matches!(
                 check.status,
@@ -202,6 +204,7 @@ impl Summary {
         let mut limitations = checks.iter().filter(|check| {
             has_proofs
                 && check.kind.limitation().is_some()
+                && is_unknown(check)
                 && check.kind.category() != Some(cfa::Category::Assertions)
         });
         if let Some(first) = limitations.next() {

@@ -281,7 +281,13 @@ impl<'a> Explainer<'a> {
             (_, Operands::Value(value)) => format!("the operand is {}", self.value(value)?),
             (_, Operands::Cycle(_)) => "its state repeats, so it goes on for ever".into(),
             (Fault::Deadlock, _) => "the only thread waits, and nothing will wake it".into(),
-            (_, Operands::None | Operands::Probe(_) | Operands::Shared(_)) => return None,
+            (
+                _,
+                Operands::None
+                | Operands::Probe(_)
+                | Operands::Shared(_)
+                | Operands::Variant { .. },
+            ) => return None,
         })
     }
 

@@ -1,7 +1,7 @@
 // expect: UNKNOWN
 // run: --64 --preset absint
 // output: 1 open
-// output: as.number->value
+// output: [other-variant] `slot->as.number`
 // The store fails its own check if the pointer was stored as a name. So it changes no name.
 #include <stdio.h>
 #include <stdlib.h>

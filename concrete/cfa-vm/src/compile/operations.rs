@@ -21,6 +21,7 @@ impl Compiler<'_> {
         if self.delegate(edge) {
             return true;
         }
+        self.track_variant(edge);
         match self.try_operation(edge) {
             Ok(()) => true,
             Err(construct) => {
@@ -97,7 +98,7 @@ impl Compiler<'_> {
 
     /// Emits an `instruction` that accesses `address`. The instruction gets the source span of the
     /// lvalue, like the checks of the access.
-    fn emit_access(&mut self, address: ExprId, instruction: Instruction) {
+    pub(super) fn emit_access(&mut self, address: ExprId, instruction: Instruction) {
         let outer = self.span;
         self.span = lvalue_span(&self.executable.lvalues, outer, address);
         self.emit(instruction);
@@ -216,6 +217,8 @@ impl Compiler<'_> {
             Check::Guard { span, operands: Operands::Shared(access), .. } => {
                 self.switch_point_before(access, span)
             }
+            // The guard stands for the later uses of the pointer, which `track_variant` checks.
+            Check::Guard { operands: Operands::Variant { .. }, .. } => {}
             Check::Guard { fault, span, cond, operands, is_fatal } => {
                 if !(self.is_skipped)(span, fault) && self.constant(cond) != Some(0) {
                     self.span = span;

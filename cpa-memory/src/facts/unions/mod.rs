@@ -6,8 +6,9 @@
 //! value->as.list->next = 0;    // fails if the pointer was stored as `text`, and so changes no text
 //! ```
 
-use cfa::Op;
-use cfa::PointerVariant;
+use cfa::objects::Check;
+use cfa::{ExprId, Fault, Op, Operands, PointerVariant, VarId};
+use cpa_core::domain::{Cause, Env, Known};
 use mem_numbers::form::Form;
 use mem_unknowns::{Heap, Kind};
 use mem_values::flags::Flags;
@@ -49,7 +50,67 @@ fn exclude_other_variants(heap: &mut Heap, object: &mut Object) {
     }
 }
 
+/// Raises an alarm unless the object of `pointer` is certain not to have been stored as another variant. That is
+/// more than this pass relies on, since another pass may divide the objects into other classes.
+fn check_variant(
+    state: &mut State,
+    heap: &mut Heap,
+    (pointer, variant): (ExprId, PointerVariant),
+    env: &mut Env<'_>,
+) -> Outcome {
+    let (var, pointer) =
+        (heap.module().exprs.converted_var(pointer), state.evaluate(heap, pointer)?);
+    let classes = pointer.object.map(|object| state.classes_of(heap, object)).unwrap_or_default();
+    if !heap.has_fields()
+        || state.pointer_flags(&pointer).intersects(Flags::WILD)
+        || classes.into_iter().any(|class| heap.may_be_other_variant(class, variant))
+    {
+        env.alarms.raise(Fault::OtherVariant, Cause::SeveralObjects, Known::Nothing);
+        var.into_iter().for_each(|var| select(state, heap, (var, pointer), variant));
+    }
+    Ok(())
+}
+
+/// Notes that the `value` of the local `var` comes from `variant`. The variable gets an object of its own, since other
+/// variables may use another member.
+fn select(
+    state: &mut State,
+    heap: &mut Heap,
+    (var, value): (VarId, Value),
+    variant: PointerVariant,
+) {
+    let Some(&object) = value.object.map(|index| state.object(index)) else { return };
+    if heap.has_fields()
+        && !heap.tracks_shapes()
+        && !object.is_private()
+        && object.declared.is_none()
+        && value.form == Form::ZERO
+        && state.local(var).is_some()
+        && valid_targets(heap, object.targets, variant) != object.targets
+    {
+        let facts = ObjectFacts {
+            unions: Selection(Some(variant)),
+            strings: object.facts.strings,
+            ..ObjectFacts::default()
+        };
+        let own = state.add_object(Object { facts, ..object });
+        state.set_local(var, Value { object: Some(own), ..value });
+    }
+}
+
 impl Fact for Unions {
+    fn check(
+        state: &mut State,
+        heap: &mut Heap,
+        check: Check,
+        env: &mut Env<'_>,
+    ) -> Option<Outcome> {
+        let Check::Guard { operands: Operands::Variant { pointer, variant }, .. } = check else {
+            return None;
+        };
+        Some(check_variant(state, heap, (pointer, variant), env))
+    }
+
     fn before_write(state: &mut State, heap: &mut Heap, write: &Overwrite<'_>) {
         let (Some((_, Value { object: Some(object), .. })), &Op::Store { value, .. }) =
             (write.as_store(), &heap.ir.edge(heap.edge).op)
@@ -73,36 +134,15 @@ impl Fact for Unions {
         }
     }
 
-    /// Gives the loaded variable an object of its own, since other variables may use another member.
     fn after_load(
         state: &mut State,
-        heap: &mut Heap,
+        _: &mut Heap,
         _: Location,
         value: Value,
         _: &mut Vec<State>,
     ) -> Outcome {
-        let Some(index) = value.object.filter(|_| heap.has_fields() && !heap.tracks_shapes())
-        else {
-            return Ok(());
-        };
-        state.object_mut(index).facts.unions = Selection(None);
-        let object = *state.object(index);
-        if let Some(variant) = heap.accessed_member().and_then(|it| it.variant)
-            && !object.is_private()
-            && object.declared.is_none()
-            && value.form == Form::ZERO
-            && let Some(var) =
-                heap.ir.edge(heap.edge).op.written().filter(|&var| state.local(var).is_some())
-        {
-            let facts = ObjectFacts {
-                unions: Selection(Some(variant)),
-                strings: object.facts.strings,
-                ..ObjectFacts::default()
-            };
-            if valid_targets(heap, object.targets, variant) != object.targets {
-                let own = state.add_object(Object { facts, ..object });
-                state.set_local(var, Value { object: Some(own), ..value });
-            }
+        if let Some(object) = value.object.filter(|&it| state.object(it).facts.unions.0.is_some()) {
+            state.object_mut(object).facts.unions = Selection(None);
         }
         Ok(())
     }

@@ -335,7 +335,7 @@ impl<'a> Lower<'a> {
                 structure_size: self.size_of_fixed_part(target) as u32,
             })
         };
-        let own = variant(ty).filter(|_| self.is_checked(cfa::Fault::OutOfBoundsPointer))?;
+        let own = variant(ty).filter(|_| self.is_checked(cfa::Fault::OtherVariant))?;
         let mut all =
             self.records[record].members.iter().flatten().filter_map(|it| variant(&it.ty));
         all.all(|other| other == own || other.structure_size != own.structure_size).then_some(own)
@@ -583,6 +583,9 @@ impl<'a> Lower<'a> {
                     self.check_in_bounds(&result, range);
                 }
                 result
+            }
+            (Place::Unmodelled(why), _) if self.is_undefined_weak_object(arg, &ty) => {
+                self.havoc(cfa::HavocOrigin::Unmodelled { what: (*why).into() }, &ty, range)
             }
             (Place::Unmodelled(why), _) => Val::Opaque(ty, why),
             (Place::Memory(_) | Place::Vars(..), _) => {

@@ -2,7 +2,8 @@
 //! References to symbols that need more than a binding: assembler labels, which are
 //! unsupported, undefined weak symbols and `noreturn`.
 
-use crate::ast::{ExprRef, Range};
+use crate::ast::{Expr, ExprRef, Range};
+use crate::types::Type;
 
 use super::assumptions::Assumption;
 use super::lvalue::Place;
@@ -24,6 +25,13 @@ impl Lower<'_> {
                 format!("address of the weak '{name}', which a library may define").into(),
             ),
         })
+    }
+
+    /// Whether `operand` names a weak object that no file defines. `pointer` is the type of its address. That address
+    /// is null or lies outside the program, so the program may keep it, as a table for the linker does.
+    pub(super) fn is_undefined_weak_object(&self, operand: ExprRef, pointer: &Type) -> bool {
+        matches!(*self.ast().expr(operand), Expr::Ident(name) if self.links.is_undefined_weak(self.file, name))
+            && !matches!(pointer, Type::Pointer(target) if matches!(**target, Type::Function(..)))
     }
 
     /// For a use of the identifier `name`, checks its declared type against its definition, and

@@ -12,7 +12,7 @@ use crate::firmware::Host;
 use crate::{
     arguments, assertions, byte_order, callbacks, copies, definite_assignment, endless_cycles,
     floats, frames, fuzz_input, lifetimes, linker_symbols, literals, long_jumps, orders, overflows,
-    placement, poisoning, regions, sections, stubs, tail_recursion, threads, unmapping,
+    placement, poisoning, regions, sections, stubs, tail_recursion, threads, unmapping, variants,
 };
 
 /// Defines a `Pass` that runs the given function and is named after it.
@@ -49,6 +49,7 @@ pub(super) const PASSES: &[Pass] = &[
     // Add the checks that concern whole executions.
     pass!(fuzz_input).needs(&[AllControlFlow, BlockOperations]).gives(&[InputGuards]),
     pass!(poisoning).needs(&[AllControlFlow, BlockOperations]).gives(&[PoisonGuards]),
+    pass!(variants).needs(&[AllControlFlow, BlockOperations]).gives(&[VariantGuards]),
     pass!(escape_analysis).needs(&[AllControlFlow, LifetimeEnds]).gives(&[EscapingLocals]),
     pass!(termination)
         .needs(&[AllControlFlow, TailLoops, BlockOperations])
@@ -72,6 +73,7 @@ pub(super) const PASSES: &[Pass] = &[
             SectionGuards,
             InputGuards,
             PoisonGuards,
+            VariantGuards,
             DynamicLocals,
             UnmappingGuards,
             FrameEnds,
@@ -227,6 +229,11 @@ fn poisoning(State { module, annotations, options, results, .. }: &mut State<'_>
     poisoning::refuse_accesses(module, annotations, options, &mut results.surveys)
 }
 
+fn variants(State { module, .. }: &mut State<'_>) -> PassResult {
+    variants::guard_loads(module);
+    Ok(())
+}
+
 fn fuzz_input(State { module, annotations, options, results, .. }: &mut State<'_>) -> PassResult {
     results.assumptions.extend(fuzz_input::protect(
         module,
@@ -255,12 +262,15 @@ fn escape_analysis(
     Ok(())
 }
 
-fn termination(State { module, annotations, options, results, .. }: &mut State<'_>) -> PassResult {
+fn termination(
+    State { module, annotations, sites, options, results }: &mut State<'_>,
+) -> PassResult {
     if options.faults.contains(&Fault::NonTermination) {
         let annotated = cfa_termination::Annotations {
             lvalues: &annotations.lvalues,
             stubs: annotations.stubs.iter().map(|stub| stub.func).collect(),
             measures: &annotations.measures,
+            sites,
         };
         let added = cfa_termination::instrument(module, &annotated, options);
         results.valid_accesses.extend(added.loads);

@@ -49,6 +49,8 @@ pub(super) enum Property {
     InputGuards,
     /// Accesses to objects that are poisoned for AddressSanitizer, or protected, are unsupported.
     PoisonGuards,
+    /// Each load of a pointer from a union of pointers to unrelated structures has a guard.
+    VariantGuards,
     /// Accesses to device memory have been replaced, so that no remaining load or store goes to a
     /// device.
     DeviceAccesses,

@@ -1,0 +1,9 @@
+// expect: UNKNOWN
+// run: --64 --checks termination --steplimit 600M
+// output: a loop waits for input
+// The call is expanded in place, but its values are input, which may end.
+#include <stdio.h>
+int main(void) {
+  int number;
+  while (scanf("%d", &number) == 1 && number != 0) {}
+}
