@@ -125,6 +125,7 @@ impl Cegar {
     /// Lets the refiner check the path to `target`, and applies the refinement to the ARG if the
     /// path is spurious. Returns the verdict that ends the run, or `None` if exploration continues.
     fn refine(&mut self, cx: &mut Cx, target: ArgId) -> Result<Option<Verdict>, Stop> {
+        self.exploration.expand_path(cx, &mut self.cpa, target)?;
         let steps = self.arg().path_to(target).steps;
         let node = self.arg().location(target);
         self.counters.refinements += 1;

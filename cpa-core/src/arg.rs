@@ -10,6 +10,7 @@ use std::fmt::Write as _;
 use cfa::ids::NodeId;
 use rustc_hash::{FxHashMap, FxHashSet};
 
+use crate::aggregation::Aggregate;
 use crate::composite::{Composite, Precision, State};
 use crate::cpa::{Fingerprint, PartitionKey, Rank, Target};
 use crate::cx::Stop;
@@ -53,6 +54,8 @@ pub(crate) struct Node {
     pub(crate) coverable: bool,
     pub(crate) parents: Vec<(ArgId, Step)>,
     pub(crate) children: Vec<(ArgId, Step)>,
+    /// The further steps of the edge from the only parent, if that edge is aggregated.
+    pub(crate) aggregate: Option<Box<Aggregate>>,
     pub(crate) covered_by: Option<ArgId>,
     pub(crate) covers: BTreeSet<ArgId>,
     pub(crate) key: PartitionKey,
@@ -83,6 +86,7 @@ impl Node {
             location,
             parents: Vec::new(),
             children: Vec::new(),
+            aggregate: None,
             covered_by: None,
             covers: BTreeSet::new(),
             todo: Todo::none(),
@@ -298,6 +302,12 @@ impl Arg {
             self.node_mut(child).parents.push((parent, step));
             self.node_mut(parent).children.push((child, step));
         }
+    }
+
+    /// Removes an edge.
+    pub(crate) fn disconnect(&mut self, parent: ArgId, step: Step, child: ArgId) {
+        self.node_mut(child).parents.retain(|&edge| edge != (parent, step));
+        self.node_mut(parent).children.retain(|&edge| edge != (child, step));
     }
 
     /// Removes the edges to the remaining children of a node.

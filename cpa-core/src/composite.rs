@@ -153,10 +153,13 @@ impl Composite {
         let mut steps: Vec<Step> = Vec::new();
         for (cpa, state) in self.paired(state) {
             // Deduplicates only across components: a function exit may have very many return steps.
-            let known = steps.len();
-            let more = cpa.steps(state).into_iter();
-            let more: Vec<Step> = more.filter(|step| !steps[..known].contains(step)).collect();
-            steps.extend(more);
+            let mut more = cpa.steps(state);
+            if steps.is_empty() {
+                steps = more;
+            } else {
+                more.retain(|step| !steps.contains(step));
+                steps.append(&mut more);
+            }
         }
         steps
     }
@@ -173,25 +176,37 @@ impl Composite {
         precision: &Precision,
     ) -> Result<Vec<State>, Stop> {
         steps::charge(CPA_TRANSFER_COST, 1);
-        let mut product: Vec<Vec<DynState>> = vec![Vec::with_capacity(self.components.len())];
+        self.product(cx, state, step, precision)
+    }
+
+    /// Like [`Self::transfer`], without the cost of a node in the graph.
+    pub(crate) fn product(
+        &mut self,
+        cx: &mut Cx,
+        state: &State,
+        step: Step,
+        precision: &Precision,
+    ) -> Result<Vec<State>, Stop> {
+        // Most steps have one successor, whose parts are collected without a list of lists.
+        let (mut first, mut others) = (Vec::with_capacity(self.components.len()), Vec::new());
         for (index, cpa) in self.components.iter_mut().enumerate() {
-            let successors = cpa.transfer(cx, &state.0[index], step, &precision.0[index])?;
-            match successors.as_slice() {
-                [] => return Ok(Vec::new()),
-                [only] => product.iter_mut().for_each(|states| states.push(Rc::clone(only))),
-                several => {
-                    let extend = |states: Vec<DynState>| {
-                        several.iter().map(move |one| {
-                            let mut states = states.clone();
-                            states.push(Rc::clone(one));
-                            states
-                        })
-                    };
-                    product = product.into_iter().flat_map(extend).collect();
-                }
+            let mut successors =
+                cpa.transfer(cx, &state.0[index], step, &precision.0[index])?.into_iter();
+            let Some(successor) = successors.next() else { return Ok(Vec::new()) };
+            first.push(successor);
+            if successors.len() > 0 {
+                others.push((index, successors));
             }
         }
-        Ok(product.into_iter().map(State::from_parts).collect())
+        let mut product = vec![State::from_parts(first)];
+        for (index, successors) in others {
+            let variants = |state: State| {
+                let with = |part| state.with(&ComponentState { index, state: part });
+                Vec::from_iter([state.clone()].into_iter().chain(successors.clone().map(with)))
+            };
+            product = product.into_iter().flat_map(variants).collect();
+        }
+        Ok(product)
     }
 
     /// Applies the precision adjustment of every component to a new state at `node`, which `step`

@@ -9,6 +9,7 @@ use cfa::Program;
 use cfa::ids::NodeId;
 
 use crate::active_loops;
+use crate::aggregation::{Aggregate, Sequence, follow};
 use crate::arg::{Arg, ArgId};
 use crate::composite::{Composite, Precision, State};
 use crate::cpa::{Merge, PartitionKey};
@@ -270,11 +271,22 @@ impl Explorer<'_> {
             let adjusted =
                 self.cpa.adjust(self.cx, successor, precision, location, Some(self.step))?;
             let Some((successor, precision)) = adjusted else { continue };
+            let end = if self.exploration.aggregates && count == 1 {
+                follow(self.cx, self.cpa, (successor, &precision), location)?
+            } else {
+                Some(Sequence { state: successor, location, steps: Vec::new() })
+            };
+            let Some(Sequence { state: successor, location, steps }) = end else { continue };
+            self.exploration.statistics.successors += steps.len() as u64;
             if self.is_known(&known, &successor)?.is_some() {
                 continue;
             }
-            if let Added::New(changed) | Added::Merged(changed) =
-                self.handle(successor, precision, location)?
+            let added = self.handle(successor, precision.clone(), location)?;
+            if !steps.is_empty() {
+                let aggregate = Box::new(Aggregate { precision, steps });
+                self.exploration.arg.node_mut(added.node()).aggregate = Some(aggregate);
+            }
+            if let Added::New(changed) | Added::Merged(changed) = added
                 && (self.abort)(self.exploration.arg(), changed)
             {
                 self.exploration.requeue_steps(self.id, (index + 1 < count).then_some(self.step));

@@ -100,6 +100,8 @@ pub struct Exploration {
     pub(crate) reached: Reached,
     waitlist: Box<dyn Waitlist>,
     remerge: Remerge,
+    /// Whether states with exactly one successor are [left out](crate::aggregation).
+    pub(crate) aggregates: bool,
     prunes: FxHashMap<PartitionKey, u32>,
     waiting: usize,
     initial: Option<(State, Precision, NodeId)>,
@@ -116,12 +118,20 @@ impl Exploration {
             reached: Reached::default(),
             waitlist,
             remerge,
+            aggregates: false,
             prunes: FxHashMap::default(),
             waiting: 0,
             initial: None,
             statistics: Counters::default(),
             next_loop_report: 0,
         }
+    }
+
+    /// Leaves the states out of the graph that have exactly one successor. No component may merge states, strengthen
+    /// them or adjust its precision. [`Self::expand_path`] must precede each use of a path.
+    #[must_use]
+    pub fn aggregating(self) -> Self {
+        Self { aggregates: true, ..self }
     }
 
     /// The graph.
@@ -196,6 +206,20 @@ impl Exploration {
         let id = self.insert(cpa, state, precision, location, parent);
         self.make_reached(id);
         self.enqueue(id);
+        id
+    }
+
+    /// Adds a node to the graph and the reached set. The caller adds all its successors.
+    pub(crate) fn add_explored(
+        &mut self,
+        cpa: &Composite,
+        (state, precision): (State, Precision),
+        parent: (ArgId, Step),
+    ) -> ArgId {
+        let id =
+            self.insert(cpa, state, precision, parent.1.destination(cpa.program()), Some(parent));
+        self.arg.node_mut(id).todo = Todo::none();
+        self.make_reached(id);
         id
     }
 
@@ -557,6 +581,7 @@ impl Exploration {
             reached: self.reached.clone(),
             waitlist,
             remerge: self.remerge,
+            aggregates: self.aggregates,
             prunes: self.prunes.clone(),
             waiting: self.waiting,
             initial: self.initial.clone(),

@@ -31,9 +31,11 @@
 //! | [`composite`], [`erased`] | the product of domains chosen at run time |
 //! | [`cpa_algorithm`] | CPA++, with a hook for forced covering |
 //! | [`exploration`], [`arg`], [`waitlist`] | its resumable state |
+//! | `aggregation` | edges of the graph that stand for many steps |
 //! | [`location`], [`callstack`], [`loopbound`] | the control-flow domains |
 
 mod active_loops;
+mod aggregation;
 pub mod arg;
 pub mod callstack;
 pub mod check;

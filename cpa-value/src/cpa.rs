@@ -54,6 +54,10 @@ impl Cpa for ValueCpa {
         Ok(lesser.leq(greater))
     }
 
+    fn merges(&self) -> bool {
+        false
+    }
+
     fn fingerprint(&self, state: &ValueState) -> Option<Fingerprint> {
         Some(Fingerprint { shape: state.shape(), content: state.content() })
     }

@@ -10,6 +10,7 @@ mod loop_phases;
 mod module;
 mod path_program;
 mod unrolling;
+mod without_memory;
 
 use algo_campaign::Fuzzer;
 use algo_recurrences::Summaries;
@@ -19,6 +20,7 @@ pub use self::cegar::{CegarAnalysis, Strategies, bam};
 pub use self::loop_abstraction::LoopAbstraction;
 pub use self::loop_invariants::InductionProof;
 pub use self::unrolling::{bmc, k_induction};
+pub(crate) use self::without_memory::unsupported_accesses;
 use crate::config::Technique;
 use crate::error::require;
 use crate::{Error, Task};
@@ -38,8 +40,13 @@ pub fn build(task: &Task) -> Result<Box<dyn Engine>, Error> {
         !config.summarize || (predicates && !config.loop_abstraction),
         "cfa.summarize requires predicate analysis with CEGAR and without loop abstraction",
     )?;
+    require(
+        !config.ignores_memory || !config.loop_abstraction,
+        "analysis.ignoreMemory cannot be combined with loop abstraction",
+    )?;
     let max_bytes = usize::try_from(config.execution_memory.0).unwrap_or(usize::MAX);
     Ok(match config.algorithm {
+        _ if config.ignores_memory => Box::new(without_memory::WithoutMemory::new(task)?),
         _ if config.loop_abstraction => {
             Box::new(LoopAbstraction::new(task, loopabs::Purpose::Analysis)?)
         }

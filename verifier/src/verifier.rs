@@ -19,7 +19,7 @@ use crate::schedule::{Kind, Schedule};
 use crate::{Activity, Config, Error, IncrementalRun, Observer, Testing, Verification};
 
 /// Slicing, for each edge of the program.
-const SLICED_EDGE_COST: Cost = Cost::new(1_500);
+pub(crate) const SLICED_EDGE_COST: Cost = Cost::new(1_500);
 
 /// When [`Verifier::verify`] returns.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]

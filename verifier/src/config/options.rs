@@ -297,6 +297,12 @@ options! {
     /// accumulate at a loop head.
     "cpa.shape.coarseness" in Domain("shape"),
     shape_coarse: u32 = "0";
+    /// Let each load give any value. The analysis then proves a property of variables faster, and reports no violation.
+    "analysis.ignoreMemory" in Refinement,
+    ignores_memory: bool = "false";
+    /// Leave the states that have exactly one successor out of the graph. Has no effect under BAM or beside other domains.
+    "cpa.composite.aggregateBasicBlocks" in Domain("value"),
+    aggregates: bool = "false";
     /// Let the value analysis remember that a variable of unknown value is not zero.
     "cpa.value.trackNonZero" in Domain("value"),
     value_non_zero: bool = "false";

@@ -26,6 +26,8 @@ pub(super) enum Scope {
     Unrolling,
     KInduction,
     Exploration,
+    /// An exploration of the program, which a refiner accompanies.
+    Refinement,
     Bam,
     PathCheck,
     /// The named domain of an exploration.
@@ -43,7 +45,6 @@ impl Scope {
         let runs = |technique| !config.is_portfolio() && config.algorithm == technique;
         let interprets =
             |name| runs(Technique::AbstractInterpretation) && config.absint_domain.name == name;
-        let refines = || uses(Self::Exploration) && !config.explores_module();
         match self {
             Self::Run => true,
             Self::Schedule => config.restart.is_none(),
@@ -56,12 +57,13 @@ impl Scope {
             Self::MemoryPasses => interprets("memory"),
             Self::Fuzzer => runs(Technique::Execution),
             Self::Interpreter => runs(Technique::Execution) || runs(Technique::BranchAndBound),
-            Self::Smt => refines() || uses(Self::Unrolling),
+            Self::Smt => uses(Self::Refinement) || uses(Self::Unrolling),
             Self::Unrolling => runs(Technique::Bmc) || runs(Technique::KInduction),
             Self::KInduction => runs(Technique::KInduction),
             Self::Exploration => runs(Technique::Cpa) || runs(Technique::Cegar) || uses(Self::Bam),
+            Self::Refinement => uses(Self::Exploration) && !config.explores_module(),
             Self::Bam => runs(Technique::Bam),
-            Self::PathCheck => refines() && !uses(Self::Domain("predicate")),
+            Self::PathCheck => uses(Self::Refinement) && !uses(Self::Domain("predicate")),
             Self::Domain(name) => {
                 uses(Self::Exploration) && config.domains.iter().any(|domain| domain.name == name)
             }
@@ -97,6 +99,7 @@ impl fmt::Display for Scope {
             Self::Unrolling => ("BMC on SMT or k-induction", "bmc"),
             Self::KInduction => ("k-induction", "kinduction"),
             Self::Exploration => ("the techniques CPA, CEGAR and BAM", "value"),
+            Self::Refinement => ("CPA, CEGAR or BAM without the memory domain", "value-bam"),
             Self::Bam => ("block-abstraction memoization", "value-bam"),
             Self::PathCheck => ("CPA, CEGAR or BAM without predicates", "octagon"),
             Self::PredicateBlocks => ("the predicate analysis without cfa.summarize", "predicate"),

@@ -106,7 +106,11 @@ impl CegarAnalysis {
         if let Some((handle, cfa)) = strategies {
             refiner = Box::new(StrategyRefiner::new(refiner, cfa, handle, composite.cpa(handle)));
         }
-        let exploration = Exploration::new(waitlist(&task.config), remerge);
+        let mut exploration = Exploration::new(waitlist(&task.config), remerge);
+        if task.config.aggregates && task.config.uses_only("value") && !task.config.loop_abstraction
+        {
+            exploration = exploration.aggregating();
+        }
         let mut cegar = Cegar::new(composite, exploration, refiner);
         if task.config.continues_after_infeasible {
             cegar = cegar.continuing_after_obstacles();

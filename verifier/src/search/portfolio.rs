@@ -344,6 +344,13 @@ impl Portfolio {
         if run.has_threads() && *construct == cfa::Construct::Spawn {
             return false;
         }
+        let may_ignore_memory =
+            |job: &Job| job.stage.config.ignores_memory && !job.account.has_ended;
+        if matches!(construct, cfa::Construct::Access(_))
+            && run.queue[Kind::Search].jobs.iter().any(may_ignore_memory)
+        {
+            return false;
+        }
         let op = cfa::Op::Unsupported { construct: construct.clone() };
         self.problem.program().edges.iter().any(|edge| edge.op == op)
     }

@@ -11,6 +11,7 @@ use steps::Steps;
 
 use crate::concretise::Concretisation;
 use crate::decisions::Decisions;
+use crate::engines::unsupported_accesses;
 use crate::run::targets;
 use crate::search::is_limitation;
 use crate::{Error, Until};
@@ -110,12 +111,12 @@ impl Problem {
 
     /// The targets that an execution may reach although the passes have proved their checks. Of several
     /// uses of a pointer whose object is unknown, only the first need stay open. The guard of a
-    /// reservation fails whenever it is reached.
+    /// reservation fails whenever it is reached, and a proof without memory covers any access.
     fn reachable_despite_proofs(&self) -> impl Iterator<Item = NodeId> {
         let guards = self.loaded.program().guards.iter();
         let exempt =
             guards.filter(|it| it.fault == cfa::Fault::UnknownPointer || it.fault.is_reservation());
-        exempt.filter_map(|guard| guard.target)
+        exempt.filter_map(|guard| guard.target).chain(unsupported_accesses(self.loaded.program()))
     }
 
     /// The error to report if an execution that reaches `target` contradicts a proof.

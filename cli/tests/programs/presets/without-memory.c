@@ -1,0 +1,17 @@
+// expect: TRUE
+// run: --64 --checks assertions --preset value-bam --option analysis.ignoreMemory=true
+// The store may go anywhere in memory, but the lock is a variable whose address is not taken.
+#include <stdint.h>
+void reach_error(void);
+long __VERIFIER_nondet_long(void);
+int counters[4], is_locked, wants_lock;
+int *pointer = &wants_lock;
+static void lock(void) { if (is_locked) reach_error(); is_locked = 1; }
+static void unlock(void) { is_locked = 0; }
+int main(void) {
+  while (__VERIFIER_nondet_long()) {
+    lock();
+    *(int *)((uintptr_t)counters + __VERIFIER_nondet_long()) = 1;
+    unlock();
+  }
+}
