@@ -23,7 +23,6 @@ use report::summary::Summary;
 use report::verdict::VerdictLine;
 use report::verdict::{EXIT_OPEN, EXIT_VIOLATED};
 use signal_hook::consts::{SIGINT, SIGTERM};
-use verifier::config::PRESETS;
 use verifier::resources::{memory_used, stack_size};
 use verifier::{Config, Error};
 
@@ -59,8 +58,8 @@ pub fn main(arguments: impl Iterator<Item = String>) -> ExitCode {
     if is_project {
         return run_project(arguments).into();
     }
-    if arguments[1..] == ["-h"] {
-        return u8::from(print(help::SHORT).is_err()).into();
+    if let Some(text) = arguments[1..].iter().find_map(|it| help::requested_by(it)) {
+        return u8::from(print(&text).is_err()).into();
     }
     limits::bound_reservations();
     crate::crash::report_fatal_signals();
@@ -149,7 +148,7 @@ fn run(args: &Args) -> Result<i32, Failure> {
     } else if args.print_header {
         c_build::HEADER.into()
     } else if args.print_presets {
-        presets(args.verbose)
+        help::presets(|_| true, args.verbose)
     } else if let Some(text) = args.description.text::<Args>() {
         text
     } else if args.init {
@@ -209,20 +208,6 @@ fn verify(args: &Args) -> Result<i32, Failure> {
             .map(|()| 0);
     }
     supervise(&Arc::new(session), &interruption)
-}
-
-/// The text of `--print-presets`: each preset's name with the leading comment of its TOML file or,
-/// if `verbose`, with the whole file.
-fn presets(verbose: bool) -> String {
-    let width = PRESETS.iter().map(|(name, _)| name.len()).max().unwrap_or(0);
-    let describe = |(name, toml): &(&str, &str)| {
-        let comment = Vec::from_iter(toml.lines().map_while(|line| line.strip_prefix("# ")));
-        match verbose {
-            true => format!("{name}\n{toml}\n"),
-            false => format!("{name:width$}  {}\n", comment.join(" ")),
-        }
-    };
-    PRESETS.iter().map(describe).collect()
 }
 
 fn configuration(args: &Args) -> Result<Config, Failure> {

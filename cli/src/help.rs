@@ -1,8 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The short help, and the counterparts of CBMC's options.
+//! The three levels of help, and the counterparts of CBMC's options.
+
+use clap::{Arg, CommandFactory};
+use verifier::config::PRESETS;
+
+use crate::args::Args;
 
 /// What `-h` prints. It fits a terminal of 80 columns and 24 lines.
-pub(crate) const SHORT: &str = "\
+const SHORT: &str = "\
 Proves or refutes the assertions of a C program, and that its behaviour is
 defined. The last line is the verdict: TRUE, FALSE (exit code 10) or UNKNOWN.
 
@@ -25,7 +30,99 @@ Usage: cpa-verify [OPTIONS] PROGRAM.c...
   --project FILE       Run all proofs of a project
   --lsp                Serve an editor
 
---help lists all options.";
+--help lists the common options and presets, and --help-all lists all options.";
+
+/// The options that `--help` lists, by their long names or else by their letters.
+const COMMON_OPTIONS: [&str; 32] = [
+    "project",
+    "since",
+    "init",
+    "strict",
+    "checks",
+    "function",
+    "unwind",
+    "spec",
+    "write-harness",
+    "I",
+    "D",
+    "compile-commands",
+    "cc",
+    "std",
+    "target",
+    "stub",
+    "no-malloc-may-fail",
+    "sample",
+    "samples-from",
+    "corpus",
+    "reproducers",
+    "preset",
+    "timelimit",
+    "cores",
+    "state-at",
+    "explain-unknown",
+    "report",
+    "json",
+    "sarif",
+    "list-open",
+    "confirm",
+    "witness",
+];
+/// The presets that `--help` lists.
+const COMMON_PRESETS: [&str; 10] = [
+    "default",
+    "absint",
+    "execution",
+    "bmc-sat",
+    "kinduction",
+    "predicate",
+    "impact",
+    "value",
+    "value-bam",
+    "octagon",
+];
+/// The end of `--help`.
+const FURTHER_HELP: &str = "\
+--help-all lists all options, among them those for contracts, firmware, baselines and witnesses.
+--print-presets lists all presets, and --print-options the keys of --option.";
+
+/// The help that a word of the command line asks for, if it is `-h`, `--help` or `--help-all`.
+pub(crate) fn requested_by(word: &str) -> Option<String> {
+    match word {
+        "-h" => Some(SHORT.into()),
+        "--help" => Some(common_help()),
+        "--help-all" => Some(Args::command().render_long_help().to_string()),
+        _ => None,
+    }
+}
+
+fn name_of(option: &Arg) -> Option<String> {
+    option.get_long().map(String::from).or(option.get_short().map(String::from))
+}
+
+fn common_help() -> String {
+    let is_rare = |option: &Arg| name_of(option).is_some_and(|it| !COMMON_OPTIONS.contains(&&*it));
+    let command = Args::command().mut_args(|it| if is_rare(&it) { it.hide(true) } else { it });
+    let presets = presets(|name| COMMON_PRESETS.contains(&name), false);
+    let presets = String::from_iter(presets.lines().map(|line| format!("  {line}\n")));
+    let about = command.get_long_about().cloned().unwrap_or_default();
+    let ending = format!("Presets:\n{presets}\n{FURTHER_HELP}");
+    command.about(about).after_help(ending).render_help().to_string()
+}
+
+/// The name of each preset that `is_listed`, with the leading comment of its TOML file or, if `verbose`, with the
+/// whole file.
+pub(crate) fn presets(is_listed: impl Fn(&str) -> bool, verbose: bool) -> String {
+    let listed = || PRESETS.iter().filter(|(name, _)| is_listed(name));
+    let width = listed().map(|(name, _)| name.len()).max().unwrap_or(0);
+    let describe = |(name, toml): &(&str, &str)| {
+        let comment = Vec::from_iter(toml.lines().map_while(|line| line.strip_prefix("# ")));
+        match verbose {
+            true => format!("{name}\n{toml}\n"),
+            false => format!("{name:width$}  {}\n", comment.join(" ")),
+        }
+    };
+    listed().map(describe).collect()
+}
 
 /// Options of CBMC, each group with what to do instead.
 const CBMC_OPTIONS: [(&str, &str); 18] = [
@@ -68,10 +165,21 @@ pub(crate) fn cbmc_counterpart(option: &str) -> Option<String> {
 
 #[cfg(test)]
 mod tests {
-    use clap::CommandFactory;
-
     use super::*;
-    use crate::args::Args;
+
+    #[test]
+    fn the_common_options_and_presets_exist_and_only_they_are_listed() {
+        let names = Vec::from_iter(Args::command().get_arguments().filter_map(name_of));
+        for name in COMMON_OPTIONS {
+            assert!(names.iter().any(|it| it == name), "{name}");
+        }
+        for name in COMMON_PRESETS {
+            assert!(PRESETS.iter().any(|it| it.0 == name), "{name}");
+        }
+        let [common, all] = ["--help", "--help-all"].map(|it| requested_by(it).unwrap());
+        assert!(common.contains("--since <REVISION>") && !common.contains("--svd <FILE>"));
+        assert!(all.contains("--svd <FILE>"));
+    }
 
     #[test]
     fn the_short_help_fits_one_screen() {
@@ -84,7 +192,10 @@ mod tests {
         let exists = |name: &str| command.get_arguments().any(|it| it.get_long() == Some(name));
         let advice = CBMC_OPTIONS.map(|(_, advice)| advice).join(" ");
         for word in SHORT.split([' ', '\n', ',']).chain(advice.split(' ')) {
-            assert!(word.strip_prefix("--").is_none_or(|it| it == "help" || exists(it)), "{word}");
+            assert!(
+                word.strip_prefix("--").is_none_or(|it| it.starts_with("help") || exists(it)),
+                "{word}"
+            );
         }
         for option in CBMC_OPTIONS.iter().flat_map(|(options, _)| options.split(' ')) {
             assert!(!exists(&option[2..]), "{option}");
