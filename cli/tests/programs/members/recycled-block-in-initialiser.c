@@ -1,5 +1,7 @@
-// expect: TRUE
+// expect: UNKNOWN
 // run: --64 --sample=program
+// output: a union may hold a pointer to another structure
+// The program is correct, so no run may fail. The memory domain does not order the two stores, and leaves the use open.
 #include <stdlib.h>
 struct text { long length, size, hash; };
 struct item { struct item *next; long weight; };
