@@ -234,7 +234,7 @@ const ALLOWED: &[(&str, &[&str])] = &[
             "steps",
         ],
     ),
-    ("baseline", &[]),
+    ("baseline", &["test-case"]),
     ("lsp", &[]),
     ("report", &["baseline", "cfa", "cpa-core", "c-syntax", "c-libc", "cfa-interp"]),
     ("cli-docs", &[]),
