@@ -279,7 +279,7 @@ impl Analyser<dyn AnyDomain> {
         if request.visits {
             nodes.extend(self.functions.loop_heads());
         }
-        nodes.extend(request.described.values().flat_map(|(nodes, _)| nodes));
+        nodes.extend(request.described.values().flat_map(|line| &line.nodes));
         if let (Some(check), Cfg::Module(_)) = (&self.self_check, &self.functions.cfg) {
             nodes.extend(&check.points);
         }
@@ -303,7 +303,7 @@ impl Analyser<dyn AnyDomain> {
         let has_all_states = |node: &NodeId| {
             !unanalysed.contains(&cfg.func_of(*node)) && !log.summarised.contains(node)
         };
-        analysed.retain(|_, (nodes, _)| nodes.iter().all(has_all_states));
+        analysed.retain(|_, line| line.nodes.iter().all(has_all_states));
         let described = crate::lines::describe(&mut self.domain, analysed, &log.states);
         let mut findings = self.findings.clone();
         findings.add(&self.functions, |fault| self.domain.decides(fault), &log);

@@ -20,16 +20,39 @@ const MAX_CASES: usize = 4;
 pub struct Lines {
     /// A file is selected if its path ends with one of these paths.
     pub files: Vec<PathBuf>,
-    /// The number of the line in each file; `None` selects all lines.
-    pub number: Option<u32>,
+    /// The lines within each file.
+    pub selection: Selection,
+}
+
+/// Which lines of a file are selected.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Selection {
+    /// Every line.
+    All,
+    /// The line with this number.
+    Line(u32),
+    /// The lines at which an iteration of a loop begins. All states at such a line are described as
+    /// one case, so that each fact is an invariant of the loop.
+    LoopHeads,
 }
 
 /// The states at lines, by file name and line number. Each state is a list of facts in terms of the
 /// source. A line in dead code has no states, and a line without code that may run has no entry.
 pub type LineStates = BTreeMap<(String, u32), Vec<Vec<String>>>;
 
-/// For each line, the nodes in each function that has the line, and the place of the first node.
-pub(crate) type LineNodes = BTreeMap<(String, u32), (Vec<NodeId>, Span)>;
+/// The selected lines, by file name and line number.
+pub(crate) type LineNodes = BTreeMap<(String, u32), Line>;
+
+/// A line whose states are described.
+#[derive(Clone)]
+pub(crate) struct Line {
+    /// The nodes in each function that has the line.
+    pub(crate) nodes: Vec<NodeId>,
+    /// The place of the first node.
+    place: Span,
+    /// Whether all states are described as one case.
+    is_joined: bool,
+}
 
 impl Analyser<dyn AnyDomain> {
     /// The nodes that represent lines: the heads of the loops on a line, or else the line's start.
@@ -40,11 +63,18 @@ impl Analyser<dyn AnyDomain> {
         let mut found = LineNodes::new();
         for edge in edges {
             let (at, func) = (cfg.checked().location(edge.span), cfg.func_of(edge.src));
-            if cfg.checked().is_users(edge.span)
-                && lines.number.is_none_or(|number| number == at.line)
+            let is_selected = match lines.selection {
+                Selection::All => true,
+                Selection::Line(number) => number == at.line,
+                Selection::LoopHeads => self.is_loop_head(edge.src),
+            };
+            if is_selected
+                && cfg.checked().is_users(edge.span)
                 && lines.files.iter().any(|file| Path::new(&at.file).ends_with(file))
             {
-                let (nodes, _) = found.entry((at.file, at.line)).or_insert((Vec::new(), edge.span));
+                let is_joined = lines.selection == Selection::LoopHeads;
+                let line = Line { nodes: Vec::new(), place: edge.span, is_joined };
+                let nodes = &mut found.entry((at.file, at.line)).or_insert(line).nodes;
                 // The head of a `do` loop lies on the first line of the body, which may be a loop too.
                 let is_new_head = self.is_loop_head(edge.src) && !nodes.contains(&edge.src);
                 if is_new_head || nodes.iter().all(|&node| cfg.func_of(node) != func) {
@@ -75,16 +105,16 @@ fn edges_breadth_first(cfg: &Cfg) -> Vec<&Edge> {
 /// Describes the states at some lines. `visits` must include every visit of the lines' nodes.
 pub(crate) fn describe(
     domain: &mut dyn AnyDomain,
-
     lines: LineNodes,
     visits: &[Visit<State>],
 ) -> LineStates {
     let visits = visits.iter().into_group_map_by(|visit| visit.node);
     let mut described = LineStates::new();
-    for (line, (nodes, place)) in lines {
+    for (line, Line { nodes, place, is_joined }) in lines {
         let here = nodes.iter().filter_map(|node| visits.get(node)).flatten();
         let states = Vec::from_iter(here.map(|visit| &visit.state));
-        let states_per_case = if states.len() > MAX_CASES { states.len() } else { 1 };
+        let is_joined = is_joined || states.len() > MAX_CASES;
+        let states_per_case = if is_joined { states.len().max(1) } else { 1 };
         let facts = states.chunks(states_per_case).map(|case| domain.describe(case, place));
         described.insert(line, facts.unique().collect());
     }

@@ -22,7 +22,7 @@ use cpa_core::{
 use cpa_predicate::Manager;
 use invgen::generators::octagons::encode_bounds;
 use invgen::generators::{CandidateGenerator, LoopContext};
-use invgen::houdini::Candidates;
+use invgen::inductiveness::Candidates;
 use invgen::{InvariantGenerator, SpareCore, Strategy, TransitionSystem, Unsupported};
 use smt::TermId;
 use steps::Steps;

@@ -7,7 +7,7 @@
 
 use algo_bmc::query::{Answer, ask};
 use cpa_core::{Cx, Stop};
-use invgen::houdini::nonlinear::is_unsat;
+use invgen::inductiveness::nonlinear::is_unsat;
 use invgen::{Segments, TransitionSystem, with_instances};
 use smt::{TermId, Terms};
 use steps::Steps;

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Source-level information about loop statements, for program transformations.
 //!
-//! A [`LoopSite`] ties a statement to its subgraph of the CFA and to the names in scope. Loops
-//! formed by `goto` have none. [`LoopSites`] also records the effects of the source that the CFA
+//! A [`LoopSite`] ties a statement to its subgraph of the CFA and to the names in scope. A loop
+//! that is made of `goto` has one if it has a single entry. [`LoopSites`] also records the effects of the source that the CFA
 //! omits because no analysis of the CFA can observe them.
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -22,6 +22,12 @@ pub enum SiteKind {
     DoWhile,
     /// `for (I; C; S) B`
     For,
+    /// `L: B`, or `goto L; S; L: B`, where `B` and `S` are runs of statements with jumps back to `L`
+    /// or to `S`. No other jump leads into the loop. The loop has no condition.
+    Goto {
+        /// The offset of `B`.
+        after_label: u32,
+    },
 }
 
 /// The loop statements of a program and the names around them.
@@ -55,7 +61,7 @@ pub struct LoopSites {
 /// A loop statement.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct LoopSite {
-    /// The kind of loop statement: `while`, `do` or `for`.
+    /// The kind of loop statement.
     pub kind: SiteKind,
     /// The whole statement.
     pub span: Span,

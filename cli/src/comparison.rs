@@ -264,7 +264,10 @@ impl Session {
         };
         let line = old.code.listing.lines.get(old_row)?;
         let file = Path::new(&*line.file).file_name()?;
-        let lines = verifier::Lines { files: vec![file.into()], number: Some(line.number) };
+        let lines = verifier::Lines {
+            files: vec![file.into()],
+            selection: verifier::Selection::Line(line.number),
+        };
         let (mut cases, cancel) = (Vec::new(), cpa_core::CancelToken::new());
         let report = &mut |found: &verifier::LineStates| {
             cases = found.values().flatten().cloned().collect();

@@ -69,7 +69,10 @@ fn protocol(summary: &Summary) -> Option<Check> {
 
 /// Sends the states in the files of `--states-of` after each pass of abstract interpretation.
 pub(crate) fn send_states(session: &Session, loaded: &Loaded) -> Result<(), Failure> {
-    let lines = verifier::Lines { files: session.args.states_of.clone(), number: None };
+    let lines = verifier::Lines {
+        files: session.args.states_of.clone(),
+        selection: verifier::Selection::All,
+    };
     let mut sent = Ok(());
     let ended = session.verifier().states_at(loaded, lines, &session.cancel, &mut |found| {
         let found = found.clone().into_iter();

@@ -2,7 +2,7 @@
 //! The command `cpa-loopabs`: reports which strategies apply to the loops of a program, and writes
 //! abstracted programs and patches. Everything that it writes has passed `validation`.
 
-mod houdini;
+mod guesses;
 mod program;
 mod search;
 mod validation;
@@ -123,7 +123,12 @@ impl LoopArgs {
 
     /// The analysis of `--preset`, or else the named one, with the limits of the run.
     fn analysis(&self, default: &str) -> Result<Config, Failure> {
-        let mut config = Config::preset(self.preset.as_deref().unwrap_or(default))?;
+        self.named_analysis(self.preset.as_deref().unwrap_or(default))
+    }
+
+    /// The analysis of a preset, with the limits of the run.
+    fn named_analysis(&self, preset: &str) -> Result<Config, Failure> {
+        let mut config = Config::preset(preset)?;
         config.set("limits.time.cpu", &self.timelimit)?;
         self.steplimit.iter().try_for_each(|limit| config.set("limits.steps", limit))?;
         Ok(config)

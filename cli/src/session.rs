@@ -348,7 +348,10 @@ impl Session {
             self.args.programs.first().and_then(|path| path.file_name()).unwrap_or_default();
         let file = place.file.as_deref().unwrap_or(Path::new(first));
         let name = format!("{}:{}", file.display(), place.line);
-        let wanted = verifier::Lines { files: vec![file.into()], number: Some(place.line) };
+        let wanted = verifier::Lines {
+            files: vec![file.into()],
+            selection: verifier::Selection::Line(place.line),
+        };
         let mut states = None;
         self.verifier()
             .states_at(loaded, wanted, &self.cancel, &mut |found| {

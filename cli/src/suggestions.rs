@@ -1,16 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Suggests invariants that would close open lines, for `--explain-unknown`.
 //!
-//! As in Houdini (Flanagan and Leino, 2001), many `candidates` are guessed, here at the `sites`
-//! around open checks and their origins. `refutation` drops those that a run violates, and `search`
+//! [`c_candidates`] guesses many candidates at the statements around open checks and their
+//! origins. `refutation` drops those that a run violates, and `search`
 //! finds the useful ones among the rest. Both work on a `variant` of the program, and start only
 //! when the result is complete, so no candidate can affect a status.
 
-mod candidates;
-mod comparability;
 mod refutation;
 mod search;
-mod sites;
 mod variant;
 
 use std::cell::LazyCell;
@@ -20,6 +17,7 @@ use std::sync::mpsc::{self, Sender};
 use std::thread;
 use std::time::Duration;
 
+use c_candidates::{Candidate, Guesser, Side};
 use c_sema::SemanticModel;
 use cfa::Span;
 use cfa_c::link::Kept;
@@ -29,9 +27,7 @@ use report::source::SourceMap;
 use report::summary::Summary;
 use verifier::{AlarmCause, Config, Error};
 
-use self::candidates::{Candidate, Guesser};
 use self::search::{Group, Line, Search};
-use self::sites::Side;
 use crate::Failure;
 use crate::input::Input;
 use crate::ledger::Ledger;
@@ -186,7 +182,7 @@ fn search_while(
 fn describe(sources: &SourceMap<'_>, Group { candidates, closed, .. }: &Group) -> String {
     let site = candidates[0].site;
     let place = sources.excerpt(site.statement).location;
-    let condition = candidates.iter().map(|candidate| &candidate.text).join(" && ");
+    let condition = candidates.iter().map(|candidate| &candidate.condition.text).join(" && ");
     let side = if site.side == Side::Before { "here" } else { "after this statement" };
     let name = |Line { file, number }: &Line| {
         if *file == place.file { number.to_string() } else { format!("{file}:{number}") }

@@ -3,7 +3,7 @@
 
 use std::collections::BTreeSet;
 
-use cfa::{Edge, HavocOrigin, LoopGraph, LoopSite, NodeId, Op, Program};
+use cfa::{Edge, HavocOrigin, LoopGraph, LoopSite, NodeId, Op, Program, SiteKind};
 use cpa_core::Invariants;
 
 use crate::effects::{Effects, Facts};
@@ -30,6 +30,9 @@ impl<'p> Site<'p> {
         statement: &'p LoopSite,
         invariants: &'p Invariants,
     ) -> Result<Self, String> {
+        if let SiteKind::Goto { .. } = statement.kind {
+            return Err("the loop is made of `goto`".to_owned());
+        }
         let site = Self::of_statement(facts, statement, invariants)?;
         if facts.changes_shadow_state(site.graph, &site.effects) {
             return Err(
@@ -40,14 +43,14 @@ impl<'p> Site<'p> {
         Ok(site)
     }
 
-    /// Like [`Site::new`], but also accepts a loop that changes shadow state. This is for a
-    /// strategy that accounts for shadow state itself.
+    /// Like [`Site::new`], but also accepts a loop that changes shadow state or is made of `goto`.
+    /// This is for a strategy that accounts for shadow state itself, and does not copy the loop.
     pub(crate) fn of_statement(
         facts: &'p Facts<'p>,
         statement: &'p LoopSite,
         invariants: &'p Invariants,
     ) -> Result<Self, String> {
-        if statement.syntax.labels {
+        if statement.syntax.labels && !matches!(statement.kind, SiteKind::Goto { .. }) {
             return Err("the loop contains labels".to_owned());
         }
         Self::with_labels(facts, statement, invariants)

@@ -50,7 +50,9 @@ mod updates;
 
 pub use augment::{Augmented, Choice, ChoiceId, Guess};
 pub use cpa::{StrategyCpa, StrategyPrecision, StrategyState};
-pub use emit::{Dialect, EmitError, Emitter, GuessId, Guesses, same_tokens, unified_diff};
+pub use emit::{
+    Dialect, EmitError, Emitter, GuessId, Guesses, HeadFacts, same_tokens, unified_diff,
+};
 pub use loops::{Loops, Obligations, Purpose, Report};
 pub use order::Order;
 pub use refiner::StrategyRefiner;

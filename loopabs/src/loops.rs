@@ -3,12 +3,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use cfa::{LoopSite, NodeId, Program};
+use c_candidates::Condition;
+use cfa::{LoopSite, NodeId, Program, SiteKind};
 use cpa_core::Invariants;
 
 use crate::context::Site;
 use crate::effects::Facts;
-use crate::emit::{self, Dialect, GuessId, Guesses, Template};
+use crate::emit::{self, Dialect, GuessId, Guesses, HeadFacts, Template};
 use crate::strategy::Strategy;
 use crate::summary::{Fidelity, Summary};
 
@@ -46,6 +47,8 @@ pub struct Loops {
     is_reachable: Vec<bool>,
     /// The code of [`Strategy::Memory`] for each loop; empty unless it was asked for.
     memory: Vec<Result<Template, String>>,
+    /// The further candidate invariants for each loop; empty unless they were asked for.
+    proposals: Vec<Vec<Condition>>,
 }
 
 impl Loops {
@@ -105,6 +108,7 @@ impl Loops {
         let needs_memory = |statement: &LoopSite| {
             Site::of_statement(facts, statement, invariants).is_ok_and(|site| {
                 site.effects.memory
+                    || matches!(statement.kind, SiteKind::Goto { .. })
                     || site.modified().is_err()
                     || facts.changes_shadow_state(site.graph, &site.effects)
             })
@@ -120,7 +124,14 @@ impl Loops {
             needs_memory,
             is_reachable,
             memory: Vec::new(),
+            proposals: Vec::new(),
         }
+    }
+
+    /// Adds the candidate invariants of `cpa-verify` to the guesses from which
+    /// [`Loops::with_memory`] chooses: those of its templates, and the `facts` that it has found.
+    pub fn with_proposals(self, program: &Program, facts: &HeadFacts) -> Self {
+        Self { proposals: emit::memory::proposals::of_all_loops(program, facts), ..self }
     }
 
     /// Adds the C code of [`Strategy::Memory`] in a dialect, with the given guesses.
@@ -132,7 +143,7 @@ impl Loops {
         guesses: &Guesses,
     ) -> Self {
         let facts = Facts::new(program, targets, Purpose::Emission);
-        Self { memory: emit::memory::templates(&facts, dialect, guesses), ..self }
+        Self { memory: emit::memory::templates(&facts, dialect, guesses, &self.proposals), ..self }
     }
 
     /// The guesses that are emitted if each loop gets its strategy in `chosen`.
@@ -151,7 +162,7 @@ impl Loops {
         self.is_reachable[site]
     }
 
-    /// Whether a loop accesses memory, or modifies what only [`Strategy::Memory`] can havoc.
+    /// Whether a loop accesses memory, is made of `goto`, or modifies what only [`Strategy::Memory`] can havoc.
     pub fn needs_memory(&self, site: usize) -> bool {
         self.needs_memory[site]
     }

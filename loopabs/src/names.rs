@@ -29,6 +29,11 @@ impl<'p> Site<'p> {
         self.program.loop_sites.types.get(&Span { start, end, ..self.statement.span })
     }
 
+    /// Whether a variable with this name is in scope at the loop.
+    pub(crate) fn has_in_scope(&self, name: &str) -> bool {
+        self.find_in_scope(|variable| (variable.name == name).then_some(())).is_some()
+    }
+
     /// Whether a block-scope declaration hides a name of file scope.
     pub(crate) fn shadows(&self, name: &str) -> bool {
         self.statement.hidden.contains(name)

@@ -85,7 +85,8 @@ mod vacuity;
 mod verifier;
 
 pub use algo_absint::{
-    Alarm, CallStatus, Cause as AlarmCause, LineStates, Lines, Reachable, SelfCheck, Tested,
+    Alarm, CallStatus, Cause as AlarmCause, LineStates, Lines, Reachable, Selection, SelfCheck,
+    Tested,
 };
 pub use algo_bmc_sat::induction::Refutations;
 pub use campaign::{CampaignResults, Testing};

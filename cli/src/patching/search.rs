@@ -9,7 +9,7 @@ use verifier::resources::context;
 use verifier::{Config, Task};
 
 use super::Job;
-use super::houdini::Houdini;
+use super::guesses::GuessSearch;
 use crate::Failure;
 
 /// The step budget for the loop strategies that are tried before memory abstraction.
@@ -66,7 +66,8 @@ impl Job<'_> {
 
     fn prove_with_guesses(&self, chosen: Vec<Strategy>) -> Result<Option<Abstraction>, Failure> {
         let analysis = self.args.analysis("bmc-sat")?;
-        let loops = Houdini { job: self, chosen: &chosen, analysis }.run()?;
+        let loops = self.loops.clone();
+        let loops = GuessSearch { job: self, chosen: &chosen, analysis, loops }.run()?;
         Ok(loops.map(|loops| (chosen, loops)))
     }
 

@@ -6,6 +6,7 @@
 
 use std::collections::BTreeSet;
 
+use c_candidates::{Candidate, Site};
 use cfa::Span;
 use cpa_core::Facts;
 use itertools::Itertools;
@@ -14,8 +15,6 @@ use verifier::trials::covered_by_test_cases;
 use verifier::{Config, Verifier};
 
 use super::Trials;
-use super::candidates::Candidate;
-use super::sites::Site;
 use super::variant::Variant;
 use crate::Failure;
 
@@ -52,7 +51,7 @@ impl Trials<'_> {
         let mut seen = Observations::default();
         if let Some(mut testing) = self.session.testing() {
             // The concrete world does not tell the sizes of objects.
-            let probes = probes(candidates, |index| candidates[index].measured.is_none());
+            let probes = probes(candidates, |index| candidates[index].condition.measured.is_none());
             let mut variant = Variant::load(self.session, &probes, true)?;
             if let Some(executable) = variant.executable.take() {
                 testing.plan.executable = executable.into();
@@ -74,8 +73,10 @@ impl Trials<'_> {
         &self,
         candidates: &[Candidate],
     ) -> Result<Vec<Candidate>, Failure> {
-        let goals =
-            candidates.iter().map(|it| format!("__CPROVER_cover(!({}));", it.code())).join(" ");
+        let goals = candidates
+            .iter()
+            .map(|it| format!("__CPROVER_cover(!({}));", it.condition.code()))
+            .join(" ");
         let variant = Variant::load(self.session, &[(candidates[0].site, goals)], false)?;
         let (steps, memory) = (Some(SOLVER_STEPS), self.session.config.memory);
         let config = Config { steps, memory, ..Config::preset("bmc-sat")? };
@@ -95,8 +96,8 @@ fn probes(candidates: &[Candidate], is_chosen: impl Fn(usize) -> bool) -> Vec<(S
     let chosen = candidates.iter().enumerate().filter(|&(index, _)| is_chosen(index));
     let mut probes = Vec::new();
     for (site, group) in &chosen.chunk_by(|(_, candidate)| candidate.site) {
-        let mut branches = group.map(|(index, candidate)| {
-            let condition = candidate.dereferenced.iter().chain([&candidate.code()]).join(" && ");
+        let mut branches = group.map(|(index, Candidate { condition, .. })| {
+            let condition = condition.dereferenced.iter().chain([&condition.code()]).join(" && ");
             format!("if ({condition}) {HOLDS} = {index}; else {FAILS} = {index};")
         });
         probes.push((site, format!("{{ static int {HOLDS}, {FAILS}; {} }}", branches.join(" "))));

@@ -3,15 +3,15 @@
 //!
 //! A trial assumes a group of candidates and repeats abstract interpretation. A group that closes
 //! no line is dropped as a whole; the best other one is halved until it has one site. There,
-//! QuickXplain (Junker, 2004) finds a minimal conjunction that closes the same lines.
+//! [`houdini::necessary`] finds a minimal conjunction that closes the same lines.
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use c_candidates::Candidate;
 use cpa_core::{Check, CheckKind};
 use itertools::Itertools;
 
 use super::Trials;
-use super::candidates::Candidate;
 use super::variant::Variant;
 use crate::Failure;
 
@@ -76,7 +76,13 @@ impl<'a> Search<'a> {
                 self.groups.push(self.assume(&first.concat())?);
                 continue;
             }
-            let result = self.assume(&self.minimise(&[], &group.candidates, &group.closed)?)?;
+            let closes_the_same = |kept: &[Candidate]| {
+                Ok::<_, Failure>(
+                    !kept.is_empty() && self.assume(kept)?.closed.is_superset(&group.closed),
+                )
+            };
+            let result =
+                self.assume(&houdini::necessary(group.candidates.clone(), closes_the_same)?)?;
             if !result.is_safe || gain(&result) == 0 {
                 continue;
             }
@@ -90,34 +96,10 @@ impl<'a> Search<'a> {
         }
     }
 
-    /// A minimal part of `candidates` that closes `goal` together with `given`. Requires that all
-    /// of them do, and that `given` alone does not. Earlier candidates are preferred.
-    fn minimise(
-        &self,
-        given: &[Candidate],
-        candidates: &[Candidate],
-        goal: &BTreeSet<Line>,
-    ) -> Result<Vec<Candidate>, Failure> {
-        if candidates.len() <= 1 {
-            return Ok(candidates.to_vec());
-        }
-        let (first, second) = candidates.split_at(candidates.len() / 2);
-        let with_first = [given, first].concat();
-        if self.assume(&with_first)?.closed.is_superset(goal) {
-            return self.minimise(given, first, goal);
-        }
-        let needed = self.minimise(&with_first, second, goal)?;
-        let with_needed = [given, &needed].concat();
-        if self.assume(&with_needed)?.closed.is_superset(goal) {
-            return Ok(needed);
-        }
-        Ok([self.minimise(&with_needed, first, goal)?, needed].concat())
-    }
-
     /// Analyses the program with `candidates` as assumptions.
     fn assume(&self, candidates: &[Candidate]) -> Result<Group, Failure> {
         let Trials { session, cx, .. } = self.trials;
-        let assumption = |it: &Candidate| format!("__CPROVER_assume({});", it.code());
+        let assumption = |it: &Candidate| format!("__CPROVER_assume({});", it.condition.code());
         let sites = candidates.chunk_by(|a, b| a.site == b.site);
         let insertions = sites.map(|all| (all[0].site, all.iter().map(assumption).join(" ")));
         let variant = Variant::load(session, &Vec::from_iter(insertions), false)?;

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 //! A copy of the program with inserted statements.
 
+use c_candidates::Site;
 use c_syntax::edit::{self, Edit};
 use c_syntax::lazy_parsing::Skipped;
 use cfa::{Source, Span};
 use cfa_c::link::Kept;
 use cfa_c::{Executable, Loaded};
 
-use super::sites::Site;
 use crate::Failure;
 use crate::entry::Entry;
 use crate::session::Session;

@@ -772,3 +772,76 @@ fn a_client_may_define_what_a_library_calls() {
         assert!(strategies_of(&source, &[]).starts_with("none;"), "{declaration}");
     }
 }
+
+#[test]
+fn a_loop_of_goto_is_replaced_by_one_iteration() {
+    for (statements, safe, bug) in [
+        ("again: a[i++] = 1; if (i < 900) goto again;", "i != 900", "a[500]"),
+        ("goto test; body: a[i++] = 1; test: if (i < 900) goto body;", "i != 900", "a[500]"),
+        // The `break` belongs to the `switch`.
+        (
+            "switch (i) { case 0: again: if (i == 900) break; i++; goto again; }",
+            "i < 0",
+            "i == 900",
+        ),
+        // An iteration that allocates is not skipped.
+        ("again: if (i == 3) p = malloc(1); if (++i < 900) goto again;", "", "p"),
+    ] {
+        for (error, expected) in [(safe, "result: TRUE"), (bug, "result: FALSE")] {
+            if error.is_empty() {
+                continue;
+            }
+            let [emitted, printed] = with_memory_abstraction(&format!(
+                "void reach_error(void), *malloc(__SIZE_TYPE__), *p; char a[1000];
+                 int main(void) {{ int i = 0;
+                   {statements}
+                   if ({error}) reach_error(); }}"
+            ));
+            assert!(printed.contains(": m at") && printed.contains(expected), "{emitted}{printed}");
+        }
+    }
+}
+
+#[test]
+fn jumps_are_no_loop_if_they_have_two_entries_or_span_a_declaration() {
+    for statements in [
+        "if (n) goto middle; again: i++; middle: if (i < 9) goto again;",
+        "if (n) goto again; i = 5; again: if (++i < 9) goto again;",
+        "again: ; int k = ++i; if (k < 9) goto again; i = k;",
+        "again: p = &(int){i++}; if (i < 9) goto again;",
+        "again: if (i++ == 3) p = &&again; if (i < 9) goto again;",
+        "switch (n) { case 0: again: { i++; case 1: i++; } if (i < 9) goto again; }",
+    ] {
+        let [_, printed] = with_memory_abstraction(&format!(
+            "int n; void *p; int main(void) {{ int i = 0; {statements} return i; }}"
+        ));
+        assert!(printed.contains("no loop is replaced"), "{statements}: {printed}");
+    }
+}
+
+#[test]
+fn an_invariant_of_the_verifier_is_emitted_if_no_guess_suffices() {
+    let folder = Folder::new("proposals");
+    let source = "#include <stdlib.h>
+        size_t __VERIFIER_nondet_size_t(void);
+        static void add_parity(char *out, const char *in, size_t left) {
+          while (left) {
+            *out++ = in[0];
+            *out++ = left >= 2 ? in[1] : 0;
+            *out++ = 1;
+            if (left >= 2) left -= 2; else left = 0;
+            in += 2;
+          }
+        }
+        int main(void) {
+          size_t length = __VERIFIER_nondet_size_t();
+          if (length > 1000000) return 0;
+          char *in = malloc(length + 1), *out = malloc((length + 1) / 2 * 3);
+          if (in && out) add_parity(out, in, length);
+        }";
+    let (program, out) = (folder.file("p.c", source), folder.0.join("out.c"));
+    let output = loopabs(&[text(&program), "--emit-program", text(&out), "--timelimit", "10min"]);
+    assert!(output.status.success(), "{output:?}");
+    let emitted = fs::read_to_string(&out).unwrap();
+    assert!(emitted.contains("- __CPROVER_POINTER_OFFSET(out))"), "{emitted}");
+}

@@ -20,7 +20,7 @@ use rand::prelude::*;
 use rand_pcg::Pcg64Mcg;
 use smt::Value;
 
-use crate::houdini::nonlinear::is_unsat;
+use crate::inductiveness::nonlinear::is_unsat;
 use crate::{InvariantGenerator, Strategy, TransitionSystem};
 
 const RUNS: u32 = 40;

@@ -25,7 +25,7 @@
 //! | Module | Contents |
 //! |---|---|
 //! | `cutpoints`, `system` | a program as a [`TransitionSystem`] over its loop heads |
-//! | [`houdini`] | the fixpoint, quantifier instantiation, nonlinear arithmetic |
+//! | [`inductiveness`] | the verification conditions for Houdini, quantifier instantiation, nonlinear arithmetic |
 //! | [`generators`] | intervals, octagons, sampled templates |
 //! | `data_flow` | the interval analysis that is refined beside k-induction: [`DataFlow`] |
 //! | `templates` | scalar, polynomial and quantified array templates |
@@ -37,7 +37,7 @@
 mod cutpoints;
 mod data_flow;
 pub mod generators;
-pub mod houdini;
+pub mod inductiveness;
 mod memory;
 mod observable;
 mod sampling;
@@ -50,7 +50,7 @@ mod terms;
 pub use cutpoints::{Cutpoint, Cutpoints, Unsupported};
 pub use data_flow::rounds::{Refinement, Round};
 pub use data_flow::{DataFlow, SpareCore};
-pub use houdini::instantiation::with_instances;
+pub use inductiveness::instantiation::with_instances;
 pub use schedule::{InvariantGenerator, Strategy};
 pub use system::{Segments, TransitionSystem};
 

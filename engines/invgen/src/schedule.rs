@@ -8,8 +8,8 @@ use crate::data_flow::rounds::BASIC_ROUNDS;
 use crate::generators::intervals::{Intervals, encode_round};
 use crate::generators::sampled::Sampled;
 use crate::generators::{Generators, LoopContext};
-use crate::houdini::Candidates;
-use crate::houdini::loops::Arithmetic;
+use crate::inductiveness::Candidates;
+use crate::inductiveness::loops::Arithmetic;
 use crate::system::TransitionSystem;
 
 /// The rounds of the interval analysis under [`Strategy::Induction`]. The last one keeps states apart

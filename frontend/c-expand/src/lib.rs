@@ -21,6 +21,7 @@ mod assumptions;
 pub mod copies;
 pub mod cpuid;
 mod fixed_code;
+mod goto_loops;
 mod initialisers;
 pub mod places;
 pub mod scopes;
@@ -41,6 +42,7 @@ use rustc_hash::FxHashMap;
 
 pub use assumptions::{Assumption, Assumptions};
 pub use fixed_code::FixedCode;
+pub use goto_loops::{GotoLoop, goto_loops};
 pub use initialisers::static_initialiser;
 pub use sites::{Header, Sites};
 pub use unsequenced::{Code, InlinedEffects};

@@ -35,7 +35,7 @@ pub struct Header {
     pub range: Range,
     /// The first clause of a `for`.
     pub init: Option<StmtRef>,
-    /// The body.
+    /// The body; for a loop of `goto`, its last statement.
     pub body: StmtRef,
     /// Where the condition is evaluated.
     pub test: NodeId,
@@ -48,6 +48,9 @@ pub struct Header {
 impl Header {
     /// The features of the statement that matter for rewriting it.
     pub fn syntax(&self, ast: &Ast<'_>) -> LoopSyntax {
+        if let SiteKind::Goto { .. } = self.kind {
+            return LoopSyntax { labels: true, header_statements: false };
+        }
         let body = ast.stmt_range(self.body);
         let inside = |outer: Range, range: Range| outer.0 <= range.0 && range.1 <= outer.1;
         let within: Vec<&(Stmt<'_>, Range)> =
@@ -94,6 +97,14 @@ impl Sites {
         self.open.last().copied()
     }
 
+    /// The node after the innermost open loop, if that is a loop of `goto` whose last statement is
+    /// `statement`.
+    pub fn after_goto_loop(&self, statement: StmtRef) -> Option<NodeId> {
+        let (header, _) = &self.extents[self.innermost()?];
+        let ends = matches!(header.kind, SiteKind::Goto { .. }) && header.body == statement;
+        ends.then_some(header.after)
+    }
+
     /// Records the start of lowering a loop, which becomes the innermost open site.
     pub fn open(&mut self, site: LoopSite, header: Header) {
         self.open.push(self.extents.len());
@@ -133,7 +144,10 @@ impl Sites {
                     && raw[&node] >= *end
                     && spans.any(|span| site.span.start <= span.start && span.end <= site.span.end)
             };
-            let first = if header.kind == SiteKind::DoWhile { header.start } else { header.test };
+            let first = match header.kind {
+                SiteKind::While | SiteKind::For => header.test,
+                SiteKind::DoWhile | SiteKind::Goto { .. } => header.start,
+            };
             let (head, exit) = (map(first)?, map(header.after));
             let mut nodes = BTreeSet::new();
             let mut worklist = vec![head];

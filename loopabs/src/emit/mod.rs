@@ -18,12 +18,13 @@ use std::collections::BTreeSet;
 use std::ops::Range;
 
 use c_syntax::edit::{Edit, Wrapper, applied, wrapping};
-use cfa::{Program, Property, Span};
+use cfa::{LoopSite, Program, Property, SiteKind, Span};
 use thiserror::Error;
 
 use crate::loops::Loops;
 use crate::strategy::Strategy;
 
+pub use memory::proposals::HeadFacts;
 pub use memory::{Dialect, GuessId, Guesses};
 use obligations::Violation;
 pub(crate) use obligations::check_function;
@@ -67,7 +68,7 @@ pub struct Emitter<'a> {
     name: &'a str,
     file: File<'a>,
     /// The loops to replace, in textual order.
-    plan: Vec<(Span, &'a Template)>,
+    plan: Vec<(&'a LoopSite, &'a Template)>,
     /// The name of the function that counts a call. Each patch has its own.
     counter: String,
     /// The calls of that function, around the opaque calls of all replaced loops.
@@ -94,11 +95,11 @@ impl<'a> Emitter<'a> {
             .enumerate()
             .filter(|(_, site)| site.span.file as usize == file);
         let mut plan: Vec<_> = sites
-            .filter_map(|(at, site)| Some((site.span, loops.template(at, strategy(at))?)))
+            .filter_map(|(at, site)| Some((site, loops.template(at, strategy(at))?)))
             .collect();
-        plan.sort_by_key(|(span, _)| span.start);
+        plan.sort_by_key(|(site, _)| site.span.start);
         let source = &program.checked.sources[file];
-        let line = plan.first().map_or(0, |(span, _)| program.location(*span).line);
+        let line = plan.first().map_or(0, |(site, _)| program.location(site.span).line);
         let counter = format!("la_count_{line}");
         let calls = plan.iter().flat_map(|(_, template)| &template.opaque_calls);
         let calls = BTreeSet::from_iter(calls.map(|call| (call.start as usize, call.end as usize)));
@@ -143,13 +144,14 @@ impl<'a> Emitter<'a> {
             return Err(EmitError::NoViolation);
         }
         let drops_body = |code: &Template| !code.pieces.iter().any(|it| matches!(it, Piece::Body));
-        for (span, _) in self.plan.iter().filter(|(_, code)| drops_body(code)) {
-            if self.wrappers().any(|wrapper| bytes(*span).contains(&wrapper.range.start)) {
+        for (site, _) in self.plan.iter().filter(|(_, code)| drops_body(code)) {
+            if self.wrappers().any(|wrapper| bytes(site.span).contains(&wrapper.range.start)) {
                 return Err(EmitError::UncheckedStore);
             }
         }
         for (statement, code) in &self.plan {
-            let skipped = code.skips_calls_in.iter().filter(|span| span.file == statement.file);
+            let skipped =
+                code.skips_calls_in.iter().filter(|span| span.file == statement.span.file);
             if skipped
                 .map(|span| bytes(*span))
                 .any(|text| self.counted.iter().any(|call| encloses(&text, &call.range)))
@@ -172,12 +174,13 @@ impl<'a> Emitter<'a> {
 
     /// Candidates for the text `original`, the file before preprocessing, with the loops replaced:
     /// first plain, then with `#line` directives that preserve `__FILE__` and `__LINE__`. The
-    /// caller must validate a candidate. If a loop comes from a macro or its stores are checked,
+    /// caller must validate a candidate. If a loop comes from a macro, is made of `goto` or has its
+    /// stores checked,
     /// the lines of the loops are written with their macros expanded. There are no candidates if a
     /// loop is in a header.
     pub fn candidates(&self, original: &str) -> Vec<String> {
         let file = File::new(original);
-        let locate = |&(span, template)| Some((self.locate(&file, span)?, template));
+        let locate = |&(site, template)| Some((self.locate(&file, site)?, template));
         match self.plan.iter().map(locate).collect() {
             Some(loops) if self.wrappers().next().is_none() && self.counted.is_empty() => {
                 let mut layout =
@@ -232,8 +235,8 @@ impl<'a> Emitter<'a> {
 
     /// Locates the loops to be replaced in the preprocessed text that the program was loaded from.
     fn reference(&self) -> Layout<'_> {
-        let locate = |&(span, template)| {
-            (clauses_at(&self.file, span).expect("checked as a precondition"), template)
+        let locate = |&(site, template)| {
+            (clauses_at(&self.file, site).expect("checked as a precondition"), template)
         };
         Layout {
             text: self.file.text,
@@ -256,7 +259,7 @@ impl<'a> Emitter<'a> {
     /// line numbers. Returns `None` if the lines cannot be matched.
     fn expanded(&self, original: &File<'_>, pin_lines: bool) -> Option<String> {
         let layout = self.reference();
-        let (tokens, file) = (&self.file.tokens, self.plan.first()?.0.file);
+        let (tokens, file) = (&self.file.tokens, self.plan.first()?.0.span.file);
         let line_of = |index: usize| {
             let start = u32::try_from(tokens.get(index)?.start).ok()?;
             let location = self.program.location(Span { file, start, end: start });
@@ -307,10 +310,14 @@ impl<'a> Emitter<'a> {
         Some(text + &original.text[done..] + &self.appendix())
     }
 
-    /// Finds the loop at `span` in `original`, the file before preprocessing, by its line and the
-    /// number of equal keywords before it on that line. Returns `None` if it is not found or
-    /// contains directives other than loop hints.
-    fn locate(&self, original: &File<'_>, span: Span) -> Option<Clauses> {
+    /// Finds the loop `site` in `original`, the file before preprocessing, by its line and the
+    /// number of equal keywords before it on that line. Returns `None` if it is not found, has
+    /// no keyword, or contains directives other than loop hints.
+    fn locate(&self, original: &File<'_>, site: &LoopSite) -> Option<Clauses> {
+        if let SiteKind::Goto { .. } = site.kind {
+            return None;
+        }
+        let span = site.span;
         let location =
             Some(self.program.location(span)).filter(|location| location.file == self.name)?;
         let start = span.start as usize;
@@ -359,7 +366,7 @@ impl<'a> Emitter<'a> {
         }
         if let Some(violation) = &self.violation {
             let checked = self.plan.iter().filter(|(_, template)| template.has_obligations);
-            prelude += &violation.definitions(self.program, checked.map(|(span, _)| *span));
+            prelude += &violation.definitions(self.program, checked.map(|(site, _)| site.span));
         }
         prelude
     }
@@ -467,30 +474,45 @@ impl Layout<'_> {
     fn validate(&self) -> Result<(), EmitError> {
         let mut rest = Vec::from_iter(&self.loops);
         while !rest.is_empty() {
-            let (mut edits, mut before, mut after) = (Vec::new(), Vec::new(), Vec::new());
-            // The ends of the last loop and of its replacement.
-            let (mut done, mut end) = (0, 0);
-            for entry @ (clauses, template) in std::mem::take(&mut rest) {
-                let whole = &clauses.whole;
-                if whole.start < done {
+            let (mut outermost, mut done) = (Vec::new(), 0);
+            for entry @ (clauses, _) in std::mem::take(&mut rest) {
+                if clauses.whole.start < done {
                     rest.push(entry);
-                    continue;
+                } else {
+                    outermost.push(entry);
+                    done = clauses.whole.end;
                 }
-                let (start, text) =
-                    (end + whole.start - done, self.summary(clauses, template, &[]));
-                (done, end) = (whole.end, start + text.len());
-                before.push(clauses.keyword..whole.end);
-                after.push(start..end);
-                edits.push(Edit { at: whole.start, replaced: whole.len(), text });
             }
-            let tree = c_syntax::notation_around(&applied(self.text, edits), &after);
-            if Some(tree.ok_or(EmitError::NotAStatement)?)
-                != c_syntax::notation_around(self.text, &before)
-            {
+            let replaced =
+                |clauses: &Clauses, template: &Template| self.summary(clauses, template, &[]);
+            let original = |clauses: &Clauses, _: &Template| match clauses.keyword {
+                Some(keyword) => self.text[keyword..clauses.whole.end].to_owned(),
+                None => format!("{{{}}}", &self.text[clauses.whole.clone()]),
+            };
+            let tree = self.tree_around(&outermost, replaced).ok_or(EmitError::NotAStatement)?;
+            if Some(tree) != self.tree_around(&outermost, original) {
                 return Err(EmitError::ContextChanged);
             }
         }
         Ok(())
+    }
+
+    /// The syntax tree outside some disjoint `loops`, if each has the text that `print` gives it.
+    /// `None` unless each such text is one statement.
+    fn tree_around(
+        &self,
+        loops: &[&(Clauses, &Template)],
+        print: impl Fn(&Clauses, &Template) -> String,
+    ) -> Option<Vec<String>> {
+        let (mut text, mut holes, mut done) = (String::new(), Vec::new(), 0);
+        for (clauses, template) in loops {
+            text += &self.text[done..clauses.whole.start];
+            let start = text.len();
+            text += &print(clauses, template);
+            holes.push(start..text.len());
+            done = clauses.whole.end;
+        }
+        c_syntax::notation_around(&(text + &self.text[done..]), &holes)
     }
 }
 
@@ -503,9 +525,12 @@ fn bytes(span: Span) -> Range<usize> {
 }
 
 /// The clauses of a loop statement, if the tokenizer and the parser agree on its extent.
-fn clauses_at(file: &File<'_>, span: Span) -> Option<Clauses> {
-    file.clauses(file.index_at(span.start as usize))
-        .filter(|clauses| clauses.whole.end == span.end as usize)
+fn clauses_at(file: &File<'_>, statement: &LoopSite) -> Option<Clauses> {
+    let whole = bytes(statement.span);
+    if let SiteKind::Goto { after_label } = statement.kind {
+        return file.goto_clauses(whole, after_label as usize);
+    }
+    file.clauses(file.index_at(whole.start)).filter(|clauses| clauses.whole.end == whole.end)
 }
 
 /// A unified diff of the file `name`, to be applied with `patch -p1`.

@@ -21,20 +21,18 @@ pub(crate) fn check_preconditions(site: &Site<'_>) -> Result<(), String> {
 
 /// Fails with the reason if the text of the loop may not be rewritten.
 pub(crate) fn check_text(site: &Site<'_>) -> Result<(), String> {
-    let (facts, file, span) = (site.facts, site.file(), site.statement.span);
+    let (facts, file) = (site.facts, site.file());
     if let Some(what) = &facts.pervasive {
         return Err(format!("the loop may be affected by {what}"));
     }
     if file.mentions("__builtin_LINE") {
         return Err("the value of __builtin_LINE would change".to_owned());
     }
-    let clauses = clauses_at(file, span).ok_or("the text of the loop cannot be delimited")?;
+    let clauses =
+        clauses_at(file, site.statement).ok_or("the text of the loop cannot be delimited")?;
     // A type definition would be duplicated, and its enumerators could capture names.
-    if [&clauses.cond, &clauses.step]
-        .into_iter()
-        .flat_map(|clause| file.within(clause))
-        .any(|token| token.text == "{")
-    {
+    let mut header = [&clauses.cond, &clauses.step].into_iter().flat_map(|it| file.within(it));
+    if clauses.keyword.is_some() && header.any(|token| token.text == "{") {
         return Err("the loop header contains braces".to_owned());
     }
     let preceding = file

@@ -82,8 +82,7 @@ pub(crate) struct Printer<'a> {
 impl<'a> Printer<'a> {
     /// Begins the compound statement, with the first clause of a `for`.
     pub(crate) fn open(site: &'a Site<'a>) -> Self {
-        let clauses =
-            clauses_at(site.file(), site.statement.span).expect("checked as a precondition");
+        let clauses = clauses_at(site.file(), site.statement).expect("checked as a precondition");
         let has_step = !clauses.step.is_empty();
         let mut printer = Self { site, has_step, depth: 1, template: Template::default() };
         // The braces keep an `else` after the loop from binding to an `if` of the summary.

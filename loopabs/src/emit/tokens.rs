@@ -9,13 +9,14 @@ use std::ops::Range;
 
 use c_syntax::tokens::{Token, tokenize};
 
-/// The byte ranges of the parts of a loop statement. A missing clause is an empty range.
+/// The byte ranges of the parts of a loop statement. A missing clause is an empty range. In a loop
+/// of `goto`, `step` is the text up to the label of the head, and `body` is the rest.
 #[derive(Clone, Debug)]
 pub(super) struct Clauses {
     /// The statement with the optimisation hints that precede it.
     pub(super) whole: Range<usize>,
-    /// The offset of the loop's keyword.
-    pub(super) keyword: usize,
+    /// The offset of the loop's keyword; `None` for a loop of `goto`.
+    pub(super) keyword: Option<usize>,
     /// The end of the last token before the body.
     pub(super) header_end: usize,
     pub(super) init: Range<usize>,
@@ -75,7 +76,7 @@ impl<'t> File<'t> {
         Some(self.find(open + 1, "")? + 1)
     }
 
-    /// The index after the unlabelled statement that begins at `start`.
+    /// The index after the statement that begins at `start`.
     fn after_statement(&self, start: usize) -> Option<usize> {
         match self.at(start) {
             "{" => self.after_group(start),
@@ -87,8 +88,25 @@ impl<'t> File<'t> {
             "do" => Some(self.find(self.after_statement(start + 1)?, ";")? + 1),
             "case" | "default" => self.after_statement(self.find(start, ":")? + 1),
             directive if directive.starts_with('#') => self.after_statement(start + 1),
+            _ if self.at(start + 1) == ":" => self.after_statement(start + 2),
             _ => Some(self.find(start, ";")? + 1),
         }
+    }
+
+    /// The parts of a loop of `goto` with the text `whole`, whose head has its label before the offset
+    /// `after_label`.
+    pub(super) fn goto_clauses(&self, whole: Range<usize>, after_label: usize) -> Option<Clauses> {
+        let colon = self.within(&(whole.start..after_label)).last().filter(|it| it.text == ":")?;
+        let header_end = colon.start + colon.text.len();
+        Some(Clauses {
+            keyword: None,
+            header_end,
+            init: 0..0,
+            cond: 0..0,
+            step: whole.start..header_end,
+            body: after_label..whole.end,
+            whole,
+        })
     }
 
     /// The clauses of the loop whose keyword has the given index.
@@ -116,7 +134,7 @@ impl<'t> File<'t> {
         let whole = bytes(keyword - hints..end)?;
         Some(Clauses {
             whole,
-            keyword: self.tokens[keyword].start,
+            keyword: Some(self.tokens[keyword].start),
             header_end: bytes(keyword..body.start)?.end,
             init: bytes(init)?,
             cond: bytes(cond)?,

@@ -118,7 +118,7 @@ impl fmt::Display for Strategy {
 fn if_entered(site: &Site<'_>, block: Vec<Stmt>) -> Vec<Stmt> {
     match site.statement.kind {
         SiteKind::While | SiteKind::For => vec![Stmt::If(Guard::LoopCondition, block, Vec::new())],
-        SiteKind::DoWhile => block,
+        SiteKind::DoWhile | SiteKind::Goto { .. } => block,
     }
 }
 
@@ -135,6 +135,6 @@ fn last_iteration(site: &Site<'_>) -> Vec<Stmt> {
         SiteKind::While | SiteKind::For => {
             vec![Stmt::Assume(Guard::LoopCondition, true), Stmt::LastIteration]
         }
-        SiteKind::DoWhile => vec![Stmt::LastIteration],
+        SiteKind::DoWhile | SiteKind::Goto { .. } => vec![Stmt::LastIteration],
     }
 }

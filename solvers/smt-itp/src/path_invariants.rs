@@ -6,7 +6,9 @@
 //! program. If it is too weak to refute the path, IC3 continues from it.
 
 use std::collections::VecDeque;
+use std::convert::Infallible;
 
+use houdini::Refuted;
 use itertools::Itertools;
 use rustc_hash::FxHashMap;
 use smt::{PathFormula, TermId, Terms};
@@ -39,7 +41,7 @@ impl PathInvariants {
         let key = program.key();
         if !self.known.contains_key(&key) {
             let candidates = invariant_candidates(task, &program.transitions);
-            let invariants = houdini(task, &program.transitions, candidates);
+            let invariants = inductive_subset(task, &program.transitions, candidates);
             if task.attempt.interrupted() {
                 return Err("interrupted".into());
             }
@@ -53,14 +55,17 @@ impl PathInvariants {
 }
 
 /// The greatest inductive subset of the candidates, unless the solver gives up on some.
-fn houdini(task: &mut Task<'_>, transitions: &[Transition], mut facts: Facts) -> Facts {
+fn inductive_subset(task: &mut Task<'_>, transitions: &[Transition], mut facts: Facts) -> Facts {
     let brief = task.attempt.at_most(NONLINEAR_STEPS);
     let relaxed = transitions.iter().map(|it| without_products(task.terms, it.formula));
     let relaxed = relaxed.collect_vec();
-    let order = (0..transitions.len()).sorted_by_key(|&at| transitions[at].block);
-    let mut open = VecDeque::from_iter(order);
-    while let Some(next) = open.pop_front() {
-        let Transition { from, to: Some(to), formula, .. } = transitions[next] else { continue };
+    let order = (0..transitions.len()).sorted_by_key(|&at| transitions[at].block).collect_vec();
+    let assumes =
+        |at: usize, &(location, _): &(u32, TermId)| transitions[at].from == Some(location);
+    let check = |next: usize, facts: &Facts| {
+        let Transition { from, to: Some(to), formula, .. } = transitions[next] else {
+            return Ok::<_, Infallible>(Refuted::All(Vec::new()));
+        };
         let is_linear = |fact: &TermId| !smt_algebra::has_product(task.terms, *fact);
         let before = from.map_or(Vec::new(), |from| facts[&from].clone());
         let linear_before = before.iter().copied().filter(is_linear).collect_vec();
@@ -69,12 +74,10 @@ fn houdini(task: &mut Task<'_>, transitions: &[Transition], mut facts: Facts) ->
         // One hard candidate must not take the others with it.
         let mut checker = HoareChecker::new(task.terms, task.solver, Some(formula), &brief, 0);
         kept.extend(nonlinear.into_iter().filter(|&fact| checker.implies(&before, fact)));
-        if kept.len() < facts[&to].len() {
-            facts.insert(to, kept);
-            let affected = transitions.iter().positions(|other| other.from == Some(to));
-            open.extend(affected.filter(|other| !open.contains(other)).collect_vec());
-        }
-    }
+        let refuted = facts[&to].iter().filter(|fact| !kept.contains(fact));
+        Ok(Refuted::All(refuted.map(|&fact| (to, fact)).collect()))
+    };
+    let Ok(()) = houdini::keep_inductive(&mut facts, &order, assumes, check);
     facts
 }
 

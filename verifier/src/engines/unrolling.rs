@@ -7,7 +7,7 @@ use cpa_core::cpa_algorithm::{never, run};
 use cpa_core::{Counting, Cx, Exploration, Stop};
 use invgen::generators::octagons::encode_bounds;
 use invgen::generators::{CandidateGenerator, LoopContext};
-use invgen::houdini::Candidates;
+use invgen::inductiveness::Candidates;
 use steps::Steps;
 
 use super::loop_bounds::loop_bounds;

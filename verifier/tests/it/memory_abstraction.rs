@@ -186,3 +186,23 @@ fn nothing_that_a_loop_writes_is_missed() {
         ["p = &y", "q = &y", "none = &y", "all[i & 1] = &y", "*pick(i) = 1", "count()", "fill(&y)"];
     check(text, "", &bugs);
 }
+
+#[test]
+fn a_loop_of_goto_is_abstracted() {
+    let text = "int main(void) { static int a[1000]; int i = 0;
+        again: a[i] = i; i++; if ($) goto again; }";
+    check(text, "i < 1000", &["i <= 1000", "i != 1001"]);
+}
+
+#[test]
+fn loops_of_goto_may_begin_at_their_tests_and_be_nested() {
+    let text = "int main(void) { static int a[500][700]; int i = 0, j;
+        goto outer_test;
+        outer: j = 0;
+        goto inner_test;
+        inner: a[i][j] = 1; j++;
+        inner_test: if (j < 700) goto inner;
+        i++;
+        outer_test: if ($) goto outer; }";
+    check(text, "i < 500", &["i <= 500", "1"]);
+}

@@ -17,7 +17,7 @@
 //! | `driver` | the functions that choose the calls, and their scenarios |
 //! | `iteration` | the arbitrary iteration, and the checks before and after it |
 //! | `frame`, `fields`, `havoc` | what a loop changes; the state in which that is arbitrary |
-//! | `candidates`, `houdini` | guessing invariants; proving those that are needed |
+//! | `candidates`, `proof` | guessing invariants; proving those that are needed |
 //! | `conditions`, `cases` | the queries; their division by function |
 //! | `worker`, `formulas`, `cache` | answering queries: by a solver for each function, or from an earlier run |
 //! | `products`, `terms` | the abstraction of multiplication; substitution in words |
@@ -31,15 +31,15 @@ mod fields;
 mod formulas;
 mod frame;
 mod havoc;
-mod houdini;
 mod iteration;
 mod products;
+mod proof;
 mod terms;
 mod worker;
 
 pub use self::cache::Refutations;
 pub use self::conditions::{Conditions, FailedStep, Suspects};
 pub use self::driver::{Driver, Scenario};
-pub use self::houdini::Proof;
 pub(crate) use self::iteration::{Event, Induction};
+pub use self::proof::Proof;
 pub use self::worker::{Agenda, Replies, Worker};

@@ -13,7 +13,7 @@ use smt::TermId;
 use crate::cutpoints::Cutpoint;
 use crate::data_flow::rounds::Round;
 use crate::generators::{CandidateGenerator, LoopContext};
-use crate::houdini::Candidates;
+use crate::inductiveness::Candidates;
 use crate::observable::Observable;
 use crate::system::TransitionSystem;
 

@@ -10,7 +10,7 @@ use cfa_smt::Encoding;
 use cpa_core::{Cx, Stop};
 
 use crate::data_flow::DataFlow;
-use crate::houdini::Candidates;
+use crate::inductiveness::Candidates;
 use crate::memory::layout::Layout;
 use crate::sampling::loops::{Sample, sample_loops};
 use crate::system::TransitionSystem;

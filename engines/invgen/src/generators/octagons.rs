@@ -7,7 +7,7 @@ use cpa_core::facts::{Bound, LoopBounds};
 use cpa_predicate::Manager;
 use smt::{BvBin, TermId};
 
-use crate::houdini::Candidates;
+use crate::inductiveness::Candidates;
 use crate::observable::Observable;
 use crate::system::TransitionSystem;
 use crate::terms::compare;

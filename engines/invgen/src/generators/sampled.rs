@@ -8,7 +8,7 @@ use itertools::Itertools;
 use smt::Term;
 
 use crate::generators::{CandidateGenerator, Generators, LoopContext};
-use crate::houdini::Candidates;
+use crate::inductiveness::Candidates;
 use crate::memory::layout::Layout;
 use crate::syntax::has_polynomials;
 use crate::templates::Templates;

@@ -8,7 +8,7 @@
 use itertools::Itertools;
 use smt::{Term, TermId, Terms};
 
-use crate::houdini::Candidates;
+use crate::inductiveness::Candidates;
 use crate::system::Segments;
 use crate::templates::Templates;
 use crate::terms::nontrivial;

@@ -4,12 +4,13 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use c_expand::GotoLoop;
 pub(super) use c_expand::{Header, Sites};
 use c_sema::model::DeclarationId;
 use c_sema::parts::{parts, scalar};
-use cfa::sites::{FileFunction, FileVariable, LoopSite, Visible, VisibleStorage};
+use cfa::sites::{FileFunction, FileVariable, LoopSite, SiteKind, Visible, VisibleStorage};
 
-use crate::ast::{Declarator, Expr, ExprRef, Item};
+use crate::ast::{Declarator, Expr, ExprRef, Item, StmtRef};
 use crate::types::Type;
 
 use super::lvalue::{Place, Slot};
@@ -52,6 +53,23 @@ impl<'a> Lower<'a> {
         if let Some(site) = self.sites.close(self.graph.len()) {
             site.inner_vars.end = self.vars.len();
             site.inner_objects.end = self.memory.objects.len();
+        }
+    }
+
+    /// Starts to record the loop of `goto` whose first statement is `at`, if there is one.
+    pub(super) fn begin_goto_site(&mut self, at: StmtRef) {
+        let found = self.goto_loops.get(&self.file).and_then(|loops| loops.get(&at));
+        let Some(&GotoLoop { head, after_label, last, range }) = found else { return };
+        let (start, after) = (self.label(head), self.fresh());
+        let kind = SiteKind::Goto { after_label };
+        self.begin_site(Header { kind, range, init: None, body: last, test: start, start, after });
+    }
+
+    /// Closes the loops of `goto` whose last statement is `at`.
+    pub(super) fn end_goto_sites(&mut self, at: StmtRef) {
+        while let Some(after) = self.sites.after_goto_loop(at) {
+            self.flow_to(after, self.ast().stmt_range(at));
+            self.end_site();
         }
     }
 
@@ -104,6 +122,7 @@ impl<'a> Lower<'a> {
         self.sites.result.functions.extend(functions);
         if self.file < self.library {
             self.record_types();
+            self.goto_loops.insert(self.file, c_expand::goto_loops(self.ast()));
         }
     }
 

@@ -279,6 +279,8 @@ struct Lower<'a> {
     pointees: Option<c_sema::pointees::PointeeBuilder<'a>>,
     declarations: Vec<Declaration>,
     loop_statements: Vec<LoopStatement>,
+    /// The loops of `goto` by their file and their first statement; empty unless loop sites are wanted.
+    goto_loops: FxHashMap<usize, FxHashMap<StmtRef, c_expand::GotoLoop<'a>>>,
     /// The state of a lowering for concrete execution; `None` in a module for proofs.
     execution: Option<execution::Execution>,
 }
@@ -416,6 +418,7 @@ fn begin<'a>(
         pointees: None,
         declarations: Vec::new(),
         loop_statements: Vec::new(),
+        goto_loops: FxHashMap::default(),
         execution,
     })
 }

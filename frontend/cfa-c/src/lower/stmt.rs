@@ -35,6 +35,7 @@ impl<'a> Lower<'a> {
         ) {
             self.cx.blocks.push(Block::of(range));
         }
+        self.begin_goto_site(at);
         self.clean_up_before(self.ast().stmt(at));
         match self.ast().stmt(at) {
             Stmt::Empty => {}
@@ -124,6 +125,7 @@ impl<'a> Lower<'a> {
             Stmt::Unsupported(what) => self.unsupported(*what, range),
         }
         self.cx.blocks.truncate(depth);
+        self.end_goto_sites(at);
         Ok(())
     }
 

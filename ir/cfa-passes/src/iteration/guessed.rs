@@ -14,9 +14,10 @@ use cfa::{
     BinOp, EdgeId, ExprId, ExprKind, Exprs, Fault, HavocOrigin, IntTy, LoopSites, Mark, Module,
     NodeId, ObjectId, ObjectOp, Op, Program, Scope, VarId,
 };
+use itertools::Itertools;
 
 use super::targets::{havoc_variable, input, load_if, value_of};
-use super::{Base, LoopContract, NaturalLoop, Writes, entering, lazy_havoc};
+use super::{Adjacency, Base, LoopContract, NaturalLoop, Writes, entering, lazy_havoc};
 use crate::{FrameState, FrameTest, Frames, Lowered, Permit, Sites, frames};
 
 const COUNT: IntTy = IntTy { bits: 64, signed: false };
@@ -86,7 +87,7 @@ pub fn abstract_loops(
     let writes = Writes::new(module, &module.graph, &annotations.loop_contracts.hints);
     let (mut contracts, mut tested) = (Vec::new(), BTreeSet::new());
     for GuessedLoop { head, own, .. } in loops {
-        let first = *entering[head.index()].first()?;
+        let first = only_entry(module, *head, &leaving)?;
         let edges = NaturalLoop::of(module, first, &leaving, &entering).repeating;
         let called = writes.called_edges(&edges);
         let written = |&at: &usize| module.graph.edges[at].op.written();
@@ -144,6 +145,17 @@ pub fn abstract_loops(
         }
     }
     Some((program, places))
+}
+
+/// The edge by which executions enter the loop at `head`. `None` if there are several. All other
+/// edges to the head then start at nodes that the head dominates.
+fn only_entry(module: &Module, head: NodeId, leaving: &Adjacency) -> Option<usize> {
+    let body = module.funcs[module.graph.func(head).index()].body?;
+    let edges_from = |node: NodeId| leaving.of(node.index()).iter().map(|&at| at as usize);
+    let successors = |node| edges_from(node).map(|at| module.graph.edges[at].dst);
+    let before = cfa::reachable([body.entry], |node| successors(node).filter(|&dst| dst != head));
+    let edges = before.into_iter().flat_map(edges_from);
+    edges.filter(|&at| module.graph.edges[at].dst == head).exactly_one().ok()
 }
 
 /// Removes from `edges` the stores and zeroings that directly name an object whose lifetime starts

@@ -42,7 +42,7 @@ impl<'a> Code<'a> {
         functions: &'a Functions<'a>,
     ) -> Result<Self, String> {
         let Span { file, start, end } = site.statement.span;
-        let clauses = clauses_at(site.file(), site.statement.span).expect("it is a precondition");
+        let clauses = clauses_at(site.file(), site.statement).expect("it is a precondition");
         let start = u32::try_from(clauses.init.end).map_or(start, |init| init.max(start));
         let mut code = Self {
             site,

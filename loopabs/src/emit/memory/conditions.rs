@@ -4,6 +4,7 @@
 
 use std::collections::BTreeMap;
 
+use c_candidates::Condition;
 use cfa::names::Name;
 use cfa::types::Type;
 use cfa::{ExprId, ExprKind, Op, VarId};
@@ -11,7 +12,7 @@ use cfa::{ExprId, ExprKind, Op, VarId};
 use super::code::Code;
 use super::guesses::{Fact, Guesser, base_of, place_of};
 use super::names::{Named, Names};
-use super::{Dialect, GuessId, Guesses};
+use super::{Dialect, GuessId, Guesses, proposals};
 use crate::builder::{COUNT, Term};
 use crate::emit::subtraction::c_expression;
 use crate::strategy::memory::invariant::{Invariant, Sum};
@@ -25,7 +26,7 @@ pub(super) struct Conjunct {
     pub(super) text: String,
     /// For an equation that can replace a havoc, the variable and its assignment.
     pub(super) definition: Option<(VarId, String)>,
-    /// The variables and cells whose current values it may read.
+    /// The variables and cells whose current values it may read; empty for a proposed guess.
     pub(super) vars: Vec<VarId>,
 }
 
@@ -65,21 +66,33 @@ impl<'a> Conditions<'a> {
         Self { code, names, invariant, guesser }
     }
 
-    /// The `wanted` guesses that the dialect can express. `site` is the index of the loop.
-    pub(super) fn conjuncts(&self, site: usize, wanted: &Guesses) -> Vec<Conjunct> {
-        let mut found = Vec::<Conjunct>::new();
-        for (index, guess) in self.guesser.guesses.iter().enumerate() {
+    /// The `wanted` guesses that the dialect can express. `site` is the index of the loop, and
+    /// `proposed` has its further candidates.
+    pub(super) fn conjuncts(
+        &self,
+        site: usize,
+        wanted: &Guesses,
+        proposed: &[Condition],
+    ) -> Vec<Conjunct> {
+        let is_wanted = |id: &GuessId, is_reliable: bool| match wanted {
+            Guesses::Reliable => is_reliable,
+            Guesses::All => true,
+            Guesses::Only(ids) | Guesses::OnTrial(ids) => ids.contains(id),
+        };
+        let own = self.guesser.guesses.iter().enumerate().filter_map(|(index, guess)| {
             let is_basic = guess.is_reliable || matches!(guess.fact, Fact::InBounds(_));
-            let id = GuessId { site, index, is_basic };
-            let is_wanted = match wanted {
-                Guesses::Reliable => guess.is_reliable,
-                Guesses::All => true,
-                Guesses::Only(ids) | Guesses::OnTrial(ids) => ids.contains(&id),
-            };
-            if is_wanted
-                && let Some(conjunct) = self.conjunct(id, &guess.fact)
-                && found.iter().all(|known| known.text != conjunct.text)
-            {
+            let id = GuessId { site, index, is_basic, is_proposed: false };
+            is_wanted(&id, guess.is_reliable).then(|| self.conjunct(id, &guess.fact))?
+        });
+        let others =
+            (self.guesser.guesses.len()..).zip(proposed).filter_map(|(index, condition)| {
+                let id = GuessId { site, index, is_basic: false, is_proposed: true };
+                let text = is_wanted(&id, false).then(|| self.proposal(condition))??;
+                Some(Conjunct { id, text, definition: None, vars: Vec::new() })
+            });
+        let mut found = Vec::<Conjunct>::new();
+        for conjunct in own.chain(others) {
+            if found.iter().all(|known| known.text != conjunct.text) {
                 found.push(conjunct);
             }
         }
@@ -89,6 +102,25 @@ impl<'a> Conditions<'a> {
             found.retain(|conjunct| !implied.contains(&conjunct.text));
         }
         found
+    }
+
+    /// The text of a proposed condition; `None` if it is of no use, or the dialect cannot express it.
+    fn proposal(&self, condition: &Condition) -> Option<String> {
+        let dialect = self.names.dialect;
+        if !proposals::is_relevant(condition, self.names.site, self.names.frame)
+            || dialect == Dialect::Competition && condition.measured.is_some()
+        {
+            return None;
+        }
+        let text = condition.with_bytes_left(|pointer| {
+            let is_pointer = |&var: &VarId| self.named(var).is_some_and(|it| it.text == pointer);
+            let moved = self.invariant.carried.keys().copied().find(is_pointer);
+            let size = moved.and_then(|var| self.object_size(var));
+            let size = size.or_else(|| self.names.object_size(pointer)).unwrap_or_default();
+            format!("({size} - {})", self.names.offset(pointer))
+        });
+        let unless_null = condition.dereferenced.iter().map(|pointer| format!("!{pointer} || "));
+        Some(unless_null.chain([text]).collect())
     }
 
     fn conjunct(&self, id: GuessId, fact: &Fact) -> Option<Conjunct> {
@@ -331,13 +363,7 @@ impl<'a> Conditions<'a> {
     /// an error if it is asked about a pointer that has left its object, as a havocked one may have.
     fn object_size(&self, pointer: VarId) -> Option<String> {
         let first = self.names.base(&base_of(self.invariant.iteration, pointer)?)?.text;
-        match self.names.dialect {
-            Dialect::Cbmc | Dialect::CbmcContract => {
-                Some(format!("__CPROVER_OBJECT_SIZE({first})"))
-            }
-            Dialect::Acsl => Some(format!("\\block_length({first})")),
-            Dialect::Competition => None,
-        }
+        self.names.object_size(&first)
     }
 
     /// The condition that a pointer points into its object, or to its end.

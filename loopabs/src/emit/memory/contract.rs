@@ -20,6 +20,9 @@ pub(super) fn print(
     conjuncts: &[Conjunct],
 ) -> Result<Template, String> {
     let (site, mut targets, mut invariants) = (code.site, Vec::new(), Vec::new());
+    if let SiteKind::Goto { .. } = site.statement.kind {
+        return Err("a loop that is made of `goto` has no place for a contract".to_owned());
+    }
     let function = &code.functions.bodies[site.statement.func.index()];
     for (&var, target) in &names.frame.variables {
         let declared = site.program.var(var);

@@ -10,7 +10,7 @@
 //! | `obstacles`, `opaque_calls` | effects that no edge shows, and the calls that have them |
 //! | `frame`, `stores` | what these edges write; the stores whose ranges are guessed |
 //! | `labels`, `interference` | jumps into the loop; threads and handlers that run beside it |
-//! | `guesses` | the invariant |
+//! | `guesses`, `proposals` | the invariant: guesses from the steps of the loop; candidates from `cpa-verify` |
 //! | `names`, `conditions` | C for places and for guesses |
 //! | `replacement`, `contract` | one arbitrary iteration in place of the loop; or an annotation |
 //! | `callees` | the frames of called functions, for ACSL |
@@ -27,13 +27,16 @@ mod labels;
 mod names;
 mod obstacles;
 mod opaque_calls;
+pub(crate) mod proposals;
 mod replacement;
 mod stores;
 
 use std::collections::BTreeSet;
 
+use c_candidates::Condition;
 use c_sema::SemanticModel;
-use cfa::{Fault, LoopSite};
+use c_syntax::ast::Ast;
+use cfa::{Fault, LoopSite, Program};
 use cfa_passes::iteration::{Hints, Writes};
 
 use self::code::Code;
@@ -84,13 +87,17 @@ pub struct GuessId {
     /// Whether to keep it even if a proof here can do without. CBMC demands that compared pointers
     /// are in bounds, and its offsets wrap around sooner.
     pub is_basic: bool,
+    /// Whether it comes from [`crate::Loops::with_proposals`]. Nothing then keeps its evaluation from
+    /// failing a check.
+    pub is_proposed: bool,
 }
 
 impl GuessId {
     /// The function that reports a wrong guess of [`Guesses::OnTrial`].
     pub const REFUTATION: &str = "la_refuted";
 
-    /// The text of the call that is reachable if the guess is not inductive.
+    /// The text of the call that is reachable if the guess is not inductive. With [`Guesses::OnTrial`],
+    /// each statement that evaluates a proposed guess has this text between the guess and its `;`.
     pub fn refutation(self) -> String {
         format!("{}({},{})", Self::REFUTATION, self.site, self.index)
     }
@@ -105,17 +112,12 @@ pub(crate) fn templates(
     facts: &Facts<'_>,
     dialect: Dialect,
     wanted: &Guesses,
+    proposals: &[Vec<Condition>],
 ) -> Vec<Result<Template, String>> {
     let program = facts.program;
-    let cfa::CheckedModule { module, replay_graph, sources, .. } = &*program.checked;
-    let sources = &sources[..module.library];
-    let trees = Vec::from_iter(sources.iter().map(|source| c_syntax::parse(&source.text).ok()));
-    // The model resolves names and evaluates constants. The types are those of the module.
-    let mut model = SemanticModel::new(&program.options);
-    let unparsed = Default::default();
-    for (ast, source) in trees.iter().zip(sources) {
-        model.add(ast.as_ref().unwrap_or(&unparsed), &source.text);
-    }
+    let cfa::CheckedModule { module, replay_graph, .. } = &*program.checked;
+    let (trees, unparsed) = (syntax_trees(program), Ast::default());
+    let model = semantic_model(program, &trees, &unparsed);
     let invariants = cpa_core::Invariants::new();
     let hints = Hints { arrays: program.loop_sites.arrays.clone(), ..Hints::default() };
     let mut writes = Writes::new(module, replay_graph, &hints).with_simple_bases();
@@ -154,7 +156,8 @@ pub(crate) fn templates(
         let hidden = guesses::changed_unseen(&iteration, &frame);
         let invariant = Invariant::new(&builder, &iteration, &hidden);
         let conditions = Conditions::new(&code, &names, &invariant);
-        let conjuncts = conditions.conjuncts(index, wanted);
+        let conjuncts =
+            conditions.conjuncts(index, wanted, proposals.get(index).map_or(&[], Vec::as_slice));
         match dialect {
             Dialect::Cbmc | Dialect::Competition => {
                 replacement::print(&code, &stores, &conditions, &conjuncts, wanted)
@@ -163,4 +166,24 @@ pub(crate) fn templates(
         }
     };
     program.loop_sites.sites.iter().enumerate().map(template).collect()
+}
+
+/// The syntax tree of each of the user's files; `None` if the file cannot be parsed.
+fn syntax_trees(program: &Program) -> Vec<Option<Ast<'_>>> {
+    let sources = &program.checked.sources[..program.checked.module.library];
+    sources.iter().map(|source| c_syntax::parse(&source.text).ok()).collect()
+}
+
+/// The model that resolves names and evaluates constants. The types are those of the module.
+/// `unparsed` stands for each missing tree.
+fn semantic_model<'a>(
+    program: &'a Program,
+    trees: &'a [Option<Ast<'a>>],
+    unparsed: &'a Ast<'a>,
+) -> SemanticModel<'a> {
+    let mut model = SemanticModel::new(&program.options);
+    for (ast, source) in trees.iter().zip(&program.checked.sources) {
+        model.add(ast.as_ref().unwrap_or(unparsed), &source.text);
+    }
+    model
 }

@@ -303,6 +303,17 @@ impl<'a> Names<'a> {
         }
     }
 
+    /// The size of the object into which a pointer points; `None` if the dialect cannot name it.
+    pub(super) fn object_size(&self, pointer: &str) -> Option<String> {
+        match self.dialect {
+            Dialect::Cbmc | Dialect::CbmcContract => {
+                Some(format!("__CPROVER_OBJECT_SIZE({pointer})"))
+            }
+            Dialect::Acsl => Some(format!("\\block_length({pointer})")),
+            Dialect::Competition => None,
+        }
+    }
+
     /// Why a loop that writes through `base` cannot be described.
     pub(super) fn unnamed(&self, base: &Base) -> String {
         let program = self.site.program;

@@ -367,12 +367,18 @@ impl Replacement<'_> {
 
     /// The statements that lead from the entry of the loop to its head after any iteration. Each
     /// conjunct follows the havocs and definitions of all that it reads.
-    fn skipping(&mut self, conjuncts: &[Conjunct]) -> Vec<String> {
+    fn skipping(&mut self, conjuncts: &[Conjunct], wanted: &Guesses) -> Vec<String> {
         let is_late =
             |&var: &VarId| is_defined(conjuncts, var) || self.conditions.reads_memory(var);
         let assumed = conjuncts.iter().filter(|conjunct| conjunct.definition.is_none());
-        let (late, early): (Vec<_>, Vec<_>) = assumed.partition(|it| it.vars.iter().any(is_late));
-        let assume = |conjunct: &Conjunct| format!("{}({});", self.assume, conjunct.text);
+        let (late, early): (Vec<_>, Vec<_>) =
+            assumed.partition(|it| it.id.is_proposed || it.vars.iter().any(is_late));
+        let assume = |Conjunct { id, text, .. }: &Conjunct| match wanted {
+            Guesses::OnTrial(_) if id.is_proposed => {
+                format!("{}({text}) /* {} */;", self.assume, id.refutation())
+            }
+            _ => format!("{}({text});", self.assume),
+        };
         let mut statements = self.havocs.clone();
         statements.extend(early.into_iter().map(assume));
         if !self.sweeps.is_empty() {
@@ -424,35 +430,59 @@ impl Replacement<'_> {
         wanted: &Guesses,
     ) -> Result<Vec<String>, String> {
         if let Guesses::OnTrial(_) = wanted {
-            self.out.declare(format!(
-                "static void {}(int loop, int guess) {{}}\n",
-                GuessId::REFUTATION
-            ));
-            // The choice keeps one wrong guess from hiding another.
-            let choice = self.choice()?;
-            let trial = |Conjunct { id, text, .. }: &Conjunct| {
-                format!("if ({choice} && !({text})) {};", id.refutation())
-            };
-            return Ok(conjuncts.iter().map(trial).collect());
+            return self.trials(conjuncts.iter());
         }
         let conditions = conjuncts.iter().map(|it| &it.text).chain(&self.obligations);
         Ok(conditions.map(|holds| format!("{}({holds});", self.assert)).collect())
+    }
+
+    /// The statements that report each of the `conjuncts` that does not hold.
+    fn trials<'c>(
+        &mut self,
+        conjuncts: impl Iterator<Item = &'c Conjunct>,
+    ) -> Result<Vec<String>, String> {
+        self.out
+            .declare(format!("static void {}(int loop, int guess) {{}}\n", GuessId::REFUTATION));
+        // The choice keeps one wrong guess from hiding another.
+        let choice = self.choice()?;
+        let trial = |Conjunct { id, text, .. }: &Conjunct| {
+            format!("if ({choice} && !({text})) {};", id.refutation())
+        };
+        Ok(conjuncts.map(trial).collect())
+    }
+
+    /// A label like `la_word_12_3`, after the line and the column of the loop.
+    fn label(&self, word: &str) -> String {
+        let at = self.code.site.program.location(self.code.site.statement.span);
+        self.names.fresh("la", &format!("{word}_{}_{}", at.line, at.column))
+    }
+
+    fn is_made_of_goto(&self) -> bool {
+        matches!(self.code.site.statement.kind, SiteKind::Goto { .. })
     }
 
     /// Begins a loop whose rounds end with an iteration that makes an opaque call. Returns the
     /// statement that begins the next round.
     fn begin_rounds(&mut self) -> String {
         let before = self.names.fresh("la", "calls");
-        self.out
-            .line("for (;;) ")
-            .begin()
-            .text(" /* No iteration with an opaque call is skipped. */");
+        // A `for` would capture the `break` and `continue` in a loop of `goto`.
+        let (header, next_round) = if self.is_made_of_goto() {
+            let label = self.label("round");
+            (format!("{label}: "), format!("goto {label}"))
+        } else {
+            ("for (;;) ".to_owned(), "continue".to_owned())
+        };
+        self.out.line(&header).begin().text(" /* No iteration with an opaque call is skipped. */");
         self.out.line(&format!("unsigned long long {before} = {OPAQUE_CALLS};"));
-        format!("if ({OPAQUE_CALLS} != {before}) continue;")
+        format!("if ({OPAQUE_CALLS} != {before}) {next_round};")
     }
 
     fn finish(mut self, conjuncts: &[Conjunct], wanted: &Guesses) -> Result<Template, String> {
-        let (mut entry, skipping) = (self.separations()?, self.skipping(conjuncts));
+        let (mut entry, skipping) = (self.separations()?, self.skipping(conjuncts, wanted));
+        if let Guesses::OnTrial(_) = wanted {
+            // A proposed guess may become a part of a contract, which must hold initially.
+            entry.extend(self.trials(conjuncts.iter().filter(|it| it.id.is_proposed))?);
+        }
         if !self.sweeps.is_empty() {
             entry.push(format!("long long {} = 0;", self.count));
         }
@@ -464,9 +494,16 @@ impl Replacement<'_> {
         }
         self.declare(&[&entry[..], &skipping, &at_head].concat())?;
         self.out.lines(&entry);
-        self.iteration(&skipping, &at_head)?;
+        if self.is_made_of_goto() {
+            self.goto_iteration(&skipping, &at_head)?;
+        } else {
+            self.iteration(&skipping, &at_head)?;
+        }
+        if has_rounds && !self.is_made_of_goto() {
+            self.out.line("break;");
+        }
         if has_rounds {
-            self.out.line("break;").end();
+            self.out.end();
         }
 
         let mut assumptions = self.code.assumptions.clone();
@@ -485,12 +522,25 @@ impl Replacement<'_> {
         })
     }
 
+    /// Like [`Self::iteration`], for a loop of `goto`. The iteration begins behind the label of the
+    /// head, so only a complete iteration comes to that label.
+    fn goto_iteration(&mut self, skipping: &[String], at_head: &[String]) -> Result<(), String> {
+        let (choice, begin) = (self.choice()?, self.label("iteration"));
+        let Self { out, assume, .. } = self;
+        out.line(&format!("if ({choice}) ")).begin();
+        out.text(" /* Skip any number of iterations. */").lines(skipping).end();
+        out.line(&format!("goto {begin};")).line("").hole(Piece::Step).text(" ").begin();
+        out.lines(at_head).line(&format!("{assume}(0);")).end();
+        out.line(&format!("{begin}:")).line("").hole(Piece::Body);
+        Ok(())
+    }
+
     /// Prints the first iteration or, after `skipping`, a later one. `at_head` follows if it is complete.
     fn iteration(&mut self, skipping: &[String], at_head: &[String]) -> Result<(), String> {
         let (site, choice) = (self.code.site, self.choice()?);
         let Self { out, assume, names, .. } = self;
         let (later, repeats) = (names.fresh("la", "later"), names.fresh("la", "repeats"));
-        let clauses = clauses_at(site.file(), site.statement.span).expect("it is a precondition");
+        let clauses = clauses_at(site.file(), site.statement).expect("it is a precondition");
         let test = match site.file().within(&clauses.cond) {
             [] | [Token { text: "1", .. }] => Test::Never,
             _ if site.statement.kind == SiteKind::DoWhile => Test::Last,

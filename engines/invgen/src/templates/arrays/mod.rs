@@ -3,7 +3,7 @@
 //! (Flanagan and Qadeer, *Predicate Abstraction for Software Verification*, 2002).
 //!
 //! A candidate pairs an index range with a fact about the element `k`. The quantifier is implicit;
-//! see `houdini::instantiation`.
+//! see `inductiveness::instantiation`.
 
 mod conditions;
 mod facts;

@@ -12,16 +12,16 @@ use itertools::Itertools;
 
 /// A variable, by the index of its declaration, or all members with one name.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub(super) enum Entity<'a> {
+pub(crate) enum Entity<'a> {
     Variable(usize),
     Member(&'a str),
 }
 
 /// The entities that each entity meets in some operation.
-pub(super) struct Comparability<'a>(BTreeMap<Entity<'a>, Vec<Entity<'a>>>);
+pub(crate) struct Comparability<'a>(BTreeMap<Entity<'a>, Vec<Entity<'a>>>);
 
 impl<'a> Comparability<'a> {
-    pub(super) fn of(unit: UnitModel<'a>) -> Self {
+    pub(crate) fn of(unit: UnitModel<'a>) -> Self {
         let mut links = Self(BTreeMap::new());
         for (expression, _) in &unit.ast().exprs {
             let operands = match *expression {
@@ -48,7 +48,7 @@ impl<'a> Comparability<'a> {
     }
 
     /// The entities that are comparable with `entity`.
-    pub(super) fn class_of(&self, entity: Entity<'a>) -> BTreeSet<Entity<'a>> {
+    pub(crate) fn class_of(&self, entity: Entity<'a>) -> BTreeSet<Entity<'a>> {
         cfa::reachable([entity], |it| self.0.get(&it).into_iter().flatten().copied())
             .into_iter()
             .collect()

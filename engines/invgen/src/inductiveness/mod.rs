@@ -1,12 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Houdini (Flanagan and Leino, *Houdini, an Annotation Assistant for ESC/Java*, 2001): drop
-//! refuted candidates until the remaining ones are mutually inductive.
+//! The verification conditions with which [`houdini`] selects the inductive candidates, and the
+//! queries that check them.
 
 pub(crate) mod instantiation;
 pub(crate) mod loops;
 pub mod nonlinear;
-
-use std::collections::VecDeque;
 
 use algo_bmc::query::{Answer, ask};
 use cpa_core::{Cx, Stop};
@@ -23,38 +21,6 @@ pub type Candidates = Vec<Vec<TermId>>;
 
 /// A candidate with the index of its program point.
 type Candidate = (usize, TermId);
-
-/// Shrinks `candidates` to a mutually inductive subset.
-///
-/// `refute` checks one verification condition and returns candidates that it fails to establish; it
-/// may return none only if it establishes all. `assumes` tells whether a condition assumes the
-/// candidates of a point, and must therefore be rechecked when they shrink.
-///
-/// # Errors
-/// The first error of `refute`. The remaining candidates are then unproved; a later call resumes.
-fn fixpoint<C: Copy + PartialEq>(
-    candidates: &mut Candidates,
-    conditions: &[C],
-    assumes: impl Fn(C, usize) -> bool,
-    mut refute: impl FnMut(C, &Candidates) -> Result<Vec<Candidate>, Stop>,
-) -> Result<(), Stop> {
-    let mut worklist = VecDeque::from(conditions.to_vec());
-    while let Some(&condition) = worklist.front() {
-        let refuted = refute(condition, candidates)?;
-        if refuted.is_empty() {
-            worklist.pop_front();
-        }
-        for (point, fact) in refuted.into_iter().sorted() {
-            candidates[point].retain(|&other| other != fact);
-            for &other in conditions {
-                if assumes(other, point) && !worklist.contains(&other) {
-                    worklist.push_back(other);
-                }
-            }
-        }
-    }
-    Ok(())
-}
 
 /// A validity query for several claims under common assumptions.
 struct Batch<K> {
@@ -128,24 +94,5 @@ impl<K: Copy + PartialEq> Batch<K> {
                 .map(|at| self.claims[at].0)
                 .collect()
         })
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn dropping_a_candidate_rechecks_its_dependants() {
-        // Point `p + 1` supports point `p`; nothing supports point 2, and point 3 supports itself.
-        let support = [Some(1), Some(2), None, Some(3)];
-        let mut candidates = vec![vec![TermId::FALSE]; 4];
-        let refute = |point: usize, left: &Candidates| {
-            let fails = support[point].is_none_or(|by: usize| left[by].is_empty());
-            Ok(left[point].iter().filter(|_| fails).map(|&fact| (point, fact)).collect())
-        };
-        fixpoint(&mut candidates, &[0, 1, 2, 3], |point, by| support[point] == Some(by), refute)
-            .unwrap();
-        assert_eq!(candidates.iter().map(Vec::len).collect_vec(), [0, 0, 0, 1]);
     }
 }

@@ -7,23 +7,27 @@ use cfa::Span;
 
 /// The side of a statement on which code is inserted.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
-pub(super) enum Side {
+pub enum Side {
+    /// Before the statement begins.
     Before,
+    /// After the statement has ended.
     After,
 }
 
 /// A place between two statements.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
-pub(super) struct Site {
-    pub(super) statement: Span,
-    pub(super) side: Side,
+pub struct Site {
+    /// The statement next to the place.
+    pub statement: Span,
+    /// On which side of the statement the place is.
+    pub side: Side,
     /// Braces around a declaration would end its scope.
-    pub(super) is_declaration: bool,
+    pub(crate) is_declaration: bool,
 }
 
 impl Site {
     /// The edit that executes the statements `code` at this site.
-    pub(super) fn inserting(self, code: &str) -> Wrapper {
+    pub fn inserting(self, code: &str) -> Wrapper {
         let [left, right] = if self.is_declaration { ["", ""] } else { ["{", "}"] };
         let (open, close) = match self.side {
             Side::Before => (format!("{left}{code}"), right.to_owned()),
@@ -34,28 +38,19 @@ impl Site {
 }
 
 /// The statements around an operation.
-pub(super) struct Nest {
+pub(crate) struct Nest {
     /// The body of the function.
-    pub(super) body: Range,
+    pub(crate) body: Range,
     /// The innermost statement.
-    pub(super) statement: StmtRef,
+    pub(crate) statement: StmtRef,
     /// The outermost loop, if there is one.
-    pub(super) outer_loop: Option<StmtRef>,
+    pub(crate) outer_loop: Option<StmtRef>,
 }
 
 impl Nest {
     /// The statements around `offset`; `None` if it lies in no statement that evaluates anything.
-    pub(super) fn at(ast: &Ast<'_>, offset: u32) -> Option<Self> {
-        let has_offset = |&statement: &StmtRef| {
-            let (start, end) = ast.stmt_range(statement);
-            (start..end).contains(&offset)
-        };
-        let body = ast.items.iter().find_map(|item| match item {
-            Item::Function { body, .. } => Some(*body).filter(has_offset),
-            Item::Decl(_) => None,
-        })?;
-        let inner = |&outer: &StmtRef| children(ast.stmt(outer)).into_iter().find(has_offset);
-        let path = Vec::from_iter(std::iter::successors(Some(body), inner));
+    pub(crate) fn at(ast: &Ast<'_>, offset: u32) -> Option<Self> {
+        let (body, path) = statements_around(ast, offset)?;
         let statement = *path.last()?;
         if matches!(ast.stmt(statement), Stmt::Block(_) | Stmt::Case(..) | Stmt::Labeled(..)) {
             return None;
@@ -63,16 +58,26 @@ impl Nest {
         let is_loop = |&it: &StmtRef| {
             matches!(ast.stmt(it), Stmt::While(..) | Stmt::DoWhile(..) | Stmt::For { .. })
         };
-        Some(Self {
-            body: ast.stmt_range(body),
-            statement,
-            outer_loop: path.into_iter().find(is_loop),
-        })
+        Some(Self { body, statement, outer_loop: path.into_iter().find(is_loop) })
     }
 }
 
+/// The text of the function body around `offset`, and the statements around `offset`, outermost first.
+pub(crate) fn statements_around(ast: &Ast<'_>, offset: u32) -> Option<(Range, Vec<StmtRef>)> {
+    let has_offset = |&statement: &StmtRef| {
+        let (start, end) = ast.stmt_range(statement);
+        (start..end).contains(&offset)
+    };
+    let body = ast.items.iter().find_map(|item| match item {
+        Item::Function { body, .. } => Some(*body).filter(has_offset),
+        Item::Decl(_) => None,
+    })?;
+    let inner = |&outer: &StmtRef| children(ast.stmt(outer)).into_iter().find(has_offset);
+    Some((ast.stmt_range(body), std::iter::successors(Some(body), inner).collect()))
+}
+
 /// The statements directly within a statement, except the first clause of a `for`.
-pub(super) fn children(statement: &Stmt<'_>) -> Vec<StmtRef> {
+pub(crate) fn children(statement: &Stmt<'_>) -> Vec<StmtRef> {
     match statement {
         Stmt::Block(all) | Stmt::Case(_, all) => all.clone(),
         Stmt::If(arms, otherwise) => arms.iter().map(|&(_, arm)| arm).chain(*otherwise).collect(),

@@ -13,8 +13,9 @@ use cfa::types::Type;
 use cfa::{CheckedModule, IntTy, Module, Span};
 use itertools::Itertools;
 
-use super::comparability::{Comparability, Entity};
-use super::sites::{Nest, Side, Site, children};
+use crate::comparability::{Comparability, Entity};
+use crate::condition::Condition;
+use crate::sites::{Nest, Side, Site, children, statements_around};
 
 /// The most integers, and the most pointers, that are subjects at one site.
 const MAX_SUBJECTS: usize = 6;
@@ -23,30 +24,16 @@ const MAX_BOUNDS: usize = 12;
 
 /// A condition that may hold at a site.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
-pub(super) struct Candidate {
-    pub(super) site: Site,
-    /// The condition as the user would write it.
-    pub(super) text: String,
-    /// The pointers that must not be null if the condition is evaluated, outermost first.
-    pub(super) dereferenced: Vec<String>,
-    /// The operand of `cpa_bytes_left`, if the condition has one.
-    pub(super) measured: Option<String>,
-}
-
-impl Candidate {
-    /// The condition after preprocessing.
-    pub(super) fn code(&self) -> String {
-        let Some(pointer) = &self.measured else { return self.text.clone() };
-        self.text.replace(
-            &format!("cpa_bytes_left({pointer})"),
-            &format!("(__CPROVER_OBJECT_SIZE({pointer}) - __CPROVER_POINTER_OFFSET({pointer}))"),
-        )
-    }
+pub struct Candidate {
+    /// Where the condition may hold.
+    pub site: Site,
+    /// What may hold there.
+    pub condition: Condition,
 }
 
 /// Guesses the candidates in one translation unit. The semantic model resolves its names, and the
 /// module has their types.
-pub(super) struct Guesser<'a> {
+pub struct Guesser<'a> {
     checked: &'a CheckedModule,
     /// The last declaration of each name at file scope, which has the most complete type.
     globals: Vec<&'a Declaration>,
@@ -55,28 +42,43 @@ pub(super) struct Guesser<'a> {
 }
 
 impl<'a> Guesser<'a> {
-    pub(super) fn new(checked: &'a CheckedModule, file: u32, unit: UnitModel<'a>) -> Self {
+    /// The guesser for `unit`, which is the source with the index `file` in `checked`.
+    pub fn new(checked: &'a CheckedModule, file: u32, unit: UnitModel<'a>) -> Self {
         let globals = checked.declarations_at(file, u32::MAX - 1);
         Self { checked, globals, unit, comparability: Comparability::of(unit) }
     }
 
     /// The candidates for the open check at `operation`: before its statement, and before its loop.
-    pub(super) fn for_check(&self, operation: Span) -> Vec<Candidate> {
+    pub fn for_check(&self, operation: Span) -> Vec<Candidate> {
         let Some(nest) = Nest::at(self.unit.ast(), operation.start) else { return Vec::new() };
         let statements = nest.outer_loop.into_iter().chain([nest.statement]).dedup();
         statements
-            .flat_map(|it| self.scope(operation.file, &nest, it, Side::Before).guess(&nest))
+            .flat_map(|it| self.scope(operation.file, &nest, it, Side::Before).guess_for(&nest))
             .collect()
     }
 
     /// The candidates after the store at `origin`.
-    pub(super) fn for_origin(&self, origin: Span) -> Vec<Candidate> {
+    pub fn for_origin(&self, origin: Span) -> Vec<Candidate> {
         match Nest::at(self.unit.ast(), origin.start) {
             Some(nest) if matches!(self.unit.ast().stmt(nest.statement), Stmt::Expr(_)) => {
-                self.scope(origin.file, &nest, nest.statement, Side::After).guess(&nest)
+                self.scope(origin.file, &nest, nest.statement, Side::After).guess_for(&nest)
             }
             _ => Vec::new(),
         }
+    }
+
+    /// The candidates for the head of the loop whose text is `whole`. Their subjects are all that
+    /// the loop names. `inside` is the offset of a statement that sees the same names as the head.
+    pub fn for_loop(&self, whole: Span, inside: u32) -> Vec<Condition> {
+        let Some((body, path)) = statements_around(self.unit.ast(), inside) else {
+            return Vec::new();
+        };
+        let begins_there = |&it: &StmtRef| self.unit.ast().stmt_range(it).0 == inside;
+        let Some(statement) = path.into_iter().find(begins_there) else { return Vec::new() };
+        let nest = Nest { body, statement, outer_loop: None };
+        let scope = self.scope(whole.file, &nest, statement, Side::Before);
+        let is_in_loop = |it| contains((whole.start, whole.end), self.unit.ast().expr_range(it));
+        scope.guess(is_in_loop).into_iter().map(|candidate| candidate.condition).collect()
     }
 
     fn scope(&self, file: u32, nest: &Nest, statement: StmtRef, side: Side) -> Scope<'_> {
@@ -143,12 +145,15 @@ struct Scope<'a> {
 }
 
 impl<'a> Scope<'a> {
-    /// All candidates about the innermost statement of `nest`. The weaker and simpler come first.
-    fn guess(&self, nest: &Nest) -> Vec<Candidate> {
-        let is_own = |&it: &ExprRef| {
-            self.is_part_of(it, nest.statement) || self.is_part_of(it, self.statement)
-        };
-        let own = self.terms(self.expressions.iter().copied().filter(is_own));
+    /// All candidates about the innermost statement of `nest`.
+    fn guess_for(&self, nest: &Nest) -> Vec<Candidate> {
+        self.guess(|it| self.is_part_of(it, nest.statement) || self.is_part_of(it, self.statement))
+    }
+
+    /// All candidates about the expressions that `is_subject` accepts. The weaker and simpler come
+    /// first.
+    fn guess(&self, is_subject: impl Fn(ExprRef) -> bool) -> Vec<Candidate> {
+        let own = self.terms(self.expressions.iter().copied().filter(|&it| is_subject(it)));
         let subjects = own.iter().filter(|it| it.is_integer()).take(MAX_SUBJECTS);
         let pointers = own.iter().filter(|it| matches!(it.ty, Type::Pointer(_))).take(MAX_SUBJECTS);
         let integers = self.integers_near(&own);
@@ -185,7 +190,7 @@ impl<'a> Scope<'a> {
 
     fn candidate(&self, text: String, terms: &[&Term<'a>]) -> Candidate {
         let dereferenced = terms.iter().flat_map(|it| &it.dereferenced).unique().cloned().collect();
-        Candidate { site: self.site, text, dereferenced, measured: None }
+        Candidate { site: self.site, condition: Condition { text, dereferenced, measured: None } }
     }
 
     /// The comparisons of `subject` with 0, and with the lengths of the arrays among `terms`.
@@ -209,10 +214,9 @@ impl<'a> Scope<'a> {
         let size = if **element == Type::Void { 1 } else { self.module.size_of(element)? };
         let divisor = if size > 1 { format!(" / sizeof *{}", pointer.text) } else { String::new() };
         let text = format!("{} <= cpa_bytes_left({}){divisor}", count.text, pointer.text);
-        Some(Candidate {
-            measured: Some(pointer.text.clone()),
-            ..self.candidate(text, &[count, pointer])
-        })
+        let mut candidate = self.candidate(text, &[count, pointer]);
+        candidate.condition.measured = Some(pointer.text.clone());
+        Some(candidate)
     }
 
     /// The integers among `own`, then the nearest ones in the function, and the members of the

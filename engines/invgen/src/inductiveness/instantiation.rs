@@ -13,7 +13,7 @@ use itertools::Itertools;
 use rustc_hash::FxHashMap;
 use smt::{BvBin, PathFormula, SymId, TermId, Terms};
 
-use crate::houdini::Candidates;
+use crate::inductiveness::Candidates;
 use crate::memory::layout::region_symbol;
 use crate::system::Segments;
 use crate::terms::{INDEX, any_index, apply, index_symbol};

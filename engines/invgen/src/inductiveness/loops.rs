@@ -5,13 +5,14 @@
 //! every visit of their cut point.
 
 use cpa_core::{Cx, Stop};
+use houdini::Refuted;
 use itertools::Itertools;
 use smt::{TermId, Terms};
 use steps::Steps;
 
-use crate::houdini::instantiation::Goals;
-use crate::houdini::nonlinear::unproved;
-use crate::houdini::{Batch, Candidate, Candidates, fixpoint};
+use crate::inductiveness::instantiation::Goals;
+use crate::inductiveness::nonlinear::unproved;
+use crate::inductiveness::{Batch, Candidate, Candidates};
 use crate::system::TransitionSystem;
 
 /// The brief and the full step limit of a query.
@@ -57,8 +58,12 @@ impl TransitionSystem {
             // No segment ends in the initial state, so initiation would go unchecked.
             candidates[point].clear();
         }
-        let refute = |source, left: &Candidates| self.refute(cx, source, left, arithmetic);
-        fixpoint(candidates, &self.sources(), |source, point| source == Some(point), refute)?;
+        let check = |source, left: &Candidates| {
+            let refuted = self.refute(cx, source, left, arithmetic)?;
+            Ok::<_, Stop>(Refuted::AtLeast(refuted.into_iter().sorted().collect()))
+        };
+        let assumes = |source, &(point, _): &Candidate| source == Some(point);
+        houdini::keep_inductive(candidates, &self.sources(), assumes, check)?;
         let terms = &mut self.manager.borrow_mut().terms;
         for (invariant, proved) in self.invariants.iter_mut().zip(candidates) {
             let proved = terms.and_all(proved);

@@ -7,9 +7,11 @@
 //! function is not assumed for the rest of the round, so it delays only the proofs that need it.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::convert::Infallible;
 use std::sync::Arc;
 
 use cfa::NodeId;
+use houdini::Refuted;
 use steps::Cost;
 
 use super::cases::CaseId;
@@ -177,43 +179,37 @@ impl Proof {
         layers.into_iter().rev().flatten().collect()
     }
 
-    /// Whether `query` is refuted without the `unproved` candidates.
-    fn is_refuted(&self, query: QueryId, unproved: &BTreeSet<CandidateId>) -> bool {
-        self.cores[query.0]
-            .as_ref()
-            .is_some_and(|core| !core.iter().any(|it| unproved.contains(it)))
+    /// Whether `query` is refuted under the `assumed` candidates.
+    fn is_refuted(&self, query: QueryId, assumed: &BTreeSet<CandidateId>) -> bool {
+        self.cores[query.0].as_ref().is_some_and(|core| core.iter().all(|it| assumed.contains(it)))
     }
 
-    /// The candidates outside the largest set whose queries are refuted under that set itself.
-    fn unproved_candidates(&self) -> BTreeSet<CandidateId> {
-        let mut unproved = BTreeSet::new();
-        loop {
-            let known = unproved.len();
+    /// The largest set of candidates whose queries are refuted under that set itself.
+    fn proved_candidates(&self) -> BTreeSet<CandidateId> {
+        let mut candidates = BTreeSet::from_iter((0..self.standings.len()).map(CandidateId));
+        let check = |(), assumed: &BTreeSet<CandidateId>| {
             steps::charge(QUERY_VISIT_COST, self.queries.len());
-            for (&claim, queries) in &self.queries {
-                if let Claim::Candidate(candidate) = claim
-                    && !queries.iter().all(|&query| self.is_refuted(query, &unproved))
-                {
-                    unproved.insert(candidate);
-                }
-            }
-            if unproved.len() == known {
-                return unproved;
-            }
-        }
+            let is_open = |&candidate: &CandidateId| {
+                let queries = self.queries_of(Claim::Candidate(candidate));
+                !queries.iter().all(|&query| self.is_refuted(query, assumed))
+            };
+            Ok::<_, Infallible>(Refuted::All(assumed.iter().copied().filter(is_open).collect()))
+        };
+        let Ok(()) = houdini::keep_inductive(&mut candidates, &[()], |(), _| true, check);
+        candidates
     }
 
     /// The targets that are not proved so far. No execution of the scenario reaches the other targets
     /// of the conditions. `None` if nothing is proved.
     pub fn open_targets(&self) -> Option<BTreeMap<NodeId, Suspects>> {
-        let unproved = self.unproved_candidates();
-        if !self.obstacles().all(|query| self.is_refuted(query, &unproved)) {
+        let proved = self.proved_candidates();
+        if !self.obstacles().all(|query| self.is_refuted(query, &proved)) {
             return None;
         }
         let mut open = BTreeMap::<_, Suspects>::new();
         for (id, query) in self.conditions.numbered_queries() {
             if let Claim::Goal(target) = query.claim
-                && !self.is_refuted(id, &unproved)
+                && !self.is_refuted(id, &proved)
             {
                 open.entry(target).or_default().add(&query.suspects);
             }

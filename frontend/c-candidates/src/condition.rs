@@ -1,0 +1,96 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Conditions in C without side effects.
+
+use c_syntax::tokens::tokenize;
+use itertools::Itertools;
+
+/// The macro for the number of bytes from a pointer to the end of its object.
+const BYTES_LEFT: &str = "cpa_bytes_left";
+/// The words of a condition that name no variable.
+const RESERVED: [&str; 7] = [BYTES_LEFT, "char", "int", "long", "sizeof", "unsigned", "void"];
+
+/// A condition over the variables that are in scope at some place.
+#[derive(Clone, PartialEq, Eq, Hash, Debug)]
+pub struct Condition {
+    /// The condition as the user would write it.
+    pub text: String,
+    /// The pointers that must not be null if the condition is evaluated, outermost first.
+    pub dereferenced: Vec<String>,
+    /// The operand of `cpa_bytes_left`, if the condition has one.
+    pub measured: Option<String>,
+}
+
+impl Condition {
+    /// The conjuncts of one line in the description of an abstract state. A comment has none.
+    pub fn of_fact(fact: &str) -> Vec<Self> {
+        if fact.starts_with("//") {
+            return Vec::new();
+        }
+        let conjuncts =
+            if fact.contains(" || ") { vec![fact] } else { fact.split(" && ").collect() };
+        let condition = |text: &str| Self {
+            text: text.to_owned(),
+            dereferenced: Vec::new(),
+            measured: measured_pointer(text).map(str::to_owned),
+        };
+        conjuncts.into_iter().map(condition).collect()
+    }
+
+    /// The text with `expand(p)` in place of `cpa_bytes_left(p)`.
+    pub fn with_bytes_left(&self, expand: impl FnOnce(&str) -> String) -> String {
+        match &self.measured {
+            Some(pointer) => {
+                self.text.replace(&format!("{BYTES_LEFT}({pointer})"), &expand(pointer))
+            }
+            None => self.text.clone(),
+        }
+    }
+
+    /// The condition after preprocessing.
+    pub fn code(&self) -> String {
+        self.with_bytes_left(|pointer| {
+            format!("(__CPROVER_OBJECT_SIZE({pointer}) - __CPROVER_POINTER_OFFSET({pointer}))")
+        })
+    }
+
+    /// The names of the variables that the condition reads, without those of members.
+    pub fn variables(&self) -> Vec<&str> {
+        let tokens = tokenize(&self.text);
+        let is_member = |start: usize| {
+            let before = &self.text[..start];
+            before.ends_with('.') || before.ends_with("->")
+        };
+        let is_word =
+            |text: &str| text.starts_with(|first: char| first.is_alphabetic() || first == '_');
+        let words = tokens.iter().filter(|token| is_word(token.text) && !is_member(token.start));
+        words.map(|token| token.text).filter(|word| !RESERVED.contains(word)).unique().collect()
+    }
+}
+
+/// The operand of the first `cpa_bytes_left` in `text`.
+fn measured_pointer(text: &str) -> Option<&str> {
+    let (_, rest) = text.split_once(&format!("{BYTES_LEFT}("))?;
+    let mut depth = 1;
+    let closes = |character: char| {
+        match character {
+            '(' => depth += 1,
+            ')' => depth -= 1,
+            _ => {}
+        }
+        depth == 0
+    };
+    Some(&rest[..rest.find(closes)?])
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_guarded_fact_stays_whole() {
+        let fact = "!(*rows)->cells || 4 * (long long)t->n <= cpa_bytes_left((*rows)->cells)";
+        let [condition] = &Condition::of_fact(fact)[..] else { panic!("it is one condition") };
+        assert_eq!(condition.measured.as_deref(), Some("(*rows)->cells"));
+        assert_eq!(condition.variables(), ["rows", "t"]);
+    }
+}
