@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Interprocedural side-effect analysis of loops (mod(B) in section 3.1 of the paper).
+//! The side effects of loops (mod(B) in section 3.1 of the paper), from [`cfa_analysis::effects`].
 //!
 //! A grafted summary must over-approximate the CFA. An emitted one must over-approximate the C
 //! program, which does more: it performs dead stores, assigns variables of unsupported types, and
@@ -13,7 +13,7 @@ use cfa::{
     EdgeId, FuncId, HavocOrigin, LoopGraph, NodeId, Op, Program, Scope, Span, UndefinedFunctions,
     VarId,
 };
-use cfa_analysis::ModRef;
+use cfa_analysis::effects::{ModRef, OpEffect};
 
 use crate::emit::File;
 use crate::loops::{Obligations, Purpose};
@@ -356,7 +356,7 @@ impl<'p> Facts<'p> {
 
     pub(crate) fn effects(&self, graph: &LoopGraph) -> Effects {
         let program = self.program;
-        let mut direct = cfa_analysis::Effects::default();
+        let mut direct = cfa_analysis::effects::Effects::default();
         for &edge in graph.nodes.iter().flat_map(|&node| &program.node(node).leaving) {
             direct.add_operation(&program.exprs, self.op(edge));
         }
@@ -370,7 +370,7 @@ impl<'p> Facts<'p> {
         let edges = || nodes.iter().flat_map(|&node| program.node(node).leaving.iter().copied());
         let is_global = |var: &VarId| program.var(*var).scope == Scope::Global;
         let is_input = |op: &Op| matches!(op, Op::Havoc { origin, .. } if *origin != HavocOrigin::Uninitialised);
-        let is_store = |op: &Op| op.accessed().is_some() && op.written().is_none();
+        let is_store = |op: &Op| OpEffect::of(op).store.is_some();
         // Callees, even recursive ones, write the locals of other activations.
         let mut vars = direct.writes;
         vars.extend(all.writes.iter().copied().filter(is_global));
@@ -382,8 +382,7 @@ impl<'p> Facts<'p> {
             violates: nodes.iter().any(|node| self.targets.contains(node)),
             inputs: edges().any(|edge| is_input(self.op(edge))),
             memory: all.frees || !all.regions().is_empty(),
-            allocates: edges()
-                .any(|edge| matches!(self.op(edge), Op::Alloc { .. } | Op::Free { .. })),
+            allocates: all.frees || !all.allocations.is_empty(),
             globals: all.vars().any(|var| is_global(&var)),
         }
     }

@@ -49,7 +49,7 @@ pub(crate) fn hiding_checks<'c>(
         calls.entry(edges[at].span).or_default().push(at);
     }
     let [fatal, open] = [proved, open].map(|checks| fatal_checks_by_edge(checked, &calls, checks));
-    let pairs = Vec::from_iter(call_edges.filter_map(|at| Some((module.func_of(at), callee(at)?))));
+    let graph = CallGraph::of_edges(module, call_edges);
     let callees_of = |operand: &Range<usize>, other: &Range<usize>| {
         // Some edges of an argument have the place of the call that takes it, which follows all operands.
         let inner = edges[other.start].span;
@@ -66,9 +66,8 @@ pub(crate) fn hiding_checks<'c>(
             .copied();
         operand.clone().chain(copies).filter_map(callee)
     };
-    let callers = pairs.iter().map(|&(caller, callee)| (callee, caller));
     let own = open.iter().map(|(&at, checks)| (module.func_of(at), checks[0]));
-    let failing = spread(&CallGraph::from_calls(module.funcs.len(), callers), own.collect());
+    let failing = spread(own.collect(), |func| graph.callers(func));
     let (mut found, mut called) = (BTreeMap::new(), Vec::new());
     for (_, operands) in checked.unsequenced.iter().enumerate().filter(|it| !is_covered(it.0)) {
         let direct = open.range(operands.left.clone()).map(|(_, checks)| checks[0]);
@@ -83,7 +82,7 @@ pub(crate) fn hiding_checks<'c>(
             called.extend(callees_of(&operands.right, &operands.left).map(|func| (func, earlier)));
         }
     }
-    let hidden = spread(&CallGraph::from_calls(module.funcs.len(), pairs), called);
+    let hidden = spread(called, |func| graph.callees(func));
     let guarded = fatal
         .iter()
         .flat_map(|(&at, checks)| checks.iter().map(move |&check| (module.func_of(at), check)));
@@ -98,17 +97,17 @@ pub(crate) fn hiding_checks<'c>(
     found
 }
 
-/// The functions that are reachable in `graph` from the functions in `waiting`, each with the check
+/// The functions that are reachable by `successors` from those in `waiting`, each with the check
 /// of a function from which it is reached.
-fn spread<'c>(
-    graph: &CallGraph,
+fn spread<'c, 'g>(
     mut waiting: Vec<(FuncId, &'c Check)>,
+    successors: impl Fn(FuncId) -> &'g [FuncId],
 ) -> BTreeMap<FuncId, &'c Check> {
     let mut reached = BTreeMap::new();
     while let Some((func, earlier)) = waiting.pop() {
         if let Entry::Vacant(entry) = reached.entry(func) {
             entry.insert(earlier);
-            waiting.extend(graph.callees(func).iter().map(|&callee| (callee, earlier)));
+            waiting.extend(successors(func).iter().map(|&next| (next, earlier)));
         }
     }
     reached

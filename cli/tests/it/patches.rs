@@ -376,6 +376,31 @@ fn contracts_have_what_their_provers_need() {
     assert!(cbmc.contains("--dfcc"), "{cbmc}");
 }
 
+/// WP rejects the range `[..]` of a pointer, and lets a function without `assigns` write everything.
+#[test]
+fn acsl_frames_cover_a_moving_pointer_and_a_call_in_the_condition() {
+    let moving_pointer = "static char page[2000];
+        int main(int argc, char **argv) {
+          if (argc < 1 || argc > 2000) return 1;
+          char *p = page, *end = page + argc;
+          while (p < end) *p++ = ' ';
+        }";
+    let helper = "extern char line[2000];
+        static int is_blank(char c) { return c == ' ' || c == '\\t'; }
+        int main(void) { int i = 0; while (i < 2000 && is_blank(line[i])) i++; return i == 0; }";
+    for (source, expected) in [
+        (
+            moving_pointer,
+            "assigns p, \\at(p, LoopEntry)[-0x7fffffffffffffff .. 0x7fffffffffffffff];",
+        ),
+        (helper, "loop assigns i;"),
+        (helper, "/*@ assigns \\nothing; */\nstatic int is_blank(char c);"),
+    ] {
+        let acsl = emitted_with(source, &["--checks", "default", "--annotate", "acsl"]);
+        assert!(acsl.contains(expected), "{expected} in {acsl}");
+    }
+}
+
 #[test]
 fn memory_abstraction_misses_no_write_behind_a_name_that_is_used_twice() {
     let check = "if (g[0] > 7) reach_error();";

@@ -10,7 +10,7 @@ use std::fmt::Write as _;
 
 use cfa::{BlockId, EdgeId, FuncId, LoopId, NodeId, Op, Program, RegionId, Scope, VarId};
 
-use crate::{Effects, ModRef};
+use crate::effects::{Effects, ModRef};
 
 /// Which parts of a program become BAM blocks.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]

@@ -10,6 +10,8 @@ use cfa::{CheckedModule, FuncId, Module, Op, Program};
 pub struct CallGraph {
     /// The direct callees of each function, sorted and without duplicates.
     callees: Vec<Vec<FuncId>>,
+    /// The direct callers of each function, sorted and without duplicates.
+    callers: Vec<Vec<FuncId>>,
     components: Vec<u32>,
 }
 
@@ -21,7 +23,13 @@ impl CallGraph {
 
     /// The call graph of a module.
     pub fn of_module(module: &Module) -> Self {
-        let operations = module.graph.edges.iter().map(|it| (module.graph.func(it.src), &it.op));
+        Self::of_edges(module, 0..module.graph.edges.len())
+    }
+
+    /// The call graph of the edges of a module with the given indices.
+    pub fn of_edges(module: &Module, edges: impl IntoIterator<Item = usize>) -> Self {
+        let operations =
+            edges.into_iter().map(|at| (module.func_of(at), &module.graph.edges[at].op));
         Self::from_operations(module.funcs.len(), operations)
     }
 
@@ -45,17 +53,24 @@ impl CallGraph {
     }
 
     /// The call graph of a number of `functions`, from pairs of caller and callee.
-    pub fn from_calls(functions: usize, calls: impl IntoIterator<Item = (FuncId, FuncId)>) -> Self {
+    pub(crate) fn from_calls(
+        functions: usize,
+        calls: impl IntoIterator<Item = (FuncId, FuncId)>,
+    ) -> Self {
         let mut callees = vec![Vec::new(); functions];
         for (caller, callee) in calls {
             callees[caller.index()].push(callee);
         }
-        for list in &mut callees {
+        let mut callers = vec![Vec::new(); functions];
+        for (caller, list) in callees.iter_mut().enumerate() {
             list.sort_unstable();
             list.dedup();
+            for callee in list.iter() {
+                callers[callee.index()].push(FuncId::new(caller));
+            }
         }
         let successor = |func: usize, at: usize| callees[func].get(at).map(|callee| callee.index());
-        Self { components: cfa::components(functions, successor), callees }
+        Self { components: cfa::components(functions, successor), callees, callers }
     }
 
     /// The direct callees of a function, in ascending order.
@@ -63,9 +78,29 @@ impl CallGraph {
         &self.callees[func.index()]
     }
 
+    /// The direct callers of a function, in ascending order.
+    pub fn callers(&self, func: FuncId) -> &[FuncId] {
+        &self.callers[func.index()]
+    }
+
     /// The `roots` and their transitive callees.
     pub fn reachable(&self, roots: impl IntoIterator<Item = FuncId>) -> BTreeSet<FuncId> {
-        cfa::reachable(roots, |func| self.callees(func).iter().copied()).into_iter().collect()
+        self.reachable_through(roots, |_| true)
+    }
+
+    /// The `roots` and the functions that they reach by calls whose callees satisfy `is_followed`.
+    pub fn reachable_through(
+        &self,
+        roots: impl IntoIterator<Item = FuncId>,
+        is_followed: impl Fn(FuncId) -> bool,
+    ) -> BTreeSet<FuncId> {
+        let followed = |func| self.callees(func).iter().copied().filter(|&it| is_followed(it));
+        cfa::reachable(roots, followed).into_iter().collect()
+    }
+
+    /// The `goals` and their transitive callers.
+    pub fn reaching(&self, goals: impl IntoIterator<Item = FuncId>) -> BTreeSet<FuncId> {
+        cfa::reachable(goals, |func| self.callers(func).iter().copied()).into_iter().collect()
     }
 
     /// The number of the strongly connected component of a function.

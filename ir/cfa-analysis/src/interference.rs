@@ -8,14 +8,16 @@
 use std::collections::BTreeSet;
 
 use cfa::{
-    Behaviour, CheckedModule, Construct, ExprId, ExprKind, FuncId, Linkage, Module, ObjectId,
-    ObjectOp, Op, PointerExpr, Role, Scope, VarId,
+    Behaviour, CheckedModule, Construct, ExprId, FuncId, Linkage, Module, ObjectId, ObjectOp, Op,
+    Role, Scope, VarId,
 };
 use fixedbitset::FixedBitSet;
 use rustc_hash::FxHashSet;
 use serde::{Deserialize, Serialize};
 
 use crate::CallGraph;
+use crate::effects::{Effects, ModRef, TrackedVariables};
+use crate::subexpressions::for_each_object;
 
 /// How much of the program's state unanalysed code may change. Each level includes those before it.
 #[derive(
@@ -67,52 +69,6 @@ pub struct Interference {
     may_jump: bool,
 }
 
-/// The globals that some functions write by name.
-#[derive(Default)]
-struct Writes {
-    variables: FixedBitSet,
-    objects: FxHashSet<ObjectId>,
-    /// Whether the functions have a construct that may write anything.
-    has_unknown: bool,
-    frees: bool,
-}
-
-impl Writes {
-    fn has_variable(&self, var: VarId) -> bool {
-        self.has_unknown || self.variables.contains(var.index())
-    }
-
-    fn has_object(&self, object: ObjectId) -> bool {
-        self.has_unknown || self.objects.contains(&object)
-    }
-
-    fn add(&mut self, module: &Module, op: &Op) {
-        self.variables.extend(op.written().map(|var| var.index()));
-        let mut address = None;
-        match op {
-            Op::Store { addr, .. } | Op::Zero { addr, .. } => address = Some(*addr),
-            Op::Free { .. } => self.frees = true,
-            Op::Unsupported { construct } => {
-                self.has_unknown |= !construct.is_call();
-                self.frees = true;
-            }
-            _ => match op.as_object() {
-                Some(ObjectOp::Copy { to, .. } | ObjectOp::Fill { to, .. }) => address = Some(*to),
-                Some(ObjectOp::When(_, inner) | ObjectOp::UnlessSameObject(_, inner)) => {
-                    self.add(module, inner);
-                }
-                Some(ObjectOp::Close(_)) => self.frees = true,
-                _ => {}
-            },
-        }
-        if let Some(address) = address {
-            for_each_object(module, address, &mut FxHashSet::default(), &mut |object| {
-                self.objects.insert(object);
-            });
-        }
-    }
-}
-
 impl Interference {
     /// Analyses the module of a program.
     pub fn new(checked: &CheckedModule) -> Self {
@@ -151,43 +107,39 @@ impl Interference {
         let mut startup = FixedBitSet::with_capacity(edges.len());
         startup.extend(module.startup_edges());
         let mut defined = FxHashSet::default();
-        let [mut by_callable, mut by_exported, mut by_any]: [Writes; 3] = Default::default();
-        by_callable.has_unknown = has_asynchronous;
-        for (at, edge) in edges.iter().enumerate() {
-            if matches!(edge.op, Op::Skip | Op::Assume { .. }) {
-                continue;
-            }
-            let func = module.graph.func(edge.src);
-            if startup.contains(at) {
-                if let Op::Assign { var, .. } = edge.op
-                    && checked.is_users(edge.span)
-                {
-                    defined.insert(var);
-                }
-                continue;
-            }
-            by_any.add(module, &edge.op);
-            if has_foreign && exported.contains(&func) {
-                by_exported.add(module, &edge.op);
-            }
-            // The library may write what its models do.
-            if callable.contains(&func) {
-                by_callable.add(module, &edge.op);
-            } else if module.is_model(func) {
-                by_callable.variables.extend(edge.op.written().map(|var| var.index()));
+        for edge in startup.ones().map(|at| &edges[at]) {
+            if let Op::Assign { var, .. } = edge.op
+                && checked.is_users(edge.span)
+            {
+                defined.insert(var);
             }
         }
+        let tracked = TrackedVariables::new(module, |var| defined.contains(&var));
+        let mod_ref = ModRef::of_edges(module, &module.graph, startup.zeroes(), &tracked);
+        let functions = (0..module.funcs.len()).map(FuncId::new);
+        let by_any = mod_ref.of_bodies(functions.clone());
+        let by_exported = mod_ref.of_bodies(exported.into_iter().filter(|_| has_foreign));
+        let mut by_callable = mod_ref.of_bodies(callable.iter().copied());
+        by_callable.writes_anything |= has_asynchronous;
+        // The library may write what its models do.
+        let by_models = mod_ref.of_bodies(functions.filter(|&func| module.is_model(func)));
+        by_callable.writes.extend(by_models.writes);
+        let writes_variable =
+            |code: &Effects, var| code.writes_anything || code.writes.contains(&var);
+        let writes_object = |code: &Effects, object| {
+            code.writes_anything || code.written_objects.named.contains(&object)
+        };
 
         let of_variable = |(index, var): (usize, &cfa::Var)| {
             let id = VarId::new(index);
             let is_own = defined.contains(&id)
                 && !var.temporary
                 && matches!(var.role, Role::Ordinary | Role::StaticLocal);
-            if !is_own || by_callable.has_variable(id) {
+            if !is_own || writes_variable(&by_callable, id) {
                 Damage::Call
-            } else if has_foreign && var.is_external || by_exported.has_variable(id) {
+            } else if has_foreign && var.is_external || writes_variable(&by_exported, id) {
                 by_name
-            } else if by_any.has_variable(id) {
+            } else if writes_variable(&by_any, id) {
                 Damage::Thread
             } else {
                 Damage::All
@@ -200,9 +152,9 @@ impl Interference {
                 Damage::Pointer
             } else if object.scope != Scope::Global {
                 Damage::All
-            } else if object.visible.is_none() || by_callable.has_object(id) {
+            } else if object.visible.is_none() || writes_object(&by_callable, id) {
                 Damage::Call
-            } else if by_exported.has_object(id) {
+            } else if writes_object(&by_exported, id) {
                 by_name
             } else {
                 Damage::Thread
@@ -216,12 +168,13 @@ impl Interference {
         let is_jump = |(name, func): &(std::sync::Arc<str>, FuncId)| {
             callable.contains(func) && is_long_jump(name)
         };
+        let releases = by_callable.frees || by_callable.closes || by_callable.unsupported;
         Self {
             variables: module.vars.iter().enumerate().map(of_variable).collect(),
             objects: module.objects.iter().enumerate().map(of_object).collect(),
             later: calls.reachable(called_after(module, &starts)),
             has_start: !starts.is_empty(),
-            may_free: is_lasting || by_callable.frees || taken.iter().any(is_undefined),
+            may_free: is_lasting || releases || taken.iter().any(is_undefined),
             may_jump: checked.mentions.iter().any(is_jump)
                 || is_lasting && checked.mentions.iter().any(|(name, _)| returns_twice(name))
                 || taken.iter().any(|func| is_long_jump(&module.funcs[func.index()].name)),
@@ -356,38 +309,11 @@ pub fn copied_addresses(
     }
     let (mut found, mut seen) = (FxHashSet::default(), FxHashSet::default());
     for value in copied {
-        for_each_object(module, value, &mut seen, &mut |object| {
+        for_each_object(&module.exprs, value, &mut seen, &mut |object| {
             found.insert(object);
         });
     }
     found
-}
-
-/// The objects whose addresses occur in an expression. An object may be listed several times.
-pub fn objects_in(module: &Module, expr: ExprId) -> Vec<ObjectId> {
-    let mut objects = Vec::new();
-    for_each_object(module, expr, &mut FxHashSet::default(), &mut |object| objects.push(object));
-    objects
-}
-
-/// Visits the objects whose addresses occur in an expression, outside the parts that were `seen`.
-fn for_each_object(
-    module: &Module,
-    expr: ExprId,
-    seen: &mut FxHashSet<ExprId>,
-    visit: &mut impl FnMut(ObjectId),
-) {
-    match module.exprs.get(expr).kind {
-        ExprKind::Pointer(PointerExpr::Address(object, _)) => visit(object),
-        ExprKind::Const(_) | ExprKind::Var(_) => {}
-        _ => {
-            if seen.insert(expr) {
-                for operand in module.exprs.operands(expr) {
-                    for_each_object(module, operand, seen, visit);
-                }
-            }
-        }
-    }
 }
 
 /// The callees of the calls that may follow one of the edges `starts`, in its function or in a caller.

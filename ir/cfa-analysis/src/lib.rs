@@ -6,15 +6,15 @@
 //! ```
 //! let text = "int g; void set(void) { g = 1; } int main(void) { set(); return g; }".into();
 //! let program = cfa_c::load(&[cfa::Source { name: "a.c".into(), text }], &Default::default())?;
-//! let mod_ref = cfa_analysis::ModRef::new(&program);
+//! let mod_ref = cfa_analysis::effects::ModRef::new(&program);
 //! let set = program.find_func("set").expect("it is defined");
 //! assert_eq!(mod_ref.call_graph().callees(program.main), [set]);
 //! assert!(mod_ref.of_calls([set]).writes.iter().any(|&var| &*program.var(var).name == "g"));
 //! # Ok::<(), Box<dyn std::error::Error>>(())
 //! ```
 //!
-//! - [`CallGraph`]: callees, reachable functions and recursion.
-//! - [`ModRef`], [`Effects`]: the variables and regions that code may read and write.
+//! - [`CallGraph`]: callees, callers and recursion.
+//! - [`effects`]: what operations, loops and calls may read, write, allocate, free and call.
 //! - [`memory`]: points-to sets, regions, and dependence on the placement of objects.
 //! - [`Interference`]: the storage that code outside the graph cannot change.
 //! - [`stack_slots`]: the allocations on the stack that each end of a lifetime concerns.
@@ -24,9 +24,9 @@
 
 mod blocks;
 mod call_graph;
+pub mod effects;
 mod interference;
 pub mod memory;
-mod mod_ref;
 pub mod outline;
 mod pending_values;
 pub mod stack_slots;
@@ -35,9 +35,7 @@ mod subexpressions;
 pub use blocks::{Block, BlockKind, Blocks, Partitioning};
 pub use call_graph::CallGraph;
 pub use interference::{
-    Damage, Interference, copied_addresses, entry_points, objects_in, starts_foreign_code,
-    taken_functions,
+    Damage, Interference, copied_addresses, entry_points, starts_foreign_code, taken_functions,
 };
-pub use mod_ref::{Effects, ModRef};
 pub use pending_values::PendingValues;
 pub use subexpressions::expressions_containing;

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Finds the expressions that contain certain others, in one sweep over all of them.
+//! Finds the expressions that contain certain others, and the addresses within an expression.
 
-use cfa::{ExprId, Exprs};
+use cfa::{ExprId, ExprKind, Exprs, ObjectId, PointerExpr};
 use fixedbitset::FixedBitSet;
+use rustc_hash::FxHashSet;
 
 /// The indices of the expressions that are or contain one for which `is_wanted` holds.
 pub fn expressions_containing(exprs: &Exprs, is_wanted: impl Fn(ExprId) -> bool) -> FixedBitSet {
@@ -13,4 +14,31 @@ pub fn expressions_containing(exprs: &Exprs, is_wanted: impl Fn(ExprId) -> bool)
         }
     }
     found
+}
+
+/// The objects whose addresses occur in an expression. An object may be listed several times.
+pub(crate) fn objects_in(exprs: &Exprs, expr: ExprId) -> Vec<ObjectId> {
+    let mut objects = Vec::new();
+    for_each_object(exprs, expr, &mut FxHashSet::default(), &mut |object| objects.push(object));
+    objects
+}
+
+/// Visits the objects whose addresses occur in an expression, outside the parts that were `seen`.
+pub(crate) fn for_each_object(
+    exprs: &Exprs,
+    expr: ExprId,
+    seen: &mut FxHashSet<ExprId>,
+    visit: &mut impl FnMut(ObjectId),
+) {
+    match exprs.get(expr).kind {
+        ExprKind::Pointer(PointerExpr::Address(object, _)) => visit(object),
+        ExprKind::Const(_) | ExprKind::Var(_) => {}
+        _ => {
+            if seen.insert(expr) {
+                for operand in exprs.operands(expr) {
+                    for_each_object(exprs, operand, seen, visit);
+                }
+            }
+        }
+    }
 }

@@ -11,9 +11,10 @@ use cfa::builder::Adjacency;
 use cfa::cursor::Builder;
 use cfa::objects::Query;
 use cfa::{
-    AllocKind, BinOp, CmpOp, EdgeId, ExprId, ExprKind, Module, NodeId, ObjectId, Op, RegionId,
-    Scope, VarId,
+    AllocKind, BinOp, CmpOp, EdgeId, ExprId, ExprKind, Exprs, IntTy, Module, NodeId, ObjectId, Op,
+    RegionId, Scope, Var, VarId,
 };
+use cfa_analysis::effects::OpEffect;
 use itertools::Itertools;
 
 use crate::iteration::Plans;
@@ -93,6 +94,19 @@ pub struct Permit {
     /// A bit-field that may be written besides the bytes at `start`. In the permit that a write
     /// needs, the bit-field to which the written bytes belong.
     pub bit_field: Option<BitField>,
+}
+
+impl Permit {
+    /// The permission that `op` needs: to write a range, or to free or close an object. `None` if it
+    /// does neither.
+    pub fn needed_by(op: &Op, exprs: &mut Exprs, vars: &[Var], size_type: IntTy) -> Option<Self> {
+        let effect = OpEffect::of(op);
+        let (start, size) = match effect.store {
+            Some(store) => (store.address, Some(store.size.in_bytes(exprs, vars, size_type))),
+            None => (effect.released()?, None),
+        };
+        Some(Self { start, size, bit_field: None })
+    }
 }
 
 /// A bit-field in memory.

@@ -278,14 +278,9 @@ fn unknown_jumps(module: &Module, annotations: &Annotations) -> Vec<(usize, Havo
 /// The call edges through which a `longjmp` may unwind: those whose callee is one of the functions
 /// `origins`, or calls one directly or indirectly.
 fn unwinding_calls(module: &Module, origins: impl IntoIterator<Item = FuncId>) -> BTreeSet<usize> {
-    let callee = |at: usize| match module.graph.edges[at].op {
-        Op::Call { callee, .. } => Some((at, callee)),
-        _ => None,
-    };
-    let calls = Vec::from_iter((0..module.graph.edges.len()).filter_map(callee));
-    let reversed = calls.iter().map(|&(at, callee)| (callee, module.func_of(at)));
-    let left = CallGraph::from_calls(module.funcs.len(), reversed).reachable(origins);
-    calls.into_iter().filter(|(_, callee)| left.contains(callee)).map(|(at, _)| at).collect()
+    let left = CallGraph::of_module(module).reaching(origins);
+    let unwinds = |&at: &usize| matches!(module.graph.edges[at].op, Op::Call { callee, .. } if left.contains(&callee));
+    (0..module.graph.edges.len()).filter(unwinds).collect()
 }
 
 fn assumptions(annotations: &Annotations, calls: &BTreeSet<usize>) -> Vec<String> {

@@ -21,7 +21,8 @@ use cfa::{
     AllocKind, BinOp, ExprId, ExprKind, FuncId, FunctionRole, HavocOrigin, IntTy, Module, ObjectId,
     ObjectOp, Op, Options, RegionId, Scope, VarId,
 };
-use cfa_analysis::{CallGraph, expressions_containing};
+use cfa_analysis::effects::{Bodies, OpEffect, Size, read_variables};
+use cfa_analysis::expressions_containing;
 use itertools::Itertools;
 
 use crate::survey::Surveys;
@@ -297,8 +298,7 @@ pub(crate) fn confine(
     let initialised = initialised(module, &startup);
     let uses_static = |module: &Module, op: &Op| {
         let objects = accesses(op).into_iter().flat_map(|(pointer, _)| objects_of(pointer));
-        let vars =
-            op.operands().into_iter().flat_map(|id| module.exprs.vars(id)).chain(op.written());
+        let vars = read_variables(&module.exprs, op).into_iter().chain(op.written());
         let mut used = objects
             .filter_map(|it| provenance.objects[it].declared)
             .map(Static::Object)
@@ -307,10 +307,8 @@ pub(crate) fn confine(
     };
     let mut edges = module.reachable_edges();
     edges.retain(|at| startup.binary_search(at).is_err());
-    let calls = CallGraph::from_operations(
-        module.funcs.len(),
-        edges.iter().map(|&at| (module.func_of(at), &module.graph.edges[at].op)),
-    );
+    let bodies = Bodies::new(module, &module.graph, edges.iter().copied());
+    let calls = bodies.call_graph();
     let early = calls.reachable(annotations.linker.early.iter().copied());
     let touches = |op: &Op| {
         accesses(op)
@@ -318,23 +316,17 @@ pub(crate) fn confine(
             .flat_map(|&(it, _)| sections_of(it))
             .any(|(_, it)| it == Contents::Statics)
     };
-    let writers = BTreeSet::from_iter(
-        edges
-            .iter()
-            .filter(|&&at| touches(&module.graph.edges[at].op))
-            .map(|&at| module.func_of(at)),
-    );
+    let writers = bodies.functions_with(|at| touches(&module.graph.edges[at].op));
     // A function that neither is nor calls one of those counts as one step.
     // A dispatcher uses nothing while its handlers are masked.
     let leads_to_writer = |func: FuncId| {
         let is_dispatcher = module.funcs[func.index()].role == FunctionRole::Dispatcher;
-        !writers.is_empty() && (is_dispatcher || !calls.reachable([func]).is_disjoint(&writers))
+        !writers.is_empty() && (is_dispatcher || writers.contains(&func))
     };
     let leading = BTreeSet::from_iter(
         calls.reachable([module.main]).into_iter().filter(|&it| leads_to_writer(it)),
     );
-    let users = edges.iter().filter(|&&at| uses_static(module, &module.graph.edges[at].op));
-    let users = BTreeSet::from_iter(users.map(|&at| module.func_of(at)));
+    let users = bodies.functions_with(|at| uses_static(module, &module.graph.edges[at].op));
     let are_used = module.ghost("(statics are used)", IntTy::INT, Scope::Global);
     let [clear, set] =
         [0, 1].map(|it| Op::Assign { var: are_used, value: module.exprs.constant(IntTy::INT, it) });
@@ -343,7 +335,7 @@ pub(crate) fn confine(
         let (op, func) = (module.graph.edges[at].op.clone(), module.func_of(at));
         let is_use = match op {
             Op::Call { callee, .. } if leading.contains(&func) && !leading.contains(&callee) => {
-                !calls.reachable([callee]).is_disjoint(&users)
+                users.contains(&callee)
             }
             _ => false,
         } || (leading.contains(&func) || early.contains(&func))
@@ -423,28 +415,15 @@ struct Access {
     is_write: bool,
 }
 
-#[derive(Clone, Copy)]
-enum Size {
-    OfVar(VarId),
-    OfValue(ExprId),
-    Bytes(ExprId),
-}
-
 /// The accesses of an operation, with their addresses. The check of a range precedes each copy and fill.
 fn accesses(op: &Op) -> Vec<(ExprId, Access)> {
-    let access = |size, is_write| Access { size, is_write };
-    match (op, op.as_object()) {
-        (&Op::Load { var, addr, .. }, _) => vec![(addr, access(Size::OfVar(var), false))],
-        (&Op::Store { addr, value, .. }, _) => vec![(addr, access(Size::OfValue(value), true))],
-        (_, Some(&ObjectOp::Check(Check::Access { pointer, bytes, write }))) => {
-            vec![(pointer, access(Size::Bytes(bytes), write))]
-        }
-        (_, Some(&ObjectOp::Fill { to, size, .. })) => vec![(to, access(Size::Bytes(size), true))],
-        (_, Some(&ObjectOp::Copy { to, from, size, .. })) => {
-            vec![(from, access(Size::Bytes(size), false)), (to, access(Size::Bytes(size), true))]
-        }
-        _ => Vec::new(),
+    if let Some(&ObjectOp::Check(Check::Access { pointer, bytes, write })) = op.as_object() {
+        return vec![(pointer, Access { size: Size::Bytes(bytes), is_write: write })];
     }
+    let OpEffect { load, store, .. } = OpEffect::of(op);
+    let load = load.map(|it| (it.address, Access { size: it.size, is_write: false }));
+    let store = store.map(|it| (it.address, Access { size: it.size, is_write: true }));
+    load.into_iter().chain(store).collect()
 }
 
 /// Emits run-time tests that make an access through `pointer` unsupported if it uses a linker
@@ -457,11 +436,8 @@ fn confine_access(
     (section, contents): (VarId, Contents),
     are_used: VarId,
 ) {
-    let bytes = match access.size {
-        Size::OfVar(var) => code.module.word((code.module.vars[var.index()].ty.bits / 8).into()),
-        Size::OfValue(value) => code.module.word((code.module.exprs.ty(value).bits / 8).into()),
-        Size::Bytes(bytes) => bytes,
-    };
+    let Module { exprs, vars, machine, .. } = &mut *code.module;
+    let bytes = access.size.in_bytes(exprs, vars, machine.size_type());
     let is_valid = code.query(Query::Accessible { bytes, write: false }, pointer);
     let other = code.module.read(section);
     let is_its = code.query(Query::SameObject { other }, pointer);

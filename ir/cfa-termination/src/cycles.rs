@@ -49,7 +49,7 @@ pub(crate) enum Shape {
 /// going. Each cycle precedes the cycles nested in it.
 pub(crate) fn find(module: &Module, overview: &Overview) -> Vec<Cycle> {
     let edges = &module.graph.edges;
-    let reachable = overview.edges.iter().flatten().map(|&at| (edges[at].dst.index(), at));
+    let reachable = overview.bodies.all().map(|at| (edges[at].dst.index(), at));
     let entering = Adjacency::with_items(module.graph.len(), reachable);
     let (leaving, mut cycles) = (module.graph.leaving(), Vec::new());
     for func in (0..module.funcs.len()).map(FuncId::new) {
@@ -60,7 +60,7 @@ pub(crate) fn find(module: &Module, overview: &Overview) -> Vec<Cycle> {
             continue;
         }
         let is_wanted = |edges: &[usize]| is_users || overview.is_kept_going(module, edges);
-        let own = &overview.edges[func.index()];
+        let own = overview.bodies.of(func);
         cycles.extend(nested_loops(module, [&entering, &leaving], own, is_wanted));
     }
     cycles
@@ -99,19 +99,19 @@ fn nested_loops(
 }
 
 fn recursion(module: &Module, overview: &Overview, func: FuncId) -> Option<Cycle> {
-    let edges = &overview.edges[func.index()];
+    let edges = overview.bodies.of(func);
     let callee = |at: usize| match module.graph.edges[at].op {
         Op::Call { callee, .. } => Some(callee),
         _ => None,
     };
     let is_recursive =
-        |at: &usize| callee(*at).is_some_and(|it| overview.calls.same_component(it, func));
+        |at: &usize| callee(*at).is_some_and(|it| overview.calls().same_component(it, func));
     let calls = Vec::from_iter(edges.iter().copied().filter(is_recursive));
     let is_direct = calls.iter().all(|&at| callee(at) == Some(func));
     Some(Cycle {
         span: module.graph.edges[*calls.first()?].span,
         head: module.funcs[func.index()].body?.entry,
-        edges: edges.clone(),
+        edges: edges.to_vec(),
         shape: Shape::Recursion { calls, is_direct },
     })
 }

@@ -10,14 +10,15 @@ use std::collections::BTreeMap;
 use cfa::objects::Check;
 use cfa::termination::CycleId;
 use cfa::{
-    BinOp, CmpOp, ExprId, Fault, FuncId, HavocOrigin, IntTy, Module, ObjectOp, Op, Operands,
-    Options, Scope, UndefinedFunctions, VarId,
+    BinOp, CmpOp, ExprId, Fault, HavocOrigin, IntTy, Module, ObjectOp, Op, Operands, Options,
+    Scope, UndefinedFunctions, VarId,
 };
+use cfa_analysis::effects::read_variables;
 use itertools::Itertools;
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use crate::cycles::{Cycle, Shape};
-use crate::{Arguments, Overview, callees_of, substituted};
+use crate::{Arguments, Overview, substituted};
 use cfa::cursor::Builder;
 
 const COUNTER: IntTy = IntTy { bits: 64, signed: false };
@@ -32,9 +33,8 @@ pub(crate) struct State(pub(super) Vec<VarId>);
 
 impl State {
     pub(crate) fn of(module: &Module, overview: &Overview, cycle: &Cycle) -> Self {
-        let functions = overview.calls.reachable(callees_of(module, &cycle.edges));
-        let in_callees = functions.iter().flat_map(|func| &overview.edges[func.index()]);
-        let edges = Vec::from_iter(cycle.edges.iter().chain(in_callees).copied());
+        let called = overview.bodies.called_edges(&module.graph, &cycle.edges);
+        let edges = [&cycle.edges[..], &called].concat();
         let flows = Flows::new(module, &edges);
         let relevant = flows.sources(flows.used.clone());
         let is_global = |var: &VarId| module.vars[var.index()].scope == Scope::Global;
@@ -52,15 +52,6 @@ impl State {
         variables.retain(|var| relevant.contains(var));
         Self(variables)
     }
-}
-
-/// The variables that an operation reads.
-pub(crate) fn read_by(module: &Module, op: &Op) -> Vec<VarId> {
-    let mut vars = Vec::from_iter(op.operands().into_iter().flat_map(|it| module.exprs.vars(it)));
-    if let Some(ObjectOp::When(_, inner) | ObjectOp::UnlessSameObject(_, inner)) = op.as_object() {
-        vars.extend(read_by(module, inner));
-    }
-    vars
 }
 
 /// How values flow between variables on some edges.
@@ -88,7 +79,7 @@ impl Flows {
                         operands.entry(result).or_default().extend(callee.ret);
                     }
                 }
-                op => used.extend(read_by(module, op)),
+                op => used.extend(read_variables(&module.exprs, op)),
             }
         }
         Self { operands, used }
@@ -104,7 +95,9 @@ impl Flows {
 fn live_at_head(module: &Module, cycle: &Cycle, vars: impl Iterator<Item = VarId>) -> Vec<VarId> {
     let edges = &module.graph.edges;
     let leaving = cycle.edges.iter().map(|&at| (edges[at].src, at)).into_group_map();
-    let reads = |&at: &usize| read_by(module, &edges[at].op).into_iter().map(move |var| (var, at));
+    let reads = |&at: &usize| {
+        read_variables(&module.exprs, &edges[at].op).into_iter().map(move |var| (var, at))
+    };
     let readers = cycle.edges.iter().flat_map(reads).into_group_map();
     let is_live = |var: &VarId| {
         let keeps = |at: &&usize| edges[**at].op.written() != Some(*var);
@@ -138,30 +131,26 @@ impl Counters {
         let effects = module.ghost("(effects)", COUNTER, Scope::Global);
         let mut depths = BTreeMap::new();
         for cycle in cycles.iter().filter(|it| matches!(it.shape, Shape::Recursion { .. })) {
-            let component = overview.calls.component(module.graph.func(cycle.head));
+            let component = overview.calls().component(module.graph.func(cycle.head));
             depths
                 .entry(component)
                 .or_insert_with(|| module.ghost("(depth)", COUNTER, Scope::Global));
         }
         let own = Vec::from_iter(cycles.iter().flat_map(|cycle| &cycle.edges).copied());
-        let functions = overview.calls.reachable(callees_of(module, &own));
-        let has_own_effect = |func: &FuncId| {
-            let mut edges = overview.edges[func.index()].iter();
-            overview.stubs.contains(func)
-                || edges.any(|&at| is_effect(&module.graph.edges[at].op, options))
-        };
-        let impure = FxHashSet::from_iter(functions.iter().copied().filter(has_own_effect));
+        let functions = overview.bodies.callees(&module.graph, &own);
+        let mut impure =
+            overview.bodies.functions_with(|at| is_effect(&module.graph.edges[at].op, options));
+        impure.extend(overview.calls().reaching(overview.stubs.iter().copied()));
         let is_counted = |at: &usize| match module.graph.edges[*at].op {
             // The effects within the library count at its call.
             Op::Call { callee, .. } => {
-                !overview.is_users(module, callee)
-                    && overview.calls.reachable([callee]).iter().any(|it| impure.contains(it))
+                !overview.is_users(module, callee) && impure.contains(&callee)
             }
             Op::Havoc { .. } if overview.choices.contains(at) => false,
             ref op => is_effect(op, options),
         };
         let users = functions.iter().filter(|&&func| overview.is_users(module, func));
-        let edges = own.iter().chain(users.flat_map(|func| &overview.edges[func.index()]));
+        let edges = own.iter().chain(users.flat_map(|&func| overview.bodies.of(func)));
         let counted = Vec::from_iter(edges.copied().unique().filter(is_counted));
         let previous = previous_values(module, &counted);
         for at in counted {
@@ -185,8 +174,8 @@ impl Counters {
         let value = module.exprs.constant(COUNTER, 0);
         let zeros = depths.values().chain([&effects]).map(|&var| Op::Assign { var, value });
         Builder::at_nodes(module, [(module.start, zeros.collect())].into());
-        let mut reached = module.funcs.iter().zip(&overview.edges).filter(|(_, it)| !it.is_empty());
-        let has_timer = reached.any(|(function, _)| &*function.name == START_TIMER);
+        let mut reached = overview.bodies.all().map(|at| module.func_of(at)).dedup();
+        let has_timer = reached.any(|func| &*module.funcs[func.index()].name == START_TIMER);
         Self { effects, depths, has_timer }
     }
 }
@@ -269,7 +258,7 @@ impl Lasso {
         let counter = if is_loop {
             module.ghost("visits", COUNTER, scope)
         } else {
-            counters.depths[&overview.calls.component(func)]
+            counters.depths[&overview.calls().component(func)]
         };
         let copy = |&var: &VarId| (var, module.ghost("saved", module.vars[var.index()].ty, scope));
         let saved = variables.iter().chain([&counters.effects]).map(copy).collect();

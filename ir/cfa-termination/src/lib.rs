@@ -31,13 +31,13 @@ mod rankings;
 mod stated;
 mod waits;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use crate::counters::{Loop, Place};
 use cfa::termination::{CycleId, Cycles, Direction, POLL, Ranking};
 use cfa::{ExprId, Exprs, FuncId, FunctionRole, Module, ObjectOp, Op, Options, Scope, VarId};
 use cfa_analysis::CallGraph;
-use itertools::Itertools;
+use cfa_analysis::effects::{Bodies, direct_callees};
 use rustc_hash::{FxHashMap, FxHashSet};
 
 pub use crate::cycles::loops;
@@ -100,8 +100,9 @@ type Arguments = FxHashMap<VarId, ExprId>;
 /// What the analysis of all cycles needs to know about the module from before its instrumentation.
 struct Overview {
     /// The reachable edges of each function, without those that initialise the program.
-    edges: Vec<Vec<usize>>,
-    calls: CallGraph,
+    bodies: Bodies,
+    /// The functions whose calls may change memory or a global variable, or may poll.
+    harmful: BTreeSet<FuncId>,
     is_pointer: Vec<bool>,
     /// The functions that stand for code without a body.
     stubs: FxHashSet<FuncId>,
@@ -114,19 +115,19 @@ struct Overview {
 impl Overview {
     fn new(module: &Module, annotations: &Annotations<'_>) -> Self {
         let startup = FxHashSet::from_iter(module.startup_edges());
-        let mut edges = vec![Vec::new(); module.funcs.len()];
         let reachable = module.reachable_edges();
-        for &at in reachable.iter().filter(|at| !startup.contains(at)) {
-            edges[module.func_of(at).index()].push(at);
-        }
-        let operations =
-            reachable.iter().map(|&at| (module.func_of(at), &module.graph.edges[at].op));
+        let running = reachable.iter().copied().filter(|at| !startup.contains(at));
+        let bodies = Bodies::new(module, &module.graph, running);
+        let mut harmful =
+            bodies.functions_with(|at| !is_harmless(module, &module.graph.edges[at].op));
+        // A stub has no edges yet.
+        harmful.extend(bodies.call_graph().reaching(annotations.stubs.iter().copied()));
         let interferes = |&at: &usize| matches!(&module.graph.edges[at].op, Op::Unsupported { construct } if construct.may_interfere());
         Self {
             choices: choices(module, annotations.sites),
             has_interference: module.has_threads() || reachable.iter().any(interferes),
-            edges,
-            calls: CallGraph::from_operations(module.funcs.len(), operations),
+            bodies,
+            harmful,
             is_pointer: module.pointer_variables(),
             stubs: annotations.stubs.clone(),
         }
@@ -139,19 +140,8 @@ impl Overview {
             && !self.stubs.contains(&func)
     }
 
-    /// Whether a call of a function changes neither memory nor a global variable of the program, and polls nothing.
-    fn is_harmless(&self, module: &Module, func: FuncId) -> bool {
-        let is_harmless = |&at: &usize| match &module.graph.edges[at].op {
-            Op::Store { .. } | Op::Zero { .. } | Op::Unsupported { .. } => false,
-            Op::Havoc { origin, .. } if origin.unmodelled() == Some(POLL) => false,
-            Op::Object(op) => matches!(**op, ObjectOp::Check(_)),
-            op => op.written().is_none_or(|var| module.vars[var.index()].scope != Scope::Global),
-        };
-        // A stub has no edges yet.
-        let called = self.calls.reachable([func]);
-        called
-            .iter()
-            .all(|it| !self.stubs.contains(it) && self.edges[it.index()].iter().all(is_harmless))
+    fn calls(&self) -> &CallGraph {
+        self.bodies.call_graph()
     }
 
     /// The first of `candidates` that is a counter which proves that the loop `cycle` terminates,
@@ -162,10 +152,7 @@ impl Overview {
         cycle: &Cycle,
         candidates: &'c [Candidate],
     ) -> Option<(&'c Candidate, Direction)> {
-        let harmless =
-            callees_of(module, &cycle.edges).unique().filter(|&it| self.is_harmless(module, it));
-        let harmless = FxHashSet::from_iter(harmless);
-        let is_harmless = &|func| harmless.contains(&func);
+        let is_harmless = &|func| !self.harmful.contains(&func);
         let own = Loop { module, head: cycle.head, edges: &cycle.edges, is_harmless };
         candidates.iter().find_map(|candidate| {
             let counter = candidate.counter()?;
@@ -186,9 +173,9 @@ impl Overview {
         if cfa::plain_name(&function.name) == "inflateBack" {
             return true;
         }
-        let is_called = |func: &FuncId| module.funcs[func.index()].role != FunctionRole::Dispatcher;
-        let callees = |func| self.calls.callees(func).iter().copied().filter(is_called);
-        let called = cfa::reachable(callees_of(module, edges).filter(is_called), callees);
+        let is_called = |func: FuncId| module.funcs[func.index()].role != FunctionRole::Dispatcher;
+        let callees = direct_callees(&module.graph, edges).filter(|&func| is_called(func));
+        let called = self.calls().reachable_through(callees, is_called);
         let callbacks = called.into_iter().filter(|&func| self.is_users(module, func));
         let writes_state = |&at: &usize| match module.graph.edges[at].op {
             Op::Store { .. } => true,
@@ -196,18 +183,20 @@ impl Overview {
                 op.written().is_some_and(|var| module.vars[var.index()].scope == Scope::Global)
             }
         };
-        let models =
-            cfa::reachable(callbacks, callees).into_iter().filter(|&it| module.is_model(it));
-        models.flat_map(|func| &self.edges[func.index()]).any(writes_state)
+        let reached = self.calls().reachable_through(callbacks, is_called);
+        let models = reached.into_iter().filter(|&func| module.is_model(func));
+        models.flat_map(|func| self.bodies.of(func)).any(writes_state)
     }
 }
 
-/// The functions that some edges call.
-fn callees_of<'m>(module: &'m Module, edges: &'m [usize]) -> impl Iterator<Item = FuncId> + 'm {
-    edges.iter().filter_map(|&at| match module.graph.edges[at].op {
-        Op::Call { callee, .. } => Some(callee),
-        _ => None,
-    })
+/// Whether an operation changes neither memory nor a global variable, and polls nothing.
+fn is_harmless(module: &Module, op: &Op) -> bool {
+    match op {
+        Op::Store { .. } | Op::Zero { .. } | Op::Unsupported { .. } => false,
+        Op::Havoc { origin, .. } if origin.unmodelled() == Some(POLL) => false,
+        Op::Object(op) => matches!(**op, ObjectOp::Check(_)),
+        op => op.written().is_none_or(|var| module.vars[var.index()].scope != Scope::Global),
+    }
 }
 
 /// An expression with some variables replaced.
@@ -246,7 +235,7 @@ pub fn instrument(
     let states = Vec::from_iter(cycles.iter().map(|cycle| State::of(module, &overview, cycle)));
     let component = |module: &Module, cycle: &Cycle| {
         let is_mutual = matches!(cycle.shape, Shape::Recursion { is_direct: false, .. });
-        is_mutual.then(|| overview.calls.component(module.graph.func(cycle.head)))
+        is_mutual.then(|| overview.calls().component(module.graph.func(cycle.head)))
     };
     let (mut probes, mut members) = (Vec::new(), BTreeMap::<_, Vec<_>>::new());
     let (mut rankings, mut probe_count, mut moves_pointer) = (Vec::new(), 0, false);

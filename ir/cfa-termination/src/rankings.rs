@@ -277,7 +277,7 @@ fn cells(
         }
     }
     for (callee, call) in in_callees.into_iter().unique_by(|&(callee, _)| callee) {
-        let (own, arguments) = (&overview.edges[callee.index()], arguments_of(module, call));
+        let (own, arguments) = (overview.bodies.of(callee), arguments_of(module, call));
         for (cell, span) in cells(module, annotations, overview, own, depth - 1) {
             let Place::Memory(addr) = cell.place else { continue };
             let is_passed = |var: &VarId| {

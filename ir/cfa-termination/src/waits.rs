@@ -3,12 +3,13 @@
 //! tell the user why a check is open.
 
 use cfa::termination::POLL;
-use cfa::{FuncId, HavocOrigin, Module, Op, Scope, VarId};
+use cfa::{HavocOrigin, Module, Op, Scope, VarId};
+use cfa_analysis::effects::read_variables;
 use rustc_hash::FxHashSet;
 
+use crate::Overview;
 use crate::cycles::{Cycle, Shape};
-use crate::lassos::{Flows, read_by};
-use crate::{Overview, callees_of};
+use crate::lassos::Flows;
 
 fn is_input(op: &Op) -> bool {
     use HavocOrigin::{External, Nondet, Output};
@@ -26,26 +27,23 @@ pub(crate) fn waits_for_input(module: &Module, overview: &Overview, cycle: &Cycl
         return false;
     }
     let (all, own) = (&module.graph.edges, FxHashSet::from_iter(cycle.edges.iter().copied()));
-    let edges_of = |funcs: Vec<FuncId>| {
-        let functions = overview.calls.reachable(funcs);
-        Vec::from_iter(functions.iter().flat_map(|func| &overview.edges[func.index()]).copied())
-    };
-    let mut edges = edges_of(callees_of(module, &cycle.edges).collect());
+    let mut edges = overview.bodies.called_edges(&module.graph, &cycle.edges);
     edges.extend(&cycle.edges);
     let polls = edges.iter().any(|&at| is_poll(&all[at].op));
     let brings_input = |&at: &usize| match all[at].op {
         Op::Load { .. } => polls,
         Op::Call { callee, .. } if !overview.is_users(module, callee) => {
-            edges_of(vec![callee]).iter().any(|&at| is_input(&all[at].op))
+            let called = overview.bodies.called_edges(&module.graph, &[at]);
+            called.iter().any(|&at| is_input(&all[at].op))
         }
         ref op => is_input(op),
     };
     let inputs = edges.iter().filter(|at| brings_input(at)).filter_map(|&at| all[at].op.written());
     let (inputs, flows) = (FxHashSet::<VarId>::from_iter(inputs), Flows::new(module, &edges));
     let nodes = FxHashSet::from_iter(cycle.edges.iter().map(|&at| all[at].src));
-    let function = &overview.edges[module.graph.func(cycle.head).index()];
+    let function = overview.bodies.of(module.graph.func(cycle.head));
     let exits = function.iter().filter(|at| nodes.contains(&all[**at].src) && !own.contains(at));
-    let mut exits = exits.map(|&at| flows.sources(read_by(module, &all[at].op)));
+    let mut exits = exits.map(|&at| flows.sources(read_variables(&module.exprs, &all[at].op)));
     let is_polled = |var: &VarId| polls && module.vars[var.index()].scope == Scope::Global;
     (polls || !inputs.is_empty())
         && exits.all(|tested| tested.iter().any(|var| inputs.contains(var) || is_polled(var)))

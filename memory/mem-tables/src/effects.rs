@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 //! What a call may change, and where code that is not analysed may run at the same time.
 
-use cfa::{FuncId, Module, NodeId, ObjectOp, Op, Scope};
-use cfa_analysis::{CallGraph, Damage, Interference};
+use cfa::{FuncId, Module, NodeId, Scope};
+use cfa_analysis::effects::{Bodies, OpEffect};
+use cfa_analysis::{Damage, Interference};
 use fixedbitset::FixedBitSet;
 
-use crate::callers;
+use crate::bit_set;
 
 /// An upper bound of what some code may change.
 #[derive(Clone, Copy, PartialEq, Eq, Default, Debug)]
@@ -18,7 +19,8 @@ pub struct Effect {
     pub releases: bool,
 }
 
-/// The syntactic effects of the functions of a module. Each set of functions includes their callers.
+/// The answers of [`cfa_analysis::effects`] that the domain needs for each function of a module.
+/// Each set of functions includes their callers.
 pub struct Effects {
     writes_variables: FixedBitSet,
     writes_objects: FixedBitSet,
@@ -29,66 +31,54 @@ pub struct Effects {
     pub closes_streams: bool,
 }
 
-/// The operation that `op` may perform under a condition, or else `op` itself.
-fn unconditional(op: &Op) -> &Op {
-    match op.as_object() {
-        Some(ObjectOp::When(_, inner) | ObjectOp::UnlessSameObject(_, inner)) => {
-            unconditional(inner)
-        }
-        _ => op,
-    }
-}
-
-/// Whether `op` may write to an object other than a named local one of its function `func`.
-fn writes_object(module: &Module, func: FuncId, op: &Op) -> bool {
-    let address = match (op, op.as_object()) {
-        (&Op::Store { addr, .. } | &Op::Zero { addr, .. }, _) => addr,
-        (_, Some(&ObjectOp::Copy { to, .. } | &ObjectOp::Fill { to, .. })) => to,
-        _ => return matches!(op, Op::Unsupported { .. }),
-    };
-    let named = module.exprs.as_address(address);
+/// Whether `effect` may write to an object other than a named local one of its function `func`.
+fn writes_object(module: &Module, func: FuncId, effect: OpEffect<'_>) -> bool {
+    let Some(store) = effect.store else { return effect.unsupported.is_some() };
+    let named = module.exprs.as_address(store.address);
     named.is_none_or(|(object, _)| module.objects[object.index()].scope != Scope::Local(func))
 }
 
-fn closes_stream(op: &Op) -> bool {
-    match op {
-        Op::Unsupported { construct } => construct.may_close_streams() || !construct.is_call(),
-        _ => matches!(op.as_object(), Some(ObjectOp::Close(_))),
-    }
+fn writes_global(module: &Module, effect: OpEffect<'_>) -> bool {
+    effect.assigned.is_some_and(|var| module.vars[var.index()].scope == Scope::Global)
+        || effect.unsupported.is_some()
 }
 
-fn is_start(op: &Op) -> bool {
-    matches!(op, Op::Unsupported { construct } if Interference::is_start(construct))
+fn releases(effect: OpEffect<'_>) -> bool {
+    effect.released().is_some() || effect.unsupported.is_some()
+}
+
+fn closes_stream(effect: OpEffect<'_>) -> bool {
+    effect.closed.is_some()
+        || effect.unsupported.is_some_and(|it| it.may_close_streams() || !it.is_call())
+}
+
+fn is_start(effect: OpEffect<'_>) -> bool {
+    effect.unsupported.is_some_and(Interference::is_start)
 }
 
 impl Effects {
-    /// Computes the effects of the reachable `edges` of a module.
-    pub(crate) fn new(module: &Module, edges: &[usize], calls: &CallGraph) -> Self {
-        let op = |at: usize| unconditional(&module.graph.edges[at].op);
-        let functions_with = |is_wanted: &dyn Fn(&Op) -> bool| {
-            let wanted = edges.iter().filter(|&&at| is_wanted(op(at)));
-            callers(module, calls, wanted.map(|&at| module.func_of(at)))
-        };
-        let (starters, leaving) = (functions_with(&is_start), module.graph.leaving());
-        let starts = edges.iter().filter(|&&at| match op(at) {
-            Op::Call { callee, .. } => starters.contains(callee.index()),
-            other => is_start(other),
+    /// Computes the effects of the `bodies` of a module, which have its reachable edges.
+    pub(crate) fn new(module: &Module, bodies: &Bodies) -> Self {
+        let (edges, leaving) = (&module.graph.edges, module.graph.leaving());
+        let effect = |at: usize| OpEffect::of(&edges[at].op);
+        let starters = bodies.functions_with(|at| is_start(effect(at)));
+        let starts = bodies.all().filter(|&at| {
+            let effect = effect(at);
+            is_start(effect) || effect.callee.is_some_and(|callee| starters.contains(&callee))
         });
-        let after_start = cfa::reachable(starts.map(|&at| module.graph.edges[at].dst), |node| {
-            leaving.of(node.index()).iter().map(|&at| module.graph.edges[at as usize].dst)
+        let after_start = cfa::reachable(starts.map(|at| edges[at].dst), |node| {
+            leaving.of(node.index()).iter().map(|&at| edges[at as usize].dst)
         });
-        let writes = edges.iter().filter(|&&at| writes_object(module, module.func_of(at), op(at)));
-        let is_global = |var: cfa::VarId| module.vars[var.index()].scope == Scope::Global;
         Self {
-            writes_variables: functions_with(&|op| {
-                op.written().is_some_and(is_global) || matches!(op, Op::Unsupported { .. })
-            }),
-            writes_objects: callers(module, calls, writes.map(|&at| module.func_of(at))),
-            releases: functions_with(&|op| {
-                matches!(op, Op::Free { .. } | Op::Unsupported { .. }) || closes_stream(op)
-            }),
+            writes_variables: bit_set(
+                bodies.functions_with(|at| writes_global(module, effect(at))),
+            ),
+            writes_objects: bit_set(
+                bodies.functions_with(|at| writes_object(module, module.func_of(at), effect(at))),
+            ),
+            releases: bit_set(bodies.functions_with(|at| releases(effect(at)))),
             after_start: after_start.into_iter().map(NodeId::index).collect(),
-            closes_streams: edges.iter().any(|&at| closes_stream(op(at))),
+            closes_streams: bodies.all().any(|at| closes_stream(effect(at))),
         }
     }
 

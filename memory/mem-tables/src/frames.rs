@@ -35,10 +35,8 @@ impl FrameTables {
         };
         let markers = FixedBitSet::from_iter(edges.iter().copied().filter(is_marker));
         Self {
-            begins_frame: crate::callers(
-                module,
-                calls,
-                markers.ones().map(|at| module.func_of(at)),
+            begins_frame: crate::bit_set(
+                calls.reaching(markers.ones().map(|at| module.func_of(at))),
             ),
             object_addresses: edges.iter().filter_map(|&at| queried(at)).collect(),
             markers,

@@ -32,6 +32,7 @@ use cfa::{
     AllocKind, Behaviour, CheckedModule, CmpOp, Construct, EdgeId, ExprId, ExprKind, Fault, FuncId,
     FunctionRole, HavocOrigin, Module, NodeId, ObjectId, ObjectOp, Op, PointerExpr, Scope, VarId,
 };
+use cfa_analysis::effects::{Bodies, OpEffect};
 use cfa_analysis::stack_slots::StackSlots;
 use cfa_analysis::{CallGraph, Interference, PendingValues};
 use fixedbitset::FixedBitSet;
@@ -184,8 +185,8 @@ impl Tables {
     pub fn new(checked: &CheckedModule) -> Self {
         let module = &checked.module;
         let edges = module.reachable_edges();
-        let operations = edges.iter().map(|&at| (module.func_of(at), &module.graph.edges[at].op));
-        let calls = CallGraph::from_operations(module.funcs.len(), operations);
+        let bodies = Bodies::new(module, &module.graph, edges.iter().copied());
+        let calls = bodies.call_graph().clone();
         let mut locals = vec![Vec::new(); module.funcs.len()];
         for (index, object) in module.objects.iter().enumerate() {
             if let Scope::Local(func) = object.scope {
@@ -320,23 +321,16 @@ impl Tables {
             redundant,
             threads: ThreadTables::new(checked, &calls),
             masks: masks(module, &edges, &calls),
-            effects: Effects::new(module, &edges, &calls),
+            effects: Effects::new(module, &bodies),
             restored: restored_globals(module, &edges, &calls),
             // A ghost pointer must not count as a root for leaks.
             frames: (checked.options.has_frames && !module.has_threads() && !checks_leaks(checked))
                 .then(|| FrameTables::new(module, &calls, &edges)),
-            calls_user: callers(
-                module,
-                &calls,
+            calls_user: bit_set(calls.reaching(
                 (0..module.funcs.len()).map(FuncId::new).filter(|&it| !module.is_model(it)),
-            ),
-            manages_objects: callers(
-                module,
-                &calls,
-                edges
-                    .iter()
-                    .filter(|&&at| changes_lifetime(&module.graph.edges[at].op))
-                    .map(|&at| module.func_of(at)),
+            )),
+            manages_objects: bit_set(
+                bodies.functions_with(|at| changes_lifetime(&module.graph.edges[at].op)),
             ),
             calls,
             locals,
@@ -462,26 +456,15 @@ fn tree_sizes(module: &Module, unplaced: &[ExprId]) -> Vec<u32> {
     sizes
 }
 
-/// The `callees`, and all functions that may call one of them, directly or indirectly.
-fn callers(
-    module: &Module,
-    calls: &CallGraph,
-    callees: impl Iterator<Item = FuncId>,
-) -> FixedBitSet {
-    let mut callers = vec![Vec::new(); module.funcs.len()];
-    for caller in (0..module.funcs.len()).map(FuncId::new) {
-        calls.callees(caller).iter().for_each(|callee| callers[callee.index()].push(caller));
-    }
-    let found = cfa::reachable(callees, |func| callers[func.index()].clone());
-    found.into_iter().map(FuncId::index).collect()
+/// The indices of some functions.
+fn bit_set(functions: BTreeSet<FuncId>) -> FixedBitSet {
+    functions.into_iter().map(FuncId::index).collect()
 }
 
 fn changes_lifetime(op: &Op) -> bool {
-    match op {
-        Op::Alloc { kind, .. } => !matches!(kind, AllocKind::Stack | AllocKind::VariableLength),
-        Op::Free { .. } => true,
-        _ => matches!(op.as_object(), Some(ObjectOp::Close(_))),
-    }
+    let effect = OpEffect::of(op);
+    let outlives_call = |(kind, _)| !matches!(kind, AllocKind::Stack | AllocKind::VariableLength);
+    effect.allocation.is_some_and(outlives_call) || effect.released().is_some()
 }
 
 /// Whether `checked` calls a library function with `behaviour`.

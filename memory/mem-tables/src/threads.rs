@@ -8,7 +8,7 @@ use cfa::{CheckedModule, Fault, FuncId, Mark, ObjectId};
 use cfa_analysis::CallGraph;
 use fixedbitset::FixedBitSet;
 
-use crate::callers;
+use crate::bit_set;
 
 /// The functions of a kernel's model that follow a write which enables or masks a handler.
 const CHANGES_OF_HANDLERS: [&str; 2] = ["__rtos_after_switch", "__rtos_update_locks"];
@@ -49,7 +49,7 @@ impl ThreadTables {
             return None;
         }
         let callers_of = |primitives: &[Primitive]| {
-            callers(module, calls, primitives.iter().filter_map(|&it| module.function_of(it)))
+            bit_set(calls.reaching(primitives.iter().filter_map(|&it| module.function_of(it))))
         };
         let is_synchronising = module.synchronising_functions();
         // The state of a kernel is data like any other.
@@ -67,7 +67,7 @@ impl ThreadTables {
         let configuring = calling(&|name| CHANGES_OF_HANDLERS.contains(&name));
         Some(Self {
             starts_thread: creating.into_iter().map(FuncId::index).collect(),
-            configures_handlers: callers(module, calls, configuring.into_iter()),
+            configures_handlers: bit_set(calls.reaching(configuring)),
             checks_races: checked.options.faults.contains(&Fault::DataRace),
             has_joins: callers_of(&[Primitive::Join, Primitive::Detach])
                 .contains(module.main.index()),

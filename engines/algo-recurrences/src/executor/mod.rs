@@ -11,7 +11,7 @@ use std::rc::Rc;
 use cfa::ids::{EdgeId, NodeId, RegionId, VarId};
 use cfa::ir::{BinOp, ExprKind, Op};
 use cfa::{IntTy, Program};
-use cfa_analysis::ModRef;
+use cfa_analysis::effects::ModRef;
 use cpa_core::{Cx, Stop};
 use itertools::Itertools;
 use numeric::Interval;

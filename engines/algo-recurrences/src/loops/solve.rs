@@ -10,7 +10,7 @@ use std::rc::Rc;
 
 use cfa::ids::{LoopId, NodeId, VarId};
 use cfa::{IntTy, Program};
-use cfa_analysis::{Effects, ModRef};
+use cfa_analysis::effects::{Effects, ModRef};
 use rustc_hash::FxHashSet;
 
 use crate::error::{Result, gave_up};

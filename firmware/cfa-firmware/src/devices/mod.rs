@@ -205,8 +205,7 @@ pub(crate) fn note_calling_models(module: &mut Module) {
     let graph = CallGraph::of_module(module);
     let models = (0..module.funcs.len()).map(FuncId::new).filter(|&it| module.is_model(it));
     for func in Vec::from_iter(models) {
-        let callees = |it| graph.callees(it).iter().copied().filter(|&it| module.is_model(it));
-        let all = cfa::reachable([func], callees);
+        let all = graph.reachable_through([func], |it| module.is_model(it));
         let meets_devices = all.into_iter().any(|it| module.funcs[it.index()].meets_devices);
         module.funcs[func.index()].meets_devices = meets_devices;
     }

@@ -16,6 +16,7 @@ use cfa::{
     RegionId, Role, Scope, VarId,
 };
 use cfa_analysis::CallGraph;
+use cfa_analysis::effects::OpEffect;
 
 use crate::devices::{FLAG, root};
 
@@ -71,8 +72,8 @@ impl Writes {
     /// The writes of `func` and of all functions that it may call other than through the entry
     /// function.
     fn of(module: &Module, graph: &CallGraph, func: FuncId) -> Self {
-        let callees = |it| graph.callees(it).iter().copied().filter(|&it| it != module.main);
-        let (functions, mut writes) = (cfa::reachable([func], callees), Self::default());
+        let functions = graph.reachable_through([func], |it| it != module.main);
+        let mut writes = Self::default();
         let static_at = |id| module.exprs.as_address(id).filter(|it| is_writable(module, it.0));
         // What is accessed in place, what may get into a pointer, and whether anything is written through one.
         let (mut accessed, mut passed, mut is_indirect) = (Vec::new(), Vec::new(), false);
@@ -91,12 +92,12 @@ impl Writes {
                     writes.cells.push((addr, module.exprs.ty(value), region));
                     passed.extend(named(module, [value]));
                 }
-                (&(Op::Store { addr: to, .. } | Op::Zero { addr: to, .. }), _)
-                | (_, Some(&(ObjectOp::Copy { to, .. } | ObjectOp::Fill { to, .. }))) => {
-                    is_indirect |= module.exprs.as_const(root(module, to)).is_none();
+                _ => {
+                    if let Some(store) = OpEffect::of(&edge.op).store {
+                        is_indirect |= module.exprs.as_const(root(module, store.address)).is_none();
+                    }
                     passed.extend(named(module, edge.op.operands()));
                 }
-                _ => passed.extend(named(module, edge.op.operands())),
             }
         }
         if is_indirect {

@@ -6,7 +6,7 @@ use std::ops::RangeInclusive;
 
 use cfa::objects::{Check, CopyShape};
 use cfa::{AllocKind, Construct, ExprId, Fault, FuncId, ObjectOp, Op, Options, Scope, VarId};
-use cfa_analysis::Effects;
+use cfa_analysis::effects::{Effects, OpEffect};
 use cfa_analysis::memory::{ObjectSet, Survey, Tag};
 use rustc_hash::{FxHashMap, FxHashSet};
 
@@ -86,13 +86,13 @@ impl<'s> Steps<'s> {
         let is_global = |var: &VarId| module.vars[var.index()].scope == Scope::Global;
         effects.reads.retain(is_global);
         effects.writes.retain(is_global);
+        effects.frees |= effects.closes;
         let regions = self.survey.partition.of_edges.get(&at).into_iter().flatten();
         match op.as_object() {
             Some(ObjectOp::Copy { shape: CopyShape::Prefix(_), .. }) => {
                 effects.loads.extend(regions.clone());
                 effects.stores.extend(regions);
             }
-            Some(ObjectOp::Close(_)) => effects.frees = true,
             _ if matches!(op, Op::Zero { .. }) => effects.stores.extend(regions),
             _ => {}
         }
@@ -163,29 +163,18 @@ impl<'s> Steps<'s> {
 }
 
 /// The pointers whose objects `op` accesses, or tests for being live.
-fn used_pointers(op: &Op) -> Vec<ExprId> {
-    match *op {
-        Op::Load { addr, .. }
-        | Op::Store { addr, .. }
-        | Op::Zero { addr, .. }
-        | Op::Free { addr } => vec![addr],
-        Op::Object(ref op) => match **op {
-            ObjectOp::Copy { to, from, .. } => vec![to, from],
-            ObjectOp::Query { pointer, .. }
-            | ObjectOp::Close(pointer)
-            | ObjectOp::Check(
-                Check::Access { pointer, .. }
-                | Check::Freeable(pointer)
-                | Check::Stream(pointer)
-                | Check::Passable(pointer),
-            ) => vec![pointer],
-            ObjectOp::When(_, ref inner) | ObjectOp::UnlessSameObject(_, ref inner) => {
-                used_pointers(inner)
-            }
-            _ => Vec::new(),
-        },
-        _ => Vec::new(),
-    }
+fn used_pointers(op: &Op) -> impl Iterator<Item = ExprId> {
+    let checked = match op.as_object() {
+        Some(&ObjectOp::Check(
+            Check::Access { pointer, .. }
+            | Check::Freeable(pointer)
+            | Check::Stream(pointer)
+            | Check::Passable(pointer),
+        )) => Some(pointer),
+        _ => None,
+    };
+    let effect = OpEffect::of(op);
+    effect.used_pointers().chain(effect.store.map(|store| store.address)).chain(checked)
 }
 
 /// All handlers that may interrupt one context.

@@ -8,8 +8,9 @@
 use std::collections::BTreeSet;
 
 use cfa::{AllocKind, FuncId, ObjectId, ObjectOp, Op, RegionId, Scope};
+use cfa_analysis::CallGraph;
+use cfa_analysis::effects::Effects;
 use cfa_analysis::memory::Survey;
-use cfa_analysis::{CallGraph, Effects};
 
 use crate::Jumps;
 
@@ -23,13 +24,7 @@ pub(crate) struct Survivors<'s> {
 
 impl<'s> Survivors<'s> {
     pub(crate) fn new(survey: &'s Survey, jumps: &'s Jumps) -> Self {
-        let module = &survey.module;
-        let callers = module.graph.edges.iter().filter_map(|edge| match edge.op {
-            Op::Call { callee, .. } => Some((callee, module.graph.func(edge.src))),
-            _ => None,
-        });
-        let kept = CallGraph::from_calls(module.funcs.len(), callers)
-            .reachable(jumps.targets.iter().copied());
+        let kept = CallGraph::of_module(&survey.module).reaching(jumps.targets.iter().copied());
         Self { survey, jumps, kept }
     }
 

@@ -7,6 +7,7 @@ use cfa::firmware::{Firmware, Handler, Irq, Origin};
 use cfa::objects::Sites;
 use cfa::{Architecture, Edge, FuncId, HavocOrigin, Module, NodeId, Op, Role, Scope, Span};
 use cfa_analysis::CallGraph;
+use cfa_analysis::effects::OpEffect;
 use itertools::Itertools;
 
 use super::Interrupts;
@@ -246,7 +247,7 @@ pub(crate) fn unknown_code(
     if let Some(position) = candidates.iter().position(starts).filter(|_| !is_entry) {
         let reset = candidates.remove(position);
         let cfa::Function { name, span, .. } = &module.funcs[reset.index()];
-        let before = callees_before_entry(module, &graph, reset);
+        let before = graph.reachable_through([reset], |func| func != module.main);
         if let Some(global) = written_global(module, &before) {
             let what = format!(
                 "'{name}', which may set '{global}' before the entry function; use --function {name}"
@@ -265,17 +266,6 @@ pub(crate) fn unknown_code(
     Some(UnknownCode { description, span, handlers: candidates })
 }
 
-/// A function and all that it may call other than through the entry function.
-fn callees_before_entry(module: &Module, graph: &CallGraph, func: FuncId) -> BTreeSet<FuncId> {
-    let (mut found, mut todo) = (BTreeSet::new(), vec![func]);
-    while let Some(func) = todo.pop() {
-        if func != module.main && found.insert(func) {
-            todo.extend(graph.callees(func));
-        }
-    }
-    found
-}
-
 /// The name of a global that one of the functions assigns to.
 fn written_global<'m>(module: &'m Module, functions: &BTreeSet<FuncId>) -> Option<&'m str> {
     let mut edges = module.graph.edges.iter();
@@ -283,12 +273,14 @@ fn written_global<'m>(module: &'m Module, functions: &BTreeSet<FuncId>) -> Optio
         if !functions.contains(&module.graph.func(edge.src)) {
             return None;
         }
-        if let Op::Store { addr, .. } = edge.op {
-            let (object, _) = module.exprs.as_address(crate::devices::root(module, addr))?;
+        let effect = OpEffect::of(&edge.op);
+        if let Some(store) = effect.store {
+            let (object, _) =
+                module.exprs.as_address(crate::devices::root(module, store.address))?;
             let object = &module.objects[object.index()];
             return (object.scope == Scope::Global).then_some(&*object.name);
         }
-        let var = &module.vars[edge.op.written()?.index()];
+        let var = &module.vars[effect.assigned?.index()];
         let is_named = !var.temporary && matches!(var.role, Role::Ordinary | Role::Library);
         (var.scope == Scope::Global && is_named).then_some(&*var.name)
     })

@@ -18,8 +18,6 @@
 
 mod sharing;
 
-use std::collections::BTreeSet;
-
 use cfa::cursor::Builder;
 use cfa::firmware::{Irq, Kernel};
 use cfa::threads::Primitive;
@@ -27,6 +25,7 @@ use cfa::{
     BinOp, Construct, ExprId, FuncId, HavocOrigin, IntTy, Module, NodeId, ObjectId, Op, Role,
     Scope, VarId,
 };
+use cfa_analysis::CallGraph;
 
 /// The maximum number of interrupt handlers in a program with a kernel. Must equal
 /// `RTOS_MAX_HANDLERS` in the C model.
@@ -157,7 +156,8 @@ impl Tasks {
         let written = |&at: &usize| Some((at, module.graph.edges[at].op.written()?));
         let writes = Vec::from_iter(edges.iter().filter_map(written));
         // Only the first thread starts the thread of a handler, early if another thread may enable it.
-        let in_threads = called_by(module, [primitive(module, Primitive::ThreadBody)], |_| true);
+        let in_threads =
+            CallGraph::of_module(module).reachable([primitive(module, Primitive::ThreadBody)]);
         let is_switched_in_thread = |handler: &Handler| {
             writes.iter().any(|(at, var)| {
                 handler.switches.contains(var) && in_threads.contains(&module.func_of(*at))
@@ -397,24 +397,6 @@ pub(crate) fn refuse_kernel_code<'c>(
     }
 }
 
-/// The `roots` and the functions that they reach through calls whose callee satisfies
-/// `is_followed`.
-fn called_by(
-    module: &Module,
-    roots: impl IntoIterator<Item = FuncId>,
-    is_followed: impl Fn(FuncId) -> bool,
-) -> BTreeSet<FuncId> {
-    let mut callees = vec![Vec::new(); module.funcs.len()];
-    for edge in &module.graph.edges {
-        if let Op::Call { callee, .. } = edge.op
-            && is_followed(callee)
-        {
-            callees[module.graph.func(edge.src).index()].push(callee);
-        }
-    }
-    cfa::reachable(roots, |func| callees[func.index()].clone()).into_iter().collect()
-}
-
 /// The loads and stores of the models that keep the locks of handlers.
 fn accesses_of_locks(module: &Module) -> Vec<usize> {
     let roots = [
@@ -424,7 +406,7 @@ fn accesses_of_locks(module: &Module) -> Vec<usize> {
         "__rtos_after_switch",
     ]
     .map(|it| model(module, it));
-    let functions = called_by(module, roots, |it| {
+    let functions = CallGraph::of_module(module).reachable_through(roots, |it| {
         module.is_model(it) && module.primitive(it) != Some(Primitive::Spawn)
     });
     let is_wanted = |&at: &usize| is_access(module, at) && functions.contains(&module.func_of(at));

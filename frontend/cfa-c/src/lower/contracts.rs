@@ -338,15 +338,7 @@ impl<'a> Lower<'a> {
         }
         self.note_state_pointer(op);
         let word = self.machine.size_type();
-        let (pointer, size) = match (op, op.as_object()) {
-            (&Op::Store { addr, value, .. }, _) => {
-                (addr, Some(self.exprs.constant(word, (self.exprs.ty(value).bits / 8).into())))
-            }
-            (&Op::Zero { addr: to, size, .. }, _)
-            | (_, Some(&(ObjectOp::Copy { to, size, .. } | ObjectOp::Fill { to, size, .. }))) => {
-                (to, Some(size))
-            }
-            (&Op::Free { addr }, _) => (addr, None),
+        match (op, op.as_object()) {
             (_, Some(&ObjectOp::Close(stream))) => {
                 let is_older = self.is_outside_frame(stream, None, range);
                 return self.unsupported_if(
@@ -375,8 +367,10 @@ impl<'a> Lower<'a> {
                 }
                 return;
             }
-            _ => return,
-        };
+            _ => {}
+        }
+        let needed = Permit::needed_by(op, &mut self.exprs, &self.vars, word);
+        let Some(Permit { start: pointer, size, .. }) = needed else { return };
         let object = if self.points_to_state(pointer) {
             Some(Role::StaticLocal)
         } else {

@@ -2,4 +2,4 @@
 //! Tests of the interprocedural analyses.
 
 mod blocks;
-mod mod_ref;
+mod effects;

@@ -10,6 +10,7 @@ use cfa::{
     AllocKind, BinOp, CmpOp, EdgeId, ExprId, Fault, FuncId, HavocOrigin, NodeId, Op, Operands,
     RegionId, Roots, Scope, Span, VarId,
 };
+use cfa_analysis::CallGraph;
 use cfa_analysis::PendingValues;
 use cfa_analysis::memory::{Provenance, Tag};
 use cfa_analysis::stack_slots::{StackSlots, slot_of};
@@ -47,7 +48,7 @@ impl Instrumenter {
             return;
         }
         let counter = self.count_live_objects();
-        let callers = super::lifetimes::callers(&self.module, &self.edges);
+        let calls = CallGraph::of_edges(&self.module, self.edges.iter().copied());
         let mut sites =
             Vec::from_iter(self.edges.iter().filter_map(|&edge| match self.check(edge)? {
                 Check::NoLeaks(roots) => {
@@ -57,7 +58,7 @@ impl Instrumenter {
                 _ => None,
             }));
         let with_stack = sites.iter().filter(|site| site.roots == Roots::StaticAndStack);
-        let active = callers.reachable(with_stack.map(|site| self.module.func_of(site.edge)));
+        let active = calls.reaching(with_stack.map(|site| self.module.func_of(site.edge)));
         for edge in self.calls_after_main(&active) {
             self.end_frame_before(edge);
             sites.push(Site { edge, roots: Roots::Static, continues: true });

@@ -17,8 +17,9 @@ use super::{Instrumenter, Local, Scopes};
 /// The declared locals whose addresses may outlive them, in ascending order. The `survey` may lack
 /// calls of `module` that pass no pointers, such as those of handlers.
 pub fn escaping_objects(module: &Module, scopes: &Scopes, survey: &Survey) -> Vec<ObjectId> {
-    let (provenance, callers) = (survey.provenance(), callers(module, &module.reachable_edges()));
-    let escaping = escaping(&survey.module, scopes, provenance, &callers, survey.edges());
+    let (provenance, calls) =
+        (survey.provenance(), CallGraph::of_edges(module, module.reachable_edges()));
+    let escaping = escaping(&survey.module, scopes, provenance, &calls, survey.edges());
     escaping.iter().filter_map(|&at| provenance.objects[at].declared).sorted().collect()
 }
 
@@ -28,7 +29,7 @@ fn escaping(
     module: &Module,
     scopes: &Scopes,
     provenance: &Provenance,
-    callers: &CallGraph,
+    calls: &CallGraph,
     edges: impl Iterator<Item = usize>,
 ) -> FxHashSet<usize> {
     let (mut locals, mut slots) = (FxHashMap::default(), FxHashMap::default());
@@ -87,7 +88,7 @@ fn escaping(
             let local = &locals[&object];
             let ancestors = ancestors
                 .entry(local.func)
-                .or_insert_with(|| callers.reachable(callers.callees(local.func).iter().copied()));
+                .or_insert_with(|| calls.reaching(calls.callers(local.func).iter().copied()));
             let outlives = |holder: &&Local| {
                 scopes.has_threads
                     || ancestors.contains(&holder.func)
@@ -102,22 +103,12 @@ fn escaping(
     // Only exit handlers and other threads run after the entry function.
     let is_last = |func| {
         func == module.main
-            && callers.callees(func).is_empty()
+            && calls.callers(func).is_empty()
             && !scopes.has_exit_handlers
             && !scopes.has_threads
     };
     escaping.retain(|object| locals[object].block.is_some() || !is_last(locals[object].func));
     escaping
-}
-
-/// The reversed call graph of the calls among `edges`: the "callees" of a function in the result
-/// are its callers.
-pub(super) fn callers(module: &Module, edges: &[usize]) -> CallGraph {
-    let calls = edges.iter().filter_map(|&at| match module.graph.edges[at].op {
-        Op::Call { callee, .. } => Some((callee, module.func_of(at))),
-        _ => None,
-    });
-    CallGraph::from_calls(module.funcs.len(), calls)
 }
 
 /// Whether an operation is the call of a function whose effects are not modelled.
@@ -186,8 +177,13 @@ impl Instrumenter {
             return Vec::new();
         }
         let later = edges.iter().copied().filter(|at| !startup.contains(at));
-        let escaping =
-            escaping(module, &annotations.scopes, provenance, &callers(module, edges), later);
+        let escaping = escaping(
+            module,
+            &annotations.scopes,
+            provenance,
+            &CallGraph::of_edges(module, edges.iter().copied()),
+            later,
+        );
         let escapes =
             |at: &usize| provenance.sites.get(at).is_some_and(|site| escaping.contains(site));
         let sites = Vec::from_iter(edges.iter().copied().filter(escapes));

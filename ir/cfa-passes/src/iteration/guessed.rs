@@ -14,10 +14,11 @@ use cfa::{
     BinOp, EdgeId, ExprId, ExprKind, Exprs, Fault, HavocOrigin, IntTy, LoopSites, Mark, Module,
     NodeId, ObjectId, ObjectOp, Op, Program, Scope, VarId,
 };
+use cfa_analysis::effects::Bodies;
 use itertools::Itertools;
 
 use super::targets::{havoc_variable, input, load_if, value_of};
-use super::{Adjacency, Base, LoopContract, NaturalLoop, Writes, entering, lazy_havoc};
+use super::{Adjacency, Base, LoopContract, NaturalLoop, entering, lazy_havoc};
 use crate::{FrameState, FrameTest, Frames, Lowered, Permit, Sites, frames};
 
 const COUNT: IntTy = IntTy { bits: 64, signed: false };
@@ -84,12 +85,12 @@ pub fn abstract_loops(
 ) -> Option<(Program, Vec<Places>)> {
     let Lowered { module, annotations, sites, .. } = &mut lowered;
     let (leaving, entering) = (module.graph.leaving(), entering(module));
-    let writes = Writes::new(module, &module.graph, &annotations.loop_contracts.hints);
+    let bodies = Bodies::new(module, &module.graph, 0..module.graph.edges.len());
     let (mut contracts, mut tested) = (Vec::new(), BTreeSet::new());
     for GuessedLoop { head, own, .. } in loops {
         let first = only_entry(module, *head, &leaving)?;
         let edges = NaturalLoop::of(module, first, &leaving, &entering).repeating;
-        let called = writes.called_edges(&edges);
+        let called = bodies.called_edges(&module.graph, &edges);
         let written = |&at: &usize| module.graph.edges[at].op.written();
         let is_global = |var: &VarId| module.vars[var.index()].scope == Scope::Global;
         let outlives = |var: &VarId| is_global(var) || !own.contains(&var.index());
@@ -109,12 +110,15 @@ pub fn abstract_loops(
 
     let (first_generated, mut tests) = (module.graph.edges.len(), Vec::new());
     for at in tested {
-        if let Op::Call { callee, .. } = module.graph.edges[at].op
+        let op = &module.graph.edges[at].op;
+        let needed =
+            Permit::needed_by(op, &mut module.exprs, &module.vars, module.machine.size_type());
+        if let Op::Call { callee, .. } = *op
             && annotations.stubs.iter().any(|stub| stub.func == callee)
         {
             module.graph.edges[at].op =
                 Op::Unsupported { construct: "code without a body in a loop".into() };
-        } else if let Some(needed) = needed_permit(module, at) {
+        } else if let Some(needed) = needed {
             Builder::before(module, at, |code| tests.push(require_permit(code, needed)));
         }
     }
@@ -178,24 +182,6 @@ fn without_own_stores(module: &Module, mut edges: Vec<usize>) -> Vec<usize> {
         module.exprs.as_address(addr).is_none_or(|(object, _)| !own.contains(&object))
     });
     edges
-}
-
-/// The permission that the edge `at` needs from the current frame: to write a range or to free an
-/// object. `None` if the edge neither writes nor frees memory.
-fn needed_permit(module: &mut Module, at: usize) -> Option<Permit> {
-    let op = &module.graph.edges[at].op;
-    let (start, size) = match (op, op.as_object()) {
-        (&Op::Store { addr, value, .. }, _) => {
-            (addr, Some(module.word((module.exprs.ty(value).bits / 8).into())))
-        }
-        (&Op::Zero { addr: to, size, .. }, _)
-        | (_, Some(&(ObjectOp::Copy { to, size, .. } | ObjectOp::Fill { to, size, .. }))) => {
-            (to, Some(size))
-        }
-        (&Op::Free { addr }, _) | (_, Some(&ObjectOp::Close(addr))) => (addr, None),
-        _ => return None,
-    };
-    Some(Permit { start, size, bit_field: None })
 }
 
 /// Inserts the code that assumes a loop's guessed invariant after the havoc and asserts it after an

@@ -17,7 +17,7 @@ use cfa::{
     ExprId, ExprKind, Exprs, FuncId, HavocOrigin, IntTy, Module, ObjectId, ObjectOp, Op, Scope,
     VarId,
 };
-use cfa_analysis::ModRef;
+use cfa_analysis::effects::{Bodies, ModRef, OpEffect, Size, TrackedVariables};
 use indexmap::IndexSet;
 use rustc_hash::{FxHashMap, FxHashSet};
 
@@ -112,9 +112,9 @@ pub struct Writes<'m> {
     module: &'m Module,
     graph: &'m RawGraph,
     hints: &'m Hints,
+    /// The effects of the user's code on the global variables of the source.
     mod_ref: ModRef,
-    /// The indices of the edges of each function.
-    bodies: Vec<Vec<usize>>,
+    bodies: Bodies,
     arrays: FxHashMap<Base, Vec<Range<i64>>>,
     summaries: FxHashMap<FuncId, Rc<[Option<Access>]>>,
     /// Whether the guessed addresses and sizes for a loop may use only plain variables and
@@ -178,26 +178,32 @@ impl Access {
 impl<'m> Writes<'m> {
     /// Prepares the analysis of a `graph` over the entities of a module, in linear time.
     pub fn new(module: &'m Module, graph: &'m RawGraph, hints: &'m Hints) -> Self {
-        let (mut bodies, mut operations) = (vec![Vec::new(); module.funcs.len()], Vec::new());
-        for (at, edge) in graph.edges.iter().enumerate() {
-            let func = graph.func(edge.src);
-            bodies[func.index()].push(at);
-            if !module.is_model(func) || matches!(edge.op, Op::Call { .. }) {
-                operations.push((func, &edge.op));
-            }
-        }
         let mut arrays = FxHashMap::<Base, Vec<Range<i64>>>::default();
         for &(address, size) in &hints.arrays {
             let (base, start) = split(&module.exprs, address);
             arrays.entry(base).or_default().push(start..start.saturating_add_unsigned(size));
         }
-        let mod_ref = ModRef::from_operations(module.funcs.len(), &module.exprs, operations);
+        // Callees, even recursive ones, write the locals of other activations.
+        let globals = TrackedVariables::new(module, |var| {
+            let var = &module.vars[var.index()];
+            var.scope == Scope::Global && !var.temporary
+        });
+        let is_users_or_call = |&at: &usize| {
+            let edge = &graph.edges[at];
+            !module.is_model(graph.func(edge.src)) || matches!(edge.op, Op::Call { .. })
+        };
+        let edges = 0..graph.edges.len();
         Self {
             module,
             graph,
             hints,
-            mod_ref,
-            bodies,
+            mod_ref: ModRef::of_edges(
+                module,
+                graph,
+                edges.clone().filter(is_users_or_call),
+                &globals,
+            ),
+            bodies: Bodies::new(module, graph, edges),
             arrays,
             summaries: FxHashMap::default(),
             has_simple_bases: false,
@@ -212,16 +218,7 @@ impl<'m> Writes<'m> {
 
     /// The functions that some edges may call, directly or not.
     pub(crate) fn callees(&self, edges: &[usize]) -> impl Iterator<Item = FuncId> + use<> {
-        let direct = edges.iter().filter_map(|&at| match self.graph.edges[at].op {
-            Op::Call { callee, .. } => Some(callee),
-            _ => None,
-        });
-        self.mod_ref.call_graph().reachable(direct).into_iter()
-    }
-
-    /// The edges of the functions that `edges` may call, directly or indirectly.
-    pub(super) fn called_edges(&self, edges: &[usize]) -> Vec<usize> {
-        self.callees(edges).flat_map(|func| &self.bodies[func.index()]).copied().collect()
+        self.bodies.callees(self.graph, edges).into_iter()
     }
 
     /// The writes of the loop with these edges, in which the variables with the indices `own` are
@@ -231,18 +228,12 @@ impl<'m> Writes<'m> {
         let is_named = |var: &VarId| !module.vars[var.index()].temporary;
         let mut writes = Vec::new();
         for &edge in edges {
-            let op = &self.graph.edges[edge].op;
-            if let Some(var) =
-                op.written().filter(|var| is_named(var) && self.is_older(&code, *var))
-            {
+            let OpEffect { assigned, callee, .. } = OpEffect::of(&self.graph.edges[edge].op);
+            if let Some(var) = assigned.filter(|var| is_named(var) && self.is_older(&code, *var)) {
                 writes.push(Write { edge, callee: None, written: Written::Variable(var) });
             }
-            let callee = if let Op::Call { callee, .. } = *op { Some(callee) } else { None };
-            // Callees, even recursive ones, write the locals of other activations.
-            for var in self.mod_ref.of_calls(callee).writes.into_iter().filter(is_named) {
-                if module.vars[var.index()].scope == Scope::Global {
-                    writes.push(Write { edge, callee, written: Written::Variable(var) });
-                }
+            for var in self.mod_ref.of_calls(callee).writes {
+                writes.push(Write { edge, callee, written: Written::Variable(var) });
             }
             for access in self.accesses(&code, edge) {
                 writes.push(Write { edge, callee, written: Written::Memory(access) });
@@ -309,32 +300,25 @@ impl<'m> Writes<'m> {
     /// Guesses the memory ranges that `edge` or its callee writes, in terms of the state on entry
     /// to `code`. A `None` element is a write without a guess.
     fn accesses(&mut self, code: &Code<'_>, edge: usize) -> Vec<Option<Access>> {
-        let (module, mut op) = (self.module, &self.graph.edges[edge].op);
-        while let Some(ObjectOp::When(_, inner) | ObjectOp::UnlessSameObject(_, inner)) =
-            op.as_object()
-        {
-            op = inner;
+        let (module, op) = (self.module, &self.graph.edges[edge].op);
+        if let Op::Call { callee, args, .. } = op {
+            return self.accesses_of_call(code, *callee, args);
         }
-        let (address, width) = match (op, op.as_object()) {
-            (&Op::Store { addr, value, .. }, _) => {
-                (addr, Width::Scalar(module.exprs.ty(value), self.hints.stores.get(&edge).copied()))
-            }
-            (&Op::Zero { addr: to, size, .. }, _)
-            | (_, Some(&(ObjectOp::Copy { to, size, .. } | ObjectOp::Fill { to, size, .. }))) => {
-                (to, self.bytes(code, size))
-            }
-            (&Op::Free { addr }, _) | (_, Some(&ObjectOp::Close(addr))) => {
-                return self.pointers_of(code, addr).iter().map(|_| None).collect();
-            }
-            (Op::Call { callee, args, .. }, _) => {
-                return self.accesses_of_call(code, *callee, args);
-            }
-            _ => match self.hints.opaque.get(&edge) {
-                Some(&(address, size)) => {
-                    (address, size.map_or(Width::Any, |size| self.bytes(code, size)))
-                }
-                None => return Vec::new(),
+        let effect = OpEffect::of(op);
+        if let Some(address) = effect.released() {
+            return self.pointers_of(code, address).iter().map(|_| None).collect();
+        }
+        let scalar = |ty| Width::Scalar(ty, self.hints.stores.get(&edge).copied());
+        let (address, width) = match (effect.store, self.hints.opaque.get(&edge)) {
+            (Some(store), _) => match store.size {
+                Size::OfVariable(var) => (store.address, scalar(module.vars[var.index()].ty)),
+                Size::OfValue(value) => (store.address, scalar(module.exprs.ty(value))),
+                Size::Bytes(size) => (store.address, self.bytes(code, size)),
             },
+            (None, Some(&(address, size))) => {
+                (address, size.map_or(Width::Any, |size| self.bytes(code, size)))
+            }
+            (None, None) => return Vec::new(),
         };
         let pointers = self.pointers_of(code, address).into_iter();
         pointers.map(|pointer| Some(Access::new(pointer?, width))).collect()
@@ -410,7 +394,7 @@ impl<'m> Writes<'m> {
         }
         // A recursive call may write anything.
         self.summaries.insert(func, Rc::new([None]));
-        let edges = self.bodies[func.index()].clone();
+        let edges = self.bodies.of(func).to_vec();
         let code = self.code(&edges, Owner::Function(func));
         let mut accesses = IndexSet::new();
         for edge in edges {

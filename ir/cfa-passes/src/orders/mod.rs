@@ -18,13 +18,10 @@ use std::sync::Arc;
 
 use cfa::objects::Sites;
 use cfa::{
-    ExprKind, FuncId, Module, NodeId, Object, ObjectId, Op, Options, Region, RegionId, Scope, Span,
-    VarId,
+    FuncId, Module, NodeId, Object, ObjectId, Op, Options, Region, RegionId, Scope, Span, VarId,
 };
-use cfa_analysis::{Effects, ModRef, expressions_containing};
-use fixedbitset::FixedBitSet;
+use cfa_analysis::effects::{Effects, ModRef, Objects, TrackedVariables};
 use indexmap::IndexMap;
-use itertools::Itertools;
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use self::permutations::Neighbours;
@@ -116,7 +113,8 @@ struct Orders<'m> {
     scratch: &'m FxHashSet<VarId>,
     /// The edges that were unreachable when the regions were computed.
     dead: Vec<bool>,
-    shared: Shared,
+    /// The global variables through which calls in different operands can affect each other.
+    shared: TrackedVariables,
     mod_ref: ModRef,
     /// The transitive effects that have been asked for, by component of the call graph.
     summaries: FxHashMap<u32, Effects>,
@@ -164,7 +162,9 @@ pub(crate) fn resolve(
     }
     // The calls that run handlers are no part of an operand.
     let dispatchers = hardware.dispatchers();
-    let shared = Shared::new(module, sequencing);
+    let shared = TrackedVariables::new(module, |var| {
+        is_shared(&module.vars[var.index()]) && !sequencing.ghost_state.contains(&var)
+    });
     let mut direct = vec![Effects::default(); module.funcs.len()];
     let mut dead = vec![true; module.graph.edges.len()];
     for at in module.reachable_edges() {
@@ -173,13 +173,17 @@ pub(crate) fn resolve(
         if sequencing.errno.is_none_or(|(_, clobber)| clobber != func)
             && !dispatchers.contains(&func)
         {
-            shared.add_effects(
-                &mut direct[func.index()],
-                module,
-                at,
-                partition.fresh.contains(&at),
-            );
+            let (effects, op) = (&mut direct[func.index()], &module.graph.edges[at].op);
+            effects.add_variables(&module.exprs, op, &shared);
+            // No other function can observe an access to memory that this activation has allocated.
+            if !partition.fresh.contains(&at) {
+                effects.add_except_variables(&module.exprs, op);
+            }
         }
+    }
+    // Conflicts are decided by regions, so the summaries need not carry the sets of objects.
+    for effects in &mut direct {
+        (effects.used_objects, effects.written_objects) = (Objects::default(), Objects::default());
     }
     let mut pass = Orders {
         module,
@@ -226,41 +230,6 @@ pub(crate) fn resolve(
 /// immediately and do not count.
 pub fn is_shared(var: &cfa::Var) -> bool {
     var.scope == Scope::Global && !var.temporary
-}
-
-/// The global variables through which calls in different operands can affect each other, and the
-/// expressions that read them.
-struct Shared {
-    vars: FixedBitSet,
-    /// The expressions that read a variable that other functions can see.
-    exprs: FixedBitSet,
-}
-
-impl Shared {
-    fn new(Module { vars, exprs, .. }: &Module, sequencing: &Sequencing) -> Self {
-        let mut vars = FixedBitSet::from_iter(vars.iter().positions(is_shared));
-        vars.difference_with(&sequencing.ghost_state.iter().map(|var| var.index()).collect());
-        let readers = expressions_containing(
-            exprs,
-            |id| matches!(exprs.get(id).kind, ExprKind::Var(var) if vars.contains(var.index())),
-        );
-        Self { vars, exprs: readers }
-    }
-
-    /// Adds to `effects` the effects of `edge` that other functions can observe. If `is_fresh`, the
-    /// edge accesses only memory that the same activation has allocated, and just its use of
-    /// variables counts.
-    fn add_effects(&self, effects: &mut Effects, module: &Module, edge: usize, is_fresh: bool) {
-        let op = &module.graph.edges[edge].op;
-        let is_shared = |var: &VarId| self.vars.contains(var.index());
-        for operand in op.operands().into_iter().filter(|id| self.exprs.contains(id.index())) {
-            effects.reads.extend(module.exprs.vars(operand).into_iter().filter(is_shared));
-        }
-        effects.writes.extend(op.written().filter(is_shared));
-        if !is_fresh {
-            effects.add_except_variables(op);
-        }
-    }
 }
 
 impl Orders<'_> {
@@ -316,8 +285,10 @@ impl Orders<'_> {
     fn footprint(&mut self, edges: &[usize]) -> Footprint {
         let mut footprint = Footprint::default();
         for &at in edges.iter().filter(|&&at| self.dead.get(at) != Some(&true)) {
+            let (exprs, op) = (&self.module.exprs, &self.module.graph.edges[at].op);
+            footprint.own.add_variables(exprs, op, &self.shared);
             // An object allocated by this function may predate the operand.
-            self.shared.add_effects(&mut footprint.own, self.module, at, false);
+            footprint.own.add_except_variables(exprs, op);
         }
         for &callee in &footprint.own.callees {
             if footprint.called.callees.contains(&callee) {

@@ -11,7 +11,7 @@ use std::collections::BTreeSet;
 use cfa::builder::RawGraph;
 use cfa::ir::ShortList;
 use cfa::{ExprKind, FuncId, HavocOrigin, IntTy, NodeId, ObjectOp, Op, Scope, Span, VarId};
-use cfa_analysis::Effects;
+use cfa_analysis::effects::{Effects, read_variables};
 use itertools::Itertools;
 use rustc_hash::{FxHashMap, FxHashSet};
 
@@ -322,9 +322,7 @@ impl Orders<'_> {
         let (mut reads, mut writes) = (BTreeSet::new(), BTreeSet::new());
         for at in &piece.edges {
             let op = &self.module.graph.edges[*at].op;
-            reads.extend(
-                op.operands().into_iter().flat_map(|operand| self.module.exprs.vars(operand)),
-            );
+            reads.extend(read_variables(&self.module.exprs, op));
             writes.extend(op.written().filter(|var| !self.scratch.contains(var)));
         }
         (reads, writes)

@@ -9,6 +9,7 @@ use c_sema::UnitModel;
 use c_sema::model::DeclarationKind;
 use c_syntax::ast::{Expr, ExprRef, Range};
 use cfa::{Edge, FuncId, NodeId, Op, Span, VarId};
+use cfa_analysis::effects::read_variables;
 
 use super::functions::Functions;
 use super::obstacles::Obstacles;
@@ -103,7 +104,7 @@ impl<'a> Code<'a> {
     pub(super) fn is_live(&self, var: VarId, edges: &[usize]) -> bool {
         let (program, all) = (self.site.program, self.functions.edges);
         let exprs = &program.checked.module.exprs;
-        let reads = |op: &Op| op.operands().iter().any(|&expr| exprs.vars(expr).contains(&var));
+        let reads = |op: &Op| read_variables(exprs, op).contains(&var);
         let uses = edges.iter().filter(|&&at| reads(&all[at].op)).map(|&at| all[at].src);
         let keeps = |op: &Op| op.written() != Some(var) || op.as_object().is_some();
         let keeping = edges.iter().copied().filter(|&at| keeps(&all[at].op));

@@ -9,10 +9,8 @@ use std::collections::BTreeSet;
 
 use c_libc::Fact;
 use c_syntax::tokens::Token;
-use cfa::objects::PointerExpr;
-use cfa::{
-    ExprId, ExprKind, FuncId, Module, ObjectId, ObjectOp, Op, Role, Scope, VarId, plain_name,
-};
+use cfa::{FuncId, Module, ObjectId, Op, Role, Scope, VarId, plain_name};
+use cfa_analysis::effects::{Bodies, Effects};
 
 use super::code::Code;
 use super::frame::{Base, Frame};
@@ -114,79 +112,35 @@ impl<'p> Footprint<'p> {
 
     /// What the runs of signal handlers that return may access; `None` if that is unknown.
     fn of_handlers(facts: &Facts<'p>, functions: &Functions<'_>) -> Option<Self> {
-        let (mut footprint, mut visited) = (Self::new(facts), BTreeSet::new());
-        let mut worklist = possible_handlers(facts, functions);
-        while let Some(func) = worklist.pop() {
-            if !visited.insert(func) {
-                continue;
-            }
+        let cfa::CheckedModule { module, replay_graph, .. } = &*facts.program.checked;
+        let bodies = Bodies::new(module, replay_graph, functions.returning.concat());
+        let mut effects = Effects::default();
+        for func in bodies.call_graph().reachable(possible_handlers(facts, functions)) {
             if may_hide_accesses(facts, functions, func) {
                 return None;
             }
-            for &at in &functions.returning[func.index()] {
-                let op = &functions.edges[at].op;
-                if let Op::Call { callee, .. } = *op {
-                    worklist.push(callee);
-                }
-                // The library has been given nothing but literals.
-                if !footprint.module.is_model(func) {
-                    footprint.add_operation(op)?;
+            // The library has been given nothing but literals.
+            if !module.is_model(func) {
+                for &at in bodies.of(func) {
+                    effects.add_operation(&module.exprs, &replay_graph.edges[at].op);
                 }
             }
         }
-        Some(footprint)
+        (!effects.unsupported).then(|| Self::of_effects(facts, &effects))
     }
 
-    /// Returns `None` if the effects of the operation are unknown.
-    fn add_operation(&mut self, op: &Op) -> Option<()> {
-        let (module, operands) = (self.module, op.operands());
-        for var in operands.iter().flat_map(|&expr| module.exprs.vars(expr)).chain(op.written()) {
-            self.add_variable(var);
+    fn of_effects(facts: &Facts<'p>, effects: &Effects) -> Self {
+        let mut footprint = Self::new(facts);
+        for var in effects.vars() {
+            footprint.add_variable(var);
         }
-        match *op {
-            Op::Unsupported { .. } => return None,
-            Op::Load { addr, .. }
-            | Op::Store { addr, .. }
-            | Op::Zero { addr, .. }
-            | Op::Free { addr } => self.add_access(addr),
-            Op::Object(ref op) => match **op {
-                ObjectOp::Copy { to, from, .. } => {
-                    self.add_access(to);
-                    self.add_access(from);
-                }
-                ObjectOp::Fill { to: addr, .. } | ObjectOp::Query { pointer: addr, .. } => {
-                    self.add_access(addr)
-                }
-                ObjectOp::When(_, ref op) | ObjectOp::UnlessSameObject(_, ref op) => {
-                    self.add_operation(op)?
-                }
-                ObjectOp::Check(_)
-                | ObjectOp::StorageLive(_)
-                | ObjectOp::StorageDead(_)
-                | ObjectOp::Close(_) => {}
-            },
-            Op::Skip
-            | Op::Assume { .. }
-            | Op::Assign { .. }
-            | Op::Havoc { .. }
-            | Op::Alloc { .. }
-            | Op::Call { .. } => {}
-        }
-        Some(())
-    }
-
-    fn add_access(&mut self, address: ExprId) {
-        match self.module.exprs.get(address).kind {
-            ExprKind::Pointer(PointerExpr::Address(object, _)) => self.add_object(object),
-            ExprKind::Pointer(PointerExpr::Offset { base, .. }) => self.add_access(base),
-            _ => {
-                self.places.insert(Place::Pointee);
-                // An address may also occur in a choice, without being copied.
-                for object in cfa_analysis::objects_in(self.module, address) {
-                    self.add_object(object);
-                }
+        for objects in [&effects.used_objects, &effects.written_objects] {
+            footprint.places.extend(objects.has_indirect.then_some(Place::Pointee));
+            for &object in &objects.named {
+                footprint.add_object(object);
             }
         }
+        footprint
     }
 
     /// Adds the object that `base` points into, and the storage from which `base` is read.
