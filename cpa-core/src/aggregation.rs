@@ -4,18 +4,23 @@
 //! With explicit values, most branches have one feasible side, so an execution passes hundreds of edges between two
 //! choices. A node for each of those edges costs several times as much as the transfer. An *aggregated* edge of the ARG
 //! stands for the whole sequence. Before a refiner examines a path, the nodes on that path are computed again.
+//!
+//! Most edges of such a sequence are decided branches, which change only the location. No state is computed for them
+//! (see [`Cpa::passage`](crate::Cpa::passage)).
 
-use cfa::Step;
-use cfa::ids::NodeId;
+use cfa::{EdgeId, NodeId, Step};
 use steps::Cost;
 
 use crate::arg::ArgId;
 use crate::composite::{Composite, Precision, State};
+use crate::cpa::Passage;
 use crate::cx::{Cx, Stop};
 use crate::exploration::Exploration;
 
 /// A transfer whose result gets no node.
 const AGGREGATED_TRANSFER_COST: Cost = Cost::new(450);
+/// An edge that is passed without computing a state.
+const PASSAGE_COST: Cost = Cost::new(50);
 /// The most steps of one aggregated edge, so that the budget is checked often enough.
 const MAX_STEPS: usize = 4096;
 
@@ -34,6 +39,43 @@ pub(crate) struct Sequence {
     pub(crate) location: NodeId,
     /// The steps that lead there.
     pub(crate) steps: Vec<Step>,
+}
+
+impl Sequence {
+    /// Whether the sequence is short enough to go on, and is not at a loop head.
+    fn may_grow(&self, cpa: &Composite) -> bool {
+        self.steps.len() < MAX_STEPS && !cpa.program().loops.is_head(self.location)
+    }
+
+    /// Extends the sequence by decided edges. Returns whether there was one.
+    fn pass_decided_edges(&mut self, cpa: &Composite) -> bool {
+        let length = self.steps.len();
+        while self.may_grow(cpa)
+            && let Some(edge) = decided_edge(cpa, &self.state, self.location)
+        {
+            self.steps.push(Step::Edge(edge));
+            self.location = cpa.program().edge(edge).dst;
+        }
+        let passed = self.steps.len() - length;
+        if passed > 0 {
+            steps::charge(PASSAGE_COST, passed);
+            self.state = cpa.relocated(&self.state, self.location);
+        }
+        passed > 0
+    }
+}
+
+/// The edge from `location` that leaves `state` unchanged, if all other edges are blocked.
+fn decided_edge(cpa: &Composite, state: &State, location: NodeId) -> Option<EdgeId> {
+    let mut only = None;
+    for &edge in &cpa.program().node(location).leaving {
+        match cpa.passage(state, edge) {
+            Passage::Blocked => {}
+            Passage::Unchanged if only.is_none() => only = Some(edge),
+            Passage::Unchanged | Passage::Unknown => return None,
+        }
+    }
+    only
 }
 
 /// The adjusted successors of `state` along `step`, each with the given precision.
@@ -65,10 +107,10 @@ pub(crate) fn follow(
     location: NodeId,
 ) -> Result<Option<Sequence>, Stop> {
     let mut end = Sequence { state, location, steps: Vec::new() };
-    while end.steps.len() < MAX_STEPS
-        && !cpa.program().loops.is_head(end.location)
-        && cpa.target(&end.state).is_none()
-    {
+    while end.may_grow(cpa) && cpa.target(&end.state).is_none() {
+        if end.pass_decided_edges(cpa) {
+            continue;
+        }
         let mut only = None;
         for step in cpa.steps(&end.state) {
             for successor in successors(cx, cpa, (&end.state, precision), step)? {

@@ -14,7 +14,7 @@ use cfa::ids::{BlockId, EdgeId, FuncId};
 use cfa::ir::Op;
 use rustc_hash::FxHasher;
 
-use crate::cpa::{Cpa, PartitionKey, Rank, Target};
+use crate::cpa::{Cpa, PartitionKey, Passage, Rank, Target};
 use crate::cx::{Cx, Stop};
 use crate::reducer::{Reducer, Site, Unfolding};
 use cfa::Program;
@@ -183,6 +183,11 @@ impl Cpa for CallstackCpa {
             }
             (Step::Leave(_), _) => Vec::new(),
         })
+    }
+
+    fn passage(&self, state: &Callstack, edge: EdgeId) -> Passage {
+        let is_call = matches!(self.program.edge(edge).op, Op::Call { .. });
+        if is_call || state.recursion.is_some() { Passage::Unknown } else { Passage::Unchanged }
     }
 
     fn leq(&mut self, _cx: &mut Cx, lesser: &Callstack, greater: &Callstack) -> Result<bool, Stop> {

@@ -10,11 +10,11 @@ use std::hash::Hasher;
 use std::rc::Rc;
 use std::sync::Arc;
 
-use cfa::ids::NodeId;
+use cfa::ids::{EdgeId, NodeId};
 use rustc_hash::FxHasher;
 use steps::Cost;
 
-use crate::cpa::{Adjusted, At, Cpa, Fingerprint, Merge, PartitionKey, Rank, Target};
+use crate::cpa::{Adjusted, At, Cpa, Fingerprint, Merge, PartitionKey, Passage, Rank, Target};
 use crate::cx::{Cx, Stop};
 use crate::erased::{
     ComponentPrecision, ComponentState, DynPrecision, DynState, ErasedCpa, Handle, Typed, downcast,
@@ -207,6 +207,28 @@ impl Composite {
             product = product.into_iter().flat_map(variants).collect();
         }
         Ok(product)
+    }
+
+    /// Combines [`Cpa::passage`] over the components.
+    pub(crate) fn passage(&self, state: &State, edge: EdgeId) -> Passage {
+        let mut combined = Passage::Unchanged;
+        // The components that block edges come after those for the control flow.
+        for (cpa, state) in self.components.iter().zip(state.0.iter()).rev() {
+            match cpa.passage(state, edge) {
+                Passage::Blocked => return Passage::Blocked,
+                Passage::Unknown => combined = Passage::Unknown,
+                Passage::Unchanged => {}
+            }
+        }
+        combined
+    }
+
+    /// Combines [`Cpa::relocated`] over the components.
+    pub(crate) fn relocated(&self, state: &State, node: NodeId) -> State {
+        let parts = self
+            .paired(state)
+            .map(|(cpa, part)| cpa.relocated(part, node).unwrap_or_else(|| Rc::clone(part)));
+        State(parts.collect())
     }
 
     /// Applies the precision adjustment of every component to a new state at `node`, which `step`

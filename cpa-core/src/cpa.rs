@@ -46,6 +46,18 @@ pub enum Adjusted<S, P> {
     Bottom,
 }
 
+/// The answer of [`Cpa::passage`].
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Passage {
+    /// The state has no successor along the edge.
+    Blocked,
+    /// The only adjusted successor is the state itself, [relocated](Cpa::relocated) to the end of the
+    /// edge. It is no target, and has the same precision.
+    Unchanged,
+    /// The successors must be computed.
+    Unknown,
+}
+
 /// Why a state is a target.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub enum Target {
@@ -147,6 +159,19 @@ pub trait Cpa {
     /// components. Only components that know the control flow offer any.
     fn steps(&self, _state: &Self::State) -> Vec<Step> {
         Vec::new()
+    }
+
+    /// The result of [`transfer`](Cpa::transfer) along an edge, if it is known without computing a
+    /// state. Aggregation uses it to pass a sequence of decided branches, so `state` may still be at
+    /// the start of that sequence. No answer but [`Passage::Unknown`] is allowed for a call.
+    fn passage(&self, _state: &Self::State, _edge: EdgeId) -> Passage {
+        Passage::Unknown
+    }
+
+    /// The state at `node` after edges that are [`Passage::Unchanged`]; `None` if states do not
+    /// contain their location.
+    fn relocated(&self, _state: &Self::State, _node: NodeId) -> Option<Self::State> {
+        None
     }
 
     /// Merges a new state into a reached one of the same partition, by join or widening.

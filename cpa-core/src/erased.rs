@@ -9,9 +9,9 @@ use std::fmt::{Debug, Display};
 use std::marker::PhantomData;
 use std::rc::Rc;
 
-use crate::cpa::{Adjusted, At, Cpa, Fingerprint, Merge, PartitionKey, Rank, Target};
+use crate::cpa::{Adjusted, At, Cpa, Fingerprint, Merge, PartitionKey, Passage, Rank, Target};
 use crate::cx::{Cx, Stop};
-use cfa::Step;
+use cfa::{EdgeId, NodeId, Step};
 
 /// The state of a component CPA, with its type erased so that a composite can hold it.
 pub trait AnyState: Any + Debug + Display {}
@@ -77,6 +77,14 @@ impl<C: Cpa + 'static> Cpa for Typed<C> {
     ) -> Result<Vec<DynState>, Stop> {
         let successors = self.0.transfer(cx, downcast(&**s), step, downcast(&**p))?;
         Ok(successors.into_iter().map(|state| Rc::new(state) as DynState).collect())
+    }
+
+    fn passage(&self, state: &DynState, edge: EdgeId) -> Passage {
+        self.0.passage(downcast(&**state), edge)
+    }
+
+    fn relocated(&self, state: &DynState, node: NodeId) -> Option<DynState> {
+        Some(Rc::new(self.0.relocated(downcast(&**state), node)?))
     }
 
     fn leq(&mut self, cx: &mut Cx, lesser: &DynState, greater: &DynState) -> Result<bool, Stop> {

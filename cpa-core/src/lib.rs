@@ -66,7 +66,7 @@ pub use crate::arg::{Arg, ArgId, ArgPath};
 pub use crate::callstack::{Callstack, CallstackCpa};
 pub use crate::check::{Check, CheckId, CheckKind};
 pub use crate::composite::{Composite, Precision, State};
-pub use crate::cpa::{Adjusted, At, Cpa, Fingerprint, Merge, PartitionKey, Rank, Target};
+pub use crate::cpa::{Adjusted, At, Cpa, Fingerprint, Merge, PartitionKey, Passage, Rank, Target};
 pub use crate::cpa_algorithm::{Added, Status, run};
 pub use crate::cx::{Budget, CancelToken, Convergence, Cx, Progress, Stop, Unlimited, Workers};
 pub use crate::domain::Domain;

@@ -9,9 +9,10 @@ use std::sync::Arc;
 
 use cfa::ids::{BlockId, EdgeId, NodeId};
 use cfa::ir::Op;
+use fixedbitset::FixedBitSet;
 use rustc_hash::FxHashMap;
 
-use crate::cpa::{Cpa, PartitionKey, Rank, Target};
+use crate::cpa::{Cpa, PartitionKey, Passage, Rank, Target};
 use crate::cx::{Cx, Stop};
 use crate::reducer::{Reducer, Site};
 use cfa::Program;
@@ -41,9 +42,10 @@ impl fmt::Display for LocationState {
 /// error locations and unsupported constructs as targets.
 pub struct LocationCpa {
     program: Arc<Program>,
-    targets: BTreeSet<NodeId>,
-    /// If set, only these locations have successors.
-    relevant: Option<BTreeSet<NodeId>>,
+    /// The indices of the target locations.
+    targets: FixedBitSet,
+    /// If set, only the locations with these indices have successors.
+    relevant: Option<FixedBitSet>,
     /// The locations between large blocks, if the automaton is summarised.
     between: Option<BTreeSet<NodeId>>,
     /// For the exit of each called function the call edges, ascending.
@@ -60,6 +62,7 @@ impl LocationCpa {
                 callers.entry(Step::Leave(call).source(&program)).or_default().push(call);
             }
         }
+        let targets = targets.into_iter().map(NodeId::index).collect();
         Self { program, targets, relevant: None, between: None, callers }
     }
 
@@ -73,8 +76,13 @@ impl LocationCpa {
     /// Prunes locations from which all targets are syntactically unreachable.
     #[must_use]
     pub fn towards_targets(mut self) -> Self {
-        self.relevant = Some(self.program.leading_to(&self.targets));
+        let relevant = self.program.leading_to(&self.targets.ones().map(NodeId::new).collect());
+        self.relevant = Some(relevant.into_iter().map(NodeId::index).collect());
         self
+    }
+
+    fn is_relevant(&self, node: NodeId) -> bool {
+        self.relevant.as_ref().is_none_or(|relevant| relevant.contains(node.index()))
     }
 }
 
@@ -91,9 +99,7 @@ impl Cpa for LocationCpa {
     }
 
     fn steps(&self, state: &LocationState) -> Vec<Step> {
-        if state.unsupported.is_some()
-            || self.relevant.as_ref().is_some_and(|relevant| !relevant.contains(&state.node))
-        {
+        if state.unsupported.is_some() || !self.is_relevant(state.node) {
             return Vec::new();
         }
         let leaving = self.program.nodes[state.node.index()].leaving.iter();
@@ -123,6 +129,19 @@ impl Cpa for LocationCpa {
         Ok(vec![LocationState { node: step.destination(&self.program), unsupported }])
     }
 
+    fn passage(&self, state: &LocationState, edge: EdgeId) -> Passage {
+        let edge = self.program.edge(edge);
+        let is_plain = state.unsupported.is_none()
+            && !matches!(edge.op, Op::Call { .. } | Op::Unsupported { .. })
+            && self.is_relevant(edge.src)
+            && !self.targets.contains(edge.dst.index());
+        if is_plain { Passage::Unchanged } else { Passage::Unknown }
+    }
+
+    fn relocated(&self, _state: &LocationState, node: NodeId) -> Option<LocationState> {
+        Some(LocationState { node, unsupported: None })
+    }
+
     fn leq(
         &mut self,
         _cx: &mut Cx,
@@ -147,7 +166,9 @@ impl Cpa for LocationCpa {
             Some((edge, construct)) => {
                 Some(Target::Unsupported { edge: *edge, construct: construct.clone() })
             }
-            None => self.targets.contains(&state.node).then_some(Target::Violation(state.node)),
+            None => {
+                self.targets.contains(state.node.index()).then_some(Target::Violation(state.node))
+            }
         }
     }
 

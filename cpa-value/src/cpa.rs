@@ -3,7 +3,8 @@
 
 use std::rc::Rc;
 
-use cpa_core::{Cpa, Cx, Fingerprint, Step, Stop};
+use cfa::EdgeId;
+use cpa_core::{Cpa, Cx, Fingerprint, Passage, Step, Stop};
 
 use crate::precision::Precision;
 use crate::state::ValueState;
@@ -43,6 +44,10 @@ impl Cpa for ValueCpa {
         precision: &Precision,
     ) -> Result<Vec<ValueState>, Stop> {
         Ok(self.transfer.post(state, step, precision.tracked()).into_iter().collect())
+    }
+
+    fn passage(&self, state: &ValueState, edge: EdgeId) -> Passage {
+        self.transfer.passage(state, edge)
     }
 
     fn leq(

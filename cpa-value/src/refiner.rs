@@ -17,6 +17,9 @@ use crate::lvalue::{Lvalue, Slot, var_slot};
 use crate::precision::{Precision, SlotSet};
 use crate::transfer::ValueTransfer;
 
+/// The cost from which tracking an lvalue is likely to unroll a loop.
+const UNROLLING_COST: u32 = 100;
+
 /// Where the exploration continues after a refinement.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub enum Restart {
@@ -76,6 +79,8 @@ pub struct ValueRefiner {
     transfer: Rc<ValueTransfer>,
     tracker: Box<dyn Tracker>,
     restart: Restart,
+    /// See [`Self::using_all_prefixes`].
+    uses_all_prefixes: bool,
     /// Variables that count loop iterations: tracking them unrolls the loop.
     counters: FxHashSet<Slot>,
     statistics: Rc<Cell<RefinerStatistics>>,
@@ -86,13 +91,29 @@ impl ValueRefiner {
     pub fn new(transfer: Rc<ValueTransfer>, tracker: Box<dyn Tracker>) -> Self {
         let counters = counters(&transfer);
         let restart = Restart::default();
-        Self { transfer, tracker, restart, counters, statistics: Rc::default() }
+        Self {
+            transfer,
+            tracker,
+            restart,
+            uses_all_prefixes: false,
+            counters,
+            statistics: Rc::default(),
+        }
     }
 
     /// Sets where the exploration continues after a refinement.
     #[must_use]
     pub fn restarting_at(mut self, restart: Restart) -> Self {
         self.restart = restart;
+        self
+    }
+
+    /// Also tracks the lvalues that refute the other infeasible prefixes of a path, unless they count
+    /// iterations. A state machine then needs few refinements, each of which would explore all
+    /// branches on the variables that are still missing.
+    #[must_use]
+    pub fn using_all_prefixes(mut self) -> Self {
+        self.uses_all_prefixes = true;
         self
     }
 
@@ -103,12 +124,12 @@ impl ValueRefiner {
 
     fn cost(&self, slot: Slot) -> u32 {
         match self.transfer.lvalue(slot) {
-            Lvalue::Var(_) if self.counters.contains(&slot) => 1000,
+            Lvalue::Var(_) if self.counters.contains(&slot) => 10 * UNROLLING_COST,
             Lvalue::Var(_) => 1,
             Lvalue::Cell(_) => 2,
             Lvalue::Zeros(_) => 1,
             // In a loop that allocates, the heap pointer is a counter too.
-            Lvalue::Heap => 100,
+            Lvalue::Heap => UNROLLING_COST,
         }
     }
 
@@ -128,10 +149,10 @@ impl Refiner for ValueRefiner {
         let path = arg.path_to(target);
         let found = refutations(cx, &self.transfer, &path.steps, &|slot| self.cost(slot))?;
         // The cheapest refutation avoids loop counters if possible.
-        let cost = |refutation: &Refutation| {
+        let cost = |refutation: &&Refutation| {
             refutation.slots.iter().map(|slot| u64::from(self.cost(slot))).sum::<u64>()
         };
-        let Some(refutation) = found.into_iter().min_by_key(cost) else {
+        let Some(refutation) = found.iter().min_by_key(cost) else {
             return Ok(Refinement::Inconclusive);
         };
         let lacking = |position: &usize| {
@@ -142,11 +163,18 @@ impl Refiner for ValueRefiner {
         let Some(first_lacking) = (1..refutation.needed.len()).find(lacking) else {
             return Ok(Refinement::Inconclusive);
         };
+        let mut slots = refutation.slots.clone();
+        if self.uses_all_prefixes {
+            let is_cheap = |slot| self.cost(slot) < UNROLLING_COST;
+            for other in found.iter().filter(|other| other.slots.iter().all(is_cheap)) {
+                slots.extend(&other.slots);
+            }
+        }
         self.count(|statistics| {
             statistics.refuted += 1;
-            statistics.lvalues += refutation.slots.iter().count() as u64;
+            statistics.lvalues += slots.iter().count() as u64;
         });
-        let precisions = self.tracker.track(arg, target, &refutation.slots);
+        let precisions = self.tracker.track(arg, target, &slots);
         let pivot = match self.restart {
             Restart::Pivot => path.nodes[first_lacking],
             Restart::Root => path.nodes[0],

@@ -10,10 +10,10 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use cfa::liveness::DeadVars;
-use cfa::{EdgeId, ExprId, FuncId, IntTy, Op, Program, RegionId, Scope, VarId};
+use cfa::{EdgeId, ExprId, ExprKind, FuncId, IntTy, Op, Program, RegionId, Scope, VarId};
 use cfa_analysis::CallGraph;
-use cpa_core::Step;
 use cpa_core::evaluator::{Evaluator, Intervals};
+use cpa_core::{Passage, Step};
 use numeric::ValueInterval;
 use steps::Cost;
 
@@ -104,7 +104,40 @@ impl ValueTransfer {
 
     /// The value of an expression, if the state determines it.
     pub fn eval(&self, state: &ValueState, expr: ExprId) -> Option<i128> {
-        self.eval_with(expr, |var, ty| state.var(var, ty))
+        self.eval_comparison(state, expr)
+            .or_else(|| self.eval_with(expr, |var, ty| state.var(var, ty)))
+    }
+
+    /// The value of `expr` if it compares known variables or constants, as most conditions do.
+    /// This is several times faster than the evaluation in intervals.
+    fn eval_comparison(&self, state: &ValueState, expr: ExprId) -> Option<i128> {
+        let exprs = &self.program.exprs;
+        let comparison = exprs.get(expr);
+        let ExprKind::Cmp(_, left, right) = comparison.kind else { return None };
+        let operand = |id| {
+            let operand = exprs.get(id);
+            match operand.kind {
+                ExprKind::Const(value) => Some(value),
+                ExprKind::Var(var) => state.var(var, operand.ty),
+                _ => None,
+            }
+        };
+        cfa::eval::apply(comparison, [operand(left)?, operand(right)?]).ok()
+    }
+
+    /// The result of [`Self::post`] along an edge without effect, or along a decided assumption.
+    pub(crate) fn passage(&self, state: &ValueState, edge: EdgeId) -> Passage {
+        let holds = match self.program.edge(edge).op {
+            Op::Skip => Some(true),
+            Op::Assume { cond, truth } => self.eval(state, cond).map(|value| (value != 0) == truth),
+            _ => None,
+        };
+        let forgets = || self.dying.after(edge).iter().any(|&var| state.knows(var_slot(var)));
+        match holds {
+            Some(false) => Passage::Blocked,
+            Some(true) if !forgets() => Passage::Unchanged,
+            Some(true) | None => Passage::Unknown,
+        }
     }
 
     /// The value of `expr`, if the known variables that `value` gives determine it. Evaluates in

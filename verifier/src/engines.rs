@@ -46,7 +46,9 @@ pub fn build(task: &Task) -> Result<Box<dyn Engine>, Error> {
     )?;
     let max_bytes = usize::try_from(config.execution_memory.0).unwrap_or(usize::MAX);
     Ok(match config.algorithm {
-        _ if config.ignores_memory => Box::new(without_memory::WithoutMemory::new(task)?),
+        _ if config.ignores_memory || without_memory::comes_first(task) => {
+            Box::new(without_memory::WithoutMemory::new(task)?)
+        }
         _ if config.loop_abstraction => {
             Box::new(LoopAbstraction::new(task, loopabs::Purpose::Analysis)?)
         }

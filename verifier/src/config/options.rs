@@ -248,7 +248,7 @@ options! {
     /// The interpolation engines, in the order in which they are tried. On a path through calls that
     /// repeats no loop, `stepwise` is first.
     "cpa.predicate.refinement.engines" in Domain("predicate"),
-    engines: Vec<smt_itp::EngineKind> = "invariants,ic3,newton,stepwise";
+    engines: Vec<smt_itp::EngineKind> = "values,invariants,ic3,newton,stepwise";
     /// The maximum number of solver calls for minimising the unsatisfiable core of a path.
     "cpa.predicate.refinement.coreAttempts" in Domain("predicate"),
     core_attempts: u32 = "8";
@@ -300,6 +300,9 @@ options! {
     /// Let each load give any value. The analysis then proves a property of variables faster, and reports no violation.
     "analysis.ignoreMemory" in Refinement,
     ignores_memory: bool = "false";
+    /// If a program without run-time checks has unsupported accesses, try a proof with `analysis.ignoreMemory` before the analysis itself.
+    "analysis.ignoreMemoryFirst" in Refinement,
+    ignores_memory_first: bool = "false";
     /// Leave the states that have exactly one successor out of the graph. Has no effect under BAM or beside other domains.
     "cpa.composite.aggregateBasicBlocks" in Domain("value"),
     aggregates: bool = "false";
@@ -310,6 +313,9 @@ options! {
     /// lacks a value, or at the entry of the program. BAM requires PIVOT.
     "cpa.value.refinement.restartStrategy" in Domain("value"),
     value_restart: cpa_value::Restart = "PIVOT";
+    /// Track the lvalues of all infeasible prefixes of a path that need no loop counter, and not only those of the cheapest.
+    "cpa.value.refinement.useAllPrefixes" in Domain("value"),
+    value_all_prefixes: bool = "false";
     /// Whether CEGAR searches on for a violation after a path that it can neither confirm nor exclude.
     "counterexample.continueAfterInfeasibleError" in Domain("value"),
     continues_after_infeasible: bool = "false";

@@ -34,7 +34,10 @@ pub(super) fn install(task: &Task, assembly: &mut Assembly) -> Result<(), Error>
         reducers.add(handle, ValueReducer::new(values.clone(), blocks.clone()));
     }
     let tracker = ValueTracker::new(handle, values.clone());
-    let refiner = ValueRefiner::new(values, Box::new(tracker));
+    let mut refiner = ValueRefiner::new(values, Box::new(tracker));
+    if config.value_all_prefixes {
+        refiner = refiner.using_all_prefixes();
+    }
     add_refiner(assembly, refiner.restarting_at(config.value_restart));
     assembly.exporters.push(Box::new(move |state, _, facts| {
         facts.values.extend(state.get(handle).known_vars(&program));

@@ -4,23 +4,47 @@
 //! Whether a driver takes a lock twice usually depends on a few variables, although most of its code works on memory.
 //! Without loads and stores, the slice for such a property is much smaller, and a refinement cannot choose to track
 //! addresses. The abstraction includes all executions, so it gives proofs. Its counterexamples are not reported.
+//!
+//! With `analysis.ignoreMemoryFirst`, the abstraction is the first step of refinement: if it gives no proof, the analysis
+//! starts again on the program itself.
 
 use cfa::{Construct, HavocOrigin, NodeId, Op, Program};
-use cpa_core::{Cx, Engine, Outcome, Reason, Statistics, Verdict};
+use cpa_core::{Arg, Cx, Engine, Invariants, Outcome, Reason, Statistics, Stop, Verdict};
 
 use crate::verifier::SLICED_EDGE_COST;
 use crate::{Config, Error, Task};
 
-/// An analysis of the abstraction.
-pub(super) struct WithoutMemory(Box<dyn Engine>);
+/// An analysis of the abstraction, which an analysis of the program may follow.
+pub(super) struct WithoutMemory {
+    engine: Box<dyn Engine>,
+    /// Whether `engine` analyses the abstraction.
+    is_abstract: bool,
+    /// The task that follows if the abstraction gives no proof.
+    next: Option<Task>,
+}
+
+/// Whether `analysis.ignoreMemoryFirst` applies. An analysis of the program itself would have to show that each
+/// unsupported access is unreachable, which seldom holds.
+pub(super) fn comes_first(task: &Task) -> bool {
+    task.config.ignores_memory_first
+        && !task.config.loop_abstraction
+        && task.program.guards.is_empty()
+        && unsupported_accesses(&task.program).any(|target| task.targets.contains(&target))
+}
 
 impl WithoutMemory {
     pub(super) fn new(task: &Task) -> Result<Self, Error> {
         steps::charge(SLICED_EDGE_COST, task.program.edges.len());
         let targets = &task.targets - &unsupported_accesses(&task.program).collect();
         let program = without_memory(&task.program).slice(&targets).program;
-        let config = Config { ignores_memory: false, ..task.config.clone() };
-        super::build(&Task { program, targets, config, ..task.clone() }).map(Self)
+        let config =
+            Config { ignores_memory: false, ignores_memory_first: false, ..task.config.clone() };
+        let next =
+            (!task.config.ignores_memory).then(|| Task { config: config.clone(), ..task.clone() });
+        // A search for violations of the abstraction would be in vain.
+        let config = Config { continues_after_infeasible: false, cex_search_steps: None, ..config };
+        let engine = super::build(&Task { program, targets, config, ..task.clone() })?;
+        Ok(Self { engine, is_abstract: true, next })
     }
 }
 
@@ -54,17 +78,42 @@ fn without_memory(program: &Program) -> Program {
 
 impl Engine for WithoutMemory {
     fn run(&mut self, cx: &mut Cx) -> Outcome {
-        let outcome = self.0.run(cx);
-        match outcome.verdict() {
-            Verdict::True | Verdict::Unknown(Reason::Stopped(_)) => outcome,
+        let outcome = self.engine.run(cx);
+        let has_failed = match outcome.verdict() {
+            Verdict::Unknown(Reason::Stopped(Stop::GaveUp(_))) => self.next.is_some(),
+            Verdict::True | Verdict::Unknown(Reason::Stopped(_)) => false,
             // An unsupported construct may be reached only because of the abstraction, too.
-            Verdict::False(_) | Verdict::Unknown(_) => Outcome::unknown(Reason::Imprecise(
+            Verdict::False(_) | Verdict::Unknown(_) => true,
+        };
+        if !self.is_abstract || !has_failed {
+            return outcome;
+        }
+        match self.next.take().map(|task| super::build(&task)) {
+            Some(Ok(engine)) => {
+                (self.engine, self.is_abstract) = (engine, false);
+                self.engine.run(cx)
+            }
+            Some(Err(error)) => Outcome::unknown(Reason::Stopped(Stop::GaveUp(error.to_string()))),
+            None => Outcome::unknown(Reason::Imprecise(
                 "the property is not proved without the contents of memory".into(),
             )),
         }
     }
 
     fn statistics(&self) -> Statistics {
-        self.0.statistics()
+        self.engine.statistics()
+    }
+
+    // The states of the abstraction belong to the locations of another program.
+    fn invariants(&mut self) -> Invariants {
+        if self.is_abstract { Invariants::default() } else { self.engine.invariants() }
+    }
+
+    fn graph(&self) -> Option<&Arg> {
+        self.engine.graph().filter(|_| !self.is_abstract)
+    }
+
+    fn predicates(&self) -> Option<String> {
+        self.engine.predicates().filter(|_| !self.is_abstract)
     }
 }

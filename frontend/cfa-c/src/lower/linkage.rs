@@ -157,7 +157,7 @@ impl<'a> Lower<'a> {
         if let Some(place) = self.unallocated(name) {
             return self.bind(id, Binding::Place(place, ty), range.1);
         }
-        let is_undefined = self.is_undefined_object(key);
+        let is_undefined = self.is_undefined_object(key) || self.has_unknown_size(key, &ty);
         if is_undefined && let Some(address) = self.installed_address(name) {
             return self.bind(id, Binding::Place(Place::Memory(address), ty), range.1);
         }
@@ -262,30 +262,36 @@ impl<'a> Lower<'a> {
         let escapes =
             self.externals_in_memory && key.unit.is_none() && !self.calls_foreign_pointers();
         let is_libc = || c_libc::names::GLOBALS.iter().any(|(name, _)| *name == key.name);
+        let has_unknown_size = self.has_unknown_size(key, &ty);
         let taken = escapes
+            || has_unknown_size
             || self.may_be_preempted(key.name, &ty) && !is_libc()
             || self.is_named_by_startup(key)
             || self.preanalysis.is_symbol_taken(key)
             || self.ast().in_sections.contains(&key.name);
         let more = flexible_room(unit, &ty, declaration.initialiser);
-        // Of an undefined array without a length, only the first element is known to exist.
+        // Of an undefined array without a length, only the first element is known to exist. If that is
+        // no scalar, one byte stands for the object, so that each access leaves it and is not supported.
         let stored = match &ty {
             Type::Array(element, None)
-                if (self.is_undefined_object(key)
+                if (has_unknown_size
                     || is_libc() && self.symbols.definition(self.file, key.name).is_none())
                     && element.storage(self.machine).is_some() =>
             {
                 Type::Array(element.clone(), Some(c_libc::names::known_length(key.name)))
             }
+            _ if has_unknown_size => Type::Array(crate::types::int(8, false).into(), Some(1)),
             _ => ty.clone(),
         };
+        let element = size_align(ty.innermost_element(), self.records, self.machine);
+        let alignment = element.filter(|_| has_unknown_size).map(|(_, alignment)| alignment);
         let binding = match self.static_binding(
             key.name,
             key.name,
             stored,
             taken,
             more,
-            unit.requested_alignment(id),
+            unit.requested_alignment(id).max(alignment),
         ) {
             Binding::Place(place, _) if !is_libc() => Binding::Place(place, ty),
             binding => binding,

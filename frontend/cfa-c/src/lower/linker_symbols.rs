@@ -24,8 +24,23 @@ impl<'a> Lower<'a> {
     /// Whether neither the program nor the C library defines an object. In the competition's tasks,
     /// each declaration stands for a variable.
     pub(super) fn is_undefined_object(&self, key: SymbolKey<'a>) -> bool {
+        self.options.undefined_functions != UndefinedFunctions::Competition
+            && self.lacks_definition(key)
+    }
+
+    /// Whether nothing defines an object, and its type `ty` does not tell its size: an array without
+    /// a length, or a structure or union without members.
+    pub(super) fn has_unknown_size(&self, key: SymbolKey<'a>, ty: &Type) -> bool {
+        let is_incomplete = match ty {
+            Type::Array(_, length) => length.is_none(),
+            Type::Record(index) => self.records[*index].members.is_none(),
+            _ => false,
+        };
+        is_incomplete && self.lacks_definition(key)
+    }
+
+    fn lacks_definition(&self, key: SymbolKey<'a>) -> bool {
         self.file < self.library
-            && self.options.undefined_functions != UndefinedFunctions::Competition
             && self.symbols.get(key).is_some_and(|symbol| symbol.definition.is_none())
             && !c_libc::names::GLOBALS.iter().any(|(name, _)| *name == key.name)
     }
