@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The CEGAR loop (Beyer, Dangl, Wendler, 2018, Algorithm 4).
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use cfa_interp::replay;
-use cpa_core::cpa_algorithm::at_target;
+use cpa_core::cpa_algorithm::{at_target, never};
 use cpa_core::{
-    Arg, ArgId, Composite, Cx, Engine, Exploration, ForcedCovering, Outcome, Progress, Refinement,
-    Refiner, StallDetector, Statistics, Status, Stop, Verdict, run,
+    Arg, ArgId, Composite, Cx, Engine, Exploration, ForcedCovering, Outcome, Progress, Reason,
+    Refinement, Refiner, StallDetector, Statistics, Status, Stop, Verdict, run,
 };
 
 /// Event counters and timers.
@@ -81,6 +82,38 @@ impl Cegar {
     /// The counters of all runs so far.
     pub fn counters(&self) -> &Counters {
         &self.counters
+    }
+
+    /// Looks for a violation after a run has ended at a target without a verdict, for `reason`.
+    ///
+    /// Where states are merged, the first abstract error state has only some of its paths. This
+    /// explores past the targets until the fixpoint or until `exploring` is exhausted, and then lets
+    /// the refiner examine one target at each location, within `examining`. Nothing is refined, and
+    /// no later run returns TRUE.
+    pub fn search_past_targets(
+        &mut self,
+        reason: Reason,
+        exploring: &mut Cx,
+        examining: &mut Cx,
+    ) -> Option<Outcome> {
+        self.obstacle = Some(Verdict::Unknown(reason));
+        match run(exploring, &mut self.cpa, &mut self.exploration, &mut never, None) {
+            Ok(_) | Err(Stop::ShareUsed) => {}
+            Err(_) => return None,
+        }
+        let arg = self.exploration.arg();
+        let targets: BTreeMap<_, _> =
+            arg.ids().filter_map(|id| Some((arg.location(id), (id, arg.target(id)?)))).collect();
+        for (id, target) in targets.into_values() {
+            examining.check().ok()?;
+            if let Ok(Refinement::Feasible(cex)) = self.refiner.refine(examining, arg, id)
+                && let violation @ Verdict::False(_) =
+                    target.verdict(self.cpa.program(), cex, replay)
+            {
+                return Some(self.cpa.conclude(Ok(violation)));
+            }
+        }
+        None
     }
 
     fn verdict(&mut self, cx: &mut Cx) -> Result<Verdict, Stop> {

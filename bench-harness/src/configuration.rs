@@ -45,9 +45,13 @@ pub(crate) struct Overrides {
     /// Experiments: use all tasks and parameter values, and the published limits
     #[arg(long)]
     full: bool,
-    /// Experiments: use the larger samples and limits that are planned for six CPU hours in all
+    /// Experiments: use the larger samples and limits that are planned for three CPU hours in all
     #[arg(long, conflicts_with = "full")]
     long: bool,
+    /// Experiments: scale the samples of SV-Benchmarks; a larger sample contains a smaller one, so
+    /// its results are reused [default: 100]
+    #[arg(long, value_name = "PERCENT", conflicts_with = "full")]
+    pub sample_percent: Option<usize>,
     /// Experiments: run at most N evenly spaced tasks
     #[arg(long, value_name = "N")]
     pub sample: Option<usize>,
@@ -73,6 +77,7 @@ impl Overrides {
             ("walllimit", self.walllimit.clone()),
             ("memlimit", self.memlimit.clone()),
             ("filter", self.filter.clone()),
+            ("sample-percent", self.sample_percent.map(|percent| percent.to_string())),
             ("sample", self.sample.map(|count| count.to_string())),
             ("only", (!self.only.is_empty()).then(|| self.only.join(","))),
         ];

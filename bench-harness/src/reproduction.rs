@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The page of a reproduction: an overview of the claims, then the observations, tables and plots
-//! of each experiment, in Markdown with SVG files beside it.
+//! The pages of a reproduction, in Markdown with SVG files beside them: an overview with the main
+//! results and the status of each claim, and for each publication the observations, tables and plots
+//! of its experiments.
 
 use std::fmt::Write;
 use std::path::Path;
@@ -9,9 +10,9 @@ use std::time::Duration;
 use anyhow::{Context, Result, bail, ensure};
 use itertools::Itertools;
 
-use crate::claims::{Claim, Finding, Outcome};
+use crate::claims::{Assessment, Claim, ClaimStatus, Finding, Outcome, Role};
 use crate::experiment::{Experiment, PlotKind, PlotSpec, Scale};
-use crate::grid::Format;
+use crate::grid::{Format, Grid, row};
 use crate::matrix::{Matrix, Metric};
 use crate::plot::PlotOptions;
 use crate::result::{Record, Status};
@@ -39,71 +40,184 @@ pub(crate) struct Section {
 struct Checked<'a> {
     claim: &'a Claim,
     section: &'a Section,
-    outcome: Outcome,
-    findings: Vec<Finding>,
+    assessment: Assessment,
 }
 
 /// Below this many CPU seconds, the start of the tool is a large part of a run.
 const START_UP_S: f64 = 0.1;
 
-const LEGEND: &str = "\
-A claim holds if all its checks agree with it, in every experiment on this page that has a part of
-it, and is refuted if one disagrees. Either is a statement about these tools, tasks and limits.
-Otherwise it is unsettled, and so it is if the runs were fewer or shorter than it needs.
-A comparison is undecided unless the tasks for it and those against it differ by more than twice the
-standard error, and the totals agree with them; measurements within 5 % are tied. The rule is stated
-in full in `experiments/README.md`.
+const STATUS_LEGEND: &str = "\
+A claim *holds* if all its checks agree with it. It has the *same trend* if those of its direction
+agree, but not all of its magnitude. Otherwise it *differs* if a check disagrees, and is *undecided*
+if none does, or if the runs were fewer or shorter than it needs. Each status is a statement about
+these tools, tasks and limits. The rule is stated in full in `experiments/README.md`.";
 
+const DETAILS_LEGEND: &str = "\
+A comparison is undecided unless the tasks for it and those against it differ by more than twice the
+standard error, and the totals agree with them; measurements within 5 % are tied.
 Table cells show `ours | published`. Times are CPU seconds and memory is in bytes; `>N` is a
 timeout, `MO` out of memory, `?` UNKNOWN and `n/a` not measured. `tau` is Kendall's rank
 correlation; a trend needs 0.3.";
 
-/// Writes `README.md` and the plots to `folder`, and returns an overview for the terminal.
-/// `command` is the invocation to quote. Fails on I/O errors and malformed published tables.
+/// Writes `README.md`, a page for each publication and the plots to `folder`, and returns an overview
+/// for the terminal. `command` is the invocation to quote. Fails on I/O errors and malformed
+/// published tables.
 pub(crate) fn write(folder: &Path, command: &str, sections: &[Section]) -> Result<String> {
     let mut checked = sections.iter().flat_map(Section::check).collect_vec();
     checked.sort_by_key(|entry| {
         let number = entry.claim.id.trim_start_matches(|c: char| !c.is_ascii_digit());
         (number.parse::<u32>().ok(), &entry.claim.id)
     });
+    // In the order of their claims; those without claims come last.
+    let with_claims = checked.iter().map(|entry| entry.section);
+    let documents = with_claims.chain(sections).map(Section::document).unique().collect_vec();
+    for &document in &documents {
+        let mut page = format!("# {document}\n\n");
+        writeln!(page, "The details of the [reproduction](README.md).\n\n{DETAILS_LEGEND}")?;
+        for section in sections.iter().filter(|section| section.document() == document) {
+            page += &section.render(folder, &checked)?;
+        }
+        files::write(&folder.join(page_of(document)), page)?;
+    }
     let totals = totals(&checked);
-    let mut page = format!("# Reproduction of the publications\n\n{totals}\n\n");
-    writeln!(page, "{}\n{LEGEND}\n", setup(command, sections))?;
-    page += "| claim | statement | result | lacking | experiment |\n";
-    page += "| :-- | :-- | :-- | :-- | :-- |\n";
-    let mut overview = String::new();
-    for Checked { claim: Claim { id, says, .. }, section, outcome, .. } in &checked {
-        let stand_ins = if section.lacks_collection { " (on stand-in programs)" } else { "" };
-        let (result, lacking) = (emphasised(outcome), outcome.lacking().join("; "));
-        let link = format!("[{0}](#{0}){stand_ins}", section.name);
-        writeln!(page, "| {id} | {says} | {result} | {lacking} | {link} |")?;
-        writeln!(overview, "{id:<4} {:<9}  {says}{stand_ins}", outcome.name())?;
-    }
-    for section in sections {
-        page += &section.render(folder, &checked)?;
-    }
+    let page = format!(
+        "# Reproduction of the publications\n\n{totals}\n\n{}\n{}\n{STATUS_LEGEND}\n\n\
+         ## The run\n\n{}\n## The claims\n\n{}",
+        headlines(&documents, sections),
+        counts(&documents, &checked),
+        setup(command, sections),
+        claims(&checked),
+    );
     files::write(&folder.join("README.md"), page)?;
-    Ok(format!("{overview}\n{totals}\n"))
+    let lines = checked.iter().map(|Checked { claim, section, assessment }| {
+        let status = assessment.status.name();
+        format!("{:<4} {status:<10}  {}{}\n", claim.id, claim.says, section.stand_ins())
+    });
+    Ok(format!("{}\n{totals}\n", lines.format("")))
 }
 
-fn emphasised(outcome: &Outcome) -> String {
-    if *outcome == Outcome::Holds {
-        outcome.name().into()
+/// The text in lower case, with hyphens between its words.
+fn slug(text: &str) -> String {
+    let words = text.split(|c: char| !c.is_ascii_alphanumeric());
+    words.filter(|word| !word.is_empty()).join("-").to_lowercase()
+}
+
+/// The name of the file with the details of a publication.
+fn page_of(document: &str) -> String {
+    format!("{}.md", slug(document))
+}
+
+/// A Markdown table of texts, which are aligned to the left.
+fn text_table<const N: usize>(
+    header: [&str; N],
+    rows: impl Iterator<Item = [String; N]>,
+) -> String {
+    let lines = [header.join(" | "), [":--"; N].join(" | ")].into_iter();
+    let lines = lines.chain(rows.map(|cells| cells.join(" | ")));
+    lines.map(|line| format!("| {line} |\n")).join("")
+}
+
+/// The table of the main results of each publication beside ours.
+fn headlines(documents: &[&str], sections: &[Section]) -> String {
+    let mut rows = Vec::new();
+    for &document in documents {
+        for section in sections.iter().filter(|section| section.document() == document) {
+            for headline in &section.experiment.headlines {
+                let ours = if section.left > 0 {
+                    "incomplete".to_owned()
+                } else {
+                    headline.ours(&section.matrix).unwrap_or_else(|why| why.to_string())
+                };
+                let (says, published) = (headline.says.clone(), headline.published.clone());
+                rows.push([document.to_owned(), says, published, ours + section.stand_ins()]);
+            }
+        }
+    }
+    text_table(["publication", "main result", "published", "ours"], rows.into_iter())
+}
+
+/// How many claims have each of [`ClaimStatus::ALL`]. A claim that several experiments check counts
+/// once, with the greatest status of its parts.
+fn count_statuses<'a>(checked: impl Iterator<Item = &'a Checked<'a>>) -> [usize; 4] {
+    let parts = checked.map(|entry| (&entry.claim.id, entry.assessment.status));
+    let claims = parts.into_grouping_map().max();
+    ClaimStatus::ALL.map(|status| claims.values().filter(|other| **other == status).count())
+}
+
+/// A sentence that says how many claims have each status.
+fn totals(checked: &[Checked]) -> String {
+    let counts = count_statuses(checked.iter());
+    let parts = ClaimStatus::ALL.iter().zip(counts);
+    let parts = parts.map(|(status, count)| format!("{} {count}", status.name()));
+    format!("{} claims: {}.", counts.iter().sum::<usize>(), parts.format(", "))
+}
+
+/// The table of how many claims of each publication have each status, with links to the details.
+fn counts(documents: &[&str], checked: &[Checked]) -> String {
+    let mut grid = Grid::new(row("claims of", ClaimStatus::ALL.map(ClaimStatus::name)));
+    for &document in documents {
+        let own = checked.iter().filter(|entry| entry.section.document() == document);
+        grid.rows.push(row(&format!("[{document}]({})", page_of(document)), count_statuses(own)));
+    }
+    grid.render(Format::Markdown)
+}
+
+/// The table of all claims with their statuses and causes.
+fn claims(checked: &[Checked]) -> String {
+    let rows = checked.iter().map(|entry| {
+        let Checked { claim, section, assessment } = entry;
+        let link = format!("[{0}]({1}#{0})", section.name, page_of(section.document()));
+        let cause = assessment.cause().into_iter().chain(entry.known_cause()).join(" ");
+        let status = emphasised(assessment.status);
+        [claim.id.clone(), claim.says.clone(), status, cause, link + section.stand_ins()]
+    });
+    text_table(["claim", "statement", "status", "cause", "experiment"], rows)
+}
+
+fn emphasised(status: ClaimStatus) -> String {
+    if status == ClaimStatus::Holds {
+        status.name().into()
     } else {
-        format!("**{}**", outcome.name())
+        format!("**{}**", status.name())
     }
 }
 
-/// A sentence that says how many claims have each outcome. A claim that several experiments check
-/// counts once, with its worst outcome. `checked` must be sorted by claim identifier.
-fn totals(checked: &[Checked]) -> String {
-    let claims = checked.chunk_by(|a, b| a.claim.id == b.claim.id).collect_vec();
-    let counts = claims
-        .iter()
-        .counts_by(|parts| Outcome::all(parts.iter().map(|part| &part.outcome)).name());
-    let [holds, refuted, unsettled] =
-        ["holds", "refuted", "unsettled"].map(|name| counts.get(name).copied().unwrap_or(0));
-    format!("Of {} claims, {holds} hold. Refuted: {refuted}. Unsettled: {unsettled}.", claims.len())
+impl Checked<'_> {
+    /// The cause that the experiment file states, if the claim was checked and does not hold.
+    fn known_cause(&self) -> Option<String> {
+        let Assessment { status, findings, .. } = &self.assessment;
+        let cause = &self.claim.known_cause;
+        let applies = *status != ClaimStatus::Holds && !findings.is_empty() && !cause.is_empty();
+        applies.then(|| format!("Known before the run: {cause}."))
+    }
+
+    /// An item of a list, with the observations of each check.
+    fn render(&self) -> Result<String> {
+        let Claim { id, says, published, .. } = self.claim;
+        let Assessment { status, findings, lacking } = &self.assessment;
+        let mut text = format!("- {id} {}: {says}.\n", emphasised(*status));
+        if !published.is_empty() {
+            writeln!(text, "  - Published: {published}.")?;
+        }
+        for Finding { role, outcome, observed, explanation } in findings {
+            let emphasis = if *outcome == Outcome::Agrees { "" } else { "**" };
+            let role = match role {
+                Role::Direction => "",
+                Role::Magnitude => " in magnitude",
+            };
+            writeln!(text, "  - Ours ({emphasis}{}{emphasis}{role}): {observed}.", outcome.name())?;
+            if !explanation.is_empty() {
+                writeln!(text, "    *Runs:* {}.", explanation.join("; "))?;
+            }
+        }
+        if !lacking.is_empty() {
+            writeln!(text, "  - Lacking: {}.", lacking.join("; "))?;
+        }
+        if let Some(cause) = self.known_cause() {
+            writeln!(text, "  - {cause}")?;
+        }
+        Ok(text)
+    }
 }
 
 /// The command, tools, machine and total time, as a list.
@@ -141,19 +255,31 @@ fn setup(command: &str, sections: &[Section]) -> String {
 }
 
 impl Section {
+    fn document(&self) -> &str {
+        &self.experiment.document
+    }
+
+    /// A remark for results that are not from the tasks of the publication; otherwise empty.
+    fn stand_ins(&self) -> &'static str {
+        if self.lacks_collection { " (on stand-in programs)" } else { "" }
+    }
+
     fn records(&self) -> impl Iterator<Item = &Record> {
         self.matrix.rows.iter().flat_map(|row| row.cells.iter().flatten())
     }
 
     fn check(&self) -> impl Iterator<Item = Checked<'_>> {
         self.experiment.claims.iter().map(|claim| {
-            if self.left > 0 {
-                // Otherwise the moment of stopping would choose the outcome.
-                let outcome = Outcome::lacks(format!("{} more runs of {}", self.left, self.name));
-                return Checked { claim, section: self, outcome, findings: Vec::new() };
-            }
-            let (outcome, findings) = claim.check(&self.matrix, &self.unavailable);
-            Checked { claim, section: self, outcome, findings }
+            let assessment = if self.left > 0 {
+                // Otherwise the moment of stopping would choose the status.
+                Assessment::new(
+                    Vec::new(),
+                    vec![format!("{} more runs of {}", self.left, self.name)],
+                )
+            } else {
+                claim.check(&self.matrix, &self.unavailable)
+            };
+            Checked { claim, section: self, assessment }
         })
     }
 
@@ -182,25 +308,7 @@ impl Section {
             writeln!(text, "- Not run: {column}: {reason}")?;
         }
         for entry in checked.iter().filter(|entry| entry.section.name == *name) {
-            let Claim { id, says, published, .. } = entry.claim;
-            writeln!(text, "- {id} {}: {says}.", emphasised(&entry.outcome))?;
-            if !published.is_empty() {
-                writeln!(text, "  - Published: {published}.")?;
-            }
-            for Finding { outcome, observed, explanation } in &entry.findings {
-                let relation = match outcome {
-                    Outcome::Holds => "agrees",
-                    Outcome::Refuted => "**disagrees**",
-                    Outcome::Unsettled(_) => "**undecided**",
-                };
-                writeln!(text, "  - Ours ({relation}): {observed}.")?;
-                if !explanation.is_empty() {
-                    writeln!(text, "    *Runs:* {}.", explanation.join("; "))?;
-                }
-            }
-            if let Outcome::Unsettled(lacking) = &entry.outcome {
-                writeln!(text, "  - Lacking: {}.", lacking.join("; "))?;
-            }
+            text += &entry.render()?;
         }
         for table in &experiment.tables {
             let Some(grid) = table.render(&experiment.folder, matrix)? else { continue };
@@ -213,9 +321,7 @@ impl Section {
             writeln!(text, "\n{share} took under {START_UP_S} s, where plots show start-up time.")?;
         }
         for spec in &experiment.plots {
-            let words = spec.title.split(|c: char| !c.is_ascii_alphanumeric());
-            let slug = words.filter(|word| !word.is_empty()).join("-").to_lowercase();
-            let file = format!("{name}-{slug}.svg");
+            let file = format!("{name}-{}.svg", slug(&spec.title));
             match draw(spec, matrix) {
                 Ok(svg) => {
                     files::write(&folder.join(&file), &svg)?;

@@ -1,62 +1,63 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Outcomes of checks and claims, and explanations that are computed from the results.
+//! Outcomes of checks, and explanations that are computed from the results.
 
 use itertools::Itertools;
 
+use super::Role;
 use crate::matrix::Matrix;
 use crate::result::{Record, Status};
 
-/// The result of a check or claim.
+/// The result of a check.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Outcome {
     /// The observations agree with the claim.
-    Holds,
+    Agrees,
     /// The observations contradict the claim.
-    Refuted,
+    Disagrees,
     /// The observations do not tell. Each text names evidence that is lacking.
-    Unsettled(Vec<String>),
+    Undecided(Vec<String>),
 }
 
 impl Outcome {
     /// The outcome of a check that is decided exactly and needs no statistical margin.
     pub(super) fn exactly(holds: bool) -> Self {
-        if holds { Outcome::Holds } else { Outcome::Refuted }
+        if holds { Outcome::Agrees } else { Outcome::Disagrees }
     }
 
-    /// Unsettled for lack of `evidence`.
+    /// Undecided for lack of `evidence`.
     pub(crate) fn lacks(evidence: impl Into<String>) -> Self {
-        Outcome::Unsettled(vec![evidence.into()])
+        Outcome::Undecided(vec![evidence.into()])
     }
 
-    /// The outcome of a conjunction. One refuted part refutes it, and it never holds vacuously.
+    /// The outcome of a conjunction. It disagrees if one part does, and never agrees vacuously.
     pub(crate) fn all<'a>(parts: impl Iterator<Item = &'a Outcome>) -> Self {
         let parts = parts.collect_vec();
         let lacking = parts.iter().flat_map(|part| part.lacking()).unique().cloned().collect_vec();
         if parts.is_empty() {
             Outcome::lacks("something to check")
-        } else if parts.contains(&&Outcome::Refuted) {
-            Outcome::Refuted
+        } else if parts.contains(&&Outcome::Disagrees) {
+            Outcome::Disagrees
         } else if lacking.is_empty() {
-            Outcome::Holds
+            Outcome::Agrees
         } else {
-            Outcome::Unsettled(lacking)
+            Outcome::Undecided(lacking)
         }
     }
 
-    /// The evidence that is lacking; none if the outcome is settled.
+    /// The evidence that is lacking; none if the outcome is decided.
     pub(crate) fn lacking(&self) -> &[String] {
         match self {
-            Outcome::Holds | Outcome::Refuted => &[],
-            Outcome::Unsettled(lacking) => lacking,
+            Outcome::Agrees | Outcome::Disagrees => &[],
+            Outcome::Undecided(lacking) => lacking,
         }
     }
 
-    /// The wording for a claim.
+    /// The wording on a page.
     pub(crate) fn name(&self) -> &'static str {
         match self {
-            Outcome::Holds => "holds",
-            Outcome::Refuted => "refuted",
-            Outcome::Unsettled(_) => "unsettled",
+            Outcome::Agrees => "agrees",
+            Outcome::Disagrees => "disagrees",
+            Outcome::Undecided(_) => "undecided",
         }
     }
 }
@@ -64,11 +65,13 @@ impl Outcome {
 /// The result of evaluating one check of a published claim on the benchmark results.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Finding {
-    /// Whether the check holds.
+    /// What the check tests of its claim.
+    pub role: Role,
+    /// Whether the check agrees with its claim.
     pub outcome: Outcome,
     /// What was observed, or why nothing could be.
     pub observed: String,
-    /// How the runs of each configuration of the check ended; empty if the check holds.
+    /// How the runs of each configuration of the check ended; empty if the check agrees.
     pub explanation: Vec<String>,
 }
 

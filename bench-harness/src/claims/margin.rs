@@ -62,7 +62,7 @@ impl Quantity {
     }
 
     /// Decides a claimed comparison from its values on the whole sample (`total`) and on each task.
-    /// The outcome is unsettled unless there are enough tasks, their votes have a clear margin,
+    /// The outcome is undecided unless there are enough tasks, their votes have a clear margin,
     /// and `total` points the same way.
     pub(super) fn tally(self, total: Sides, tasks: impl Iterator<Item = Sides>) -> Tally {
         let votes: Vec<f64> = tasks.map(|sides| self.vote(sides)).collect();
@@ -121,23 +121,23 @@ mod tests {
         let counts = |agree, disagree| {
             outcome(Quantity::Count, &[(agree, 0.0, 1.0), (disagree, 1.0, 0.0), (100, 1.0, 1.0)])
         };
-        assert_eq!([counts(5, 0), counts(8, 1), counts(61, 39)], [const { Outcome::Holds }; 3]);
-        assert_eq!([counts(0, 5), counts(1, 8)], [const { Outcome::Refuted }; 2]);
+        assert_eq!([counts(5, 0), counts(8, 1), counts(61, 39)], [const { Outcome::Agrees }; 3]);
+        assert_eq!([counts(0, 5), counts(1, 8)], [const { Outcome::Disagrees }; 2]);
         assert_eq!(counts(2, 0).lacking(), ["about 205 tasks instead of 102, at a rate of 2:0"]);
         assert_eq!(counts(3, 3).lacking(), ["tasks that break a tie of 3:3"]);
         for (agree, disagree) in [(0, 0), (4, 0), (0, 4), (6, 1), (60, 40)] {
-            assert_eq!(counts(agree, disagree).name(), "unsettled");
+            assert_eq!(counts(agree, disagree).name(), "undecided");
         }
     }
 
     #[test]
     fn measurements_need_a_margin_on_the_tasks_and_in_total() {
         let measured = |groups: &[_]| outcome(Quantity::Measurement, groups);
-        assert_eq!(measured(&[(5, 1.0, 1.1)]), Outcome::Holds);
-        assert_eq!(measured(&[(5, 1.1, 1.0)]), Outcome::Refuted);
-        assert_eq!(measured(&[(50, 206.0, 207.0)]).name(), "unsettled");
+        assert_eq!(measured(&[(5, 1.0, 1.1)]), Outcome::Agrees);
+        assert_eq!(measured(&[(5, 1.1, 1.0)]), Outcome::Disagrees);
+        assert_eq!(measured(&[(50, 206.0, 207.0)]).name(), "undecided");
         // One task decides the total, and the others are tied or against it.
-        assert_eq!(measured(&[(1, 1.0, 1000.0), (20, 1.0, 1.0)]).name(), "unsettled");
-        assert_eq!(measured(&[(1, 1.0, 1000.0), (20, 2.0, 1.0)]).name(), "unsettled");
+        assert_eq!(measured(&[(1, 1.0, 1000.0), (20, 1.0, 1.0)]).name(), "undecided");
+        assert_eq!(measured(&[(1, 1.0, 1000.0), (20, 2.0, 1.0)]).name(), "undecided");
     }
 }

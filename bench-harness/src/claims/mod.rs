@@ -2,8 +2,10 @@
 //! Machine-independent claims about results, such as rankings, growth rates and equivalences.
 
 mod finding;
+mod headline;
 mod margin;
 mod needs;
+mod status;
 
 use std::iter::once;
 
@@ -19,8 +21,11 @@ use crate::task::is_selected;
 use crate::units::{show_number, significant};
 use finding::endings;
 pub use finding::{Finding, Outcome};
+pub use headline::Headline;
 use margin::{MIN_TASKS, Quantity, Sides, Tally, too_few};
 use needs::Needs;
+pub use status::Role;
+pub(crate) use status::{Assessment, ClaimStatus};
 
 /// A statement from a publication, with executable checks.
 #[derive(Clone, Debug, Deserialize)]
@@ -33,7 +38,11 @@ pub struct Claim {
     /// The figures of the publication that support the claim.
     #[serde(default)]
     pub published: String,
-    /// The limit and the number of tasks below which the checks do not settle the claim.
+    /// A cause of a difference that is known before the run and is no result, such as another
+    /// solver. It is shown only if the claim does not hold.
+    #[serde(default)]
+    pub known_cause: String,
+    /// The limit and the number of tasks below which the checks do not decide the claim.
     #[serde(default)]
     needs: Needs,
     /// The checks, all of which must hold.
@@ -44,6 +53,9 @@ pub struct Claim {
 /// Only tasks that all named configurations have run count.
 #[derive(Clone, Debug, Deserialize)]
 pub struct Check {
+    /// What the check tests of its claim.
+    #[serde(default)]
+    role: Role,
     /// Only tasks whose CATEGORY/NAME contains one of the texts.
     #[serde(default)]
     select: Vec<String>,
@@ -130,21 +142,17 @@ enum Expectation {
 }
 
 impl Claim {
-    /// Returns the outcome of the claim and the findings of its checks. `unavailable` are
+    /// Returns the status of the claim and the findings of its checks. `unavailable` are
     /// configurations that could not run, and why.
-    pub(crate) fn check(
-        &self,
-        matrix: &Matrix,
-        unavailable: &[(String, String)],
-    ) -> (Outcome, Vec<Finding>) {
+    pub(crate) fn check(&self, matrix: &Matrix, unavailable: &[(String, String)]) -> Assessment {
         let findings = self
             .check
             .iter()
             .map(|check| check.evaluate(matrix, unavailable))
             .dedup()
             .collect_vec();
-        let outcome = Outcome::all(findings.iter().map(|finding| &finding.outcome));
-        (self.needs.apply(outcome, matrix, self.columns()), findings)
+        let unmet = self.needs.unmet(&findings, matrix, self.columns());
+        Assessment::new(findings, unmet)
     }
 
     /// The configurations and sweeps that the checks name.
@@ -152,8 +160,9 @@ impl Claim {
         self.check.iter().flat_map(|check| check.kind.columns())
     }
 
-    /// Fails if a check names an unknown aggregate.
+    /// Fails if there is no check, or one names an unknown aggregate.
     pub(crate) fn validate(&self) -> Result<()> {
+        ensure!(!self.check.is_empty(), "claim {} has no check", self.id);
         for check in &self.check {
             let names = match &check.kind {
                 Predicate::Order { what, .. }
@@ -198,13 +207,13 @@ impl Check {
             (Outcome::lacks(format!("measurements ({scope}{why})")), why.to_string())
         });
         let mut explanation = Vec::new();
-        if outcome != Outcome::Holds {
+        if outcome != Outcome::Agrees {
             // The unsolved tasks show why few are solved in common.
             let tasks = self.tasks(matrix, false);
             let columns = self.kind.columns().into_iter().flat_map(|name| tasks.named(name));
             explanation.extend(columns.unique().filter_map(|column| endings(&tasks, column)));
         }
-        Finding { outcome, observed: scope + &observed, explanation }
+        Finding { role: self.role, outcome, observed: scope + &observed, explanation }
     }
 
     /// The results on the selected tasks; if `common`, on those that all named configurations solve.
@@ -422,7 +431,7 @@ impl View<'_> {
         let (values, seen) = self.values(what, columns)?;
         let mut tally = self.less(what, &columns[0], &columns[1])?;
         if values[0] <= values[1] && self.matrix.rows.len() >= MIN_TASKS {
-            tally.outcome = Outcome::Holds;
+            tally.outcome = Outcome::Agrees;
         }
         Ok(conclude(&[tally], &seen))
     }
@@ -506,11 +515,14 @@ impl View<'_> {
             if let Some([a, b]) = different {
                 let [x, y] =
                     [a, b].map(|record| metric.of(record).map_or("none".into(), show_number));
-                return Ok((Outcome::Refuted, format!("{label} on {}: {x} and {y}", a.task)));
+                return Ok((Outcome::Disagrees, format!("{label} on {}: {x} and {y}", a.task)));
             }
         }
-        let outcome =
-            if !example && pairs.len() < MIN_TASKS { too_few(pairs.len()) } else { Outcome::Holds };
+        let outcome = if !example && pairs.len() < MIN_TASKS {
+            too_few(pairs.len())
+        } else {
+            Outcome::Agrees
+        };
         Ok((outcome, format!("{} agree on {} tasks", columns.join(" and "), pairs.len())))
     }
 
@@ -530,7 +542,7 @@ impl View<'_> {
             // No margin lies below this bound: one task refutes it, and those of the other column
             // support it.
             if values[0] > 0.0 {
-                return Ok((Outcome::Refuted, seen));
+                return Ok((Outcome::Disagrees, seen));
             }
             return Ok(conclude(&[self.less(what, numerator, denominator)?], &seen));
         }

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The least evidence with which a claim is settled.
+//! The least evidence with which a claim is decided.
 
 use itertools::Itertools;
 use serde::Deserialize;
 
-use super::Outcome;
+use super::{Finding, Outcome};
 use crate::matrix::Matrix;
 
 /// What the runs of the configurations that a claim names must have had.
@@ -20,15 +20,16 @@ pub(super) struct Needs {
 }
 
 impl Needs {
-    /// The outcome of a claim whose checks have `outcome` on the named configurations and sweeps.
-    pub(super) fn apply<'a>(
+    /// The needs that the runs of the named configurations and sweeps do not meet, for a claim whose
+    /// checks have these findings.
+    pub(super) fn unmet<'a>(
         &self,
-        outcome: Outcome,
+        findings: &[Finding],
         matrix: &Matrix,
         names: impl Iterator<Item = &'a String>,
-    ) -> Outcome {
-        if self.only_to_refute && outcome == Outcome::Holds {
-            return outcome;
+    ) -> Vec<String> {
+        if self.only_to_refute && findings.iter().all(|found| found.outcome == Outcome::Agrees) {
+            return Vec::new();
         }
         let columns = names.flat_map(|name| matrix.named(name)).collect_vec();
         let mut unmet = Vec::new();
@@ -41,10 +42,6 @@ impl Needs {
         if tasks < self.tasks {
             unmet.push(format!("{} tasks instead of {tasks}", self.tasks));
         }
-        if unmet.is_empty() {
-            outcome
-        } else {
-            Outcome::Unsettled([&unmet, outcome.lacking()].concat())
-        }
+        unmet
     }
 }

@@ -30,11 +30,12 @@ fn outcome(matrix: &Matrix, check: &str) -> &'static str {
     let claim: Claim =
         toml::from_str(&format!("id = 'C0'\nsays = ''\n[[check]]\n{check}")).unwrap();
     claim.validate().unwrap();
-    match claim.check(matrix, &[("missing".into(), "no such preset".into())]).0 {
-        Outcome::Holds => "holds",
-        Outcome::Refuted => "fails",
-        Outcome::Unsettled(lacking) if lacking[0].starts_with("measurements") => "unmeasured",
-        Outcome::Unsettled(_) => "inconclusive",
+    let assessment = claim.check(matrix, &[("missing".into(), "no such preset".into())]);
+    match &assessment.findings[0].outcome {
+        Outcome::Agrees => "holds",
+        Outcome::Disagrees => "fails",
+        Outcome::Undecided(lacking) if lacking[0].starts_with("measurements") => "unmeasured",
+        Outcome::Undecided(_) => "inconclusive",
     }
 }
 
@@ -205,15 +206,33 @@ fn too_little_evidence_settles_nothing() {
         let checks = "check = [{ kind = 'solves-all', column = 'a' }]";
         let text = format!("id = 'C0'\nsays = ''\nneeds = {{ {needs} }}\n{checks}");
         let results = matrix(vec![record("a", "a/t", solved, 1.0, 1.0)]);
-        toml::from_str::<Claim>(&text).unwrap().check(&results, &[]).0
+        toml::from_str::<Claim>(&text).unwrap().check(&results, &[])
     };
-    for solved in [true, false] {
-        assert_eq!(check(solved, "time_s = 10, tasks = 1"), Outcome::exactly(solved));
+    for (solved, status) in [(true, ClaimStatus::Holds), (false, ClaimStatus::Differs)] {
+        assert_eq!(check(solved, "time_s = 10, tasks = 1").status, status);
+        assert_eq!(check(solved, "time_s = 18").status, ClaimStatus::Undecided);
         assert_eq!(
-            check(solved, "time_s = 18, tasks = 2").lacking(),
+            check(solved, "time_s = 18, tasks = 2").lacking,
             ["a limit of 18 s instead of 10 s", "2 tasks instead of 1"]
         );
     }
-    assert_eq!(check(true, "tasks = 2, only_to_refute = true"), Outcome::Holds);
-    assert_eq!(check(false, "tasks = 2, only_to_refute = true").name(), "unsettled");
+    assert_eq!(check(true, "tasks = 2, only_to_refute = true").status, ClaimStatus::Holds);
+    assert_eq!(check(false, "tasks = 2, only_to_refute = true").status, ClaimStatus::Undecided);
+}
+
+#[test]
+fn headlines() {
+    let results = matrix(vec![
+        record("a", "a/1", true, 1.0, 2.0),
+        record("a", "a/2", false, 1.0, 50.0),
+        record("b", "a/1", true, 1.0, 6.0),
+        record("b", "a/2", true, 1.0, 70.0),
+    ]);
+    let ours = |keys: &str| {
+        let text = format!("says = ''\npublished = ''\ncolumns = ['a', 'b']\n{keys}");
+        toml::from_str::<Headline>(&text).unwrap().ours(&results).unwrap()
+    };
+    assert_eq!(ours("what = 'correct'"), "50, 100 % of 2 tasks");
+    assert_eq!(ours("what = 'correct'\nbaselines = ['b', 'a']"), "0, 50 % of 2 tasks");
+    assert_eq!(ours("what = 'avg n'"), "2.00, 6.00 on 1 solved tasks");
 }

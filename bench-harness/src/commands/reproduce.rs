@@ -27,12 +27,13 @@ use crate::{html, reproduction, sys};
 /// The experiments of the publications, with their programs and published tables.
 static EXPERIMENTS: Dir = include_dir!("$CARGO_MANIFEST_DIR/../experiments");
 
-/// The CPU time for which the `[long]` tables of the experiments are planned.
-const LONG_BUDGET: Duration = Duration::from_secs(6 * 60 * 60);
+/// The most CPU time of a long run. The `[long]` tables of the experiments are planned for three
+/// hours, which leaves room for more timeouts than expected.
+const LONG_BUDGET: Duration = Duration::from_secs(4 * 60 * 60);
 
 /// Rerun published experiments and compare with the published results.
 ///
-/// Writes a page with claims, tables and plots (README.md) to the output directory, and results and
+/// Writes an overview (README.md) and a page for each publication to the output directory, and results and
 /// logs below it. Existing results are reused. Without --tasks, bundled programs are verified.
 #[derive(Debug, Args)]
 pub(crate) struct ReproduceArgs {
@@ -44,7 +45,7 @@ pub(crate) struct ReproduceArgs {
     /// The output directory
     #[arg(long, value_name = "FOLDER", default_value = "reproduction")]
     folder: PathBuf,
-    /// CPU time for all runs together, including those that are done already [default: 6h with
+    /// CPU time for all runs together, including those that are done already [default: 4h with
     /// --long, otherwise unlimited]
     #[arg(long, value_name = "TIME")]
     budget: Option<String>,
@@ -111,7 +112,7 @@ pub(crate) fn reproduce(mut args: ReproduceArgs) -> Result<u8> {
         ));
     }
     print(&reproduction::write(&args.folder, &args.command(), &sections)?)?;
-    print(&format!("Tables and plots: {}\n", args.folder.join("README.md").display()))?;
+    print(&format!("Overview, tables and plots: {}\n", args.folder.join("README.md").display()))?;
     Ok(code)
 }
 

@@ -11,7 +11,7 @@ use anyhow::{Context, Error, Result, ensure};
 use itertools::Itertools;
 use serde::Deserialize;
 
-use crate::claims::Claim;
+use crate::claims::{Claim, Headline};
 use crate::configuration::{Configuration, LimitTexts, Overrides, Workload};
 use crate::files::parent;
 use crate::matrix::{Metric, VerdictFilter};
@@ -35,6 +35,9 @@ const TASKS: &str = "{tasks}";
 pub struct Experiment {
     /// A one-line description.
     pub title: String,
+    /// The short name of the publication. Experiments with the same one share a page; the default
+    /// is the title.
+    pub document: String,
     /// Where the experiment was published.
     pub source: String,
     /// How tasks and limits are chosen, and deviations from the publication.
@@ -68,6 +71,9 @@ pub struct Experiment {
     /// The plots to include in the report of the experiment.
     #[serde(rename = "plot")]
     pub plots: Vec<PlotSpec>,
+    /// The results with which the report of all experiments opens.
+    #[serde(rename = "headline")]
+    pub headlines: Vec<Headline>,
     /// The claims to check.
     #[serde(rename = "claim")]
     pub claims: Vec<Claim>,
@@ -257,6 +263,10 @@ impl Experiment {
                     ensure!(described, "the tool '{tool}' is not described; add [tools.{tool}]");
                 }
             }
+            if this.document.is_empty() {
+                this.document.clone_from(&this.title);
+            }
+            this.headlines.iter().try_for_each(Headline::validate)?;
             this.claims.iter().try_for_each(Claim::validate)?;
             Ok(this)
         })
@@ -334,6 +344,7 @@ impl Experiment {
             Some(collection) => {
                 let property = self.property.as_deref().unwrap_or(task::PROPERTIES[0]);
                 let load = |group: &Group| {
+                    let group = group.resized(overrides.sample_percent.unwrap_or(100));
                     group.load(&self.folder, &collection, property, scale == Scale::Full)
                 };
                 let all: Vec<_> = groups.iter().map(load).flatten_ok().try_collect()?;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The tasks of an experiment: samples of SV-Benchmarks, and programs generated from templates.
 
+use std::collections::BTreeSet;
 use std::fs;
 use std::path::{Path, PathBuf};
 
@@ -29,14 +30,20 @@ pub(super) struct Group {
     max_kb: Option<u64>,
     /// Only every n-th pattern, starting with the first.
     every: Option<usize>,
-    /// The maximum number of tasks, evenly spaced.
+    /// The maximum number of tasks, chosen by [`sample_nested`].
     sample: Option<usize>,
 }
 
 impl Group {
+    /// The group with `percent` % of its sample, rounded up.
+    pub(super) fn resized(&self, percent: usize) -> Self {
+        let sample = self.sample.map(|tasks| tasks.saturating_mul(percent).div_ceil(100));
+        Self { sample, ..self.clone() }
+    }
+
     /// The matching tasks that have an expected verdict for `property`, in the order of the
-    /// patterns; all of them if `full`. Other files and unmatched patterns are skipped, because
-    /// revisions of the collection differ. Fails if no task remains.
+    /// patterns; all of them if `full`. Other files, tasks without their program and unmatched patterns
+    /// are skipped, because revisions of the collection differ. Fails if no task remains.
     pub(super) fn load(
         &self,
         folder: &Path,
@@ -69,7 +76,7 @@ impl Group {
         if let [first, ..] = missing[..] {
             note(&format!("{} patterns match no task, such as {first}", missing.len()));
         }
-        Ok(sample_evenly(tasks, self.sample.filter(|_| !full)))
+        Ok(sample_nested(tasks, self.sample.filter(|_| !full)))
     }
 }
 
@@ -129,6 +136,17 @@ pub(super) fn sample_evenly<T: Clone>(values: Vec<T>, max: Option<usize>) -> Vec
     (0..count).map(|n| values[n * (values.len() - 1) / (count - 1).max(1)].clone()).collect()
 }
 
+/// A sample of at most `max` values that contains every smaller sample, so that a run can be
+/// extended. The positions are the multiples of the golden ratio modulo 1, which spread evenly at
+/// every size and follow no period of the names.
+fn sample_nested<T: Clone>(values: Vec<T>, max: Option<usize>) -> Vec<T> {
+    let Some(count) = max.filter(|max| *max < values.len()) else { return values };
+    let ratio = (5.0_f64.sqrt() - 1.0) / 2.0;
+    let position = |n: u32| ((f64::from(n) * ratio).fract() * values.len() as f64) as usize;
+    let positions: BTreeSet<usize> = (0..u32::MAX).map(position).unique().take(count).collect();
+    positions.into_iter().map(|position| values[position].clone()).collect()
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -141,6 +159,16 @@ mod tests {
         assert_eq!(sample(Some(1)), [0]);
         assert_eq!(sample(Some(20)).len(), 10);
         assert!(sample_evenly(Vec::<u8>::new(), Some(3)).is_empty());
+    }
+
+    #[test]
+    fn a_larger_sample_contains_a_smaller_one() {
+        let sample = |max| sample_nested((0..100).collect(), Some(max));
+        assert_eq!(sample(5), [0, 23, 47, 61, 85]);
+        for size in 1..100 {
+            let (smaller, larger) = (sample(size), sample(size + 1));
+            assert!(smaller.len() == size && smaller.iter().all(|value| larger.contains(value)));
+        }
     }
 
     #[test]

@@ -35,6 +35,7 @@ fn sources(folder: &Path, inside: bool) -> String {
 #[test]
 fn the_experiments_of_the_repository() {
     let mut claims = BTreeSet::new();
+    let (mut documents, mut with_headline) = (BTreeSet::new(), BTreeSet::new());
     let printed = sources(&Path::new(env!("CARGO_MANIFEST_DIR")).join(".."), false);
     for path in experiments() {
         let experiment = Experiment::read(&path).unwrap();
@@ -47,7 +48,7 @@ fn the_experiments_of_the_repository() {
             assert!(columns.iter().any(|name| header.iter().any(|h| h == name)), "{file}");
         }
         for label in &experiment.statistics {
-            // A misspelt one would leave its claim unsettled.
+            // A misspelt one would leave its claim undecided.
             assert!(
                 printed.contains(&format!("\"{label}\"")),
                 "{}: nothing prints '{label}'",
@@ -56,6 +57,8 @@ fn the_experiments_of_the_repository() {
         }
         let names = (experiment.plots.iter().flat_map(|plot| &plot.columns))
             .chain(experiment.tables.iter().flat_map(|table| &table.columns))
+            .chain(experiment.headlines.iter().flat_map(|headline| &headline.columns))
+            .chain(experiment.headlines.iter().flat_map(|headline| &headline.baselines))
             .chain(experiment.claims.iter().flat_map(Claim::columns));
         for name in names {
             let is_named =
@@ -63,18 +66,31 @@ fn the_experiments_of_the_repository() {
             let known = [&columns, &long, &full].iter().all(|all| all.iter().any(is_named));
             assert!(known, "{}: no configuration '{name}'", path.display());
         }
+        if !experiment.headlines.is_empty() {
+            with_headline.insert(experiment.document.clone());
+        }
+        documents.insert(experiment.document);
         claims.extend(experiment.claims.into_iter().map(|claim| claim.id));
     }
     let expected: BTreeSet<String> = (1..=40).map(|number| format!("C{number}")).collect();
     assert_eq!(claims, expected);
+    assert_eq!((documents.len(), &documents), (5, &with_headline));
 }
 
-/// `cpa-bench reproduce` with the fake verifier; returns its standard error and the page.
+/// `cpa-bench reproduce` with the fake verifier; returns its standard error and the [`pages`].
 fn reproduce(bench: &Bench, arguments: &[&str]) -> (String, String) {
     let mut command = bench.command(&["reproduce", "--tool", "./fake-verifier"]);
     let output = command.args(arguments).env_remove("CPA_TASKS").output().unwrap();
     assert_eq!(output.status.code(), Some(0), "{}", stderr(&output));
-    (stderr(&output), fs::read_to_string(bench.folder.join("reproduction/README.md")).unwrap())
+    (stderr(&output), pages(bench))
+}
+
+/// The overview, followed by the pages of the publications.
+fn pages(bench: &Bench) -> String {
+    let files = fs::read_dir(bench.folder.join("reproduction")).unwrap();
+    let files: BTreeSet<PathBuf> = files.map(|entry| entry.unwrap().path()).collect();
+    let pages = files.iter().filter(|path| path.extension().is_some_and(|suffix| suffix == "md"));
+    pages.map(|path| fs::read_to_string(path).unwrap()).collect()
 }
 
 fn write(bench: &Bench, file: &str, text: &str) {
@@ -91,7 +107,7 @@ fn the_experiments_are_built_in() {
     // Every experiment has tasks without a collection. This verifier gives up on all of them.
     write(&bench, "fake-verifier", "#!/bin/sh\necho 'Verification result: UNKNOWN'\n");
     let (_, page) = reproduce(&bench, &["--sample", "1", "--tool", "cbmc=./fake-verifier"]);
-    assert!(page.contains("Of 40 claims") && !page.contains("Tasks: 0."), "{page}");
+    assert!(page.contains("40 claims: ") && !page.contains("Tasks: 0."), "{page}");
 }
 
 const EXPERIMENT: &str = r#"
@@ -103,6 +119,7 @@ limits = { time = "5s", memory = "1GB" }
 run = [{ name = "ours" }, { name = "missing", tool = "none" }]
 tools = { none = { command = ["no-such-verifier", "{inputs}"] } }
 plot = [{ title = "All", kind = "quantile", metric = "Size" }]
+headline = [{ says = "solved", published = "100 %", what = "correct", columns = ["ours"] }]
 table = [
     { title = "Table 1", published = "one.csv", metric = "Size" },
     { title = "Table 2", published = "two.csv" },
@@ -116,6 +133,21 @@ check = [
     { kind = "solves-all", column = "ours", select = ["a/1"] },
     { kind = "solves-all", column = "ours" },
 ]
+
+[[claim]]
+id = "C3"
+says = "ours solves some, indeed all"
+known_cause = "another solver"
+check = [
+    { kind = "value", what = "correct", column = "ours", from = 1 },
+    { kind = "solves-all", column = "ours", role = "magnitude" },
+]
+
+[[claim]]
+id = "C4"
+says = "nothing is wrong"
+known_cause = "never shown"
+check = [{ kind = "nothing-wrong" }]
 
 [[claim]]
 id = "C1"
@@ -136,14 +168,31 @@ fn comparison_with_published_tables() {
     write(&bench, "mine/one.csv", table);
     write(&bench, "mine/two.csv", "number,ours,missing\ncorrect,1506,1801\n");
     let (_, page) = reproduce(&bench, &["--experiments", "mine"]);
-    assert!(page.contains("Of 2 claims, 0 hold. Refuted: 1. Unsettled: 1."));
+    expect![[r#"
+        # Reproduction of the publications
+
+        4 claims: holds 1, same trend 1, differs 1, undecided 1.
+
+        | publication | main result | published | ours |
+        | :-- | :-- | :-- | :-- |
+        | An example | solved | 100 % | 67 % of 3 tasks |
+
+        | claims of | holds | same trend | differs | undecided |
+        | :-- | --: | --: | --: | --: |
+        | [An example](an-example.md) | 1 | 1 | 1 | 1 |
+
+    "#]]
+    .assert_eq(&page[..page.find("A claim *holds*").unwrap()]);
     assert!(page.contains("- Tools: fake 1.0.\n"), "{page}");
     expect![[r#"
-        | claim | statement | result | lacking | experiment |
+        | claim | statement | status | cause | experiment |
         | :-- | :-- | :-- | :-- | :-- |
-        | C1 | ours solves as many as the other | **unsettled** | measurements (missing: cannot run no-such-verifier: no such program in PATH; name it with --tool) | [example](#example) |
-        | C2 | ours solves all | **refuted** |  | [example](#example) |
-
+        | C1 | ours solves as many as the other | **undecided** | Lacking: measurements (missing: cannot run no-such-verifier: no such program in PATH; name it with --tool). | [example](an-example.md#example) |
+        | C2 | ours solves all | **differs** | Observed: ours leaves 1 of 3 unsolved (a/2). | [example](an-example.md#example) |
+        | C3 | ours solves some, indeed all | **same trend** | Observed: ours leaves 1 of 3 unsolved (a/2). Known before the run: another solver. | [example](an-example.md#example) |
+        | C4 | nothing is wrong | holds |  | [example](an-example.md#example) |
+    "#]].assert_eq(&page[page.find("| claim |").unwrap()..page.find("# An example").unwrap()]);
+    expect![[r#"
         ## example
 
         **An example.** A thesis.
@@ -151,15 +200,22 @@ fn comparison_with_published_tables() {
         Runs: 3. Tasks: 3. CPU time limit: 5 s.
 
         - Not run: missing: cannot run no-such-verifier: no such program in PATH; name it with --tool
-        - C1 **unsettled**: ours solves as many as the other.
+        - C1 **undecided**: ours solves as many as the other.
           - Ours (**undecided**): missing: cannot run no-such-verifier: no such program in PATH; name it with --tool.
             *Runs:* ours: 2 correct, 1 unknown.
           - Lacking: measurements (missing: cannot run no-such-verifier: no such program in PATH; name it with --tool).
-        - C2 **refuted**: ours solves all.
+        - C2 **differs**: ours solves all.
           - Published: 3 of 3.
           - Ours (agrees): a/1: ours leaves 0 of 1 unsolved.
           - Ours (**disagrees**): ours leaves 1 of 3 unsolved (a/2).
             *Runs:* ours: 2 correct, 1 unknown.
+        - C3 **same trend**: ours solves some, indeed all.
+          - Ours (agrees): ours: correct 2.
+          - Ours (**disagrees** in magnitude): ours leaves 1 of 3 unsolved (a/2).
+            *Runs:* ours: 2 correct, 1 unknown.
+          - Known before the run: another solver.
+        - C4 holds: nothing is wrong.
+          - Ours (agrees): 0 of 2 verdicts are wrong.
 
         **Table 1.**
 
@@ -178,7 +234,7 @@ fn comparison_with_published_tables() {
         | correct | 2 \| 1506 | n/a \| 1801 |
 
         ![All](example-all.svg)
-    "#]].assert_eq(&page[page.find("| claim |").unwrap()..]);
+    "#]].assert_eq(&page[page.find("## example").unwrap()..]);
     for file in ["example-all.svg", "results/example.html", "results/example/ours/a"] {
         assert!(bench.folder.join("reproduction").join(file).exists(), "{file}");
     }
@@ -204,11 +260,16 @@ fn a_collection_replaces_generated_programs() {
     write(&bench, "c/props/unreach-call.prp", "");
     write(&bench, "c/properties/unreach-call.prp", "");
     write(&bench, "c/a/witness.yml", "- entry_type: invariant_set\n");
+    // SV-Benchmarks has tasks without their program, and verdicts with a capital letter.
+    let definition = fs::read_to_string(bench.folder.join("c/a/1.yml")).unwrap();
+    assert!(definition.contains("expected_verdict: true"), "{definition}");
+    write(&bench, "c/a/1.yml", &definition.replace("verdict: true", "verdict: True"));
+    write(&bench, "c/b/without-program.yml", &definition);
     write(&bench, "mine/family.c.in", &format!("{SAFE}\n"));
     let experiment = r#"
         title = "T"
         limits = { time = "5s", memory = "1GB" }
-        collection = [{ patterns = ["a/*", "gone/*"], sample = 3 }]
+        collection = [{ patterns = ["a/*", "b/*", "gone/*"], sample = 3 }]
         long.collection = [{ patterns = ["a/*"], sample = 4 }]
         generate = [{ template = "family.c.in", sizes = [2, 4] }]
         run = [{ name = "ours" }]
@@ -221,8 +282,9 @@ fn a_collection_replaces_generated_programs() {
         rows.filter_map(|row| row.split(' ').nth(1)).collect::<Vec<_>>().join(" ")
     };
     assert_eq!(tasks(&[]), "family_2 family_4 solved");
-    assert_eq!(tasks(&["--tasks", "."]), "1 3 5 solved");
-    assert_eq!(tasks(&["--tasks", "c", "--long"]), "1 2 3 5 solved");
+    assert_eq!(tasks(&["--tasks", "."]), "1 2 4 solved");
+    assert_eq!(tasks(&["--tasks", "c", "--long"]), "1 2 4 5 solved");
+    assert_eq!(tasks(&["--tasks", "c", "--long", "--sample-percent", "50"]), "1 4 solved");
     assert_eq!(tasks(&["--tasks", "c", "--full"]), "1 2 3 4 5 solved");
 }
 
@@ -293,18 +355,18 @@ fn the_long_run_resumes_within_its_budget() {
     let (_, page) = reproduce(&bench, &[&long[..], &["one", "--sample", "1"]].concat());
     assert!(page.contains("`cpa-bench reproduce one --long --sample 1`"), "{page}");
 
-    // The first run is made to have used all but 30 s of the six hours.
+    // The first run is made to have used all but 30 s of the four hours.
     let read = |file| fs::read_to_string(bench.folder.join(file)).unwrap();
     let results = "reproduction/results-long/one.jsonl";
     let mut record: serde_json::Value = serde_json::from_str(&read(results)).unwrap();
-    record["cpu_s"] = (6 * 3600 - 30).into();
+    record["cpu_s"] = (4 * 3600 - 30).into();
     write(&bench, results, &format!("{record}\n"));
     let mut command = bench.command(&["reproduce", "--tool", "./fake-verifier"]);
     assert_eq!(command.args(long).output().unwrap().status.code(), Some(130));
     let page = read("reproduction/README.md");
-    assert!(page.contains("Unsettled: 1.") && page.contains("2 more runs of two"), "{page}");
+    assert!(page.contains("undecided 1.") && page.contains("2 more runs of two"), "{page}");
 
-    let (notes, page) = reproduce(&bench, &[&long[..], &["--budget", "7h"]].concat());
+    let (notes, page) = reproduce(&bench, &[&long[..], &["--budget", "5h"]].concat());
     assert!(notes.contains("1 of 2 tasks are done already"), "{notes}");
-    assert!(page.contains("1 hold.") && page.contains("limit: 60 s"), "{page}");
+    assert!(page.contains("holds 1,") && page.contains("limit: 60 s"), "{page}");
 }

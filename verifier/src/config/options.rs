@@ -96,11 +96,12 @@ options! {
     "restartAlgorithm.configFiles" in Run,
     restart: Option<String> = "none";
     /// The preset that checks counterexamples of non-predicate domains on their path program. A
-    /// refuted counterexample ends the analysis without a verdict.
+    /// refuted counterexample leaves the analysis without a proof.
     "counterexample.checker.config" in PathCheck,
     cex_checker: Option<String> = "none";
-    /// If states are merged and no checker is set, the steps in which bounded model checking
-    /// searches for an execution to an abstract error state.
+    /// If states are merged, the steps in which bounded model checking searches the path program of
+    /// an abstract error state for an execution. If it finds none, the analysis gets as many steps
+    /// to complete its graph and search again.
     "counterexample.searchTime" in PathCheck,
     cex_search_steps: Option<Steps> = "1G";
     /// The entry function, used when the program is loaded.

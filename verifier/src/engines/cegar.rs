@@ -15,12 +15,13 @@ use algo_cegar::{Cegar, Chain};
 use cfa::Program;
 use cfa_analysis::Blocks;
 use cpa_core::{
-    Arg, Cx, Engine, Exploration, Facts, Handle, Invariants, Outcome, Refiner, Remerge, Statistics,
-    Verdict,
+    Arg, Cx, Engine, Exploration, Facts, Handle, Invariants, Outcome, Reason, Refiner, Remerge,
+    Statistics, Stop, Verdict,
 };
 use cpa_octagon::OctagonCpa;
 use cpa_predicate::{Manager, PathCheck, PredicateCpa};
 use loopabs::{Augmented, Order, Strategy, StrategyCpa, StrategyRefiner};
+use steps::Steps;
 
 use super::loop_bounds::loop_bounds;
 use super::path_program::{ExecutionSearch, PathProgramCheck};
@@ -31,17 +32,23 @@ use crate::{Error, Task};
 fn install(task: &Task, assembly: &mut Assembly) -> Result<Box<dyn Refiner>, Error> {
     task.config.domains.iter().try_for_each(|domain| (domain.install)(task, assembly))?;
     if assembly.predicate.is_none() {
+        if let Some(steps) = search_steps(task, assembly) {
+            assembly.refiners.push(Box::new(ExecutionSearch::new(task, steps)?));
+        }
         if let Some(preset) = &task.config.cex_checker {
             assembly.refiners.push(Box::new(PathProgramCheck::new(task, preset)?));
-        } else if let Some(steps) = task.config.cex_search_steps
-            && matches!(assembly.remerge, Remerge::Keep)
-            && assembly.bam.is_none()
-        {
-            assembly.refiners.push(Box::new(ExecutionSearch::new(task, steps)?));
         }
         assembly.refiners.push(Box::new(PathCheck::new(task.program.clone(), task.manager()?)));
     }
     Ok(Box::new(assembly.refiners.drain(..).fold(Chain::new(), Chain::then)))
+}
+
+/// The steps for a search for an execution to an abstract error state. `None` if there is no such
+/// search, because it is turned off or the installed domains merge no states by join or widening.
+fn search_steps(task: &Task, assembly: &Assembly) -> Option<Steps> {
+    let merges = assembly.remerge == Remerge::Keep;
+    let applies = merges && assembly.predicate.is_none() && assembly.bam.is_none();
+    task.config.cex_search_steps.filter(|steps| applies && !steps.is_zero())
 }
 
 /// Builds the CEGAR engine with block-abstraction memoization over the domains that `task`
@@ -86,6 +93,8 @@ pub struct CegarAnalysis {
     /// The shared store to which the octagon bounds at loop heads are published as candidate
     /// invariants if the analysis ends without a verdict.
     facts: Option<Facts>,
+    /// The steps for [`Self::search_past_targets`], if it applies.
+    search_steps: Option<Steps>,
     exporters: Vec<Exporter>,
     reporters: Vec<Reporter>,
 }
@@ -101,6 +110,7 @@ impl CegarAnalysis {
             (assembly.composite.add(StrategyCpa::new(augmented.clone(), order, allowed)), augmented)
         });
         let mut refiner = install(task, &mut assembly)?;
+        let search_steps = search_steps(task, &assembly);
         let Assembly { composite, remerge, predicate, octagon, exporters, reporters, .. } =
             assembly;
         if let Some((handle, cfa)) = strategies {
@@ -119,13 +129,35 @@ impl CegarAnalysis {
             cegar = cegar.with_forced_covering(covering);
         }
         let program = task.program.clone();
-        Ok(Self { cegar, predicate, program, octagon, facts: None, exporters, reporters })
+        Ok(Self {
+            cegar,
+            predicate,
+            program,
+            octagon,
+            facts: None,
+            search_steps,
+            exporters,
+            reporters,
+        })
+    }
+
+    /// Looks for a violation if an abstract error state has caused the unknown `outcome`. Half of
+    /// the steps are for completing the graph, and the rest for searching its paths.
+    fn search_past_targets(&mut self, cx: &Cx, outcome: &Outcome) -> Option<Outcome> {
+        let steps = self.search_steps?;
+        let Verdict::Unknown(reason) = outcome.verdict() else { return None };
+        if matches!(reason, Reason::Stopped(stop) if !matches!(stop, Stop::GaveUp(_))) {
+            return None;
+        }
+        let (mut exploring, mut examining) = (cx.share(steps / 2), cx.share(steps));
+        self.cegar.search_past_targets(reason.clone(), &mut exploring, &mut examining)
     }
 }
 
 impl Engine for CegarAnalysis {
     fn run(&mut self, cx: &mut Cx) -> Outcome {
         let outcome = self.cegar.run(cx);
+        let outcome = self.search_past_targets(cx, &outcome).unwrap_or(outcome);
         if let Verdict::Unknown(_) = outcome.verdict()
             && let (Some(octagon), Some(facts)) = (self.octagon, &self.facts)
             && cx.check().is_ok()

@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Checks a counterexample by analysing its path program (Stieglmaier, 2014, section 2.3.4).
 //!
-//! A proof of the path program ends the analysis without a verdict, so that the next stage can
+//! A proof of the path program makes the CEGAR loop give up, so that the next stage can
 //! start. An execution of the path program is one of the original program.
 //!
-//! Without that check, the thesis reports any abstract error state as a violation. FALSE needs an
-//! execution, which after a merge is not the path in the graph, so [`ExecutionSearch`] looks for one.
+//! The thesis reports any abstract error state that this check does not refute as a violation. FALSE
+//! needs an execution, which after a merge is not the path in the graph, so [`ExecutionSearch`] looks
+//! for one. It does so with and without the check, and only in the path program.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -58,9 +59,8 @@ impl Refiner for PathProgramCheck {
     }
 }
 
-/// A refiner that tries to confirm an abstract counterexample by bounded model checking: first of
-/// the path program (the edges on the ARG's paths to the error), and then of the whole program. If
-/// it finds no execution, the next refiner gets the path.
+/// A refiner that tries to confirm an abstract counterexample by bounded model checking of its path
+/// program. If it finds no execution, the next refiner gets the path.
 pub(super) struct ExecutionSearch {
     task: Task,
     steps: Steps,
@@ -92,20 +92,29 @@ impl Refiner for ExecutionSearch {
         let path_program = Arc::new(self.task.program.path_program(&edges));
         self.searched = Some(edges);
         let mut share = cx.share(self.steps);
-        if let Verdict::False(cex) = check(&mut share, &self.task, path_program, node)?.verdict() {
-            return Ok(Refinement::Feasible(cex.clone()));
-        }
-        Ok(match check(&mut share, &self.task, self.task.program.clone(), node)?.verdict() {
+        Ok(match check(&mut share, &self.task, path_program, node)?.verdict() {
             Verdict::False(cex) => Refinement::Feasible(cex.clone()),
             Verdict::True | Verdict::Unknown(_) => Refinement::Inconclusive,
         })
     }
 }
 
-/// The edges on the paths of the graph to a node.
-fn edges_to(arg: &Arg, node: ArgId) -> BTreeSet<EdgeId> {
-    let steps = arg.ancestors(node).into_iter().flat_map(|id| arg.parents(id));
-    steps.map(|(_, step)| step.edge()).collect()
+/// The edges on the paths of the graph to `target` and to the other targets at its location.
+fn edges_to(arg: &Arg, target: ArgId) -> BTreeSet<EdgeId> {
+    let is_alike =
+        |&id: &ArgId| arg.target(id).is_some() && arg.location(id) == arg.location(target);
+    let mut pending: Vec<ArgId> = arg.ids().filter(is_alike).collect();
+    let mut seen: BTreeSet<ArgId> = pending.iter().copied().collect();
+    let mut edges = BTreeSet::new();
+    while let Some(id) = pending.pop() {
+        for &(parent, step) in arg.parents(id) {
+            edges.insert(step.edge());
+            if seen.insert(parent) {
+                pending.push(parent);
+            }
+        }
+    }
+    edges
 }
 
 /// Runs the analysis that `task` configures on `program`, to decide whether `target` is reachable.

@@ -142,7 +142,22 @@ fn an_execution_may_leave_the_paths_to_the_first_error_state() {
         for (int i = 0; i < 3; i++) b++;
         if (b != 8) return 0;
         error: reach_error(); }";
-    for preset in ["octagon-join", "octagon-widening"] {
+    for preset in ["octagon-join", "octagon-widening", "octagon-join-cex", "octagon-widening-cex"] {
         assert_eq!(verdict(text, preset, &[]), "FALSE", "{preset}");
+    }
+}
+
+#[test]
+fn an_error_state_that_the_check_does_not_refute_is_searched_for_an_execution() {
+    // Octagons know nothing about the products, so the check ends at whichever comes first.
+    for (first, second) in [("a * a * 2", "a * a"), ("a * a", "a * a * 2")] {
+        let text = format!(
+            "int main(void) {{ unsigned a = __VERIFIER_nondet_uint(), b;
+                if (__VERIFIER_nondet_int()) b = {first}; else b = {second};
+                if (b == 49) reach_error(); }}"
+        );
+        for preset in ["octagon-join-cex", "octagon-widening-cex"] {
+            assert_eq!(verdict(&text, preset, &[]), "FALSE", "{preset}: {text}");
+        }
     }
 }
