@@ -53,8 +53,6 @@ pub struct Options {
     /// Whether the solver checks the forward condition, that no execution exceeds the bound. If the
     /// condition holds, a search without a violation is a proof.
     pub forward_condition: bool,
-    /// Whether target states are checked; if not, the verdict is always UNKNOWN.
-    pub check_targets: bool,
 }
 
 impl Default for Options {
@@ -65,7 +63,6 @@ impl Default for Options {
             last: None,
             increase: Increase::Double,
             forward_condition: true,
-            check_targets: true,
         }
     }
 }
@@ -224,15 +221,14 @@ impl Bmc {
         let loops =
             self.unrolling.unfinished_loops().into_iter().map(|head| (head, k.into())).collect();
         cx.report(&Progress::ActiveLoops { loops });
-        if self.unrolling.frontier().is_empty() && self.options.check_targets && self.open.is_none()
-        {
+        if self.unrolling.frontier().is_empty() && self.open.is_none() {
             cx.report(&Progress::FinalQuery);
             cx.report(&Progress::Convergence(Convergence::Converging));
         }
         self.bounds_checked += 1;
         let built = cx.elapsed();
         self.times.formula += built.saturating_sub(begin);
-        let verdict = if self.options.check_targets { self.check_targets(cx)? } else { None };
+        let verdict = self.check_targets(cx)?;
         self.times.targets += cx.elapsed().saturating_sub(built);
         Ok(verdict)
     }
@@ -250,8 +246,7 @@ impl Bmc {
             return Ok(None);
         }
         Ok(Some(match &self.open {
-            None if self.options.check_targets => Verdict::True,
-            None => Verdict::Unknown(Reason::NotSound("targets were not checked".to_string())),
+            None => Verdict::True,
             Some(reason) => Verdict::Unknown(reason.clone()),
         }))
     }

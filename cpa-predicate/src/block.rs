@@ -26,8 +26,6 @@ pub struct BlockOptions {
     pub through_library_loops: bool,
     /// Abstract after function calls and returns.
     pub at_functions: bool,
-    /// Abstract at control-flow joins.
-    pub at_joins: bool,
     /// The block length in edges from which `from_threshold`, `loops_from_threshold` and
     /// `functions_from_threshold` apply; 0 disables these options.
     pub threshold: u32,
@@ -49,7 +47,6 @@ impl BlockOptions {
         at_loops: false,
         through_library_loops: false,
         at_functions: false,
-        at_joins: false,
         threshold: 0,
         from_threshold: true,
         loops_from_threshold: false,
@@ -74,8 +71,6 @@ pub enum BlockEnd {
     LoopHead,
     /// A call or return edge.
     Function,
-    /// A control-flow join.
-    Join,
     /// The block is as long as the threshold.
     Threshold,
     /// The entry or exit of a separately analysed program fragment, such as a BAM block.
@@ -125,9 +120,6 @@ impl BlockOperator {
             && matches!(step, Step::Enter(_) | Step::Leave(_))
         {
             return Some(BlockEnd::Function);
-        }
-        if options.at_joins && self.program.node(node).entering.len() > 1 {
-            return Some(BlockEnd::Join);
         }
         if self.borders.contains(&node) {
             return Some(BlockEnd::Border);

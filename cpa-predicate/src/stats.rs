@@ -93,7 +93,6 @@ impl Statistics {
             .with("Number of abstractions", self.abstractions)
             .with("Because of function entry/exit", end(BlockEnd::Function))
             .with("Because of loop head", end(BlockEnd::LoopHead))
-            .with("Because of join nodes", end(BlockEnd::Join))
             .with("Because of threshold", end(BlockEnd::Threshold))
             .with("Because of block borders", end(BlockEnd::Border))
             .with("Because of target state", end(BlockEnd::Target))

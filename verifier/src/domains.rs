@@ -176,11 +176,10 @@ impl Assembly {
 }
 
 pub(crate) fn waitlist(config: &Config) -> Box<dyn Waitlist> {
-    let order: Box<dyn Waitlist> = match (config.use_rpo, config.use_callstack, config.traversal) {
-        (true, true, _) => Box::new(ReversePostOrder::callstack_first()),
-        (true, false, _) => Box::new(ReversePostOrder::new()),
-        (false, _, Traversal::Dfs) => Box::new(Dfs::default()),
-        (false, _, Traversal::Bfs) => Box::new(Bfs::default()),
+    let order: Box<dyn Waitlist> = match (config.use_rpo, config.traversal) {
+        (true, _) => Box::new(ReversePostOrder::callstack_first()),
+        (false, Traversal::Dfs) => Box::new(Dfs::default()),
+        (false, Traversal::Bfs) => Box::new(Bfs::default()),
     };
     if config.summarize { Box::new(Blockwise::before(order)) } else { order }
 }

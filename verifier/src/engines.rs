@@ -25,6 +25,11 @@ use crate::config::Technique;
 use crate::error::require;
 use crate::{Error, Task};
 
+/// The memory limit of the interpreter, including shadow memory.
+const INTERPRETER_BYTES: usize = 1_000_000_000;
+/// The maximum length of a fuzzing run, in loop iterations and calls.
+const FUZZING_RUN_LENGTH: u64 = 4_000_000;
+
 /// Building an engine, for each edge of its program.
 pub(crate) const ENGINE_EDGE_COST: steps::Cost = steps::Cost::new(1_500);
 
@@ -44,7 +49,6 @@ pub fn build(task: &Task) -> Result<Box<dyn Engine>, Error> {
         !config.ignores_memory || !config.loop_abstraction,
         "analysis.ignoreMemory cannot be combined with loop abstraction",
     )?;
-    let max_bytes = usize::try_from(config.execution_memory.0).unwrap_or(usize::MAX);
     Ok(match config.algorithm {
         _ if config.ignores_memory || without_memory::comes_first(task) => {
             Box::new(without_memory::WithoutMemory::new(task)?)
@@ -58,7 +62,7 @@ pub fn build(task: &Task) -> Result<Box<dyn Engine>, Error> {
         Technique::Bmc => Box::new(bmc(task)?),
         Technique::KInduction => Box::new(k_induction(task)?),
         Technique::BranchAndBound => {
-            Box::new(cpa_interval::BranchAndBound::new(program, targets, max_bytes))
+            Box::new(cpa_interval::BranchAndBound::new(program, targets, INTERPRETER_BYTES))
         }
         Technique::Intervals => Box::new(algo_intervals::IntervalProver::new(program, targets)),
         Technique::AbstractInterpretation => {
@@ -72,11 +76,10 @@ pub fn build(task: &Task) -> Result<Box<dyn Engine>, Error> {
         Technique::Summaries => Box::new(Summaries::new(program, targets)),
         Technique::Execution => {
             let options = algo_campaign::FuzzerOptions {
-                random: config.execution_random,
                 follows_threads: program.is_exact && cpa_memory::analyses_threads(&program.checked),
-                max_runs: config.execution_runs.into(),
-                max_length: config.execution_length.into(),
-                max_bytes,
+                max_runs: 0,
+                max_length: FUZZING_RUN_LENGTH,
+                max_bytes: INTERPRETER_BYTES,
                 seed: config.execution_seed.into(),
             };
             Box::new(Fuzzer::new(program, targets, options))

@@ -15,9 +15,14 @@ use cpa_core::{Engine, Workers};
 use cpa_predicate::region::Library;
 use cpa_predicate::{Manager, Settings};
 use invgen::SpareCore;
+use steps::Steps;
 
 use crate::config::BddChoice;
 use crate::{Config, Error, IncrementalRun, Observer};
+
+/// The most steps of one abstraction or coverage query of the predicate analysis. Beyond them the
+/// abstraction is weaker, or the state is not covered.
+const QUERY_STEPS: Steps = Steps::giga(1);
 
 /// A reachability problem with the configuration of a single analysis.
 #[derive(Clone)]
@@ -141,7 +146,7 @@ impl Task {
             computation: config.computation,
             representation: config.formula_type,
             cache: config.abstraction_cache,
-            query_steps: config.query_steps,
+            query_steps: Some(QUERY_STEPS),
         });
         Ok(Rc::new(RefCell::new(manager)))
     }

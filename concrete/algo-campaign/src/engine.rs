@@ -42,8 +42,6 @@ const MAX_FOLLOWED_WORK: u64 = 60_000;
 /// Configuration of the [`Fuzzer`].
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct FuzzerOptions {
-    /// Whether to fuzz programs that read inputs, rather than give up.
-    pub random: bool,
     /// Whether the program has threads, and violations after their start are wanted.
     pub follows_threads: bool,
     /// The number of runs after which fuzzing ends; 0 for no limit.
@@ -59,7 +57,7 @@ pub struct FuzzerOptions {
 impl Default for FuzzerOptions {
     fn default() -> Self {
         let (max_length, max_bytes) = (Plan::MAX_LENGTH, replay::MAX_BYTES);
-        Self { random: true, follows_threads: false, max_runs: 0, max_length, max_bytes, seed: 1 }
+        Self { follows_threads: false, max_runs: 0, max_length, max_bytes, seed: 1 }
     }
 }
 
@@ -103,7 +101,7 @@ impl Fuzzer {
             End::Target(target) => {
                 self.problem.confirm(cx, target, RunInputs { values, ..RunInputs::default() })
             }
-            _ if (has_choices || self.options.follows_threads) && self.options.random => {
+            _ if has_choices || self.options.follows_threads => {
                 let search = self.search.insert(Search::new(&self.problem, self.options)?);
                 search.run(cx, &self.problem, self.options)
             }

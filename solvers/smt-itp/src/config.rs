@@ -22,7 +22,7 @@ pub enum EngineKind {
 impl EngineKind {
     /// All engines in their default order. [`EngineKind::Values`] is last on paths without a large
     /// block, and [`EngineKind::Stepwise`] leads on paths without a loop.
-    pub const ALL: [EngineKind; 5] = [
+    pub(crate) const ALL: [EngineKind; 5] = [
         EngineKind::Values,
         EngineKind::Invariants,
         EngineKind::Ic3,
@@ -30,7 +30,7 @@ impl EngineKind {
         EngineKind::Stepwise,
     ];
 
-    /// The name in statistics and configurations.
+    /// The name in statistics.
     pub fn name(self) -> &'static str {
         match self {
             EngineKind::Values => "values",
@@ -39,11 +39,6 @@ impl EngineKind {
             EngineKind::Stepwise => "stepwise",
             EngineKind::Newton => "newton",
         }
-    }
-
-    /// The inverse of [`EngineKind::name`].
-    pub fn by_name(name: &str) -> Option<Self> {
-        Self::ALL.into_iter().find(|kind| kind.name() == name)
     }
 }
 

@@ -117,11 +117,9 @@ options! {
     "analysis.traversal.order" in Exploration,
     traversal: Traversal = "DFS";
     /// Explore in reverse post-order, so that branches merge before their successors are explored.
+    /// Deeper call stacks come first.
     "analysis.traversal.useReversePostorder" in Exploration,
     use_rpo: bool = "true";
-    /// With reverse post-order, explore deeper call stacks first.
-    "analysis.traversal.useCallstack" in Exploration,
-    use_callstack: bool = "true";
     /// Large-block encoding by summarising the CFA before the analysis. Requires predicate analysis
     /// with CEGAR and overrides `cpa.predicate.blk.*`.
     "cfa.summarize" in Analysis,
@@ -162,21 +160,9 @@ options! {
     /// Analyse the program itself if no abstraction of its loops decides it.
     "loopabs.fallback" in LoopAbstraction,
     loop_fallback: bool = "true";
-    /// Fuzz programs that read inputs. Otherwise execution decides only programs without inputs.
-    "execution.random.enabled" in Fuzzer,
-    execution_random: bool = "true";
-    /// The maximum number of fuzzing runs; 0 means no limit.
-    "execution.random.runs" in Fuzzer,
-    execution_runs: u32 = "0";
-    /// The maximum length of a fuzzing run, in loop iterations and calls.
-    "execution.random.length" in Fuzzer,
-    execution_length: u32 = "4000000";
     /// The seed of the fuzzer, and of the search for schedules of threads.
     "execution.random.seed" in Randomness,
     execution_seed: u32 = "1";
-    /// The memory limit of the interpreter, including shadow memory.
-    "execution.memory" in Interpreter,
-    execution_memory: ByteSize = "1GB";
     /// The directory into which `cpa-verify` writes SMT queries, one file per solver.
     "solver.queryFolder" in QueryLog,
     query_folder: Option<String> = "none";
@@ -204,9 +190,6 @@ options! {
     /// Abstract after function calls and returns if the threshold is reached.
     "cpa.predicate.blk.functions" in PredicateBlocks,
     blk_functions: bool = "false";
-    /// Abstract at control-flow joins.
-    "cpa.predicate.blk.alwaysAtJoin" in PredicateBlocks,
-    blk_at_join: bool = "false";
     /// Whether a block continues through a loop of the C library while constants decide its test.
     "cpa.predicate.blk.throughLibraryLoops" in PredicateBlocks,
     through_library_loops: bool = "false";
@@ -226,10 +209,6 @@ options! {
     /// Cache abstractions and their models across equal blocks.
     "cpa.predicate.abs.useCache" in Domain("predicate"),
     abstraction_cache: bool = "true";
-    /// The most steps of one abstraction or coverage query. Beyond them the abstraction is weaker, or
-    /// the state is not covered.
-    "cpa.predicate.abstraction.queryTimeout" in Domain("predicate"),
-    query_steps: Option<Steps> = "1G";
     /// The library for binary decision diagrams.
     "cpa.predicate.bdd" in Domain("predicate"),
     bdd: BddChoice = "oxidd";
@@ -246,16 +225,6 @@ options! {
     /// The forced-covering operator, applied before a state is expanded.
     "cpa.predicate.forcedCovering" in Domain("predicate"),
     forced_covering: ForcedCoverings = "NONE";
-    /// The interpolation engines, in the order in which they are tried. On a path through calls that
-    /// repeats no loop, `stepwise` is first.
-    "cpa.predicate.refinement.engines" in Domain("predicate"),
-    engines: Vec<smt_itp::EngineKind> = "values,invariants,ic3,newton,stepwise";
-    /// The maximum number of solver calls for minimising the unsatisfiable core of a path.
-    "cpa.predicate.refinement.coreAttempts" in Domain("predicate"),
-    core_attempts: u32 = "8";
-    /// The maximum number of solver calls for simplifying one interpolant, in each of two passes.
-    "cpa.predicate.refinement.simplifyAttempts" in Domain("predicate"),
-    simplify_attempts: u32 = "12";
     /// Which parts of the program are BAM blocks. Recursive functions always are.
     "cpa.bam.blockHeuristic" in Bam,
     bam_blocks: BlockHeuristic = "FunctionAndLoopPartitioning";
@@ -290,10 +259,6 @@ options! {
     /// Shape analysis: track disequalities with constants in addition to intervals.
     "cpa.shape.holes" in Domain("shape"),
     shape_holes: bool = "true";
-    /// Shape analysis: the number of objects above which those that no variable points to are
-    /// folded into summary nodes. Decreases as states accumulate at a loop head.
-    "cpa.shape.maxExactObjects" in Domain("shape"),
-    shape_max_exact: u32 = "24";
     /// Shape analysis: the initial abstraction level, from 0 (finest) to 3. Increases as states
     /// accumulate at a loop head.
     "cpa.shape.coarseness" in Domain("shape"),
@@ -342,9 +307,6 @@ options! {
     /// A numerical preset that proposes candidate invariants to k-induction.
     "invariantGeneration.config" in KInduction,
     invariant_config: Option<String> = "none";
-    /// Whether the satisfiability of target states is checked.
-    "bmc.checkTargetStates" in Unrolling,
-    check_targets: bool = "true";
     /// Whether the atoms of interpolants become predicates, not the interpolants as a whole.
     "cpa.predicate.refinement.splitItpAtoms" in Domain("predicate"),
     split_atoms: bool = "true";

@@ -103,12 +103,6 @@ value!(
     |size: &Self| format!("{}B", size.0),
     none = "0"
 );
-value!(
-    smt_itp::EngineKind,
-    Self::ALL.map(Self::name).join(", "),
-    Self::by_name,
-    |engine: &Self| engine.name().into()
-);
 value!(loopabs::Strategy, "h, n, c, o, p, m, i", Self::parse, |s: &Self| s.letter().to_string());
 
 impl<T: OptionValue + PartialEq> OptionValue for Option<T> {

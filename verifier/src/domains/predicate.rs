@@ -46,9 +46,6 @@ pub(super) fn install(task: &Task, assembly: &mut Assembly) -> Result<(), Error>
 
     let settings = PortfolioConfig {
         logic: manager.borrow().encoder.interpolation_logic(),
-        engines: config.engines.clone(),
-        core_attempts: config.core_attempts as usize,
-        simplify_attempts: config.simplify_attempts as usize,
         ..PortfolioConfig::default()
     };
     let itp = Rc::new(RefCell::new(match task.observer.query_log() {
@@ -95,7 +92,6 @@ fn block_operator(Task { program, targets, config, .. }: &Task) -> BlockOperator
         through_library_loops: config.through_library_loops,
         at_loops: config.blk_at_loops,
         at_functions: config.blk_at_functions,
-        at_joins: config.blk_at_join,
         threshold: config.blk_threshold,
         from_threshold: config.blk_after_threshold,
         loops_from_threshold: config.blk_loops,

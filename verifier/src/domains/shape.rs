@@ -10,8 +10,8 @@ pub(super) fn install(task: &Task, assembly: &mut Assembly) -> Result<(), Error>
     let Task { program, config, .. } = task;
     let options = ShapeOptions {
         holes: config.shape_holes,
-        max_exact: config.shape_max_exact as usize,
         coarse: config.shape_coarse as usize,
+        ..ShapeOptions::default()
     };
     assembly.composite.add(ShapeCpa::new(program.clone(), options));
     Ok(())

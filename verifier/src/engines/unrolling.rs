@@ -26,7 +26,6 @@ fn options(config: &Config, counting: Counting) -> Result<algo_bmc::Options, Err
         last: (config.max_iterations_upper > 0).then_some(config.max_iterations_upper),
         increase: config.adjuster,
         forward_condition: config.bounding_assertions,
-        check_targets: config.check_targets,
     })
 }
 

@@ -106,11 +106,6 @@ fn incomplete_checks_prove_nothing() {
         "int main(void) { int i = 0; while (1) { i++; if (i == 0) reach_error(); } return 0; }";
     let few = ("cpa.loopbound.maxLoopIterationsUpperBound", "4");
     assert!(matches!(verdict(endless, &[few]), Verdict::Unknown(_)));
-    let harmless = "int main(void) { if (__VERIFIER_nondet_int() == 5) reach_error(); return 0; }";
-    assert!(matches!(
-        verdict(harmless, &[("bmc.checkTargetStates", "false")]),
-        Verdict::Unknown(_)
-    ));
     let opaque = "struct s; int get(struct s *p); struct s *p;
         int main(void) { if (get(p)) reach_error(); return 0; }";
     assert!(!matches!(verdict(opaque, &[]), Verdict::True));

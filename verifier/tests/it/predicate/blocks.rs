@@ -120,7 +120,6 @@ fn all_operators_agree() {
         &[(THRESHOLD, "1")],
         &[(THRESHOLD, "5")],
         &[(THRESHOLD, "12"), (AT_LOOPS, "false"), (ALWAYS, "false"), (LOOPS, "true")],
-        &[("cpa.predicate.blk.alwaysAtJoin", "true")],
     ] {
         assert_eq!(check(MIXED, "main", options).verdict, Verdict::True, "{options:?}");
         let found = check(&unsafe_text, "main", options).verdict;
