@@ -218,7 +218,7 @@ impl PredicateRefiner {
     fn most_atoms(&self, manager: &Manager, sequence: &Sequence) -> usize {
         if !self.options.split_atoms {
             0
-        } else if is_cartesian(manager) || sequence.is_finite {
+        } else if is_cartesian(manager) {
             usize::MAX
         } else if sequence.is_invariant {
             self.options.max_invariant_atoms

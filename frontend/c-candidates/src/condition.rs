@@ -36,6 +36,22 @@ impl Condition {
         conjuncts.into_iter().map(condition).collect()
     }
 
+    /// For `n <= cpa_bytes_left(p)`: that the same holds, or holds with a byte to spare, unless `n`
+    /// is 0. The last iteration of a loop over blocks may move `p` by more than is left of `n`.
+    pub fn until_used_up(&self) -> Vec<Self> {
+        let Some(pointer) = &self.measured else { return Vec::new() };
+        let room = format!("{BYTES_LEFT}({pointer})");
+        let count = self.text.strip_suffix(&format!(" <= {room}"));
+        let Some(count) = count.filter(|count| self.variables().contains(count)) else {
+            return Vec::new();
+        };
+        let guarded = |operator| Self {
+            text: format!("{count} == 0 || {count} {operator} {room}"),
+            ..self.clone()
+        };
+        ["<=", "<"].map(guarded).into()
+    }
+
     /// The text with `expand(p)` in place of `cpa_bytes_left(p)`.
     pub fn with_bytes_left(&self, expand: impl FnOnce(&str) -> String) -> String {
         match &self.measured {

@@ -13,10 +13,11 @@ use cfa::{
     BinOp, CmpOp, ExprId, ExprKind, Module, NodeId, ObjectId, ObjectOp, Op, PointerExpr, Scope,
     VarId,
 };
+use cfa_analysis::effects::OpEffect;
 use cfa_analysis::expressions_containing;
 use cfa_analysis::memory::{Offset, Partition, Pointer, Provenance};
 use fixedbitset::FixedBitSet;
-use rustc_hash::FxHashSet;
+use rustc_hash::{FxHashMap, FxHashSet};
 
 /// The size in bytes up to which an object is taken for a scalar.
 const SCALAR_BYTES: u64 = 8;
@@ -52,13 +53,15 @@ struct Suspect {
 
 /// Inserts unsupported edges where the program uses an `undefined` object as a linker symbol and
 /// not as a C variable, as in `&_end - &_start` or an access beyond the object. The accesses on
-/// `valid` edges need none.
+/// `valid` edges need none. The edges of `block_ops` start the expansions of these copies and fills,
+/// whose whole ranges are tested there.
 pub(crate) fn confine(
     module: &mut Module,
     undefined: &BTreeSet<ObjectId>,
     partition: &Partition,
     provenance: &mut Provenance,
     valid: &FxHashSet<usize>,
+    block_ops: &[(usize, cfa::Edge)],
 ) {
     if undefined.is_empty() {
         return;
@@ -79,15 +82,17 @@ pub(crate) fn confine(
     // The two edges of a branch have the same condition.
     let mut visited = FixedBitSet::with_capacity(module.graph.len());
     let mut suspects = BTreeMap::<NodeId, Vec<Suspect>>::new();
+    let originals = FxHashMap::from_iter(block_ops.iter().map(|(at, edge)| (*at, &edge.op)));
     for at in edges {
         let cfa::Edge { src, ref op, .. } = module.graph.edges[at];
+        let op = originals.get(&at).copied().unwrap_or(op);
         if !op.operands().iter().any(|id| affected.contains(id.index())) {
             continue;
         }
         let is_exempt =
             startup.contains(&at) || valid.contains(&at) || partition.same_object.contains(&at);
         if !is_exempt && !visited.put(src.index()) {
-            let found = finder.suspects(module, &module.graph.edges[at].op.clone());
+            let found = finder.suspects(module, &op.clone());
             suspects.extend((!found.is_empty()).then_some((src, found)));
         }
     }
@@ -191,19 +196,17 @@ impl<'p> Finder<'p> {
 /// The values that an operation may use as pointers.
 fn uses(module: &mut Module, op: &Op) -> Vec<(ExprId, Use)> {
     let mut found = Vec::new();
-    match (op, op.as_object()) {
-        (&Op::Load { var, addr, .. }, _) => {
-            let bytes = module.word((module.vars[var.index()].ty.bits / 8).into());
-            found.push((addr, Use::Access { bytes }));
-        }
-        (&Op::Store { addr, value, .. }, _) => {
-            let bytes = module.word((module.exprs.ty(value).bits / 8).into());
-            found.push((addr, Use::Access { bytes }));
-        }
-        (_, Some(&ObjectOp::Check(Check::Access { pointer, bytes, .. }))) => {
+    let OpEffect { load, store, .. } = OpEffect::of(op);
+    for access in load.into_iter().chain(store) {
+        let Module { exprs, vars, machine, .. } = module;
+        let bytes = access.size.in_bytes(exprs, vars, machine.size_type());
+        found.push((access.address, Use::Access { bytes }));
+    }
+    match op.as_object() {
+        Some(&ObjectOp::Check(Check::Access { pointer, bytes, .. })) => {
             found.push((pointer, Use::Access { bytes }));
         }
-        (_, Some(&ObjectOp::Check(Check::SameObject([left, right])))) => {
+        Some(&ObjectOp::Check(Check::SameObject([left, right]))) => {
             found.push((left, Use::Relation { other: right }));
             found.push((right, Use::Relation { other: left }));
         }

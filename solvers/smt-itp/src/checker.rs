@@ -59,11 +59,5 @@ pub(crate) fn check(
             Violation::Unknown(why) => return Err(Rejection::Unknown { block, why }),
         }
     }
-    Ok(Sequence {
-        interpolants: proposal.to_vec(),
-        engine,
-        is_invariant: false,
-        is_finite: false,
-        unwinding: None,
-    })
+    Ok(Sequence { interpolants: proposal.to_vec(), engine, is_invariant: false, unwinding: None })
 }

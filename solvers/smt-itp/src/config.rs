@@ -7,8 +7,6 @@ use steps::Steps;
 /// An algorithm that proposes interpolants for an infeasible path.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub enum EngineKind {
-    /// The values that variables can have at each cut.
-    Values,
     /// Invariants of the path program, by Houdini.
     Invariants,
     /// IC3/PDR on the path program.
@@ -20,20 +18,13 @@ pub enum EngineKind {
 }
 
 impl EngineKind {
-    /// All engines in their default order. [`EngineKind::Values`] is last on paths without a large
-    /// block, and [`EngineKind::Stepwise`] leads on paths without a loop.
-    pub(crate) const ALL: [EngineKind; 5] = [
-        EngineKind::Values,
-        EngineKind::Invariants,
-        EngineKind::Ic3,
-        EngineKind::Newton,
-        EngineKind::Stepwise,
-    ];
+    /// All engines in their default order. [`EngineKind::Stepwise`] leads on paths without a loop.
+    pub(crate) const ALL: [EngineKind; 4] =
+        [EngineKind::Invariants, EngineKind::Ic3, EngineKind::Newton, EngineKind::Stepwise];
 
     /// The name in statistics.
     pub fn name(self) -> &'static str {
         match self {
-            EngineKind::Values => "values",
             EngineKind::Invariants => "invariants",
             EngineKind::Ic3 => "ic3",
             EngineKind::Stepwise => "stepwise",

@@ -16,11 +16,11 @@ const MAX_ITERATIONS: usize = 60;
 
 /// The result of checking a Hoare triple.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub(crate) enum Violation<T = bool> {
+pub(crate) enum Violation {
     /// Valid, with the positions of sufficient preconditions.
     None(Vec<usize>),
-    /// Invalid, with the values of the probes in the counterexample's final state.
-    Found(Vec<T>),
+    /// Invalid, with the truth values of the probes in the counterexample's final state.
+    Found(Vec<bool>),
     /// The solver gave up.
     Unknown(String),
 }
@@ -71,26 +71,6 @@ impl<'a> HoareChecker<'a> {
         after: TermId,
         probes: &[TermId],
     ) -> Violation {
-        let symbols = self.terms.symbols_of_all(probes).into_iter().map(|(sym, _)| sym);
-        let symbols = Vec::from_iter(symbols);
-        match self.counterexample(before, after, &symbols) {
-            Violation::None(core) => Violation::None(core),
-            Violation::Unknown(why) => Violation::Unknown(why),
-            Violation::Found(values) => {
-                let values = FxHashMap::from_iter(symbols.into_iter().zip(values));
-                let value = |t| self.terms.eval(t, &mut |sym, _| values[&sym].clone());
-                Violation::Found(probes.iter().map(|&t| value(t) == Value::Bool(true)).collect())
-            }
-        }
-    }
-
-    /// Checks `{before} block {after}` and reads `variables` at the end of any counterexample.
-    pub(crate) fn counterexample(
-        &mut self,
-        before: &[TermId],
-        after: TermId,
-        variables: &[SymId],
-    ) -> Violation<Value> {
         let Some(formula) = self.formula else { return Violation::None(Vec::new()) };
         let after = formula.instantiate(self.terms, after);
         if after == TermId::TRUE {
@@ -102,15 +82,25 @@ impl<'a> HoareChecker<'a> {
         let violated = self.terms.not(after);
         let assumptions = [before, &[violated]].concat();
         // The values of the variables at the end, before the model borrows the solver.
-        let reads = Vec::from_iter(variables.iter().map(|&sym| formula.value(self.terms, sym)));
+        let reads: Vec<(SymId, TermId)> = self
+            .terms
+            .symbols_of_all(probes)
+            .into_iter()
+            .map(|(sym, _)| (sym, formula.value(self.terms, sym)))
+            .collect();
         match self.solver.check(self.terms, &assumptions, self.limits) {
             CheckResult::Unsat(core) => Violation::None(
                 core.indices().iter().copied().filter(|&i| i < before.len()).collect(),
             ),
-            CheckResult::Sat(model) => match model.values(self.terms, &reads) {
-                Some(values) => Violation::Found(values),
-                None => Violation::Unknown(Error::Inexpressible.to_string()),
-            },
+            CheckResult::Sat(model) => {
+                let terms = &*self.terms;
+                let values = reads.iter().map(|&(sym, t)| Some((sym, model.eval(terms, t)?)));
+                let Some(values) = values.collect::<Option<FxHashMap<_, _>>>() else {
+                    return Violation::Unknown(Error::Inexpressible.to_string());
+                };
+                let value = |t| terms.eval(t, &mut |sym, _| values[&sym].clone());
+                Violation::Found(probes.iter().map(|&t| value(t) == Value::Bool(true)).collect())
+            }
             CheckResult::Unknown(why) => Violation::Unknown(why),
         }
     }

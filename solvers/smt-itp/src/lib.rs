@@ -22,7 +22,7 @@
 //! ```
 //!
 //! * Driver: `portfolio`, `feasibility`, `checker`, `simplify`, `divergence`, `budget`.
-//! * Engines: `values`, `path_invariants`, `ic3`, `stepwise`, `newton`.
+//! * Engines: `path_invariants`, `ic3`, `stepwise`, `newton`.
 //! * Slicing: `graph`, `ssa`, `unsat_core`, `slice`.
 //! * Preconditions: `weakest_pre`, `quantifier_elimination`.
 //! * Abstraction: `hoare`, `generalise`.
@@ -56,7 +56,6 @@ mod templates;
 #[cfg(test)]
 mod tests;
 mod unsat_core;
-mod values;
 mod weakest_pre;
 
 pub use budget::{Attempt, Budget};

@@ -25,7 +25,7 @@ use crate::path_invariants::PathInvariants;
 use crate::query::{Hints, PathQuery, PathResult, Sequence, Witness};
 use crate::simplify::simplify;
 use crate::task::{Proposal, Task};
-use crate::{newton, stepwise, values};
+use crate::{newton, stepwise};
 
 /// An engine may waste one part in this many of the run.
 const ENGINE_PARTS: u32 = 8;
@@ -207,9 +207,6 @@ impl Selection<'_> {
         if task.hints.is_straight() {
             order.sort_by_key(|&i| engines[i] != EngineKind::Stepwise);
         }
-        if !values::suits(task) {
-            order.sort_by_key(|&i| engines[i] == EngineKind::Values);
-        }
         let mut postponed = Vec::new();
         for i in order {
             if limits.interrupted() || self.best.as_ref().is_some_and(|best| is_good(best.growth)) {
@@ -270,7 +267,6 @@ impl Selection<'_> {
         let is_alternative = self.best.is_some();
         task.limit(Some(&attempt.within(&task.outer)));
         let outcome = match task.config.engines[engine] {
-            EngineKind::Values => values::interpolate(task),
             EngineKind::Invariants => self.engines.invariants.interpolate(task),
             EngineKind::Ic3 => self.engines.ic3.interpolate(task),
             EngineKind::Stepwise => stepwise::interpolate(task),
@@ -298,9 +294,7 @@ impl Selection<'_> {
     fn consider(&mut self, task: &mut Task<'_>, engine: usize, proposal: &Proposal) {
         let stats = &mut self.stats[engine];
         let checked = match proposal {
-            Proposal::Values(cuts) | Proposal::Invariants(cuts) | Proposal::Lemmas(cuts) => {
-                check(task, cuts, stats.name)
-            }
+            Proposal::Invariants(cuts) | Proposal::Lemmas(cuts) => check(task, cuts, stats.name),
             Proposal::Preconditions(cuts) => refined(task, cuts, stats.name),
         };
         let sequence = match checked {
@@ -314,20 +308,16 @@ impl Selection<'_> {
         stats.answered += 1;
         task.found.sequence = Some(sequence.interpolants.clone());
         let is_invariant = matches!(proposal, Proposal::Invariants(_));
-        let is_finite = matches!(proposal, Proposal::Values(_));
         // Only loops make refinement diverge, and invariants cover all their iterations.
-        let growth = if is_invariant || is_finite || !task.has_loop() {
+        let growth = if is_invariant || !task.has_loop() {
             Growth { stuck: is_known(task, &sequence.interpolants), ..Growth::default() }
         } else {
             growth(task, &sequence.interpolants, task.config.family)
         };
         stats.diverging += u64::from(!is_good(growth));
         if self.best.as_ref().is_none_or(|best| growth < best.growth) {
-            self.best = Some(Best {
-                growth,
-                engine,
-                sequence: Sequence { is_invariant, is_finite, ..sequence },
-            });
+            self.best =
+                Some(Best { growth, engine, sequence: Sequence { is_invariant, ..sequence } });
         }
     }
 }

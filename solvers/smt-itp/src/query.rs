@@ -82,9 +82,6 @@ pub struct Sequence {
     /// Whether the interpolants are invariants of the path program: each holds at every visit of its
     /// location, however often the path's loops are unwound.
     pub is_invariant: bool,
-    /// Whether the atoms give values to variables that have finitely many. They then describe other
-    /// paths too, however many they are.
-    pub is_finite: bool,
     /// If an engine came across a feasible unwinding of the path: the positions of its blocks, each
     /// of which starts at the location where the one before ends.
     pub unwinding: Option<Vec<usize>>,

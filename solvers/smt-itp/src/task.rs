@@ -119,8 +119,6 @@ pub(crate) struct SharedResults {
 
 /// An engine's unchecked sequence, one term per cut.
 pub(crate) enum Proposal {
-    /// Valuations of variables that have finitely many values, so that refinement cannot diverge.
-    Values(Vec<TermId>),
     /// Invariants of the path program, which refute all unwindings of the path.
     Invariants(Vec<TermId>),
     /// Interpolants made of IC3 lemmas. They are not simplified, since the same clauses must recur
@@ -133,10 +131,7 @@ pub(crate) enum Proposal {
 impl Proposal {
     pub(crate) fn cuts(&self) -> &[TermId] {
         match self {
-            Self::Values(cuts)
-            | Self::Invariants(cuts)
-            | Self::Lemmas(cuts)
-            | Self::Preconditions(cuts) => cuts,
+            Self::Invariants(cuts) | Self::Lemmas(cuts) | Self::Preconditions(cuts) => cuts,
         }
     }
 }

@@ -302,8 +302,7 @@ impl Baseline {
                 && old.is_unresolved()
                 && old.severity >= finding.severity
                 && old.kind() == finding.kind()
-                // A run may report a violation before any pass has looked at its check.
-                && (old.origin == finding.origin || old.severity == Severity::Violated && !old.has_alarm)
+                && (old.origin == finding.origin || old.is_unexplained_violation())
                 && remains.is_none_or(|it| {
                     finding.origin.is_some() && new.operands(it).is_superset(&operands)
                 })

@@ -136,6 +136,11 @@ impl Finding {
         self.rule.trim_end_matches("-read").trim_end_matches("-write")
     }
 
+    /// Whether the run has reported a violation before any pass has found the values at its check.
+    pub(crate) fn is_unexplained_violation(&self) -> bool {
+        self.severity == Severity::Violated && self.origin.is_none() && self.known.is_empty()
+    }
+
     /// Whether the finding is an open or violated check that no review accepts.
     pub fn is_unresolved(&self) -> bool {
         self.severity > Severity::Assumed && self.review.is_none()

@@ -267,8 +267,8 @@ options! {
     "analysis.ignoreMemory" in Refinement,
     ignores_memory: bool = "false";
     /// If a program without run-time checks has unsupported accesses, try a proof with `analysis.ignoreMemory` before the analysis itself.
-    "analysis.ignoreMemoryFirst" in Refinement,
-    ignores_memory_first: bool = "false";
+    "analysis.ignoreMemoryFirst" in Proof,
+    ignores_memory_first: bool = "true";
     /// Leave the states that have exactly one successor out of the graph. Has no effect under BAM or beside other domains.
     "cpa.composite.aggregateBasicBlocks" in Domain("value"),
     aggregates: bool = "false";

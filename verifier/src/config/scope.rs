@@ -26,6 +26,8 @@ pub(super) enum Scope {
     Exploration,
     /// An exploration of the program, which a refiner accompanies.
     Refinement,
+    /// An analysis with refinement, or k-induction.
+    Proof,
     Bam,
     PathCheck,
     /// The named domain of an exploration.
@@ -58,6 +60,7 @@ impl Scope {
             Self::KInduction => runs(Technique::KInduction),
             Self::Exploration => runs(Technique::Cpa) || runs(Technique::Cegar) || uses(Self::Bam),
             Self::Refinement => uses(Self::Exploration) && !config.explores_module(),
+            Self::Proof => uses(Self::Refinement) || uses(Self::KInduction),
             Self::Bam => runs(Technique::Bam),
             Self::PathCheck => uses(Self::Refinement) && !uses(Self::Domain("predicate")),
             Self::Domain(name) => {
@@ -70,6 +73,13 @@ impl Scope {
                 uses(Self::Domain("octagon")) && config.octagon_precision == InitialPrecision::Empty
             }
         }
+    }
+}
+
+impl Config {
+    /// Whether `analysis.ignoreMemoryFirst` is set, and applies to the technique.
+    pub(crate) fn may_ignore_memory_first(&self) -> bool {
+        self.ignores_memory_first && Scope::Proof.is_used_by(self) && !self.loop_abstraction
     }
 }
 
@@ -94,6 +104,7 @@ impl fmt::Display for Scope {
             Self::KInduction => ("k-induction", "kinduction"),
             Self::Exploration => ("the techniques CPA, CEGAR and BAM", "value"),
             Self::Refinement => ("CPA, CEGAR or BAM without the memory domain", "value-bam"),
+            Self::Proof => ("CPA, CEGAR or BAM without the memory domain, or k-induction", "value"),
             Self::Bam => ("block-abstraction memoization", "value-bam"),
             Self::PathCheck => ("CPA, CEGAR or BAM without predicates", "octagon"),
             Self::PredicateBlocks => ("the predicate analysis without cfa.summarize", "predicate"),

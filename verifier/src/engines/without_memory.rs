@@ -26,8 +26,7 @@ pub(super) struct WithoutMemory {
 /// Whether `analysis.ignoreMemoryFirst` applies. An analysis of the program itself would have to show that each
 /// unsupported access is unreachable, which seldom holds.
 pub(super) fn comes_first(task: &Task) -> bool {
-    task.config.ignores_memory_first
-        && !task.config.loop_abstraction
+    task.config.may_ignore_memory_first()
         && task.program.guards.is_empty()
         && unsupported_accesses(&task.program).any(|target| task.targets.contains(&target))
 }

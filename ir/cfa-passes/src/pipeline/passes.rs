@@ -460,6 +460,7 @@ fn linker_symbols(State { module, annotations, results, .. }: &mut State<'_>) ->
         &results.partition,
         &mut results.provenance,
         &results.valid_accesses,
+        &results.block_ops,
     );
     Ok(())
 }

@@ -35,7 +35,8 @@ pub(crate) fn of_all_loops(program: &Program, facts: &HeadFacts) -> Vec<Vec<Cond
         let head = program.location(program.edge(*leaving.first()?).span);
         let known = facts.get(&(head.file, head.line)).into_iter().flatten();
         conditions.extend(known.flat_map(|fact| Condition::of_fact(fact)));
-        Some(conditions)
+        let guarded = Vec::from_iter(conditions.iter().flat_map(Condition::until_used_up));
+        Some([conditions, guarded].concat())
     };
     program.loop_sites.sites.iter().map(|site| of_loop(site).unwrap_or_default()).collect()
 }
