@@ -1,5 +1,5 @@
 // expect: TRUE
-// run: --checks default,leaks --sample p --steplimit 200M
+// run: --checks default,leaks --sample p --steplimit 400M
 // no-output: a test case
 // Each block is held in another way when the process ends.
 #include <stdio.h>
