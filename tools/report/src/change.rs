@@ -10,9 +10,14 @@ use itertools::Itertools;
 use serde::Serialize;
 
 use crate::checks::CheckResult;
+use crate::functions::FunctionStatus;
 use crate::listing::Listing;
 use crate::summary::Summary;
+use crate::text::some_of;
 use crate::verdict::{EXIT_INCOMPLETE, EXIT_OPEN, EXIT_VIOLATED, VerdictLine};
+
+/// The most functions that a warning names.
+const MAX_NAMED_FUNCTIONS: usize = 4;
 
 /// What a finding is about.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
@@ -234,7 +239,22 @@ impl Summary {
             )
         });
         change.remarks.extend(warnings);
+        if change.lines.as_ref().is_some_and(|lines| lines.without_analysed_code > 0) {
+            change.remarks.extend(self.uncalled_functions());
+        }
         self.change.insert(change)
+    }
+
+    /// The warning about the public functions of a library whose changes no comparison can judge.
+    fn uncalled_functions(&self) -> Option<String> {
+        let rows = self.functions.iter().filter(|row| row.status == FunctionStatus::NotCalled);
+        let names = Vec::from_iter(rows.map(|row| row.name.as_str()));
+        (!names.is_empty()).then(|| {
+            format!(
+                "Warning: the driver does not call {}, so no change there is checked",
+                some_of(&names, MAX_NAMED_FUNCTIONS)
+            )
+        })
     }
 
     /// Sorts the `changed` rows of the baseline of this result.
