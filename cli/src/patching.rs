@@ -403,7 +403,9 @@ impl<'a> Job<'a> {
         if self.args.trust_invariants {
             texts.push("the invariants that cpa-loopabs has proved (--trust-invariants)");
         }
-        texts.iter().map(|text| format!("Assumed: {text}")).collect()
+        let entry = self.args.input.entry_function.iter();
+        let entry = entry.map(|name| format!("Assumed: each execution starts in '{name}'"));
+        entry.chain(texts.iter().map(|text| format!("Assumed: {text}"))).collect()
     }
 
     /// The paragraphs in which an emitted file says what it preserves.
@@ -428,7 +430,9 @@ impl<'a> Job<'a> {
 
     fn is_wanted(&self, report: &Report) -> bool {
         if self.args.loops.is_empty() {
-            return report.repeats;
+            // Other callers of the file may run a loop that the named entry does not reach.
+            let is_entry_named = self.args.input.entry_function.is_some();
+            return report.repeats && (!is_entry_named || self.loops.is_reachable(report.site));
         }
         self.args.loops.iter().any(|name| is_named(report, name))
     }

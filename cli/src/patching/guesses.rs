@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use cfa::{Program, Property, Span};
-use cpa_core::{CancelToken, Check, CheckKind, Verdict};
+use cpa_core::{CancelToken, Check, CheckKind, Reason, Verdict};
 use houdini::Refuted;
 use loopabs::{Dialect, Emitter, GuessId, Guesses, HeadFacts, Loops, Strategy};
 use steps::Steps;
@@ -100,7 +100,12 @@ impl GuessSearch<'_> {
         let mut checks = Check::all(&program.checked, &property);
         checks.retain(|check| tested_guess(check).is_some());
         let results = decide(&program, &checks, self.limit(&self.analysis), Until::AllDecided)?;
-        checks.retain(|check| *results.checks[&check.id].verdict() != Verdict::True);
+        // A wrong guess may let an operation fail before the test of another guess. That refutes
+        // neither, and the program is verified once more with the guesses that remain.
+        checks.retain(|check| {
+            let verdict = results.checks[&check.id].verdict();
+            !matches!(verdict, Verdict::True | Verdict::Unknown(Reason::Blocked(_)))
+        });
         Ok(checks.iter().filter_map(tested_guess).collect())
     }
 
@@ -127,9 +132,12 @@ impl GuessSearch<'_> {
         };
         Ok(match self.job.verdict(&program, self.limit(&self.analysis))? {
             Verdict::True => None,
+            // The lines of the emitted text would mean nothing to the user.
+            Verdict::Unknown(Reason::Imprecise(_)) => {
+                Some("a check may fail with values that the analysis does not model".to_owned())
+            }
             Verdict::Unknown(reason) => Some(reason.to_string()),
             Verdict::False(run) => {
-                // The lines of the emitted text would mean nothing to the user.
                 let mut edges = run.steps.iter().rev().map(|step| program.edge(step.edge()));
                 let last = edges.find(|edge| program.is_users(edge.span)).map(|edge| {
                     let function = &program.func(program.node(edge.src).func).name;

@@ -30,6 +30,12 @@ impl Job<'_> {
         };
         let Some((strategies, loops)) = found else {
             print("No program is written: no abstraction leads to a proof; see --strategies")?;
+            if let Some(name) = &self.args.input.entry_function {
+                print(&format!(
+                    "Next: the arguments of '{name}' are arbitrary here. If it needs valid pointers, \
+                     call it from a harness with a function 'main'"
+                ))?;
+            }
             return Ok(false);
         };
         let mut chosen: Choice =

@@ -533,6 +533,23 @@ fn the_loops_of_a_library_are_abstracted_for_any_client() {
 }
 
 #[test]
+fn a_loop_that_the_named_entry_does_not_reach_is_left_alone() {
+    let overrun = "for (int i = 0; i < 20; i++) sum += table[i];";
+    let source = format!(
+        "int table[10];
+         unsigned count(unsigned n) {{ unsigned i = 0; while (i < n) i++; return i; }}
+         int main(void) {{ int sum = 0; {overrun} return sum; }}"
+    );
+    let folder = Folder::new("entry");
+    let (program, out) = (folder.file("p.c", &source), folder.0.join("out.c"));
+    let output = loopabs(&[text(&program), "--function", "count", "--emit-program", text(&out)]);
+    assert!(output.status.success(), "{output:?}");
+    let emitted = fs::read_to_string(&out).unwrap();
+    assert!(emitted.contains(overrun) && !emitted.contains("while (i < n)"), "{emitted}");
+    assert!(emitted.contains("Assumed: each execution starts in 'count'"), "{emitted}");
+}
+
+#[test]
 fn memory_abstraction_needs_a_name_for_what_callees_write() {
     let listed = |callee: &str| {
         let source = format!(
@@ -868,5 +885,29 @@ fn an_invariant_of_the_verifier_is_emitted_if_no_guess_suffices() {
     let output = loopabs(&[text(&program), "--emit-program", text(&out), "--timelimit", "10min"]);
     assert!(output.status.success(), "{output:?}");
     let emitted = fs::read_to_string(&out).unwrap();
-    assert!(emitted.contains("- __CPROVER_POINTER_OFFSET(out))"), "{emitted}");
+    assert!(emitted.contains("- __CPROVER_POINTER_OFFSET(in))"), "{emitted}");
+}
+
+#[test]
+fn a_wrong_guess_in_one_loop_does_not_refute_those_of_another() {
+    let folder = Folder::new("blocked");
+    let source = "#include <stdlib.h>
+        size_t __VERIFIER_nondet_size_t(void);
+        static void refill(char *block) {
+          for (unsigned char i = 0; i < 4; i++)
+            for (unsigned char j = 0; j < 4; j++) block[4 * i + j] ^= 1;
+        }
+        int main(void) {
+          size_t length = __VERIFIER_nondet_size_t();
+          char block[16] = {0}, *text = length <= 1000000 ? malloc(length + 1) : 0;
+          int used = 16;
+          for (size_t i = 0; text && i < length; i++, used++) {
+            if (used == 16) { refill(block); used = 0; }
+            text[i] = block[used];
+          }
+        }";
+    let (program, out) = (folder.file("p.c", source), folder.0.join("out.c"));
+    let output = loopabs(&[text(&program), "--emit-program", text(&out), "--timelimit", "10min"]);
+    assert!(output.status.success(), "{output:?}");
+    assert!(fs::read_to_string(&out).unwrap().contains("used <= 16"));
 }
