@@ -325,8 +325,18 @@ fn counterexamples_through_posix_are_confirmed() {
         ("longjmp", include_str!("../programs/posix/longjmp-double-free-bug.c")),
     ] {
         let lines = verify(text, &["--checks", "default"]);
-        assert!(lines.contains("\nConfirmed: "), "{name}: {lines}");
+        if name == "socket" && !has_private_networks() {
+            assert!(lines.contains("cannot make a private network"), "{lines}");
+        } else {
+            assert!(lines.contains("\nConfirmed: "), "{name}: {lines}");
+        }
     }
+}
+
+/// Whether this process may make namespaces, which a chroot and many containers forbid.
+fn has_private_networks() -> bool {
+    let probe = std::process::Command::new("unshare").args(["--user", "--net", "true"]).output();
+    probe.is_ok_and(|output| output.status.success())
 }
 
 #[test]

@@ -23,9 +23,12 @@ fn find(body: &str, input: &str) -> (Folder, Value, String) {
         serde_json::from_slice(&folder.run(&options, &["--sample", "p < in"]).stdout).unwrap();
     let check = result["checks"].as_array().unwrap().iter().find(|it| it["status"] == "violated");
     let check = check.unwrap_or_else(|| panic!("{result}"));
-    let is_unavailable = ["lacks Landlock", "private network"]
-        .iter()
-        .any(|it| check["confirmation"].to_string().contains(it));
+    let mut obstacles = vec!["lacks Landlock", "private network"];
+    // A chroot may have no pseudo-terminals.
+    if std::fs::File::open("/dev/ptmx").is_err() {
+        obstacles.push("cannot open a terminal");
+    }
+    let is_unavailable = obstacles.iter().any(|it| check["confirmation"].to_string().contains(it));
     assert!(check["confirmed"] == true || is_unavailable, "{check}");
     (
         folder,
