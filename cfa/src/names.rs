@@ -35,14 +35,14 @@ pub struct Declaration {
     pub parts: Vec<(VarId, Arc<str>)>,
     /// The object that holds the value, if that lies in memory at a fixed address.
     pub object: Option<ObjectId>,
-    /// The declared type; [`Type::Other`] if the name denotes no object.
+    /// The declared type; [`Kind::Other`](crate::types::Kind::Other) if the name denotes no object.
     pub ty: Type,
 }
 
 impl Declaration {
     /// Whether the name denotes a pointer that a variable of the module holds.
     pub fn is_pointer_variable(&self) -> bool {
-        matches!(self.ty, Type::Pointer(_)) && !self.parts.is_empty()
+        self.ty.is_pointer() && !self.parts.is_empty()
     }
 }
 

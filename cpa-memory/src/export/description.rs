@@ -11,7 +11,7 @@
 use std::borrow::Cow;
 
 use cfa::Span;
-use cfa::types::Type;
+use cfa::types::{Kind, Type};
 use itertools::Itertools;
 use mem_unknowns::Heap;
 use mem_values::flags::Flags;
@@ -19,6 +19,7 @@ use numeric::Interval;
 
 use super::quantities::{Cases, Column};
 use super::snapshot::Snapshot;
+use crate::facts::{Fact, Facts};
 use crate::state::State;
 
 /// The maximum number of objects that a description names as targets of a pointer.
@@ -48,23 +49,17 @@ pub(crate) fn describe(states: &[&State], heap: &Heap, place: Span) -> Vec<Strin
     let (mut lines, mut quantities) = (Vec::new(), Vec::new());
     for (position, column) in columns.iter().enumerate() {
         let mut own = Vec::new();
-        match column[0].ty {
-            ty @ (Type::Bool | Type::Integer(_)) => {
-                own.extend(ty.integer().and_then(|ty| cases.integer(column, ty)))
-            }
-            Type::Pointer(target) => {
-                lines.extend(describe_pointer(&cases, &scratch, column));
-                own.extend(cases.bytes_left(column, target));
-            }
-            Type::Void
-            | Type::Array(..)
-            | Type::UnsizedArray { .. }
-            | Type::Record(_)
-            | Type::Other(_) => {}
+        if let Some(ty) = column[0].ty.integer() {
+            own.extend(cases.integer(column, ty));
+        } else if let Some(target) = column[0].ty.target() {
+            lines.extend(describe_pointer(&cases, &scratch, column));
+            own.extend(cases.bytes_left(column, target));
         }
         own.extend(columns[..position].iter().filter_map(|other| cases.distance(other, column)));
         // That a structure fits into its object goes without saying.
-        if !matches!(column[0].ty.target(), Some(Type::Record(_))) {
+        let is_structure =
+            |ty: &Type| matches!(ty.kind, Kind::Record(_) | Kind::Incomplete | Kind::Stream);
+        if !column[0].ty.inner().is_some_and(is_structure) {
             lines.extend(own.iter().filter_map(|quantity| quantity.bounds()));
         }
         quantities.extend(own.into_iter().filter(|quantity| !quantity.is_constant()));
@@ -122,9 +117,10 @@ fn describe_targets(cases: &Cases<'_>, heap: &Heap, pointer: &Column<'_>) -> Opt
         origins.extend(classes.map(|class| class.origin.filter(|_| !class.is_merged)));
         sizes.push(from_start(&object.room).meet(limits).non_empty().unwrap_or(limits));
         offsets.push(from_start(&lvalue.value.form));
-        is_string &= object
-            .terminator()
-            .is_some_and(|end| state.numbers.is_at_most(&lvalue.value.form, &end));
+        is_string &= lvalue
+            .value
+            .object
+            .is_some_and(|index| Facts::is_known_terminated(state, index, &lvalue.value.form));
     }
     let names =
         origins.iter().map(|it| it.map_or("an unknown object".into(), |it| it.describe(&heap.ir)));

@@ -104,15 +104,10 @@ impl Cases<'_> {
                 None => None,
             });
         }
-        let element_bits = match target {
-            Type::Integer(ty) => ty.bits,
-            Type::Pointer(_) => self.machine.pointer_bits,
-            Type::Bool
-            | Type::Void
-            | Type::Array(..)
-            | Type::UnsizedArray { .. }
-            | Type::Record(_)
-            | Type::Other(_) => 8,
+        let element_bits = if target.is_pointer() {
+            self.machine.pointer_bits
+        } else {
+            target.integer().map_or(8, |ty| ty.bits)
         };
         Some(Quantity {
             nullable: flags.contains(Flags::ZERO).then(|| text.clone()),
@@ -141,10 +136,9 @@ impl Cases<'_> {
             return None;
         }
         let (to, from) = (to[0], from[0]);
-        let are_arrays = matches!((to.ty, from.ty), (Type::Array(..), Type::Array(..)));
-        let target = to.ty.target()?;
-        let is_opaque = matches!(target, Type::Void | Type::UnsizedArray { .. } | Type::Other(_));
-        if are_arrays || from.ty.target() != Some(target) || is_opaque {
+        let are_arrays = to.ty.length().is_some() && from.ty.length().is_some();
+        let target = to.ty.inner()?;
+        if are_arrays || from.ty.inner() != Some(target) || !target.is_transparent() {
             return None;
         }
         let cast = if target.integer().is_some_and(|ty| ty.bits == 8) { "" } else { "(char *)" };

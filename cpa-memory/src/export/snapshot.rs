@@ -9,7 +9,7 @@ use std::borrow::Cow;
 use std::collections::VecDeque;
 
 use cfa::names::Declaration;
-use cfa::types::{RecordId, Type};
+use cfa::types::{Kind, Length, RecordId, Type};
 use cfa::{CheckedModule, IntTy, Scope, VarId};
 use cfa_analysis::Damage;
 use cpa_core::domain::Detail;
@@ -109,9 +109,7 @@ impl<'d> Reader<'_, '_, 'd> {
     fn read_all(&mut self, variables: &[&'d Declaration]) {
         self.dereferences = 0;
         for &variable in variables {
-            if matches!(variable.ty, Type::Void | Type::UnsizedArray { .. } | Type::Other(_))
-                || self.lvalues.len() >= MAX_LVALUES
-            {
+            if !variable.ty.is_transparent() || self.lvalues.len() >= MAX_LVALUES {
                 continue;
             }
             let storage = match variable.object {
@@ -133,11 +131,11 @@ impl<'d> Reader<'_, '_, 'd> {
 
     /// Lists the lvalue `text`, or its members.
     fn read(&mut self, text: String, ty: &'d Type, storage: Storage<'d>) {
-        let value = match (ty, storage) {
-            (&Type::Record(record), _) => {
-                return self.read_members(&format!("{text}."), record, storage);
+        let value = match (&ty.kind, storage) {
+            (Kind::Record(record), _) => {
+                return self.read_members(&format!("{text}."), record.id, storage);
             }
-            (Type::Array(..), Storage::Memory(object, offset)) => {
+            (Kind::Array(_, Length::Constant(_)), Storage::Memory(object, offset)) => {
                 // Most arrays in scope have nothing to do with the state.
                 let is_used = object.index() < self.original.objects.len();
                 is_used.then(|| Value::pointer(object, offset, self.heap.word))
@@ -179,15 +177,15 @@ impl<'d> Reader<'_, '_, 'd> {
             };
             if let Some(name) = &member.name {
                 self.read(format!("{prefix}{name}"), &member.ty, storage);
-            } else if let Type::Record(inner) = member.ty {
-                self.read_members(prefix, inner, storage);
+            } else if let Some(inner) = member.ty.record() {
+                self.read_members(prefix, inner.id, storage);
             }
         }
     }
 
     /// Lists what a pointer or array leads to, if it certainly has a live object.
     fn follow(&mut self, Lvalue { text, ty, value, .. }: &Lvalue<'d>) {
-        let (Some(target), Some(object)) = (ty.target(), value.object) else {
+        let (Some(target), Some(object)) = (ty.inner(), value.object) else {
             return;
         };
         let data = self.state.object(object);
@@ -198,10 +196,10 @@ impl<'d> Reader<'_, '_, 'd> {
             return;
         }
         self.followed.push((*value, target));
-        if let Type::Record(record) = *target {
+        if let Some(record) = target.record() {
             return self.read_members(
                 &format!("{text}->"),
-                record,
+                record.id,
                 Storage::Memory(object, value.form),
             );
         }
@@ -220,7 +218,7 @@ impl<'d> Reader<'_, '_, 'd> {
 
     /// A constant or a listed integer with the value `index`, for a subscript of the type `base`.
     fn subscript(&self, index: &Form, base: &Type) -> Option<String> {
-        if let &Type::Array(_, length) = base
+        if let Some(length) = base.length()
             && !self.state.numbers.bounds(index).leq(Interval::new(0, i128::from(length) - 1))
         {
             return None;
@@ -234,7 +232,7 @@ impl<'d> Reader<'_, '_, 'd> {
 
     /// The type in which the module holds an integer or pointer.
     fn representation(&self, ty: &Type) -> Option<IntTy> {
-        if let Type::Pointer(_) = ty { Some(self.heap.word) } else { ty.integer() }
+        if ty.is_pointer() { Some(self.heap.word) } else { ty.integer() }
     }
 
     fn is_inside(&mut self, object: ObjectIndex, offset: Form, bytes: i64) -> bool {
@@ -284,8 +282,7 @@ impl<'d> Reader<'_, '_, 'd> {
     }
 
     fn load_with_invariants(&mut self, location: Location, ty: &Type) -> Option<Value> {
-        let (representation, is_pointer) =
-            (self.representation(ty)?, matches!(ty, Type::Pointer(_)));
+        let (representation, is_pointer) = (self.representation(ty)?, ty.is_pointer());
         let (scratch, mut state) = (self.scratch.to_mut(), self.state.clone());
         scratch.schedule.current = state.unit;
         // With this detail, a state has room for the most cells.

@@ -111,14 +111,14 @@ struct Term<'a> {
 
 impl<'a> Term<'a> {
     fn is_integer(&self) -> bool {
-        matches!(self.ty, Type::Integer(_))
+        self.ty.non_boolean_integer().is_some()
     }
 
     /// A member of the record that this term is or points to.
     fn member(&self, name: &'a str, ty: Type) -> Self {
         let mut dereferenced = self.dereferenced.clone();
-        let operator = if self.ty.target().is_some() { "->" } else { "." };
-        if let Type::Pointer(_) = self.ty {
+        let operator = if self.ty.inner().is_some() { "->" } else { "." };
+        if self.ty.is_pointer() {
             dereferenced.push(self.text.clone());
         }
         Self {
@@ -155,7 +155,7 @@ impl<'a> Scope<'a> {
     fn guess(&self, is_subject: impl Fn(ExprRef) -> bool) -> Vec<Candidate> {
         let own = self.terms(self.expressions.iter().copied().filter(|&it| is_subject(it)));
         let subjects = own.iter().filter(|it| it.is_integer()).take(MAX_SUBJECTS);
-        let pointers = own.iter().filter(|it| matches!(it.ty, Type::Pointer(_))).take(MAX_SUBJECTS);
+        let pointers = own.iter().filter(|it| it.ty.is_pointer()).take(MAX_SUBJECTS);
         let integers = self.integers_near(&own);
 
         let mut found = Vec::new();
@@ -201,7 +201,7 @@ impl<'a> Scope<'a> {
         }
         texts.extend([format!("0 < {name}"), format!("{name} == 0")]);
         for term in terms {
-            if let Type::Array(_, length) = term.ty {
+            if let Some(length) = term.ty.length() {
                 texts.extend([format!("{name} <= {length}"), format!("{name} < {length}")]);
             }
         }
@@ -210,8 +210,8 @@ impl<'a> Scope<'a> {
 
     /// The candidate that `pointer` has room for `count` elements.
     fn capacity(&self, pointer: &Term<'a>, count: &Term<'a>) -> Option<Candidate> {
-        let Type::Pointer(element) = &pointer.ty else { return None };
-        let size = if **element == Type::Void { 1 } else { self.module.size_of(element)? };
+        let element = pointer.ty.target()?;
+        let size = if pointer.ty.is_void_pointer() { 1 } else { self.module.size_of(element)? };
         let divisor = if size > 1 { format!(" / sizeof *{}", pointer.text) } else { String::new() };
         let text = format!("{} <= cpa_bytes_left({}){divisor}", count.text, pointer.text);
         let mut candidate = self.candidate(text, &[count, pointer]);
@@ -233,9 +233,9 @@ impl<'a> Scope<'a> {
     }
 
     fn members(&self, holder: &Term<'a>) -> Vec<Term<'a>> {
-        let target = if let Type::Pointer(target) = &holder.ty { target } else { &holder.ty };
-        let &Type::Record(record) = target else { return Vec::new() };
-        let members = self.module.record(record).members.iter();
+        let target = holder.ty.target().unwrap_or(&holder.ty);
+        let Some(record) = target.record() else { return Vec::new() };
+        let members = self.module.record(record.id).members.iter();
         members.filter_map(|it| Some(holder.member(it.name.as_ref()?, it.ty.clone()))).collect()
     }
 
@@ -261,7 +261,7 @@ impl<'a> Scope<'a> {
         let (left, right) = (self.path(left)?, self.path(right)?);
         let text = format!("{} {operator} {}", left.text, right.text);
         let machine = self.module.machine;
-        let ty = if left.ty.target().is_some() && right.ty.target().is_some() {
+        let ty = if left.ty.inner().is_some() && right.ty.inner().is_some() {
             IntTy { signed: true, ..machine.size_type() }
         } else {
             // The usual arithmetic conversions.
@@ -269,7 +269,7 @@ impl<'a> Scope<'a> {
             operands.into_iter().max_by_key(|ty| (ty.bits, !ty.signed))?
         };
         let dereferenced = [left.dereferenced, right.dereferenced].concat();
-        Some(Term { text, ty: Type::Integer(ty), entity: left.entity, dereferenced })
+        Some(Term { text, ty: ty.into(), entity: left.entity, dereferenced })
     }
 
     /// The expression as a term, if it is a variable or member that means the same at the site.
@@ -277,7 +277,7 @@ impl<'a> Scope<'a> {
         match *self.unit.ast().expr(at) {
             Expr::Member { object, field, .. } => {
                 let holder = self.path(object)?;
-                let record = holder.ty.target().unwrap_or(&holder.ty);
+                let record = holder.ty.inner().unwrap_or(&holder.ty);
                 Some(holder.member(field, self.module.type_of_member(record, field)?.clone()))
             }
             Expr::Ident(name) => {
@@ -310,7 +310,7 @@ impl<'a> Scope<'a> {
             }
             DeclarationKind::Object => {
                 let has_value = declaration.initialiser.is_some()
-                    || matches!(ty, Type::Array(..))
+                    || ty.length().is_some()
                     || self.expressions.iter().any(is_earlier_use);
                 has_value && self.locals.contains(&id)
             }

@@ -63,7 +63,7 @@ fn can_be_split(unit: &Unit<'_>, store: ExprRef, target: ExprRef) -> bool {
         Expr::Compound(..) => true,
         _ => false,
     };
-    !unit.model.qualification(target).top().atomic
+    !unit.model.spelling_of(target).qualifiers().atomic
         && !unit.region(unit.ast.expr_range(store)).has_expr(is_obstacle)
 }
 
@@ -182,7 +182,7 @@ pub(crate) fn is_repeatable(unit: &Unit<'_>, check: &StoreCheck) -> bool {
         }
         _ => true,
     };
-    let qualifiers = unit.model.qualification(check.target).top();
+    let qualifiers = unit.model.spelling_of(check.target).qualifiers();
     let is_reversible = matches!(unit.model.type_of(check.target), Type::Int(_) | Type::Pointer(_));
     is_same_object
         && (!check.is_used || is_reversible && !qualifiers.volatile && !qualifiers.atomic)

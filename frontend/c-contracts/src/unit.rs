@@ -95,7 +95,7 @@ impl<'a> Unit<'a> {
         for (_, declaration) in model.declarations() {
             if declaration.storage == Storage::Static
                 && !declaration.has_linkage()
-                && !declaration.qualification.top().constant
+                && !declaration.spelling.qualifiers().constant
             {
                 static_locals.push(declaration.at);
             }

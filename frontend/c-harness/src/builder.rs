@@ -11,6 +11,7 @@ mod pointers;
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use cfa::types::{self, Enumerator, Kind, RecordId, RecordType, Type};
 use cfa::{FloatTy, IntTy};
 use itertools::Itertools;
 
@@ -22,7 +23,6 @@ use crate::listing::{Input, LineKind, Purpose, Scalar};
 use crate::names::Name;
 use crate::place::Place;
 use crate::roles::{self, Array, Extent, Role, Slot, Usage};
-use crate::types::{Kind, Record, Type};
 use crate::unit::{Member, Unit, is_member};
 use crate::{Bounds, Unsupported, declared};
 
@@ -73,7 +73,7 @@ pub(crate) struct Builder<'u, 'a> {
     /// somewhere in the unit, which suggests that they point to arrays.
     indexed: BTreeSet<&'a str>,
     /// The structures that are being filled, outermost first.
-    records: Vec<u32>,
+    records: Vec<RecordId>,
     /// The number of pointers to structures on the way from the parameter.
     depth: u32,
     /// The name of the generated stub for each function pointer, keyed by the phrase that denotes
@@ -113,7 +113,7 @@ impl<'u, 'a> Builder<'u, 'a> {
         }
     }
 
-    fn state(&mut self, place: &Place<'_>, predicate: &str) {
+    fn state(&mut self, place: &Place, predicate: &str) {
         let sentence = format!("{INPUT}{} {predicate}", place.subject);
         if !self.assumptions.contains(&sentence) {
             self.assumptions.push(sentence);
@@ -123,11 +123,7 @@ impl<'u, 'a> Builder<'u, 'a> {
     /// Emits code that initialises each of `places`, the parameters of a function or the members of
     /// a structure, according to its entry in `roles`. The lengths come first, since the arrays
     /// depend on them.
-    pub(crate) fn fill_all(
-        &mut self,
-        places: &[Place<'a>],
-        roles: &[Role],
-    ) -> Result<(), Unsupported> {
+    pub(crate) fn fill_all(&mut self, places: &[Place], roles: &[Role]) -> Result<(), Unsupported> {
         let mut siblings = Siblings::default();
         for at in roles.iter().positions(|role| matches!(role, Role::Length | Role::Dimension)) {
             siblings.lengths.insert(at, self.length(&places[at])?);
@@ -161,14 +157,14 @@ impl<'u, 'a> Builder<'u, 'a> {
 
     /// Emits code that initialises `place` according to its type alone, without relating it to
     /// another parameter or member.
-    fn fill(&mut self, place: &Place<'a>) -> Result<(), Unsupported> {
+    fn fill(&mut self, place: &Place) -> Result<(), Unsupported> {
         let slot = Slot { name: Name::new(""), ty: place.ty.clone(), usage: Usage::Unknown };
         self.fill_as(place, &slot.role(), 0, &mut Siblings::default())
     }
 
     fn fill_as(
         &mut self,
-        place: &Place<'a>,
+        place: &Place,
         role: &Role,
         at: usize,
         siblings: &mut Siblings,
@@ -196,7 +192,7 @@ impl<'u, 'a> Builder<'u, 'a> {
                 Some(array) => self.pointer_within(place, array),
                 None => self.beyond_depth(place),
             },
-            (Role::Object, Kind::Record(record)) if !place.is_new && self.is_recursive(*record) => {
+            (Role::Object, Kind::Record(record)) if !place.is_new && self.is_recursive(record) => {
                 self.link(place, target)
             }
             (Role::Object | Role::Array(_), _) if is_too_deep => self.beyond_depth(place),
@@ -226,7 +222,7 @@ impl<'u, 'a> Builder<'u, 'a> {
         }
     }
 
-    pub(crate) fn store(&mut self, place: &Place<'a>, value: &str) -> Result<(), Unsupported> {
+    pub(crate) fn store(&mut self, place: &Place, value: &str) -> Result<(), Unsupported> {
         let lvalue = if place.is_new {
             spell(&place.ty, &place.text, place)?
         } else if !place.is_constant {
@@ -242,16 +238,16 @@ impl<'u, 'a> Builder<'u, 'a> {
 
     /// Emits code that gives an arbitrary value to `place`, whose type is not a pointer. An
     /// enumeration gets one of its enumerators.
-    fn value(&mut self, place: &Place<'a>) -> Result<(), Unsupported> {
-        let value = match place.ty.kind {
+    fn value(&mut self, place: &Place) -> Result<(), Unsupported> {
+        let value = match &place.ty.kind {
             Kind::Bool => self.code.nondet("bool", "_Bool"),
-            Kind::Float => self.code.nondet("float", "float"),
-            Kind::Double => self.code.nondet("double", "double"),
-            Kind::Integer(integer) => match (integer.ty, &place.width) {
+            Kind::Float(FloatTy::F32) => self.code.nondet("float", "float"),
+            Kind::Float(FloatTy::F64) => self.code.nondet("double", "double"),
+            Kind::Integer(integer) => match (integer.ty, place.width) {
                 // The shift keeps the sign, and leaves a value that fits.
                 (ty, Some(width)) => {
                     let call = self.code.nondet_integer(ty);
-                    self.store(place, &format!("{call} >> ({} - ({width}))", ty.bits))?;
+                    self.store(place, &format!("{call} >> ({} - {width})", ty.bits))?;
                     let place = Place { is_new: false, ..place.clone() };
                     self.mark_input(&place, call, Scalar::Integer(ty));
                     return Ok(());
@@ -264,8 +260,9 @@ impl<'u, 'a> Builder<'u, 'a> {
                 }
                 (ty, _) => self.code.nondet_integer(ty),
             },
-            Kind::Enum(mut items) => {
-                if let [valid @ .., (last, _)] = items
+            Kind::Enum(_, enumerators) => {
+                let mut items = &enumerators[..];
+                if let [valid @ .., Enumerator { name: last, .. }] = items
                     && valid.len() > 1
                     && self.context.is_some()
                     && Name::new(last).is_sentinel()
@@ -273,7 +270,8 @@ impl<'u, 'a> Builder<'u, 'a> {
                     self.state(place, &format!("is not {last}"));
                     items = valid;
                 }
-                let is_dense = items.iter().all(|(_, value)| value.is_none());
+                let is_dense =
+                    items.iter().zip(0..).all(|(item, position)| item.value == Some(position));
                 let name = self.code.fresh(&format!("{}_value", place.stem));
                 let (suffix, ty) =
                     if is_dense { ("uint", "unsigned int") } else { ("longlong", "long long") };
@@ -291,8 +289,10 @@ impl<'u, 'a> Builder<'u, 'a> {
                     Scalar::Integer(IntTy { bits: 64, signed: true }),
                 );
                 self.code.assume(match items.last().filter(|_| is_dense) {
-                    Some((last, _)) => format!("{name} <= {last}"),
-                    None => items.iter().map(|(item, _)| format!("{name} == {item}")).join(" || "),
+                    Some(last) => format!("{name} <= {}", last.name),
+                    None => {
+                        items.iter().map(|item| format!("{name} == {}", item.name)).join(" || ")
+                    }
                 });
                 self.state(place, "is one of its enumerators");
                 return self.store(place, &name);
@@ -301,8 +301,7 @@ impl<'u, 'a> Builder<'u, 'a> {
         };
         self.store(place, &value)?;
         let ty = match place.ty.kind {
-            Kind::Float => Scalar::Float(FloatTy::F32),
-            Kind::Double => Scalar::Float(FloatTy::F64),
+            Kind::Float(format) => Scalar::Float(format),
             Kind::Integer(integer) => Scalar::Integer(integer.ty),
             _ => Scalar::Truth,
         };
@@ -318,12 +317,12 @@ impl<'u, 'a> Builder<'u, 'a> {
     }
 
     /// Says that the latest line gives `place` the value that `call` chooses.
-    fn mark_input(&mut self, place: &Place<'a>, call: String, ty: Scalar) {
+    fn mark_input(&mut self, place: &Place, call: String, ty: Scalar) {
         let (path, variable) = (place.path.clone(), place.is_new.then(|| place.text.clone()));
         self.code.mark(LineKind::Input(Input { call, path, variable, ty, purpose: place.purpose }));
     }
 
-    fn aggregate(&mut self, place: &Place<'a>) -> Result<(), Unsupported> {
+    fn aggregate(&mut self, place: &Place) -> Result<(), Unsupported> {
         if let Kind::VaList = place.ty.kind
             && place.is_new
         {
@@ -333,9 +332,9 @@ impl<'u, 'a> Builder<'u, 'a> {
             self.code.line(format!("{};", spell(&place.ty, &place.text, place)?));
         }
         match &place.ty.kind {
-            Kind::Record(record) if !record.is_union => self.structure(place, *record, &[]),
-            Kind::Array(_, None) => Ok(()),
-            Kind::Array(element, Some(_)) => {
+            Kind::Record(record) if !record.is_union => self.structure(place, record, &[]),
+            Kind::Array(_, types::Length::Unspecified) => Ok(()),
+            Kind::Array(element, _) => {
                 let count = format!("sizeof {0} / sizeof {0}[0]", place.operand());
                 self.elements(place, element, &count)
             }
@@ -348,7 +347,7 @@ impl<'u, 'a> Builder<'u, 'a> {
 
     /// Emits a loop that gives each byte of `place` an arbitrary value. Used for unions and for
     /// types that have no `__VERIFIER_nondet_` function.
-    fn bytes(&mut self, place: &Place<'a>) {
+    fn bytes(&mut self, place: &Place) {
         if self.unit.has_pointer(&place.ty) {
             self.state(place, "consists of any bytes, so no pointer in it points to an object");
         }
@@ -360,12 +359,7 @@ impl<'u, 'a> Builder<'u, 'a> {
         self.code.close_loop();
     }
 
-    fn elements(
-        &mut self,
-        array: &Place<'a>,
-        ty: &Type<'a>,
-        count: &str,
-    ) -> Result<(), Unsupported> {
+    fn elements(&mut self, array: &Place, ty: &Type, count: &str) -> Result<(), Unsupported> {
         let index = self.code.open_loop(count);
         self.fill(&array.element(&index, ty))?;
         self.code.close_loop();
@@ -376,20 +370,20 @@ impl<'u, 'a> Builder<'u, 'a> {
     /// positions `skipped`.
     pub(crate) fn structure(
         &mut self,
-        place: &Place<'a>,
-        record: Record<'a>,
+        place: &Place,
+        record: &RecordType,
         skipped: &[usize],
     ) -> Result<(), Unsupported> {
-        if self.records.iter().filter(|at| **at == record.at).count() > self.max_depth as usize {
+        if self.records.iter().filter(|id| **id == record.id).count() > self.max_depth as usize {
             return Err(Unsupported(format!("the type of {} contains itself", place.subject)));
         }
-        self.records.push(record.at);
+        self.records.push(record.id);
         let (mut places, mut slots, mut members) = (Vec::new(), Vec::new(), Vec::new());
         for (at, member) in self.unit.members(record).into_iter().enumerate() {
             let Member { name, ty, width, count, .. } = member.clone();
             match (name, &ty.kind) {
                 _ if skipped.contains(&at) => {}
-                (None, Kind::Record(inner)) => self.structure(place, *inner, &[])?,
+                (None, Kind::Record(inner)) => self.structure(place, inner, &[])?,
                 (None, _) => {}
                 // An anonymous union has no address, so its members stand in for it.
                 (Some(name), _) if record.is_union && width.is_none() => {
@@ -417,14 +411,14 @@ fn has_declared_extent(role: &Role) -> bool {
 
 /// The type with which the harness allocates and fills the target of a pointer: `target` without
 /// `const`, or `unsigned char` for `void`.
-fn storage<'a>(target: &Type<'a>) -> Type<'a> {
+fn storage(target: &Type) -> Type {
     if let Kind::Void = target.kind { Type::byte() } else { target.writable() }
 }
 
-fn spell(ty: &Type<'_>, declarator: &str, place: &Place<'_>) -> Result<String, Unsupported> {
+fn spell(ty: &Type, declarator: &str, place: &Place) -> Result<String, Unsupported> {
     ty.declare(declarator).ok_or_else(|| unnamed(place))
 }
 
-fn unnamed(place: &Place<'_>) -> Unsupported {
+fn unnamed(place: &Place) -> Unsupported {
     Unsupported(format!("the type of {} cannot be named", place.subject))
 }

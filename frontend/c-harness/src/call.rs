@@ -7,6 +7,7 @@ use c_sema::model::DeclarationKind;
 use c_sema::promises::Promises;
 use c_syntax::ast::{Item, Param, StmtRef};
 use c_syntax::tokens::tokenize;
+use cfa::types::{Kind, Length, Type};
 use itertools::Itertools;
 
 use crate::builder::Builder;
@@ -15,8 +16,7 @@ use crate::names::Name;
 use crate::place::Place;
 use crate::preconditions::{self, Precondition};
 use crate::roles::{self, Array, Extent, Role, Slot, Usage};
-use crate::types::{Kind, Type};
-use crate::unit::{Renaming, Unit};
+use crate::unit::{Renaming, Unit, renamed_type};
 use crate::{Bounds, FUZZ_INITIALISER, Harness, Unsupported, declared};
 
 /// The default of [`Bounds::max_depth`].
@@ -29,7 +29,7 @@ const LIBRARY: [&str; 4] = ["malloc", "free", "fopen", "size_t"];
 
 /// The statement for a `call` whose `result` generated code does not need. A character is used
 /// anyway, as by a real caller, since only its use checks that it is initialised.
-pub(crate) fn statement_of_call(call: &str, result: &Type<'_>) -> String {
+pub(crate) fn statement_of_call(call: &str, result: &Type) -> String {
     if result.is_byte() && result.is_number() {
         format!("(void)!{call};")
     } else {
@@ -40,7 +40,7 @@ pub(crate) fn statement_of_call(call: &str, result: &Type<'_>) -> String {
 struct Parameter<'a> {
     name: &'a str,
     /// The type before the adjustment of arrays and functions.
-    declared: Type<'a>,
+    declared: Type,
 }
 
 /// The function that a harness calls.
@@ -52,7 +52,7 @@ pub(crate) struct Callee<'u, 'a> {
     params: Vec<Parameter<'a>>,
     /// The variable of the harness for each parameter.
     variables: Renaming<'a>,
-    result: Type<'a>,
+    result: Type,
     is_variadic: bool,
     body: StmtRef,
     promises: Promises,
@@ -61,11 +61,9 @@ pub(crate) struct Callee<'u, 'a> {
 impl<'u, 'a> Callee<'u, 'a> {
     /// `None` unless the item is a valid definition of a function.
     pub(crate) fn new(unit: &'u Unit<'a>, item: &'a Item<'a>) -> Option<Self> {
-        let Item::Function { spec, declarator, body, .. } = item else { return None };
+        let Item::Function { declarator, body, .. } = item else { return None };
         let (name, (offset, _)) = declarator.name()?;
-        let Kind::Function(function) = unit.resolve(spec, declarator, &Renaming::new()).kind else {
-            return None;
-        };
+        let function = unit.signature(declarator)?;
         let declarations = declarator.params()?.iter().take(function.params.len());
         let name_of = |param: &Param<'a>| param.declarator.name().map(|(name, _)| name);
         let own = declarations.clone().filter_map(name_of);
@@ -73,13 +71,13 @@ impl<'u, 'a> Callee<'u, 'a> {
         let hides = |own: &str| {
             own == name
                 || LIBRARY.contains(&own)
-                || unit.spelling(own, DeclarationKind::Typedef).is_some()
+                || unit.model.top_level(own, DeclarationKind::Typedef).is_some()
         };
         let variable = |own| (own, if hides(own) { code.fresh(own) } else { own.into() });
         let variables = own.map(variable).collect();
-        let params = declarations.map(|param| Parameter {
+        let params = declarations.zip(&function.params).map(|(param, ty)| Parameter {
             name: name_of(param).unwrap_or_default(),
-            declared: unit.resolve(&param.spec, &param.declarator, &variables),
+            declared: renamed_type(ty, &variables),
         });
         let params = params.collect();
         let (result, is_variadic) = (function.result.clone(), function.is_variadic);
@@ -103,7 +101,7 @@ impl<'u, 'a> Callee<'u, 'a> {
 
     /// Starts a harness that builds chains of at most `depth` structures. Returns its builder and a
     /// variable, not yet declared, for each parameter.
-    fn begin(&self, bounds: Bounds, depth: u32) -> (Builder<'u, 'a>, Vec<Place<'a>>) {
+    fn begin(&self, bounds: Bounds, depth: u32) -> (Builder<'u, 'a>, Vec<Place>) {
         let mut code = Code::new(self.unit, self.variables.values().cloned().collect());
         code.begin();
         let place = |(at, param): (usize, &Parameter<'a>)| {
@@ -121,7 +119,7 @@ impl<'u, 'a> Callee<'u, 'a> {
         (Builder::new(self.unit, code, bounds, depth), places)
     }
 
-    fn call(&self, places: &[Place<'_>]) -> String {
+    fn call(&self, places: &[Place]) -> String {
         format!("{}({})", self.name, places.iter().map(|place| &place.text).join(", "))
     }
 
@@ -143,7 +141,7 @@ impl<'u, 'a> Callee<'u, 'a> {
     ) -> Result<Harness, Unsupported> {
         let (mut builder, places) = self.begin(Bounds { keeps_objects: false, ..bounds }, 1);
         if !matches!(&places[..], [data, size]
-            if data.ty.target().is_some_and(Type::is_byte) && size.ty.integer().is_some())
+            if data.ty.target().is_some_and(Type::is_byte) && size.ty.standard_integer().is_some())
         {
             return Err(Unsupported("its parameters are not 'const uint8_t *, size_t'".into()));
         }
@@ -204,7 +202,7 @@ impl<'u, 'a> Callee<'u, 'a> {
         Ok(self.finish(builder, unit, has_pointers || !preconditions.is_empty()))
     }
 
-    fn roles(&self, places: &[Place<'a>]) -> Result<Vec<Role>, Unsupported> {
+    fn roles(&self, places: &[Place]) -> Result<Vec<Role>, Unsupported> {
         let body = self.unit.within(self.unit.ast.stmt_range(self.body));
         let slots = Vec::from_iter(self.params.iter().map(|param| {
             let ty = param.declared.adjusted();
@@ -225,14 +223,20 @@ impl<'u, 'a> Callee<'u, 'a> {
     /// `(int n, int m, int table[n][m])`, `table` is an array of the declared length, and `n` and
     /// `m` are dimensions.
     fn declared_role(&self, param: &Parameter<'a>) -> Option<Role> {
-        if let Kind::Array(_, Some(length)) = &param.declared.kind {
-            let extent = Extent::Declared(length.clone());
+        if let Kind::Array(_, length) = &param.declared.kind
+            && let Some(length) = length.text()
+        {
+            let extent = Extent::Declared(length);
             return Some(Role::Array(Array { extent, is_terminated: false }));
         }
-        let variable =
-            self.variables.get(param.name).filter(|_| param.declared.integer().is_some())?;
-        let depends = |ty: &Type<'_>| match &ty.kind {
-            Kind::Array(_, Some(length)) => tokenize(length).iter().any(|it| it.text == variable),
+        let variable = self
+            .variables
+            .get(param.name)
+            .filter(|_| param.declared.standard_integer().is_some())?;
+        let depends = |ty: &Type| match &ty.kind {
+            Kind::Array(_, Length::Variable(length)) => {
+                tokenize(length).iter().any(|it| it.text == variable)
+            }
             _ => false,
         };
         let declared = self.params.iter().map(|other| &other.declared);

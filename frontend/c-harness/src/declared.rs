@@ -27,7 +27,7 @@ fn extents(promises: &Promises) -> impl Iterator<Item = (usize, &c_spec::Extent)
 /// Adds the arrays and lengths that a function's promises name to the `roles` from its declarators.
 pub(crate) fn of_parameters(
     promises: &Promises,
-    params: &[Place<'_>],
+    params: &[Place],
     roles: &mut [Option<Role>],
 ) -> Result<(), Unsupported> {
     for (at, extent) in extents(promises) {
@@ -55,11 +55,11 @@ pub(crate) fn of_parameters(
 /// Translates the promised length `expr` to C; `None` unless it consists of numbers, integer
 /// parameters and `+ - * /`. Each such parameter without a role gets the role `Length`, so that it
 /// is filled first.
-fn length(expr: &Expr, params: &[Place<'_>], roles: &mut [Option<Role>]) -> Option<String> {
+fn length(expr: &Expr, params: &[Place], roles: &mut [Option<Role>]) -> Option<String> {
     match expr {
         Expr::Integer(number) => Some(number.to_string()),
         &Expr::Operand(Operand::Argument(Parameter(at))) => {
-            let param = params.get(at).filter(|param| param.ty.integer().is_some())?;
+            let param = params.get(at).filter(|param| param.ty.standard_integer().is_some())?;
             roles[at].get_or_insert(Role::Length);
             Some(param.text.clone())
         }
@@ -99,7 +99,7 @@ pub(crate) fn counter(members: &[Member<'_>], count: &Count) -> Result<usize, Un
     let name = count.member.as_str();
     let found = members
         .iter()
-        .position(|member| member.name == Some(name) && member.ty.integer().is_some());
+        .position(|member| member.name == Some(name) && member.ty.standard_integer().is_some());
     found.ok_or_else(|| {
         Unsupported(format!(
             "the count '{name}' is not an integer of its own beside the member that it counts"

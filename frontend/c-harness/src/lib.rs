@@ -38,7 +38,6 @@ mod place;
 mod preconditions;
 mod purity;
 mod roles;
-mod types;
 mod unit;
 
 use c_sema::SemanticModel;

@@ -55,6 +55,7 @@ mod writer;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use c_sema::SemanticModel;
 use cfa::Span;
 
 pub use self::answers::ANSWERS_SUFFIX;
@@ -129,9 +130,11 @@ pub struct Driver {
 }
 
 fn with_units<T>(trees: Trees<'_>, then: impl for<'a> FnOnce(&'a [Unit<'a>]) -> T) -> T {
-    let models = Vec::from_iter((0..trees.asts.len()).map(|unit| trees.model(unit)));
-    let units = models.iter().zip(trees.asts);
-    then(&Vec::from_iter(units.map(|(model, ast)| Unit::new(model.unit(0, ast), trees))))
+    // The units share one table of records, so each can look up the members of any type.
+    let model = SemanticModel::of_program(trees.sources, trees.asts, trees.options);
+    let units =
+        trees.asts.iter().enumerate().map(|(at, ast)| Unit::new(model.unit(at, ast), trees));
+    then(&Vec::from_iter(units))
 }
 
 impl Host {

@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The lvalues that a harness fills.
 
+use cfa::types::{Kind, RecordType, Type};
+
 use crate::listing::Purpose;
-use crate::types::{Kind, Record, Type};
 
 #[derive(Clone)]
-pub(crate) struct Place<'a> {
+pub(crate) struct Place {
     /// The lvalue in C.
     pub(crate) text: String,
     /// The lvalue in terms of the parameters of the called function, as a contract names it.
@@ -14,7 +15,7 @@ pub(crate) struct Place<'a> {
     pub(crate) purpose: Purpose,
     /// Whether the called function only writes the array that this pointer points to.
     pub(crate) is_output: bool,
-    pub(crate) ty: Type<'a>,
+    pub(crate) ty: Type,
     /// How the text of assumptions refers to the place.
     pub(crate) subject: String,
     /// The stem of the names of auxiliary variables.
@@ -24,14 +25,14 @@ pub(crate) struct Place<'a> {
     /// Whether the place is, or lies in, a `const` member.
     pub(crate) is_constant: bool,
     /// The width of a bit-field.
-    pub(crate) width: Option<String>,
+    pub(crate) width: Option<u32>,
     /// Whether the declaration of the place says that it may be a null pointer.
     pub(crate) may_be_null: bool,
 }
 
-impl<'a> Place<'a> {
+impl Place {
     /// A variable that is still to be declared.
-    pub(crate) fn variable(name: &str, ty: &Type<'a>, subject: String) -> Self {
+    pub(crate) fn variable(name: &str, ty: &Type, subject: String) -> Self {
         Self {
             text: name.into(),
             path: name.into(),
@@ -53,7 +54,7 @@ impl<'a> Place<'a> {
     }
 
     /// The part whose lvalue `select` makes from the lvalue of the whole.
-    fn part(&self, select: impl Fn(&str) -> String, ty: &Type<'a>, subject: String) -> Self {
+    fn part(&self, select: impl Fn(&str) -> String, ty: &Type, subject: String) -> Self {
         let is_constant = self.is_constant || ty.qualifiers.constant;
         let stem = self.stem.clone();
         Self {
@@ -77,7 +78,7 @@ impl<'a> Place<'a> {
     }
 
     /// What this pointer points to.
-    pub(crate) fn target(&self, ty: &Type<'a>) -> Self {
+    pub(crate) fn target(&self, ty: &Type) -> Self {
         let mut place =
             self.part(|it| format!("*{it}"), ty, format!("the target of {}", self.subject));
         place.stem += "_target";
@@ -85,7 +86,7 @@ impl<'a> Place<'a> {
     }
 
     /// An element of this array, or of the array that this pointer points to.
-    pub(crate) fn element(&self, index: &str, ty: &Type<'a>) -> Self {
+    pub(crate) fn element(&self, index: &str, ty: &Type) -> Self {
         let subject = format!("each element of {}", self.subject);
         let mut place = self.part(|it| format!("{}[{index}]", operand(it)), ty, subject);
         place.purpose = Purpose::Contents;
@@ -96,18 +97,18 @@ impl<'a> Place<'a> {
     /// The place for the member `name` of this structure; `width` is the width of a bit-field. All
     /// objects of a named type are built alike, so assumptions describe the member once for the
     /// whole type.
-    pub(crate) fn member(&self, name: &str, ty: &Type<'a>, width: Option<String>) -> Self {
+    pub(crate) fn member(&self, name: &str, ty: &Type, width: Option<u32>) -> Self {
         let select = |whole: &str| match whole.strip_prefix('*') {
             Some(pointer) => format!("{pointer}->{name}"),
             None => format!("{whole}.{name}"),
         };
-        let tagged = match self.ty.kind {
-            Kind::Record(Record { tag: Some(tag), is_union: false, .. }) => {
+        let tagged = match &self.ty.kind {
+            Kind::Record(RecordType { tag: Some(tag), is_union: false, .. }) => {
                 Some(format!("struct {tag}"))
             }
             _ => None,
         };
-        let subject = match tagged.as_ref().or(self.ty.name.as_ref()) {
+        let subject = match tagged.as_deref().or(self.ty.name.as_deref()) {
             Some(record) => format!("'{name}' of each '{record}'"),
             None => format!("'{name}' of {}", self.subject),
         };

@@ -7,17 +7,15 @@ use c_sema::model::DeclarationKind;
 use c_spec::Fact;
 use c_syntax::ast::{Expr, ExprRef, Item, Range, Storage};
 use cfa::assertions::AssertionFunction;
+use cfa::types::{Kind, Type};
 
 use crate::definitions;
-use crate::types::{Kind, Type};
 use crate::unit::Unit;
 
 /// Whether the prototype of `name` suggests that it only inspects objects: the function returns a
 /// value, is not variadic, and takes at least one pointer, and all its pointers point to `const`.
 pub(crate) fn is_declared_as_query(unit: &Unit<'_>, name: &str) -> bool {
-    let Some(Type { kind: Kind::Function(function), .. }) = unit.function(name) else {
-        return false;
-    };
+    let Some(function) = unit.function(name) else { return false };
     let params = Vec::from_iter(function.params.iter().map(Type::adjusted));
     let mut targets = params.iter().filter_map(Type::target).peekable();
     targets.peek().is_some()

@@ -6,10 +6,10 @@
 //! and then its name break the tie. Soundness does not depend on the guess, which is printed.
 
 use c_syntax::tokens::Token;
+use cfa::types::{Kind, Length, Type};
 use itertools::Itertools;
 
 use crate::names::Name;
-use crate::types::{Kind, Type};
 use crate::unit::is_member;
 
 /// The inferred meaning of a parameter or structure member, which decides how the harness fills it.
@@ -89,7 +89,7 @@ impl Usage {
 
     /// The most significant of the uses of the parameter `name`, of type `ty`, in the tokens of the
     /// function `body`.
-    pub(crate) fn of_parameter(body: &[Token<'_>], name: &str, ty: &Type<'_>) -> Self {
+    pub(crate) fn of_parameter(body: &[Token<'_>], name: &str, ty: &Type) -> Self {
         let is_comparison =
             |token: &Token<'_>| matches!(token.text, "<" | "<=" | ">" | ">=" | "--");
         let usage = |at: usize| match ty.kind {
@@ -104,15 +104,15 @@ impl Usage {
 
 /// A parameter or structure member, with the evidence from which its role is guessed: its name,
 /// type and usage.
-pub(crate) struct Slot<'a> {
+pub(crate) struct Slot {
     pub(crate) name: Name,
-    pub(crate) ty: Type<'a>,
+    pub(crate) ty: Type,
     pub(crate) usage: Usage,
 }
 
-impl<'a> Slot<'a> {
+impl Slot {
     /// The type of the elements, if the parameter or member may point to an array.
-    fn element(&self) -> Option<&Type<'a>> {
+    fn element(&self) -> Option<&Type> {
         self.ty.target().filter(|target| match target.kind {
             Kind::Void => !self.name.is_handle(),
             Kind::Incomplete | Kind::Stream | Kind::Function(_) | Kind::VaList => false,
@@ -135,13 +135,13 @@ impl<'a> Slot<'a> {
 
     /// Whether the parameter or member is an integer that counts as a length if an array is nearby.
     fn is_length_value(&self) -> bool {
-        self.ty.integer().is_some_and(|integer| {
+        self.ty.standard_integer().is_some_and(|integer| {
             self.name.is_length() || (integer.is_size && !self.name.is_position())
         })
     }
 
     fn is_length_pointer(&self) -> bool {
-        let integer = self.ty.target().and_then(Type::integer).filter(|it| it.ty.bits > 8);
+        let integer = self.ty.target().and_then(Type::standard_integer).filter(|it| it.ty.bits > 8);
         self.usage != Usage::Indexed
             && integer.is_some_and(|integer| {
                 self.name.is_length() || (integer.is_size && !self.name.is_position())
@@ -155,18 +155,18 @@ impl<'a> Slot<'a> {
     /// Whether this member counts as the length of `array`, the only array of its structure, even
     /// if the two are not adjacent. The member must be a `size_t` or `ssize_t` that is named like a
     /// length, and the elements must not be characters.
-    fn is_size_of(&self, array: &Slot<'_>) -> bool {
+    fn is_size_of(&self, array: &Slot) -> bool {
         self.name.is_length()
-            && self.ty.integer().is_some_and(|integer| integer.is_size)
+            && self.ty.standard_integer().is_some_and(|integer| integer.is_size)
             && array.element().is_some_and(|element| !element.is_character())
     }
 
     /// Whether this parameter, which directly follows `array`, may serve as its length if there is
     /// no better candidate. The parameter must be an integer wider than a byte and not named like a
     /// position; either the code compares it, or `array` is `const` and no string.
-    fn may_measure(&self, array: &Slot<'_>) -> bool {
+    fn may_measure(&self, array: &Slot) -> bool {
         let is_input = array.element().is_some_and(|element| element.qualifiers.constant);
-        self.ty.integer().is_some_and(|integer| integer.ty.bits > 8)
+        self.ty.standard_integer().is_some_and(|integer| integer.ty.bits > 8)
             && !self.name.is_position()
             && (self.usage == Usage::Compared || (is_input && !array.is_string()))
     }
@@ -178,7 +178,9 @@ impl<'a> Slot<'a> {
         match target.kind {
             Kind::Function(_) => Role::Callback,
             Kind::Stream => Role::Stream,
-            Kind::Void | Kind::Incomplete | Kind::VaList | Kind::Array(_, None) => Role::Opaque,
+            Kind::Void | Kind::Incomplete | Kind::VaList | Kind::Array(_, Length::Unspecified) => {
+                Role::Opaque
+            }
             _ if target.is_character() => array(Extent::Any, true),
             _ if target.is_byte() => array(Extent::Unknown(None), true),
             _ if self.usage == Usage::Indexed => array(Extent::Unknown(None), false),
@@ -189,7 +191,7 @@ impl<'a> Slot<'a> {
 
 /// Guesses the role of each parameter, pairing arrays with lengths by name, order and distance.
 /// `declared` has the roles that the declaration already determines.
-pub(crate) fn of_parameters(slots: &[Slot<'_>], declared: Vec<Option<Role>>) -> Vec<Role> {
+pub(crate) fn of_parameters(slots: &[Slot], declared: Vec<Option<Role>>) -> Vec<Role> {
     let mut pairing = Pairing { slots, roles: declared };
     pairing.ranges_and_cursors();
     pairing.parameters_by_name();
@@ -209,13 +211,14 @@ pub(crate) fn of_parameters(slots: &[Slot<'_>], declared: Vec<Option<Role>>) -> 
 }
 
 /// The roles of the members of a structure, given those that attributes determine.
-pub(crate) fn of_members(slots: &[Slot<'_>], declared: &[Option<Role>]) -> Vec<Role> {
+pub(crate) fn of_members(slots: &[Slot], declared: &[Option<Role>]) -> Vec<Role> {
     let mut pairing = Pairing { slots, roles: declared.to_vec() };
     pairing.windows();
     pairing.ranges_and_cursors();
     for array in pairing.open(|slot| slot.element().is_some()) {
         let name = &slots[array].name;
-        let related = pairing.open(|slot| slot.ty.integer().is_some() && slot.name.refers_to(name));
+        let related =
+            pairing.open(|slot| slot.ty.standard_integer().is_some() && slot.name.refers_to(name));
         pairing.measure_member(array, &related);
     }
     // A string is the structure's array only if there is no other.
@@ -223,8 +226,8 @@ pub(crate) fn of_members(slots: &[Slot<'_>], declared: &[Option<Role>]) -> Vec<R
     if arrays.len() > 1 {
         arrays.retain(|at| !slots[*at].is_string());
     }
-    let is_quantity = |slot: &Slot<'_>| {
-        slot.ty.integer().is_some() && (slot.name.is_length() || slot.name.is_position())
+    let is_quantity = |slot: &Slot| {
+        slot.ty.standard_integer().is_some() && (slot.name.is_length() || slot.name.is_position())
     };
     let quantities = pairing.open(is_quantity);
     if let [array] = arrays[..]
@@ -247,20 +250,20 @@ pub(crate) fn of_members(slots: &[Slot<'_>], declared: &[Option<Role>]) -> Vec<R
     roles
 }
 
-struct Pairing<'s, 'a> {
-    slots: &'s [Slot<'a>],
+struct Pairing<'s> {
+    slots: &'s [Slot],
     /// The role of each parameter or member; `None` while it is undecided.
     roles: Vec<Option<Role>>,
 }
 
-impl<'a> Pairing<'_, 'a> {
+impl Pairing<'_> {
     fn finish(self) -> Vec<Role> {
         let roles = self.roles.into_iter().zip(self.slots);
         roles.map(|(role, slot)| role.unwrap_or_else(|| slot.role())).collect()
     }
 
     /// The positions of the parameters or members that have no role yet and satisfy `has_property`.
-    fn open(&self, has_property: impl Fn(&Slot<'a>) -> bool) -> Vec<usize> {
+    fn open(&self, has_property: impl Fn(&Slot) -> bool) -> Vec<usize> {
         let all = 0..self.slots.len();
         all.filter(|at| self.roles[*at].is_none() && has_property(&self.slots[*at])).collect()
     }
@@ -268,7 +271,7 @@ impl<'a> Pairing<'_, 'a> {
     /// Makes the slot at the position `length` the length of the slot at `array`. Unless the
     /// pairing `is_certain`, an array that may be a string also gets a terminator.
     fn pair(&mut self, array: usize, length: usize, is_certain: bool) {
-        let is_certain = is_certain && self.slots[length].ty.integer().is_some();
+        let is_certain = is_certain && self.slots[length].ty.standard_integer().is_some();
         let is_terminated = self.slots[array].is_string() && !is_certain;
         let extent = Extent::Length(length);
         self.roles[array] = Some(Role::Array(Array { extent, is_terminated }));
@@ -279,7 +282,7 @@ impl<'a> Pairing<'_, 'a> {
     fn windows(&mut self) {
         let slots = self.slots;
         for first in self.open(|slot| slot.is_buffer() && !slot.name.is_end()) {
-            let is_inner = |slot: &&Slot<'_>| {
+            let is_inner = |slot: &&Slot| {
                 let targets = slot.ty.target().zip(slots[first].ty.target());
                 targets.is_some_and(|(own, element)| is_alike(own, element))
                     && (slot.name.is_cursor() || slot.name.is_end())
@@ -312,7 +315,7 @@ impl<'a> Pairing<'_, 'a> {
             }
             let inner =
                 target.target().filter(|inner| inner.is_byte() && slot.usage != Usage::Indexed);
-            let is_ended = |element: &Type<'_>| {
+            let is_ended = |element: &Type| {
                 next.name.is_end() && next.ty.target().is_some_and(|end| is_alike(element, end))
             };
             let array = |extent| Array { extent, is_terminated: false };
@@ -338,7 +341,7 @@ impl<'a> Pairing<'_, 'a> {
         let slots = self.slots;
         for array in self.open(|slot| slot.element().is_some() && !slot.is_length_pointer()) {
             let lengths = self.open(|slot| {
-                (slot.ty.integer().is_some() || slot.is_length_pointer())
+                (slot.ty.standard_integer().is_some() || slot.is_length_pointer())
                     && !slot.name.is_position()
                     && slot.name.refers_to(&slots[array].name)
             });
@@ -367,7 +370,7 @@ impl<'a> Pairing<'_, 'a> {
 
     /// Pairs each run of arrays with the run of lengths that follows it, or, in a list that starts
     /// with a length and ends with an array, precedes it.
-    fn by_order(&mut self, is_length: fn(&Slot<'a>) -> bool) {
+    fn by_order(&mut self, is_length: fn(&Slot) -> bool) {
         let slots = self.slots;
         let mut open = self.open(|_| true);
         let relevant = self.open(|slot| slot.is_buffer() || is_length(slot));
@@ -440,6 +443,6 @@ impl<'a> Pairing<'_, 'a> {
 }
 
 /// Whether two types are the same but for qualifiers.
-fn is_alike(one: &Type<'_>, other: &Type<'_>) -> bool {
+fn is_alike(one: &Type, other: &Type) -> bool {
     one.writable().declare("") == other.writable().declare("")
 }

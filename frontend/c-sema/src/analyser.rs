@@ -19,9 +19,9 @@ use crate::initialisers::completed_by;
 use crate::layout::Record;
 use crate::model::{
     Declaration, DeclarationId, DeclarationKind, FILE_SCOPE, RuntimeOperand, Tables, Tag, TypeSite,
-    UnitModel,
+    UnitModel, WrittenType,
 };
-use crate::qualifiers::Qualification;
+use crate::spelling::Spelling;
 use crate::types::{FunctionType, Type};
 
 const COMPLETED_LATER: Type = Type::Unknown("array whose length is declared only later");
@@ -62,6 +62,8 @@ pub(crate) struct Analyser<'t, 'a> {
     pub(crate) forward_enums: FxHashMap<u32, Type>,
     /// The enumerators of type `int` that have the type of their enumeration in C23.
     pub(crate) retyped_in_c23: FxHashSet<DeclarationId>,
+    /// The constants of each enumeration, by the offset of its definition.
+    pub(crate) enumerators: FxHashMap<u32, std::sync::Arc<[cfa::types::Enumerator]>>,
     /// The expressions whose type is irrelevant; computed on demand.
     pub(crate) converted: Option<FxHashSet<ExprRef>>,
     /// The typedefs that only lower the alignment of a type, and their uses.
@@ -124,6 +126,7 @@ impl<'t, 'a> Analyser<'t, 'a> {
             is_unevaluated: false,
             forward_enums: FxHashMap::default(),
             retyped_in_c23: FxHashSet::default(),
+            enumerators: FxHashMap::default(),
             converted: None,
             unaligned: Default::default(),
         }
@@ -197,7 +200,7 @@ impl<'t, 'a> Analyser<'t, 'a> {
     /// Records that the current item defines a tag, if it does so at file scope.
     pub(crate) fn note_definition(&mut self, tag: Option<&'a str>) {
         if let (Some(tag), [_]) = (tag, &self.scopes[..]) {
-            self.tables.tag_definitions.insert(tag, self.item);
+            self.tables.defined_tags.insert(tag);
         }
     }
 
@@ -277,7 +280,7 @@ impl<'t, 'a> Analyser<'t, 'a> {
         body: StmtRef,
         range: Range,
     ) -> Option<Body<'a>> {
-        let base = self.spec_type(spec);
+        let base = WrittenType { ty: self.spec_type(spec), spelling: self.spec_spelling(spec) };
         self.declarator(storage, spec, base, declarator, None);
         let first = declarator.params()?.first();
         let function =
@@ -331,7 +334,8 @@ impl<'t, 'a> Analyser<'t, 'a> {
     /// file scope.
     fn declaration(&mut self, decl: &Decl<'a>, at: Option<StmtRef>) {
         let first = self.operands.len();
-        let base = self.declared_type(decl);
+        let base =
+            WrittenType { ty: self.declared_type(decl), spelling: self.spec_spelling(&decl.spec) };
         match at {
             Some(at) => self.assign_operands(first, TypeSite::Specifiers(at)),
             None => self.operands.truncate(first),
@@ -346,13 +350,13 @@ impl<'t, 'a> Analyser<'t, 'a> {
         &mut self,
         storage: Storage,
         spec: &TypeSpec<'a>,
-        base: Type,
+        base: WrittenType,
         declarator: &Declarator<'a>,
         initialiser: Option<ExprRef>,
     ) {
         let Some((name, (at, _))) = declarator.name() else { return };
         let first = self.operands.len();
-        let mut ty = self.declarator_type(base, declarator);
+        let mut ty = self.declarator_type(base.ty, declarator);
         if initialiser.is_some() || matches!(storage, Storage::Static | Storage::Extern) {
             ty = self.folded(ty);
         }
@@ -361,11 +365,11 @@ impl<'t, 'a> Analyser<'t, 'a> {
             (_, Type::Function(_)) => DeclarationKind::Function,
             _ => DeclarationKind::Object,
         };
-        let mut qualification = self.spec_qualification(spec).derive(declarator);
+        let mut spelling = self.derived_spelling(base.spelling, declarator);
         if let Some(init) = initialiser
             && self.is_inferred(spec)
         {
-            qualification = self.model().qualification(init).rvalue().with(qualification.top());
+            spelling = self.model().spelling_of(init).rvalue().with(spelling.qualifiers());
             if let c_syntax::ast::Expr::Unary(_, operand) = *self.ast.expr(init)
                 && let Some(id) = self.model().resolve(operand)
                 && matches!(self.model().declaration(id).ty, Type::Array(_, Some(_)))
@@ -375,7 +379,7 @@ impl<'t, 'a> Analyser<'t, 'a> {
             }
         }
         let mut declaration =
-            Declaration { storage, initialiser, ..self.named(name, at, kind, ty, qualification) };
+            Declaration { storage, initialiser, ..self.named(name, at, kind, ty, spelling) };
         if declaration.has_linkage() || declaration.has_file_scope() {
             self.link(&mut declaration);
         } else if kind == DeclarationKind::Object {
@@ -412,7 +416,7 @@ impl<'t, 'a> Analyser<'t, 'a> {
         at: u32,
         kind: DeclarationKind,
         ty: Type,
-        qualification: Qualification,
+        spelling: Spelling,
     ) -> Declaration<'a> {
         Declaration {
             name,
@@ -420,7 +424,7 @@ impl<'t, 'a> Analyser<'t, 'a> {
             kind,
             storage: Storage::None,
             ty,
-            qualification,
+            spelling,
             scope: self.innermost().range,
             initialiser: None,
             previous: None,
@@ -474,7 +478,9 @@ impl<'t, 'a> Analyser<'t, 'a> {
     /// Records which parameters of a function point to `const`.
     fn note_read_only(&mut self, id: DeclarationId, declarator: &Declarator<'a>) {
         let is_read_only = |param: &Param<'a>| {
-            self.spec_qualification(&param.spec).derive(&param.declarator).target().top().constant
+            let spelling =
+                self.derived_spelling(self.spec_spelling(&param.spec), &param.declarator);
+            spelling.target().qualifiers().constant
         };
         let found = Vec::from_iter(declarator.params().into_iter().flatten().map(is_read_only));
         if found.contains(&true) {
@@ -506,13 +512,13 @@ impl<'t, 'a> Analyser<'t, 'a> {
     /// Declares a parameter, and returns its adjusted type.
     fn parameter(&mut self, param: &Param<'a>) -> Type {
         let first = self.operands.len();
-        let base = self.spec_type(&param.spec);
+        let (base, spelling) = (self.spec_type(&param.spec), self.spec_spelling(&param.spec));
         let ty = self.declarator_type(base, &param.declarator).decayed();
         self.note_promises(&param.spec, &param.declarator, &ty, None);
         if let Some((name, (at, _))) = param.declarator.name() {
-            let qualification = self.spec_qualification(&param.spec).derive(&param.declarator);
+            let spelling = self.derived_spelling(spelling, &param.declarator);
             let declaration =
-                self.named(name, at, DeclarationKind::Parameter, ty.clone(), qualification);
+                self.named(name, at, DeclarationKind::Parameter, ty.clone(), spelling);
             let id = self.declare(declaration);
             self.note_unaligned_pointer(id, &param.spec, &param.declarator);
             self.assign_operands(first, TypeSite::Declarator(id));

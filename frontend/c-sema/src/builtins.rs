@@ -130,7 +130,7 @@ impl UnitModel<'_> {
             // The parser wraps the types in `sizeof`.
             ("types_compatible_p", &[left, right]) => {
                 let [left, right] = [self.written_type(left)?, self.written_type(right)?];
-                let [left, right] = [left, right].map(|one| (&one.ty, &one.qualification));
+                let [left, right] = [left, right].map(|one| (&one.ty, &one.spelling));
                 are_compatible(left, right, machine)?.into()
             }
             ("classify_type", &[operand]) => self.type_class(operand)?,
@@ -172,7 +172,8 @@ impl UnitModel<'_> {
                 Expr::Ident(_)
                     if self.options.dialect.compiler == cfa::Compiler::Clang
                         && self.referent(at).is_some_and(|variable| {
-                            variable.initialiser.is_some() && variable.qualification.top().constant
+                            variable.initialiser.is_some()
+                                && variable.spelling.qualifiers().constant
                         }) =>
                 {
                     return true;

@@ -6,14 +6,14 @@ use cfa::MachineModel;
 use cfa::ir::FloatTy;
 
 use crate::layout::{Member, Record};
-use crate::qualifiers::{Qualification, Rank};
+use crate::spelling::{Form, Rank, Spelling};
 use crate::types::{FunctionType, Type};
 
 /// Whether two types are compatible, apart from their top-level qualifiers; `None` if
-/// that is unknown, because a [`Qualification`] is partial.
+/// that is unknown, because a [`Spelling`] is partial.
 pub(crate) fn are_compatible(
-    (left, ours): (&Type, &Qualification),
-    (right, theirs): (&Type, &Qualification),
+    (left, ours): (&Type, &Spelling),
+    (right, theirs): (&Type, &Spelling),
     machine: MachineModel,
 ) -> Option<bool> {
     let ranks = ours.rank().zip(theirs.rank());
@@ -24,9 +24,9 @@ pub(crate) fn are_compatible(
         | (Type::Function(_), Type::Function(_)) => None,
         (Type::Pointer(left), Type::Pointer(right)) => {
             let known =
-                [&ours, &theirs].iter().all(|one| !matches!(one, Qualification::Basic(_, None)));
+                [&ours, &theirs].iter().all(|one| !matches!(one.form, Form::Basic(_, None)));
             both(
-                known.then(|| ours.top() == theirs.top()),
+                known.then(|| ours.qualifiers() == theirs.qualifiers()),
                 are_compatible((left, &ours), (right, &theirs), machine),
             )
         }

@@ -14,7 +14,7 @@ use crate::initialisers::{Step, walk};
 use crate::layout::{alignment, find_member, size_align};
 use crate::literals::{self, Number};
 use crate::model::{Declaration, DeclarationId, DeclarationKind, UnitModel};
-use crate::qualifiers::Rank;
+use crate::spelling::Rank;
 use crate::types::{Type, common_arithmetic};
 
 /// The scalars of a `constexpr` object that have explicit initialisers, other than bit-fields and
@@ -135,10 +135,10 @@ impl<'a> UnitModel<'a> {
     /// Whether a `void *` is a null pointer constant (C17 6.3.2.3p3) or a `nullptr_t`; `None` if that
     /// depends on a constant whose value is not known.
     pub fn is_null_pointer(self, at: ExprRef) -> Option<bool> {
-        let target = self.qualification(at).target();
+        let target = self.spelling_of(at).target();
         match *self.ast.expr(self.chosen(at)) {
             Expr::Cast(_, operand)
-                if target.top() == Qualifiers::default()
+                if target.qualifiers() == Qualifiers::default()
                     && self.is_integer_constant(operand, true) =>
             {
                 Some(!self.truth(operand)?)
@@ -292,14 +292,14 @@ impl<'a> UnitModel<'a> {
         let machine = self.machine();
         let Expr::AlignofValue(operand) = *self.ast.expr(at) else {
             let written = self.written_type(at)?;
-            let is_atomic = written.qualification.top().atomic;
+            let is_atomic = written.spelling.qualifiers().atomic;
             let found = alignment(&written.ty, is_atomic, self.records, machine)?;
             let is_gnu = self.text()[self.ast.expr_range(at).0 as usize..].starts_with("__alignof");
             return Some(if is_gnu { found.preferred } else { found.required });
         };
         let operand = self.chosen(operand);
         let (ty, is_atomic) =
-            (self.observed_type(operand), self.qualification(operand).top().atomic);
+            (self.observed_type(operand), self.spelling_of(operand).qualifiers().atomic);
         let natural = alignment(&ty, is_atomic, self.records, machine)?.preferred;
         let Some(id) = self.resolve(operand) else {
             return (!self.is_lvalue(operand)).then_some(natural);

@@ -83,7 +83,7 @@ impl<'a> Analyser<'_, 'a> {
             TypeSpec::Record { .. } => records::resolve(self, spec),
             TypeSpec::Attributed(spec, attribute) => {
                 let ty = self.spec_type(spec);
-                if attribute.aligned.is_some() && self.spec_qualification(spec).top().atomic {
+                if attribute.aligned.is_some() && self.spec_spelling(spec).qualifiers().atomic {
                     return Type::Unknown("value of an atomic type with an attribute");
                 }
                 // A record without a tag has no other name, so the attribute is as good as its own.

@@ -4,14 +4,14 @@
 //! One such value gives all constants the type of the enumeration. Before gcc 13 and clang 20, those
 //! that fit into `int` keep that type. The compilers apply their rule to every standard.
 
-use c_syntax::ast::{Ast, Decl, Expr, ExprRef, Item, Qualifiers, Stmt, TypeSpec};
+use c_syntax::ast::{Ast, Decl, Expr, ExprRef, Item, Stmt, TypeSpec};
 use c_syntax::attributes::LayoutAttribute;
 use cfa::{Compiler, IntTy};
 use rustc_hash::FxHashSet;
 
 use crate::analyser::Analyser;
 use crate::model::{DeclarationId, DeclarationKind, Tag};
-use crate::qualifiers::{Qualification, Rank};
+use crate::spelling::{Rank, Spelling};
 use crate::types::{Type, int};
 
 /// An enumeration constant, as (name, the expression after `=` if there is one).
@@ -36,7 +36,7 @@ pub(crate) fn define<'a>(
     let mut ty = candidates.find(holds_all).map_or(Type::Unknown("enumeration"), Type::Int);
     let (dialect, is_wide) = (cx.options.dialect, !holds_all(&machine.int()));
     let keeps_int = !is_wide || !dialect.is_at_least(13, 20);
-    for (position, id) in ids.into_iter().enumerate() {
+    for (position, &id) in ids.iter().enumerate() {
         let value = match (&ty, &values) {
             (Type::Int(_), Some(values)) => Some(values[position]),
             _ => None,
@@ -49,10 +49,12 @@ pub(crate) fn define<'a>(
         declaration.kind = DeclarationKind::Enumerator(value);
         declaration.ty = if is_int { Type::int(machine) } else { ty.clone() };
     }
+    note_enumerators(cx, at, &ids);
     if (LayoutAttribute { packed: false, ..attribute }) != LayoutAttribute::default() {
         ty = Type::Unknown("value of an enumeration with an attribute");
     }
-    if let Some(Tag::ForwardEnum(first)) = cx.declare_tag(tag, Tag::Enum(ty.clone()))
+    if let Some(Tag::ForwardEnum(first)) =
+        cx.declare_tag(tag, Tag::Enum { ty: ty.clone(), defined_at: at })
         && ty != int(machine.int_bits, false)
     {
         cx.forward_enums.insert(first, ty.clone());
@@ -69,22 +71,24 @@ pub(crate) fn define_fixed<'a>(
     underlying: &TypeSpec<'a>,
 ) -> Type {
     let ty = cx.spec_type(underlying);
-    let qualification = cx.spec_qualification(underlying).rvalue();
+    let spelling = cx.spec_spelling(underlying).rvalue();
     // Clang converts to such an enumeration by truncation, unlike to `bool`.
     let own = match (&ty, cx.options.dialect.compiler) {
         (Type::Bool, Compiler::Clang) => Type::Unknown("enumeration over bool, with clang"),
         _ => ty.clone(),
     };
-    cx.declare_tag(tag, Tag::Enum(own.clone()));
-    let mut next = Some(0);
+    cx.declare_tag(tag, Tag::Enum { ty: own.clone(), defined_at: at });
+    let (mut ids, mut next) = (Vec::new(), Some(0));
     for (name, explicit) in items {
         let value = explicit.map_or(next, |explicit| cx.constant_value(explicit));
         let value =
             value.filter(|value| ty.storage(cx.machine()).is_some_and(|ty| fits(*value, ty)));
         let id = declare(cx, name, at, value, ty.clone());
-        cx.tables.declarations[id.index()].qualification = qualification.clone();
+        cx.tables.declarations[id.index()].spelling = spelling.clone();
+        ids.push(id);
         next = value.map(|value| value + 1);
     }
+    note_enumerators(cx, at, &ids);
     own
 }
 
@@ -94,7 +98,7 @@ pub(crate) fn refer<'a>(cx: &mut Analyser<'_, 'a>, tag: Option<&'a str>, at: u32
     let unsigned = int(cx.machine().int_bits, false);
     let Some(tag) = tag else { return unsigned };
     let first = match cx.find_tag(tag) {
-        Some(Tag::Enum(ty)) => return ty,
+        Some(Tag::Enum { ty, .. }) => return ty,
         Some(Tag::ForwardEnum(first)) => first,
         Some(Tag::Record(_)) | None => {
             cx.declare_tag(Some(tag), Tag::ForwardEnum(at));
@@ -131,6 +135,17 @@ fn declare_all<'a>(
     (ids, values.into_iter().collect())
 }
 
+/// Records the constants `ids` of the enumeration at an offset, for its spelling.
+fn note_enumerators(cx: &mut Analyser<'_, '_>, at: u32, ids: &[DeclarationId]) {
+    let constants = ids.iter().filter_map(|id| {
+        let declaration = &cx.tables.declarations[id.index()];
+        let DeclarationKind::Enumerator(value) = declaration.kind else { return None };
+        Some(cfa::types::Enumerator { name: declaration.name.into(), value })
+    });
+    let constants = constants.collect();
+    cx.enumerators.insert(at, constants);
+}
+
 fn fits(value: i128, ty: IntTy) -> bool {
     ty.wrap(value) == value
 }
@@ -143,8 +158,8 @@ fn declare<'a>(
     value: Option<i128>,
     ty: Type,
 ) -> DeclarationId {
-    let qualification = Qualification::Basic(Qualifiers::default(), Some(Rank::Int));
-    let declaration = cx.named(name, at, DeclarationKind::Enumerator(value), ty, qualification);
+    let spelling = Spelling::basic(Some(Rank::Int));
+    let declaration = cx.named(name, at, DeclarationKind::Enumerator(value), ty, spelling);
     cx.declare(declaration)
 }
 

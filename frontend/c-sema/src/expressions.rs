@@ -191,10 +191,10 @@ impl<'a> Analyser<'_, 'a> {
 
     /// Resolves a type name.
     pub(crate) fn type_name(&mut self, name: &TypeName<'a>) -> WrittenType {
-        let base = self.spec_type(&name.spec);
+        let (base, spelling) = (self.spec_type(&name.spec), self.spec_spelling(&name.spec));
         let ty = self.declarator_type(base, &name.declarator);
-        let qualification = self.spec_qualification(&name.spec).derive(&name.declarator);
-        WrittenType { ty, qualification }
+        let spelling = self.derived_spelling(spelling, &name.declarator);
+        WrittenType { ty, spelling }
     }
 
     /// Resolves and records the type name in the expression `at`.
@@ -206,8 +206,8 @@ impl<'a> Analyser<'_, 'a> {
 
     fn specifiers_in(&mut self, at: ExprRef, spec: &TypeSpec<'a>) -> Type {
         let first = self.operands.len();
-        let (ty, qualification) = (self.spec_type(spec), self.spec_qualification(spec));
-        self.record_type_name(at, first, WrittenType { ty, qualification })
+        let (ty, spelling) = (self.spec_type(spec), self.spec_spelling(spec));
+        self.record_type_name(at, first, WrittenType { ty, spelling })
     }
 
     fn record_type_name(

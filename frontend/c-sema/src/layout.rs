@@ -7,7 +7,7 @@ use cfa::Architecture;
 use cfa::ir::{FloatTy, IntTy};
 use cfa::{BitFields, MachineModel, Packing};
 
-use crate::qualifiers::Qualification;
+use crate::spelling::Spelling;
 use crate::types::{Type, WIDE_LONG_DOUBLE};
 
 /// A structure or union.
@@ -15,6 +15,10 @@ use crate::types::{Type, WIDE_LONG_DOUBLE};
 pub struct Record {
     /// Whether the record is a union.
     pub union: bool,
+    /// The tag, such as `s` in `struct s`.
+    pub tag: Option<std::sync::Arc<str>>,
+    /// The source offset of the definition in the text of its unit; `None` while the type is incomplete.
+    pub defined_at: Option<u32>,
     /// The members; `None` while the type is incomplete.
     pub members: Option<Vec<Member>>,
     /// The size and alignment; `None` while the type is incomplete, and if the layout is unknown.
@@ -43,11 +47,11 @@ pub struct Member {
     /// The identifier.
     pub name: Option<String>,
     /// The source offset of the member's name in the text of its unit.
-    pub(crate) declared_at: Option<u32>,
+    pub declared_at: Option<u32>,
     /// The declared type.
     pub ty: Type,
-    /// The qualifiers of the type.
-    pub qualification: Qualification,
+    /// The qualifiers and names of the type.
+    pub spelling: Spelling,
     /// The width of a bit-field.
     pub width: Option<u32>,
     /// The offset in bits from the start of the record; 0 if the layout is unknown.
@@ -145,13 +149,19 @@ pub(crate) fn clang_atomic(ty: &Type, records: &mut Vec<Record>, machine: Machin
         name: None,
         declared_at: None,
         ty: ty.clone(),
-        qualification: Qualification::default(),
+        spelling: Spelling::default(),
         width: None,
         bit: 0,
         packed: false,
         aligned: None,
     };
-    records.push(Record { union: false, members: Some(vec![value]), layout: Some(layout) });
+    records.push(Record {
+        union: false,
+        tag: None,
+        defined_at: None,
+        members: Some(vec![value]),
+        layout: Some(layout),
+    });
     Type::Record(records.len() - 1)
 }
 
@@ -289,7 +299,7 @@ pub(crate) fn lay_out(
             Type::Array(_, None) => 0,
             ty => size_align(ty, records, machine)?.0.checked_mul(8)?,
         };
-        let natural = alignment(&member.ty, member.qualification.top().atomic, records, machine)?;
+        let natural = alignment(&member.ty, member.spelling.qualifiers().atomic, records, machine)?;
         let is_exact = member.packed || member.width.is_some_and(|width| width > 0);
         user_aligned |= member.aligned.is_some_and(|asked| asked >= natural.preferred || is_exact);
         if let Type::Record(index) = member.ty.innermost_element() {

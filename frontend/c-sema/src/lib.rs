@@ -25,13 +25,14 @@
 //! | [`model`] | the questions that can be asked about a unit |
 //! | `analyser` | the pass that answers them: scopes, declarations and statements |
 //! | `declarations`, `records`, `enumerations` | the types that specifiers and declarators denote |
-//! | [`expressions`], `qualification`, `builtins` | the types and qualifiers of expressions |
+//! | [`expressions`], `builtins` | the types of expressions |
 //! | `selection`, [`overloads`] | what `_Generic` and `<tgmath.h>` select |
 //! | `unaligned` | accesses through a typedef that lowers an alignment |
 //! | [`member_bounds`], `unions` | which member a pointer may reach, and which stores invalidate a pointer |
 //! | [`object_sizes`] | the results of `__builtin_object_size` |
 //! | `constants` | the values of constant expressions |
-//! | [`types`], [`qualifiers`] | C types and conversions |
+//! | [`types`], [`spelling`] | C types and conversions; their qualifiers and names |
+//! | [`kept_types`] | both together, as modules and harnesses use them |
 //! | [`initialisers`], [`padding`] | designators and brace elision; the bytes that initialisers leave |
 //! | [`tables`] | the bytes of large constant tables |
 //! | [`layout`] | sizes, alignments and member offsets by the System V ABI |
@@ -45,7 +46,6 @@
 //! | [`linker`] | the symbols that linkers and their scripts define |
 //! | [`undeclared`] | whether an identifier without a binding is an error |
 //! | [`preanalysis`] | address-taken variables, recursion and repeated code |
-//! | [`spelling`] | where the types at file scope are written |
 //! | [`substitution`] | stubs: the removal, replacement and export of functions |
 //! | [`reachability`] | removal of unreachable definitions |
 
@@ -60,6 +60,7 @@ pub mod expressions;
 pub mod extents;
 pub mod function_casts;
 pub mod initialisers;
+pub mod kept_types;
 pub mod layout;
 pub mod linker;
 pub mod literals;
@@ -72,8 +73,6 @@ pub mod parts;
 pub mod pointees;
 pub mod preanalysis;
 pub mod promises;
-mod qualification;
-pub mod qualifiers;
 pub mod quantifiers;
 pub mod reachability;
 mod records;
@@ -91,4 +90,4 @@ mod unions;
 
 pub use c_spec::Fact;
 pub use model::{SemanticModel, UnitModel};
-pub use qualification::AddressSpace;
+pub use spelling::AddressSpace;

@@ -168,7 +168,7 @@ impl BoundedVariables {
                 ) && !declaration.has_linkage()
                     && declaration.storage != Storage::Static;
                 if !is_automatic
-                    || declaration.qualification.top().volatile
+                    || declaration.spelling.qualifiers().volatile
                     || unbounded.contains(&target)
                 {
                     continue;

@@ -5,7 +5,7 @@
 //! The answers are side tables of the syntax tree. `analyser` fills them in one pass over a unit;
 //! everything else reads them through a [`UnitModel`].
 
-use c_syntax::ast::{Ast, Declarator, Expr, ExprRef, Range, StmtRef, Storage};
+use c_syntax::ast::{Ast, Declarator, Expr, ExprRef, Item, Range, StmtRef, Storage};
 use c_syntax::error::ParseError;
 use cfa::{MachineModel, Options, Source};
 use rustc_hash::{FxHashMap, FxHashSet};
@@ -13,7 +13,7 @@ use rustc_hash::{FxHashMap, FxHashSet};
 use crate::constants::NamedConstant;
 use crate::layout::Record;
 use crate::promises::Promises;
-use crate::qualifiers::Qualification;
+use crate::spelling::Spelling;
 use crate::types::Type;
 
 /// The advice for errors that may stem from the sizes of types.
@@ -63,8 +63,8 @@ pub struct Declaration<'a> {
     /// The type, completed by the initialiser and by the other declarations in the unit. That of a
     /// parameter is adjusted (C17 6.7.6.3p7).
     pub ty: Type,
-    /// The qualifiers of the type as it is written.
-    pub qualification: Qualification,
+    /// The type as it is written; that of a parameter is not adjusted.
+    pub spelling: Spelling,
     /// The source range of the block in which the name is declared. The range is the whole unit at
     /// file scope, and also for a function that is declared in a block, unless the function hides
     /// another declaration.
@@ -101,19 +101,24 @@ impl Declaration<'_> {
 pub enum Tag {
     /// A structure or union, by its index in the table of records.
     Record(usize),
-    /// An enumeration, with its integer type.
-    Enum(Type),
+    /// An enumeration.
+    Enum {
+        /// Its integer type.
+        ty: Type,
+        /// The source offset of its definition.
+        defined_at: u32,
+    },
     /// An enumeration that is used before its definition, with the offset of its first use.
     ForwardEnum(u32),
 }
 
-/// A type name in an expression, as in a cast.
+/// A type with its spelling, such as the type name in a cast.
 #[derive(Clone, Debug)]
 pub struct WrittenType {
     /// The type.
     pub ty: Type,
-    /// The qualifiers of the type.
-    pub qualification: Qualification,
+    /// Its qualifiers and names.
+    pub spelling: Spelling,
 }
 
 /// A place in the code at which a type is written, and at which the run-time operands of that type,
@@ -170,8 +175,8 @@ pub(crate) struct Tables<'a> {
     pub(crate) by_offset: FxHashMap<u32, DeclarationId>,
     pub(crate) file_scope: FxHashMap<&'a str, DeclarationId>,
     pub(crate) file_tags: FxHashMap<&'a str, Tag>,
-    /// The position of the item that defines each tag at file scope.
-    pub(crate) tag_definitions: FxHashMap<&'a str, u32>,
+    /// The tags that have a definition at file scope.
+    pub(crate) defined_tags: FxHashSet<&'a str>,
     /// For each expression, the index of its entry in `typed`. Literals have no entry, which saves
     /// memory for large initialisers.
     pub(crate) positions: Vec<u32>,
@@ -261,9 +266,7 @@ impl<'a> SemanticModel<'a> {
         let mut all = self.units.iter().flat_map(|unit| &unit.file_tags);
         let own =
             all.find(|(_, tag)| matches!(tag, Tag::Record(index) if *ty == Type::Record(*index)));
-        own.is_some_and(|(name, _)| {
-            self.units.iter().all(|unit| !unit.tag_definitions.contains_key(name))
-        })
+        own.is_some_and(|(name, _)| self.units.iter().all(|unit| !unit.defined_tags.contains(name)))
     }
 
     /// Whether `ty` is a structure or union for which `name` is the tag or a typedef name, at the
@@ -355,6 +358,25 @@ impl<'a> UnitModel<'a> {
         self.tables.file_scope.get(name).copied()
     }
 
+    /// The last declaration of a name outside all functions, if it is of this kind. Unlike
+    /// [`UnitModel::at_file_scope`], it omits the functions that only a block declares.
+    pub fn top_level(self, name: &str, kind: DeclarationKind) -> Option<&'a Declaration<'a>> {
+        let is_top_level = |&id: &DeclarationId| {
+            let declares = |declarator| self.declared_by(declarator) == Some(id);
+            match &self.ast.items[self.declaration(id).item as usize] {
+                Item::Decl(decl) => decl.items.iter().any(|(declarator, ..)| declares(declarator)),
+                Item::Function { declarator, .. } => declares(declarator),
+            }
+        };
+        let mut all = self.history(self.at_file_scope(name)?).filter(is_top_level);
+        all.find_map(|id| Some(self.declaration(id)).filter(|it| it.kind == kind))
+    }
+
+    /// Whether the unit defines a structure, union or enumeration with this tag at file scope.
+    pub fn defines_tag(self, tag: &str) -> bool {
+        self.tables.defined_tags.contains(tag)
+    }
+
     /// The declarations of parameters and in blocks that are visible at an offset: those of the
     /// innermost block first, and those of one block by name.
     pub fn locals_at(self, offset: u32) -> Vec<DeclarationId> {
@@ -388,7 +410,7 @@ impl<'a> UnitModel<'a> {
     }
 
     /// A declaration and those that it repeats, from the last to the first.
-    pub(crate) fn history(self, id: DeclarationId) -> impl Iterator<Item = DeclarationId> {
+    pub fn history(self, id: DeclarationId) -> impl Iterator<Item = DeclarationId> {
         std::iter::successors(Some(id), move |&id| self.declaration(id).previous)
     }
 

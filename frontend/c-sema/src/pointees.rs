@@ -17,7 +17,7 @@ use rustc_hash::{FxHashMap, FxHashSet};
 use crate::UnitModel;
 use crate::compatibility::{Agreement, CallSite};
 use crate::layout::{Member, Record, size_align};
-use crate::qualifiers::Qualification;
+use crate::spelling::Spelling;
 use crate::types::{FunctionType, Type};
 
 /// The memory that a function without a body can reach through a pointer argument.
@@ -112,19 +112,19 @@ impl<'a> PointeeBuilder<'a> {
         }
 
         let member_size = self.member_size(unit, operand, is_converted);
-        let qualification = if argument == operand && targets.len() == 1 {
-            unit.qualification(argument).target()
+        let spelling = if argument == operand && targets.len() == 1 {
+            unit.spelling_of(argument).target()
         } else {
-            Qualification::default()
+            Spelling::default()
         };
         let mut links = Vec::new();
         for target in targets {
             match target {
                 // One member is no array.
                 Type::Record(_) if member_size == self.size(target) => {
-                    self.add_links(target, &qualification, Congruence::constant(0), &mut links);
+                    self.add_links(target, &spelling, Congruence::constant(0), &mut links);
                 }
-                _ => links.extend(self.links_of_array(target, &qualification)),
+                _ => links.extend(self.links_of_array(target, &spelling)),
             }
         }
         Access { pointee: self.pointees.add(Pointee::Typed { writable, links }), member_size }
@@ -190,11 +190,11 @@ impl<'a> PointeeBuilder<'a> {
 
     /// The links (positions that may hold pointers, each with its pointee) of an array of `ty` of
     /// any length, and of the records that may enclose a `ty`.
-    fn links_of_array(&mut self, ty: &Type, qualification: &Qualification) -> Vec<Link> {
+    fn links_of_array(&mut self, ty: &Type, spelling: &Spelling) -> Vec<Link> {
         let (mut links, mut open) = (Vec::new(), vec![(ty.clone(), 0)]);
         while let Some((ty, start)) = open.pop() {
             let stride = self.size(&ty).unwrap_or(1);
-            self.add_links(&ty, qualification, Congruence::new(stride.into(), start), &mut links);
+            self.add_links(&ty, spelling, Congruence::new(stride.into(), start), &mut links);
             if let Type::Record(record) = ty {
                 for container in self.containers.get(&record).into_iter().flatten() {
                     let start = start - i128::from(container.offset);
@@ -210,18 +210,18 @@ impl<'a> PointeeBuilder<'a> {
     fn add_links(
         &mut self,
         ty: &Type,
-        qualification: &Qualification,
+        spelling: &Spelling,
         offsets: Congruence,
         links: &mut Vec<Link>,
     ) {
         match ty {
             Type::Pointer(target) => {
-                let target = self.behind_pointer(target, &qualification.target());
+                let target = self.behind_pointer(target, &spelling.target());
                 links.push(Link { offsets, is_integer: false, target });
             }
             Type::Array(element, _) | Type::Vla(element, _) => {
                 let offsets = offsets.modulo(self.size(element).unwrap_or(1).into());
-                self.add_links(element, &qualification.target(), offsets, links);
+                self.add_links(element, &spelling.target(), offsets, links);
             }
             Type::Record(record) if self.has_layout(ty) => {
                 self.add_members(*record, offsets, links);
@@ -251,27 +251,25 @@ impl<'a> PointeeBuilder<'a> {
         for member in members {
             let offsets = start + Congruence::constant((member.bit / 8).into());
             if has_context && is_void_pointer(&member.ty) {
-                let target = self.opaque(&member.qualification.target());
+                let target = self.opaque(&member.spelling.target());
                 links.push(Link { offsets, is_integer: false, target });
             } else {
-                self.add_links(&member.ty, &member.qualification, offsets, links);
+                self.add_links(&member.ty, &member.spelling, offsets, links);
             }
         }
     }
 
     /// The pointee for a pointer to `target` that the callee finds in memory. The pointee is
-    /// writable unless `qualification` says `const`.
-    fn behind_pointer(&mut self, target: &Type, qualification: &Qualification) -> PointeeId {
-        let writable = !qualification.top().constant;
+    /// writable unless `spelling` says `const`.
+    fn behind_pointer(&mut self, target: &Type, spelling: &Spelling) -> PointeeId {
+        let writable = !spelling.qualifiers().constant;
         match *target {
             Type::Function(ref ty) => {
                 let candidates = self.functions_of_type(ty);
                 self.pointees.add(Pointee::Function(candidates))
             }
             // It is private to the callee.
-            Type::Record(record) if self.records[record].members.is_none() => {
-                self.opaque(qualification)
-            }
+            Type::Record(record) if self.records[record].members.is_none() => self.opaque(spelling),
             _ if !self.has_layout(target) => self.untyped(writable),
             Type::Record(record) => {
                 if let Some(&known) = self.known.get(&(record, writable)) {
@@ -280,20 +278,20 @@ impl<'a> PointeeBuilder<'a> {
                 // The links may lead back to this node.
                 let id = self.pointees.add(Pointee::Typed { writable, links: Vec::new() });
                 self.known.insert((record, writable), id);
-                let links = self.links_of_array(target, qualification);
+                let links = self.links_of_array(target, spelling);
                 self.pointees[id] = Pointee::Typed { writable, links };
                 id
             }
             _ => {
-                let links = self.links_of_array(target, qualification);
+                let links = self.links_of_array(target, spelling);
                 self.pointees.add(Pointee::Typed { writable, links })
             }
         }
     }
 
     /// Data that the callee may write, but in which it finds no function of the program.
-    fn opaque(&mut self, qualification: &Qualification) -> PointeeId {
-        let writable = !qualification.top().constant;
+    fn opaque(&mut self, spelling: &Spelling) -> PointeeId {
+        let writable = !spelling.qualifiers().constant;
         self.pointees.add(Pointee::Untyped { writable, has_callbacks: false })
     }
 

@@ -14,7 +14,13 @@ use crate::types::Type;
 /// table of records.
 pub(crate) fn declare<'a>(cx: &mut Analyser<'_, 'a>, union: bool, tag: Option<&'a str>) -> usize {
     let index = cx.records.len();
-    cx.records.push(Record { union, members: None, layout: None });
+    cx.records.push(Record {
+        union,
+        tag: tag.map(Into::into),
+        defined_at: None,
+        members: None,
+        layout: None,
+    });
     cx.declare_tag(tag, Tag::Record(index));
     index
 }
@@ -72,7 +78,13 @@ pub(crate) fn resolve<'a>(cx: &mut Analyser<'_, 'a>, spec: &TypeSpec<'a>) -> Typ
         let attributes = Attributes { union, limit, least: requested.flatten() };
         let layout = lay_out(&mut members, attributes, cx.records, machine);
         let layout = if known { layout } else { None };
-        cx.records[index] = Record { union, members: Some(members), layout };
+        cx.records[index] = Record {
+            union,
+            tag: tag.map(Into::into),
+            defined_at: Some(at),
+            members: Some(members),
+            layout,
+        };
         if let Some(earlier) = earlier.filter(|&earlier| is_repeated(cx.records, earlier, index)) {
             cx.declare_tag(tag, Tag::Record(earlier));
             return Type::Record(earlier);
@@ -96,8 +108,8 @@ fn is_repeated(records: &[Record], earlier: usize, later: usize) -> bool {
     earlier != later
         && (ours.union, ours.layout, these.len()) == (theirs.union, theirs.layout, those.len())
         && these.iter().zip(those).all(|(a, b)| {
-            (&a.name, a.bit, a.width, &a.qualification)
-                == (&b.name, b.bit, b.width, &b.qualification)
+            (&a.name, a.bit, a.width) == (&b.name, b.bit, b.width)
+                && a.spelling.is_qualified_like(&b.spelling)
                 && is_same(&a.ty, &b.ty, (earlier, later))
         })
 }
@@ -110,7 +122,7 @@ fn add_members<'a>(
     members: &mut Vec<Member>,
 ) -> bool {
     let base = cx.spec_type(&field.spec);
-    let qualification = cx.spec_qualification(&field.spec);
+    let spelling = cx.spec_spelling(&field.spec);
     let mut known = field.plain;
     let mut alignas = None;
     for operand in &field.alignas {
@@ -129,7 +141,7 @@ fn add_members<'a>(
             name: None,
             declared_at: None,
             ty: base,
-            qualification,
+            spelling,
             width: None,
             bit: 0,
             packed: false,
@@ -166,7 +178,7 @@ fn add_members<'a>(
             name: declarator.name().map(|(name, _)| name.to_owned()),
             declared_at: declarator.name().map(|(_, (start, _))| start),
             ty,
-            qualification: qualification.clone().derive(declarator),
+            spelling: cx.derived_spelling(spelling.clone(), declarator),
             width: width.map(|bits| bits.unwrap_or(1)),
             bit: 0,
             packed: attribute.packed,

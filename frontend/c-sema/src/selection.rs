@@ -8,7 +8,7 @@ use crate::analyser::Analyser;
 use crate::compatibility::are_compatible;
 use crate::layout::non_atomic;
 use crate::model::{UnitModel, WrittenType};
-use crate::qualifiers::{Qualification, Rank};
+use crate::spelling::{Rank, Spelling};
 use crate::types::Type;
 
 /// The depth of operands up to which ranks are computed, which bounds the recursion.
@@ -42,16 +42,16 @@ fn selected(
     control: ExprRef,
     associations: &[(Option<WrittenType>, ExprRef)],
 ) -> Option<ExprRef> {
-    let WrittenType { ty, qualification: own } = controlling_type(cx, control)?;
+    let WrittenType { ty, spelling: own } = controlling_type(cx, control)?;
     let is_type = cx.ast().controlling_types.contains(&control);
-    let qualifiers = if is_type { own.top() } else { Qualifiers::default() };
+    let qualifiers = if is_type { own.qualifiers() } else { Qualifiers::default() };
     let mut candidates = Vec::new();
     for (written, value) in associations {
         let matches = written.as_ref().and_then(|other| {
-            if other.qualification.top() != qualifiers {
+            if other.spelling.qualifiers() != qualifiers {
                 return Some(false);
             }
-            are_compatible((&ty, &own), (&other.ty, &other.qualification), cx.machine())
+            are_compatible((&ty, &own), (&other.ty, &other.spelling), cx.machine())
         });
         match matches {
             Some(true) => return Some(*value),
@@ -69,12 +69,12 @@ fn selected(
 /// decay.
 fn controlling_type(cx: UnitModel<'_>, control: ExprRef) -> Option<WrittenType> {
     if cx.ast().controlling_types.contains(&control) {
-        let WrittenType { ty, qualification } = cx.written_type(control)?;
+        let WrittenType { ty, spelling } = cx.written_type(control)?;
         // The parser drops `restrict`, which a pointer type would keep here.
         let may_be_restricted = matches!(ty, Type::Pointer(_))
             && (tokenize(cx.text()).iter().any(|token| token.text == "restrict")
                 || ["__restrict", "__restrict__"].iter().any(|word| cx.mentions(control, word)));
-        let written = WrittenType { ty: ty.clone(), qualification: qualification.clone() };
+        let written = WrittenType { ty: ty.clone(), spelling: spelling.clone() };
         return (!may_be_restricted).then_some(written);
     }
     let control = cx.chosen(control);
@@ -82,11 +82,11 @@ fn controlling_type(cx: UnitModel<'_>, control: ExprRef) -> Option<WrittenType> 
         return None;
     }
     let ty = non_atomic(&cx.type_of(control), cx.records()).decayed();
-    let qualification = match ty {
-        Type::Pointer(_) => cx.qualification(control).rvalue(),
-        _ => Qualification::Basic(Qualifiers::default(), rank_of(cx, control, 0)),
+    let spelling = match ty {
+        Type::Pointer(_) => cx.spelling_of(control).rvalue(),
+        _ => Spelling::basic(rank_of(cx, control, 0)),
     };
-    Some(WrittenType { ty, qualification })
+    Some(WrittenType { ty, spelling })
 }
 
 /// The `Rank` of the type of the arithmetic expression `at`, by which `_Generic` tells `long` from
@@ -113,6 +113,6 @@ fn rank_of(cx: UnitModel<'_>, at: ExprRef, depth: u32) -> Option<Rank> {
         | Expr::SizeofValue(_) => Some(Rank::Int),
         Expr::Char(text) if text.starts_with('\'') || text.starts_with("u8") => Some(Rank::Int),
         Expr::Query(Query::Count, _) => Some(Rank::Int),
-        _ => cx.qualification(at).rank(),
+        _ => cx.spelling_of(at).rank(),
     }
 }

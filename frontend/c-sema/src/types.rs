@@ -301,7 +301,7 @@ pub(crate) fn bit_precise(bits: i128, signed: bool, machine: MachineModel) -> Ty
 
 /// The basic type that keywords such as `unsigned long`, `double` or `void` spell, in any order;
 /// `None` for an unknown combination.
-pub fn keyword_type(words: &[&str], machine: MachineModel) -> Option<Type> {
+pub(crate) fn keyword_type(words: &[&str], machine: MachineModel) -> Option<Type> {
     let count = |word: &str| words.iter().filter(|w| **w == word).count();
     let has = |word: &str| count(word) > 0;
     let signed = !has("unsigned");

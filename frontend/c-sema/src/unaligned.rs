@@ -38,7 +38,7 @@ impl<'a> Analyser<'_, 'a> {
         let TypeSpec::Attributed(plain, attribute) = spec.unqualified() else { return None };
         // Other specifiers may declare something, and so must not be resolved twice.
         let is_named = matches!(plain.unqualified(), TypeSpec::Words(_) | TypeSpec::Name(_));
-        if !is_named || self.spec_qualification(spec).top().atomic {
+        if !is_named || self.spec_spelling(spec).qualifiers().atomic {
             return None;
         }
         let (ty, mut others) = (self.spec_type(plain), *attribute);

@@ -102,6 +102,8 @@ facts! {
     UsesStreams,
     /// Sends the bytes of a buffer to where the program may read them again.
     SendsBytes,
+    /// Closes the stream, directory or descriptor that is its only argument.
+    ClosesArgument,
     /// Closes the standard streams without being given them.
     ClosesAllStreams,
     /// Opens a file with the mode in its second argument, which may select an encoding.

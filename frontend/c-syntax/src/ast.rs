@@ -5,6 +5,7 @@
 
 #![expect(missing_docs, reason = "the names are those of the C grammar")]
 
+pub use cfa::types::Qualifiers;
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use crate::annotations::{Annotation, Hook};
@@ -143,16 +144,6 @@ pub enum Designator<'a> {
     Field(&'a str),
     /// `[a]`, or GNU's `[a ... b]`.
     Index(ExprRef, Option<ExprRef>),
-}
-
-/// The type qualifiers (C17 6.7.3) other than `restrict`.
-#[derive(Clone, Copy, PartialEq, Default, Debug)]
-pub struct Qualifiers {
-    pub constant: bool,
-    pub volatile: bool,
-    pub atomic: bool,
-    /// `__flash`, the address space of the program memory of an AVR.
-    pub flash: bool,
 }
 
 /// The alignment that `aligned` or `_Alignas` requests.

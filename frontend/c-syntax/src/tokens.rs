@@ -17,6 +17,26 @@ pub struct Token<'t> {
     pub start: usize,
 }
 
+/// The text of `tokens` on one line, without directives. `replacement` may give other text for the token at
+/// a position.
+pub fn on_one_line<'r>(
+    tokens: &[Token<'_>],
+    replacement: impl Fn(usize) -> Option<&'r str>,
+) -> String {
+    let (mut text, mut last) = (String::new(), None::<&Token<'_>>);
+    for (at, token) in tokens.iter().enumerate().filter(|(_, it)| it.directive().is_none()) {
+        if let Some(before) = last.replace(token)
+            && before.start + before.text.len() < token.start
+            && !matches!(before.text, "(" | "[")
+            && !matches!(token.text, ")" | "]")
+        {
+            text.push(' ');
+        }
+        text += replacement(at).map_or(token.text, |it| it);
+    }
+    text
+}
+
 impl<'t> Token<'t> {
     /// The words of a directive after the `#`, also those in strings, but not those in comments.
     #[inline]

@@ -38,14 +38,10 @@ impl CharacterArrays {
         let mut known = FxHashMap::default();
         for declaration in &checked.declarations {
             if let Some(object) = declaration.object
-                && !matches!(
-                    declaration.ty,
-                    Type::Void | Type::UnsizedArray { .. } | Type::Other(_)
-                )
+                && declaration.ty.is_transparent()
             {
                 all.of_objects.insert(object, arrays_of(module, &declaration.ty, &mut known));
-                if matches!(&declaration.ty, Type::Array(element, _) if matches!(**element, Type::Pointer(_)))
-                {
+                if declaration.ty.element().is_some_and(Type::is_pointer) {
                     all.arrays_of_pointers.insert(object);
                 }
             }
@@ -53,7 +49,7 @@ impl CharacterArrays {
         for record in (0..module.records.len()).map(RecordId) {
             let Some(size) = module.record(record).size else { continue };
             let listed = all.by_size.entry(size).or_default();
-            for array in arrays_of(module, &Type::Record(record), &mut known) {
+            for array in arrays_of_record(module, record, &mut known) {
                 if !listed.contains(&array) {
                     listed.push(array);
                 }
@@ -84,38 +80,38 @@ fn arrays_of(
     ty: &Type,
     known: &mut FxHashMap<RecordId, Vec<CharacterArray>>,
 ) -> Vec<CharacterArray> {
-    match *ty {
-        Type::Array(ref element, length @ 2..) => {
-            let (Some(size), length) = (module.size_of(element), length as i64) else {
-                return Vec::new();
-            };
-            if size == 1 {
-                return vec![CharacterArray { offset: 0, length, stride: 0, count: 1 }];
-            }
-            let single = arrays_of(module, element, known).into_iter().filter(|it| it.count == 1);
-            single
-                .map(|array| CharacterArray { stride: size as i64, count: length, ..array })
-                .collect()
-        }
-        Type::Record(record) if let Some(arrays) = known.get(&record) => arrays.clone(),
-        Type::Record(record) => {
-            let mut arrays = Vec::new();
-            for member in &module.record(record).members {
-                let Some(offset) = member.offset else { continue };
-                let moved =
-                    |it: CharacterArray| CharacterArray { offset: it.offset + offset as i64, ..it };
-                arrays.extend(arrays_of(module, &member.ty, known).into_iter().map(moved));
-            }
-            arrays.truncate(MAX_ARRAYS);
-            known.insert(record, arrays.clone());
-            arrays
-        }
-        Type::Void
-        | Type::Bool
-        | Type::Integer(_)
-        | Type::Pointer(_)
-        | Type::Array(..)
-        | Type::UnsizedArray { .. }
-        | Type::Other(_) => Vec::new(),
+    if let Some(record) = ty.record() {
+        return arrays_of_record(module, record.id, known);
     }
+    let (Some(element), Some(length @ 2..)) = (ty.element(), ty.length()) else {
+        return Vec::new();
+    };
+    let (Some(size), length) = (module.size_of(element), length as i64) else {
+        return Vec::new();
+    };
+    if size == 1 {
+        return vec![CharacterArray { offset: 0, length, stride: 0, count: 1 }];
+    }
+    let single = arrays_of(module, element, known).into_iter().filter(|it| it.count == 1);
+    single.map(|array| CharacterArray { stride: size as i64, count: length, ..array }).collect()
+}
+
+/// Like [`arrays_of`], for a structure or union. `known` has the results so far.
+fn arrays_of_record(
+    module: &Module,
+    record: RecordId,
+    known: &mut FxHashMap<RecordId, Vec<CharacterArray>>,
+) -> Vec<CharacterArray> {
+    if let Some(arrays) = known.get(&record) {
+        return arrays.clone();
+    }
+    let mut arrays = Vec::new();
+    for member in &module.record(record).members {
+        let Some(offset) = member.offset else { continue };
+        let moved = |it: CharacterArray| CharacterArray { offset: it.offset + offset as i64, ..it };
+        arrays.extend(arrays_of(module, &member.ty, known).into_iter().map(moved));
+    }
+    arrays.truncate(MAX_ARRAYS);
+    known.insert(record, arrays.clone());
+    arrays
 }

@@ -6,6 +6,7 @@
 //! it.
 
 use cfa::IntTy;
+use cfa::types::{self, Kind, RecordType, Type};
 use itertools::Itertools;
 
 use super::{Builder, Built, Length, Siblings, spell, storage};
@@ -13,7 +14,6 @@ use crate::listing::{Purpose, Scalar};
 use crate::names::Name;
 use crate::place::Place;
 use crate::roles::{Array, Extent};
-use crate::types::{Kind, Record, Type};
 use crate::unit::{Member, Unit};
 use crate::{Unsupported, declared};
 
@@ -33,7 +33,7 @@ struct Count {
 /// A flexible array member, with the member that is its length.
 struct Flexible<'a> {
     name: &'a str,
-    element: Type<'a>,
+    element: Type,
     /// 1 if the member is declared with one element, as before C99; otherwise 0.
     declared: u32,
     length: Option<usize>,
@@ -42,10 +42,11 @@ struct Flexible<'a> {
 impl<'a> Builder<'_, 'a> {
     /// Emits the declaration of `variable` with an arbitrary non-negative value, which is at most
     /// `max_length` if that bound is set.
-    fn new_length(&mut self, variable: &Place<'a>) -> Result<Length, Unsupported> {
+    fn new_length(&mut self, variable: &Place) -> Result<Length, Unsupported> {
         self.has_lengths = true;
         let variable = &Place { purpose: Purpose::Length, ..variable.clone() };
-        let (name, ty) = (&variable.text, variable.ty.integer().expect("lengths are integers").ty);
+        let (name, ty) =
+            (&variable.text, variable.ty.standard_integer().expect("lengths are integers").ty);
         let (mut chosen, mut most) = (ty, self.bounds.max_length);
         // A narrow choice spares a fuzzer the values that the assumption would discard.
         let is_enough = |narrow: &IntTy| {
@@ -71,7 +72,7 @@ impl<'a> Builder<'_, 'a> {
 
     /// Emits a new `size_t` variable with an arbitrary length, for an `array` whose length no
     /// parameter or member holds.
-    fn any_length(&mut self, array: &Place<'a>) -> Result<Length, Unsupported> {
+    fn any_length(&mut self, array: &Place) -> Result<Length, Unsupported> {
         let name = self.code.fresh(&format!("{}_length", array.stem));
         let (path, ty) = (format!("strlen({})", array.path), Type::size(self.unit.size_type()));
         if let Some(context) = &mut self.context {
@@ -81,7 +82,7 @@ impl<'a> Builder<'_, 'a> {
     }
 
     /// Fills a place that holds a length or points to one.
-    pub(super) fn length(&mut self, place: &Place<'a>) -> Result<Length, Unsupported> {
+    pub(super) fn length(&mut self, place: &Place) -> Result<Length, Unsupported> {
         if let Some(target) = place.ty.target() {
             let cell = self.allocate(place, target, None)?;
             let length = self.length(&cell.target(&target.writable()))?;
@@ -93,20 +94,15 @@ impl<'a> Builder<'_, 'a> {
         }
         let name = self.code.fresh(&place.stem);
         let subject = place.subject.split(" of ").next().unwrap_or_default().to_owned();
-        let variable =
-            Place { width: place.width.clone(), ..Place::variable(&name, &place.ty, subject) };
+        let variable = Place { width: place.width, ..Place::variable(&name, &place.ty, subject) };
         let length = self.new_length(&variable.at_path(&place.path))?;
         self.store(place, &name)?;
         Ok(length)
     }
 
-    pub(super) fn position(
-        &mut self,
-        place: &Place<'a>,
-        length: &Length,
-    ) -> Result<(), Unsupported> {
+    pub(super) fn position(&mut self, place: &Place, length: &Length) -> Result<(), Unsupported> {
         self.value(place)?;
-        let is_signed = place.ty.integer().is_some_and(|integer| integer.ty.signed);
+        let is_signed = place.ty.standard_integer().is_some_and(|integer| integer.ty.signed);
         let least = if is_signed { format!("{} >= 0 && ", place.text) } else { String::new() };
         self.code.assume(format!("{least}{} <= {}", place.text, length.variable));
         self.state(place, &format!("is between 0 and {}", length.subject));
@@ -116,10 +112,10 @@ impl<'a> Builder<'_, 'a> {
     /// Allocates and fills a structure, with room for its flexible array member.
     pub(super) fn allocate_structure(
         &mut self,
-        pointer: &Place<'a>,
-        ty: &Type<'a>,
-        record: Record<'a>,
-    ) -> Result<Place<'a>, Unsupported> {
+        pointer: &Place,
+        ty: &Type,
+        record: &RecordType,
+    ) -> Result<Place, Unsupported> {
         let members = self.unit.members(record);
         let count = members
             .last()
@@ -137,7 +133,7 @@ impl<'a> Builder<'_, 'a> {
         let length = match counter {
             Some((name, ty)) => {
                 let variable = self.code.fresh(&format!("{}_{name}", pointer.stem));
-                let width = at.and_then(|at| members[at].width.clone());
+                let width = at.and_then(|at| members[at].width);
                 self.new_length(&Place {
                     width,
                     ..Place::variable(&variable, ty, format!("'{name}'"))
@@ -171,8 +167,8 @@ impl<'a> Builder<'_, 'a> {
     /// may refer.
     pub(super) fn array(
         &mut self,
-        pointer: &Place<'a>,
-        element: &Type<'a>,
+        pointer: &Place,
+        element: &Type,
         array: &Array,
         siblings: &Siblings,
     ) -> Result<Built, Unsupported> {
@@ -221,12 +217,7 @@ impl<'a> Builder<'_, 'a> {
     }
 
     /// Fills a string whose length is exactly `count`, so that a contract can refer to the length.
-    fn characters(
-        &mut self,
-        string: &Place<'a>,
-        ty: &Type<'a>,
-        count: &str,
-    ) -> Result<(), Unsupported> {
+    fn characters(&mut self, string: &Place, ty: &Type, count: &str) -> Result<(), Unsupported> {
         let index = self.code.open_loop(count);
         let element = string.element(&index, ty);
         // A proof knows more about a variable than about an element of an array.
@@ -242,7 +233,7 @@ impl<'a> Builder<'_, 'a> {
     /// Lets a pointer point into an array or to its end, but not before the earlier such pointers.
     pub(super) fn pointer_within(
         &mut self,
-        pointer: &Place<'a>,
+        pointer: &Place,
         array: &mut Built,
     ) -> Result<(), Unsupported> {
         let room = self.any_length(pointer)?.variable;
@@ -258,8 +249,8 @@ impl<'a> Builder<'_, 'a> {
     /// the user. Emits the assumptions that keep the size in bytes from wrapping around.
     fn count(
         &mut self,
-        pointer: &Place<'a>,
-        element: &Type<'a>,
+        pointer: &Place,
+        element: &Type,
         array: &Array,
         siblings: &Siblings,
     ) -> Result<Count, Unsupported> {
@@ -318,7 +309,7 @@ fn flexible<'a>(
     let (last, others) = members.split_last()?;
     let Kind::Array(element, declared) = &last.ty.kind else { return None };
     let is_length = |member: &Member<'_>| {
-        member.ty.integer().is_some()
+        member.ty.standard_integer().is_some()
             && member.width.is_none()
             && member.name.is_some_and(|name| Name::new(name).is_length())
     };
@@ -327,11 +318,11 @@ fn flexible<'a>(
     let length = stated.or_else(|| others.iter().positions(is_length).max_by_key(is_capacity));
     let is_flexible =
         |count| last.declared_at.is_some_and(|at| unit.model.is_flexible_length(at, count));
-    let declared = match declared.as_deref() {
-        None => 0,
-        Some("0") if is_flexible(0) => 0,
-        Some("1") if length.is_some() && is_flexible(1) => 1,
-        Some(_) => return None,
+    let declared = match declared {
+        types::Length::Unspecified => 0,
+        types::Length::Constant(0) if is_flexible(0) => 0,
+        types::Length::Constant(1) if length.is_some() && is_flexible(1) => 1,
+        _ => return None,
     };
     Some(Flexible { name: last.name?, element: Type::clone(element), declared, length })
 }

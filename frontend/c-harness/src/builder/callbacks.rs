@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The functions that are passed for function pointers.
 
+use cfa::types::{Function, Kind, Type};
 use itertools::Itertools;
 
 use super::{Builder, unnamed};
@@ -8,7 +9,6 @@ use crate::Unsupported;
 use crate::listing::Purpose;
 use crate::names::HeapFunction;
 use crate::place::Place;
-use crate::types::{Function, Kind, Type};
 
 /// The name of a stub's parameter at a position.
 fn parameter(at: usize) -> String {
@@ -17,9 +17,10 @@ fn parameter(at: usize) -> String {
 
 /// The call of the C library that does the job of the callback `name`, if that manages memory.
 /// If `is_context_last`, the first pointer is the memory, and otherwise the last.
-fn heap_call(name: &str, function: &Function<'_>, is_context_last: bool) -> Option<String> {
-    let integers = Vec::from_iter(function.params.iter().positions(|it| it.integer().is_some()));
-    let is_size = |&at: &usize| function.params[at].integer().is_some_and(|it| it.is_size);
+fn heap_call(name: &str, function: &Function, is_context_last: bool) -> Option<String> {
+    let integers =
+        Vec::from_iter(function.params.iter().positions(|it| it.standard_integer().is_some()));
+    let is_size = |&at: &usize| function.params[at].standard_integer().is_some_and(|it| it.is_size);
     let has_sizes = integers.iter().any(is_size);
     let sizes = integers.iter().copied().filter(|at| is_size(at) || !has_sizes);
     let sizes = Vec::from_iter(sizes.map(parameter));
@@ -43,10 +44,9 @@ fn heap_call(name: &str, function: &Function<'_>, is_context_last: bool) -> Opti
 }
 
 /// Whether a driver can stand in for the callback `name`. It cannot deliver pointers, other than new memory.
-pub(crate) fn can_stub(name: &str, function: &Function<'_>) -> bool {
-    let receives_pointer = |ty: &Type<'_>| {
-        ty.target().is_some_and(|it| it.target().is_some() && !it.qualifiers.constant)
-    };
+pub(crate) fn can_stub(name: &str, function: &Function) -> bool {
+    let receives_pointer =
+        |ty: &Type| ty.target().is_some_and(|it| it.target().is_some() && !it.qualifiers.constant);
     let has_plain_result =
         function.result.is_number() || matches!(function.result.kind, Kind::Void);
     heap_call(name, function, false).is_some()
@@ -54,9 +54,9 @@ pub(crate) fn can_stub(name: &str, function: &Function<'_>) -> bool {
 }
 
 /// The position of the parameter that counts the bytes of the parameter `at`.
-fn length_of(function: &Function<'_>, at: usize) -> Option<usize> {
+fn length_of(function: &Function, at: usize) -> Option<usize> {
     let target = function.params[at].target().filter(|target| target.is_byte())?;
-    let integer = function.params.get(at + 1)?.integer()?;
+    let integer = function.params.get(at + 1)?.standard_integer()?;
     (integer.is_size || target.is_number() && integer.ty.bits > 8).then_some(at + 1)
 }
 
@@ -64,8 +64,8 @@ impl<'a> Builder<'_, 'a> {
     /// Lets a function pointer point to a stub.
     pub(super) fn callback(
         &mut self,
-        place: &Place<'a>,
-        function: &Function<'a>,
+        place: &Place,
+        function: &Function,
     ) -> Result<(), Unsupported> {
         let key = format!("{} {}", self.code.function, place.subject);
         if let Some(name) = self.stubs.get(&key).cloned() {
@@ -90,11 +90,7 @@ impl<'a> Builder<'_, 'a> {
 
     /// Emits the body of a driver's allocator or deallocator, and returns what it does. `None` for
     /// any other callback.
-    fn manage_memory(
-        &mut self,
-        place: &Place<'a>,
-        function: &Function<'a>,
-    ) -> Option<&'static str> {
+    fn manage_memory(&mut self, place: &Place, function: &Function) -> Option<&'static str> {
         let is_member = !place.is_new;
         let context = self.context.as_mut()?;
         let frees = context.callbacks_free || is_member;
@@ -118,7 +114,7 @@ impl<'a> Builder<'_, 'a> {
 
     /// Emits a read of the last byte of each buffer, and of the first byte of each other input.
     /// Returns whether there is any.
-    fn read_arguments(&mut self, place: &Place<'a>, function: &Function<'a>) -> bool {
+    fn read_arguments(&mut self, place: &Place, function: &Function) -> bool {
         let mut has_read = false;
         for (at, ty) in function.params.iter().enumerate() {
             let (Some(target), pointer) = (ty.target(), parameter(at)) else { continue };
@@ -139,8 +135,8 @@ impl<'a> Builder<'_, 'a> {
     /// Emits the `return` of a stub, and returns the end of the sentence that describes the stub.
     fn return_any(
         &mut self,
-        place: &Place<'a>,
-        function: &Function<'a>,
+        place: &Place,
+        function: &Function,
     ) -> Result<&'static str, Unsupported> {
         match function.result.kind {
             Kind::Void => return Ok(""),

@@ -3,6 +3,8 @@
 
 use std::collections::BTreeMap;
 
+use cfa::types::Type;
+
 use super::Builder;
 use crate::Unsupported;
 use crate::code::substitute;
@@ -10,7 +12,6 @@ use crate::library::Answered;
 use crate::listing::{LineKind, Purpose, Scalar};
 use crate::place::{Place, root};
 use crate::roles::{Array, Extent, Role};
-use crate::types::Type;
 
 /// The number of elements that a trial allocates for an array, to see how many the library uses.
 pub(crate) const TRIAL_ROOM: u64 = 1 << 14;
@@ -67,7 +68,7 @@ impl<'a> Builder<'_, 'a> {
     }
 
     /// The role of a member, whose size a contract may state.
-    pub(super) fn stated(&self, place: &Place<'a>, guessed: &Role) -> Role {
+    pub(super) fn stated(&self, place: &Place, guessed: &Role) -> Role {
         match self.context.as_ref().and_then(|context| context.sizes.get(&place.path)) {
             Some(size) if !place.is_new => {
                 Role::Array(Array { extent: Extent::Declared(size.clone()), is_terminated: false })
@@ -77,7 +78,7 @@ impl<'a> Builder<'_, 'a> {
     }
 
     /// Gives a pointer the value that a contract states. Returns whether there is one.
-    pub(super) fn fill_as_stated(&mut self, place: &Place<'a>) -> Result<bool, Unsupported> {
+    pub(super) fn fill_as_stated(&mut self, place: &Place) -> Result<bool, Unsupported> {
         let stated = self.context.as_ref().and_then(|it| it.values.get(&place.path));
         let Some(value) = stated.filter(|_| place.ty.target().is_some()).cloned() else {
             return Ok(false);
@@ -87,7 +88,7 @@ impl<'a> Builder<'_, 'a> {
     }
 
     /// Notes that the driver has to pass `pointer`, of which `variable` is a copy, to `function`.
-    pub(super) fn release_later(&mut self, function: &str, pointer: &Place<'a>, variable: &str) {
+    pub(super) fn release_later(&mut self, function: &str, pointer: &Place, variable: &str) {
         let statement = match &self.code.loop_heads()[..] {
             [] => format!("{function}({variable});"),
             heads => format!("{} {function}((void *){});", heads.join(" "), pointer.text),
@@ -98,7 +99,7 @@ impl<'a> Builder<'_, 'a> {
     }
 
     /// Fills a pointer that the library seems only to store, compare or pass on.
-    pub(super) fn item(&mut self, place: &Place<'a>) -> Result<(), Unsupported> {
+    pub(super) fn item(&mut self, place: &Place) -> Result<(), Unsupported> {
         if self.is_trial() && place.is_new {
             return self.allocate(place, &Type::byte(), None).map(drop);
         }

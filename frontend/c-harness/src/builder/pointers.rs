@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Pointers to single objects, and to what is unknown.
 
+use cfa::types::{Kind, RecordType, Type};
+
 use super::{Builder, TRIAL_ROOM, spell, storage};
 use crate::Unsupported;
 use crate::listing::LineKind;
 use crate::place::Place;
-use crate::types::{Kind, Record, Type};
 use crate::unit::Member;
 
 /// The most allocation sites of a harness.
@@ -16,10 +17,10 @@ impl<'a> Builder<'_, 'a> {
     /// variable that points to the object, which [`Builder::publish`] later stores in `pointer`.
     pub(super) fn allocate(
         &mut self,
-        pointer: &Place<'a>,
-        element: &Type<'a>,
+        pointer: &Place,
+        element: &Type,
         size: Option<String>,
-    ) -> Result<Place<'a>, Unsupported> {
+    ) -> Result<Place, Unsupported> {
         if self.objects == MAX_OBJECTS {
             let depth = self.max_depth;
             return Err(Unsupported(format!(
@@ -45,16 +46,12 @@ impl<'a> Builder<'_, 'a> {
         Ok(variable)
     }
 
-    pub(super) fn publish(
-        &mut self,
-        pointer: &Place<'a>,
-        variable: &Place<'a>,
-    ) -> Result<(), Unsupported> {
+    pub(super) fn publish(&mut self, pointer: &Place, variable: &Place) -> Result<(), Unsupported> {
         if pointer.is_new { Ok(()) } else { self.store(pointer, &variable.text) }
     }
 
     /// Copies a variable to static storage if what it points to would otherwise count as leaked.
-    pub(crate) fn keep(&mut self, variable: &Place<'a>) -> Result<(), Unsupported> {
+    pub(crate) fn keep(&mut self, variable: &Place) -> Result<(), Unsupported> {
         if self.bounds.keeps_objects {
             let name = self.code.fresh(&format!("kept_{}", variable.stem));
             self.code.line(format!("static {};", spell(&variable.ty.writable(), &name, variable)?));
@@ -65,11 +62,11 @@ impl<'a> Builder<'_, 'a> {
 
     /// Emits code that allocates and fills one object of type `ty`, and stores its address in
     /// `pointer`.
-    pub(super) fn object(&mut self, pointer: &Place<'a>, ty: &Type<'a>) -> Result<(), Unsupported> {
+    pub(super) fn object(&mut self, pointer: &Place, ty: &Type) -> Result<(), Unsupported> {
         let ty = &ty.writable();
         let is_structure = matches!(ty.kind, Kind::Record(_));
         self.depth += u32::from(is_structure);
-        let variable = match ty.kind {
+        let variable = match &ty.kind {
             Kind::Record(record) if !record.is_union => {
                 self.allocate_structure(pointer, ty, record)?
             }
@@ -89,17 +86,17 @@ impl<'a> Builder<'_, 'a> {
 
     /// Whether `record` is a recursive structure, such as a list node: it is already being filled,
     /// or has a member that points to its own type.
-    pub(super) fn is_recursive(&self, record: Record<'a>) -> bool {
+    pub(super) fn is_recursive(&self, record: &RecordType) -> bool {
         let links_back = |member: &Member<'a>| {
             let target = member.ty.target().map(|target| &target.kind);
-            matches!(target, Some(Kind::Record(other)) if other.at == record.at)
+            matches!(target, Some(Kind::Record(other)) if other.id == record.id)
         };
-        self.records.contains(&record.at) || self.unit.members(record).iter().any(links_back)
+        self.records.contains(&record.id) || self.unit.members(record).iter().any(links_back)
     }
 
     /// Emits code that sets `place`, a pointer to a node of a recursive data structure, to null or
     /// to a new node of type `ty`. At the maximum depth, the pointer is always null.
-    pub(super) fn link(&mut self, place: &Place<'a>, ty: &Type<'a>) -> Result<(), Unsupported> {
+    pub(super) fn link(&mut self, place: &Place, ty: &Type) -> Result<(), Unsupported> {
         let (name, most) = (spell(&ty.writable(), "", place)?, self.max_depth);
         self.state(
             place,
@@ -117,7 +114,7 @@ impl<'a> Builder<'_, 'a> {
 
     /// Emits code that nondeterministically overwrites the already filled pointer `place` with
     /// null.
-    pub(super) fn or_null(&mut self, place: &Place<'a>) -> Result<(), Unsupported> {
+    pub(super) fn or_null(&mut self, place: &Place) -> Result<(), Unsupported> {
         self.state(place, "may also be null");
         let choice = self.code.nondet("bool", "_Bool");
         self.code.open(&format!("if ({choice})"));
@@ -129,7 +126,7 @@ impl<'a> Builder<'_, 'a> {
     /// Emits code that sets `place` to an arbitrary non-null pointer from outside the program: a
     /// proof covers any target, and no counterexample may access the target. `when` is a phrase
     /// that qualifies the assumption shown to the user.
-    pub(super) fn opaque(&mut self, place: &Place<'a>, when: &str) -> Result<(), Unsupported> {
+    pub(super) fn opaque(&mut self, place: &Place, when: &str) -> Result<(), Unsupported> {
         self.state(place, &format!("{when}is not null; accesses through it are not decided"));
         let value = self.code.nondet("pointer", "void *");
         self.store(place, &value)?;
@@ -137,11 +134,11 @@ impl<'a> Builder<'_, 'a> {
         Ok(())
     }
 
-    pub(super) fn beyond_depth(&mut self, place: &Place<'a>) -> Result<(), Unsupported> {
+    pub(super) fn beyond_depth(&mut self, place: &Place) -> Result<(), Unsupported> {
         self.opaque(place, &format!("at the end of a chain of {} structures ", self.max_depth))
     }
 
-    pub(super) fn stream(&mut self, place: &Place<'a>) -> Result<(), Unsupported> {
+    pub(super) fn stream(&mut self, place: &Place) -> Result<(), Unsupported> {
         self.state(place, "is an open file");
         self.code.import("fopen", "FILE *fopen(const char *, const char *)");
         self.store(place, r#"fopen("input", "r+")"#)?;

@@ -13,6 +13,7 @@ use c_syntax::ast::{Binary, Expr, ExprRef, Unary};
 use c_syntax::contracts::{Clause, ClauseKind, Owner};
 use c_syntax::tokens::tokenize;
 use cfa::Span;
+use cfa::types::Type;
 use itertools::Itertools;
 
 use super::calls::{Call, Lifetime};
@@ -23,7 +24,6 @@ use super::protocol::Protocol;
 use super::status::Failure;
 use crate::code::mentions;
 use crate::place::root;
-use crate::types::Type;
 use crate::unit::{Renaming, Unit};
 
 /// The end of the name of a file of answers.

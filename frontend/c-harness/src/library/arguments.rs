@@ -9,6 +9,8 @@ mod sizes;
 
 use std::collections::BTreeSet;
 
+use cfa::types::{Kind, Type};
+
 use super::calls::{Argument, Built, Call, Lifetime, Outcome};
 use super::effects::{Origin, Use};
 use super::handles::{Creation, Handle, Memory};
@@ -20,7 +22,8 @@ use super::{records, words};
 use crate::builder::can_stub;
 use crate::names::{HeapFunction, Name};
 use crate::roles::Role;
-use crate::types::{Kind, Type};
+
+const TOO_MANY_OBJECTS: &str = "it takes more than two objects";
 
 /// What the calls on one type of objects, or those without an object, have in common.
 pub(super) struct Context<'c, 'a> {
@@ -150,12 +153,20 @@ impl<'a> Planner<'_, 'a> {
         uses.iter().any(|usage| self.uses[at].contains(usage))
     }
 
-    fn is_handle(&self, ty: &Type<'_>) -> bool {
+    fn is_handle(&self, ty: &Type) -> bool {
         self.context.handle.is_some_and(|handle| handle.is(ty))
     }
 
     fn argument(&self, at: usize) -> Result<Argument<'a>, String> {
         let Parameter { name, ty, .. } = &self.function.params[at];
+        let copies = self.context.handle.map(|it| it.copies(self.function)).unwrap_or_default();
+        if let Some(rank) = copies.iter().position(|&it| it == at) {
+            return match rank {
+                0 => Ok(Argument::Object),
+                1 => Ok(Argument::SecondObject),
+                _ => Err(TOO_MANY_OBJECTS.into()),
+            };
+        }
         if self.object == Some(at) || self.is_handle(ty) {
             return self.object_argument(at);
         }
@@ -218,7 +229,7 @@ impl<'a> Planner<'_, 'a> {
     }
 
     /// Whether valid values of the type `target`, to which `pointer` points, come from the library.
-    fn is_made_by_library(&self, target: &Type<'a>, pointer: &Type<'a>) -> bool {
+    fn is_made_by_library(&self, target: &Type, pointer: &Type) -> bool {
         let mut handles = self.context.library.handles.iter();
         handles.any(|handle| {
             // Any bytes are a valid union or array of numbers, whoever else may set them.
@@ -228,13 +239,13 @@ impl<'a> Planner<'_, 'a> {
         })
     }
 
-    fn can_fill(&self, ty: &Type<'a>) -> bool {
+    fn can_fill(&self, ty: &Type) -> bool {
         records::can_fill(self.context.library.interface, self.function.unit, ty)
             && !self.is_made_by_library(ty, &ty.pointer())
     }
 
     /// A function that needs at most the object to make a structure, as for default settings.
-    fn producer(&self, structure: &Type<'a>) -> Option<&'a Function<'a>> {
+    fn producer(&self, structure: &Type) -> Option<&'a Function<'a>> {
         let handle = self.context.library.handles.iter().find(|it| it.is(&structure.pointer()))?;
         let has_object = self.object.is_some() && !self.is_constructor;
         let is_simple = |(function, creation): &(&Function<'a>, Creation)| match (
@@ -250,7 +261,14 @@ impl<'a> Planner<'_, 'a> {
     }
 
     fn cannot_build(&self, at: usize) -> String {
-        let ty = self.function.params[at].ty.declare("").unwrap_or_default();
+        let ty = &self.function.params[at].ty;
+        let is_managed = ty.record().is_some() && self.is_made_by_library(ty, &ty.pointer());
+        let ty = ty.declare("").unwrap_or_default();
+        if is_managed {
+            return format!(
+                "it takes a '{ty}' by value, and it is unclear who owns its members afterwards"
+            );
+        }
         format!("it is unclear how to get a valid '{ty}' for it")
     }
 
@@ -267,7 +285,7 @@ impl<'a> Planner<'_, 'a> {
         {
             Err("it takes an array of objects".into())
         } else if objects > 2 {
-            Err("it takes more than two objects".into())
+            Err(TOO_MANY_OBJECTS.into())
         } else if objects > 1 && function.uses(at, Use::Kept) {
             Err("it links one object to another".into())
         } else if is_first {

@@ -89,8 +89,8 @@ fn aliases<'a>(unit: &Unit<'a>, body: StmtRef) -> Renaming<'a> {
     for &stmt in stmts {
         let Stmt::Decl(decl) = unit.ast.stmt(stmt) else { continue };
         for (declarator, value, _) in &decl.items {
-            let ty = unit.resolve(&decl.spec, declarator, &Renaming::new());
             if decl.storage == Storage::None
+                && let Some(ty) = unit.type_of(declarator)
                 && (ty.is_number() || ty.target().is_some())
                 && let (Some((name, _)), Some(value)) = (declarator.name(), *value)
                 && let (Some(cast), Some(id)) = (ty.declare(""), unit.model.declared_by(declarator))

@@ -48,7 +48,7 @@ fn lifecycle(lifecycle: &Lifecycle<'_>) -> String {
     let phases = &lifecycle.phases;
     let mut steps = Vec::from_iter(lifecycle.starts_zeroed().then(|| "zeroed".to_owned()));
     if let Some(set) = lifecycle.members.as_ref().filter(|it| !it.settings.is_empty()) {
-        let members = set.unit.members(set.record);
+        let members = set.unit.members(&set.record);
         let mut settings = set.settings.iter().filter_map(|&at| members[at].name);
         steps.push(format!("any {}", settings.join(", ")));
     }

@@ -13,7 +13,7 @@ mod scan;
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
-use c_syntax::ast::{Declarator, ExprRef, Item, Range, StmtRef, Storage, TypeSpec};
+use c_syntax::ast::{Declarator, Expr, ExprRef, Item, Range, StmtRef, Storage};
 
 use super::status::Failure;
 use crate::unit::Unit;
@@ -60,6 +60,13 @@ pub(super) enum Use<'a> {
     Freed,
     /// The pointer is given to a function pointer that is named like `free`.
     FreedByCallback,
+    /// The pointer is given to any function pointer.
+    GivenToCallback,
+    /// The pointer is given to a function pointer in a member, which the library sets to a function that
+    /// releases some member, as in `file->close(file)`.
+    GivenToReleaser,
+    /// The stream or descriptor is closed.
+    Closed,
     /// Something is stored in the cell.
     Assigned,
     /// A new object is stored in the target, or in the cell.
@@ -95,6 +102,9 @@ impl<'a> Cell<'a> {
     }
 }
 
+/// The uses that release a resource.
+pub(super) const RELEASES: &[Use<'_>] = &[Use::Freed, Use::FreedByCallback, Use::Closed];
+
 /// The summary of a function, including its callees.
 #[derive(Default)]
 pub(super) struct Effects<'a> {
@@ -127,6 +137,12 @@ impl<'a> Effects<'a> {
         self.uses.keys().filter(|&&it| matches!(it, Origin::Cell(_)) && self.frees(it)).count()
     }
 
+    /// Whether the value of some member or global variable has one of the `uses`.
+    pub(super) fn uses_some_cell(&self, uses: &[Use<'a>]) -> bool {
+        let mut cells = self.uses.keys().filter(|it| matches!(it, Origin::Cell(_)));
+        cells.any(|&cell| uses.iter().any(|&usage| self.has(cell, usage)))
+    }
+
     pub(super) fn returns_allocation(&self) -> bool {
         self.result.iter().any(|origin| matches!(origin, Origin::Allocation(_)))
     }
@@ -144,7 +160,6 @@ impl<'a> Effects<'a> {
 pub(super) struct Definition<'a> {
     pub(super) name: &'a str,
     pub(super) unit: usize,
-    pub(super) spec: &'a TypeSpec<'a>,
     pub(super) declarator: &'a Declarator<'a>,
     pub(super) body: StmtRef,
     pub(super) is_static: bool,
@@ -189,6 +204,8 @@ pub(super) struct Analysis<'a> {
     definitions: BTreeMap<&'a str, Vec<Definition<'a>>>,
     /// The summaries by unit and name.
     summaries: BTreeMap<(usize, &'a str), Rc<Effects<'a>>>,
+    /// The results of [`Self::holds_releaser`].
+    releasers: BTreeMap<&'a str, bool>,
 }
 
 impl<'a> Analysis<'a> {
@@ -196,16 +213,16 @@ impl<'a> Analysis<'a> {
         let mut definitions = BTreeMap::<_, Vec<_>>::new();
         for (unit, Unit { ast, .. }) in units.iter().enumerate() {
             for item in &ast.items {
-                if let Item::Function { storage, spec, declarator, body, .. } = item
+                if let Item::Function { storage, declarator, body, .. } = item
                     && let Some((name, _)) = declarator.name()
                 {
                     let is_static = *storage == Storage::Static;
-                    let found = Definition { name, unit, spec, declarator, body: *body, is_static };
+                    let found = Definition { name, unit, declarator, body: *body, is_static };
                     definitions.entry(name).or_default().push(found);
                 }
             }
         }
-        Self { units, definitions, summaries: BTreeMap::new() }
+        Self { units, definitions, summaries: BTreeMap::new(), releasers: BTreeMap::new() }
     }
 
     /// The function that `name` denotes in the unit with the index `unit`.
@@ -213,6 +230,33 @@ impl<'a> Analysis<'a> {
         let all = self.definitions.get(name)?;
         let own = all.iter().find(|it| it.unit == unit);
         own.or_else(|| all.iter().find(|it| !it.is_static)).copied()
+    }
+
+    /// The functions that the code assigns to a `member` of any structure, as in `file->close = close_file`.
+    fn assigned_to(&self, member: &str) -> Vec<Definition<'a>> {
+        let mut found = Vec::new();
+        for (unit, Unit { ast, .. }) in self.units.iter().enumerate() {
+            for (expr, _) in &ast.exprs {
+                if let Expr::Assign(None, target, value) = *expr
+                    && matches!(*ast.expr(target), Expr::Member { field, .. } if field == member)
+                    && let Expr::Ident(name) = *ast.expr(value)
+                {
+                    found.extend(self.definition(unit, name));
+                }
+            }
+        }
+        found
+    }
+
+    /// Whether the library sets a `member` to a function that releases the value of some member.
+    fn holds_releaser(&mut self, member: &'a str) -> bool {
+        if let Some(&known) = self.releasers.get(member) {
+            return known;
+        }
+        let functions = self.assigned_to(member);
+        let result = functions.into_iter().any(|it| self.effects(it).uses_some_cell(RELEASES));
+        self.releasers.insert(member, result);
+        result
     }
 
     pub(super) fn effects(&mut self, function: Definition<'a>) -> Rc<Effects<'a>> {

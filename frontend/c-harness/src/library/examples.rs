@@ -62,7 +62,7 @@ pub(super) fn learn(
                 examples.rooms.entry(param.name.into()).or_default().insert(argument.room);
             }
             let object = handles.iter().filter_map(|handle| handle.position(function)).min();
-            if let Some(object) = object.map(|at| &arguments[at]).filter(|it| it.room > 0) {
+            if let Some(object) = object.and_then(|at| arguments.get(at)).filter(|it| it.room > 0) {
                 let history = histories.entry(object.bits).or_default();
                 let predecessors = examples.predecessors.get_or_insert_with(|| history.clone());
                 predecessors.retain(|earlier| history.contains(earlier));

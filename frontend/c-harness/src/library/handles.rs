@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The types of the objects that a library manages, and the functions that create and destroy them.
 
+use cfa::types::{Kind, Type};
 use itertools::Itertools;
 
-use super::effects::{Origin, Use};
+use super::effects::{Origin, RELEASES, Use};
 use super::interface::Function;
 use super::knowledge::Knowledge;
 use super::records;
 use super::words;
 use crate::names::Name;
-use crate::types::{Kind, Type};
 
 /// How a constructor delivers its object. A number is the position of a parameter.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -42,7 +42,7 @@ impl Creation {
 
 /// A pointer type by which callers refer to the objects of a library.
 pub(super) struct Handle<'a> {
-    pub(super) ty: Type<'a>,
+    pub(super) ty: Type,
     /// The functions that take or return the type.
     pub(super) family: Vec<&'a Function<'a>>,
     knowledge: &'a Knowledge,
@@ -73,7 +73,7 @@ impl<'a> Handle<'a> {
         handles
     }
 
-    fn new(ty: &Type<'a>, functions: &'a [Function<'a>], knowledge: &'a Knowledge) -> Self {
+    fn new(ty: &Type, functions: &'a [Function<'a>], knowledge: &'a Knowledge) -> Self {
         let ty = match ty.target() {
             Some(target) if target.qualifiers.constant && is_structure_pointer(ty) => {
                 target.writable().pointer()
@@ -91,7 +91,7 @@ impl<'a> Handle<'a> {
     }
 
     /// Whether `ty` is this type, in any unit and with any qualifiers.
-    pub(super) fn is(&self, ty: &Type<'_>) -> bool {
+    pub(super) fn is(&self, ty: &Type) -> bool {
         let (Some(own), Some(other)) = (self.ty.target(), ty.target()) else { return false };
         let has_same_tag = match (&own.kind, &other.kind) {
             (Kind::Record(own), Kind::Record(other)) => own.tag.is_some() && own.tag == other.tag,
@@ -103,19 +103,38 @@ impl<'a> Handle<'a> {
     }
 
     /// Whether `ty` is a pointer to this type.
-    pub(super) fn is_target_of(&self, ty: &Type<'_>) -> bool {
+    pub(super) fn is_target_of(&self, ty: &Type) -> bool {
         ty.target().is_some_and(|target| self.is(target))
     }
 
-    /// The position of the first parameter that is a handle or a pointer to one.
+    /// The position of the first parameter that is a handle or a pointer to one, or else a copy of the object.
     pub(super) fn position(&self, function: &Function<'_>) -> Option<usize> {
+        self.position_of_pointer(function).or_else(|| self.copies(function).first().copied())
+    }
+
+    fn position_of_pointer(&self, function: &Function<'_>) -> Option<usize> {
         function.params.iter().position(|it| self.is(&it.ty) || self.is_target_of(&it.ty))
+    }
+
+    /// The positions at which `function` only looks at objects that it takes by value, as in
+    /// `int compare(version a, version b)`. A copy shares the buffers of its original, so a function
+    /// has no such positions if it may free or keep them.
+    pub(super) fn copies(&self, function: &Function<'_>) -> Vec<usize> {
+        let is_structure = |ty: &Type| ty.record().is_some() && self.is(&ty.pointer());
+        let positions = function.params.iter().positions(|it| is_structure(&it.ty)).collect_vec();
+        let only_looks = self.position_of_pointer(function).is_none()
+            && !self.is(&function.result)
+            && !is_structure(&function.result)
+            && !function.effects.uses_some_cell(RELEASES)
+            && !function.effects.uses_some_cell(&[Use::Kept, Use::GivenToCallback])
+            && positions.iter().all(|&at| !function.uses(at, Use::Kept));
+        if only_looks { positions } else { Vec::new() }
     }
 
     /// The type as users call it: `struct ring` for `struct ring *`.
     pub(super) fn name(&self) -> String {
         let of_target = self.ty.target().and_then(|target| target.name.clone());
-        self.ty.name.clone().or(of_target).unwrap_or_default()
+        self.ty.name.clone().or(of_target).unwrap_or_default().to_string()
     }
 
     /// The name that most functions give to the handle.
@@ -131,7 +150,7 @@ impl<'a> Handle<'a> {
         let Some(Type { kind: Kind::Record(record), name: Some(_), .. }) = self.ty.target() else {
             return false;
         };
-        let members = self.family[0].unit.members(*record);
+        let members = self.family[0].unit.members(record);
         let is_flexible =
             self.ty.target().is_some_and(|it| records::is_flexible(self.family[0].unit, it));
         !is_flexible && !members.iter().any(|it| self.is(&it.ty))
@@ -207,8 +226,9 @@ impl<'a> Handle<'a> {
         let others = self.family.iter().filter(|it| it.name != function.name);
         let examples = others.map(|it| &self.knowledge.of(it.name).examples);
         let called = Vec::from_iter(examples.filter(|it| it.predecessors.is_some()));
-        let takes_object =
-            |it: &&Function<'a>| self.position(it).is_some_and(|at| self.is(&it.params[at].ty));
+        let takes_object = |it: &&Function<'a>| {
+            self.position(it).is_some_and(|at| !self.is_target_of(&it.params[at].ty))
+        };
         !called.is_empty()
             && called.iter().all(|it| it.always_follow(function.name))
             && self.family.iter().all(takes_object)
@@ -243,10 +263,10 @@ impl<'a> Handle<'a> {
     pub(super) fn is_finalised_by(&self, function: &Function<'a>) -> bool {
         let Some(at) = self.position(function) else { return false };
         let frees_parts = function.effects.frees(Origin::Inside(at));
+        let may_change = function.changes(at) || function.uses(at, Use::GivenToReleaser);
         let destroys = function.is_named(words::DESTROYING)
             && !function.is_named(words::ENDS)
-            && (frees_parts
-                || function.changes(at) && Name::new(function.name).ends_with(words::DESTROYING))
+            && (frees_parts || may_change && Name::new(function.name).ends_with(words::DESTROYING))
             && self.takes_only_object(function);
         let leaves_dangling_pointers = frees_parts && !function.changes(at);
         let finishes = function.is_named(words::FINISHING) && function.changes(at);
@@ -311,6 +331,6 @@ fn is_variant<'a>(function: &Function<'a>, constructor: &Function<'a>, creation:
         && function.effects.callees.contains(constructor.name)
 }
 
-fn is_structure_pointer(ty: &Type<'_>) -> bool {
+fn is_structure_pointer(ty: &Type) -> bool {
     ty.target().is_some_and(|target| matches!(target.kind, Kind::Record(_) | Kind::Incomplete))
 }

@@ -6,20 +6,20 @@ use std::rc::Rc;
 
 use c_sema::model::DeclarationKind;
 use c_syntax::annotations::Annotation;
-use c_syntax::ast::{Item, Storage};
+use c_syntax::ast::Storage;
 use cfa::location::LineTable;
+use cfa::types::{Kind, RecordType, Type};
 use itertools::Itertools;
 
 use super::conditions::{self, Condition};
 use super::effects::{Analysis, Definition, Effects, Origin, Use};
 use super::{LeftOut, Public};
 use crate::names::Name;
-use crate::types::{Kind, Record, Type};
-use crate::unit::{Renaming, Unit};
+use crate::unit::Unit;
 
 pub(super) struct Parameter<'a> {
     pub(super) name: &'a str,
-    pub(super) ty: Type<'a>,
+    pub(super) ty: Type,
     /// The text of the length, if the parameter is declared as an array with one.
     pub(super) declared_length: Option<String>,
 }
@@ -30,7 +30,7 @@ pub(super) struct Function<'a> {
     /// The unit with the definition.
     pub(super) unit: &'a Unit<'a>,
     pub(super) params: Vec<Parameter<'a>>,
-    pub(super) result: Type<'a>,
+    pub(super) result: Type,
     pub(super) effects: Rc<Effects<'a>>,
     pub(super) preconditions: Vec<Condition>,
 }
@@ -42,8 +42,7 @@ impl<'a> Function<'a> {
         definition: Definition<'a>,
         analysis: &mut Analysis<'a>,
     ) -> Result<Self, String> {
-        let ty = unit.resolve(definition.spec, definition.declarator, &Renaming::new());
-        let Kind::Function(signature) = ty.kind else { return Err("its type is unknown".into()) };
+        let signature = unit.signature(definition.declarator).ok_or("its type is unknown")?;
         if signature.is_variadic && !signature.params.is_empty()
             || signature.params.iter().any(|ty| matches!(ty.kind, Kind::VaList))
         {
@@ -52,12 +51,11 @@ impl<'a> Function<'a> {
         if unit.is_noreturn(definition.name) {
             return Err("it does not return".into());
         }
-        let length = |ty: &Type<'_>| {
-            if let Kind::Array(_, length) = &ty.kind { length.clone() } else { None }
+        let length = |ty: &Type| {
+            if let Kind::Array(_, length) = &ty.kind { length.text() } else { None }
         };
-        let literal_length =
-            |ty: &Type<'_>| length(ty).filter(|it| !it.contains(char::is_alphabetic));
-        let prototypes = prototypes(unit, definition.name);
+        let constant_length = |ty: &Type| ty.length().map(|it| it.to_string());
+        let prototypes = unit.prototypes(definition.name);
         let params = definition.parameters().into_iter().zip(&signature.params);
         let params = Vec::from_iter(params.enumerate().map(|(at, (name, ty))| {
             Parameter {
@@ -66,7 +64,7 @@ impl<'a> Function<'a> {
                 declared_length: prototypes
                     .iter()
                     .filter_map(|it| it.params.get(at))
-                    .find_map(literal_length)
+                    .find_map(constant_length)
                     .or_else(|| length(ty)),
             }
         }));
@@ -199,10 +197,11 @@ impl<'a> Interface<'a> {
     }
 
     /// Whether callers and the driver see the members of a `record` of a `unit`.
-    pub(super) fn is_visible(&self, unit: &Unit<'a>, record: Record<'a>) -> bool {
+    pub(super) fn is_visible(&self, unit: &Unit<'a>, record: &RecordType) -> bool {
         let host = &self.units[self.host];
-        let is_known = record.tag.is_none_or(|tag| host.model.tag_definition(tag).is_some());
-        is_known && self.location(unit, record.at).file.ends_with(".h")
+        let is_known = record.tag.as_ref().is_none_or(|tag| host.model.defines_tag(tag));
+        let definition = unit.model.records()[record.id.0].defined_at;
+        is_known && definition.is_some_and(|at| self.location(unit, at).file.ends_with(".h"))
             || std::ptr::eq(unit, host) && !self.has_headers
     }
 
@@ -225,23 +224,6 @@ impl<'a> Interface<'a> {
         self.functions.push(function);
         Ok(())
     }
-}
-
-/// The types that the declarations in a `unit` give to the function `name`.
-fn prototypes<'a>(unit: &Unit<'a>, name: &str) -> Vec<Rc<crate::types::Function<'a>>> {
-    let mut found = Vec::new();
-    for item in &unit.ast.items {
-        let Item::Decl(declaration) = item else { continue };
-        for (declarator, ..) in &declaration.items {
-            if declarator.name().is_some_and(|(own, _)| own == name)
-                && let Kind::Function(function) =
-                    unit.resolve(&declaration.spec, declarator, &Renaming::new()).kind
-            {
-                found.push(function);
-            }
-        }
-    }
-    found
 }
 
 /// A declaration of a public function.

@@ -3,6 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use cfa::types::Type;
 use itertools::Itertools;
 
 use super::arguments::Context;
@@ -14,7 +15,6 @@ use super::knowledge::{Knowledge, Order, Step};
 use super::records::CallerMembers;
 use super::status::Failure;
 use super::{LeftOut, words};
-use crate::types::Type;
 
 /// One of the reasons why a function is left out.
 pub(super) const MAY_END_LIFE: &str =
@@ -67,7 +67,7 @@ impl<'a> Phases<'a> {
 /// The life of an object.
 pub(super) struct Lifecycle<'a> {
     /// The type of a pointer to the object.
-    pub(super) ty: Type<'a>,
+    pub(super) ty: Type,
     /// The type as users call it.
     pub(super) name: String,
     /// A name for the object.
@@ -305,7 +305,7 @@ impl<'a> Protocol<'a> {
         let destructors = calls.iter().filter(is_destructor).cloned().collect();
         calls.retain(|&Call { function, facts, .. }| {
             let at = handle.position(function).expect("a user takes the object");
-            let may_move = !handle.is(&function.params[at].ty)
+            let may_move = handle.is_target_of(&function.params[at].ty)
                 || function.effects.frees(Origin::Parameter(at));
             if handle.is_freed_by(function)
                 || handle.is_finalised_by(function)

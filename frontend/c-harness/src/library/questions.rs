@@ -16,6 +16,7 @@ mod experiments;
 
 use std::collections::BTreeMap;
 
+use cfa::types::Type;
 use cfa::{Fault, Span};
 
 use self::experiments::Experiments;
@@ -31,7 +32,6 @@ use super::words;
 use crate::listing::{Input, Line, LineId, LineKind, Purpose, Scalar};
 use crate::place::root;
 use crate::roles::Role;
-use crate::types::Type;
 
 /// The clause which says that a contract has no further precondition.
 const COMPLETE: &str = "cpa_requires(1)";

@@ -4,6 +4,7 @@
 use std::collections::BTreeSet;
 
 use c_syntax::ast::{Expr, Unary};
+use cfa::types::{Kind, Length, RecordType, Type};
 use itertools::Itertools;
 
 use super::effects::{Cell, Origin, Use};
@@ -12,14 +13,13 @@ use super::interface::{Function, Interface};
 use crate::builder::can_stub;
 use crate::names::Name;
 use crate::roles::{self, Array, Extent, Role, Slot, Usage};
-use crate::types::{Kind, Record, Type};
 use crate::unit::{Member, Unit};
 
 /// The deepest nesting of structures and arrays that is filled.
 const MAX_NESTING: u32 = 6;
 
 /// Whether `ty` points to a structure of function pointers, with at most one `void *` beside them.
-pub(super) fn is_table<'a>(unit: &Unit<'a>, ty: &Type<'a>) -> bool {
+pub(super) fn is_table<'a>(unit: &Unit<'a>, ty: &Type) -> bool {
     let Some(record) = ty.target().and_then(Type::record) else { return false };
     let (functions, others): (Vec<_>, Vec<_>) =
         unit.members(record).into_iter().partition(|member| member.ty.signature().is_some());
@@ -27,13 +27,15 @@ pub(super) fn is_table<'a>(unit: &Unit<'a>, ty: &Type<'a>) -> bool {
 }
 
 /// Whether `ty` is a structure that ends in an array without a real length.
-pub(super) fn is_flexible<'a>(unit: &Unit<'a>, ty: &Type<'a>) -> bool {
+pub(super) fn is_flexible<'a>(unit: &Unit<'a>, ty: &Type) -> bool {
     let last = ty.record().and_then(|record| unit.members(record).pop());
-    last.is_some_and(|it| matches!(&it.ty.kind, Kind::Array(_, length) if length.as_deref().is_none_or(|it| it == "0")))
+    last.is_some_and(|it| {
+        matches!(it.ty.kind, Kind::Array(_, Length::Unspecified | Length::Constant(0)))
+    })
 }
 
 /// Whether a caller can make a value of the type `ty` from numbers, buffers and callbacks.
-pub(super) fn can_fill<'a>(interface: &Interface<'a>, unit: &Unit<'a>, ty: &Type<'a>) -> bool {
+pub(super) fn can_fill<'a>(interface: &Interface<'a>, unit: &Unit<'a>, ty: &Type) -> bool {
     let mut level = vec![("", ty.clone())];
     for _ in 0..MAX_NESTING {
         for (name, ty) in std::mem::take(&mut level) {
@@ -45,10 +47,10 @@ pub(super) fn can_fill<'a>(interface: &Interface<'a>, unit: &Unit<'a>, ty: &Type
                     true
                 }
                 Kind::Record(record) => {
-                    let members = unit.members(*record).into_iter();
+                    let members = unit.members(record).into_iter();
                     level.extend(members.map(|it| (it.name.unwrap_or_default(), it.ty)));
                     let hides_pointer = record.is_union && unit.has_pointer(&ty);
-                    interface.is_visible(unit, *record) && !is_flexible(unit, &ty) && !hides_pointer
+                    interface.is_visible(unit, record) && !is_flexible(unit, &ty) && !hides_pointer
                 }
                 _ => ty.is_number(),
             };
@@ -64,7 +66,7 @@ pub(super) fn can_fill<'a>(interface: &Interface<'a>, unit: &Unit<'a>, ty: &Type
 #[derive(Clone)]
 pub(super) struct CallerMembers<'a> {
     pub(super) unit: &'a Unit<'a>,
-    pub(super) record: Record<'a>,
+    pub(super) record: RecordType,
     /// What is set before the constructor.
     pub(super) settings: Vec<usize>,
     /// The callbacks that are set after the constructor.
@@ -88,7 +90,7 @@ impl<'a> CallerMembers<'a> {
             return None;
         }
         let (settings, callbacks, buffers, starts) = Default::default();
-        let mut found = Self { unit, record, settings, callbacks, buffers, starts };
+        let mut found = Self { unit, record: record.clone(), settings, callbacks, buffers, starts };
         let initialises = memory == Memory::Caller
             && constructors.iter().all(|function| handle.position(function).is_some());
         if initialises {
@@ -124,10 +126,10 @@ impl<'a> CallerMembers<'a> {
             };
             let is_buffer = member.ty.target().is_some_and(|it| it.is_byte() && it.is_number());
             !constructors.iter().any(|it| it.effects.has(Origin::Cell(cell), Use::Assigned))
-                && (member.ty.integer().is_some()
+                && (member.ty.standard_integer().is_some()
                     || is_buffer && !handle.family.iter().any(provides))
         };
-        let members = self.unit.members(self.record);
+        let members = self.unit.members(&self.record);
         let unset = Vec::from_iter(members.iter().positions(is_left_unset));
         let name = |at: usize| members[at].name.unwrap_or_default();
         let slot = |&at: &usize| Slot {

@@ -7,10 +7,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use c_syntax::ast::{Binary, Expr, ExprRef, Stmt};
+use cfa::types::Kind;
 
 use super::effects::{Body, Definition};
-use crate::types::Kind;
-use crate::unit::{Renaming, Unit};
+use crate::unit::Unit;
 
 /// The greatest error number that may be returned in a pointer, as in Linux.
 const MAX_ERROR: i128 = 4095;
@@ -87,11 +87,10 @@ pub(super) fn guess<'a>(
     body: &Body,
     calls: &BTreeMap<ExprRef, Failure>,
 ) -> Failure {
-    let ty = unit.resolve(function.spec, function.declarator, &Renaming::new());
-    let Kind::Function(signature) = ty.kind else { return Failure::Unknown };
+    let Some(signature) = unit.signature(function.declarator) else { return Failure::Unknown };
     match signature.result.kind {
         Kind::Bool | Kind::Pointer(_) => return Failure::Zero,
-        Kind::Integer(_) | Kind::Enum(_) => {}
+        Kind::Integer(_) | Kind::Enum(..) => {}
         _ => return Failure::Never,
     }
     let results = Vec::from_iter(body.stmts.iter().filter_map(|&at| match unit.ast.stmt(at) {
@@ -101,7 +100,7 @@ pub(super) fn guess<'a>(
     let values = Vec::from_iter(results.iter().flat_map(|&at| alternatives(unit, body, at)));
     let constants =
         BTreeSet::from_iter(values.iter().filter_map(|&at| unit.model.constant_value(at)));
-    let is_signed = signature.result.integer().is_none_or(|integer| integer.ty.signed);
+    let is_signed = signature.result.standard_integer().is_none_or(|integer| integer.ty.signed);
     if is_signed && constants.first().is_some_and(|&least| least < 0) {
         return Failure::Negative;
     }

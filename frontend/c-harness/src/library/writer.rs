@@ -9,6 +9,7 @@ mod call;
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use cfa::types::Type;
 use itertools::Itertools;
 
 use self::call::{OnFailure, Site};
@@ -20,7 +21,6 @@ use crate::Bounds;
 use crate::builder::Builder;
 use crate::code::Code;
 use crate::listing::{LineKind, Listing};
-use crate::types::Type;
 
 /// The names that drivers and their replays use, even if the unit does not declare them.
 const RESERVED: [&str; 7] = ["byte", "fclose", "fopen", "main", "memcpy", "memset", "times"];
@@ -276,6 +276,6 @@ fn names(sites: &[Site<'_, '_>]) -> Vec<String> {
 
 /// The declaration of a variable that can be assigned. A type without a name is only ever reached
 /// through a pointer.
-fn declare(ty: &Type<'_>, name: &str) -> String {
+fn declare(ty: &Type, name: &str) -> String {
     ty.writable().declare(name).unwrap_or_else(|| format!("void *{name}"))
 }

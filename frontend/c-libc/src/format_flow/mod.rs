@@ -309,7 +309,7 @@ impl<'a> FormatFlow<'a> {
         let declaration = self.units[file].declaration(id);
         let Type::Array(_, Some(length)) = declaration.ty else { return None };
         let literal = self.literal(Site { file, expr: declaration.initialiser? }, true)?;
-        let qualifiers = declaration.qualification.top();
+        let qualifiers = declaration.spelling.qualifiers();
         let is_static = declaration.has_file_scope() || declaration.storage == Storage::Static;
         let symbol = self.symbols.definition(file, declaration.name);
         let is_overridden = declaration.has_linkage()

@@ -42,9 +42,9 @@ impl Lower<'_> {
             visible,
             parts,
             object,
-            ty: self.kept_type(&declaration.ty),
+            ty: self.unit().kept_types().of_declaration(declaration),
         });
-        if declaration.qualification.top().volatile
+        if declaration.spelling.qualifiers().volatile
             || self.unit().has_volatile_member(&declaration.ty)
         {
             self.annotations.long_jumps.volatile.extend(binding.vars());
@@ -66,7 +66,7 @@ impl Lower<'_> {
                     visible,
                     parts,
                     object: None,
-                    ty: cfa::types::Type::Other(None),
+                    ty: cfa::types::Type::unnamed(cfa::types::Kind::Other(None)),
                 });
             }
         }

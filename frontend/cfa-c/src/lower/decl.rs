@@ -99,7 +99,7 @@ impl<'a> Lower<'a> {
         is_extern: bool,
         range: Range,
     ) {
-        let (name, is_constant) = (declaration.name, declaration.qualification.top().constant);
+        let (name, is_constant) = (declaration.name, declaration.spelling.qualifiers().constant);
         let init = if is_extern { None } else { declaration.initialiser };
         self.note_thread_local(declaration.at, binding);
         self.note_placement(declaration, binding);
@@ -248,7 +248,7 @@ impl<'a> Lower<'a> {
             return Lvalue::new(Place::Unmodelled("compound literal".into()), ty);
         };
         self.set_role(&binding, cfa::Role::StaticLocal);
-        let is_constant = self.unit().qualification(at).top().constant;
+        let is_constant = self.unit().spelling_of(at).qualifiers().constant;
         if is_constant {
             self.note_literal(*address, None);
             if self.checks.has(cfa::Fault::WriteToConstant)

@@ -4,6 +4,7 @@
 use std::mem::take;
 use std::sync::Arc;
 
+use c_sema::kept_types::KeptTypes;
 use cfa::{Exprs, FuncId, Module, NodeId, Options, UndefinedFunctions};
 use cfa_passes::{Annotations, Lowered, Sites};
 use rustc_hash::FxHashSet;
@@ -67,7 +68,9 @@ impl Lower<'_> {
             has_argument_strings: false,
             has_kernel: self.options.firmware.kernel.is_some(),
             pointers: memory.pointers,
-            records: self.records.iter().map(|record| self.kept_record(record)).collect(),
+            records: KeptTypes { records: self.records, machine: self.machine }
+                .all_records()
+                .collect(),
             members: memory.members,
             alignments: memory.alignments,
             behaviours,

@@ -159,7 +159,7 @@ impl Lower<'_> {
     pub(super) fn is_volatile_input(&self, lvalue: ExprRef) -> bool {
         self.options.firmware.volatile_inputs
             && !self.before_start
-            && self.unit().qualification(lvalue).top().volatile
+            && self.unit().spelling_of(lvalue).qualifiers().volatile
     }
 
     /// If `begin` is given, records that no interrupt handler runs between that node and the

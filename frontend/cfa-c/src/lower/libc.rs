@@ -206,7 +206,12 @@ impl<'a> Lower<'a> {
             return *known;
         }
         let var = self
-            .typed_var(&format!("(variant of {subject})"), ty, VarScope::Global, false)
+            .typed_var(
+                &format!("(the C library's choice for {subject})"),
+                ty,
+                VarScope::Global,
+                false,
+            )
             .expect("a scalar");
         self.vars[var.index()].truth = *ty == Type::Bool;
         let origin = HavocOrigin::Nondet { function: Choice::Implementation.function().into() };

@@ -209,7 +209,7 @@ impl<'a> Lower<'a> {
         if is_undefined {
             if self.preanalysis.is_symbol_named(key) || self.preanalysis.is_symbol_taken(key) {
                 self.rely_on(Assumption::UndefinedObjects, range);
-                if !declaration.qualification.top().constant && name != "errno" {
+                if !declaration.spelling.qualifiers().constant && name != "errno" {
                     self.note_undefined_variable(&binding);
                 }
             }

@@ -136,7 +136,8 @@ impl<'a> Lower<'a> {
         let all = (0..ast.exprs.len() as u32).map(ExprRef);
         let pointers = all.filter(|&at| unit.type_of(at).is_pointer_like());
         for at in assigned.filter(|&at| unit.bit_width(at).is_none()).chain(pointers) {
-            let (span, ty) = (self.span(ast.expr_range(at)), self.kept_type(&unit.type_of(at)));
+            let (span, ty) =
+                (self.span(ast.expr_range(at)), unit.kept_types().unspelled(&unit.type_of(at)));
             // Generated expressions come later, and have the range of what they stand for.
             Arc::make_mut(&mut self.sites.result.types).entry(span).or_insert(ty);
         }
@@ -165,7 +166,7 @@ impl<'a> Lower<'a> {
         let parts = parts(declaration.name, ty, in_memory, self.records, self.machine);
         Some(Visible {
             name: declaration.name.to_owned(),
-            ty: self.kept_type(&declaration.ty),
+            ty: self.unit().kept_types().of_declaration(declaration),
             storage,
             parts,
         })

@@ -73,12 +73,12 @@ impl<'a> Lower<'a> {
         let mut lvalue = self.designated_object(at);
         lvalue.is_input = self.is_volatile_input(at)
             && !matches!(lvalue.place, Place::Memory(address) if self.exprs.as_const(address).is_some());
-        lvalue.is_atomic = self.preemptible && self.unit().qualification(at).top().atomic;
+        lvalue.is_atomic = self.preemptible && self.unit().spelling_of(at).qualifiers().atomic;
         lvalue.is_in_flash = self.machine.architecture == cfa::Architecture::Avr
-            && self.unit().qualification(at).top().flash;
+            && self.unit().spelling_of(at).qualifiers().flash;
         if let Place::Memory(address) = lvalue.place
             && !self.options.firmware.device_memory.is_empty()
-            && self.unit().qualification(at).top().volatile
+            && self.unit().spelling_of(at).qualifiers().volatile
         {
             self.annotations.firmware.volatile.insert(address);
         }
@@ -227,7 +227,7 @@ impl<'a> Lower<'a> {
             Expr::Compound(_, init) => {
                 self.evaluate_type(TypeSite::TypeName(at));
                 let literal = self.compound_literal(self.unit().type_of(at), *init, range);
-                let is_constant = self.unit().qualification(at).top().constant;
+                let is_constant = self.unit().spelling_of(at).qualifiers().constant;
                 if is_constant && let Place::Memory(address) = literal.place {
                     self.note_literal(address, None);
                 }

@@ -33,7 +33,6 @@ mod implicit_calls;
 mod init;
 mod installed;
 mod intrinsic;
-mod kept_types;
 mod labels;
 mod libc;
 mod linkage;

@@ -14,7 +14,7 @@ impl<'a> Lower<'a> {
     pub(super) fn protect_constant(&mut self, declaration: &Declaration<'a>, binding: &Binding) {
         let unit = self.unit();
         if self.checks.has(cfa::Fault::WriteToConstant)
-            && declaration.qualification.top().constant
+            && declaration.spelling.qualifiers().constant
             && let Some(object) = self.object_of(binding)
         {
             object.constant = true;

@@ -11,7 +11,7 @@ use c_sema::UnitModel;
 use c_sema::model::{Declaration, DeclarationKind};
 use c_syntax::ast::{Binary, Expr, ExprRef, Item, Range, Storage, Unary};
 use c_syntax::tokens::tokenize;
-use cfa::types::Type;
+use cfa::types::{Kind, Type};
 
 use super::contract::any_index;
 use super::names::operand;
@@ -226,7 +226,7 @@ impl<'a> Callees<'a> {
         let mut places = Vec::new();
         for (&argument, &is_read_only) in args.iter().zip(read_only) {
             let ty = self.site.type_at(self.unit.ast().expr_range(argument));
-            if !is_read_only && ty.and_then(Type::target).is_some() {
+            if !is_read_only && ty.and_then(Type::inner).is_some() {
                 places.push(self.pointee(argument, Reach::AnyElement)?);
             }
         }
@@ -260,13 +260,13 @@ impl<'a> Callees<'a> {
         }
         let ty = self.site.type_at(self.unit.ast().expr_range(pointer))?;
         let subscript = any_index(ty, self.site.program.machine);
-        let step = match ty {
-            Type::Array(..) | Type::UnsizedArray { .. } => Step::Part(subscript),
-            Type::Pointer(target) if **target == Type::Void => return None,
-            Type::Pointer(_) if reach == Reach::Target && !self.is_assigned(pointer) => {
+        let step = match ty.kind {
+            Kind::Array(..) => Step::Part(subscript),
+            Kind::Pointer(_) if ty.is_void_pointer() => return None,
+            Kind::Pointer(_) if reach == Reach::Target && !self.is_assigned(pointer) => {
                 Step::Dereference
             }
-            Type::Pointer(_) => Step::Around(subscript),
+            Kind::Pointer(_) => Step::Around(subscript),
             _ => return None,
         };
         Some(self.place(pointer)?.then(step))

@@ -49,7 +49,7 @@ fn current(names: &Names<'_>, invariant: &Invariant<'_>, var: VarId) -> Option<N
         return names.source(&base_of(iteration, var)?);
     }
     let Some(cell) = cell else {
-        return names.variable(var).filter(|named| matches!(named.ty, Type::Integer(_)));
+        return names.variable(var).filter(|named| named.ty.non_boolean_integer().is_some());
     };
     let (base, start) = place_of(iteration, cell)?;
     names.integer(&base, start, cell.ty)
@@ -232,7 +232,7 @@ impl<'a> Conditions<'a> {
         }
         let exprs = self.invariant.builder.exprs();
         let text = c_expression(self.names.site.program, &exprs, term.id, &names)?;
-        Some(Named { text: format!("({text})"), ty: Type::Integer(term.ty()), guard: None })
+        Some(Named { text: format!("({text})"), ty: term.ty().into(), guard: None })
     }
 
     /// A cast that keeps C from overflowing. ACSL computes with mathematical integers.
@@ -388,7 +388,7 @@ impl<'a> Conditions<'a> {
             1 => format!("({} - {})", high.text, low.text),
             stride => format!("({stride} * ({} - {}))", high.text, low.text),
         };
-        Some(Named { text, ty: Type::Integer(COUNT), guard: None })
+        Some(Named { text, ty: Type::from(COUNT), guard: None })
     }
 
     /// If each side of a comparison in ACSL has one pointer, turns it into pointer arithmetic, as in
@@ -412,8 +412,8 @@ impl<'a> Conditions<'a> {
             *factor /= stride;
         }
         // Like integers, the pointers are now printed as they are.
-        one.ty = Type::Integer(COUNT);
-        other.ty = Type::Integer(COUNT);
+        one.ty = Type::from(COUNT);
+        other.ty = Type::from(COUNT);
         Some(stride)
     }
 

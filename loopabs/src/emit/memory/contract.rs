@@ -111,7 +111,7 @@ fn assigned(names: &Names<'_>, base: &Base, extent: Extent) -> Option<String> {
     }
     let size = end - start;
     Some(match names.typed(base, start, size) {
-        Some(lvalue) if is_acsl || !matches!(lvalue.ty, Type::Array(..)) => {
+        Some(lvalue) if is_acsl || lvalue.ty.length().is_none() => {
             all_elements(&lvalue.text, &lvalue.ty, machine)
         }
         _ if is_acsl => format!("((char *){})[{start} .. {}]", names.base(base)?.text, end - 1),
@@ -129,7 +129,7 @@ fn all_elements(lvalue: &str, ty: &Type, machine: MachineModel) -> String {
 
 /// The subscript of ACSL for all elements that an array or a pointer of the type `ty` can reach.
 pub(super) fn any_index(ty: &Type, machine: MachineModel) -> String {
-    if let Type::Array(..) = ty {
+    if ty.length().is_some() {
         return "[..]".to_owned();
     }
     // WP needs bounds. A range never leaves its object, so those of `ptrdiff_t` will do.

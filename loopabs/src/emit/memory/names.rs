@@ -7,7 +7,7 @@ use std::cell::RefCell;
 
 use c_sema::UnitModel;
 use c_syntax::tokens::tokenize;
-use cfa::types::Type;
+use cfa::types::{Kind, Length, Type};
 use cfa::{IntTy, VarId, Visible};
 
 use super::Dialect;
@@ -39,7 +39,7 @@ impl Named {
     }
 
     pub(super) fn is_pointer(&self) -> bool {
-        matches!(self.ty, Type::Pointer(_))
+        self.ty.is_pointer()
     }
 
     /// A pointer to the start of this lvalue.
@@ -48,7 +48,7 @@ impl Named {
             Some(element) => (self.text.clone(), element),
             None => (format!("&{}", self.text), &self.ty),
         };
-        Self { text, ty: Type::Pointer(target.clone().into()), guard: self.guard.clone() }
+        Self { text, ty: target.pointer(), guard: self.guard.clone() }
     }
 }
 
@@ -144,8 +144,7 @@ impl<'a> Names<'a> {
 
     /// The size of what a pointer points to, if it has arithmetic.
     pub(super) fn stride(&self, pointer: &Named) -> Option<i64> {
-        let Type::Pointer(target) = &pointer.ty else { return None };
-        self.size_of(target)
+        self.size_of(pointer.ty.target()?)
     }
 
     /// The lvalue of a variable of the automaton.
@@ -171,8 +170,8 @@ impl<'a> Names<'a> {
             // ACSL does not convert an array to a pointer.
             if self.dialect == Dialect::Acsl
                 && matches!(
-                    object.ty,
-                    Type::Array(..) | Type::UnsizedArray { is_variable: false, .. }
+                    object.ty.kind,
+                    Kind::Array(_, Length::Constant(_) | Length::Unspecified)
                 )
             {
                 address.text = format!("&{}[0]", object.text);
@@ -184,17 +183,18 @@ impl<'a> Names<'a> {
             Base::Loaded(holder, start) => {
                 let typed = self.typed(holder, *start, self.pointer_size());
                 typed.filter(Named::is_pointer).or_else(|| {
-                    let byte = Type::Integer(IntTy { bits: 8, signed: true });
-                    self.cast(holder, *start, "char **", Type::Pointer(byte.into()))
+                    let byte = Type::from(IntTy { bits: 8, signed: true });
+                    self.cast(holder, *start, "char **", byte.pointer())
                 })
             }
             Base::Element { holder, index } => {
                 let (array, subscript) = (self.base(holder)?, self.variable(*index)?);
-                let Type::Pointer(element) = &array.ty else { return None };
+                let element = array.ty.target()?;
                 let text = format!("{}[{}]", array.operand(), subscript.text);
                 let guard = self.object(holder).is_none().then(|| array.text.clone());
-                let is_plain = subscript.ty == Type::Integer(self.site.program.var(*index).ty);
-                Some(Named { text, ty: (**element).clone(), guard })
+                let is_plain =
+                    subscript.ty.non_boolean_integer() == Some(self.site.program.var(*index).ty);
+                Some(Named { text, ty: element.clone(), guard })
                     .filter(|it| is_plain && it.is_pointer())
             }
             Base::Object(_) | Base::Allocated(_) => None,
@@ -226,22 +226,20 @@ impl<'a> Names<'a> {
             return self.part(object, start, size);
         }
         let pointer = self.base(base)?;
-        let (Type::Pointer(target), stride) = (&pointer.ty, self.stride(&pointer)?) else {
-            return None;
-        };
+        let (target, stride) = (pointer.ty.target()?, self.stride(&pointer)?);
         let text = match start.div_euclid(stride) {
             0 => format!("*{}", pointer.operand()),
             index => format!("{}[{index}]", pointer.operand()),
         };
-        let element = Named { text, ty: (**target).clone(), guard: Some(pointer.text.clone()) };
+        let element = Named { text, ty: target.clone(), guard: Some(pointer.text.clone()) };
         self.part(element, start.rem_euclid(stride), size)
     }
 
     /// An lvalue of an integer type with the width of `ty`.
     pub(super) fn integer(&self, base: &Base, start: i64, ty: IntTy) -> Option<Named> {
         let typed = self.typed(base, start, (ty.bits / 8).into());
-        (typed.filter(|named| matches!(named.ty, Type::Integer(_))))
-            .or_else(|| self.cast(base, start, &format!("{} *", ty.c_name()), Type::Integer(ty)))
+        (typed.filter(|named| named.ty.non_boolean_integer().is_some()))
+            .or_else(|| self.cast(base, start, &format!("{} *", ty.c_name()), ty.into()))
     }
 
     /// The address of `size` bytes at `start` from a base.
@@ -269,15 +267,15 @@ impl<'a> Names<'a> {
         }
         let inner = |text, ty: &Type| Named { text, ty: ty.clone(), guard: whole.guard.clone() };
         let module = &self.site.program.checked.module;
-        let found = match &whole.ty {
-            Type::Array(element, _) => {
+        let found = match &whole.ty.kind {
+            Kind::Array(element, _) => {
                 let stride = self.size_of(element)?;
                 let text = format!("{}[{}]", whole.operand(), start / stride);
                 self.part(inner(text, element), start % stride, size)
             }
             // A member of a union need not be able to hold the values of the others.
-            &Type::Record(record) if !module.record(record).is_union => {
-                module.record(record).members.iter().find_map(|member| {
+            Kind::Record(record) if !record.is_union => {
+                module.record(record.id).members.iter().find_map(|member| {
                     let name = member.name.as_ref()?;
                     let text = match whole.text.strip_prefix('*') {
                         Some(pointer) => format!("{pointer}->{name}"),

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 
 use c_syntax::edit::Wrapper;
 use c_syntax::tokens::Token;
-use cfa::types::Type;
+use cfa::types::{Kind, Type};
 use cfa::{Fault, IntTy, ScalarType, Scope, SiteKind, Span, VarId};
 
 use super::code::Code;
@@ -613,9 +613,8 @@ enum Test {
 
 /// The scalar type of which a function yields any value.
 fn scalar(ty: &Type) -> Option<ScalarType> {
-    match *ty {
-        Type::Bool => Some(ScalarType::Bool),
-        Type::Integer(ty) => Some(ScalarType::Int(ty)),
-        _ => None,
+    if ty.kind == Kind::Bool {
+        return Some(ScalarType::Bool);
     }
+    ty.integer().map(ScalarType::Int)
 }

@@ -35,7 +35,7 @@ impl Planner<'_, '_> {
     pub(super) fn ranges(&self, conditions: &[Condition]) -> Vec<Condition> {
         let mut texts = Vec::new();
         for (at, param) in self.function.params.iter().enumerate() {
-            let Some(integer) = param.ty.integer() else { continue };
+            let Some(integer) = param.ty.standard_integer() else { continue };
             if self.constant(at).is_some() || self.facts.answered.covers(param.name) {
                 continue;
             }
@@ -78,7 +78,7 @@ impl Planner<'_, '_> {
         }
         let param = &self.function.params[at];
         let (name, max_length) = (Name::new(param.name), self.context.library.max_length);
-        let integer = param.ty.integer().expect("the caller has tested it");
+        let integer = param.ty.standard_integer().expect("the caller has tested it");
         let is_tested = is_stated || self.has(at, &[Use::Tested]);
         let is_quantity = integer.is_size
             || name.is_length()

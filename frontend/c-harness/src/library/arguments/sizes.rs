@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! How much memory each pointer gets, and whether that is evident or a guess.
 
+use cfa::types::{Kind, Type};
 use itertools::Itertools;
 
 use super::Planner;
@@ -13,7 +14,6 @@ use crate::library::records;
 use crate::names::Name;
 use crate::place::Place;
 use crate::roles::{self, Array, Extent, Role, Slot, Usage};
-use crate::types::{Kind, Type};
 use crate::{Unsupported, declared};
 
 /// The number of entries of a table that ends with an entry of zeros.
@@ -58,7 +58,7 @@ impl<'a> Planner<'_, 'a> {
         Ok(())
     }
 
-    fn slot(&self, at: usize) -> Slot<'a> {
+    fn slot(&self, at: usize) -> Slot {
         let param = &self.function.params[at];
         let usage = match param.ty.target() {
             Some(_) if self.has(at, &[Use::Array]) => Usage::Indexed,
@@ -108,8 +108,7 @@ impl<'a> Planner<'_, 'a> {
 
     /// Whether a parameter is a string that the function does not change.
     fn is_input_string(&self, at: usize) -> bool {
-        let is_text =
-            |it: &Type<'_>| it.is_character() || it.is_byte() && self.has(at, &[Use::String]);
+        let is_text = |it: &Type| it.is_character() || it.is_byte() && self.has(at, &[Use::String]);
         matches!(self.roles[at], Role::Array(_) | Role::Opaque)
             && !self.roles.contains(&Role::End(at))
             && self.function.params[at].ty.target().is_some_and(is_text)
@@ -194,7 +193,7 @@ impl<'a> Planner<'_, 'a> {
             let is_length = |&other: &usize| {
                 let ty = &function.params[other].ty;
                 function.value_of(other) == size.elements
-                    && ty.target().unwrap_or(ty).integer().is_some()
+                    && ty.target().unwrap_or(ty).standard_integer().is_some()
                     && self.constant(other).is_none()
             };
             self.roles[at] = match (0..self.roles.len()).find(is_length) {
@@ -222,7 +221,7 @@ impl<'a> Planner<'_, 'a> {
                 && is_quantity
         };
         let can_measure = self.roles[at] == Role::Length
-            || param.ty.integer().is_some() && self.constant(at).is_none();
+            || param.ty.standard_integer().is_some() && self.constant(at).is_none();
         if self.measured_by(at).next().is_some()
             || can_measure && self.roles.iter().enumerate().any(depends)
         {

@@ -3,6 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use c_sema::Fact;
 use c_sema::model::{Declaration, DeclarationKind};
 use c_sema::types::Type;
 use c_syntax::ast::{Binary, Expr, ExprRef, Range, Stmt, Storage, Unary};
@@ -379,6 +380,16 @@ impl<'a> Scan<'_, 'a> {
         }
         if is_direct {
             self.call_library(name.trim_start_matches("__builtin_"), args);
+        } else {
+            let is_releaser = self.analysis.holds_releaser(name);
+            for &arg in args {
+                if self.is_pointer(arg) {
+                    self.mark(arg, Use::GivenToCallback);
+                    if is_releaser {
+                        self.mark(arg, Use::GivenToReleaser);
+                    }
+                }
+            }
         }
         let Some(function) = HeapFunction::named(name) else { return Origins::new() };
         // A context precedes the object, as in `free_fn(context, object)`.
@@ -400,6 +411,11 @@ impl<'a> Scan<'_, 'a> {
 
     /// Records the uses of the arguments of a function without a body.
     fn call_library(&mut self, name: &str, args: &[ExprRef]) {
+        if let &[resource] = args
+            && Fact::ClosesArgument.holds_for(name)
+        {
+            self.mark(resource, Use::Closed);
+        }
         let is_on_bytes = name.starts_with("mem") || name == "bzero";
         let writes = ["cpy", "move", "set", "zero", "cat", "sprintf", "snprintf"];
         let writes = writes.iter().any(|end| name.ends_with(end));

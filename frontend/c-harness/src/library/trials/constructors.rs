@@ -4,13 +4,13 @@
 //! It does the most when it succeeds, and it reports failure when an allocation fails. A guessed test
 //! of its result is kept if it agrees with both.
 
+use cfa::types::Kind;
 use itertools::Itertools;
 
 use super::bench::Invocation;
 use super::{FEW_RUNS, MANY_RUNS, Script, Trials, extended, nearly_always_crash};
 use crate::library::calls::Call;
 use crate::library::status::Failure;
-use crate::types::Kind;
 
 /// The number of different objects on which the operations are tried.
 const OBJECTS: usize = 4;
@@ -19,7 +19,7 @@ const OBJECTS: usize = 4;
 pub(super) fn result_of(call: &Call<'_>, bits: i64) -> i128 {
     match call.function.result.kind {
         Kind::Integer(integer) => integer.ty.wrap(bits.into()),
-        Kind::Enum(_) => (bits as i32).into(),
+        Kind::Enum(..) => (bits as i32).into(),
         _ => bits.into(),
     }
 }

@@ -6,6 +6,7 @@
 
 use std::collections::BTreeMap;
 
+use cfa::types::Type;
 use itertools::Itertools;
 
 use super::NEARLY_ALL;
@@ -21,7 +22,6 @@ use crate::listing::{LineKind, Listing};
 use crate::names::Name;
 use crate::place::root;
 use crate::roles::{Array, Extent, Role};
-use crate::types::Type;
 
 /// The share of runs, in per cent, from which overflows are too frequent to be taken for a rare bug.
 const FREQUENT: usize = 25;
@@ -155,7 +155,7 @@ fn terms<'a>(
         let param = &function.params[other];
         let path = match call.built(other).map(|built| &built.role) {
             Some(Role::Length) => function.value_of(other),
-            Some(Role::Value) if param.ty.integer().is_some() => param.name.into(),
+            Some(Role::Value) if param.ty.standard_integer().is_some() => param.name.into(),
             Some(Role::Array(Array { extent: Extent::Any, is_terminated: true }))
                 if !facts.sizes.contains_key(param.name) =>
             {
@@ -174,8 +174,11 @@ fn terms<'a>(
     };
     let constructor = constructor.function;
     let is_usable = constructor.name != function.name && lifecycle.has_known_members;
-    for member in
-        function.unit.members(record).iter().filter(|it| is_usable && it.ty.integer().is_some())
+    for member in function
+        .unit
+        .members(record)
+        .iter()
+        .filter(|it| is_usable && it.ty.standard_integer().is_some())
     {
         let member = member.name.unwrap_or_default();
         let stored = (0..constructor.params.len())
@@ -284,7 +287,8 @@ impl Fit<'_, '_> {
         let param = &self.call.function.params[self.at];
         let bytes = self.call.facts.examples.rooms.get(param.name)?.iter().exactly_one().ok()?;
         let target = param.ty.target()?;
-        let element_size = if target.is_byte() { 1 } else { target.integer()?.ty.bits / 8 };
+        let element_size =
+            if target.is_byte() { 1 } else { target.standard_integer()?.ty.bits / 8 };
         Some(bytes / u64::from(element_size)).filter(|&room| i128::from(room) >= self.greatest())
     }
 

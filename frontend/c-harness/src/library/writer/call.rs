@@ -4,6 +4,7 @@
 
 use std::collections::BTreeSet;
 
+use cfa::types::{Kind, Type};
 use itertools::Itertools;
 
 use super::{Object, Writer, declare};
@@ -20,7 +21,6 @@ use crate::library::records::CallerMembers;
 use crate::listing::LineKind;
 use crate::place::Place;
 use crate::roles::{Extent, Role};
-use crate::types::{Kind, Type};
 
 /// What the driver does if a call reports failure.
 #[derive(Clone, PartialEq, Eq)]
@@ -221,10 +221,10 @@ impl<'a> Writer<'_, 'a> {
         if lifecycle.memory == Memory::Caller {
             object.text.clone_from(name);
         }
-        let all = 0..members.unit.members(members.record).len();
+        let all = 0..members.unit.members(&members.record).len();
         let skipped = Vec::from_iter(all.filter(|at| !select(members).contains(at)));
         self.builder.unit = members.unit;
-        self.builder.structure(&object, members.record, &skipped)
+        self.builder.structure(&object, &members.record, &skipped)
     }
 
     fn set_starts(&mut self, Object { name, lifecycle }: &Object<'_, 'a>) {
@@ -366,10 +366,13 @@ fn kept_arguments(call: &Call<'_>) -> BTreeSet<usize> {
 }
 
 /// The argument for a parameter of the type `ty`, which points to the object or to a pointer to it.
-fn pass(object: &Object<'_, '_>, ty: &Type<'_>) -> String {
-    if object.lifecycle.memory == Memory::Caller || ty.target().and_then(Type::target).is_some() {
-        format!("&{}", object.name)
-    } else {
+fn pass(object: &Object<'_, '_>, ty: &Type) -> String {
+    let is_pointer = object.lifecycle.memory == Memory::Library;
+    if ty.record().is_some() {
+        if is_pointer { format!("*{}", object.name) } else { object.name.clone() }
+    } else if is_pointer && ty.target().and_then(Type::target).is_none() {
         object.name.clone()
+    } else {
+        format!("&{}", object.name)
     }
 }

@@ -1,53 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The qualifiers of declared names and of expressions.
+//! The spellings of the types of expressions, and what their qualifiers imply.
 
 use c_syntax::annotations::Annotation;
-use c_syntax::ast::{Binary, Expr, ExprRef, Qualifiers, Stmt, TypeSpec, Unary};
+use c_syntax::ast::{Binary, Expr, ExprRef, Stmt, Unary};
+use cfa::types::{Length, Qualifiers};
 
-use crate::analyser::Analyser;
+use super::{Form, Rank, Spelling};
 use crate::layout::{Member, Record};
 use crate::literals::is_unsigned_text;
 use crate::model::{Declaration, UnitModel};
-use crate::qualifiers::{Qualification, Rank};
 use crate::types::Type;
-
-impl<'a> Analyser<'_, 'a> {
-    /// The qualifiers of the type that specifiers denote.
-    pub(crate) fn spec_qualification(&self, spec: &TypeSpec<'a>) -> Qualification {
-        match spec {
-            TypeSpec::Name(name @ "bool") if self.lookup(name).is_none() => {
-                Qualification::Basic(Qualifiers::default(), Some(Rank::Int))
-            }
-            TypeSpec::BitInt { .. } => Qualification::Basic(Qualifiers::default(), Some(Rank::Int)),
-            TypeSpec::Name(name) => {
-                self.typedef(name).map(|typedef| typedef.qualification.clone()).unwrap_or_default()
-            }
-            TypeSpec::Qualified(spec, qualifiers) => {
-                self.spec_qualification(spec).with(*qualifiers)
-            }
-            TypeSpec::Attributed(spec, attribute) if attribute.mode.is_some() => {
-                Qualification::default().with(self.spec_qualification(spec).top())
-            }
-            TypeSpec::Attributed(spec, _) => self.spec_qualification(spec),
-            TypeSpec::TypeofValue(value) => self.model().qualification(*value),
-            TypeSpec::TypeofType(name) => {
-                self.spec_qualification(&name.spec).derive(&name.declarator)
-            }
-            TypeSpec::Unqualified(spec) => {
-                self.spec_qualification(spec).with_only(Qualifiers::default())
-            }
-            TypeSpec::Words(words) => {
-                Qualification::Basic(Qualifiers::default(), Some(Rank::of_keywords(words)))
-            }
-            TypeSpec::Record { .. } => {
-                Qualification::Basic(Qualifiers::default(), Some(Rank::NonInteger))
-            }
-            TypeSpec::Enum { .. } | TypeSpec::StaticAssertion(..) | TypeSpec::Unknown(_) => {
-                Qualification::default()
-            }
-        }
-    }
-}
 
 /// The address space in which a static object lies. Only an AVR has more than one.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -76,18 +38,22 @@ impl UnitModel<'_> {
                 _ => {}
             }
         }
-        if declaration.qualification.top().flash { AddressSpace::Flash } else { AddressSpace::Data }
+        if declaration.spelling.qualifiers().flash {
+            AddressSpace::Flash
+        } else {
+            AddressSpace::Data
+        }
     }
 
-    /// The qualifiers of the type of an expression.
-    pub fn qualification(self, at: ExprRef) -> Qualification {
+    /// The spelling of the type of an expression, as far as its operands tell.
+    pub fn spelling_of(self, at: ExprRef) -> Spelling {
         let at = self.chosen(at);
         let written =
-            || self.written_type(at).map(|name| name.qualification.clone()).unwrap_or_default();
-        let of = |operand: &ExprRef| self.qualification(*operand);
+            || self.written_type(at).map(|name| name.spelling.clone()).unwrap_or_default();
+        let of = |operand: &ExprRef| self.spelling_of(*operand);
         match self.ast().expr(at) {
             Expr::Ident("nullptr") if self.resolve(at).is_none() => {
-                Qualification::Basic(Qualifiers::default(), Some(Rank::NullPointer)).pointer()
+                Spelling::basic(Some(Rank::NullPointer)).pointer()
             }
             Expr::Str(text) if text.starts_with('"') || text.starts_with("u8") => {
                 let rank = if is_unsigned_text(text, self.options()) {
@@ -95,15 +61,15 @@ impl UnitModel<'_> {
                 } else {
                     Rank::PlainChar
                 };
-                Qualification::Array(Qualification::Basic(Qualifiers::default(), Some(rank)).into())
+                Form::Array(Spelling::basic(Some(rank)).into(), Length::Unspecified).into()
             }
             Expr::Ident(_) => {
-                self.referent(at).map(|name| name.qualification.clone()).unwrap_or_default()
+                self.referent(at).map(|name| name.spelling.clone()).unwrap_or_default()
             }
             &Expr::Member { object, field, arrow } => {
                 let whole = if arrow { of(&object).target() } else { of(&object) };
                 let record = self.accessed_type(object, arrow);
-                member_qualification(self.records, &record, &whole, field).unwrap_or_default()
+                member_spelling(self.records, &record, &whole, field).unwrap_or_default()
             }
             Expr::Unary(Unary::Deref, pointer) => of(pointer).target(),
             Expr::Unary(Unary::AddrOf, object) => of(object).pointer(),
@@ -111,7 +77,7 @@ impl UnitModel<'_> {
             Expr::Update { target, .. } | Expr::Assign(_, target, _) => of(target).rvalue(),
             Expr::Binary(Binary::Add | Binary::Sub, ..) => {
                 // Sums can be too long for recursion.
-                let (mut first, mut others) = (at, Qualification::default());
+                let (mut first, mut others) = (at, Spelling::default());
                 while let Expr::Binary(Binary::Add | Binary::Sub, left, right) =
                     self.ast().expr(first)
                 {
@@ -121,33 +87,33 @@ impl UnitModel<'_> {
             }
             Expr::Cond(cond, yes, no) => of(&yes.unwrap_or(*cond)).join(&of(no)),
             Expr::Comma(parts) => parts.last().map(of).unwrap_or_default().rvalue(),
-            Expr::Call(callee, _) => match of(callee).target() {
-                Qualification::Function(result) => result.rvalue(),
-                _ => Qualification::default(),
+            Expr::Call(callee, _) => match of(callee).target().form {
+                Form::Function(result, _) => result.rvalue(),
+                _ => Spelling::default(),
             },
             Expr::Cast(..) => written().rvalue(),
             Expr::Compound(..) => written(),
             Expr::Block(stmts) => match stmts.last().map(|last| self.ast().stmt(*last)) {
                 Some(Stmt::Expr(value)) => of(value).rvalue(),
-                _ => Qualification::default(),
+                _ => Spelling::default(),
             },
-            _ => Qualification::default(),
+            _ => Spelling::default(),
         }
     }
 
     /// Whether an expression reads or writes a volatile object, casts that qualifier away from a pointer, or passes such
     /// a pointer to a function.
     pub fn accesses_volatile(self, at: ExprRef) -> bool {
-        let own = self.qualification(at);
+        let own = self.spelling_of(at);
         let points_to_volatile =
-            |pointer: &ExprRef| self.qualification(*pointer).target().top().volatile;
+            |pointer: &ExprRef| self.spelling_of(*pointer).target().qualifiers().volatile;
         match self.ast.expr(at) {
             Expr::Update { target, .. } | Expr::Assign(_, target, _) => {
-                self.qualification(*target).top().volatile
+                self.spelling_of(*target).qualifiers().volatile
             }
-            Expr::Cast(_, arg) => points_to_volatile(arg) && !own.target().top().volatile,
+            Expr::Cast(_, arg) => points_to_volatile(arg) && !own.target().qualifiers().volatile,
             Expr::Call(_, args) => args.iter().any(points_to_volatile),
-            _ => own.top().volatile && !matches!(own, Qualification::Array(_)),
+            _ => own.qualifiers().volatile && !matches!(own.form, Form::Array(..)),
         }
     }
 
@@ -155,21 +121,21 @@ impl UnitModel<'_> {
     pub fn has_volatile_member(self, ty: &Type) -> bool {
         members(self.records(), ty)
             .iter()
-            .any(|m| m.qualification.top().volatile || self.has_volatile_member(&m.ty))
+            .any(|m| m.spelling.qualifiers().volatile || self.has_volatile_member(&m.ty))
     }
 }
 
-fn member_qualification(
+fn member_spelling(
     records: &[Record],
     record: &Type,
-    whole: &Qualification,
+    whole: &Spelling,
     field: &str,
-) -> Option<Qualification> {
+) -> Option<Spelling> {
     let found = members(records, record).iter().find_map(|member| match &member.name {
-        Some(name) => (name == field).then(|| member.qualification.clone()),
-        None => member_qualification(records, &member.ty, &member.qualification, field),
+        Some(name) => (name == field).then(|| member.spelling.clone()),
+        None => member_spelling(records, &member.ty, &member.spelling, field),
     });
-    Some(found?.with(Qualifiers { atomic: false, ..whole.top() }))
+    Some(found?.with(Qualifiers { atomic: false, ..whole.qualifiers() }))
 }
 
 /// The members of a structure or union, or of the elements of an array of them.
