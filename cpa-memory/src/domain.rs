@@ -364,7 +364,7 @@ impl Passes for MemoryDomain {
                     && state.object(cell.object).declared.is_some()
                     && !state.may_have_relations(heap, cell.object)
             });
-            // An invariant can only relate a cursor to a terminator that is there before the loop.
+            // A cursor can only stay terminated in a loop if the state says so before the loop.
             for (object, offset) in state.pointers_in_frame() {
                 Facts::is_terminated(state, &mut self.heap, object, &offset);
             }

@@ -121,7 +121,7 @@ impl State {
         let frames: Vec<Frame> = (0..a.frames.len()).map(|depth| join.frame(depth)).collect();
         Facts::join_values(&mut join);
         join.cells();
-        Facts::join_forms(&mut join);
+        Facts::join_forms(&mut join, &frames);
         let operations = join.operations();
         let guesses = join.guesses(&frames);
         let Join { forms, pairs, objects, matches, facts, .. } = join;

@@ -668,11 +668,11 @@ impl State {
         object.targets = hull.targets;
         object.before = offset;
         object.room = self.numbers.any_in(Interval::new(hull.room.min(most - 1), most));
+        let index = self.add_object(object);
         if is_string {
-            let end = self.numbers.any_in(Interval::new(0, most - 1));
-            Facts::assume_terminator(heap, &mut object, end, true);
+            Facts::assume_terminated(self, index, Form::ZERO);
         }
-        Value::pointer(self.add_object(object), Form::ZERO, ty)
+        Value::pointer(index, Form::ZERO, ty)
     }
 
     /// A constant, or a form over a fresh symbol, that stands for an arbitrary member of the given

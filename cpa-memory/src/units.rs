@@ -116,7 +116,7 @@ impl State {
     fn export(&mut self, heap: &mut Heap, uses: Option<&FlagVector>) -> Vec<Cell> {
         for (object, offset) in self.pointers_in_frame() {
             self.publish(heap, object);
-            Facts::find_terminator(self, heap, object, &offset);
+            Facts::is_terminated(self, heap, object, &offset);
         }
         for (param, value) in self.frame().clone() {
             if let Some(object) = value.object.filter(|_| heap.tables.is_released.contains(&param))

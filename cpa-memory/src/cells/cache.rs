@@ -476,19 +476,16 @@ impl State {
     }
 
     /// Restores from the invariants of its fields what joins have lost about a clean cell: the range of a
-    /// number, the end of a string, or that an object is live.
+    /// number, that a pointer is terminated, or that an object is live.
     fn refresh(&mut self, heap: &mut Heap, cell: Cell) {
         let (holder, value) = (self.object(cell.object), cell.value);
         let is_vague = match value.object {
             Some(object) => {
                 let data = self.object(object);
+                let may_be_string = data.terminator().is_some()
+                    || data.declared.is_none() && data.room.as_constant().is_none();
                 data.flags.contains(Flags::DANGLING)
-                    || data
-                        .terminator()
-                        .is_some_and(|end| !self.numbers.is_at_most(&value.form, &end))
-                    || data.terminator().is_none()
-                        && data.declared.is_none()
-                        && data.room.as_constant().is_none()
+                    || may_be_string && !Facts::is_known_terminated(self, object, &value.form)
             }
             None => {
                 value.ty.bits >= 32
@@ -520,15 +517,7 @@ impl State {
             (Some(object), None)
                 if !values.flags.contains(Flags::UNTERMINATED) && !is_terminated(object) =>
             {
-                let length = self.numbers.any_in(Interval::new(0, HUGE));
-                if let Some(end) = value.form.plus(1, &length) {
-                    Facts::assume_terminator(
-                        heap,
-                        self.object_mut(object),
-                        end,
-                        value.form == Form::ZERO,
-                    );
-                }
+                Facts::assume_terminated(self, object, value.form);
             }
             (None, Some(range))
                 if values.hull.targets.is_empty()

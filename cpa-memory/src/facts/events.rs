@@ -22,7 +22,7 @@ use crate::facts::StateFacts;
 use crate::fields::Write;
 use crate::join::{Join, Joined, Side};
 use crate::membership::Membership;
-use crate::state::{Cell, Object, ObjectIndex, Pending, State, Value};
+use crate::state::{Cell, Frame, Object, ObjectIndex, Pending, State, Value};
 use crate::units::Import;
 
 /// Whether any execution of a state goes on.
@@ -316,6 +316,8 @@ declare_fact! {
     fn before_write(state: &mut State, heap: &mut Heap, write: &Overwrite<'_>);
     /// Any bytes of `object` may have been written, with the `effect` that a status describes.
     fn on_disturbance(state: &mut State, object: ObjectIndex, effect: Flags);
+    /// A test has shown that the anchor of `object` points into no object.
+    fn on_null(state: &mut State, object: ObjectIndex);
     /// An access without a known target has had the effect `footprint`.
     fn on_wild_write(state: &mut State, heap: &mut Heap, footprint: &Footprint);
     /// Code that is not analysed is about to run.
@@ -381,20 +383,22 @@ declare_fact! {
 
     /// The distance from the anchor to a zero byte within `object`, as far as it is at hand.
     fn terminator(object: &Object) -> Option<Form>;
-    /// The same for a zero byte at or after `offset`, even if it must be derived from the fields.
+    /// The same for a zero byte at or after `offset`. If its position is not known, it gets a new symbol.
     fn find_terminator(
         state: &mut State,
         heap: &mut Heap,
         object: ObjectIndex,
         offset: &Form,
     ) -> Option<Form>;
-    /// Whether there is such a byte.
+    /// Whether there is such a byte, by the state or by the fields. Its position gets no symbol.
     fn is_terminated(state: &mut State, heap: &mut Heap, object: ObjectIndex, offset: &Form) -> bool;
     /// The same, as far as it is at hand.
     fn is_known_terminated(state: &State, object: ObjectIndex, offset: &Form) -> bool;
     /// Whether `object` has a null pointer that does not end before the offset `end`.
     fn ends_within_vector(state: &State, heap: &Heap, object: ObjectIndex, end: &Form) -> bool;
-    /// The invariants show a zero byte at `end`, which may be the first one from the anchor on.
+    /// The invariants show that the pointer at `offset` in `object` is terminated.
+    fn assume_terminated(state: &mut State, object: ObjectIndex, offset: Form);
+    /// `object` is known to have a zero byte at `end`, which may be the first one from the anchor on.
     fn assume_terminator(heap: &Heap, object: &mut Object, end: Form, is_first: bool);
     /// A copy has written a zero byte at `end`.
     fn on_copied_terminator(state: &mut State, heap: &mut Heap, object: ObjectIndex, end: Form);
@@ -477,7 +481,7 @@ declare_fact! {
     /// Joins those contents of the result's `object` that may lead to further objects.
     fn join_contents(join: &mut Join<'_>, object: ObjectIndex);
     /// Joins all other forms, once the objects are known.
-    fn join_forms(join: &mut Join<'_>);
+    fn join_forms(join: &mut Join<'_>, frames: &[Frame]);
     /// Adds forms that may well be at most 0, given the `values` of the result.
     fn guess_thresholds(
         join: &Join<'_>,

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The inequalities that a join tries, because later checks are likely to need them.
 //!
-//! After `p = text; while (*p) p++;` no operand of the join says that `p` stays before the terminator,
+//! In `for (i = 0; i < count; i++) *p++ = 0;` no operand of the join says that `p` stays within its object,
 //! though that holds in both. A guess is kept only if it holds in both operands, so any guess is sound.
 
 use cpa_core::domain::Detail;
@@ -31,8 +31,9 @@ impl Join<'_> {
         }
     }
 
-    /// Inequalities that later checks are likely to need: a pointer lies within its string or else
-    /// within its object, and so does the character that a loop reads at an index.
+    /// Inequalities that later checks are likely to need: a pointer lies within its object. If the
+    /// length of its string is known, it lies within that, and so does the character that a loop reads
+    /// at an index. That bounds a loop that copies the string into a buffer of this length.
     fn bounds_of_cursors(&self, frames: &[Frame]) -> Vec<Form> {
         let mut guesses = Vec::new();
         if matches!(self.purpose, Purpose::Inclusion(_)) || self.purpose.widenings() > Some(1) {

@@ -481,6 +481,7 @@ impl State {
         };
         *self.object_mut(index) = Object::without_targets(flags, object.provenance.cause);
         self.cells.retain(|cell| cell.object != index);
+        Facts::on_null(self, index);
         Ok(())
     }
 

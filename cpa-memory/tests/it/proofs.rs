@@ -208,6 +208,41 @@ fn string_in_a_global_array() {
     check(text, "name[n] = 0;", "");
 }
 
+/// The loaded pointer is terminated, but has no length.
+#[test]
+fn scan_by_an_index_of_a_stored_string() {
+    let text = "char *saved[4];
+        int count(const char *text) {
+          int marks = 0;
+          for (size_t at = 0; text[at]; at++) if (text[at + @] == '%') marks = 1;
+          return marks;
+        }
+        int main(int argc, char **argv) {
+          while (argc > 1 && nondet_int()) {
+            int at = nondet_int() & 3;
+            if (saved[at]) count(saved[at]); else saved[at] = argv[1];
+          }
+        }";
+    check(text, "1", "2");
+}
+
+/// The scan finds the terminator, and thereby the length that the copy needs.
+#[test]
+fn copy_after_a_scan_of_a_stored_string() {
+    let text = "char *saved;
+        void duplicate(void) {
+          const char *from = saved;
+          size_t length = 0;
+          while (from[length]) length++;
+          char *to = malloc(length + @);
+          if (to) strcpy(to, from);
+        }
+        int main(int argc, char **argv) {
+          while (argc > 1 && nondet_int()) if (saved) duplicate(); else saved = argv[1];
+        }";
+    check(text, "1", "0");
+}
+
 #[test]
 fn comparisons_and_searches_of_strings() {
     let text = "int strcmp(const char *, const char *); char *strchr(const char *, int);

@@ -31,7 +31,7 @@ use crate::cells::{Block, Location, raise_uninitialised};
 use crate::facts::{Fact, Outcome, Overwrite};
 use crate::join::Join;
 use crate::membership::Membership;
-use crate::state::{ObjectIndex, State, Value};
+use crate::state::{Frame, ObjectIndex, State, Value};
 use crate::units::Import;
 
 /// The most bytes at each end of a prefix that are tested for initialisation.
@@ -231,7 +231,7 @@ impl Fact for Initialisation {
             || join.takes_new_prefixes() && Self::mentions(join.sides[1], objects[1])
     }
 
-    fn join_forms(join: &mut Join<'_>) {
+    fn join_forms(join: &mut Join<'_>, _: &[Frame]) {
         join.facts.initialisation.prefixes = join.prefixes();
     }
 

@@ -28,7 +28,7 @@ use crate::facts::Fact;
 use crate::fields::Write;
 use crate::join::{Join, Joined};
 use crate::membership::{MAX_ELEMENTS, Membership};
-use crate::state::{Cell, Object, ObjectIndex, State};
+use crate::state::{Cell, Frame, Object, ObjectIndex, State};
 
 /// The segments of a state. Entry and exit states have none.
 #[derive(Clone, PartialEq, Default, Debug, Serialize, Deserialize)]
@@ -293,7 +293,7 @@ impl Fact for Segments {
         }
     }
 
-    fn join_forms(join: &mut Join<'_>) {
+    fn join_forms(join: &mut Join<'_>, _: &[Frame]) {
         join.facts.segments.all = joined_segments(join.sides, join.purpose, &mut join.forms);
     }
 

@@ -213,7 +213,7 @@ impl State {
             }
             members.sort_by_key(|member| member.offset);
             self.evict_cells(heap, |_, _, cell| cell.object == object);
-            let is_string = self.object(object).terminator().is_some();
+            let is_string = Facts::is_known_terminated(self, object, &Form::ZERO);
             for class in self.classes_of(heap, object) {
                 self.facts
                     .shapes

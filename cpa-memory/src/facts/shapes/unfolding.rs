@@ -240,9 +240,9 @@ impl State {
     fn add_instance(&mut self, heap: &mut Heap, node: &Node) -> ObjectIndex {
         let sizes = heap.size(node.class);
         let room = self.numbers.any_in(sizes);
-        let terminator =
-            node.is_string.then(|| self.numbers.any_in(Interval::new(0, sizes.high.max(1) - 1)));
-        self.numbers.learn(terminator.and_then(|end| room.minus(&end)), Interval::at_least(1));
+        if node.is_string {
+            self.numbers.learn(Some(room), Interval::at_least(1));
+        }
         let object = self.add_object(Object {
             targets: heap.sets.single(node.class, 0),
             room,
@@ -250,8 +250,8 @@ impl State {
             ..Object::without_targets(Flags::empty(), None)
         });
         Facts::on_birth(self, heap, object, Birth::Unfolded);
-        if let Some(end) = terminator {
-            Facts::assume_terminator(heap, self.object_mut(object), end, true);
+        if node.is_string {
+            Facts::assume_terminated(self, object, Form::ZERO);
             heap.note_terminator(node.class, 0);
         }
         for &Member { offset, pointers } in &node.members {

@@ -4,12 +4,65 @@
 use mem_numbers::form::Form;
 use mem_numbers::generalisation::Witness;
 use mem_numbers::numbers::{HUGE, Infeasible};
+use mem_unknowns::Heap;
 use mem_values::flags::Flags;
 use numeric::Interval;
 
 use crate::join::{Join, Match, Side};
-use crate::state::{Cell, ObjectIndex};
+use crate::state::{Cell, Object, ObjectIndex, State, Value};
 use crate::units::Import;
+
+impl State {
+    /// Derives in this state that the declared objects and the variables are terminated which are so in `other`.
+    /// A join of both states can then keep that.
+    pub(super) fn adopt_texts(&mut self, heap: &mut Heap, other: &Self, is_loop: bool) {
+        for theirs in other.objects.iter().filter(|it| is_loop && it.terminator().is_some()) {
+            if let Some(class) = theirs
+                .declared
+                .filter(|&it| heap.is_text(it) || !heap.class(it).known_texts().is_empty())
+            {
+                let index = self.declared(heap, class);
+                self.adopt_text(heap, index, Form::ZERO, other, theirs);
+            }
+        }
+        for &(var, value) in other.frame() {
+            if let Some(theirs) =
+                value.object.filter(|&it| other.has_terminated(it)).map(|it| other.object(it))
+                && let Some(Value { object: Some(index), form, .. }) = self.local(var)
+                && (is_loop || theirs.targets != self.object(index).targets)
+            {
+                self.adopt_text(heap, index, form, other, theirs);
+            }
+        }
+    }
+
+    /// Derives that `offset` is terminated, or else the member array in which the object `theirs` of `other` has a terminator.
+    fn adopt_text(
+        &mut self,
+        heap: &mut Heap,
+        index: ObjectIndex,
+        offset: Form,
+        other: &Self,
+        theirs: &Object,
+    ) {
+        let start_of_member = || {
+            let class = heap
+                .sets
+                .only_class(theirs.targets)
+                .filter(|_| theirs.targets == self.object(index).targets)?;
+            let ends = other.offsets(&theirs.before.plus(1, &theirs.terminator()?)?);
+            let text = heap
+                .class(class)
+                .known_texts()
+                .iter()
+                .find(|it| it.place.is_scalar() && it.positions(ends).is_some())?;
+            Form::constant(text.place.first.into()).minus(&self.object(index).before)
+        };
+        let offset = start_of_member().unwrap_or(offset);
+        self.limit_to_member(heap, index, &offset);
+        self.is_terminated(heap, index, &offset);
+    }
+}
 
 impl Join<'_> {
     /// Matches the characters of the string in `object` that both operands have loaded into the same
@@ -17,7 +70,9 @@ impl Join<'_> {
     /// the fact that `c` is the character at `s`.
     pub(super) fn match_current_character(&mut self, object: ObjectIndex) -> Option<()> {
         let joined = &self.objects[object.index()];
-        if joined.facts.strings.terminator.is_none() || !joined.flags.is_empty() {
+        let is_string =
+            joined.terminator().is_some() || self.facts.strings.offsets_in(object).next().is_some();
+        if !is_string || !joined.flags.is_empty() {
             return None;
         }
         let latest = |side: usize| {

@@ -181,7 +181,10 @@ impl State {
         let data = *self.object(object);
         for target in Arc::clone(heap.sets.get(data.targets)).iter() {
             self.unterminate_members(heap, target.class, data.facts.strings.members);
-            if data.terminator().is_none() && heap.has_status_of_text(target.class) {
+            if data.terminator().is_none()
+                && !self.is_known_terminated(object, &Form::ZERO)
+                && heap.has_status_of_text(target.class)
+            {
                 let status = heap.status(target.class);
                 self.add_flags(heap, status, Flags::NO_TERMINATOR);
             }

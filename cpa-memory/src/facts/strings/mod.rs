@@ -1,14 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Strings, and vectors that end with a null pointer. That zero byte or null pointer is their *terminator*.
 //!
-//! A scan is valid if its pointer is [terminated]. A copy also needs a length, so an object may name the
-//! offset of one of its [terminators].
+//! What makes a scan valid is that its pointer is [terminated]. Variables, fields, arguments and results
+//! carry only this property.
+//!
+//! `strcpy(malloc(strlen(s) + 1), s)` needs more: the [length](lengths) of `s`. An object has one only
+//! after the program has measured the string, or has stored or found its terminator.
 
+mod fields;
 mod join;
+mod lengths;
 mod library;
 mod members;
 mod terminated;
-mod terminators;
+mod writes;
 
 use self::members::TextSet;
 use self::terminated::{Terminated, terminator_size};
@@ -26,7 +31,7 @@ use crate::cells::{Block, ModelSummary};
 use crate::facts::{Fact, Outcome, Overwrite, Written};
 use crate::join::{Join, Side};
 use crate::membership::{MAX_STRING, Membership};
-use crate::state::{Cell, Object, ObjectIndex, State, Value};
+use crate::state::{Cell, Frame, Object, ObjectIndex, State, Value};
 use crate::units::Import;
 
 /// The data of this fact that is neither in the objects nor in the flags.
@@ -35,7 +40,7 @@ pub(crate) struct Strings {
     terminated: Vec<Terminated>,
 }
 
-/// Where the string at an anchor ends.
+/// Where the string at an anchor ends, if that is known.
 #[derive(Clone, Copy, PartialEq, Default, Debug, Serialize, Deserialize)]
 pub(crate) struct End {
     /// The distance from the anchor to a zero byte within the object.
@@ -139,6 +144,10 @@ impl Fact for Strings {
         }
     }
 
+    fn on_null(state: &mut State, object: ObjectIndex) {
+        state.facts.strings.terminated.retain(|it| it.object != object);
+    }
+
     fn terminator(object: &Object) -> Option<Form> {
         object.facts.strings.terminator
     }
@@ -168,6 +177,10 @@ impl Fact for Strings {
     fn ends_within_vector(state: &State, heap: &Heap, object: ObjectIndex, end: &Form) -> bool {
         let size = terminator_size(heap, state.object(object).targets);
         size > 1 && state.is_known_terminated(object, &end.shifted(-size))
+    }
+
+    fn assume_terminated(state: &mut State, object: ObjectIndex, offset: Form) {
+        state.add_terminated(object, offset);
     }
 
     fn assume_terminator(heap: &Heap, object: &mut Object, end: Form, is_first: bool) {
@@ -227,8 +240,8 @@ impl Fact for Strings {
         join.join_terminated(values, result);
     }
 
-    fn join_forms(join: &mut Join<'_>) {
-        join.join_subscripts();
+    fn join_forms(join: &mut Join<'_>, frames: &[Frame]) {
+        join.join_subscripts(frames);
         if matches!(join.purpose, Purpose::Merge | Purpose::Widen(0)) {
             for object in 0..join.pairs.len() {
                 join.match_current_character(ObjectIndex(object as u32));

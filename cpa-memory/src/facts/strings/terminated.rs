@@ -11,20 +11,22 @@
 //! needs no inequality between a cursor and a length, so it survives any join. A field has the same property
 //! unless it has [`Flags::UNTERMINATED`].
 
+use itertools::Itertools;
 use mem_numbers::form::Form;
 use mem_numbers::generalisation::Purpose;
 use mem_unknowns::Heap;
 use mem_values::flags::Flags;
 use mem_values::targets::TargetSet;
+use numeric::Interval;
 use serde::{Deserialize, Serialize};
 
 use super::Strings;
 use crate::facts::Outcome;
 use crate::join::{Join, Side};
-use crate::state::{Cell, ObjectIndex, State, Value};
+use crate::state::{Cell, Frame, ObjectIndex, State, Value};
 
 /// The number of terminated pointers from which a new one replaces the oldest.
-const MAX_TERMINATED: usize = 16;
+const MAX_TERMINATED: usize = 48;
 /// The numbers of elements after a pointer for which a join tests whether they are terminated, best first.
 const STEPS_AHEAD: [i128; 4] = [2, 1, 0, -1];
 
@@ -85,8 +87,40 @@ impl State {
         object: ObjectIndex,
         offset: &Form,
     ) -> bool {
-        self.is_known_terminated(object, offset)
-            || self.derive_terminator(heap, object, offset).is_some()
+        if self.is_known_terminated(object, offset) {
+            return true;
+        }
+        if !self.has_known_strings(heap, object) {
+            return false;
+        }
+        // A final zero has a known position. A pointer into a member array must stay in that array,
+        // which only a bound on the length can tell.
+        if self.has_final_zero(heap, object)
+            || self.has_class(heap, object, |class| !class.known_texts().is_empty())
+        {
+            return self.derive_terminator(heap, object, offset).is_some();
+        }
+        let starts = [*offset, Form::ZERO].into_iter();
+        if let Some(start) =
+            starts.dedup().find(|it| self.longest_string(heap, object, it).is_some())
+        {
+            self.watch_terminator(heap, object, &start);
+            self.add_terminated(object, start);
+            return self.is_known_terminated(object, offset);
+        }
+        false
+    }
+
+    /// Whether the state knows of any terminated pointer into `object`.
+    pub(super) fn has_terminated(&self, object: ObjectIndex) -> bool {
+        self.object(object).terminator().is_some()
+            || self.facts.strings.offsets_in(object).next().is_some()
+    }
+
+    /// The greatest constant offset in `object` that is known to be terminated.
+    fn farthest_constant(&self, object: ObjectIndex) -> Option<i128> {
+        let offsets = self.facts.strings.offsets_in(object).chain(self.object(object).terminator());
+        offsets.map(|offset| self.numbers.interval(&offset).low).max()
     }
 
     pub(super) fn add_terminated(&mut self, object: ObjectIndex, offset: Form) {
@@ -142,10 +176,16 @@ impl State {
             self.numbers.assume_nonzero(&distance)?;
         }
         let next = cell.offset.shifted(bytes.into());
-        if is_terminated
-            && (next.as_constant().is_none() || !self.is_known_terminated(object, &next))
-        {
+        if !is_terminated {
+            return Ok(());
+        }
+        if next.as_constant().is_none() || !self.is_known_terminated(object, &next) {
             self.add_terminated(object, next);
+        }
+        if self.object(object).terminator().is_none() && self.is_live(object) {
+            // The next element lies in the object too, which bounds the index of a scan.
+            let room = self.object(object).room;
+            self.numbers.learn(room.minus(&next), Interval::at_least(1));
         }
         Ok(())
     }
@@ -169,11 +209,8 @@ impl Join<'_> {
             Some((side, self.sides[side], own, values[side]?.form))
         });
         let operands = || operands.iter().flatten();
-        let has_any = |state: &State, own| {
-            state.object(own).terminator().is_some()
-                || state.facts.strings.offsets_in(own).next().is_some()
-        };
-        if operands().next().is_none() || !operands().all(|&(_, state, own, _)| has_any(state, own))
+        if operands().next().is_none()
+            || !operands().all(|&(_, state, own, _)| state.has_terminated(own))
         {
             return None;
         }
@@ -203,13 +240,46 @@ impl Join<'_> {
     }
 
     /// Keeps the listed pointers that no variable holds, such as `line + i`, and puts the list in order.
-    pub(super) fn join_subscripts(&mut self) {
+    pub(super) fn join_subscripts(&mut self, frames: &[Frame]) {
         for side in 0..if self.is_list_final() { 1 } else { 2 } {
             for pointer in &self.sides[side].facts.strings.terminated {
                 self.join_subscript(side, pointer);
             }
         }
+        if !self.is_list_final() {
+            for object in 0..self.pairs.len() {
+                self.join_first_subscripts(ObjectIndex(object as u32), frames);
+            }
+        }
         self.facts.strings.terminated.sort_unstable_by_key(|it| (it.object.0, it.offset));
+    }
+
+    /// After the first iteration of `for (i = 0; text[i]; i++)`, the offsets 0 and 1 are terminated in the
+    /// two operands. Lists the pointer at each such index of the joined `frames`.
+    fn join_first_subscripts(&mut self, object: ObjectIndex, frames: &[Frame]) -> Option<()> {
+        let farthest = |side: usize| {
+            let Side::Object(own, shift) = self.pairs[object.index()][side] else { return None };
+            Some(self.sides[side].farthest_constant(own)? - shift.as_constant()?)
+        };
+        let offsets = [farthest(0)?, farthest(1)?];
+        if offsets[0] == offsets[1] {
+            return None;
+        }
+        let size = terminator_size(self.heap, self.objects[object.index()].targets);
+        let numbers = frames.last()?.iter().filter(|(_, value)| value.object.is_none());
+        for (_, Value { form: index, .. }) in numbers {
+            let start = |side: usize| {
+                Some(offsets[side] - size * self.forms.instance(side, index)?.as_constant()?)
+            };
+            if index.as_constant().is_none()
+                && let (Some(first), Some(second)) = (start(0), start(1))
+                && first.min(second) >= 0
+                && let Some(offset) = Form::constant(first.min(second)).plus(size, index)
+            {
+                self.facts.strings.add(object, offset);
+            }
+        }
+        Some(())
     }
 
     fn join_subscript(&mut self, side: usize, pointer: &Terminated) -> Option<()> {

@@ -16,7 +16,7 @@ use mem_values::targets::{Offsets, TargetSet};
 use serde::{Deserialize, Serialize};
 
 use crate::cells::Location;
-use crate::facts::{Fact, ObjectFacts, Outcome, Overwrite};
+use crate::facts::{Fact, Facts, ObjectFacts, Outcome, Overwrite};
 use crate::join::{Join, Side};
 use crate::state::{Object, ObjectIndex, State, Value};
 
@@ -79,7 +79,8 @@ fn select(
     (var, value): (VarId, Value),
     variant: PointerVariant,
 ) {
-    let Some(&object) = value.object.map(|index| state.object(index)) else { return };
+    let Some(index) = value.object else { return };
+    let object = *state.object(index);
     if heap.has_fields()
         && !heap.tracks_shapes()
         && !object.is_private()
@@ -94,6 +95,9 @@ fn select(
             ..ObjectFacts::default()
         };
         let own = state.add_object(Object { facts, ..object });
+        if Facts::is_known_terminated(state, index, &Form::ZERO) {
+            Facts::assume_terminated(state, own, Form::ZERO);
+        }
         state.set_local(var, Value { object: Some(own), ..value });
     }
 }
