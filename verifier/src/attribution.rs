@@ -66,11 +66,24 @@ pub(crate) fn check_of<'c>(
         let near =
             checks.iter().filter(|check| contains(span, check.span) || contains(check.span, span));
         let fitting = near.filter_map(|check| Some((check, fit(check, failure.kind)?)));
+        // A pointer that has strayed far from its object points to no object in a concrete run.
+        let is_open_bounds_check = |check: &Check| {
+            check.span == span
+                && matches!(
+                    check.kind,
+                    CheckKind::Fault(Fault::OutOfBoundsRead | Fault::OutOfBoundsWrite)
+                )
+                && !is_proved(check)
+        };
+        let may_have_strayed = failure.kind == FailureKind::Fault(Fault::InvalidPointer)
+            && checks.iter().any(is_open_bounds_check);
         let rank = |&(check, fit): &(&Check, Fit)| {
             let distance =
                 check.span.start.abs_diff(span.start) + check.span.end.abs_diff(span.end);
-            let is_open_in_operand =
-                fit == Fit::SameKind && contains(span, check.span) && !is_proved(check);
+            let is_open_in_operand = fit == Fit::SameKind
+                && contains(span, check.span)
+                && !is_proved(check)
+                && (check.span == span || !may_have_strayed);
             let is_elsewhere = if is_open_in_operand && is_about_argument(failure) {
                 check.span == span
             } else {
