@@ -49,13 +49,7 @@ impl Grid {
         let right = self.header.len().saturating_sub(1);
         match format {
             Format::Text | Format::Html => self.text(),
-            Format::Markdown => {
-                let rows =
-                    self.all().map(|row| row.iter().map(|c| c.replace('|', "\\|")).join(" | "));
-                let mut lines = rows.map(|row| format!("| {row} |\n")).collect_vec();
-                lines.insert(1, format!("| :-- |{}\n", " --: |".repeat(right)));
-                lines.concat()
-            }
+            Format::Markdown => self.markdown("--:"),
             Format::Latex => {
                 let rows = self.all().map(|row| row.iter().map(|c| latex(c)).join(" & ") + r" \\");
                 let body = self.with_rules(rows.collect(), r"\midrule");
@@ -68,6 +62,20 @@ impl Grid {
                 String::from_utf8_lossy(&csv.into_inner().expect("writing to memory")).into()
             }
         }
+    }
+
+    /// Renders a table of texts in Markdown, with all columns left-aligned.
+    pub(crate) fn render_texts(&self) -> String {
+        self.markdown(":--")
+    }
+
+    /// `alignment` is Markdown's notation for all columns but the first.
+    fn markdown(&self, alignment: &str) -> String {
+        let rows = self.all().map(|row| row.iter().map(|c| c.replace('|', "\\|")).join(" | "));
+        let mut lines = rows.map(|row| format!("| {row} |\n")).collect_vec();
+        let others = format!(" {alignment} |").repeat(self.header.len().saturating_sub(1));
+        lines.insert(1, format!("| :-- |{others}\n"));
+        lines.concat()
     }
 
     fn all(&self) -> impl Iterator<Item = &Vec<String>> {

@@ -107,19 +107,9 @@ fn page_of(document: &str) -> String {
     format!("{}.md", slug(document))
 }
 
-/// A Markdown table of texts, which are aligned to the left.
-fn text_table<const N: usize>(
-    header: [&str; N],
-    rows: impl Iterator<Item = [String; N]>,
-) -> String {
-    let lines = [header.join(" | "), [":--"; N].join(" | ")].into_iter();
-    let lines = lines.chain(rows.map(|cells| cells.join(" | ")));
-    lines.map(|line| format!("| {line} |\n")).join("")
-}
-
 /// The table of the main results of each publication beside ours.
 fn headlines(documents: &[&str], sections: &[Section]) -> String {
-    let mut rows = Vec::new();
+    let mut grid = Grid::new(row("publication", ["main result", "published", "ours"]));
     for &document in documents {
         for section in sections.iter().filter(|section| section.document() == document) {
             for headline in &section.experiment.headlines {
@@ -129,11 +119,11 @@ fn headlines(documents: &[&str], sections: &[Section]) -> String {
                     headline.ours(&section.matrix).unwrap_or_else(|why| why.to_string())
                 };
                 let (says, published) = (headline.says.clone(), headline.published.clone());
-                rows.push([document.to_owned(), says, published, ours + section.stand_ins()]);
+                grid.rows.push(row(document, [says, published, ours + section.stand_ins()]));
             }
         }
     }
-    text_table(["publication", "main result", "published", "ours"], rows.into_iter())
+    grid.render_texts()
 }
 
 /// How many claims have each of [`ClaimStatus::ALL`]. A claim that several experiments check counts
@@ -169,9 +159,10 @@ fn claims(checked: &[Checked]) -> String {
         let link = format!("[{0}]({1}#{0})", section.name, page_of(section.document()));
         let cause = assessment.cause().into_iter().chain(entry.known_cause()).join(" ");
         let status = emphasised(assessment.status);
-        [claim.id.clone(), claim.says.clone(), status, cause, link + section.stand_ins()]
+        row(&claim.id, [claim.says.clone(), status, cause, link + section.stand_ins()])
     });
-    text_table(["claim", "statement", "status", "cause", "experiment"], rows)
+    let header = row("claim", ["statement", "status", "cause", "experiment"]);
+    Grid { rows: rows.collect(), ..Grid::new(header) }.render_texts()
 }
 
 fn emphasised(status: ClaimStatus) -> String {

@@ -139,7 +139,8 @@ impl Violation {
     pub fn how_to_reproduce(&self) -> Vec<String> {
         let mut lines = self.reproducer.as_ref().map(Reproducer::lines).unwrap_or_default();
         if !self.calls.is_empty() {
-            lines.push("These calls lead to it:".into());
+            let meaning = if lines.is_empty() { "" } else { ", and are the `main` of ./program" };
+            lines.push(format!("These calls lead to it{meaning}:"));
             lines.extend(self.calls.iter().map(|line| format!("  {line}")));
         }
         lines
