@@ -7,7 +7,8 @@
 //! strcpy(copy, text);                // the same symbol bounds the copy
 //! ```
 //!
-//! A pointer that is only loaded, passed on or scanned gets no such symbol.
+//! A pointer that is only loaded, passed on or scanned gets no such symbol, unless the fields must show that
+//! it is terminated and its object has member arrays of characters: a scan must stay within its array.
 
 use std::sync::Arc;
 

@@ -5,7 +5,8 @@
 //! carry only this property.
 //!
 //! `strcpy(malloc(strlen(s) + 1), s)` needs more: the [length](lengths) of `s`. An object has one only
-//! after the program has measured the string, or has stored or found its terminator.
+//! after the program has measured the string, or has stored or found its terminator. A string in a member
+//! array also gets one for a scan, which must stay within that array.
 
 mod fields;
 mod join;
