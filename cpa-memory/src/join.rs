@@ -17,6 +17,7 @@ use mem_numbers::numbers::{FAR, HUGE};
 use mem_unknowns::Heap;
 use mem_values::flags::Flags;
 use mem_values::targets::Class;
+use num_integer::gcd;
 use numeric::Interval;
 use smallvec::SmallVec;
 
@@ -554,7 +555,8 @@ impl Join<'_> {
             [None, None] => false,
         };
         let shift = self.shift_into_array(objects, deltas);
-        let is_moved = is_moved || shift.is_some();
+        let elements = self.shifts_to_elements(objects, deltas);
+        let is_moved = is_moved || shift.is_some() || elements.is_some();
         let is_declared = |known: &Object| known.declared.is_some();
         let is_same = |known: &[Side; 2]| {
             (0..2).all(|side| match (&known[side], &pair[side]) {
@@ -583,6 +585,7 @@ impl Join<'_> {
         // A loop invariant keeps its anchors, which could otherwise move on in each iteration.
         let is_invariant = matches!(self.purpose, Purpose::Widen(1..) | Purpose::Inclusion(false));
         let deltas = match deltas[1].minus(&deltas[0]) {
+            _ if let Some(shifts) = elements => shifts,
             _ if let Some(shift) = shift.or_else(|| self.shift_to_common_anchor(pair)) => {
                 [Form::ZERO, shift]
             }
@@ -623,6 +626,37 @@ impl Join<'_> {
             return None;
         }
         ours.before.minus(&theirs.before)
+    }
+
+    /// If the operands point to different members of the elements of a declared array, as `&table[i].left` and
+    /// `&table[j].right` do: the distances from their anchors to those elements. One offset from the start of
+    /// the array would blur the stride. The anchor of one operand may be an element already.
+    fn shifts_to_elements(
+        &self,
+        objects: [Option<&Object>; 2],
+        deltas: [Form; 2],
+    ) -> Option<[Form; 2]> {
+        let objects = [objects[0]?, objects[1]?];
+        let class = objects[0].declared.or(objects[1].declared)?;
+        // The distance from the start of the array, as far as it selects an element.
+        let distances = each_side(|side| match objects[side].declared {
+            Some(_) => deltas[side],
+            None => objects[side].before,
+        });
+        let stride = gcd(distances[0].content(), distances[1].content());
+        if self.purpose.is_interface()
+            || stride <= 2 * self.heap.word_bytes()
+            || objects.iter().any(|it| self.heap.sets.in_class(it.targets, class).is_empty())
+        {
+            return None;
+        }
+        let shifts = each_side(|side| {
+            let element = distances[side].shifted(-distances[side].constant.rem_euclid(stride));
+            element.minus(&objects[side].before)
+        });
+        let shifts = [shifts[0]?, shifts[1]?];
+        let members = [deltas[0].minus(&shifts[0])?, deltas[1].minus(&shifts[1])?];
+        (members[0] != members[1]).then_some(shifts)
     }
 
     /// If several arguments of a call point into the object of `pair`: the distance from its anchor in the

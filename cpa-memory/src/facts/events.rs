@@ -390,8 +390,7 @@ declare_fact! {
         object: ObjectIndex,
         offset: &Form,
     ) -> Option<Form>;
-    /// Whether there is such a byte, by the state or by the fields. Its position gets a symbol only in an
-    /// object with member arrays of characters.
+    /// Whether there is such a byte, by the state or by the fields. Its position gets no symbol.
     fn is_terminated(state: &mut State, heap: &mut Heap, object: ObjectIndex, offset: &Form) -> bool;
     /// The same, as far as it is at hand.
     fn is_known_terminated(state: &State, object: ObjectIndex, offset: &Form) -> bool;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The terminators of joined objects, and of those that a callee returns.
 
+use itertools::Itertools;
 use mem_numbers::form::Form;
 use mem_numbers::generalisation::Witness;
 use mem_numbers::numbers::{HUGE, Infeasible};
@@ -9,58 +10,61 @@ use mem_values::flags::Flags;
 use numeric::Interval;
 
 use crate::join::{Join, Match, Side};
-use crate::state::{Cell, Object, ObjectIndex, State, Value};
+use crate::state::{Cell, ObjectIndex, State, Value};
 use crate::units::Import;
 
 impl State {
     /// Derives in this state that the declared objects and the variables are terminated which are so in `other`.
     /// A join of both states can then keep that.
     pub(super) fn adopt_texts(&mut self, heap: &mut Heap, other: &Self, is_loop: bool) {
-        for theirs in other.objects.iter().filter(|it| is_loop && it.terminator().is_some()) {
-            if let Some(class) = theirs
+        for theirs in other.indices().filter(|&it| is_loop && other.has_terminated(it)) {
+            if let Some(class) = other
+                .object(theirs)
                 .declared
                 .filter(|&it| heap.is_text(it) || !heap.class(it).known_texts().is_empty())
             {
                 let index = self.declared(heap, class);
-                self.adopt_text(heap, index, Form::ZERO, other, theirs);
+                self.adopt_text(heap, (index, Form::ZERO), other, (theirs, Form::ZERO));
             }
         }
         for &(var, value) in other.frame() {
-            if let Some(theirs) =
-                value.object.filter(|&it| other.has_terminated(it)).map(|it| other.object(it))
+            if let Some(theirs) = value.object.filter(|&it| other.has_terminated(it))
                 && let Some(Value { object: Some(index), form, .. }) = self.local(var)
-                && (is_loop || theirs.targets != self.object(index).targets)
+                && (is_loop || other.object(theirs).targets != self.object(index).targets)
             {
-                self.adopt_text(heap, index, form, other, theirs);
+                self.adopt_text(heap, (index, form), other, (theirs, value.form));
             }
         }
     }
 
-    /// Derives that `offset` is terminated, or else the member array in which the object `theirs` of `other` has a terminator.
+    /// Derives that the pointer at `offset` is terminated, and so are the member arrays in which the corresponding
+    /// pointer of `other` has terminators.
     fn adopt_text(
         &mut self,
         heap: &mut Heap,
-        index: ObjectIndex,
-        offset: Form,
+        (index, offset): (ObjectIndex, Form),
         other: &Self,
-        theirs: &Object,
+        (theirs, their_offset): (ObjectIndex, Form),
     ) {
-        let start_of_member = || {
-            let class = heap
-                .sets
-                .only_class(theirs.targets)
-                .filter(|_| theirs.targets == self.object(index).targets)?;
-            let ends = other.offsets(&theirs.before.plus(1, &theirs.terminator()?)?);
-            let text = heap
-                .class(class)
-                .known_texts()
-                .iter()
-                .find(|it| it.place.is_scalar() && it.positions(ends).is_some())?;
-            Form::constant(text.place.first.into()).minus(&self.object(index).before)
+        let (ours, data) = (*self.object(index), other.object(theirs));
+        let start_of_member = |end: Form| {
+            let class =
+                heap.sets.only_class(data.targets).filter(|_| data.targets == ours.targets)?;
+            let ends = other.offsets(&data.before.plus(1, &end)?);
+            let mut texts = heap.class(class).known_texts().iter();
+            let (text, positions) = texts.find_map(|it| Some((it, it.positions(ends)?)))?;
+            if text.place.is_scalar() {
+                return Form::constant(text.place.first.into()).minus(&ours.before);
+            }
+            // In a table, the pointer selects the element.
+            let distance = end.minus(&their_offset)?.as_constant()?;
+            Some(offset.shifted(distance - positions.as_constant()?))
         };
-        let offset = start_of_member().unwrap_or(offset);
-        self.limit_to_member(heap, index, &offset);
-        self.is_terminated(heap, index, &offset);
+        let limits = other.facts.strings.pointers_into(theirs).filter_map(|it| it.limit);
+        let starts = limits.chain(data.terminator()).filter_map(start_of_member);
+        for start in Vec::from_iter(starts.chain([offset]).unique()) {
+            self.is_terminated(heap, index, &start);
+        }
     }
 }
 
@@ -70,9 +74,7 @@ impl Join<'_> {
     /// the fact that `c` is the character at `s`.
     pub(super) fn match_current_character(&mut self, object: ObjectIndex) -> Option<()> {
         let joined = &self.objects[object.index()];
-        let is_string =
-            joined.terminator().is_some() || self.facts.strings.offsets_in(object).next().is_some();
-        if !is_string || !joined.flags.is_empty() {
+        if !self.facts.strings.knows_string(object, joined) || !joined.flags.is_empty() {
             return None;
         }
         let latest = |side: usize| {

@@ -7,10 +7,7 @@
 //! strcpy(copy, text);                // the same symbol bounds the copy
 //! ```
 //!
-//! A pointer that is only loaded, passed on or scanned gets no such symbol, unless the fields must show that
-//! it is terminated and its object has member arrays of characters: a scan must stay within its array.
-
-use std::sync::Arc;
+//! A pointer that is only loaded, passed on or scanned gets no such symbol.
 
 use cfa::IntTy;
 use mem_numbers::form::Form;
@@ -36,6 +33,12 @@ impl State {
         offset: &Form,
     ) -> Option<Form> {
         self.limit_to_member(heap, object, offset);
+        if let Some(limit) = self.listed_limit(object, offset)
+            && self.limit_of_string(object, offset) != self.object(object).terminator()
+        {
+            let longest = self.numbers.bounds(&limit.minus(offset)?).high.clamp(0, HUGE);
+            return self.terminator_within(heap, object, offset, longest, limit);
+        }
         if let Some(end) = self.object(object).terminator()
             && self.numbers.is_at_most(offset, &end)
         {
@@ -56,37 +59,52 @@ impl State {
     }
 
     /// Derives such a terminator from the fields, and remembers it.
-    pub(super) fn derive_terminator(
+    fn derive_terminator(
         &mut self,
         heap: &mut Heap,
         index: ObjectIndex,
         offset: &Form,
     ) -> Option<Form> {
-        let object = *self.object(index);
         if !self.has_known_strings(heap, index) {
             return None;
         }
-        let (targets, last) = (Arc::clone(heap.sets.get(object.targets)), object.room.shifted(-1));
-        if self.has_final_zero(heap, index) {
-            let is_before = self.numbers.is_at_most(offset, &last);
-            if is_before || object.terminator().is_none() {
-                self.name_terminator(heap, index, last);
-            }
-            if is_before {
-                return Some(last);
-            }
+        if self.has_final_zero(heap, index)
+            && let Some(last) = self.name_final_zero(heap, index, offset)
+        {
+            return Some(last);
         }
         let longest = self.longest_string(heap, index, offset)?;
-        let least = self.offsets(offset).range.low;
+        let limit = self.last_position(heap, index, offset, longest);
+        self.terminator_within(heap, index, offset, longest, limit)
+    }
+
+    /// Notes that the last byte of the object at `index` is zero. Returns its position unless `offset` may lie beyond.
+    pub(super) fn name_final_zero(
+        &mut self,
+        heap: &mut Heap,
+        index: ObjectIndex,
+        offset: &Form,
+    ) -> Option<Form> {
+        let last = self.object(index).room.shifted(-1);
+        let is_before = self.numbers.is_at_most(offset, &last);
+        if is_before || self.object(index).terminator().is_none() {
+            self.name_terminator(heap, index, last);
+        }
+        is_before.then_some(last)
+    }
+
+    /// Like [`Self::new_terminator`], for a terminator that does not lie beyond `limit` either.
+    fn terminator_within(
+        &mut self,
+        heap: &mut Heap,
+        index: ObjectIndex,
+        offset: &Form,
+        longest: i128,
+        limit: Form,
+    ) -> Option<Form> {
         let end = self.new_terminator(heap, index, offset, longest)?;
-        if let [target] = targets[..]
-            && self.is_live(index)
-            && object.before.as_constant().is_some()
-            && target.offsets.as_constant().is_some()
-            && heap.class(target.class).known_texts().iter().all(|text| text.place.is_scalar())
-        {
-            // The array ends where it does, wherever in it the string starts.
-            self.numbers.learn(Some(end), Interval::at_most(least + longest));
+        if self.is_live(index) {
+            self.numbers.learn(limit.minus(&end), Interval::NATURAL);
         }
         Some(end)
     }

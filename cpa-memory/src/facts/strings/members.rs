@@ -11,6 +11,7 @@ use mem_values::targets::{Class, Place, Target};
 use numeric::Interval;
 use serde::{Deserialize, Serialize};
 
+use super::terminated::Terminated;
 use crate::cells::Block;
 use crate::state::{ObjectIndex, State};
 
@@ -61,15 +62,40 @@ impl State {
         })
     }
 
-    /// If `offset` lies in a member array with a zero byte, makes that byte the terminator of `object`.
+    /// If the fields show that the string at `offset` ends within its member array, lists the pointer with that limit.
     pub(super) fn limit_to_member(&mut self, heap: &mut Heap, object: ObjectIndex, offset: &Form) {
-        if let Some(end) = self.object(object).terminator()
-            && self.has_class(heap, object, |class| !class.known_texts().is_empty())
+        if self.has_class(heap, object, |class| !class.known_texts().is_empty())
+            && self.has_known_strings(heap, object)
+            && !self.may_be_vector(heap, object)
             && let Some(longest) = self.longest_string(heap, object, offset)
-            && !(self.numbers.is_at_most(offset, &end)
-                && self.numbers.is_at_most(&end, &offset.shifted(longest)))
         {
-            self.derive_terminator(heap, object, offset);
+            let limit = self.last_position(heap, object, offset, longest);
+            let known = self.limit_of_string(object, offset);
+            if !known.is_some_and(|known| self.numbers.is_at_most(&known, &limit)) {
+                self.watch_terminator(heap, object, offset);
+                self.list_pointer(Terminated { object, offset: *offset, limit: Some(limit) });
+            }
+        }
+    }
+
+    /// The last position at which the string at `offset` may end. `longest` is its [greatest length](Self::longest_string).
+    pub(super) fn last_position(
+        &self,
+        heap: &Heap,
+        object: ObjectIndex,
+        offset: &Form,
+        longest: i128,
+    ) -> Form {
+        let data = self.object(object);
+        if let [target] = heap.sets.get(data.targets)[..]
+            && data.before.as_constant().is_some()
+            && target.offsets.as_constant().is_some()
+            && heap.class(target.class).known_texts().iter().all(|text| text.place.is_scalar())
+        {
+            // The array ends where it does, wherever in it the string starts.
+            Form::constant(self.offsets(offset).range.low + longest)
+        } else {
+            offset.shifted(longest)
         }
     }
 
@@ -105,8 +131,8 @@ impl State {
         }
     }
 
-    /// Notes a write to `block`, within `places`, of bytes that may not be zero. Afterwards there is a zero byte at
-    /// the offset `zero`, which does not precede the last written byte.
+    /// Notes a write to `block`, within `places`, of bytes that may not be zero. Afterwards there is a zero byte
+    /// between the last written byte and the offset `zero`, inclusive.
     pub(super) fn overwrite_members(
         &mut self,
         heap: &mut Heap,

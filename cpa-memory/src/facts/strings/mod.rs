@@ -5,14 +5,14 @@
 //! carry only this property.
 //!
 //! `strcpy(malloc(strlen(s) + 1), s)` needs more: the [length](lengths) of `s`. An object has one only
-//! after the program has measured the string, or has stored or found its terminator. A string in a member
-//! array also gets one for a scan, which must stay within that array.
+//! after the program has measured the string, or has stored or found its terminator.
 
 mod fields;
 mod join;
 mod lengths;
 mod library;
 mod members;
+mod pointer_join;
 mod terminated;
 mod writes;
 
@@ -93,7 +93,7 @@ impl Fact for Strings {
     }
 
     fn mentions(state: &State, object: ObjectIndex) -> bool {
-        state.facts.strings.offsets_in(object).next().is_some()
+        state.facts.strings.pointers_into(object).next().is_some()
     }
 
     fn on_new_thread(state: &mut State, heap: &Heap) {
@@ -106,13 +106,11 @@ impl Fact for Strings {
     }
 
     fn on_unification(state: &mut State, kept: ObjectIndex, other: ObjectIndex, distance: &Form) {
-        let theirs = Vec::from_iter(
-            state.facts.strings.offsets_in(other).chain(state.object(other).terminator()),
-        );
-        theirs
-            .iter()
-            .filter_map(|it| it.plus(1, distance))
-            .for_each(|offset| state.add_terminated(kept, offset));
+        let end = state.object(other).terminator().map(|end| Terminated::without_limit(other, end));
+        let theirs = state.facts.strings.pointers_into(other).chain(end);
+        for pointer in Vec::from_iter(theirs.filter_map(|it| it.moved_to(kept, distance))) {
+            state.list_pointer(pointer);
+        }
         if state.object(kept).facts.strings.terminator.is_none() {
             let terminator =
                 state.object(other).facts.strings.terminator.and_then(|end| end.plus(1, distance));
@@ -142,6 +140,12 @@ impl Fact for Strings {
         if effect.contains(Flags::OVERWRITTEN) {
             state.facts.strings.terminated.retain(|it| it.object != object);
             state.object_mut(object).facts.strings.members = TextSet::default();
+        } else if effect.contains(Flags::EXTENDED) {
+            for pointer in
+                state.facts.strings.terminated.iter_mut().filter(|it| it.object == object)
+            {
+                pointer.limit = None;
+            }
         }
     }
 
@@ -218,11 +222,10 @@ impl Fact for Strings {
             let object = join.sides[side].object(objects[side]);
             // The status of a text says as much as a terminator in its last byte.
             let is_text = || object.declared.is_some_and(|class| join.heap.is_text(class));
-            object
-                .facts
-                .strings
-                .terminator
-                .is_some_and(|end| end != object.room.shifted(-1) || !is_text())
+            let is_scanned =
+                !join.purpose.is_interface() && Self::mentions(join.sides[side], objects[side]);
+            let end = object.terminator();
+            is_scanned || end.is_some_and(|end| end != object.room.shifted(-1) || !is_text())
         })
     }
 
@@ -250,6 +253,15 @@ impl Fact for Strings {
         }
     }
 
+    fn guess_thresholds(
+        join: &Join<'_>,
+        _: &(impl Iterator<Item = Value> + Clone),
+        thresholds: &mut Vec<Form>,
+    ) {
+        let pointers = join.facts.strings.terminated.iter();
+        thresholds.extend(pointers.filter_map(|pointer| pointer.offset.minus(&pointer.limit?)));
+    }
+
     fn summary_of(name: &str) -> Option<ModelSummary> {
         library::summary_of(name)
     }
@@ -273,10 +285,11 @@ impl Fact for Strings {
 
     fn import_rest(import: &mut Import<'_>, _: cfa::FuncId) {
         for pointer in &import.exit.facts.strings.terminated {
-            if let Some((object, shift)) = import.objects[pointer.object.index()]
-                && let Some(offset) = import.form(&pointer.offset).plus(1, &shift)
-            {
-                import.caller.add_terminated(object, offset);
+            let Some((object, shift)) = import.objects[pointer.object.index()] else { continue };
+            let offset = import.form(&pointer.offset);
+            let limit = pointer.limit.map(|limit| import.form(&limit));
+            if let Some(pointer) = (Terminated { object, offset, limit }).moved_to(object, &shift) {
+                import.caller.list_pointer(pointer);
             }
         }
     }
@@ -292,6 +305,14 @@ impl Fact for Strings {
                 require(test.may_be_terminated(instance, offset), || {
                     format!("no zero follows the offset {offset}")
                 })?;
+                if let Some((_, limit)) =
+                    pointer.limit.and_then(|it| test.address(pointer.object, &it))
+                    && limit - offset <= MAX_STRING
+                {
+                    require((offset..=limit).any(|at| test.is_zero_at(instance, at)), || {
+                        format!("no zero lies between the offsets {offset} and {limit}")
+                    })?;
+                }
             }
         }
         for index in test.state.indices() {

@@ -10,10 +10,12 @@
 //! This is the meaning of `_Nt_array_ptr` in Checked C (Elliott, Ruef, Hicks and Tarditi, 2018, section II). It
 //! needs no inequality between a cursor and a length, so it survives any join. A field has the same property
 //! unless it has [`Flags::UNTERMINATED`].
+//!
+//! A pointer into a member array also has a *limit*, the last byte of that array. The terminator does not lie
+//! beyond the limit. So a scan of `user->name` stays in `name`, and a write to another member does not concern it.
 
 use itertools::Itertools;
 use mem_numbers::form::Form;
-use mem_numbers::generalisation::Purpose;
 use mem_unknowns::Heap;
 use mem_values::flags::Flags;
 use mem_values::targets::TargetSet;
@@ -22,13 +24,10 @@ use serde::{Deserialize, Serialize};
 
 use super::Strings;
 use crate::facts::Outcome;
-use crate::join::{Join, Side};
-use crate::state::{Cell, Frame, ObjectIndex, State, Value};
+use crate::state::{Cell, Object, ObjectIndex, State, Value};
 
 /// The number of terminated pointers from which a new one replaces the oldest.
 const MAX_TERMINATED: usize = 48;
-/// The numbers of elements after a pointer for which a join tests whether they are terminated, best first.
-const STEPS_AHEAD: [i128; 4] = [2, 1, 0, -1];
 
 /// A pointer that is terminated, if its object exists.
 #[derive(Clone, Copy, PartialEq, Debug, Serialize, Deserialize)]
@@ -36,29 +35,55 @@ pub(super) struct Terminated {
     pub(super) object: ObjectIndex,
     /// The distance in bytes from the anchor.
     pub(super) offset: Form,
+    /// The distance from the anchor to the last byte at which the terminator may lie. Without a limit, the
+    /// terminator may lie anywhere in the rest of the object.
+    pub(super) limit: Option<Form>,
+}
+
+impl Terminated {
+    pub(super) fn without_limit(object: ObjectIndex, offset: Form) -> Self {
+        Self { object, offset, limit: None }
+    }
+
+    /// The same pointer relative to the anchor of `object`, which lies `distance` bytes before its own anchor.
+    pub(super) fn moved_to(self, object: ObjectIndex, distance: &Form) -> Option<Self> {
+        let limit = self.limit.and_then(|limit| limit.plus(1, distance));
+        Some(Self { object, offset: self.offset.plus(1, distance)?, limit })
+    }
+
+    /// Whether `other` follows from this pointer, whatever the values of the symbols are.
+    fn implies(&self, other: &Self) -> bool {
+        let is_at_most = |left: Form, right: Form| {
+            left.has_same_terms(&right) && left.constant <= right.constant
+        };
+        let keeps_limit = |theirs| self.limit.is_some_and(|ours| is_at_most(ours, theirs));
+        self.object == other.object
+            && is_at_most(other.offset, self.offset)
+            && other.limit.is_none_or(keeps_limit)
+    }
 }
 
 impl Strings {
-    pub(super) fn add(&mut self, object: ObjectIndex, offset: Form) {
-        match self
-            .terminated
-            .iter_mut()
-            .find(|it| it.object == object && it.offset.has_same_terms(&offset))
-        {
-            Some(known) => known.offset.constant = known.offset.constant.max(offset.constant),
-            None => self.terminated.push(Terminated { object, offset }),
+    pub(super) fn add(&mut self, pointer: Terminated) {
+        if !self.lists(&pointer) {
+            self.terminated.retain(|known| !pointer.implies(known));
+            self.terminated.push(pointer);
         }
     }
 
-    /// The offsets of the terminated pointers into `object`.
-    pub(super) fn offsets_in(&self, object: ObjectIndex) -> impl Iterator<Item = Form> {
-        self.terminated.iter().filter(move |it| it.object == object).map(|it| it.offset)
+    /// The terminated pointers into `object`.
+    pub(super) fn pointers_into(&self, object: ObjectIndex) -> impl Iterator<Item = Terminated> {
+        self.terminated.iter().filter(move |it| it.object == object).copied()
     }
 
-    /// Whether a listed pointer lies a constant distance at or after `offset`.
-    fn lists(&self, object: ObjectIndex, offset: &Form) -> bool {
-        self.offsets_in(object)
-            .any(|it| it.has_same_terms(offset) && offset.constant <= it.constant)
+    /// Whether some pointer into `object`, which has the given `index`, is terminated.
+    pub(super) fn knows_string(&self, index: ObjectIndex, object: &Object) -> bool {
+        object.terminator().is_some() || self.pointers_into(index).next().is_some()
+    }
+
+    /// Whether `pointer` follows from a listed one that lies a constant distance at or after it.
+    pub(super) fn lists(&self, pointer: &Terminated) -> bool {
+        self.terminated.iter().any(|known| known.implies(pointer))
     }
 }
 
@@ -71,34 +96,49 @@ pub(super) fn terminator_size(heap: &Heap, targets: TargetSet) -> i128 {
 impl State {
     /// Whether the state shows that the pointer at `offset` in `object` is terminated.
     pub(super) fn is_known_terminated(&self, object: ObjectIndex, offset: &Form) -> bool {
-        let mut bounds = self
-            .object(object)
-            .terminator()
-            .into_iter()
-            .chain(self.facts.strings.offsets_in(object));
-        self.facts.strings.lists(object, offset)
+        let listed = self.facts.strings.pointers_into(object).map(|it| it.offset);
+        let mut bounds = self.object(object).terminator().into_iter().chain(listed);
+        self.facts.strings.lists(&Terminated::without_limit(object, *offset))
             || bounds.any(|bound| self.numbers.is_at_most(offset, &bound))
     }
 
-    /// Whether the state or the fields show that.
+    /// The nearest limit of the listed pointers at or after `offset` in `object`.
+    pub(super) fn listed_limit(&self, object: ObjectIndex, offset: &Form) -> Option<Form> {
+        let limited = self.facts.strings.pointers_into(object).filter(|it| it.limit.is_some());
+        let later = limited.filter(|it| self.numbers.is_at_most(offset, &it.offset));
+        later.filter_map(|it| it.limit).reduce(|one, other| self.nearer(one, other))
+    }
+
+    /// A position such that a terminator lies between `offset` and that position, inclusive.
+    pub(super) fn limit_of_string(&self, object: ObjectIndex, offset: &Form) -> Option<Form> {
+        let end = self.object(object).terminator();
+        let end = end.filter(|end| self.numbers.is_at_most(offset, end));
+        let limits = self.listed_limit(object, offset).into_iter().chain(end);
+        limits.reduce(|one, other| self.nearer(one, other))
+    }
+
+    /// The position `one`, unless `other` certainly does not lie after it.
+    fn nearer(&self, one: Form, other: Form) -> Form {
+        if self.numbers.is_at_most(&other, &one) { other } else { one }
+    }
+
+    /// Whether the state or the fields show that the pointer is terminated. If so, it is known from now on.
     pub(super) fn is_terminated(
         &mut self,
         heap: &mut Heap,
         object: ObjectIndex,
         offset: &Form,
     ) -> bool {
+        self.limit_to_member(heap, object, offset);
         if self.is_known_terminated(object, offset) {
             return true;
         }
         if !self.has_known_strings(heap, object) {
             return false;
         }
-        // A final zero has a known position. A pointer into a member array must stay in that array,
-        // which only a bound on the length can tell.
-        if self.has_final_zero(heap, object)
-            || self.has_class(heap, object, |class| !class.known_texts().is_empty())
+        if self.has_final_zero(heap, object) && self.name_final_zero(heap, object, offset).is_some()
         {
-            return self.derive_terminator(heap, object, offset).is_some();
+            return true;
         }
         let starts = [*offset, Form::ZERO].into_iter();
         if let Some(start) =
@@ -113,18 +153,15 @@ impl State {
 
     /// Whether the state knows of any terminated pointer into `object`.
     pub(super) fn has_terminated(&self, object: ObjectIndex) -> bool {
-        self.object(object).terminator().is_some()
-            || self.facts.strings.offsets_in(object).next().is_some()
-    }
-
-    /// The greatest constant offset in `object` that is known to be terminated.
-    fn farthest_constant(&self, object: ObjectIndex) -> Option<i128> {
-        let offsets = self.facts.strings.offsets_in(object).chain(self.object(object).terminator());
-        offsets.map(|offset| self.numbers.interval(&offset).low).max()
+        self.facts.strings.knows_string(object, self.object(object))
     }
 
     pub(super) fn add_terminated(&mut self, object: ObjectIndex, offset: Form) {
-        self.facts.strings.add(object, offset);
+        self.list_pointer(Terminated::without_limit(object, offset));
+    }
+
+    pub(super) fn list_pointer(&mut self, pointer: Terminated) {
+        self.facts.strings.add(pointer);
         if self.facts.strings.terminated.len() > MAX_TERMINATED {
             self.facts.strings.terminated.remove(0);
         }
@@ -168,7 +205,6 @@ impl State {
         {
             return Ok(());
         }
-        self.limit_to_member(heap, object, &cell.offset);
         let is_terminated = self.is_terminated(heap, object, &cell.offset);
         if let Some(distance) =
             self.object(object).terminator().and_then(|end| cell.offset.minus(&end))
@@ -179,125 +215,21 @@ impl State {
         if !is_terminated {
             return Ok(());
         }
-        if next.as_constant().is_none() || !self.is_known_terminated(object, &next) {
-            self.add_terminated(object, next);
+        let limit = self.listed_limit(object, &cell.offset);
+        if limit.is_some()
+            || next.as_constant().is_none()
+            || !self.is_known_terminated(object, &next)
+        {
+            self.list_pointer(Terminated { object, offset: next, limit });
         }
-        if self.object(object).terminator().is_none() && self.is_live(object) {
-            // The next element lies in the object too, which bounds the index of a scan.
-            let room = self.object(object).room;
-            self.numbers.learn(room.minus(&next), Interval::at_least(1));
+        if self.is_live(object) {
+            // The next element lies in the array and in the object too, which bounds the index of a scan.
+            self.numbers.learn(limit.and_then(|limit| limit.minus(&next)), Interval::NATURAL);
+            if self.object(object).terminator().is_none() {
+                let room = self.object(object).room;
+                self.numbers.learn(room.minus(&next), Interval::at_least(1));
+            }
         }
         Ok(())
-    }
-}
-
-impl Join<'_> {
-    /// Whether the first operand is an invariant, whose list of terminated pointers must not grow again.
-    fn is_list_final(&self) -> bool {
-        !matches!(self.purpose, Purpose::Merge | Purpose::Widen(0) | Purpose::Interface(None))
-    }
-
-    /// Lists the farthest pointer near the joined `pointer` that is terminated in both operands, where it has `values`.
-    pub(super) fn join_terminated(
-        &mut self,
-        values: [Option<&Value>; 2],
-        pointer: &Value,
-    ) -> Option<()> {
-        let object = pointer.object?;
-        let operands = [0, 1].map(|side| {
-            let own = values[side]?.object.filter(|&own| self.exists(side, own))?;
-            Some((side, self.sides[side], own, values[side]?.form))
-        });
-        let operands = || operands.iter().flatten();
-        if operands().next().is_none()
-            || !operands().all(|&(_, state, own, _)| state.has_terminated(own))
-        {
-            return None;
-        }
-        let precedes_end = |&(_, state, own, offset): &(usize, &State, ObjectIndex, Form)| {
-            state
-                .object(own)
-                .terminator()
-                .is_some_and(|end| state.numbers.is_at_most(&offset, &end))
-        };
-        if pointer.form.as_constant().is_some() && operands().all(precedes_end) {
-            // The range of the joined terminator says as much.
-            return None;
-        }
-        let holds = |&bytes: &i128| {
-            operands().all(|&(side, state, own, offset)| {
-                if side == 0 && self.is_list_final() && offset.as_constant().is_none() {
-                    state.facts.strings.lists(own, &offset.shifted(bytes))
-                } else {
-                    state.is_known_terminated(own, &offset.shifted(bytes))
-                }
-            })
-        };
-        let size = terminator_size(self.heap, self.objects[object.index()].targets);
-        let bytes = STEPS_AHEAD.into_iter().map(|steps| steps * size).find(holds)?;
-        self.facts.strings.add(object, pointer.form.shifted(bytes));
-        Some(())
-    }
-
-    /// Keeps the listed pointers that no variable holds, such as `line + i`, and puts the list in order.
-    pub(super) fn join_subscripts(&mut self, frames: &[Frame]) {
-        for side in 0..if self.is_list_final() { 1 } else { 2 } {
-            for pointer in &self.sides[side].facts.strings.terminated {
-                self.join_subscript(side, pointer);
-            }
-        }
-        if !self.is_list_final() {
-            for object in 0..self.pairs.len() {
-                self.join_first_subscripts(ObjectIndex(object as u32), frames);
-            }
-        }
-        self.facts.strings.terminated.sort_unstable_by_key(|it| (it.object.0, it.offset));
-    }
-
-    /// After the first iteration of `for (i = 0; text[i]; i++)`, the offsets 0 and 1 are terminated in the
-    /// two operands. Lists the pointer at each such index of the joined `frames`.
-    fn join_first_subscripts(&mut self, object: ObjectIndex, frames: &[Frame]) -> Option<()> {
-        let farthest = |side: usize| {
-            let Side::Object(own, shift) = self.pairs[object.index()][side] else { return None };
-            Some(self.sides[side].farthest_constant(own)? - shift.as_constant()?)
-        };
-        let offsets = [farthest(0)?, farthest(1)?];
-        if offsets[0] == offsets[1] {
-            return None;
-        }
-        let size = terminator_size(self.heap, self.objects[object.index()].targets);
-        let numbers = frames.last()?.iter().filter(|(_, value)| value.object.is_none());
-        for (_, Value { form: index, .. }) in numbers {
-            let start = |side: usize| {
-                Some(offsets[side] - size * self.forms.instance(side, index)?.as_constant()?)
-            };
-            if index.as_constant().is_none()
-                && let (Some(first), Some(second)) = (start(0), start(1))
-                && first.min(second) >= 0
-                && let Some(offset) = Form::constant(first.min(second)).plus(size, index)
-            {
-                self.facts.strings.add(object, offset);
-            }
-        }
-        Some(())
-    }
-
-    fn join_subscript(&mut self, side: usize, pointer: &Terminated) -> Option<()> {
-        let at = self.pairs.iter().position(|pair| pair[side].index() == Some(pointer.object))?;
-        let (Side::Object(_, shift), Side::Object(other, their_shift)) =
-            (self.pairs[at][side], self.pairs[at][1 - side])
-        else {
-            return None;
-        };
-        let offset = pointer.offset.minus(&shift).filter(|it| it.as_constant().is_none())?;
-        let (joined, theirs) = self.forms.translated(side, &offset)?;
-        let (theirs, object) = (theirs.plus(1, &their_shift)?, ObjectIndex(at as u32));
-        let most = if self.is_list_final() { 0 } else { 1 };
-
-        let back = (0..=most).find(|&back| {
-            self.sides[1 - side].is_known_terminated(other, &theirs.shifted(-back))
-        })?;
-        self.facts.strings.add(object, joined.shifted(-back));
-        Some(())
     }
 }

@@ -10,6 +10,7 @@ use numeric::Interval;
 use rustc_hash::FxHashSet;
 
 use super::End;
+use super::terminated::Terminated;
 use crate::cells::Block;
 use crate::facts::{Fact, Facts};
 use crate::state::{ObjectIndex, State};
@@ -28,15 +29,9 @@ impl State {
     ) {
         let after = offset.plus(1, bytes);
         let last = after.filter(|_| effect == Flags::EXTENDED).map(|after| after.shifted(-1));
-        let later = after
-            .zip(self.object(index).terminator())
-            .filter(|(after, end)| self.numbers.is_at_most(after, end));
-        self.overwrite_members(
-            heap,
-            Block { object: index, offset: *offset, length: *bytes },
-            places,
-            last.or(later.map(|it| it.1)),
-        );
+        let zero = last.or_else(|| self.limit_of_string(index, &after?));
+        let block = Block { object: index, offset: *offset, length: *bytes };
+        self.overwrite_members(heap, block, places, zero);
         if after.is_some_and(|after| self.is_known_terminated(index, &after)) {
             effect = Flags::EXTENDED;
         }
@@ -89,11 +84,22 @@ impl State {
         if !hit {
             return;
         }
-        if effect != Flags::EXTENDED {
-            let mut terminated = std::mem::take(&mut self.facts.strings.terminated);
-            terminated.retain(|it| !self.may_alias(heap, index, it.object));
-            self.facts.strings.terminated = terminated;
-        }
+        let mut terminated = std::mem::take(&mut self.facts.strings.terminated);
+        terminated.retain_mut(|pointer| {
+            let is_within = |limit: Form| {
+                pointer.object == index
+                    && zero.is_some_and(|zero| self.numbers.is_at_most(&zero, &limit))
+            };
+            let has_new_terminator = effect == Flags::EXTENDED;
+            if has_new_terminator && pointer.limit.is_none_or(is_within)
+                || self.spares(heap, pointer, index, places)
+            {
+                return true;
+            }
+            pointer.limit = None;
+            has_new_terminator
+        });
+        self.facts.strings.terminated = terminated;
         let size = if self.may_be_vector(heap, index) { heap.word_bytes() } else { 1 };
         for other in self.indices() {
             let Some(end) = self.object(other).facts.strings.terminator else { continue };
@@ -113,6 +119,29 @@ impl State {
             }
         }
         self.note_string(heap, index);
+    }
+
+    /// Whether a write within `places` in the object `written` misses all bytes at which the terminator of
+    /// `pointer` may lie.
+    fn spares(
+        &mut self,
+        heap: &mut Heap,
+        pointer: &Terminated,
+        written: ObjectIndex,
+        places: &[Place],
+    ) -> bool {
+        if !self.may_alias(heap, written, pointer.object) {
+            return true;
+        }
+        let mut any_position = || {
+            let limit = pointer.limit?;
+            let longest = self.numbers.bounds(&limit.minus(&pointer.offset)?).high;
+            limit.minus(&self.numbers.any_in(Interval::new(0, longest.min(HUGE)).non_empty()?))
+        };
+        any_position().is_some_and(|position| {
+            let own = self.places(heap, pointer.object, &position, 1);
+            own.iter().all(|own| own.overlapped(places).next().is_none())
+        })
     }
 
     /// Handles a write at `offset` in the object at `index` that may store zeros within `places`:
