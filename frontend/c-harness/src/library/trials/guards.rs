@@ -2,7 +2,9 @@
 //! Finds the query that a caller must make before a function that tests nothing itself.
 //!
 //! If `stack_pop` has no branch, and crashes exactly when `stack_empty` has returned true, then it
-//! requires `!stack_empty(s)`. A function that tests its own state gets no such excuse.
+//! requires `!stack_empty(s)`. A function that tests its own state gets no such excuse. Nor does one that
+//! passes in some of the states which the guard would forbid: a `stack_push` that overflows at the fifth
+//! item does not require `stack_empty(s)`, although that would prevent the crash.
 
 use rand::prelude::*;
 
@@ -17,6 +19,7 @@ use crate::library::knowledge::Basis;
 struct Sample {
     answers: Vec<i128>,
     invocation: Invocation,
+    has_passed: bool,
     has_crashed: bool,
 }
 
@@ -38,6 +41,16 @@ impl Guard<'_> {
         }
     }
 
+    /// Whether a `sample`, before which the query has given this `answer`, shows that the guard is wrong.
+    fn is_refuted_by(self, answer: i128, sample: &Sample) -> bool {
+        match self {
+            _ if self.holds(answer, &sample.invocation) => sample.has_crashed,
+            Self::Zero | Self::NotZero => sample.has_passed,
+            // An index beyond the last element may still lie within the capacity.
+            Self::Above(_) => false,
+        }
+    }
+
     fn text(self, query: &str) -> String {
         match self {
             Self::Zero => format!("!{query}"),
@@ -48,7 +61,8 @@ impl Guard<'_> {
 }
 
 impl Trials<'_> {
-    /// Learns the weakest guard that excludes all crashes of a `call`. Returns whether there is one.
+    /// Learns the weakest guard that explains all crashes of a `call`. Returns whether there is one.
+    /// Only the `operations` get guards, since a destructor must work in every state.
     pub(super) fn learn_guard(
         &mut self,
         call: &Call<'_>,
@@ -56,6 +70,9 @@ impl Trials<'_> {
         repertoire: &Repertoire<'_>,
     ) -> bool {
         let (function, Some(object)) = (call.function, call.object()) else { return false };
+        if operations.iter().all(|it| it.function.name != function.name) {
+            return false;
+        }
         let indices = (0..function.params.len()).filter(|&at| {
             is_untested_offset(function, at)
                 && !call.facts.answered.covers(function.params[at].name)
@@ -82,13 +99,13 @@ impl Trials<'_> {
             queries.iter().enumerate().filter(|_| samples.iter().any(|it| it.has_crashed))
         {
             for guard in &guards {
-                let permitted = Vec::from_iter(
-                    samples.iter().filter(|it| guard.holds(it.answers[at], &it.invocation)),
-                );
-                if permitted.len() > most && permitted.iter().all(|it| !it.has_crashed) {
+                let permitted =
+                    samples.iter().filter(|it| guard.holds(it.answers[at], &it.invocation)).count();
+                let is_refuted = samples.iter().any(|it| guard.is_refuted_by(it.answers[at], it));
+                if permitted > most && !is_refuted {
                     let query =
                         format!("{}({})", query.function.name, function.params[object].name);
-                    (best, most) = (Some(guard.text(&query)), permitted.len());
+                    (best, most) = (Some(guard.text(&query)), permitted);
                 }
             }
         }
@@ -133,8 +150,9 @@ impl Trials<'_> {
                 let asked = queries.iter().zip(&trace.calls[at - queries.len()..]);
                 let answers =
                     asked.map(|(query, it)| result_of(query, it.result.unwrap_or(0))).collect();
-                let has_crashed = trace.calls[at].result.is_none() && trace.crash().is_some();
-                samples.push(Sample { answers, invocation, has_crashed });
+                let has_passed = trace.calls[at].result.is_some();
+                let has_crashed = !has_passed && trace.crash().is_some();
+                samples.push(Sample { answers, invocation, has_passed, has_crashed });
             }
         }
         samples
