@@ -94,6 +94,10 @@ impl<'c, 'a> Context<'c, 'a> {
             outcome,
             failure: facts.failure.unwrap_or(function.effects.failure),
             must_succeed: creation.is_some(),
+            is_named_like_end: match self.handle {
+                Some(handle) => handle.is_named_like_end(function),
+                None => function.is_named(words::DESTROYING) && function.params.is_empty(),
+            },
             callbacks_free: self.callbacks_free || is_allocator,
         };
         if call.failure == Failure::Unknown

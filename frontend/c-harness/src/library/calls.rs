@@ -80,6 +80,9 @@ pub(super) struct Call<'a> {
     pub(super) failure: Failure,
     /// Whether no operation follows a failure of this call.
     pub(super) must_succeed: bool,
+    /// Whether the name and the parameters are those of a function that ends the life of the object, or
+    /// of the global state. That alone makes no function a destructor.
+    pub(super) is_named_like_end: bool,
     /// Whether the callbacks that are named like `free` do free.
     pub(super) callbacks_free: bool,
 }

@@ -132,6 +132,11 @@ impl<'a> Effects<'a> {
         self.has(origin, Use::Freed) || self.has(origin, Use::FreedByCallback)
     }
 
+    /// Whether the value is freed or closed, or given to a function pointer that releases something.
+    pub(super) fn releases(&self, origin: Origin<'a>) -> bool {
+        self.uses(origin).any(|usage| RELEASES.contains(&usage) || usage == Use::GivenToReleaser)
+    }
+
     /// The number of cells whose contents are freed.
     pub(super) fn freed_cells(&self) -> usize {
         self.uses.keys().filter(|&&it| matches!(it, Origin::Cell(_)) && self.frees(it)).count()

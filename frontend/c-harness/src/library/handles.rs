@@ -259,18 +259,28 @@ impl<'a> Handle<'a> {
         }
     }
 
-    /// Whether `function` seems to end the life of the object without freeing the object itself.
+    /// Whether the name and the parameters of `function` suggest that it ends the life of the object.
+    pub(super) fn is_named_like_end(&self, function: &Function<'a>) -> bool {
+        let is_destroying = Name::new(function.name).ends_with(words::DESTROYING)
+            && !function.is_named(words::ENDS)
+            && self.takes_only_object(function);
+        is_destroying || function.is_named(words::FINISHING)
+    }
+
+    /// Whether `function` seems to end the life of the object without freeing the object itself. It must
+    /// release something: a function that only changes the object is an operation, whatever its name.
     pub(super) fn is_finalised_by(&self, function: &Function<'a>) -> bool {
         let Some(at) = self.position(function) else { return false };
         let frees_parts = function.effects.frees(Origin::Inside(at));
-        let may_change = function.changes(at) || function.uses(at, Use::GivenToReleaser);
-        let destroys = function.is_named(words::DESTROYING)
+        let destroys = frees_parts
+            && function.is_named(words::DESTROYING)
             && !function.is_named(words::ENDS)
-            && (frees_parts || may_change && Name::new(function.name).ends_with(words::DESTROYING))
             && self.takes_only_object(function);
         let leaves_dangling_pointers = frees_parts && !function.changes(at);
-        let finishes = function.is_named(words::FINISHING) && function.changes(at);
-        (destroys || leaves_dangling_pointers || finishes)
+        let releases = function.effects.releases(Origin::Inside(at))
+            || function.uses(at, Use::GivenToReleaser)
+            || self.knowledge.of(function.name).frees_parts;
+        (destroys || leaves_dangling_pointers || releases && self.is_named_like_end(function))
             && !function.effects.frees(Origin::Parameter(at))
             && self.is(&function.params[at].ty)
     }

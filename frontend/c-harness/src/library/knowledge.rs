@@ -96,6 +96,9 @@ pub(super) struct Facts {
     /// Whether the block that the function returns is left for the caller to free.
     pub(super) gives_result_away: Option<bool>,
     pub(super) frees_object: bool,
+    /// Whether the function is named like a destructor, and has freed memory in trials. They also see
+    /// through the function pointers that the analysis of effects cannot follow.
+    pub(super) frees_parts: bool,
     /// Whether other functions fail after this one has freed parts of the object.
     pub(super) spoils_object: bool,
     /// Whether the function looks like a constructor, but gives no usable object.

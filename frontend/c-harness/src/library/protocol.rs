@@ -388,9 +388,8 @@ impl<'a> Protocol<'a> {
             functions.iter().find(|it| sets_up(it) && context.call(it, None).is_err());
         for &function in functions {
             let Some(call) = self.call(context, function, None) else { continue };
-            let tears_down = function.writes_globals()
-                && function.is_named(words::DESTROYING)
-                && function.params.is_empty();
+            let releases = function.effects.releases(Origin::Global) || call.facts.frees_parts;
+            let tears_down = call.is_named_like_end && releases;
             if let Some(setup) = is_unprepared
                 && function.effects.uses(Origin::Global).next().is_some()
             {

@@ -9,6 +9,7 @@
 //! | is an assertion about an argument | the same |
 //! | needs particular results of a callback | does the callback have rules? |
 //! | has occurred in nearly all trials | must another call come first? |
+//! | follows an operation with a name such as `flush` or `deinit` | must that be the last one? |
 //!
 //! Nothing else excuses a failure. In particular, an input buffer may have any contents.
 
@@ -129,6 +130,19 @@ pub(super) fn about_omissions(library: &Library<'_>, protocol: &Protocol<'_>) ->
     questions
 }
 
+/// Whether a `call` is an operation only by a guess, and its name suggests that no other may follow it.
+fn may_conclude(call: &Call<'_>, phases: &Phases<'_>) -> bool {
+    let function = call.function;
+    // A function without a body may release what it is given.
+    let may_change_state = match call.object() {
+        Some(at) => function.changes(at) || function.effects.has(Origin::Inside(at), Use::Escapes),
+        None => function.writes_globals() || function.effects.has(Origin::Global, Use::Escapes),
+    };
+    !phases.is_stated
+        && phases.operations.iter().any(|it| it.function.name == function.name)
+        && (function.is_named(words::CONCLUDING) || call.is_named_like_end && may_change_state)
+}
+
 impl Subject {
     fn new(call: &Call<'_>, phases: &Phases<'_>) -> Self {
         let order = phases.order();
@@ -155,7 +169,7 @@ impl Subject {
                 call.built(at).is_some_and(|it| it.role == Role::Value)
                     && function.uses(at, Use::Asserted)
             }),
-            may_conclude: !phases.is_stated && function.is_named(words::CONCLUDING),
+            may_conclude: may_conclude(call, phases),
             is_blind: !function.effects.has_branches
                 && call.object().is_some_and(|at| function.changes(at)),
             params: function
@@ -348,7 +362,7 @@ impl Guesses {
     fn about_conclusion(&self, experiments: &Experiments<'_>) -> Option<Question> {
         let functions = experiments.functions();
         let mut earlier = functions.split_last()?.1.iter().filter_map(|it| self.0.get(*it));
-        let subject = earlier.find(|it| it.may_conclude)?;
+        let subject = earlier.find(|it| it.may_conclude && !it.facts.answered.is_complete)?;
         let mut order = subject.order.clone();
         let last = order
             .operations

@@ -157,16 +157,14 @@ impl Trials<'_> {
             let starts = Vec::from_iter(starts.iter().filter(|it| self.fits(it, call)).cloned());
             let mut attempts = self.bench.explore(&starts, call, MANY_RUNS);
             attempts.sort_by_key(|attempt| !attempt.has_passed());
-            if attempts.iter().any(|it| it.frees_object) && call.outcome != Outcome::Replaces {
-                self.knowledge.about(call.function.name).frees_object = true;
-            }
+            self.learn_releases(call, &attempts);
             repertoire.insert(call.function.name, attempts);
         }
         repertoire.retain(|_, attempts| !attempts.is_empty());
         let mut operations = Vec::from_iter(&phases.operations);
         operations.retain(|it| {
-            repertoire.contains_key(it.function.name)
-                && !self.knowledge.of(it.function.name).frees_object
+            let facts = self.knowledge.of(it.function.name);
+            repertoire.contains_key(it.function.name) && !facts.frees_object && !facts.frees_parts
         });
         if !phases.is_stated {
             operations.retain(|call| !self.spoils_object(call, &repertoire));
@@ -197,6 +195,15 @@ impl Trials<'_> {
             });
             self.learn_ownership(&trace, has_ended);
         }
+    }
+
+    /// Notes whether some `attempts` of a call have freed the object, or parts of it.
+    fn learn_releases(&mut self, call: &Call<'_>, attempts: &[Attempt]) {
+        let facts = self.knowledge.about(call.function.name);
+        facts.frees_object |=
+            call.outcome != Outcome::Replaces && attempts.iter().any(|it| it.frees_object);
+        facts.frees_parts |=
+            call.is_named_like_end && attempts.iter().any(|it| it.frees_older_block);
     }
 
     /// Extends a script by up to `length` random operations that have passed before.

@@ -6,7 +6,7 @@
 /// The function makes an object ready for use.
 pub(super) const CREATING: &[&str] =
     &["alloc", "create", "init", "initialise", "initialize", "make", "new", "open", "setup"];
-/// The function ends the life of an object.
+/// The function ends the life of an object, if it also releases something.
 pub(super) const DESTROYING: &[&str] = &[
     "cleanup",
     "close",

@@ -119,20 +119,30 @@ impl<'e> Experiments<'e> {
         if let Some((trace, _)) = &self.original {
             return trace.calls.iter().map(|call| listing[call.line].function.as_str()).collect();
         }
+        self.chosen_functions()
+    }
+
+    /// The functions for whose calls the counterexample makes choices, in their order.
+    fn chosen_functions(&self) -> Vec<&'e str> {
+        let listing = &self.driver.listing;
+        // The choices for one function within one iteration of a loop belong to one call.
+        let mut iteration = 0;
         let chosen = self.counterexample.events.iter().filter_map(|event| {
             let Event::Choice { line, value } = *event else { return None };
-            match &listing[line].kind {
+            let function = match &listing[line].kind {
                 LineKind::Switch(functions) => usize::try_from(value)
                     .ok()
                     .and_then(|at| functions.get(at))
                     .or(functions.last()),
                 LineKind::Repeat(functions) => {
+                    iteration += 1;
                     functions.first().filter(|_| functions.len() == 1 && value != 0)
                 }
                 _ => Some(&listing[line].function),
-            }
+            };
+            Some((iteration, function?.as_str()))
         });
-        chosen.map(String::as_str).dedup().collect()
+        chosen.dedup().map(|(_, function)| function).collect()
     }
 
     /// The lines that allocate the blocks which the failure may concern. If they are known, each has

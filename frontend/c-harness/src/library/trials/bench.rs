@@ -12,7 +12,7 @@ use super::sizes::Measurements;
 use super::{FEW_RUNS, Script, extended};
 use crate::library::calls::Call;
 use crate::library::execution::{
-    Allocation, Appendix, Choices, FailedCheck, ObservedCall, Runner, Trace,
+    Allocation, Appendix, Block, Choices, FailedCheck, ObservedCall, Runner, Trace,
 };
 use crate::listing::{Input, LineId, LineKind, Purpose, Scalar};
 
@@ -48,6 +48,8 @@ pub(super) struct Attempt {
     pub(super) crash: Option<FailedCheck>,
     /// Whether the call has freed a block that an earlier call had returned.
     pub(super) frees_object: bool,
+    /// Whether the call has freed any block that it has not allocated itself.
+    pub(super) frees_older_block: bool,
 }
 
 impl Attempt {
@@ -142,12 +144,14 @@ impl<'t> Bench<'t> {
             .filter(|&at| self.function_of(&trace.calls[at]) == invocation.function);
         let at = own.into_iter().nth(earlier)?;
         let mut returned = trace.calls[..at].iter().filter_map(|call| call.result_block);
+        let is_freed_here = |block: &Block| block.next_call <= at && block.freed_in == Some(at);
         Some(Attempt {
             start: start.to_vec(),
             invocation,
             call: trace.calls[at],
             crash: trace.crash().filter(|_| trace.calls[at].result.is_none()),
             frees_object: returned.any(|block| trace.blocks[block].freed_in == Some(at)),
+            frees_older_block: trace.blocks.iter().any(is_freed_here),
         })
     }
 
