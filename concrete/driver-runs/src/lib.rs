@@ -11,6 +11,7 @@ use std::cell::RefCell;
 use std::rc::Rc;
 use std::sync::Arc;
 
+use c_harness::STREAM_FILE;
 use c_harness::library::execution::{
     Allocation, Appendix, Choices, FailedCheck, LineId, Runner, Trace,
 };
@@ -19,7 +20,7 @@ use cfa_passes::Executable;
 use cfa_vm::{Code, Failure, FailureKind};
 use concrete_libc::{Generator, Options, Process, is_allocation};
 use rustc_hash::FxHashMap;
-use test_case::{FailingCall, Source, Stream, TestCase};
+use test_case::{Bytes, Entry, EntryKind, FailingCall, Source, Stream, TestCase};
 
 pub use crate::examples::run_example;
 use crate::tracer::Tracer;
@@ -70,11 +71,13 @@ impl Runner for DriverProcess {
             .failing
             .clone()
             .map(|it| FailingCall { function: it.function, occurrence: it.occurrence });
+        let empty_file = Entry::new(EntryKind::File, Bytes::default());
+        let files = Arc::new([(STREAM_FILE.as_bytes().into(), empty_file)].into());
         let code = Arc::clone(self.process.machine().code());
         let tracer = Rc::new(RefCell::new(Tracer::new(code, Arc::clone(&self.driver))));
         self.process.run_with(
             tracer.clone(),
-            &TestCase { failure, ..TestCase::default() }.into(),
+            &TestCase { files, failure, ..TestCase::default() }.into(),
             max_work,
         );
 

@@ -52,6 +52,8 @@ use unit::Unit;
 pub const FUZZ_TARGET: &str = "LLVMFuzzerTestOneInput";
 /// The function that libFuzzer calls first, if it is defined.
 pub const FUZZ_INITIALISER: &str = "LLVMFuzzerInitialize";
+/// The file that generated code opens to get a `FILE *`. A run ends there unless the file exists.
+pub const STREAM_FILE: &str = "input";
 
 /// The parsed units of a program.
 #[derive(Clone, Copy)]

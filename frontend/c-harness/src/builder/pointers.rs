@@ -4,10 +4,10 @@
 use cfa::types::{Kind, RecordType, Type};
 
 use super::{Builder, TRIAL_ROOM, spell, storage};
-use crate::Unsupported;
 use crate::listing::LineKind;
 use crate::place::Place;
 use crate::unit::Member;
+use crate::{STREAM_FILE, Unsupported};
 
 /// The most allocation sites of a harness.
 const MAX_OBJECTS: usize = 4096;
@@ -141,7 +141,7 @@ impl<'a> Builder<'_, 'a> {
     pub(super) fn stream(&mut self, place: &Place) -> Result<(), Unsupported> {
         self.state(place, "is an open file");
         self.code.import("fopen", "FILE *fopen(const char *, const char *)");
-        self.store(place, r#"fopen("input", "r+")"#)?;
+        self.store(place, &format!(r#"fopen("{STREAM_FILE}", "r+")"#))?;
         self.code.assume(format!("{} != 0", place.text));
         self.release_later("fclose", place, &place.text);
         self.keep(place)

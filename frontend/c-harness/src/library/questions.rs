@@ -289,10 +289,17 @@ impl Guesses {
         let Counterexample { span, fault, .. } = *counterexample;
         let mut experiments = Experiments::new(driver, counterexample, runner);
         let line = driver.line_at(span).map(|line| &driver.listing[line]);
+        // If it is unknown which block is overrun, the arguments of the last call are more likely to
+        // be the cause than the buffers of other calls.
+        let (likely_blocks, other_blocks): (Vec<_>, Vec<_>) =
+            experiments.concerned_blocks().into_iter().partition(|&(line, bytes)| {
+                bytes.is_some() || !is_overrun(fault) || experiments.is_in_last_call(line)
+            });
         line.and_then(|line| self.about_driver(line, fault))
-            .or_else(|| self.about_memory(driver, &experiments, fault))
+            .or_else(|| self.about_memory(driver, &likely_blocks, fault))
             .or_else(|| self.about_habit(&experiments, span))
             .or_else(|| self.about_values(driver, &mut experiments, fault))
+            .or_else(|| self.about_memory(driver, &other_blocks, fault))
             .or_else(|| self.about_conclusion(&experiments))
             .or_else(|| self.about_repetition(&experiments))
             .or_else(|| self.about_assertion(&experiments).filter(|_| line.is_none()))
@@ -319,14 +326,15 @@ impl Guesses {
         }
     }
 
-    /// The question about the size or the lifetime of an argument.
+    /// The question about the size or the lifetime of an argument among the
+    /// [`blocks`](Experiments::concerned_blocks).
     fn about_memory(
         &self,
         driver: &Appendix,
-        experiments: &Experiments<'_>,
+        blocks: &[(LineId, Option<(u64, u64)>)],
         fault: Option<Fault>,
     ) -> Option<Question> {
-        experiments.concerned_blocks().into_iter().find_map(|(id, bytes)| {
+        blocks.iter().find_map(|&(id, bytes)| {
             let Line { function, kind: LineKind::Allocation { path }, .. } = &driver.listing[id]
             else {
                 return None;

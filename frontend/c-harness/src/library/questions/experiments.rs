@@ -164,6 +164,11 @@ impl<'e> Experiments<'e> {
         lines.map(|(line, _)| (line, None)).collect()
     }
 
+    /// Whether a `line` belongs to the last call for which the counterexample makes a choice.
+    pub(super) fn is_in_last_call(&self, line: LineId) -> bool {
+        self.chosen_functions().last() == Some(&self.driver.listing[line].function.as_str())
+    }
+
     /// An extreme value of a `line`, unless the failure also occurs with ordinary values in their place.
     pub(super) fn needed_value(
         &mut self,
