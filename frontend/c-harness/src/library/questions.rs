@@ -8,6 +8,7 @@
 //! | needs an extreme number, or one that the function does not test | must it lie in a range? |
 //! | is an assertion about an argument | the same |
 //! | needs particular results of a callback | does the callback have rules? |
+//! | needs a failed allocation in a constructor that returns a structure | must callers test the object? |
 //! | has occurred in nearly all trials | must another call come first? |
 //! | follows an operation with a name such as `flush` or `deinit` | must that be the last one? |
 //!
@@ -19,13 +20,15 @@ use std::collections::BTreeMap;
 
 use cfa::types::Type;
 use cfa::{Fault, Span};
+use itertools::Itertools;
 
 use self::experiments::Experiments;
 use super::DEFAULT_MAX_LENGTH;
 use super::answers::{self, has_elements};
-use super::calls::Call;
+use super::calls::{Call, Outcome};
 use super::effects::{Origin, Use};
 use super::execution::{Appendix, Runner};
+use super::handles::Creation;
 use super::knowledge::{Facts, Order};
 use super::protocol::{Library, MAY_END_LIFE, Phases, Protocol};
 use super::replay::Event;
@@ -72,6 +75,10 @@ struct Subject {
     is_blind: bool,
     /// Whether only a guess lets other calls follow, although the name suggests an end.
     may_conclude: bool,
+    /// Whether the function is a constructor whose result is the object itself, and so has no status.
+    returns_object_by_value: bool,
+    /// Whether a contract says which objects the function may get.
+    is_object_answered: bool,
     /// Whether the function, or one that it calls, has an assertion about one of its numbers.
     asserts_numbers: bool,
     params: BTreeMap<String, Parameter>,
@@ -170,6 +177,10 @@ impl Subject {
                     && function.uses(at, Use::Asserted)
             }),
             may_conclude: may_conclude(call, phases),
+            returns_object_by_value: call.outcome == Outcome::Creates(Creation::ReturnsValue),
+            is_object_answered: call
+                .object()
+                .is_some_and(|at| call.facts.answered.covers(function.params[at].name)),
             is_blind: !function.effects.has_branches
                 && call.object().is_some_and(|at| function.changes(at)),
             params: function
@@ -297,6 +308,7 @@ impl Guesses {
             });
         line.and_then(|line| self.about_driver(line, fault))
             .or_else(|| self.about_memory(driver, &likely_blocks, fault))
+            .or_else(|| self.about_failed_constructor(&mut experiments))
             .or_else(|| self.about_habit(&experiments, span))
             .or_else(|| self.about_values(driver, &mut experiments, fault))
             .or_else(|| self.about_memory(driver, &other_blocks, fault))
@@ -347,6 +359,19 @@ impl Guesses {
                 _ => None,
             }
         })
+    }
+
+    /// The question about an object that a constructor returns by value although it has got no memory.
+    /// Callers may have to test such an object, but the driver does not know how.
+    fn about_failed_constructor(&self, experiments: &mut Experiments<'_>) -> Option<Question> {
+        let functions = experiments.functions();
+        let (last, earlier) = functions.split_last()?;
+        let subject = self.0.get(*last).filter(|it| !it.is_object_answered)?;
+        let constructor = earlier.iter().unique().find(|&&name| {
+            self.0.get(name).is_some_and(|it| it.returns_object_by_value)
+                && experiments.needs_failed_allocation_in(name)
+        })?;
+        subject.ask_order(None, &format!("It fails if `{constructor}` has got no memory"))
     }
 
     fn about_habit(&self, experiments: &Experiments<'_>, span: Span) -> Option<Question> {

@@ -164,6 +164,23 @@ impl<'e> Experiments<'e> {
         lines.map(|(line, _)| (line, None)).collect()
     }
 
+    /// Whether the failure needs an allocation to fail within a call of the `function`.
+    pub(super) fn needs_failed_allocation_in(&mut self, function: &str) -> bool {
+        if self.choices.failing.is_none() {
+            return false;
+        }
+        let with_memory = self.run(&Choices { failing: None, ..self.choices.clone() });
+        let Some((without_memory, _)) = &self.original else { return true };
+        let blocks = |trace: &Trace, call: usize| {
+            trace.blocks.iter().filter(|it| it.line.is_none() && it.next_call == call + 1).count()
+        };
+        let mut calls = without_memory
+            .calls
+            .iter()
+            .positions(|call| self.driver.listing[call.line].function == function);
+        calls.any(|call| blocks(without_memory, call) < blocks(&with_memory, call))
+    }
+
     /// Whether a `line` belongs to the last call for which the counterexample makes a choice.
     pub(super) fn is_in_last_call(&self, line: LineId) -> bool {
         self.chosen_functions().last() == Some(&self.driver.listing[line].function.as_str())
