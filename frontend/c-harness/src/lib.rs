@@ -37,6 +37,7 @@ mod names;
 mod place;
 mod preconditions;
 mod purity;
+mod record_names;
 mod roles;
 mod unit;
 

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use c_sema::UnitModel;
-use c_sema::model::DeclarationKind;
+use c_sema::model::{Declaration, DeclarationKind};
 use c_sema::promises::Promises;
 use c_syntax::ast::{Ast, Declarator, Expr, ExprRef, Range};
 use c_syntax::promises::Count;
@@ -14,6 +14,7 @@ use cfa::IntTy;
 use cfa::types::{Function, Kind, Length, RecordType, Type};
 
 use crate::Trees;
+use crate::record_names::RecordNames;
 
 /// A map from identifiers of the source, such as parameter names, to the names that the harness
 /// uses for them.
@@ -39,13 +40,15 @@ pub(crate) struct Unit<'a> {
     /// All units of the program.
     pub(crate) program: Trees<'a>,
     pub(crate) tokens: Vec<Token<'a>>,
+    record_names: RecordNames,
 }
 
 impl<'a> Unit<'a> {
     pub(crate) fn new(model: UnitModel<'a>, program: Trees<'a>) -> Self {
         let mut tokens = tokenize(model.text());
         tokens.retain(|token| token.directive().is_none());
-        let mut unit = Self { ast: model.ast(), model, program, tokens };
+        let record_names = RecordNames::new(model);
+        let mut unit = Self { ast: model.ast(), model, program, tokens, record_names };
         unit.respell_callees();
         unit
     }
@@ -81,17 +84,21 @@ impl<'a> Unit<'a> {
         }
     }
 
+    fn declared_type(&self, declaration: &Declaration<'_>) -> Type {
+        self.record_names.apply(self.model.kept_types().of_declaration(declaration))
+    }
+
     /// The type of a declared function.
     pub(crate) fn function(&self, name: &str) -> Option<Arc<Function>> {
         let declaration = self.model.top_level(name, DeclarationKind::Function)?;
-        as_function(self.model.kept_types().of_declaration(declaration))
+        as_function(self.declared_type(declaration))
     }
 
     /// The types that all declarations give to the function `name`, in their order.
     pub(crate) fn prototypes(&self, name: &str) -> Vec<Arc<Function>> {
         let history =
             self.model.at_file_scope(name).into_iter().flat_map(|it| self.model.history(it));
-        let type_of = |id| self.model.kept_types().of_declaration(self.model.declaration(id));
+        let type_of = |id| self.declared_type(self.model.declaration(id));
         let mut found = Vec::from_iter(history.map(type_of).filter_map(as_function));
         found.reverse();
         found
@@ -110,7 +117,7 @@ impl<'a> Unit<'a> {
     /// The type that a declarator gives to its name; `None` if it has no name.
     pub(crate) fn type_of(&self, declarator: &Declarator<'_>) -> Option<Type> {
         let declaration = self.model.declaration(self.model.declared_by(declarator)?);
-        Some(self.model.kept_types().of_declaration(declaration))
+        Some(self.declared_type(declaration))
     }
 
     /// The type of the function that a declarator declares.
@@ -124,7 +131,7 @@ impl<'a> Unit<'a> {
         let named = all.filter(|member| member.name.is_some() || member.width.is_none());
         let members = named.map(|member| Member {
             name: member.name.as_deref(),
-            ty: self.model.kept_types().of_member(member),
+            ty: self.record_names.apply(self.model.kept_types().of_member(member)),
             width: member.width,
             count: member.declared_at.and_then(|at| self.ast.count_of(at)),
             declared_at: member.declared_at,
