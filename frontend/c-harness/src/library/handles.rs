@@ -247,13 +247,14 @@ impl<'a> Handle<'a> {
     /// Whether `function` may free the object itself, and returns no replacement.
     pub(super) fn is_freed_by(&self, function: &Function<'a>) -> bool {
         let Some(at) = self.position(function) else { return false };
-        if self.knowledge.of(function.name).frees_object {
+        let facts = self.knowledge.of(function.name);
+        if facts.frees_object {
             true
         } else if self.is(&function.params[at].ty) {
             let replaces = self.is(&function.result) && !function.effects.result.is_empty();
             function.effects.frees(Origin::Parameter(at)) && !replaces
         } else {
-            function.effects.frees(Origin::Inside(at))
+            (function.effects.frees(Origin::Inside(at)) || facts.frees_parts)
                 && function.is_named(words::DESTROYING)
                 && !function.uses(at, Use::Array)
         }

@@ -392,6 +392,8 @@ impl<'a> Scan<'_, 'a> {
             }
         }
         let Some(function) = HeapFunction::named(name) else { return Origins::new() };
+        let function =
+            if !is_direct && self.resizes_to_zero(args) { HeapFunction::Free } else { function };
         // A context precedes the object, as in `free_fn(context, object)`.
         if function != HeapFunction::Allocate
             && let Some(&object) = args.iter().rfind(|&&arg| self.is_pointer(arg))
@@ -407,6 +409,18 @@ impl<'a> Scan<'_, 'a> {
         }
         self.effects.allocates = true;
         [Origin::Allocation(at)].into()
+    }
+
+    /// Whether the arguments of an allocator are a context, a block and the size 0. By a common convention,
+    /// `allocate(context, block, 0)` frees the block.
+    fn resizes_to_zero(&self, args: &[ExprRef]) -> bool {
+        let model = self.unit.model;
+        let [context, block, .., size] = *args else { return false };
+        self.is_pointer(context)
+            && self.is_pointer(block)
+            && model.is_null_pointer(block) != Some(true)
+            && !self.is_pointer(size)
+            && model.constant_value(size) == Some(0)
     }
 
     /// Records the uses of the arguments of a function without a body.
