@@ -71,6 +71,7 @@ impl<'c, 'a> Context<'c, 'a> {
             function,
             facts,
             object,
+            copies: self.handle.map(|handle| handle.copies(function)).unwrap_or_default(),
             is_constructor: creation.is_some()
                 || self.handle.is_none() && function.is_named(words::CREATING),
             uses: positions.clone().map(|at| self.uses(function, at)).collect(),
@@ -144,6 +145,8 @@ struct Planner<'p, 'a> {
     function: &'a Function<'a>,
     facts: &'a Facts,
     object: Option<usize>,
+    /// The parameters that take an object by value.
+    copies: Vec<usize>,
     is_constructor: bool,
     uses: Vec<BTreeSet<Use<'a>>>,
     roles: Vec<Role>,
@@ -163,8 +166,7 @@ impl<'a> Planner<'_, 'a> {
 
     fn argument(&self, at: usize) -> Result<Argument<'a>, String> {
         let Parameter { name, ty, .. } = &self.function.params[at];
-        let copies = self.context.handle.map(|it| it.copies(self.function)).unwrap_or_default();
-        if let Some(rank) = copies.iter().position(|&it| it == at) {
+        if let Some(rank) = self.copies.iter().position(|&it| it == at) {
             return match rank {
                 0 => Ok(Argument::Object),
                 1 => Ok(Argument::SecondObject),
