@@ -27,6 +27,7 @@ use crate::queue::{Event, JobId};
 use crate::run::Run;
 use crate::schedule::Kind;
 use crate::search::is_limitation;
+use crate::unsequenced::hiding_checks;
 use crate::{Error, SearchReport};
 
 /// A further worker starts each time that the campaign has taken so many steps. Each compiles the
@@ -360,6 +361,14 @@ impl<'a> Run<'a> {
             && !related.flat_map(|other| &other.targets).any(|&target| reachable.reaches(target))
     }
 
+    /// Whether a proof of `check` may hold only because another operand of its expression fails first. A test
+    /// case may take the operands in the other order.
+    fn may_be_hidden(&self, check: &Check) -> bool {
+        let is_open = |other: &&Check| !self.decisions.outcomes[&other.id].is_proof();
+        let open = Vec::from_iter(self.decisions.checks.iter().filter(is_open));
+        !hiding_checks(self.decisions.checked, &[check], &open, |_| false).is_empty()
+    }
+
     /// Ends the campaign and returns its results, noting each finding that contradicts a proof by
     /// abstract interpretation. Fails if an unmutated sample contradicts a proof and no unchecked
     /// operation can explain that.
@@ -376,10 +385,14 @@ impl<'a> Run<'a> {
         let is_unchecked =
             |check: &Check| is_limitation(check) && !self.decisions.outcomes[&check.id].is_proof();
         let has_unchecked_operations = checks.iter().any(is_unchecked);
-        for check in checks {
-            let Some(finding) = results.findings.get(&check.id) else { continue };
+        for (check, finding) in
+            checks.iter().filter_map(|check| Some((check, results.findings.get(&check.id)?)))
+        {
             if self.is_excluded(check, &finding.failure) && self.is_within_proofs(finding) {
                 results.contradicted.insert(check.id);
+            }
+            if results.contradicted.contains(&check.id) && self.may_be_hidden(check) {
+                results.contradicted.remove(&check.id);
             }
             if results.contradicted.contains(&check.id)
                 && finding.sample.is_some()
