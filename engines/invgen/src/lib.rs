@@ -28,9 +28,9 @@
 //! | [`inductiveness`] | the verification conditions for Houdini, quantifier instantiation, nonlinear arithmetic |
 //! | [`generators`] | intervals, octagons, sampled templates |
 //! | `data_flow` | the interval analysis that is refined beside k-induction: [`DataFlow`] |
-//! | `templates` | scalar, polynomial and quantified array templates |
+//! | `templates` | the vocabulary of a cut point for the crate `candidates`, and facts about ranges of arrays |
 //! | `schedule` | the order of generators: [`InvariantGenerator`] |
-//! | `sampling`, `observable` | random executions, and equations fitted to them |
+//! | `sampling`, `observable` | random executions, and the values of terms in them |
 //! | `memory` | arrays and cells recovered from addresses |
 //! | `syntax`, `terms` | syntactic hints and term builders |
 

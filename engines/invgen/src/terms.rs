@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Shorthands for building candidates.
 
+use candidates::Atom;
 use cfa::ids::VarId;
 use cfa::ir::{CmpOp, IntTy};
 use cpa_predicate::Manager;
@@ -31,11 +32,7 @@ pub(crate) fn number(terms: &mut Terms, value: i128, width: u32) -> TermId {
 
 /// Extends or truncates a value of type `ty` to `width` bits.
 pub(crate) fn resize(terms: &mut Terms, value: TermId, ty: IntTy, width: u32) -> TermId {
-    match terms.width(value) {
-        own if own > width => terms.extract(width - 1, 0, value),
-        _ if ty.signed => terms.sext(width, value),
-        _ => terms.zext(width, value),
-    }
+    smt_candidates::converted(terms, Atom { term: value, ty }, IntTy { bits: width, ..ty })
 }
 
 /// Applies a bit-vector operator with a constant right operand.

@@ -4,7 +4,7 @@
 //! `length <= flags` may hold in all runs, but only by chance. Two variables or members are
 //! *comparable* if a chain of comparisons, sums, subscripts and assignments in the unit links them.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use c_sema::UnitModel;
 use c_syntax::ast::{Binary, Expr, ExprRef};
@@ -17,12 +17,16 @@ pub(crate) enum Entity<'a> {
     Member(&'a str),
 }
 
+/// The number of the class of each entity that meets another one in some operation.
+pub(crate) struct Comparability<'a>(BTreeMap<Entity<'a>, usize>);
+
 /// The entities that each entity meets in some operation.
-pub(crate) struct Comparability<'a>(BTreeMap<Entity<'a>, Vec<Entity<'a>>>);
+#[derive(Default)]
+struct Links<'a>(BTreeMap<Entity<'a>, Vec<Entity<'a>>>);
 
 impl<'a> Comparability<'a> {
     pub(crate) fn of(unit: UnitModel<'a>) -> Self {
-        let mut links = Self(BTreeMap::new());
+        let mut links = Links::default();
         for (expression, _) in &unit.ast().exprs {
             let operands = match *expression {
                 Expr::Binary(op, left, right) if op.is_comparison() => [left, right],
@@ -37,21 +41,28 @@ impl<'a> Comparability<'a> {
             let value = declaration.initialiser.and_then(|it| entity(unit, it));
             links.link(value.into_iter().chain([Entity::Variable(id.index())]));
         }
-        links
+        let mut classes = BTreeMap::new();
+        for (class, &entity) in links.0.keys().enumerate() {
+            if !classes.contains_key(&entity) {
+                let members = cfa::reachable([entity], |it| links.0[&it].iter().copied());
+                classes.extend(members.into_iter().map(|member| (member, class)));
+            }
+        }
+        Self(classes)
     }
 
+    /// The number that `entity` shares with the entities that are comparable with it, if there are any.
+    pub(crate) fn class_of(&self, entity: Entity<'a>) -> Option<usize> {
+        self.0.get(&entity).copied()
+    }
+}
+
+impl<'a> Links<'a> {
     fn link(&mut self, entities: impl Iterator<Item = Entity<'a>>) {
         for (one, other) in entities.tuple_windows() {
             self.0.entry(one).or_default().push(other);
             self.0.entry(other).or_default().push(one);
         }
-    }
-
-    /// The entities that are comparable with `entity`.
-    pub(crate) fn class_of(&self, entity: Entity<'a>) -> BTreeSet<Entity<'a>> {
-        cfa::reachable([entity], |it| self.0.get(&it).into_iter().flatten().copied())
-            .into_iter()
-            .collect()
     }
 }
 

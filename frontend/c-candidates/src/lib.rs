@@ -18,7 +18,7 @@
 //! | Module | Contents |
 //! |---|---|
 //! | `condition` | a condition, and its conversion from the facts of abstract interpretation |
-//! | `templates` | the [`Guesser`], which compares the variables that a statement names |
+//! | `templates` | the [`Guesser`], which has the crate `candidates` compare the variables that a statement names |
 //! | `comparability` | which variables it makes sense to compare |
 //! | `sites` | the statements at which candidates are tried |
 

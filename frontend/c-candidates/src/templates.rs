@@ -1,13 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Guesses invariants from templates, as Daikon does (Ernst, Cockrell, Griswold and Notkin, 2001).
+//! Describes a statement to the crate [`candidates`], and writes its guesses as C.
 //!
 //! The *subjects* are the variables and members that a statement names. Each is compared with 0,
 //! with the lengths of the arrays there, and with comparable integers of the function. So
 //! `t->slots[i]` gives `0 <= i`, `i < t->size`, `t->slots != 0` and many false guesses.
 
+use std::fmt;
+
 use c_sema::UnitModel;
 use c_sema::model::{DeclarationId, DeclarationKind};
 use c_syntax::ast::{Binary, Expr, ExprRef, Range, Stmt, StmtRef};
+use candidates::{Atom, Comparison, Formula, Monomial, Quantity, Template, Vocabulary};
 use cfa::names::Declaration;
 use cfa::types::Type;
 use cfa::{CheckedModule, IntTy, Module, Span};
@@ -19,8 +22,15 @@ use crate::sites::{Nest, Side, Site, children, statements_around};
 
 /// The most integers, and the most pointers, that are subjects at one site.
 const MAX_SUBJECTS: usize = 6;
-/// The most integers with which a subject is compared.
-const MAX_BOUNDS: usize = 12;
+/// The templates of the candidates, the weaker and simpler ones first.
+const TEMPLATES: [Template; 6] = [
+    Template::NotNull,
+    Template::Sign,
+    Template::Limit,
+    Template::Order,
+    Template::StrictOrder,
+    Template::Room,
+];
 
 /// A condition that may hold at a site.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
@@ -109,7 +119,27 @@ struct Term<'a> {
     dereferenced: Vec<String>,
 }
 
+/// At one site, the text of a term decides all else about it.
+impl PartialEq for Term<'_> {
+    fn eq(&self, other: &Self) -> bool {
+        self.text == other.text
+    }
+}
+
+impl Eq for Term<'_> {}
+
+impl fmt::Display for Term<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.text)
+    }
+}
+
 impl<'a> Term<'a> {
+    /// Whether the two terms have a variable or a chain of members in common.
+    fn overlaps(&self, other: &Self) -> bool {
+        self.text.split(' ').any(|part| other.text.split(' ').contains(&part))
+    }
+
     fn is_integer(&self) -> bool {
         self.ty.non_boolean_integer().is_some()
     }
@@ -154,58 +184,50 @@ impl<'a> Scope<'a> {
     /// first.
     fn guess(&self, is_subject: impl Fn(ExprRef) -> bool) -> Vec<Candidate> {
         let own = self.terms(self.expressions.iter().copied().filter(|&it| is_subject(it)));
-        let subjects = own.iter().filter(|it| it.is_integer()).take(MAX_SUBJECTS);
+        let subjects = own.iter().filter(|it| it.is_integer()).take(MAX_SUBJECTS).count();
         let pointers = own.iter().filter(|it| it.ty.is_pointer()).take(MAX_SUBJECTS);
         let integers = self.integers_near(&own);
+        let lengths = own.iter().filter_map(|it| it.ty.length()).map(i128::from).collect_vec();
 
-        let mut found = Vec::new();
-        for pointer in pointers.clone() {
-            found.push(self.candidate(format!("{} != 0", pointer.text), &[pointer]));
-        }
-        for subject in subjects.clone() {
-            found.extend(self.constant_bounds(subject, &own));
-        }
-        for (operator, subject) in ["<=", "<"].into_iter().cartesian_product(subjects) {
-            for bound in self.comparable(subject, &integers) {
-                let text = format!("{} {operator} {}", subject.text, bound.text);
-                found.push(self.candidate(text, &[subject, &bound]));
+        let quantity = |(index, term): (usize, _)| {
+            let term: &Term<'a> = term;
+            let ty = term.ty.integer().unwrap_or(self.module.machine.size_type());
+            Quantity {
+                is_pointer: term.ty.is_pointer(),
+                is_subject: term.ty.is_pointer() || index < subjects,
+                comparability: self.comparability.class_of(term.entity),
+                constants: lengths.clone(),
+                ..Quantity::new(Atom { term, ty })
             }
-        }
-        for pointer in pointers {
-            let counts = self.comparable(pointer, &integers);
-            found.extend(counts.iter().filter_map(|count| self.capacity(pointer, count)));
-        }
-        found
+        };
+        let vocabulary = Vocabulary::of(integers.iter().chain(pointers).enumerate().map(quantity));
+        vocabulary.guess(&TEMPLATES).iter().filter_map(|it| self.in_c(&it.formula)).collect()
     }
 
-    /// The first `terms` that are comparable with `subject`, and neither contain it nor are part of it.
-    fn comparable(&self, subject: &Term<'a>, terms: &[Term<'a>]) -> Vec<Term<'a>> {
-        let class = self.comparability.class_of(subject.entity);
-        let is_distinct = |it: &&Term<'a>| {
-            it.text.split(' ').all(|part| !subject.text.split(' ').contains(&part))
-        };
-        let found = terms.iter().filter(|it| class.contains(&it.entity)).filter(is_distinct);
-        found.take(MAX_BOUNDS).cloned().collect()
+    /// The candidate that states `formula`; `None` if that compares a sum with one of its parts.
+    fn in_c(&self, formula: &Formula<&Term<'a>>) -> Option<Candidate> {
+        match *formula {
+            Formula::NotNull(pointer) => {
+                Some(self.candidate(format!("{pointer} != 0"), &[pointer]))
+            }
+            Formula::HasRoom(pointer, count) if !pointer.overlaps(count) => {
+                self.capacity(pointer, count)
+            }
+            Formula::Comparison(ref comparison @ Comparison { ref left, ref right, .. }) => {
+                let summands = left.summands.iter().chain(&right.summands);
+                let terms = Vec::from_iter(summands.map(|(_, monomial)| match monomial {
+                    Monomial::Linear(atom) | Monomial::Product(atom, _) => atom.term,
+                }));
+                let is_trivial = matches!(terms[..], [one, other] if one.overlaps(other));
+                (!is_trivial).then(|| self.candidate(comparison.to_string(), &terms))
+            }
+            _ => None,
+        }
     }
 
     fn candidate(&self, text: String, terms: &[&Term<'a>]) -> Candidate {
         let dereferenced = terms.iter().flat_map(|it| &it.dereferenced).unique().cloned().collect();
         Candidate { site: self.site, condition: Condition { text, dereferenced, measured: None } }
-    }
-
-    /// The comparisons of `subject` with 0, and with the lengths of the arrays among `terms`.
-    fn constant_bounds(&self, subject: &Term<'a>, terms: &[Term<'a>]) -> Vec<Candidate> {
-        let (name, mut texts) = (&subject.text, Vec::new());
-        if subject.ty.is_signed() {
-            texts.push(format!("0 <= {name}"));
-        }
-        texts.extend([format!("0 < {name}"), format!("{name} == 0")]);
-        for term in terms {
-            if let Some(length) = term.ty.length() {
-                texts.extend([format!("{name} <= {length}"), format!("{name} < {length}")]);
-            }
-        }
-        texts.into_iter().map(|text| self.candidate(text, &[subject])).collect()
     }
 
     /// The candidate that `pointer` has room for `count` elements.

@@ -26,11 +26,10 @@
 //! * Slicing: `graph`, `ssa`, `unsat_core`, `slice`.
 //! * Preconditions: `weakest_pre`, `quantifier_elimination`.
 //! * Abstraction: `hoare`, `generalise`.
-//! * Candidate generation: `templates`, `path_program`, `samples`, `affine_equalities`.
+//! * Candidate generation: `vocabulary`, `path_program`, `samples`.
 //!
 //! A new engine is a function from a `Task` to a `Proposal` and a variant of [`EngineKind`].
 
-mod affine_equalities;
 mod budget;
 mod checker;
 mod config;
@@ -52,10 +51,10 @@ mod slice;
 mod ssa;
 mod stepwise;
 mod task;
-mod templates;
 #[cfg(test)]
 mod tests;
 mod unsat_core;
+mod vocabulary;
 mod weakest_pre;
 
 pub use budget::{Attempt, Budget};

@@ -18,7 +18,7 @@ use crate::generalise::{needed, worst_first};
 use crate::hoare::HoareChecker;
 use crate::path_program::{Key, PathProgram, Transition};
 use crate::task::{Proposal, Task};
-use crate::templates::{Facts, invariant_candidates};
+use crate::vocabulary::{Facts, invariant_candidates};
 
 /// The step limit for checking one nonlinear candidate on one transition.
 const NONLINEAR_STEPS: Steps = Steps::mega(40);

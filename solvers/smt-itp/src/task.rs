@@ -15,7 +15,7 @@ use crate::config::PortfolioConfig;
 use crate::graph::Path;
 use crate::hoare::HoareChecker;
 use crate::query::Hints;
-use crate::templates::Facts;
+use crate::vocabulary::Facts;
 
 /// An interpolation problem with the resources for solving it.
 pub(crate) struct Task<'a> {

@@ -1,15 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Guesses at the invariant of a loop. No proof relies on a guess before that is proved itself.
+//! Describes a loop to the crate [`candidates`], and builds the circuits for its guesses. No proof relies on a guess
+//! before that is proved itself.
 
 use std::collections::BTreeSet;
 
-use itertools::{Itertools, iproduct};
+use candidates::{Atom, Comparison, Formula, Monomial, Sum, Template, Test, Vocabulary};
+use itertools::Itertools;
+use numeric::machine::{CmpOp, IntTy};
 use sat_circuit::{Circuit, Kind, Op, Word};
 
 use super::Event;
 use super::frame::{Frame, Slot};
 use super::havoc::{Havoc, Unknown};
-use super::terms::{Substitution, at_most, implies, leaves, subterms};
+use super::terms::{Substitution, implies, leaves, subterms};
 use crate::executor::Executor;
 use crate::memory::Location;
 use crate::state::State;
@@ -52,102 +55,135 @@ struct Guesser<'a> {
 }
 
 impl Guesser<'_> {
-    fn equal_if(&mut self, premise: Word, a: Word, b: Word) {
-        if self.circuit.width(a) == self.circuit.width(b) {
-            let equal = self.circuit.apply(Op::Eq, a, b);
-            self.guesses.push(implies(self.circuit, premise, equal));
-        }
-    }
-
-    fn ordered(&mut self, a: Word, b: Word) {
-        self.guesses.extend([at_most(self.circuit, a, b), at_most(self.circuit, b, a)]);
-    }
-
-    /// A quantity only grows, or only shrinks.
-    fn monotonic(&mut self) {
-        for &Quantity { current, first, is_metadata, .. } in self.quantities {
-            self.equal_if(Word::TRUE, current, first);
-            if !is_metadata && self.circuit.width(current) > 8 {
-                self.ordered(current, first);
-                let has_fallen = self.circuit.apply_signed(Op::Ult, current, first);
-                self.guesses.push(self.circuit.not(has_fallen));
+    /// Adds the instances of the `templates`, each under the `premise`.
+    fn guess(&mut self, premise: Word, vocabulary: &Vocabulary<Word>, templates: &[Template]) {
+        for candidate in vocabulary.guess(templates) {
+            if let Some(holds) = encode(self.circuit, &candidate.formula) {
+                self.guesses.push(implies(self.circuit, premise, holds));
             }
         }
+    }
+
+    fn atom(&self, term: Word, signed: bool) -> Atom<Word> {
+        Atom { term, ty: IntTy { bits: self.circuit.width(term), signed } }
+    }
+
+    /// A word has no sign of its own, so the caller says whether to read it as `signed`.
+    fn describe(&self, quantity: &Quantity, signed: bool) -> candidates::Quantity<Word> {
+        let mut described = candidates::Quantity::new(self.atom(quantity.current, signed));
+        described.is_subject = !quantity.is_metadata && described.atom.ty.bits > 8;
+        described.motion.entry = Some(self.atom(quantity.first, signed));
+        described
+    }
+
+    /// How the quantities move.
+    fn motions(&mut self) {
+        let [unsigned, signed] = [false, true].map(|signed| {
+            Vocabulary::of(self.quantities.iter().map(|it| self.describe(it, signed)))
+        });
+        self.guess(Word::TRUE, &unsigned, &[Template::Unchanged, Template::Monotonic]);
+        self.guess(Word::TRUE, &signed, &[Template::Monotonic]);
     }
 
     /// The operands of a comparison keep their order, and its constant bounds the quantities.
     fn comparisons(&mut self, comparisons: &[Word]) {
-        let mut thresholds = BTreeSet::new();
+        let (mut vocabulary, mut thresholds) = (Vocabulary::of([]), BTreeSet::new());
         for &comparison in comparisons {
-            match self.circuit.kind(comparison) {
+            let (left, op, right) = match self.circuit.kind(comparison) {
                 Kind::Apply(Op::Ult, _, bound) if self.circuit.value(bound).is_some() => {
-                    self.guesses.extend([comparison, self.circuit.not(comparison)]);
+                    vocabulary.conditions.push(comparison);
                     thresholds.insert(bound);
+                    continue;
                 }
-                Kind::Apply(Op::Ult | Op::Eq, a, b) => {
-                    self.guesses.push(comparison);
-                    self.ordered(a, b);
-                }
-                _ => {}
-            }
+                Kind::Apply(Op::Ult, left, right) => (left, CmpOp::Lt, right),
+                Kind::Apply(Op::Eq, left, right) => (left, CmpOp::Eq, right),
+                _ => continue,
+            };
+            let (left, right) = (self.atom(left, false), self.atom(right, false));
+            let comparison = Comparison::new(left, op, right, left.ty);
+            vocabulary.tests.push(Test { comparison, cursor: None });
         }
-        for (&bound, quantity) in iproduct!(thresholds.iter().take(MAX_THRESHOLDS), self.quantities)
-        {
-            let Quantity { current, is_metadata, .. } = *quantity;
-            if !is_metadata && self.circuit.width(bound) == self.circuit.width(current) {
-                self.guesses.push(at_most(self.circuit, current, bound));
-            }
+        for quantity in self.quantities.iter().filter(|it| !it.is_metadata) {
+            let mut described = candidates::Quantity::new(self.atom(quantity.current, false));
+            let bounds = thresholds.iter().take(MAX_THRESHOLDS).copied();
+            let bounds = bounds.filter(|&it| self.circuit.width(it) == described.atom.ty.bits);
+            described
+                .constants
+                .extend(bounds.filter_map(|it| self.circuit.value(it)).map(i128::from));
+            vocabulary.quantities.push(described);
         }
+        self.guess(
+            Word::TRUE,
+            &vocabulary,
+            &[Template::Condition, Template::Test, Template::Limit],
+        );
     }
 
-    /// A pointer is null or has an offset up to `largest_offset`, and two pointers have the same object.
+    /// The guesses about pointers. An offset is in bounds if it is at most `largest_offset`.
     fn pointers(&mut self, largest_offset: u64) {
-        let pointers = self.havoc.unknowns.iter().filter(|it| !it.points_to.is_empty());
-        for pointer in pointers.clone() {
-            self.guesses.push(self.circuit.not(pointer.is_number));
-            self.guesses.push(self.circuit.apply_constant(
-                Op::Ult,
-                pointer.offset,
-                largest_offset + 1,
-            ));
-            let null = self.circuit.constant(0, self.circuit.width(pointer.number));
-            self.equal_if(pointer.is_number, pointer.number, null);
-        }
-        for (one, other) in pointers.tuple_combinations() {
-            for (pointee, &cond) in &one.points_to {
-                if let Some(&other_cond) = other.points_to.get(pointee) {
-                    self.equal_if(Word::TRUE, cond, other_cond);
+        let unknowns = &self.havoc.unknowns;
+        let pointers = unknowns.iter().positions(|it| !it.points_to.is_empty()).map(|index| {
+            let Atom { ty, .. } = self.atom(unknowns[index].offset, false);
+            candidates::Quantity {
+                is_pointer: true,
+                ..candidates::Quantity::new(Atom { term: index, ty })
+            }
+        });
+        let templates =
+            [Template::NotNull, Template::InBounds, Template::NullOrObject, Template::SameObject];
+        for candidate in Vocabulary::of(pointers).guess(&templates) {
+            let circuit = &mut *self.circuit;
+            match candidate.formula {
+                Formula::NotNull(index) => {
+                    self.guesses.push(circuit.not(unknowns[index].is_number))
                 }
+                Formula::InBounds(index) => {
+                    let offset = unknowns[index].offset;
+                    self.guesses.push(circuit.apply_constant(Op::Ult, offset, largest_offset + 1));
+                }
+                Formula::NullOrObject(index) => {
+                    let is_null = circuit.apply_constant(Op::Eq, unknowns[index].number, 0);
+                    self.guesses.push(implies(circuit, unknowns[index].is_number, is_null));
+                }
+                Formula::SameObject(one, other) => {
+                    for (pointee, &cond) in &unknowns[one].points_to {
+                        let other_cond = unknowns[other].points_to.get(pointee);
+                        self.guesses.extend(other_cond.map(|&it| circuit.apply(Op::Eq, cond, it)));
+                    }
+                }
+                _ => unreachable!("no other template is asked for"),
             }
         }
     }
 
     /// The state and the size of the object that an `owner` points to.
     fn ownership(&mut self, owner: &Unknown) {
-        let cases = owner.points_to.values().copied().chain([owner.is_number]);
-        for (case, quantity) in iproduct!(cases, self.quantities) {
-            self.equal_if(case, quantity.current, quantity.first);
+        let mut vocabulary = Vocabulary::of([]);
+        for quantity in self.quantities {
+            let mut described = self.describe(quantity, false);
             if quantity.is_metadata {
-                let is_assigned = self.is_assigned_constant(quantity);
-                self.guesses.push(implies(self.circuit, case, is_assigned));
-                for value in self.likely_values(quantity) {
-                    self.equal_if(case, quantity.current, value);
-                }
+                let mut sources = self.likely_values(quantity);
+                sources.retain(|&it| self.circuit.width(it) == described.atom.ty.bits);
+                let atoms =
+                    |words: Vec<Word>| words.into_iter().map(|it| self.atom(it, false)).collect();
+                described.sources = atoms(sources);
+                described.motion.values = Some(atoms(self.assigned_constants(quantity)));
             }
+            vocabulary.quantities.push(described);
+        }
+        for case in owner.points_to.values().copied().chain([owner.is_number]) {
+            self.guess(case, &vocabulary, &[Template::Unchanged, Template::Values, Template::Copy]);
         }
     }
 
-    /// Whether `metadata` has one of the constants that are assigned to it, other than the 0 of no
-    /// object. So an object is known to be live or freed, even if one function leaves it freed.
-    fn is_assigned_constant(&mut self, metadata: &Quantity) -> Word {
+    /// The constants that are assigned to `metadata`, other than the 0 of no object. So an object is known to be
+    /// live or freed, even if one function leaves it freed.
+    fn assigned_constants(&self, metadata: &Quantity) -> Vec<Word> {
         let mut values =
             [metadata.first, metadata.next].map(|it| leaves(self.circuit, it)).concat();
         values.retain(|&value| matches!(self.circuit.kind(value), Kind::Const(1..)));
         values.sort_by_key(|&value| self.circuit.value(value));
-        values.into_iter().fold(Word::FALSE, |any, value| {
-            let is_equal = self.circuit.apply(Op::Eq, metadata.current, value);
-            self.circuit.or(any, is_equal)
-        })
+        values
     }
 
     /// The other quantities, the constants that the loop assigns to `metadata`, and for an assigned
@@ -170,6 +206,42 @@ impl Guesser<'_> {
             }
         }
         values
+    }
+}
+
+/// The bit for `formula`; `None` if it is no condition, choice or comparison of words.
+fn encode(circuit: &mut Circuit, formula: &Formula<Word>) -> Option<Word> {
+    match *formula {
+        Formula::Condition(condition, true) => Some(condition),
+        Formula::Condition(condition, false) => Some(circuit.not(condition)),
+        Formula::OneOf(atom, ref values) => Some(values.iter().fold(Word::FALSE, |any, value| {
+            let is_equal = circuit.apply(Op::Eq, atom.term, value.term);
+            circuit.or(any, is_equal)
+        })),
+        Formula::Comparison(Comparison { ref left, op, ref right, ty }) => {
+            let (left, right) = (word_of(circuit, left, ty)?, word_of(circuit, right, ty)?);
+            let (op, left, right, truth) = match op {
+                CmpOp::Eq | CmpOp::Ne => (Op::Eq, left, right, op == CmpOp::Eq),
+                CmpOp::Lt => (Op::Ult, left, right, true),
+                CmpOp::Le => (Op::Ult, right, left, false),
+            };
+            let bit = if ty.signed && op == Op::Ult {
+                circuit.apply_signed(op, left, right)
+            } else {
+                circuit.apply(op, left, right)
+            };
+            Some(if truth { bit } else { circuit.not(bit) })
+        }
+        _ => None,
+    }
+}
+
+/// The word for a `sum` that is a constant or an atom of the type `ty`.
+fn word_of(circuit: &mut Circuit, sum: &Sum<Word>, ty: IntTy) -> Option<Word> {
+    match (&sum.summands[..], sum.constant) {
+        ([], constant) => Some(circuit.constant(constant.try_into().ok()?, ty.bits)),
+        ([(1, Monomial::Linear(atom))], 0) if atom.ty == ty => Some(atom.term),
+        _ => None,
     }
 }
 
@@ -196,7 +268,7 @@ impl Executor<'_> {
 
         let mut guesser = Guesser { circuit: self.circuit, havoc, quantities, guesses: Vec::new() };
         guesser.pointers(self.program.machine.largest_object());
-        guesser.monotonic();
+        guesser.motions();
         for owner in havoc.unknowns.iter().filter(|it| frame.owners.contains(&it.slot)) {
             guesser.ownership(owner);
         }

@@ -2,6 +2,7 @@
 //! Candidates from a data-flow analysis with intervals and congruences (Beyer, Dangl and Wendler,
 //! *Boosting k-Induction with Continuously-Refined Invariants*, 2015).
 
+use candidates::Formula;
 use cfa::Program;
 use cfa::ir::CmpOp;
 use cpa_core::{Cx, Stop};
@@ -85,7 +86,9 @@ fn encode(manager: &mut Manager, program: &Program, env: &SetState) -> Vec<TermI
         if (2..=x.ty.max()).contains(&modulus)
             && (value.hull().low >= 0 || modulus.count_ones() == 1)
         {
-            facts.push(x.congruent(manager, modulus, residue));
+            let congruence =
+                Formula::Congruence { value: x.atom().into(), ty: x.ty, modulus, residue };
+            facts.extend(smt_candidates::encode(&mut manager.terms, &congruence));
         }
     }
     facts

@@ -2,6 +2,7 @@
 //! Branch conditions as candidates, and as guards of conditional invariants (Dodoo, Lin and Ernst,
 //! 2003).
 
+use candidates::{Template, Vocabulary};
 use cfa::ids::ExprId;
 use cfa::ir::Op;
 use itertools::Itertools;
@@ -31,8 +32,9 @@ impl Templates<'_> {
     /// The program's conditions and their negations.
     pub(super) fn branch_conditions(&mut self) -> Vec<TermId> {
         let found = tested(self.program).unique().filter_map(|cond| self.predicate(cond));
-        let found = found.take(CONDITIONS).collect_vec();
-        found.into_iter().flat_map(|fact| [fact, self.manager.terms.not(fact)]).collect()
+        let vocabulary =
+            Vocabulary { conditions: found.take(CONDITIONS).collect(), ..Vocabulary::of([]) };
+        smt_candidates::guess(&mut self.manager.terms, &vocabulary, &[Template::Condition])
     }
 
     /// Extends `out` by implications whose guard is a branch condition that splits the samples.

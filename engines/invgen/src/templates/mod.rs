@@ -3,14 +3,12 @@
 
 mod arrays;
 mod conditions;
-mod equations;
 pub(crate) mod preconditions;
 mod scalars;
 
 use cfa::Program;
 use cfa::ids::VarId;
 use cfa::liveness::Current;
-use cfa_smt::Encoding;
 use cpa_predicate::Manager;
 use smt::{Sort, TermId, Value};
 
@@ -59,10 +57,6 @@ impl Templates<'_> {
         facts.extend(self.scaled_bounds(&atoms));
         facts.extend(self.quantified());
         nontrivial(facts)
-    }
-
-    fn has_bitvectors(&self) -> bool {
-        self.manager.encoder.encoding() == Encoding::Bitvector
     }
 
     pub(crate) fn in_scope(&self, var: VarId) -> bool {

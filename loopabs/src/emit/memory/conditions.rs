@@ -35,7 +35,7 @@ pub(super) struct Conditions<'a> {
     code: &'a Code<'a>,
     pub(super) names: &'a Names<'a>,
     pub(super) invariant: &'a Invariant<'a>,
-    pub(super) guesser: Guesser<'a>,
+    pub(super) guesser: Guesser,
 }
 
 /// The C for a variable of a term. A cell needs a fixed address that each iteration accesses.
@@ -157,7 +157,7 @@ impl<'a> Conditions<'a> {
     }
 
     fn term(&self, id: ExprId) -> Term<'a> {
-        self.invariant.count().at(id)
+        self.invariant.term(id)
     }
 
     /// The variable whose first value an auxiliary variable stands for.

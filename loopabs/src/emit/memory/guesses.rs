@@ -1,23 +1,40 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Guesses an invariant in the terms that a person would use, such as `0 <= i` and `i <= n`.
 //!
-//! The steps and the branches are those of `strategy::memory`. In place of its count of iterations,
-//! one induction variable leads, and the others follow it. Conversions and wrap-around are ignored.
+//! The vocabulary is that of `strategy::memory`, with the reads and comparisons of the loop. In place of a count of
+//! iterations, one induction variable leads, and the others follow it. Conversions and wrap-around are ignored.
 
 use std::collections::BTreeSet;
 
-use cfa::{CmpOp, ExprKind, VarId};
+use candidates::{
+    Alternative, Approach, Candidate, Comparison, Formula, Monomial, Origin, Scan, Template, Test,
+    Vocabulary,
+};
+use cfa::{CmpOp, ExprId, ExprKind, VarId};
 
 use super::frame::{Base, Extent, Frame};
 use crate::builder::Term;
 use crate::strategy::memory::Claim;
-use crate::strategy::memory::invariant::{Invariant, Sum, add, increment};
-use crate::strategy::memory::iteration::{Alternative, Cell, Change, Iteration, object_of};
+use crate::strategy::memory::invariant::{Invariant, Sum, add};
+use crate::strategy::memory::iteration::{Cell, Change, Iteration, Read, object_of};
+use crate::strategy::memory::vocabulary::atom;
 
-/// The greatest guess at how far a variable moves in one iteration.
-const MAX_PACE: i128 = 8;
+/// The templates of the guesses, in the order in which they are printed.
+const TEMPLATES: [Template; 11] = [
+    Template::Exit,
+    Template::Sentinel,
+    Template::Stride,
+    Template::Step,
+    Template::Drift,
+    Template::Monotonic,
+    Template::Proportion,
+    Template::Branch,
+    Template::Test,
+    Template::InBounds,
+    Template::Lag,
+];
 
-/// A statement about the state at the loop head.
+/// A candidate in the form in which it is printed.
 #[derive(PartialEq)]
 pub(super) enum Fact {
     /// The sum is at most 0.
@@ -77,236 +94,155 @@ pub(super) fn changed_unseen(iteration: &Iteration<'_>, frame: &Frame) -> BTreeS
 }
 
 /// The guesses for one loop.
-pub(super) struct Guesser<'b> {
-    invariant: &'b Invariant<'b>,
+pub(super) struct Guesser {
     pub(super) guesses: Vec<Guess>,
     /// The induction variable by which iterations are counted.
     pub(super) leader: Option<VarId>,
-    /// The induction variables that a reliable guess keeps from wrapping around.
-    bounded: BTreeSet<VarId>,
 }
 
-impl<'b> Guesser<'b> {
+impl Guesser {
     /// Makes the guesses. Only variables that C can name (`is_named`) lead or limit others.
     pub(super) fn new(
-        invariant: &'b Invariant<'b>,
+        invariant: &Invariant<'_>,
         frame: &Frame,
         is_named: &dyn Fn(VarId) -> bool,
     ) -> Self {
-        let mut this =
-            Self { invariant, guesses: Vec::new(), leader: None, bounded: BTreeSet::new() };
-        this.guess_bounds(is_named);
-        this.guess_sentinels(is_named);
-        let moving =
-            invariant.steps.keys().copied().filter(|&var| this.moves(var) && is_named(var));
-        this.leader = moving.min_by_key(|var| {
-            let is_pointer = invariant.iteration.is_pointer(*var);
-            (!this.bounded.contains(var), invariant.steps[var].abs(), is_pointer)
-        });
-        if let Some(leader) = this.leader {
-            this.guess_followers(leader);
-        }
-        this.guess_by_templates();
-        this.guess_from_comparisons();
-        this.guess_pointer_orders(frame);
-        this
-    }
-
-    fn guess(&mut self, fact: Fact, is_reliable: bool) {
-        match self.guesses.iter_mut().find(|known| known.fact == fact) {
-            Some(known) => known.is_reliable |= is_reliable,
-            None => self.guesses.push(Guess { fact, is_reliable }),
-        }
-    }
-
-    fn moves(&self, var: VarId) -> bool {
-        self.invariant.steps.get(&var).is_some_and(|step| *step != 0)
-    }
-
-    /// Whether a new value of a loop-carried variable is computed from an old value, unlike a
-    /// character that is read.
-    fn is_counter(&self, var: VarId) -> bool {
-        let mut changes = self.invariant.iteration.changes.get(&var).into_iter().flatten();
-        let is_derived = |change: &Change<'_>| {
-            change.old.vars().iter().any(|old| change.new.vars().contains(old))
-        };
-        self.invariant.carried.contains_key(&var) && changes.any(is_derived)
-    }
-
-    /// The sum of the distances that variables have moved, each with a factor.
-    fn moved(&self, terms: &[(VarId, i128)]) -> Sum {
-        let mut sum = Sum::new();
-        for (var, factor) in terms {
-            add(&mut sum, self.invariant.carried[var].current, *factor);
-            add(&mut sum, self.invariant.carried[var].first, -factor);
-        }
-        sum
-    }
-
-    /// Guesses that an induction variable does not wrap around.
-    fn guess_direction(&mut self, var: VarId, is_reliable: bool) {
-        let backwards = self.moved(&[(var, -self.invariant.steps[&var].signum())]);
-        self.guess(Fact::AtMost(backwards), is_reliable);
-        self.bounded.extend(is_reliable.then_some(var));
-    }
-
-    /// The previous iteration has passed each test that all iterations make.
-    fn guess_bounds(&mut self, is_named: &dyn Fn(VarId) -> bool) {
-        let (invariant, iteration) = (self.invariant, self.invariant.iteration);
-        for branch in &iteration.branches {
-            let (cond, mut vars) = (branch.cond, branch.cond.vars());
-            let ExprKind::Cmp(op, left, right) = cond.kind() else { continue };
-            let (mut left, mut right) = (cond.at(left), cond.at(right));
-            let Some((one, other)) = invariant.slope(left).zip(invariant.slope(right)) else {
-                continue;
-            };
-            let mut approach = one - other;
-            if op == CmpOp::Ne && approach < 0 {
-                (left, right, approach) = (right, left, -approach);
-            }
-            let is_limit = op != CmpOp::Eq
-                && approach > 0
-                && branch.alternative == Alternative::Leaves
-                && iteration.is_certain(branch.edge);
-            if !is_limit || !vars.iter().copied().all(is_named) {
-                continue;
-            }
-            let is_reliable = invariant.is_reliable(Claim::Bound(branch.edge));
-            vars.retain(|var| self.moves(*var));
-            vars.iter().for_each(|var| self.guess_direction(*var, is_reliable));
-            let excess = difference(left, right, i128::from(op != CmpOp::Le) - approach);
-            self.guess(Fact::Bound(excess, vars[0]), is_reliable);
-        }
-    }
-
-    /// A loop that searches for a sentinel ends before it comes to the end of its object.
-    fn guess_sentinels(&mut self, is_named: &dyn Fn(VarId) -> bool) {
-        let iteration = self.invariant.iteration;
-        for read in &iteration.reads {
-            let Some((pointer, offset)) = iteration.split(read.addr) else { continue };
-            let mut sum = Sum::new();
-            add(&mut sum, offset, 1);
-            let index = match offset.vars()[..] {
-                [] => None,
-                [index] => Some(index),
-                _ => continue,
-            };
-            let cursor = index.unwrap_or(pointer);
-            if !self.invariant.carried.contains_key(&cursor)
-                || self.invariant.steps.get(&cursor) == Some(&0)
-                || !is_named(pointer)
-            {
-                continue;
-            }
-            let is_reliable = read.precedes_branches && sum[&None] == 0;
-            if self.moves(cursor) {
-                self.guess_direction(cursor, is_reliable);
-            }
-            self.guess(Fact::Readable(pointer, index), is_reliable);
-        }
-    }
-
-    fn guess_followers(&mut self, leader: VarId) {
-        let Invariant { carried, steps, iteration, .. } = self.invariant;
-        let (pace, is_bounded) = (steps[&leader], self.bounded.contains(&leader));
-        let bits = |var: VarId| carried[&var].current.ty().bits;
-        if pace.abs() > 1 {
-            self.guess(Fact::Strides(leader), is_bounded || pace.unsigned_abs().is_power_of_two());
-        }
-        for &var in carried.keys().filter(|var| **var != leader) {
-            if self.moves(var) {
-                let wraps_alike = steps[&var] % pace == 0 && bits(var) <= bits(leader);
-                self.guess(Fact::Follows(var), is_bounded || wraps_alike);
-            } else if let Some(changes) = iteration.changes.get(&var) {
-                // A cursor that only some iterations advance stays behind the leader.
-                let most = changes.iter().map(|&it| increment(it).filter(|(low, _)| *low >= 0));
-                let most: Option<i128> = most.map(|range| Some(range?.1)).sum();
-                for own_pace in 1..=most.unwrap_or(0).min(MAX_PACE) {
-                    let lead =
-                        self.moved(&[(var, pace.abs()), (leader, -own_pace * pace.signum())]);
-                    self.guess(Fact::AtMost(self.moved(&[(var, -1)])), false);
-                    self.guess(Fact::AtMost(lead), false);
-                }
+        let vocabulary = vocabulary(invariant, frame, is_named);
+        let mut guesses = Vec::<Guess>::new();
+        for candidate in vocabulary.guess(&TEMPLATES) {
+            let Some(fact) = fact_of(invariant, &candidate) else { continue };
+            match guesses.iter_mut().find(|known| known.fact == fact) {
+                Some(known) => known.is_reliable |= candidate.is_reliable,
+                None => guesses.push(Guess { fact, is_reliable: candidate.is_reliable }),
             }
         }
-    }
-
-    /// A variable stays on one side of what it is compared with: for `if (++p == end) break;`, the
-    /// guesses include `p <= end` and `p < end`.
-    fn guess_from_comparisons(&mut self) {
-        let iteration = self.invariant.iteration;
-        let tests = iteration.branches.iter().filter(|it| it.alternative != Alternative::Fails);
-        for cond in tests.map(|branch| branch.cond).chain(iteration.conditions()) {
-            let ExprKind::Cmp(_, left, right) = cond.kind() else { continue };
-            let Some(var) = cond.vars().into_iter().find(|var| self.is_counter(*var)) else {
-                continue;
-            };
-            let (left, right) = (cond.at(left), cond.at(right));
-            for (low, high) in [(left, right), (right, left)] {
-                // What the iteration has added to a variable before the test is left out.
-                let limit = low.as_const().unwrap_or(0) - high.as_const().unwrap_or(0);
-                for strictness in [0, 1] {
-                    let mut excess = difference(low, high, 0);
-                    excess.insert(None, limit + strictness);
-                    self.guess(Fact::Bound(excess, var), false);
-                }
-            }
-        }
-    }
-
-    /// A pointer stays in bounds, moves in one direction, and stays behind a pointer from which it is assigned.
-    fn guess_pointer_orders(&mut self, frame: &Frame) {
-        let Invariant { carried, iteration, .. } = self.invariant;
-        for (&var, own) in carried {
-            if !iteration.is_pointer(var) || !iteration.changes.contains_key(&var) {
-                continue;
-            }
-            // Offsets are unsigned, so a pointer before its object would seem to have risen.
-            let has_no_other_bound =
-                !self.moves(var) && self.invariant.is_reliable(Claim::Rises(var));
-            self.guess(Fact::InBounds(var), has_no_other_bound);
-            for direction in [-1, 1] {
-                self.guess(Fact::AtMost(self.moved(&[(var, direction)])), false);
-            }
-            let Some(target) = frame.variables.get(&var) else { continue };
-            for (&other, source) in carried {
-                if other != var && target.values.offsets.contains_key(&Base::Value(other)) {
-                    for strictness in [0, 1] {
-                        self.guess(
-                            Fact::AtMost(difference(own.current, source.current, strictness)),
-                            false,
-                        );
-                    }
-                }
-            }
-        }
-    }
-
-    /// The guesses of `strategy::memory` about variables without a constant step.
-    fn guess_by_templates(&mut self) {
-        let invariant = self.invariant;
-        for (claim, holds) in invariant.conjuncts() {
-            let ExprKind::Cmp(op @ (CmpOp::Lt | CmpOp::Le | CmpOp::Eq), left, right) = holds.kind()
-            else {
-                continue;
-            };
-            let sum = difference(holds.at(left), holds.at(right), (op == CmpOp::Lt).into());
-            let changes = |var: &VarId| invariant.iteration.changes.contains_key(var);
-            let fact = match (claim, holds.vars().into_iter().find(changes)) {
-                (Claim::Rises(_) | Claim::Falls(_), _) => Fact::AtMost(sum),
-                (Claim::Proportion(..), _) => Fact::Zero(sum),
-                (Claim::Condition(_), Some(var)) => Fact::Bound(sum, var),
-                _ => continue,
-            };
-            self.guess(fact, invariant.is_reliable(claim));
-        }
+        Self { guesses, leader: vocabulary.leader().map(|id| invariant.variable_of(id)) }
     }
 }
 
-/// `left - right + constant`.
-fn difference(left: Term<'_>, right: Term<'_>, constant: i128) -> Sum {
-    let mut sum = Sum::from([(None, constant)]);
-    add(&mut sum, left, 1);
-    add(&mut sum, right, -1);
-    sum
+fn vocabulary(
+    invariant: &Invariant<'_>,
+    frame: &Frame,
+    is_named: &dyn Fn(VarId) -> bool,
+) -> Vocabulary<ExprId> {
+    let Invariant { carried, iteration, .. } = invariant;
+    let mut vocabulary = invariant.vocabulary(is_named);
+    for (&var, quantity) in std::iter::zip(carried.keys(), &mut vocabulary.quantities) {
+        if !quantity.is_pointer {
+            continue;
+        }
+        quantity.is_subject = iteration.changes.contains_key(&var);
+        let Some(target) = frame.variables.get(&var).filter(|_| quantity.is_subject) else {
+            continue;
+        };
+        for (&other, source) in carried {
+            if other != var && target.values.offsets.contains_key(&Base::Value(other)) {
+                quantity.sources.push(atom(source.current));
+            }
+        }
+    }
+    vocabulary.scans.extend(iteration.reads.iter().filter_map(|it| scan(invariant, it, is_named)));
+    let tests = iteration.branches.iter().filter(|it| it.alternative != Alternative::Fails);
+    let conditions = tests.map(|branch| branch.cond).chain(iteration.conditions());
+    vocabulary.tests.extend(conditions.filter_map(|condition| test(invariant, condition)));
+    vocabulary
+}
+
+/// The `read`, if its pointer has a name, and the loop changes its index or else that pointer.
+fn scan<'b>(
+    invariant: &Invariant<'b>,
+    read: &Read<'b>,
+    is_named: &dyn Fn(VarId) -> bool,
+) -> Option<Scan<ExprId>> {
+    let (pointer, offset) = invariant.iteration.split(read.addr)?;
+    let index = match offset.vars()[..] {
+        [] => None,
+        [index] => Some(index),
+        _ => return None,
+    };
+    let cursor = index.unwrap_or(pointer);
+    if invariant.steps.get(&cursor) == Some(&0) || !is_named(pointer) {
+        return None;
+    }
+    let mut sum = Sum::new();
+    add(&mut sum, offset, 1);
+    Some(Scan {
+        cursor: invariant.quantity_of(cursor)?,
+        pointer: invariant.builder.read(pointer, read.addr.ty()).id,
+        index: index.map(|index| invariant.carried[&index].current.id),
+        is_unconditional: read.precedes_branches && sum[&None] == 0,
+    })
+}
+
+/// The `condition`, if it compares a counter. What the iteration has added to a variable before the test is left out.
+fn test<'b>(invariant: &Invariant<'b>, condition: Term<'b>) -> Option<Test<ExprId>> {
+    let ExprKind::Cmp(_, left, right) = condition.kind() else { return None };
+    let counter = condition.vars().into_iter().find(|&var| is_counter(invariant, var))?;
+    let ty = condition.at(left).ty();
+    let [left, right] = [left, right].map(|side| {
+        let mut sum = Sum::new();
+        add(&mut sum, condition.at(side), 1);
+        sum.insert(None, condition.at(side).as_const().unwrap_or(0));
+        invariant.linear(&sum)
+    });
+    // Whatever the relation is, a person would state an order.
+    let comparison = Comparison::new(left, CmpOp::Le, right, ty);
+    Some(Test { comparison, cursor: invariant.quantity_of(counter) })
+}
+
+/// Whether a new value of a loop-carried variable is computed from an old value, unlike a
+/// character that is read.
+fn is_counter(invariant: &Invariant<'_>, var: VarId) -> bool {
+    let mut changes = invariant.iteration.changes.get(&var).into_iter().flatten();
+    let is_derived =
+        |change: &Change<'_>| change.old.vars().iter().any(|old| change.new.vars().contains(old));
+    invariant.carried.contains_key(&var) && changes.any(is_derived)
+}
+
+/// The form in which `candidate` is printed; `None` if there is none.
+fn fact_of(invariant: &Invariant<'_>, candidate: &Candidate<ExprId>) -> Option<Fact> {
+    let variable = |term: ExprId| invariant.term(term).vars().first().copied();
+    let at_most = |excess| match candidate.exception {
+        Some(id) => Fact::Bound(excess, invariant.variable_of(id)),
+        None => Fact::AtMost(excess),
+    };
+    Some(match (candidate.template, candidate.origin, &candidate.formula) {
+        (Template::Stride, Origin::Quantity(id), _) => Fact::Strides(invariant.variable_of(id)),
+        (Template::Step, Origin::Quantity(id), _) => Fact::Follows(invariant.variable_of(id)),
+        (_, _, Formula::Comparison(Comparison { left, op, right, .. })) => match op {
+            CmpOp::Eq if candidate.exception.is_none() => {
+                Fact::Zero(difference(invariant, left, right, 0)?)
+            }
+            CmpOp::Eq | CmpOp::Le => at_most(difference(invariant, left, right, 0)?),
+            CmpOp::Lt => at_most(difference(invariant, left, right, 1)?),
+            CmpOp::Ne => return None,
+        },
+        // The previous iteration has passed the test.
+        (_, _, &Formula::HasHeld(Approach { left, op, right, pace })) => {
+            let constant = i128::from(op != CmpOp::Le) - pace;
+            at_most(difference(invariant, &left.into(), &right.into(), constant)?)
+        }
+        (_, _, &Formula::InBounds(pointer)) => Fact::InBounds(variable(pointer)?),
+        (_, _, &Formula::Readable(pointer, index)) => {
+            Fact::Readable(variable(pointer)?, index.and_then(variable))
+        }
+        _ => return None,
+    })
+}
+
+/// `left - right + constant`; `None` if a side is not linear.
+fn difference(
+    invariant: &Invariant<'_>,
+    left: &candidates::Sum<ExprId>,
+    right: &candidates::Sum<ExprId>,
+    constant: i128,
+) -> Option<Sum> {
+    let mut sum = Sum::from([(None, left.constant - right.constant + constant)]);
+    for (side, sign) in [(left, 1), (right, -1)] {
+        for &(factor, monomial) in &side.summands {
+            let Monomial::Linear(atom) = monomial else { return None };
+            add(&mut sum, invariant.term(atom.term), sign * factor);
+        }
+    }
+    Some(sum)
 }

@@ -7,6 +7,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use candidates::Alternative;
 use cfa::{EdgeId, ExprId, ExprKind, IntTy, NodeId, ObjectId, Op, RegionId, VarId};
 
 use crate::builder::{Builder, Term};
@@ -47,17 +48,6 @@ pub(crate) struct Read<'b> {
 pub(crate) struct Change<'b> {
     pub(crate) old: Term<'b>,
     pub(crate) new: Term<'b>,
-}
-
-/// Where the other side of a branch leads.
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Alternative {
-    /// The other side of the branch also leads to the next iteration.
-    Repeats,
-    /// The other side of the branch leaves the loop.
-    Leaves,
-    /// The other side of the branch ends the execution, as a failed check does.
-    Fails,
 }
 
 /// A side of a branch that may lead to the next iteration.

@@ -7,11 +7,13 @@
 
 pub(crate) mod invariant;
 pub(crate) mod iteration;
+pub(crate) mod vocabulary;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use cfa::{EdgeId, Module, Op, Program, VarId};
+use candidates::{Origin, Template};
+use cfa::{Module, Op, Program, VarId};
 use cfa_passes::Lowered;
 use cfa_passes::iteration::{Base, GuessedLoop, Quantity, abstract_loops};
 
@@ -27,24 +29,10 @@ use crate::{Augmented, Guess, Purpose, Strategy};
 /// is refuted.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub(crate) enum Claim {
-    /// The number of iterations does not wrap around.
-    Counts,
-    /// Each iteration adds the same constant to the variable.
+    /// Each iteration adds the same constant to the variable. Other guesses are built on this one.
     Step(VarId),
-    /// Each iteration adds a bounded amount to the variable.
-    Drift(VarId),
-    /// The variable has its first value, or one of the invariant values that are assigned to it.
-    Values(VarId),
-    /// The variable is at least its value at the entry of the loop.
-    Rises(VarId),
-    /// The variable is at most its value at the entry of the loop.
-    Falls(VarId),
-    /// The first variable moves in proportion to the second.
-    Proportion(VarId, VarId),
-    /// A branch limits the number of iterations.
-    Bound(EdgeId),
-    /// The condition of a branch holds at the head.
-    Condition(EdgeId),
+    /// Another instance of a template. `rank` tells apart those with the same origin.
+    Instance { template: Template, origin: Origin, rank: usize },
 }
 
 impl Augmented {

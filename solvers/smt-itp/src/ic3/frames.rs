@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 
 use smt::{TermId, Terms};
 
-use crate::templates::Facts;
+use crate::vocabulary::Facts;
 
 /// The level of lemmas that hold after any number of blocks.
 pub(super) const INVARIANT: usize = usize::MAX;

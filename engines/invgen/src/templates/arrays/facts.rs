@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Facts about the element `a[k]`: equations, bounds and sortedness.
 
+use candidates::{Quantity, Template, Vocabulary};
 use cfa::ir::{BinOp, CmpOp, ExprKind, Op};
 use itertools::Itertools;
-use numeric::gauss::small_null_space;
 use smt::{BvBin, TermId, Terms};
 
-use crate::observable::{Feature, Observable, affine_basis, equation, linear, sample_matrix};
+use crate::observable::Observable;
 use crate::syntax::constants_of;
 use crate::templates::Templates;
 use crate::templates::arrays::ranges::Row;
@@ -29,19 +29,10 @@ struct Columns {
 impl Columns {
     /// Equations that express the element by the other columns and a polynomial in `k`.
     fn equations(&self, terms: &mut Terms, degree: usize) -> Vec<TermId> {
-        let mut features = linear(affine_basis(self.powers[..degree].iter().chain(&self.others)));
-        features.push(Feature::Linear(&self.element));
-        let rows = sample_matrix(&features, self.element.values.len());
-        let rows = rows.into_iter().sorted().dedup().collect_vec();
-        if rows.len() < 4.max(features.len() + 2) {
-            return Vec::new();
-        }
-        let mut found = small_null_space(&rows, features.len() + 1);
-        found.retain(|factors| factors[features.len()] != 0);
-        found
-            .iter()
-            .map(|factors| equation(terms, &features, factors, self.element.ty.bits))
-            .collect()
+        let others = self.powers[..degree].iter().chain(&self.others);
+        let others = others.map(|other| Quantity { is_subject: false, ..other.quantity() });
+        let vocabulary = Vocabulary::of(others.chain([self.element.quantity()]));
+        smt_candidates::guess(terms, &vocabulary, &[Template::Definition])
     }
 }
 
@@ -132,7 +123,7 @@ impl Templates<'_> {
             facts.push(compare(manager, CmpOp::Le, ty, element.term, bound));
         }
         for other in others.iter().filter(|other| other.ty == ty) {
-            facts.extend(other.orderings(manager, CmpOp::Le, element));
+            facts.extend(other.relations(&mut manager.terms, element, &[Template::Order]));
         }
         facts
     }
@@ -145,7 +136,7 @@ impl Templates<'_> {
         if rows.len() < 3 || element.values == next.values {
             return Vec::new();
         }
-        [CmpOp::Lt, CmpOp::Le].map(|op| element.orderings(self.manager, op, &next)).concat()
+        element.relations(&mut self.manager.terms, &next, &[Template::StrictOrder, Template::Order])
     }
 
     /// Whether the program computes remainders modulo this constant.

@@ -8,7 +8,7 @@ use itertools::{Itertools, iproduct};
 use smt::TermId;
 
 use crate::memory::layout::Array;
-use crate::observable::{Observable, affine, linear};
+use crate::observable::Observable;
 use crate::templates::Templates;
 use crate::templates::arrays::ranges::Row;
 use crate::terms::{INDEX, INDEX_TY, at_least, compare, in_range};
@@ -36,7 +36,8 @@ impl Templates<'_> {
         let (limit, vars) = (pivots.len() + PIVOTS, self.bounds(array));
         let lengths = array.lengths.iter().map(|&length| self.constant(length)).collect_vec();
         for (var, shift) in iproduct!(&vars, [0, 1]) {
-            let term = affine(&mut self.manager.terms, &linear([var]), &[shift, 1], INDEX);
+            let sum = candidates::Sum::constant(shift).plus(1, var.atom());
+            let term = smt_candidates::bitvector(&mut self.manager.terms, &sum, INDEX_TY);
             let index =
                 Observable::new(term, INDEX_TY, var.values.iter().map(|&x| Some(x? + shift)));
             let is_end = |end: &&Observable| {
