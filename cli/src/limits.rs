@@ -257,6 +257,9 @@ pub(crate) fn set_free_memory(policy: FreeMemory) {
         };
         set_allocator(libc::M_MMAP_THRESHOLD, mapped_from);
         set_allocator(libc::M_TRIM_THRESHOLD, trimmed_from);
+        // An analysis frees its states by the thousand. In glibc's fast bins, they would be merged in a second
+        // sweep, when they have left the processor's cache.
+        set_allocator(libc::M_MXFAST, 0);
     }
 }
 

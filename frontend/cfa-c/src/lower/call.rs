@@ -354,8 +354,13 @@ impl<'a> Lower<'a> {
         let lists = values.clone();
         let mut values = values;
         let others = values.split_off(signature.params.len());
-        for ((value, slots), ty) in values.into_iter().zip(&signature.vars).zip(&signature.params) {
+        let params = signature.vars.iter().zip(&signature.params);
+        for (position, (value, (slots, ty))) in values.into_iter().zip(params).enumerate() {
             match value {
+                // Where `va_list` is an array, such a parameter takes a pointer. Only its use is unsupported.
+                Val::Int(_, Type::Pointer(_)) if signature.ignored_lists.contains(&position) => {
+                    passed.push(self.exprs.constant(self.machine.size_type(), 0))
+                }
                 _ if ty.storage(self.machine).is_some() => {
                     passed.push(self.convert_int(value, ty, range))
                 }

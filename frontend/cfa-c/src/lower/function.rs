@@ -96,7 +96,9 @@ impl<'a> Lower<'a> {
             start: range.0,
             end: range.1,
         };
+        let ignored_lists = self.ignored_lists(params, &ty.params);
         let signature = &mut self.signatures[func.index()];
+        signature.ignored_lists = ignored_lists;
         signature.ret = ty.ret.clone();
         signature.params = ty.params.clone();
         signature.unspecified = false;

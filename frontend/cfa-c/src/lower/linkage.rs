@@ -87,6 +87,7 @@ impl<'a> Lower<'a> {
                 ret_address: None,
                 variadic: ty.variadic,
                 arguments: None,
+                ignored_lists: Vec::new(),
                 unspecified: ty.unspecified,
             });
             FuncId::new(self.funcs.len() - 1)

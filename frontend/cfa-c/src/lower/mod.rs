@@ -137,6 +137,8 @@ struct Signature {
     variadic: bool,
     /// The hidden parameter of a definition that reads its variadic arguments.
     arguments: Option<VarId>,
+    /// The positions of the `va_list` parameters that the definition never mentions.
+    ignored_lists: Vec<usize>,
     unspecified: bool,
 }
 
@@ -151,6 +153,7 @@ impl Signature {
             ret_address: None,
             variadic: false,
             arguments: None,
+            ignored_lists: Vec::new(),
             unspecified: true,
         }
     }

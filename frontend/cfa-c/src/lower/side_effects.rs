@@ -252,6 +252,7 @@ impl<'a> Lower<'a> {
             ret_parts: None,
             variadic: false,
             arguments: None,
+            ignored_lists: Vec::new(),
             unspecified: true,
         });
         func

@@ -51,6 +51,19 @@ impl<'a> Lower<'a> {
         }
     }
 
+    /// The positions of those `params` of a definition, with their `types`, that are lists which it never mentions.
+    pub(super) fn ignored_lists(&self, params: &[Param<'a>], types: &[Type]) -> Vec<usize> {
+        let unit = self.unit();
+        let is_ignored = |param: &Param<'a>| {
+            let mut expressions = (0..unit.ast().exprs.len() as u32).map(ExprRef);
+            let id = unit.declared_by(&param.declarator);
+            id.is_some_and(|id| expressions.all(|it| unit.resolve(it) != Some(id)))
+        };
+        let lists =
+            params.iter().zip(types).enumerate().filter(|(_, (_, ty))| **ty == Type::VaList);
+        lists.filter(|(_, (param, _))| is_ignored(param)).map(|(position, _)| position).collect()
+    }
+
     /// The storage that an expression designates, if it is a `va_list`.
     fn list(&mut self, at: ExprRef) -> Option<Place> {
         let list = self.lvalue(at);

@@ -20,6 +20,7 @@ fn run(body: &str) -> String {
          int asks(int n, ...) {{ START; return unknown(n, ap); }}
          int size(int n, ...) {{ START; return sizeof ap; }}
          int moved(int n, ...) {{ START; return *(int *)ap; }}
+         int ignores(va_list ap) {{ return 0; }}
          int main(void) {{ char text[3]; int k = 3; {body}; }}"
     );
     let text = text.replace("#define START va_list ap; __builtin_va_start(ap, n)", "");
@@ -85,4 +86,6 @@ fn mismatched_arguments() {
     assert_eq!(run("return asks(1, 1)"), "call of 'unknown', which has no body");
     assert_eq!(run("return size(1)"), "size of a variable argument list");
     assert_eq!(run("return moved(1, 1)"), "conversion of a variable argument list");
+    assert_eq!(run("return one(1, (void *)text)"), "conversion of a variable argument list");
+    assert_eq!(run("return ignores((void *)text)"), "returned");
 }
