@@ -66,7 +66,8 @@ impl Runner for DriverProcess {
         let tape =
             |(edge, line): &(u32, LineId)| Some((*edge, (choices.values.get(line)?.clone(), 0)));
         let tapes = Tapes(self.choosing_edges.iter().filter_map(tape).collect());
-        self.process.set_generator(Some(Rc::new(RefCell::new(tapes))));
+        let tapes = Rc::new(RefCell::new(tapes));
+        self.process.set_generator(Some(tapes.clone()));
         let failure = choices
             .failing
             .clone()
@@ -83,7 +84,12 @@ impl Runner for DriverProcess {
 
         let fallible = self.process.observations().fallible_calls.iter().map(|(_, call)| call);
         let allocations = fallible.filter(|call| is_allocation(&call.function));
-        let trace = std::mem::take(&mut tracer.borrow_mut().trace);
+        let mut trace = std::mem::take(&mut tracer.borrow_mut().trace);
+        for (edge, line) in &self.choosing_edges {
+            if let Some((_, taken)) = tapes.borrow().0.get(edge) {
+                *trace.values_taken.entry(*line).or_default() += taken;
+            }
+        }
         Trace {
             failures: self
                 .process

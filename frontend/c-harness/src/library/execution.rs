@@ -75,7 +75,8 @@ pub struct ExampleArgument {
 
 /// Runs one driver, each time from the start.
 pub trait Runner {
-    /// Runs the driver for at most `max_work` instructions.
+    /// Runs the driver for at most `max_work` instructions. The limit is tested at least at each call
+    /// and return.
     fn run(&mut self, choices: &Choices, max_work: u64) -> Trace;
 }
 
@@ -105,6 +106,8 @@ pub struct Trace {
     pub calls: Vec<ObservedCall>,
     /// The blocks of the heap.
     pub blocks: Vec<Block>,
+    /// How many of its [values](Choices::values) each line has taken.
+    pub values_taken: BTreeMap<LineId, usize>,
     /// The failed checks, in their order.
     pub failures: Vec<FailedCheck>,
     /// The first allocation at each place that allocates.

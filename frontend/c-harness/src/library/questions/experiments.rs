@@ -2,6 +2,11 @@
 //! Runs variants of a counterexample, to see which of its values the failure needs.
 //!
 //! If the counterexample cannot be run, each of its extreme values and guessed sizes may be to blame.
+//!
+//! A run goes on after some failures, such as a signed overflow. What it does then cannot be to blame, and
+//! is cut off.
+
+use std::collections::BTreeMap;
 
 use itertools::Itertools;
 
@@ -33,9 +38,11 @@ pub(super) struct Experiments<'e> {
     driver: &'e Appendix,
     counterexample: &'e Counterexample,
     runner: Option<&'e mut (dyn Runner + 'static)>,
+    /// The events of the counterexample, without the choices that are known to follow the failure.
+    events: Vec<Event>,
     /// The choices of a failing run. Their extreme values are replaced as far as possible.
     choices: Choices,
-    /// The run of the counterexample and its failure; `None` if that could not be repeated.
+    /// The run of the counterexample up to its failure, and that failure; `None` if that could not be repeated.
     original: Option<(Trace, FailedCheck)>,
     work: u64,
 }
@@ -46,19 +53,10 @@ impl<'e> Experiments<'e> {
         counterexample: &'e Counterexample,
         runner: Option<&'e mut (dyn Runner + 'static)>,
     ) -> Self {
-        let mut choices = Choices::default();
-        for event in &counterexample.events {
-            if let Event::Choice { line, value } = *event {
-                choices.values.entry(line).or_default().push(value);
-            }
-        }
-        for (&line, values) in &mut choices.values {
-            if let LineKind::Repeat(_) = driver.listing[line].kind {
-                values.push(0);
-            }
-        }
+        let events = counterexample.events.clone();
+        let choices = Choices { values: chosen_values(driver, &events), failing: None };
         let mut experiments =
-            Self { driver, counterexample, runner, choices, original: None, work: 0 };
+            Self { driver, counterexample, runner, events, choices, original: None, work: 0 };
         experiments.repeat();
         experiments
     }
@@ -67,12 +65,48 @@ impl<'e> Experiments<'e> {
     fn repeat(&mut self) {
         let mut trace = self.run(&self.choices.clone());
         let mut allocations = trace.allocations.clone();
-        let has_remark = self.counterexample.events.iter().any(|it| matches!(it, Event::Remark(_)));
+        let has_remark = self.events.iter().any(|it| matches!(it, Event::Remark(_)));
         while has_remark && self.failure_in(&trace).is_none() && !allocations.is_empty() {
             self.choices.failing = allocations.pop();
             trace = self.run(&self.choices.clone());
         }
-        self.original = self.failure_in(&trace).map(|failure| (trace, failure));
+        let Some(failure) = self.failure_in(&trace) else { return };
+        if !failure.is_fatal {
+            trace = self.shortest_failing_run(trace);
+            self.forget_choices_after(&trace);
+        }
+        self.original = Some((trace, failure));
+    }
+
+    /// The start of a `failing` run, which ends in the call that fails. It is found by bisection of the
+    /// limit on the work. These runs do not count as experiments.
+    fn shortest_failing_run(&mut self, mut failing: Trace) -> Trace {
+        let (mut too_little, mut enough) = (0, failing.work);
+        while too_little + 1 < enough
+            && let Some(runner) = &mut self.runner
+        {
+            let limit = too_little.midpoint(enough);
+            let trace = runner.run(&self.choices, limit);
+            if self.failure_in(&trace).is_some() {
+                (enough, failing) = (limit, trace);
+            } else {
+                too_little = limit;
+            }
+        }
+        failing
+    }
+
+    /// Removes the choices that a `trace` has not got to.
+    fn forget_choices_after(&mut self, trace: &Trace) {
+        let mut remaining = trace.values_taken.clone();
+        self.events.retain(|event| {
+            let Some(line) = event.line() else { return true };
+            let count = remaining.entry(line).or_default();
+            let is_taken = *count > 0;
+            *count = count.saturating_sub(1);
+            is_taken
+        });
+        self.choices.values = chosen_values(self.driver, &self.events);
     }
 
     fn run(&mut self, choices: &Choices) -> Trace {
@@ -109,11 +143,11 @@ impl<'e> Experiments<'e> {
 
     /// The lines that have made choices, the latest first.
     pub(super) fn latest_lines(&self) -> Vec<LineId> {
-        let lines = self.counterexample.events.iter().rev().filter_map(Event::line);
+        let lines = self.events.iter().rev().filter_map(Event::line);
         lines.dedup().unique_by(|line| line.0).collect()
     }
 
-    /// The functions that have been called, in their order.
+    /// The functions that have been called up to the failure, in their order.
     pub(super) fn functions(&self) -> Vec<&'e str> {
         let listing = &self.driver.listing;
         if let Some((trace, _)) = &self.original {
@@ -127,7 +161,7 @@ impl<'e> Experiments<'e> {
         let listing = &self.driver.listing;
         // The choices for one function within one iteration of a loop belong to one call.
         let mut iteration = 0;
-        let chosen = self.counterexample.events.iter().filter_map(|event| {
+        let chosen = self.events.iter().filter_map(|event| {
             let Event::Choice { line, value } = *event else { return None };
             let function = match &listing[line].kind {
                 LineKind::Switch(functions) => usize::try_from(value)
@@ -282,6 +316,22 @@ impl<'e> Experiments<'e> {
         let excludes_one = failing.iter().any(|value| !(least..=most).contains(value));
         excludes_one.then(|| between(input, least, most))
     }
+}
+
+/// The values that each line chooses in some `events`. All loops end after them.
+fn chosen_values(driver: &Appendix, events: &[Event]) -> BTreeMap<LineId, Vec<i128>> {
+    let mut chosen = BTreeMap::<LineId, Vec<i128>>::new();
+    for event in events {
+        if let Event::Choice { line, value } = *event {
+            chosen.entry(line).or_default().push(value);
+        }
+    }
+    for (&line, values) in &mut chosen {
+        if let LineKind::Repeat(_) = driver.listing[line].kind {
+            values.push(0);
+        }
+    }
+    chosen
 }
 
 /// The condition that an `input` lies between two values.
