@@ -7,9 +7,11 @@
 //! clear(job->name, 9);                                             // the ninth store fails
 //! ```
 //!
-//! The bounds follow a pointer through local variables and the parameters of direct calls. A pointer that
-//! is stored to memory or returned is bounded by its whole object again.
+//! The bounds follow a pointer through local variables, the parameters of direct calls, conditional expressions,
+//! and searches such as `strchr`. A pointer that is stored to memory or returned is bounded by its whole object
+//! again. All rows of a member with several dimensions have the bounds of that member.
 
+use c_spec::Fact;
 use c_syntax::ast::{Binary, Expr, ExprRef, Item, Storage, Unary};
 use rustc_hash::{FxHashMap, FxHashSet};
 
@@ -26,6 +28,13 @@ pub enum Derivation {
     Member(ExprRef, u64),
     /// A variable.
     Variable(DeclarationId),
+    /// A conditional expression of which an arm has a derivation.
+    Choice {
+        /// The condition, which identifies the expression.
+        condition: ExprRef,
+        /// The two arms.
+        arms: [ExprRef; 2],
+    },
 }
 
 impl UnitModel<'_> {
@@ -53,6 +62,14 @@ impl UnitModel<'_> {
             {
                 of_sum(array, index)
             }
+            Expr::Index(array, index) if matches!(self.type_of(pointer), Type::Array(..)) => {
+                of_sum(array, index)
+            }
+            Expr::Cond(condition, Some(yes), no) => {
+                let is_derived = self.derivation(yes).or(self.derivation(no)).is_some();
+                is_derived.then_some(Derivation::Choice { condition, arms: [yes, no] })
+            }
+            Expr::Call(..) => self.derivation(self.searched_pointer(pointer)?),
             // A converted pointer to the first member points to the structure (C17 6.7.2.1p15).
             Expr::Cast(_, operand) if !self.is_first_member(operand) => {
                 self.converted_derivation(operand, &self.type_of(pointer))
@@ -79,6 +96,35 @@ impl UnitModel<'_> {
         (!matches!(**target, Type::Record(_)) || is_same()).then_some(derivation)
     }
 
+    /// If `at` is a search such as `strchr(text, ':')`, possibly with a cast: the pointer from which it starts. The
+    /// result may be null.
+    pub fn searched_pointer(self, at: ExprRef) -> Option<ExprRef> {
+        match *self.ast().expr(self.chosen(at)) {
+            Expr::Cast(_, operand) | Expr::Assign(None, _, operand) => {
+                self.searched_pointer(operand)
+            }
+            Expr::Call(callee, ref args) if let Expr::Ident(name) = *self.ast().expr(callee) => {
+                let is_function =
+                    self.declaration(self.resolve(callee)?).kind == DeclarationKind::Function;
+                args.first()
+                    .copied()
+                    .filter(|_| is_function && Fact::SearchesString.holds_for(name))
+            }
+            _ => None,
+        }
+    }
+
+    /// The members and variables from which `value` may be derived after its conversion to `ty`, each with the
+    /// expression that is derived from it.
+    fn sources(self, value: ExprRef, ty: &Type) -> Vec<(ExprRef, Derivation)> {
+        match self.converted_derivation(value, ty) {
+            Some(Derivation::Choice { arms, .. }) => {
+                arms.into_iter().flat_map(|arm| self.sources(arm, ty)).collect()
+            }
+            other => Vec::from_iter(other.map(|derivation| (value, derivation))),
+        }
+    }
+
     /// Whether `at` is an `offsetof` or a `sizeof`, by which a pointer steps back to the start of its structure.
     fn is_distance_to_header(self, at: ExprRef) -> bool {
         match *self.ast().expr(at) {
@@ -93,6 +139,9 @@ impl UnitModel<'_> {
     }
 
     fn is_first_member(self, at: ExprRef) -> bool {
+        if let Expr::Cond(_, Some(yes), no) = *self.ast().expr(at) {
+            return self.is_first_member(yes) || self.is_first_member(no);
+        }
         let Expr::Member { object, field, arrow } = *self.ast().expr(at) else { return false };
         let Type::Record(record) = self.accessed_type(object, arrow) else { return false };
         find_member(self.records(), record, field).is_some_and(|(bit, _)| bit == 0)
@@ -173,18 +222,20 @@ impl BoundedVariables {
                 {
                     continue;
                 }
-                match unit.converted_derivation(value, &declaration.ty) {
-                    Some(Derivation::Member(member, _)) => {
-                        sources.push(target);
-                        found.displaced.extend((member != value).then_some((file, member)));
+                for (derived, source) in unit.sources(value, &declaration.ty) {
+                    match source {
+                        Derivation::Member(member, _) => {
+                            sources.push(target);
+                            found.displaced.extend((member != derived).then_some((file, member)));
+                        }
+                        Derivation::Variable(id) if (file, id) == target => {
+                            _ = found.stepped.insert(target)
+                        }
+                        Derivation::Variable(id) => {
+                            flows.entry((file, id)).or_default().push(target)
+                        }
+                        Derivation::Choice { .. } => unreachable!("its arms are the sources"),
                     }
-                    Some(Derivation::Variable(id)) if (file, id) == target => {
-                        _ = found.stepped.insert(target)
-                    }
-                    Some(Derivation::Variable(id)) => {
-                        flows.entry((file, id)).or_default().push(target)
-                    }
-                    None => {}
                 }
             }
         }

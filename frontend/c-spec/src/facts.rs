@@ -177,6 +177,8 @@ facts! {
     AcceptsNullIfEmpty,
     /// Prints bytes to the buffer in its first argument.
     PrintsToBuffer,
+    /// Returns null, or a pointer to what it has found in the string that is its first argument. ISO C reserves its name.
+    SearchesString,
     /// Returns an order, of which C specifies only the sign.
     Compares,
     /// Returns an unspecified non-zero value if a character is in a class.

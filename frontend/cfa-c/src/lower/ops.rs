@@ -154,15 +154,18 @@ impl<'a> Lower<'a> {
     ) -> Val {
         let Some(yes) = yes else { return self.elvis(cond, no, range) };
         let before = self.cur;
+        self.start_choice(cond, [yes, no]);
         // Lower the arms first, unconnected: their side effects determine how the condition is
         // lowered.
         let yes_start = self.fresh();
         self.cur = yes_start;
         let yes_value = self.value(yes);
+        self.note_arm(cond, yes, &yes_value);
         let yes_end = self.cur;
         let no_start = self.fresh();
         self.cur = no_start;
         let no_value = self.second_arm([yes, no], range, Self::value);
+        self.note_arm(cond, no, &no_value);
         let no_end = self.cur;
         self.cur = before;
         let pure = yes_start == yes_end

@@ -36,7 +36,12 @@ struct Ghosts {
 /// What the lowering records for the bounds of members.
 #[derive(Default)]
 pub(in crate::lower) struct MemberBounds {
+    /// Whether any pointer but a member itself is bounded by its member.
+    is_enabled: bool,
     variables: BoundedVariables,
+    /// For each conditional expression with a bounded arm, by its condition: the position and the value of that
+    /// expression when it was last evaluated.
+    choices: FxHashMap<(usize, ExprRef), Ghosts>,
     ghosts: FxHashMap<(usize, DeclarationId), Ghosts>,
     /// For each function, the indices of the parameters whose positions follow all its other parameters.
     parameters: FxHashMap<FuncId, Vec<usize>>,
@@ -55,6 +60,7 @@ impl<'a> Lower<'a> {
             let units = Vec::from_iter(
                 (0..self.library).map(|file| self.model.unit(file, &self.asts[file])),
             );
+            self.checks.members.is_enabled = true;
             self.checks.members.variables =
                 BoundedVariables::new(&units, self.symbols, |name| self.has_unseen_calls(name));
         }
@@ -191,6 +197,51 @@ impl<'a> Lower<'a> {
         self.remember_value(id, range);
     }
 
+    /// Prepares the lowering of a conditional expression, if one of its `arms` may be bounded.
+    pub(in crate::lower) fn start_choice(&mut self, condition: ExprRef, arms: [ExprRef; 2]) {
+        let (unit, key) = (self.unit(), (self.file, condition));
+        let is_bounded = |arm| match unit.derivation(arm) {
+            Some(Derivation::Member(..) | Derivation::Choice { .. }) => true,
+            Some(Derivation::Variable(id)) => self.bounded_variable(id).is_some(),
+            None => false,
+        };
+        if self.checks.members.is_enabled
+            && self.file < self.library
+            && arms.iter().all(|&arm| {
+                unit.type_of(arm).is_pointer_like() || unit.is_null_pointer(arm) == Some(true)
+            })
+            && arms.into_iter().any(is_bounded)
+            && unit.constant_value(condition).is_none()
+        {
+            let [offset, size] = [(); 2].map(|()| self.temporary(self.offset_type()));
+            let assigned = self.typed_temporary(&Type::Pointer(Type::Void.into()));
+            for var in [offset, size, assigned] {
+                self.vars[var.index()].ghost = true;
+            }
+            let ghosts = Ghosts { position: Position { offset, size }, assigned: Some(assigned) };
+            self.checks.members.choices.insert(key, ghosts);
+        }
+    }
+
+    /// Notes that the conditional expression with this `condition` has the `value` of its `arm`.
+    pub(in crate::lower) fn note_arm(&mut self, condition: ExprRef, arm: ExprRef, value: &Val) {
+        let Some(&ghosts) = self.checks.members.choices.get(&(self.file, condition)) else {
+            return;
+        };
+        let (range, null) =
+            (self.expr_range(arm), self.exprs.constant(self.machine.size_type(), 0));
+        let (value, position) = match *value {
+            Val::Int(value, ref ty @ Type::Pointer(_)) => {
+                (value, self.received_position(arm, value, ty))
+            }
+            _ => (null, self.no_position()),
+        };
+        self.set_position(ghosts, position, range);
+        if let Some(var) = ghosts.assigned {
+            self.emit_unchecked(Op::Assign { var, value }, range);
+        }
+    }
+
     /// Notes that the expression `member` has been evaluated to an array at `address`.
     pub(in crate::lower) fn note_start_of_member(&mut self, member: ExprRef, address: ExprId) {
         if self.checks.members.variables.is_displaced(self.file, member) {
@@ -210,40 +261,61 @@ impl<'a> Lower<'a> {
     /// The position that a variable of type `ty` receives with `value`, the result of the expression `source`.
     fn received_position(&mut self, source: ExprRef, value: ExprId, ty: &Type) -> Position<ExprId> {
         let none = self.no_position();
-        match self.unit().converted_derivation(source, ty) {
-            Some(Derivation::Member(member, size)) => {
-                let offset = match self.checks.members.starts.get(&(self.file, member)) {
-                    _ if member == source => none.offset,
-                    Some(&[start, copy]) => self
-                        .exprs
-                        .evident_distance(value, start)
-                        .unwrap_or_else(|| self.exprs.distance(value, copy)),
-                    None => return none,
-                };
-                Position { offset, size: self.exprs.constant(self.offset_type(), size.into()) }
-            }
-            Some(Derivation::Variable(id))
-                if let Some(Position { offset, size }) = self.position_from(id, value) =>
-            {
-                let is_copied = self.exprs.converted_var(offset).is_some();
-                Position {
-                    offset: if is_copied {
-                        offset
-                    } else {
-                        self.exprs.ite(size, offset, none.offset)
-                    },
-                    size,
-                }
-            }
-            Some(Derivation::Variable(_)) | None => none,
+        let derivation = self.unit().converted_derivation(source, ty);
+        let Some(Position { mut offset, size }) = (match derivation {
+            Some(Derivation::Member(member, size)) => self.position_in(member, size, source, value),
+            Some(other) => self.position_from(other, value),
+            None => None,
+        }) else {
+            return none;
+        };
+        let is_member = matches!(derivation, Some(Derivation::Member(..)));
+        if !is_member && self.exprs.converted_var(offset).is_none() {
+            offset = self.exprs.ite(size, offset, none.offset);
         }
+        if self.unit().searched_pointer(source).is_some() {
+            offset = self.exprs.ite(value, offset, none.offset);
+        }
+        Position { offset, size }
     }
 
-    /// The position of `address`, which is derived from the variable `id`; `None` if that is not bounded.
-    fn position_from(&mut self, id: DeclarationId, address: ExprId) -> Option<Position<ExprId>> {
-        let (var, Ghosts { position, assigned }) = self.bounded_variable(id)?;
-        let [base, offset, size] = [assigned.unwrap_or(var), position.offset, position.size]
-            .map(|it| self.read_variable(it));
+    /// The position of `value`, the result of the expression `source`, in the array `member` of `size` bytes.
+    fn position_in(
+        &mut self,
+        member: ExprRef,
+        size: u64,
+        source: ExprRef,
+        value: ExprId,
+    ) -> Option<Position<ExprId>> {
+        let offset = if member == source {
+            self.no_position().offset
+        } else {
+            let &[start, copy] = self.checks.members.starts.get(&(self.file, member))?;
+            let distance = self.exprs.evident_distance(value, start);
+            distance.unwrap_or_else(|| self.exprs.distance(value, copy))
+        };
+        Some(Position { offset, size: self.exprs.constant(self.offset_type(), size.into()) })
+    }
+
+    /// The position of `address`, which has this `derivation`; `None` unless that has ghost variables.
+    fn position_from(
+        &mut self,
+        derivation: Derivation,
+        address: ExprId,
+    ) -> Option<Position<ExprId>> {
+        let (base, position) = match derivation {
+            Derivation::Variable(id) => {
+                let (var, Ghosts { position, assigned }) = self.bounded_variable(id)?;
+                (assigned.unwrap_or(var), position)
+            }
+            Derivation::Choice { condition, .. } => {
+                let ghosts = self.checks.members.choices.get(&(self.file, condition))?;
+                (ghosts.assigned?, ghosts.position)
+            }
+            Derivation::Member(..) => return None,
+        };
+        let [base, offset, size] =
+            [base, position.offset, position.size].map(|it| self.read_variable(it));
         let distance = self
             .exprs
             .evident_distance(address, base)
@@ -251,13 +323,14 @@ impl<'a> Lower<'a> {
         Some(Position { offset: self.exprs.binary(BinOp::Add, offset, distance), size })
     }
 
-    /// The position of `address`, if the expression `pointer` that leads to it is derived from a bounded variable.
+    /// The position of `address`, if the expression `pointer` that leads to it is derived from a bounded variable
+    /// or from a choice.
     fn position_through(&mut self, pointer: ExprRef, address: ExprId) -> Option<Position<ExprId>> {
-        if self.checks.members.ghosts.is_empty() || !self.is_checked(Fault::OutOfBoundsPointer) {
+        let MemberBounds { ghosts, choices, .. } = &self.checks.members;
+        if ghosts.is_empty() && choices.is_empty() || !self.is_checked(Fault::OutOfBoundsPointer) {
             return None;
         }
-        let Derivation::Variable(id) = self.unit().derivation(pointer)? else { return None };
-        self.position_from(id, address)
+        self.position_from(self.unit().derivation(pointer)?, address)
     }
 
     /// Guards the lvalue at `range`, which reaches an `element` at `address` through the expression `pointer`.
@@ -291,7 +364,7 @@ impl<'a> Lower<'a> {
     }
 
     /// The number of bytes from `pointer`, the value of `arg`, to the end of its member array; the greatest size if
-    /// it has none. `None` unless `arg` is derived from a bounded variable.
+    /// it has none. `None` unless `arg` is derived from a bounded variable or from a choice.
     pub(in crate::lower) fn room_of_bounded_variable(
         &mut self,
         arg: ExprRef,

@@ -2,6 +2,7 @@
 //! The checks at calls of the library, whose requirements [`c_libc`] states.
 
 use c_libc::names;
+use c_sema::member_bounds::Derivation;
 use cfa::objects::Check;
 use cfa::{BinOp, CmpOp, ExprId, Fault, Operands, plain_name};
 
@@ -56,8 +57,9 @@ impl<'a> Lower<'a> {
         if !self.is_checked(Fault::OutOfBoundsPointer) {
             return None;
         }
-        let Some(member) = c_libc::member_in(self.ast(), arg) else {
-            return self.room_of_bounded_variable(arg, pointer, range);
+        let member = match (c_libc::member_in(self.ast(), arg), self.unit().derivation(arg)) {
+            (Some(member), _) | (None, Some(Derivation::Member(member, _))) => member,
+            (None, _) => return self.room_of_bounded_variable(arg, pointer, range),
         };
         let ty @ Type::Array(_, Some(length)) = self.unit().type_of(member) else { return None };
         // A short array before other members often only marks where they start.
