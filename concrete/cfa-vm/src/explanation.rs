@@ -58,11 +58,16 @@ impl Machine {
 
     /// Records that the arguments of the current call allow an invalid access, which the library has not made.
     pub fn survive_access(&mut self, access: InvalidAccess) {
-        self.survive(access.fault, |machine| {
-            let object = access.window.map(|window| machine.memory.object(window));
-            let detail = machine.describe_access(access, object);
-            format!("{detail}; the function may make this access, although it does not in this run")
-        });
+        if self.has_failed_here() {
+            return;
+        }
+        let object = access.window.map(|window| self.memory.object(window));
+        let related = object.map_or(Vec::new(), |object| self.history(object));
+        let detail = self.describe_access(access, object);
+        let detail = format!(
+            "{detail}; the function may make this access, although it does not in this run"
+        );
+        self.record(FailureKind::Fault(access.fault), true, detail, related);
     }
 
     /// Stops [watching](crate::Memory::watch_members) member arrays. If the library call

@@ -458,9 +458,14 @@ impl Machine {
 
     /// Records that the current instruction fails a check, and that the execution continues.
     pub fn survive(&mut self, fault: Fault, detail: impl FnOnce(&Self) -> String) {
-        if !self.state.failed_at.contains(&self.pc()) {
+        if !self.has_failed_here() {
             self.record(FailureKind::Fault(fault), true, detail(self), Vec::new());
         }
+    }
+
+    /// Whether the current instruction has failed a check before in this run.
+    pub(crate) fn has_failed_here(&self) -> bool {
+        self.state.failed_at.contains(&self.pc())
     }
 
     pub(crate) fn record(
