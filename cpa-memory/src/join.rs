@@ -582,7 +582,8 @@ impl Join<'_> {
         if !is_moved {
             return self.add_pair(pair, true);
         }
-        // A loop invariant keeps its anchors, which could otherwise move on in each iteration.
+        // A loop invariant keeps its anchors, which could otherwise move on in each iteration. The move to an
+        // element happens only once.
         let is_invariant = matches!(self.purpose, Purpose::Widen(1..) | Purpose::Inclusion(false));
         let deltas = match deltas[1].minus(&deltas[0]) {
             _ if let Some(shifts) = elements => shifts,

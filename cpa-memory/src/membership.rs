@@ -134,7 +134,10 @@ impl State {
             (None, None) => {
                 let [general, specific] =
                     [self.numbers.interval(&ours.form), other.numbers.bounds(&theirs.form)];
-                !specific.fits(theirs.ty) || specific.leq(general.wrap(ours.ty))
+                // If the relations of `other` contradict its ranges, it has no value at all.
+                specific.meet(other.numbers.interval(&theirs.form)).is_empty()
+                    || !specific.fits(theirs.ty)
+                    || specific.leq(general.wrap(ours.ty))
             }
             (Some(general), Some(specific)) => {
                 let (general, specific) = (self.object(general), other.object(specific));
