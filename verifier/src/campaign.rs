@@ -364,9 +364,11 @@ impl<'a> Run<'a> {
     /// Whether a proof of `check` may hold only because another operand of its expression fails first. A test
     /// case may take the operands in the other order.
     fn may_be_hidden(&self, check: &Check) -> bool {
-        let is_open = |other: &&Check| !self.decisions.outcomes[&other.id].is_proof();
+        let is_open =
+            |other: &&Check| other.id != check.id && !self.decisions.outcomes[&other.id].is_proof();
         let open = Vec::from_iter(self.decisions.checks.iter().filter(is_open));
-        !hiding_checks(self.decisions.checked, &[check], &open, |_| false).is_empty()
+        let is_covered = |index| self.reachable().is_some_and(|it| it.covers_both_orders(index));
+        !hiding_checks(self.decisions.checked, &[check], &open, is_covered).is_empty()
     }
 
     /// Ends the campaign and returns its results, noting each finding that contradicts a proof by

@@ -92,7 +92,7 @@ impl<T: Copy> Comparison<T> {
         Self::new(left, op, right, if left.ty == right.ty { left.ty } else { wide })
     }
 
-    /// The comparison of an atom with a constant of its type, or of the constant with the atom.
+    /// The comparison of an atom with a constant of its type.
     pub(crate) fn with_constant(atom: Atom<T>, op: CmpOp, constant: i128) -> Self {
         Self::new(atom, op, constant, atom.ty)
     }

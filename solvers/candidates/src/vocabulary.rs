@@ -70,7 +70,7 @@ pub struct Quantity<T> {
     pub atom: Atom<T>,
     /// Whether it is a pointer.
     pub is_pointer: bool,
-    /// Whether bounds are guessed for it. The other quantities only serve as bounds, and in equations.
+    /// Whether it is worth guesses for which nothing else speaks, such as its sign or its order with other quantities.
     pub is_subject: bool,
     /// Whether the client can write it down. Otherwise it does not count the iterations for other quantities.
     pub has_name: bool,

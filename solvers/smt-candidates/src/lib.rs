@@ -31,7 +31,7 @@ pub fn guess(
 }
 
 /// The Boolean term for `formula`, whose atoms must all be bit-vectors or all be integers. Integers do not wrap
-/// around. `None` if the formula speaks of pointers or iterations, or of the bits of an integer.
+/// around. `None` if the formula speaks of pointers, of iterations, of a list of values, or of the bits of an integer.
 pub fn encode(terms: &mut Terms, formula: &Formula<TermId>) -> Option<TermId> {
     match *formula {
         Formula::Comparison(ref comparison) => Some(compare(terms, comparison)),

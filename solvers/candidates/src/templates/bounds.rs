@@ -8,7 +8,7 @@ use super::{Instances, Origin};
 use crate::formula::{Comparison, Formula};
 use crate::vocabulary::{Quantity, Vocabulary};
 
-/// The congruences that are tried for a quantity whose samples show no more, as moduli with residues.
+/// The congruences that are tried for each quantity, as moduli with residues.
 const COMMON_CONGRUENCES: [(i128, i128); 4] = [(2, 0), (2, 1), (3, 0), (4, 0)];
 /// The further moduli for a quantity that has several values in the samples.
 const SAMPLED_MODULI: [i128; 3] = [4, 8, 16];
