@@ -30,7 +30,7 @@ use crate::{Extent, PRECISE, Precision};
 const OPTIONAL_PASS_BUDGET: Steps = Steps::giga(3);
 
 /// The transfers up to which a fixpoint is computed anew for each precision.
-const CHEAP_FIXPOINT: u64 = 60_000;
+pub(crate) const CHEAP_FIXPOINT: u64 = 60_000;
 
 /// With so few alarms a complete proof is within reach, which is worth new fixpoints at any cost.
 const FEW_ALARMS: usize = 100;

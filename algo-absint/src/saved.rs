@@ -17,9 +17,10 @@ use cpa_core::domain::{Interpretable, Persistent, Premises, Unit, UnitStates};
 use serde::{Deserialize, Serialize};
 
 use self::analyses::SavedAnalysis;
-use crate::analyser::Erased;
+use crate::analyser::{CHEAP_FIXPOINT, Erased};
 use crate::erased::{Context, State, Summary};
 use crate::fixpoint::Place;
+use crate::precision::COARSE;
 use crate::solver::{LoopSite, Solver};
 use crate::units::{Key, ModelCall};
 
@@ -50,6 +51,16 @@ pub struct SavedFixpoint<D: Persistent> {
 }
 
 impl<D: Persistent> SavedFixpoint<D> {
+    /// Whether the pass has taken so few transfers that little is gained by resuming it.
+    pub fn is_cheap(&self) -> bool {
+        self.transfers <= CHEAP_FIXPOINT
+    }
+
+    /// Whether this is the fixpoint of the coarse pass.
+    pub fn is_coarse(&self) -> bool {
+        self.pass == COARSE.name
+    }
+
     /// The counterpart of a saved `key` after an `edit`, given those of the `units` before it.
     fn restored_key(
         &self,

@@ -6,8 +6,8 @@
 //! induction, which are kept apart from the record. Of a violation it takes over only the inputs.
 //!
 //! It may leave a check open that a run from nothing decides: the invariants of the earlier version still
-//! count as possible, and the checks that were open then get only a short search. So the passes start
-//! from nothing after the edit of a function in which the analysis had lost what an open check needs.
+//! count as possible, and the checks that were open then get only a short search. So some passes start
+//! from nothing after the edit of a function in which the analysis had lost what an open check needs: see [`Restart`].
 //!
 //! The caller matches the checks of the two versions, and gives each check its [`Precedent`].
 
@@ -150,6 +150,20 @@ pub struct Earlier {
     pub depth: usize,
 }
 
+/// The passes that start from nothing, since an edit may have mended checks that were open. The saved invariants
+/// include what the old version of an edited function has stored.
+#[derive(Clone, Copy, PartialEq, Eq, Default)]
+pub(crate) enum Restart {
+    /// No edited function had the origin of an open check.
+    #[default]
+    NoPass,
+    /// The coarse pass makes nearly all proofs of a large program, in a small part of the time. Most of its
+    /// functions have some origin, so the later passes resume.
+    CoarsePass,
+    /// The passes are cheap.
+    AllPasses,
+}
+
 /// What a run expects of its checks after an [`Earlier`] one: which will stay open, and
 /// which earlier violations to retry.
 #[derive(Clone, Default)]
@@ -161,10 +175,10 @@ pub(crate) struct Expectations {
     pub(crate) open: BTreeSet<CheckId>,
     /// The checks outside edited functions that another stage than the passes has decided.
     pub(crate) searched: BTreeSet<CheckId>,
-    /// Whether the passes may now prove checks of `open`, since the edit has changed the origin of one.
-    pub(crate) may_be_mended: bool,
+    /// The passes that may now prove checks of `open`, since the edit has changed the origin of one.
+    pub(crate) restart: Restart,
     /// The targets for which no pass raises its precision: those of the `searched` checks, and those of
-    /// the checks that were open unless they `may_be_mended`.
+    /// the checks that were open unless all passes restart.
     pub(crate) ignored: BTreeSet<PointId>,
     /// The depth of the earlier run. A resumed run repeats its passes before any search.
     pub(crate) depth: usize,
@@ -196,7 +210,7 @@ impl Expectations {
                 Some(Precedent::Open) => {
                     self.open.insert(check.id);
                     // A strict comparison also compares the values at such a check.
-                    !self.may_be_mended && self.purpose != Purpose::CompareStrictly
+                    self.restart != Restart::AllPasses && self.purpose != Purpose::CompareStrictly
                 }
                 // A comparison does not wait for the old faults to be found again.
                 Some(Precedent::Violated) if self.purpose != Purpose::Resume => {
@@ -296,7 +310,11 @@ impl IncrementalRun {
         };
         // A comparison asks what is broken, and not what is mended.
         let edited_origin = record.edited_origin(&edit).filter(|_| purpose == Purpose::Resume);
-        expectations.may_be_mended = edited_origin.is_some();
+        expectations.restart = match edited_origin {
+            None => Restart::NoPass,
+            Some(_) if record.fixpoints.iter().all(|it| it.is_cheap()) => Restart::AllPasses,
+            Some(_) => Restart::CoarsePass,
+        };
         let unsettled =
             BTreeSet::from_iter(record.unsettled.iter().filter_map(|&it| edit.function(it)));
         let definitions = cfa::Definitions::of(checked);
@@ -315,11 +333,16 @@ impl IncrementalRun {
                      run with a longer --timelimit, or without --cache, starts from nothing";
         }
         if let Some(func) = edited_origin {
-            // The saved invariants include what the old version of that function has stored.
-            record.fixpoints.clear();
+            let restarted = if expectations.restart == Restart::AllPasses {
+                record.fixpoints.clear();
+                "invariants"
+            } else {
+                record.fixpoints.retain(|fixpoint| !fixpoint.is_coarse());
+                "coarse invariants"
+            };
             let name = &checked.func(func).name;
             note += &format!(
-                "; the invariants are computed from nothing: '{name}' was edited, which may mend \
+                "; the {restarted} are computed from nothing: '{name}' was edited, which may mend \
                  open checks elsewhere"
             );
         }

@@ -19,7 +19,7 @@ use crate::decisions::under_assumptions;
 use crate::domains::memory;
 use crate::engines::ENGINE_EDGE_COST;
 use crate::features::{Feature, MANY_OPERATIONS, estimated_edges};
-use crate::incremental::{Expectations, Purpose};
+use crate::incremental::{Expectations, Purpose, Restart};
 use crate::queue::{Event, JobId};
 use crate::run::Run;
 use crate::schedule::Kind;
@@ -106,7 +106,11 @@ impl<'a> Run<'a> {
     pub(crate) fn may_pass_mend_checks(&self) -> bool {
         let Some(expected) = self.expectations() else { return false };
         let is_wanted = match expected.purpose {
-            Purpose::Resume => expected.may_be_mended,
+            Purpose::Resume => match expected.restart {
+                Restart::NoPass => false,
+                Restart::CoarsePass => self.outlook.depth < depth::COARSE,
+                Restart::AllPasses => true,
+            },
             Purpose::Compare => self.outlook.depth < depth::COARSE,
             Purpose::CompareStrictly => true,
         };
