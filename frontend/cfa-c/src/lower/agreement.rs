@@ -98,7 +98,8 @@ impl<'a> Lower<'a> {
         for (&argument, parameter) in call.args.iter().zip(&ty.params) {
             self.note_copy(argument, parameter);
         }
-        let mut values = self.values(call, &ty.params);
+        let params = self.with_pointers_for_ignored_lists(func, call.args, &ty.params);
+        let mut values = self.values(call, &params);
         let is_tolerated = self.options.links_as_goto_cc;
         let callee = self.signatures[func.index()].function_type();
         if is_tolerated && !callee.variadic && !callee.unspecified {

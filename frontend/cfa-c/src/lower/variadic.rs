@@ -64,6 +64,26 @@ impl<'a> Lower<'a> {
         lists.filter(|(_, (param, _))| is_ignored(param)).map(|(position, _)| position).collect()
     }
 
+    /// The types to which the `args` of a call of `func` are converted: its `params`, except that a pointer stays one
+    /// if the function ignores the list for which it is passed.
+    pub(super) fn with_pointers_for_ignored_lists(
+        &self,
+        func: cfa::FuncId,
+        args: &[ExprRef],
+        params: &[Type],
+    ) -> Vec<Type> {
+        let mut types = params.to_vec();
+        for &position in &self.signatures[func.index()].ignored_lists {
+            if let (Some(&arg), Some(ty @ Type::VaList)) =
+                (args.get(position), types.get_mut(position))
+                && let own @ Type::Pointer(_) = self.unit().type_of(arg).decayed()
+            {
+                *ty = own;
+            }
+        }
+        types
+    }
+
     /// The storage that an expression designates, if it is a `va_list`.
     fn list(&mut self, at: ExprRef) -> Option<Place> {
         let list = self.lvalue(at);
