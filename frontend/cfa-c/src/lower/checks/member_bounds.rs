@@ -191,10 +191,36 @@ impl<'a> Lower<'a> {
         let Some((_, ghosts)) = self.bounded_variable(id).filter(|_| !is_step()) else {
             return self.store(var, value, range);
         };
-        let position = self.received_position(source, value, ty);
-        self.set_position(ghosts, position, range);
+        if self.unit().searched_pointer(source).is_some() {
+            self.set_found_position(ghosts, source, value, ty, range);
+        } else {
+            let position = self.received_position(source, value, ty);
+            self.set_position(ghosts, position, range);
+        }
         self.store(var, value, range);
         self.remember_value(id, range);
+    }
+
+    /// Sets the `ghosts` of a variable of type `ty` to the position of `value`, the result of the search `source`.
+    /// Null has no distance from the member, so it takes a branch of its own.
+    fn set_found_position(
+        &mut self,
+        ghosts: Ghosts,
+        source: ExprRef,
+        value: ExprId,
+        ty: &Type,
+        range: Range,
+    ) {
+        let (found, missing) = (self.fresh(), self.fresh());
+        let is_found = self.condition(Val::Int(value, ty.clone()), range);
+        self.assume(is_found, found, missing, range);
+        self.cur = found;
+        let position = self.position_of_non_null(source, value, ty);
+        self.set_position(ghosts, position, range);
+        let found_end = std::mem::replace(&mut self.cur, missing);
+        let position = self.no_position();
+        self.set_position(ghosts, position, range);
+        self.edge(found_end, self.cur, Op::Skip, range);
     }
 
     /// Prepares the lowering of a conditional expression, if one of its `arms` may be bounded.
@@ -258,8 +284,21 @@ impl<'a> Lower<'a> {
         }
     }
 
-    /// The position that a variable of type `ty` receives with `value`, the result of the expression `source`.
+    /// The position that a variable of type `ty` receives with `value`, the result of the expression `source`. The
+    /// result of a search has none, since it may be null.
     fn received_position(&mut self, source: ExprRef, value: ExprId, ty: &Type) -> Position<ExprId> {
+        if self.unit().searched_pointer(source).is_some() {
+            return self.no_position();
+        }
+        self.position_of_non_null(source, value, ty)
+    }
+
+    fn position_of_non_null(
+        &mut self,
+        source: ExprRef,
+        value: ExprId,
+        ty: &Type,
+    ) -> Position<ExprId> {
         let none = self.no_position();
         let derivation = self.unit().converted_derivation(source, ty);
         let Some(Position { mut offset, size }) = (match derivation {
@@ -272,9 +311,6 @@ impl<'a> Lower<'a> {
         let is_member = matches!(derivation, Some(Derivation::Member(..)));
         if !is_member && self.exprs.converted_var(offset).is_none() {
             offset = self.exprs.ite(size, offset, none.offset);
-        }
-        if self.unit().searched_pointer(source).is_some() {
-            offset = self.exprs.ite(value, offset, none.offset);
         }
         Position { offset, size }
     }
