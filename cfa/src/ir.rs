@@ -129,6 +129,9 @@ pub enum HavocOrigin {
     /// placement of the automaton. A proof covers every value. A counterexample is replayed with 0,
     /// that is, in the reference placement.
     Placement,
+    /// From which member array a pointer in memory is derived, if any. A proof covers every value. A counterexample
+    /// is replayed with 0, for which only its object bounds the pointer.
+    Derivation,
     /// The padding that the assignment or initialisation of a structure leaves unspecified. A proof
     /// covers every value. A counterexample may copy it, but must not depend on it.
     Padding,
@@ -164,9 +167,15 @@ impl HavocOrigin {
             HavocOrigin::Unmodelled { what } => Some(what),
             HavocOrigin::NanBits => Some("bits of a NaN result"),
             HavocOrigin::Placement => Some("bits of an address"),
+            HavocOrigin::Derivation => Some("which member array a stored pointer is derived from"),
             HavocOrigin::Padding => Some("padding of a structure"),
             HavocOrigin::LeakedObject(_) => Some("leaked object"),
         }
+    }
+
+    /// Whether a counterexample is replayed with 0 for the value, whatever an analysis has chosen.
+    pub fn is_replayed_as_zero(&self) -> bool {
+        matches!(self, HavocOrigin::Placement | HavocOrigin::Derivation | HavocOrigin::Padding)
     }
 }
 

@@ -511,8 +511,8 @@ impl Memory {
         self.members.append(members);
     }
 
-    /// Records an access that leaves the watched member in which it starts. A string is read up to its terminator
-    /// wherever that is, so only a read from the argument itself counts.
+    /// Records an access that leaves the watched member in which it starts. Only a read from the argument itself
+    /// counts, since the proofs check no others.
     #[inline]
     fn note_overrun(&mut self, address: Address, size: u64, fault: Fault) {
         let starts_in = |member: &&Range<Address>| {
@@ -604,6 +604,9 @@ impl Memory {
             length += part.len() as u64;
         }
         self.notify(MemoryEvent::Scan { address, size: limit.min(length + 1) });
+        if limit == u64::MAX {
+            self.note_overrun(address, length + 1, Fault::OutOfBoundsRead);
+        }
         // A scan is slower than a copy.
         self.moved_bytes += 8 * length;
         Ok(&self.objects[window].bytes[start as usize..][..length as usize])

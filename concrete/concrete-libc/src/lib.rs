@@ -31,6 +31,7 @@
 //! | `library`, `call` | the table of functions; what a function gets |
 //! | `choices`, `operations` | nondeterministic values; the primitives of the modelled world |
 //! | `requirements` | the checks of arguments, which come from the specifications |
+//! | `bounds` | the member arrays that bound arguments and stored pointers |
 //! | `observations`, `failures` | what a run has asked of its test case; calls that fail, also in a real build |
 //! | `hidden_state` | what the observers of leaks and of repeated states must know about the library |
 //! | `file_system`, `descriptors`, `paths`, `directories` | files in memory, and the POSIX functions on them |
@@ -45,6 +46,7 @@
 //! | `installed` | all other functions, which run as machine code in a confined process |
 //! | `host` | the pure functions that are taken from the C library of this machine |
 
+mod bounds;
 mod call;
 mod catalogues;
 mod characters;

@@ -26,9 +26,9 @@ use crate::signals::Signals;
 use crate::streams::Streams;
 use crate::zlib::Inflation;
 use crate::{
-    catalogues, characters, descriptors, directories, drivers, environment, heap, installed,
-    limits, locks, math, messages, multibyte, numbers, options, paths, printf, process, scanf,
-    signals, sorting, streams, strings, system, threads, time, wide_strings, zlib,
+    bounds, catalogues, characters, descriptors, directories, drivers, environment, heap,
+    installed, limits, locks, math, messages, multibyte, numbers, options, paths, printf, process,
+    scanf, signals, sorting, streams, strings, system, threads, time, wide_strings, zlib,
 };
 
 /// The work of a call, in instructions, apart from the bytes that it moves.
@@ -124,14 +124,6 @@ impl Definition {
     }
 }
 
-const MEMBER: Definition = function(Executable::MEMBER_BOUNDS, |call| {
-    let [start, room] = call.arguments();
-    // A pointer that only its object bounds has the greatest room.
-    call.libc.members.extend(start.checked_add(room).map(|end| start..end));
-    Ok(0)
-})
-.repeatable();
-
 static DEFINITIONS: LazyLock<FxHashMap<&str, &Definition>> = LazyLock::new(|| {
     let tables = [
         catalogues::FUNCTIONS,
@@ -165,7 +157,7 @@ static DEFINITIONS: LazyLock<FxHashMap<&str, &Definition>> = LazyLock::new(|| {
         time::FUNCTIONS,
         wide_strings::FUNCTIONS,
         zlib::FUNCTIONS,
-        &[MEMBER],
+        bounds::FUNCTIONS,
     ];
     let all = tables.into_iter().chain(kernel::TABLES).flatten();
     all.flat_map(|definition| definition.names.split(' ').map(move |name| (name, definition)))
@@ -260,6 +252,7 @@ pub(crate) struct Libc {
     pub(crate) inflations: Vec<Inflation>,
     /// The member arrays that the arguments of the next call point into.
     pub(crate) members: Vec<Range<Address>>,
+    pub(crate) stored_bounds: bounds::StoredBounds,
     pub(crate) scanner: Scanner,
     pub(crate) signals: Signals,
     pub(crate) kernel: Kernel,
@@ -349,7 +342,7 @@ impl Library for Libc {
         let import = &imports[function.index()];
         let definition = import.definition;
         self.lasting_changes += u64::from(!import.is_repeatable);
-        let has_members = !self.members.is_empty() && definition.names != MEMBER.names;
+        let has_members = !self.members.is_empty() && !Executable::keeps_bounds(definition.names);
         if has_members {
             machine.memory.watch_members(&mut self.members);
         }
@@ -361,7 +354,8 @@ impl Library for Libc {
             call.machine.check_members(result.is_ok());
         }
         if call.libc.kernel.is_active() {
-            let is_interruptible = ![MEMBER.names, Code::DELEGATED].contains(&definition.names);
+            let is_interruptible =
+                definition.names != Code::DELEGATED && !Executable::keeps_bounds(definition.names);
             result = call.end_call(result, is_interruptible);
         }
         let value = match result {

@@ -56,13 +56,10 @@ impl Executor<'_> {
                 }
                 match origin.unmodelled() {
                     None => self.unrolling.choices.push((state.path.word(), edge, input)),
-                    Some(_) if matches!(origin, HavocOrigin::Placement | HavocOrigin::Padding) => {
-                        self.unrolling.preferences.push(self.circuit.apply_constant(
-                            sat_circuit::Op::Eq,
-                            input,
-                            0,
-                        ))
-                    }
+                    Some(_) if origin.is_replayed_as_zero() => self
+                        .unrolling
+                        .preferences
+                        .push(self.circuit.apply_constant(sat_circuit::Op::Eq, input, 0)),
                     Some(_) if matches!(origin, HavocOrigin::Unmodelled { .. }) => {
                         self.unrolling.choices.push((state.path.word(), edge, input))
                     }

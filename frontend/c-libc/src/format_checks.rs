@@ -336,7 +336,7 @@ impl Printing<'_> {
                     is_wide.then_some(())
                 }
                 (Argument::String { wide, precision }, Some(_)) => {
-                    self.check_text(out, values, at, wide, precision)
+                    self.check_text(out, (values, args), at, wide, precision)
                 }
             };
             is_checked = is_checked.and(result);
@@ -350,7 +350,7 @@ impl Printing<'_> {
     fn check_text(
         &self,
         out: &mut impl Caller,
-        values: &[Val],
+        (values, args): (&[Val], &[ExprRef]),
         at: usize,
         wide: bool,
         precision: Count,
@@ -368,7 +368,13 @@ impl Printing<'_> {
             }
         };
         let text = word_argument(out, values, at)?;
-        let length = check_string(out, text, character_bits(&values[at], wide), limit);
+        let bits = character_bits(&values[at], wide);
+        let length = check_string(out, text, bits, limit);
+        if let (Some(&arg), 8, None) = (args.get(at), bits, limit)
+            && let Some(room) = out.room_in_member(arg, text)
+        {
+            crate::members::check_terminator(out, room, length);
+        }
         // At least the first byte of the destination is written.
         let one = out.exprs().constant(word, 1);
         let size = match plain_name(self.call.name) {

@@ -5,10 +5,11 @@
 
 use c_expand::Val;
 use c_sema::types::Type;
+use c_spec::{Clause, Entry, Extent, Operand, Parameter, Place};
 use c_syntax::ast::{Ast, Binary, Expr, ExprRef, Unary};
 use cfa::{CmpOp, ExprId, Fault, Operands, plain_name};
 
-use crate::preconditions::word_argument;
+use crate::preconditions::{check_string, word_argument};
 use crate::selection::EXTENT;
 use crate::{Call, Caller};
 
@@ -35,6 +36,41 @@ pub fn member_in(ast: &Ast<'_>, mut arg: ExprRef) -> Option<ExprRef> {
 pub(crate) fn check_room(out: &mut impl Caller, room: ExprId, bytes: ExprId, fault: Fault) {
     let cond = out.exprs().cmp(CmpOp::Lt, room, bytes);
     out.guard(fault, cond, Operands::Index { index: room, length: room });
+}
+
+/// Checks that the strings which the function of `entry` reads end within their member arrays.
+pub(crate) fn check_terminators(
+    out: &mut impl Caller,
+    call: &Call<'_>,
+    entry: &Entry,
+    values: &[Val],
+) {
+    for clause in &entry.clauses {
+        if let Clause::Reads(Place { pointer, extent: Extent::String(None), .. }) = clause
+            && let Operand::Argument(Parameter(at)) = pointer.operand
+            && let (Some(&arg), Some(Val::Int(text, Type::Pointer(character)))) =
+                (call.args.get(at), values.get(at))
+            && let Type::Int(character) = **character
+            && character.bits == 8
+            && let Some(room) = out.room_in_member(arg, *text)
+        {
+            let check = |out: &mut _| {
+                let length = check_string(out, *text, 8, None);
+                check_terminator(out, room, length);
+            };
+            if pointer.may_be_null {
+                out.when(*text, check);
+            } else {
+                check(out);
+            }
+        }
+    }
+}
+
+/// Checks that the terminator of a string of `length` bytes lies within the `room` that is left in a member.
+pub(crate) fn check_terminator(out: &mut impl Caller, room: ExprId, length: ExprId) {
+    let cond = out.exprs().cmp(CmpOp::Le, room, length);
+    out.guard(Fault::OutOfBoundsRead, cond, Operands::Index { index: room, length: room });
 }
 
 /// Checks that a model in C stays within the member array that it writes to, if its preconditions do

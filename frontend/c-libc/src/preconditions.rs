@@ -16,7 +16,7 @@ use crate::aliases::target_of;
 use crate::caller::fail;
 use crate::entries::{check_entry, implicit_effects};
 use crate::format_checks::check_format;
-use crate::members::check_room;
+use crate::members::{check_room, check_terminators};
 use crate::names::CHARACTERS;
 use crate::selection::computes_on_arguments;
 use crate::streams::{end_closed_stream, prepare_streams};
@@ -119,8 +119,12 @@ pub fn check_preconditions(out: &mut impl Caller, call: &Call<'_>, values: &[Val
     prepare_streams(out, call, values);
     implicit_effects(out, call, values);
     let name = plain_name(called_name(call.name));
+    let entry = c_spec::library::entry(target_of(name));
+    if let Some(entry) = entry.filter(|_| out.checks_reads()) {
+        check_terminators(out, call, entry, values);
+    }
     let Some(requirements) = requirements(name) else {
-        if let Some(entry) = c_spec::library::entry(target_of(name)) {
+        if let Some(entry) = entry {
             check_entry(out, call, entry, values);
             end_closed_stream(out, entry, values);
         }

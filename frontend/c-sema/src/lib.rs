@@ -28,7 +28,7 @@
 //! | [`expressions`], `builtins` | the types of expressions |
 //! | `selection`, [`overloads`] | what `_Generic` and `<tgmath.h>` select |
 //! | `unaligned` | accesses through a typedef that lowers an alignment |
-//! | [`member_bounds`], `unions` | which member a pointer may reach, and which stores invalidate a pointer |
+//! | `unions` | which stores invalidate a pointer in a union |
 //! | [`object_sizes`] | the results of `__builtin_object_size` |
 //! | `constants` | the values of constant expressions |
 //! | [`types`], [`spelling`] | C types and conversions; their qualifiers and names |
@@ -64,7 +64,6 @@ pub mod kept_types;
 pub mod layout;
 pub mod linker;
 pub mod literals;
-pub mod member_bounds;
 pub mod model;
 pub mod object_sizes;
 pub mod overloads;

@@ -16,7 +16,7 @@ use crate::types::Type;
 impl<'a> UnitModel<'a> {
     /// The unions through which the member expression `at` leads since its last pointer or subscript, each
     /// with its member that has the selected one.
-    pub(crate) fn enclosing_unions(self, mut at: ExprRef) -> Vec<(&'a Record, &'a Member)> {
+    pub fn enclosing_unions(self, mut at: ExprRef) -> Vec<(&'a Record, &'a Member)> {
         let mut found = Vec::new();
         while let Expr::Member { object, field, arrow } = *self.ast().expr(at)
             && let Type::Record(outer) = self.accessed_type(object, arrow)

@@ -340,14 +340,12 @@ fn replay_with(
     }
 }
 
-/// Describes the first placement or padding value that the replay takes to be 0, but to which `cex`
+/// Describes the first value that the replay takes to be 0, but to which `cex`
 /// gives a non-zero value before the step `end`.
 fn deviation<'p>(program: &'p Program, cex: &Counterexample, end: usize) -> Option<&'p str> {
     let mut chosen = cex.inputs.iter().filter(|&&(index, value)| index < end && value != 0);
     chosen.find_map(|&(index, _)| match &program.edge(cex.steps[index].edge()).op {
-        Op::Havoc { origin: origin @ (HavocOrigin::Placement | HavocOrigin::Padding), .. } => {
-            origin.unmodelled()
-        }
+        Op::Havoc { origin, .. } if origin.is_replayed_as_zero() => origin.unmodelled(),
         _ => None,
     })
 }
@@ -415,10 +413,7 @@ fn unmodelled(program: &Program, var: VarId) -> Option<String> {
 fn last_unmodelled(program: &Program, passed: &[Step]) -> Option<String> {
     passed.iter().rev().find_map(|step| match &program.edge(step.edge()).op {
         Op::Havoc { origin, .. }
-            if !matches!(
-                origin,
-                HavocOrigin::Placement | HavocOrigin::Padding | HavocOrigin::LeakedObject(_)
-            ) =>
+            if !origin.is_replayed_as_zero() && !matches!(origin, HavocOrigin::LeakedObject(_)) =>
         {
             origin.unmodelled().map(str::to_owned)
         }

@@ -96,6 +96,23 @@ impl Executable {
     /// and the number of bytes from there to the end of the member.
     pub const MEMBER_BOUNDS: &str = "__cpa_member_bounds";
 
+    /// The name of an internal library function, which records the bounds of a pointer that is stored. The function
+    /// takes a number for the class of the destination, the pointer, its offset in its member array, and the size of
+    /// that array. The size is 0 if only its object bounds the pointer.
+    pub const STORE_BOUNDS: &str = "__cpa_store_bounds";
+
+    /// The name of an internal library function, which takes a class and a pointer, and returns the recorded offset.
+    pub const STORED_OFFSET: &str = "__cpa_stored_offset";
+
+    /// The name of an internal library function, which takes a class and a pointer, and returns the recorded size.
+    pub const STORED_SIZE: &str = "__cpa_stored_size";
+
+    /// Whether `name` is that of one of these functions. Their calls are no operations of the program.
+    pub fn keeps_bounds(name: &str) -> bool {
+        [Self::MEMBER_BOUNDS, Self::STORE_BOUNDS, Self::STORED_OFFSET, Self::STORED_SIZE]
+            .contains(&name)
+    }
+
     /// Completes a module that the front end has lowered for execution.
     pub fn new(
         mut module: Module,

@@ -42,6 +42,7 @@ impl Source {
         match origin {
             HavocOrigin::External(External::Interrupt(_) | External::SignalArrives)
             | HavocOrigin::Placement
+            | HavocOrigin::Derivation
             | HavocOrigin::ForeignTarget => Self::Reference,
             HavocOrigin::Uninitialised => Self::Uninitialised,
             _ if origin.unmodelled().is_some() => Self::Unmodelled,

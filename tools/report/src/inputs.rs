@@ -78,6 +78,7 @@ fn input(program: &Program, edge: EdgeId, step: Option<usize>, value: i128) -> O
         | HavocOrigin::ForeignTarget
         | HavocOrigin::NanBits
         | HavocOrigin::Placement
+        | HavocOrigin::Derivation
         | HavocOrigin::Padding
         | HavocOrigin::LeakedObject(_) => {
             return None;

@@ -71,7 +71,7 @@ impl Compiler<'_> {
     pub(super) fn switch_point_after(&mut self, callee: FuncId) {
         let cfa::Function { name, body, .. } = &self.module.funcs[callee.index()];
         let is_librarys =
-            self.module.is_model(callee) || body.is_none() && &**name != Executable::MEMBER_BOUNDS;
+            self.module.is_model(callee) || body.is_none() && !Executable::keeps_bounds(name);
         if is_librarys && !self.code.is_modelled() {
             self.switch_point();
         }

@@ -46,8 +46,7 @@ impl Lower<'_> {
             None => value,
             Some(op) => {
                 let old = self.read(var, &ty);
-                self.check_read(left, &old);
-                self.checked_arithmetic(op, old, value, range)
+                self.compound(op, (left, old), value, range)
             }
         };
         let value = self.convert_implicitly(value, &ty, range);
@@ -182,8 +181,7 @@ impl Lower<'_> {
                         let old = self.rvalue(target.clone(), range);
                         let load = operand.end..self.graph.edges.len();
                         self.annotations.sequencing.note_edges(operand, load);
-                        self.check_read(left, &old);
-                        self.checked_arithmetic(op, old, value, range)
+                        self.compound(op, (left, old), value, range)
                     }
                 };
                 if ty.is_multiword() {
@@ -212,12 +210,23 @@ impl Lower<'_> {
         }
     }
 
-    /// Computes `old + 1` or `old - 1` for `++` or `--`, with its guards. The 1 is an `int`, or has
+    /// Computes the new value of `target op= operand`, with its guards. `target` is the lvalue and its old value.
+    fn compound(&mut self, op: Binary, target: (ExprRef, Val), operand: Val, range: Range) -> Val {
+        let (lvalue, old) = target;
+        self.check_read(lvalue, &old);
+        let new = self.checked_arithmetic(op, old.clone(), operand, range);
+        if let Val::Int(pointer, Type::Pointer(_)) = new {
+            self.note_increment(lvalue, &old, pointer);
+        }
+        new
+    }
+
+    /// Computes `old + 1` or `old - 1` for `++` or `--` on `lvalue`, with its guards. The 1 is an `int`, or has
     /// the type of `old` if that is bit-precise.
-    fn stepped(&mut self, op: Binary, old: Val, range: Range) -> Val {
+    fn stepped(&mut self, op: Binary, lvalue: ExprRef, old: Val, range: Range) -> Val {
         let one =
             self.constant(1, if old.is_bit_precise() { old.ty() } else { Type::int(self.machine) });
-        self.checked_arithmetic(op, old, one, range)
+        self.compound(op, (lvalue, old), one, range)
     }
 
     pub(super) fn update(
@@ -237,8 +246,7 @@ impl Lower<'_> {
             let ty = lvalue.ty.clone();
             if ty.is_multiword() {
                 let old = c_expand::words::read(&mut self.emitter(range), &lvalue.place, &ty);
-                self.check_read(target, &old);
-                let new = self.stepped(op, old.clone(), range);
+                let new = self.stepped(op, target, old.clone(), range);
                 let new = self.write_multiword(&lvalue, new, range);
                 return if prefix { new } else { old };
             }
@@ -256,8 +264,7 @@ impl Lower<'_> {
             {
                 old = Val::Int(self.saved_as(*expr, old_ty, range), old_ty.clone());
             }
-            self.check_read(target, &old);
-            let new = self.stepped(op, old.clone(), range);
+            let new = self.stepped(op, target, old.clone(), range);
             let new = self.convert_implicitly(new, &ty, range);
             let new = self.write(&lvalue, new, range);
             self.end_atomic(&lvalue, begin, range);
@@ -268,8 +275,7 @@ impl Lower<'_> {
             Val::Int(expr, _) if used && !prefix => Some(self.saved_as(*expr, &ty, range)),
             _ => None,
         };
-        self.check_read(target, &old);
-        let new = self.stepped(op, old, range);
+        let new = self.stepped(op, target, old, range);
         let new = self.convert_implicitly(new, &ty, range);
         self.emit(Op::Assign { var, value: new }, range);
         match kept {

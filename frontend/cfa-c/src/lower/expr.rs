@@ -29,7 +29,9 @@ impl<'a> Lower<'a> {
         self.memory.note_type(&value);
         self.note_access(at, &value);
         self.check_read(at, &value);
-        self.volatile_member(at, &value).unwrap_or(value)
+        let value = self.volatile_member(at, &value).unwrap_or(value);
+        self.note_bounded_value(at, &value);
+        value
     }
 
     fn evaluate(&mut self, at: ExprRef) -> Val {

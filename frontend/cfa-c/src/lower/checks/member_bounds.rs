@@ -1,27 +1,39 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The guards that keep a pointer within the member array from which it is derived.
 //!
-//! Each [bounded variable](c_sema::member_bounds) has ghost variables for its bounds, as in SoftBound
+//! Each [bounded variable](c_bounds) has ghost variables for its bounds, as in SoftBound
 //! (Nagarakatte, Zhao, Martin and Zdancewic, 2009, section 3.1). The guards are ordinary conditions on those, so
-//! all analyses and both worlds have the same checks.
+//! all analyses and both worlds have the same checks. [`stored_bounds`](super::stored_bounds) gives bounds to the
+//! pointers that come from elsewhere.
 
-use c_sema::member_bounds::{BoundedVariables, Derivation};
+use std::ops::RangeInclusive;
+
+use c_bounds::{Derivation, Flows, converted_derivation, derivation, searched_pointer};
 use c_sema::model::DeclarationId;
 use cfa::{BinOp, CmpOp, ExprId, Fault, FuncId, IntTy, Op, Operands, Role, Scope, VarId};
 use itertools::Itertools;
 use rustc_hash::FxHashMap;
 
 use super::Use;
-use crate::ast::{ExprRef, Param, Range};
+use super::stored_bounds::StoredBounds;
+use crate::ast::{Expr, ExprRef, Param, Range};
 use crate::lower::{Binding, Lower, Val};
 use crate::types::Type;
 
 /// Where a pointer lies in its member array. Both numbers are signed and count bytes.
 #[derive(Clone, Copy)]
-struct Position<T> {
-    offset: T,
+pub(super) struct Position<T> {
+    pub(super) offset: T,
     /// The size of the array; 0 if the pointer is bounded by its object alone.
-    size: T,
+    pub(super) size: T,
+}
+
+/// What a guard needs of a [`Position`].
+struct Bounds {
+    /// Non-zero if a member array bounds the pointer. Otherwise the other fields mean nothing.
+    is_bounded: ExprId,
+    offset: ExprId,
+    size: ExprId,
 }
 
 /// The ghost variables of a bounded variable.
@@ -36,17 +48,19 @@ struct Ghosts {
 /// What the lowering records for the bounds of members.
 #[derive(Default)]
 pub(in crate::lower) struct MemberBounds {
+    pub(super) flows: Flows,
+    pub(super) stored: StoredBounds,
     /// Whether any pointer but a member itself is bounded by its member.
     is_enabled: bool,
-    variables: BoundedVariables,
     /// For each conditional expression with a bounded arm, by its condition: the position and the value of that
     /// expression when it was last evaluated.
-    choices: FxHashMap<(usize, ExprRef), Ghosts>,
+    choices: FxHashMap<(usize, ExprRef), (Position<VarId>, VarId)>,
     ghosts: FxHashMap<(usize, DeclarationId), Ghosts>,
     /// For each function, the indices of the parameters whose positions follow all its other parameters.
     parameters: FxHashMap<FuncId, Vec<usize>>,
-    /// The address of each displaced member array when it was last evaluated, and a copy of that value.
-    starts: FxHashMap<(usize, ExprRef), [ExprId; 2]>,
+    /// The last value of each displaced member array and of each expression that reads a bounded class, and a copy of
+    /// that value.
+    pub(super) starts: FxHashMap<(usize, ExprRef), [ExprId; 2]>,
 }
 
 impl<'a> Lower<'a> {
@@ -61,8 +75,8 @@ impl<'a> Lower<'a> {
                 (0..self.library).map(|file| self.model.unit(file, &self.asts[file])),
             );
             self.checks.members.is_enabled = true;
-            self.checks.members.variables =
-                BoundedVariables::new(&units, self.symbols, |name| self.has_unseen_calls(name));
+            self.checks.members.flows =
+                Flows::new(&units, self.symbols, |name| self.has_unseen_calls(name));
         }
     }
 
@@ -70,11 +84,11 @@ impl<'a> Lower<'a> {
         function == self.options.entry || self.preanalysis.is_function_taken(function)
     }
 
-    fn offset_type(&self) -> IntTy {
+    pub(super) fn offset_type(&self) -> IntTy {
         IntTy { signed: true, ..self.machine.size_type() }
     }
 
-    fn read_variable(&mut self, var: VarId) -> ExprId {
+    pub(super) fn read_variable(&mut self, var: VarId) -> ExprId {
         self.exprs.var(var, self.vars[var.index()].ty)
     }
 
@@ -85,7 +99,7 @@ impl<'a> Lower<'a> {
         let [offset, size] =
             ["position", "member"].map(|it| self.ghost(&format!("{name}@{it}"), ty, scope));
         self.vars[size.index()].role = Role::MemberSize;
-        let assigned = self.checks.members.variables.is_stepped(self.file, id).then(|| {
+        let assigned = self.checks.members.flows.is_stepped(self.file, id).then(|| {
             let var = self.ghost(&format!("{name}@assigned"), self.machine.size_type(), scope);
             self.describe(var, &self.unit().declaration(id).ty);
             var
@@ -103,7 +117,7 @@ impl<'a> Lower<'a> {
         let mut indices = Vec::new();
         for (index, param) in params.iter().enumerate() {
             if let Some(id) = self.unit().declared_by(&param.declarator)
-                && self.checks.members.variables.contains(self.file, id)
+                && self.checks.members.flows.is_bounded(self.file, id)
             {
                 let Position { offset, size } = self.add_ghosts(func, id).position;
                 self.funcs[func.index()].params.extend([offset, size]);
@@ -138,29 +152,72 @@ impl<'a> Lower<'a> {
         let own = self
             .checks
             .members
-            .variables
-            .of_unit(self.file)
+            .flows
+            .variables(self.file)
             .filter(|&id| (range.0..range.1).contains(&unit.declaration(id).at));
         for id in own.sorted_by_key(|id| id.index()) {
             if !self.checks.members.ghosts.contains_key(&(self.file, id)) {
-                let (ghosts, position) = (self.add_ghosts(self.cx.func, id), self.no_position());
-                self.set_position(ghosts, position, start);
+                let ghosts = self.add_ghosts(self.cx.func, id);
+                let class = self.checks.members.flows.class_of_arguments(self.file, id);
+                let position = match class.zip(self.bounded_variable(id)) {
+                    Some((class, (var, _))) => {
+                        let pointer = self.read_variable(var);
+                        self.stored_position(class, pointer, start)
+                    }
+                    None => self.no_position(),
+                };
+                self.set_position(ghosts.position, position, start);
             }
             self.remember_value(id, start);
         }
     }
 
-    fn no_position(&mut self) -> Position<ExprId> {
+    pub(super) fn no_position(&mut self) -> Position<ExprId> {
         let zero = self.exprs.constant(self.offset_type(), 0);
         Position { offset: zero, size: zero }
     }
 
-    fn set_position(&mut self, ghosts: Ghosts, position: Position<ExprId>, range: Range) {
-        self.emit_unchecked(
-            Op::Assign { var: ghosts.position.offset, value: position.offset },
-            range,
-        );
-        self.emit_unchecked(Op::Assign { var: ghosts.position.size, value: position.size }, range);
+    /// New ghost variables for the position of an intermediate value.
+    pub(super) fn position_variables(&mut self) -> Position<VarId> {
+        let [offset, size] = [(); 2].map(|()| self.temporary(self.offset_type()));
+        for var in [offset, size] {
+            self.vars[var.index()].ghost = true;
+        }
+        Position { offset, size }
+    }
+
+    pub(super) fn set_position(
+        &mut self,
+        vars: Position<VarId>,
+        position: Position<ExprId>,
+        range: Range,
+    ) {
+        for (var, value) in [(vars.offset, position.offset), (vars.size, position.size)] {
+            if value != self.read_variable(var) {
+                self.emit_unchecked(Op::Assign { var, value }, range);
+            }
+        }
+    }
+
+    /// Sets `vars` to the position of `pointer`, which `compute` yields. Null has no distance from a member, so it
+    /// takes a branch of its own.
+    pub(super) fn set_position_unless_null(
+        &mut self,
+        vars: Position<VarId>,
+        pointer: ExprId,
+        range: Range,
+        compute: impl FnOnce(&mut Self) -> Position<ExprId>,
+    ) {
+        let (present, missing) = (self.fresh(), self.fresh());
+        let is_present = self.condition(Val::Int(pointer, Type::Pointer(Type::Void.into())), range);
+        self.assume(is_present, present, missing, range);
+        self.cur = present;
+        let position = compute(self);
+        self.set_position(vars, position, range);
+        let present_end = std::mem::replace(&mut self.cur, missing);
+        let position = self.no_position();
+        self.set_position(vars, position, range);
+        self.edge(present_end, self.cur, Op::Skip, range);
     }
 
     /// The variable of the declaration `id` and its ghosts, if it is a bounded variable.
@@ -185,112 +242,136 @@ impl<'a> Lower<'a> {
         value: ExprId,
         range: Range,
     ) {
-        let ty = &self.unit().declaration(id).ty;
-        let is_step =
-            || self.unit().converted_derivation(source, ty) == Some(Derivation::Variable(id));
+        let (unit, ty) = (self.unit(), &self.unit().declaration(id).ty);
+        let is_step = || matches!(converted_derivation(unit, source, ty), Some(Derivation::Held(at)) if unit.resolve(at) == Some(id));
         let Some((_, ghosts)) = self.bounded_variable(id).filter(|_| !is_step()) else {
             return self.store(var, value, range);
         };
-        if self.unit().searched_pointer(source).is_some() {
-            self.set_found_position(ghosts, source, value, ty, range);
-        } else {
-            let position = self.received_position(source, value, ty);
-            self.set_position(ghosts, position, range);
-        }
+        self.set_received_position(ghosts.position, source, value, ty);
         self.store(var, value, range);
         self.remember_value(id, range);
-    }
-
-    /// Sets the `ghosts` of a variable of type `ty` to the position of `value`, the result of the search `source`.
-    /// Null has no distance from the member, so it takes a branch of its own.
-    fn set_found_position(
-        &mut self,
-        ghosts: Ghosts,
-        source: ExprRef,
-        value: ExprId,
-        ty: &Type,
-        range: Range,
-    ) {
-        let (found, missing) = (self.fresh(), self.fresh());
-        let is_found = self.condition(Val::Int(value, ty.clone()), range);
-        self.assume(is_found, found, missing, range);
-        self.cur = found;
-        let position = self.position_of_non_null(source, value, ty);
-        self.set_position(ghosts, position, range);
-        let found_end = std::mem::replace(&mut self.cur, missing);
-        let position = self.no_position();
-        self.set_position(ghosts, position, range);
-        self.edge(found_end, self.cur, Op::Skip, range);
     }
 
     /// Prepares the lowering of a conditional expression, if one of its `arms` may be bounded.
     pub(in crate::lower) fn start_choice(&mut self, condition: ExprRef, arms: [ExprRef; 2]) {
         let (unit, key) = (self.unit(), (self.file, condition));
-        let is_bounded = |arm| match unit.derivation(arm) {
-            Some(Derivation::Member(..) | Derivation::Choice { .. }) => true,
-            Some(Derivation::Variable(id)) => self.bounded_variable(id).is_some(),
-            None => false,
-        };
         if self.checks.members.is_enabled
             && self.file < self.library
             && arms.iter().all(|&arm| {
                 unit.type_of(arm).is_pointer_like() || unit.is_null_pointer(arm) == Some(true)
             })
-            && arms.into_iter().any(is_bounded)
+            && self.sizes(Derivation::Choice { condition, arms }).is_some()
             && unit.constant_value(condition).is_none()
         {
-            let [offset, size] = [(); 2].map(|()| self.temporary(self.offset_type()));
-            let assigned = self.typed_temporary(&Type::Pointer(Type::Void.into()));
-            for var in [offset, size, assigned] {
-                self.vars[var.index()].ghost = true;
-            }
-            let ghosts = Ghosts { position: Position { offset, size }, assigned: Some(assigned) };
-            self.checks.members.choices.insert(key, ghosts);
+            let position = self.position_variables();
+            let value = self.typed_temporary(&Type::Pointer(Type::Void.into()));
+            self.vars[value.index()].ghost = true;
+            self.checks.members.choices.insert(key, (position, value));
         }
     }
 
     /// Notes that the conditional expression with this `condition` has the `value` of its `arm`.
     pub(in crate::lower) fn note_arm(&mut self, condition: ExprRef, arm: ExprRef, value: &Val) {
-        let Some(&ghosts) = self.checks.members.choices.get(&(self.file, condition)) else {
+        let Some(&(vars, var)) = self.checks.members.choices.get(&(self.file, condition)) else {
             return;
         };
-        let (range, null) =
-            (self.expr_range(arm), self.exprs.constant(self.machine.size_type(), 0));
-        let (value, position) = match *value {
-            Val::Int(value, ref ty @ Type::Pointer(_)) => {
-                (value, self.received_position(arm, value, ty))
-            }
-            _ => (null, self.no_position()),
+        let range = self.expr_range(arm);
+        let value = if let Val::Int(pointer, ref ty @ Type::Pointer(_)) = *value {
+            self.set_received_position(vars, arm, pointer, ty);
+            pointer
+        } else {
+            let position = self.no_position();
+            self.set_position(vars, position, range);
+            self.exprs.constant(self.machine.size_type(), 0)
         };
-        self.set_position(ghosts, position, range);
-        if let Some(var) = ghosts.assigned {
-            self.emit_unchecked(Op::Assign { var, value }, range);
-        }
+        self.emit_unchecked(Op::Assign { var, value }, range);
     }
 
     /// Notes that the expression `member` has been evaluated to an array at `address`.
     pub(in crate::lower) fn note_start_of_member(&mut self, member: ExprRef, address: ExprId) {
-        if self.checks.members.variables.is_displaced(self.file, member) {
-            // The rest of the expression may change a variable of the address.
-            let mut copy = address;
-            if !self.exprs.is_constant(address) {
-                copy = self.saved_as(
-                    address,
-                    &Type::Pointer(Type::Void.into()),
-                    self.expr_range(member),
-                );
-            }
-            self.checks.members.starts.insert((self.file, member), [address, copy]);
+        if self.checks.members.flows.is_displaced(self.file, member) {
+            self.note_start(member, address);
+        }
+        self.note_instance(member, address);
+    }
+
+    /// Notes the `value` of the expression `at`, in case it comes from a bounded class or goes to one.
+    pub(in crate::lower) fn note_bounded_value(&mut self, at: ExprRef, value: &Val) {
+        if !self.checks.members.flows.has_classes() {
+            return;
+        }
+        match *self.ast().expr(at) {
+            Expr::Assign(None, left, _) => self.note_held_pointer(left, value),
+            _ => self.note_held_pointer(at, value),
+        }
+        self.note_stored_pointer(at, value);
+    }
+
+    /// Notes that the lvalue or call `at` has this `value`, if it belongs to a bounded class.
+    pub(super) fn note_held_pointer(&mut self, at: ExprRef, value: &Val) {
+        if let &Val::Int(pointer, Type::Pointer(_)) = value
+            && self.checks.members.flows.class_of(self.file, at).is_some()
+            && self.is_evaluated()
+        {
+            self.note_start(at, pointer);
         }
     }
 
-    /// The position that a variable of type `ty` receives with `value`, the result of the expression `source`. The
-    /// result of a search has none, since it may be null.
-    fn received_position(&mut self, source: ExprRef, value: ExprId, ty: &Type) -> Position<ExprId> {
-        if self.unit().searched_pointer(source).is_some() {
-            return self.no_position();
+    /// Notes the `pointer` from which the expressions around `at` compute other pointers.
+    fn note_start(&mut self, at: ExprRef, pointer: ExprId) {
+        // The rest of the expression may change a variable of the pointer.
+        let is_temporary = |var: VarId| self.vars[var.index()].temporary;
+        let mut copy = pointer;
+        if !self.exprs.vars(pointer).into_iter().all(is_temporary) {
+            copy = self.saved_as(pointer, &Type::Pointer(Type::Void.into()), self.expr_range(at));
         }
-        self.position_of_non_null(source, value, ty)
+        self.checks.members.starts.insert((self.file, at), [pointer, copy]);
+    }
+
+    /// The least and the greatest size in bytes of the member arrays that may bound a pointer with this `derivation`.
+    fn sizes(&self, derivation: Derivation) -> Option<RangeInclusive<u64>> {
+        self.checks.members.flows.sizes((self.file, self.unit()), derivation)
+    }
+
+    /// Sets `vars` to the [position that a variable receives](Self::received_position).
+    fn set_received_position(
+        &mut self,
+        vars: Position<VarId>,
+        source: ExprRef,
+        value: ExprId,
+        ty: &Type,
+    ) {
+        let range = self.expr_range(source);
+        if self.is_bounded_search(source) {
+            self.set_position_unless_null(vars, value, range, |lower| {
+                lower.position_of_non_null(source, value, ty)
+            });
+        } else {
+            let position = self.position_of_non_null(source, value, ty);
+            self.set_position(vars, position, range);
+        }
+    }
+
+    /// The position that a holder of type `ty` receives with `value`, the result of the expression `source`.
+    pub(super) fn received_position(
+        &mut self,
+        source: ExprRef,
+        value: ExprId,
+        ty: &Type,
+    ) -> Position<ExprId> {
+        if !self.is_bounded_search(source) {
+            return self.position_of_non_null(source, value, ty);
+        }
+        let vars = self.position_variables();
+        self.set_received_position(vars, source, value, ty);
+        Position { offset: self.read_variable(vars.offset), size: self.read_variable(vars.size) }
+    }
+
+    /// Whether `at` is a search in a string that a member array may bound. Its result may be null.
+    fn is_bounded_search(&self, at: ExprRef) -> bool {
+        let unit = self.unit();
+        searched_pointer(unit, at).is_some()
+            && derivation(unit, at).and_then(|it| self.sizes(it)).is_some()
     }
 
     fn position_of_non_null(
@@ -300,7 +381,7 @@ impl<'a> Lower<'a> {
         ty: &Type,
     ) -> Position<ExprId> {
         let none = self.no_position();
-        let derivation = self.unit().converted_derivation(source, ty);
+        let derivation = converted_derivation(self.unit(), source, ty);
         let Some(Position { mut offset, size }) = (match derivation {
             Some(Derivation::Member(member, size)) => self.position_in(member, size, source, value),
             Some(other) => self.position_from(other, value),
@@ -323,50 +404,75 @@ impl<'a> Lower<'a> {
         source: ExprRef,
         value: ExprId,
     ) -> Option<Position<ExprId>> {
-        let offset = if member == source {
-            self.no_position().offset
-        } else {
-            let &[start, copy] = self.checks.members.starts.get(&(self.file, member))?;
-            let distance = self.exprs.evident_distance(value, start);
-            distance.unwrap_or_else(|| self.exprs.distance(value, copy))
-        };
-        Some(Position { offset, size: self.exprs.constant(self.offset_type(), size.into()) })
+        let size = self.exprs.constant(self.offset_type(), size.into());
+        let position = Position { size, ..self.no_position() };
+        if member == source {
+            return Some(position);
+        }
+        let &start = self.checks.members.starts.get(&(self.file, member))?;
+        Some(self.moved(position, start, value))
     }
 
-    /// The position of `address`, which has this `derivation`; `None` unless that has ghost variables.
-    fn position_from(
+    /// The position of `address`, which has this `derivation`; `None` unless that is a bounded holder or a choice.
+    pub(super) fn position_from(
         &mut self,
         derivation: Derivation,
         address: ExprId,
     ) -> Option<Position<ExprId>> {
-        let (base, position) = match derivation {
-            Derivation::Variable(id) => {
+        let (base, vars) = match derivation {
+            Derivation::Held(at)
+                if let Some(class) = self.checks.members.flows.class_of(self.file, at) =>
+            {
+                let &[start, copy] = self.checks.members.starts.get(&(self.file, at))?;
+                let position = self.stored_position(class, copy, self.expr_range(at));
+                return Some(self.moved(position, [start, copy], address));
+            }
+            Derivation::Held(at) => {
+                let id = self.unit().resolve(at)?;
                 let (var, Ghosts { position, assigned }) = self.bounded_variable(id)?;
                 (assigned.unwrap_or(var), position)
             }
             Derivation::Choice { condition, .. } => {
-                let ghosts = self.checks.members.choices.get(&(self.file, condition))?;
-                (ghosts.assigned?, ghosts.position)
+                let &(position, value) =
+                    self.checks.members.choices.get(&(self.file, condition))?;
+                (value, position)
             }
             Derivation::Member(..) => return None,
         };
-        let [base, offset, size] =
-            [base, position.offset, position.size].map(|it| self.read_variable(it));
-        let distance = self
-            .exprs
-            .evident_distance(address, base)
-            .unwrap_or_else(|| self.exprs.distance(address, base));
-        Some(Position { offset: self.exprs.binary(BinOp::Add, offset, distance), size })
+        let [base, offset, size] = [base, vars.offset, vars.size].map(|it| self.read_variable(it));
+        Some(self.moved(Position { offset, size }, [base; 2], address))
     }
 
-    /// The position of `address`, if the expression `pointer` that leads to it is derived from a bounded variable
+    /// The position of `address`, which is computed from a pointer at `position`. That pointer is given by its
+    /// expression and by a copy of its value.
+    fn moved(
+        &mut self,
+        position: Position<ExprId>,
+        [start, copy]: [ExprId; 2],
+        address: ExprId,
+    ) -> Position<ExprId> {
+        let distance = self.exprs.evident_distance(address, start);
+        let distance = distance.unwrap_or_else(|| self.exprs.distance(address, copy));
+        Position { offset: self.exprs.binary(BinOp::Add, position.offset, distance), ..position }
+    }
+
+    /// The bounds of `address`, if the expression `pointer` that leads to it is derived from a bounded holder
     /// or from a choice.
-    fn position_through(&mut self, pointer: ExprRef, address: ExprId) -> Option<Position<ExprId>> {
-        let MemberBounds { ghosts, choices, .. } = &self.checks.members;
-        if ghosts.is_empty() && choices.is_empty() || !self.is_checked(Fault::OutOfBoundsPointer) {
+    fn bounds_through(&mut self, pointer: ExprRef, address: ExprId) -> Option<Bounds> {
+        let MemberBounds { flows, choices, .. } = &self.checks.members;
+        if flows.is_empty() && choices.is_empty() || !self.is_checked(Fault::OutOfBoundsPointer) {
             return None;
         }
-        self.position_from(self.unit().derivation(pointer)?, address)
+        let derivation = derivation(self.unit(), pointer)?;
+        let sizes = self.sizes(derivation)?;
+        let Position { offset, size: is_bounded } = self.position_from(derivation, address)?;
+        // An interval of sizes that includes 0 includes the sizes below the least one too.
+        let mut size = self.exprs.constant(self.offset_type(), (*sizes.start()).into());
+        if sizes.start() != sizes.end() {
+            let is_less = self.exprs.cmp(CmpOp::Lt, is_bounded, size);
+            size = self.exprs.ite(is_less, size, is_bounded);
+        }
+        Some(Bounds { is_bounded, offset, size })
     }
 
     /// Guards the lvalue at `range`, which reaches an `element` at `address` through the expression `pointer`.
@@ -381,7 +487,8 @@ impl<'a> Lower<'a> {
         if usage == Use::Address || matches!(element, Type::Array(..) | Type::Void) {
             return;
         }
-        let Some(Position { offset, size }) = self.position_through(pointer, address) else {
+        let Some(Bounds { is_bounded, offset, size }) = self.bounds_through(pointer, address)
+        else {
             return;
         };
         let Some(bytes) = self.size_of(element).filter(|&it| self.exprs.as_truth(it) == Some(true))
@@ -394,27 +501,27 @@ impl<'a> Lower<'a> {
         let (is_before, is_beyond) =
             (exprs.outside(offset, 0, i128::MAX), exprs.cmp(CmpOp::Lt, last, offset));
         let is_outside = exprs.or(is_before, is_beyond);
-        let cond = exprs.and(size, is_outside);
+        let cond = exprs.and(is_bounded, is_outside);
         let [index, length] = [offset, size].map(|it| exprs.binary(BinOp::Div, it, bytes));
         self.guard(usage.fault(), cond, Operands::Index { index, length }, range);
     }
 
     /// The number of bytes from `pointer`, the value of `arg`, to the end of its member array; the greatest size if
-    /// it has none. `None` unless `arg` is derived from a bounded variable or from a choice.
-    pub(in crate::lower) fn room_of_bounded_variable(
+    /// it has none. `None` unless `arg` is derived from a bounded holder or from a choice.
+    pub(in crate::lower) fn room_of_held_pointer(
         &mut self,
         arg: ExprRef,
         pointer: ExprId,
         range: Range,
     ) -> Option<ExprId> {
-        let Position { offset, size } = self.position_through(arg, pointer)?;
+        let Bounds { is_bounded, offset, size } = self.bounds_through(arg, pointer)?;
         let (word, exprs) = (self.machine.size_type(), &mut self.exprs);
         let [offset, size] = [offset, size].map(|it| exprs.cast(it, word));
         let [none, unlimited] = [0, word.max()].map(|it| exprs.constant(word, it));
         let (is_inside, rest) =
             (exprs.cmp(CmpOp::Le, offset, size), exprs.binary(BinOp::Sub, size, offset));
         let room = exprs.ite(is_inside, rest, none);
-        let room = exprs.ite(size, room, unlimited);
+        let room = exprs.ite(is_bounded, room, unlimited);
         Some(self.saved(room, range))
     }
 }

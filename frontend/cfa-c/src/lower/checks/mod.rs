@@ -10,6 +10,7 @@ mod member_bounds;
 mod pointers;
 mod preconditions;
 mod queries;
+mod stored_bounds;
 mod subscripts;
 
 use c_expand::Assumption;

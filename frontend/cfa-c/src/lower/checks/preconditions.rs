@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The checks at calls of the library, whose requirements [`c_libc`] states.
 
+use c_bounds::{Derivation, derivation};
 use c_libc::names;
-use c_sema::member_bounds::Derivation;
 use cfa::objects::Check;
 use cfa::{BinOp, CmpOp, ExprId, Fault, Operands, plain_name};
 
@@ -57,9 +57,12 @@ impl<'a> Lower<'a> {
         if !self.is_checked(Fault::OutOfBoundsPointer) {
             return None;
         }
-        let member = match (c_libc::member_in(self.ast(), arg), self.unit().derivation(arg)) {
+        // The library is also held to a member that is named directly and bounds no variable, such as one of a union.
+        let is_array = |&member: &ExprRef| matches!(self.unit().type_of(member), Type::Array(..));
+        let named = c_libc::member_in(self.ast(), arg).filter(is_array);
+        let member = match (named, derivation(self.unit(), arg)) {
             (Some(member), _) | (None, Some(Derivation::Member(member, _))) => member,
-            (None, _) => return self.room_of_bounded_variable(arg, pointer, range),
+            (None, _) => return self.room_of_held_pointer(arg, pointer, range),
         };
         let ty @ Type::Array(_, Some(length)) = self.unit().type_of(member) else { return None };
         // A short array before other members often only marks where they start.

@@ -1,0 +1,268 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The operations that move pointers between holders: assignments, initialisers, arguments and results.
+
+use c_sema::initialisers::{self, Step};
+use c_sema::model::DeclarationKind;
+use c_sema::types::Type;
+use c_syntax::ast::{Binary, Expr, ExprRef, Item, Stmt, Storage, Unary};
+use rustc_hash::FxHashSet;
+
+use crate::derivation::{is_data_pointer, is_distance_to_header};
+use crate::holders::{
+    Callee, Holder, Program, Site, Variable, has_pointers, may_lead_to_pointers, member_at,
+};
+
+/// A holder gets the value of an expression.
+pub(crate) struct Assignment<'a> {
+    pub(crate) target: Holder<'a>,
+    /// The unit of `value`.
+    pub(crate) file: usize,
+    pub(crate) value: ExprRef,
+    /// The type to which the value is converted.
+    pub(crate) ty: Type,
+    /// Whether the assignment is a part of the initialiser of a static object.
+    pub(crate) is_static: bool,
+}
+
+/// A holder gets a sum of its own value, as in `p++`.
+pub(crate) struct Increment<'a> {
+    pub(crate) target: Holder<'a>,
+    /// The unit of `lvalue`.
+    pub(crate) file: usize,
+    pub(crate) lvalue: ExprRef,
+    /// Whether the pointer steps back to the start of its structure, and so leaves its member on purpose.
+    pub(crate) leaves_member: bool,
+}
+
+/// What a program does with pointers.
+#[derive(Default)]
+pub(crate) struct Assignments<'a> {
+    pub(crate) assignments: Vec<Assignment<'a>>,
+    pub(crate) increments: Vec<Increment<'a>>,
+    /// The pairs of holders that may be the same memory.
+    pub(crate) aliases: Vec<[Holder<'a>; 2]>,
+    /// The parameters of the functions that are called through pointers, each with the holder of its arguments.
+    pub(crate) indirect_parameters: Vec<(Variable, Holder<'a>)>,
+    /// The automatic variables that may change without an assignment that names them, or that leave their members.
+    irregular: FxHashSet<Variable>,
+}
+
+impl<'a> Assignments<'a> {
+    pub(crate) fn of(program: &Program<'_, 'a>) -> Self {
+        let mut found = Self::default();
+        for (file, &unit) in program.units.iter().enumerate() {
+            for (id, declaration) in unit.declarations() {
+                if let Some(initialiser) = declaration.initialiser {
+                    let is_static =
+                        declaration.has_linkage() || declaration.storage == Storage::Static;
+                    let object = (program.declared((file, id)), &declaration.ty);
+                    found.add_initialiser(program, file, object, initialiser, is_static);
+                }
+            }
+            for index in 0..unit.ast().exprs.len() {
+                found.add_expression(program, file, ExprRef(index as u32));
+            }
+            found.add_functions(program, file);
+        }
+        found
+    }
+
+    /// The variable that `holder` is, if it is automatic and changes only by assignments that name it.
+    pub(crate) fn plain_variable(
+        &self,
+        program: &Program<'_, 'a>,
+        holder: Holder<'a>,
+    ) -> Option<Variable> {
+        let Holder { site: Site::Variable(variable @ (file, id)), is_pointee: false } = holder
+        else {
+            return None;
+        };
+        let declaration = program.units[file].declaration(id);
+        let is_plain =
+            matches!(declaration.kind, DeclarationKind::Object | DeclarationKind::Parameter)
+                && matches!(declaration.ty, Type::Pointer(_))
+                && declaration.storage != Storage::Static
+                && !declaration.spelling.qualifiers().volatile
+                && !self.irregular.contains(&variable);
+        is_plain.then_some(variable)
+    }
+
+    fn add(&mut self, program: &Program<'_, 'a>, assignment: Assignment<'a>) {
+        if !is_data_pointer(&assignment.ty) {
+            return;
+        }
+        if may_lead_to_pointers(&assignment.ty)
+            && let Some(target) = program.target(assignment.file, assignment.value)
+        {
+            self.aliases.push([assignment.target.pointee(), target]);
+        }
+        self.assignments.push(assignment);
+    }
+
+    /// Adds the values that `initialiser` gives to an `object`, which is described by its holder and its type.
+    fn add_initialiser(
+        &mut self,
+        program: &Program<'_, 'a>,
+        file: usize,
+        object: (Holder<'a>, &Type),
+        initialiser: ExprRef,
+        is_static: bool,
+    ) {
+        let (unit, (holder, ty)) = (program.units[file], object);
+        if !has_pointers(unit, ty) {
+            return;
+        }
+        initialisers::walk(unit, ty, initialiser, &mut |part, step, value| {
+            if matches!(step, Step::Value) && is_data_pointer(&part.ty) {
+                let member = member_at(unit, ty, part.offset);
+                let target = member.map_or(holder, |name| Holder::of(Site::Member(name)));
+                let ty = part.ty.clone();
+                self.add(program, Assignment { target, file, value, ty, is_static });
+            }
+        });
+    }
+
+    fn add_expression(&mut self, program: &Program<'_, 'a>, file: usize, at: ExprRef) {
+        let unit = program.units[file];
+        match *unit.ast().expr(at) {
+            Expr::Assign(None, left, value) => {
+                if unit.chosen(left) != left {
+                    self.mark_irregular(program, file, left);
+                }
+                if let Some(target) = program.holder(file, left) {
+                    let ty = unit.type_of(left);
+                    self.add(program, Assignment { target, file, value, ty, is_static: false });
+                }
+            }
+            Expr::Assign(Some(operator), lvalue, right) => {
+                let leaves_member = operator == Binary::Sub && is_distance_to_header(unit, right);
+                self.add_increment(program, file, lvalue, leaves_member);
+            }
+            Expr::Update { target, .. } => self.add_increment(program, file, target, false),
+            Expr::Unary(Unary::AddrOf, lvalue) => self.mark_irregular(program, file, lvalue),
+            Expr::Assembly(ref assembly) => {
+                for &(_, output) in &assembly.outputs {
+                    self.mark_irregular(program, file, output);
+                }
+            }
+            Expr::Call(callee, ref args) => self.add_arguments(program, file, callee, args),
+            Expr::Compound(_, initialiser) => {
+                let object = (Holder::of(Site::Literal), &unit.type_of(at));
+                self.add_initialiser(program, file, object, initialiser, false);
+            }
+            Expr::Cond(condition, yes, no) => {
+                let arms = [yes.unwrap_or(condition), no];
+                if let [Some(yes), Some(no)] = arms.map(|arm| program.target(file, arm)) {
+                    self.aliases.push([yes, no]);
+                }
+            }
+            _ => {}
+        }
+    }
+
+    fn add_increment(
+        &mut self,
+        program: &Program<'_, 'a>,
+        file: usize,
+        lvalue: ExprRef,
+        leaves_member: bool,
+    ) {
+        let unit = program.units[file];
+        if is_data_pointer(&unit.type_of(lvalue))
+            && let Some(target) = program.holder(file, lvalue)
+        {
+            if leaves_member || unit.chosen(lvalue) != lvalue {
+                self.mark_irregular(program, file, lvalue);
+            }
+            self.increments.push(Increment { target, file, lvalue, leaves_member });
+        }
+    }
+
+    fn mark_irregular(&mut self, program: &Program<'_, 'a>, file: usize, lvalue: ExprRef) {
+        let unit = program.units[file];
+        self.irregular.extend(unit.resolve(unit.chosen(lvalue)).map(|id| (file, id)));
+    }
+
+    fn add_arguments(
+        &mut self,
+        program: &Program<'_, 'a>,
+        file: usize,
+        callee: ExprRef,
+        args: &[ExprRef],
+    ) {
+        let (unit, entered) = (program.units[file], program.callee(file, callee));
+        let declared = match unit.accessed_type(callee, true) {
+            Type::Function(function) => function.params.clone(),
+            _ => Vec::new(),
+        };
+        for (position, &value) in args.iter().enumerate() {
+            let (target, ty) = match entered {
+                Callee::Direct(_, function) => {
+                    let Some(&Some(parameter)) = function.parameters.get(position) else {
+                        continue;
+                    };
+                    let ty = &program.units[parameter.0].declaration(parameter.1).ty;
+                    (program.declared(parameter), ty.clone())
+                }
+                Callee::Indirect => {
+                    let ty = declared.get(position).cloned();
+                    let ty = ty.unwrap_or_else(|| unit.type_of(value).decayed());
+                    (Holder::of(Site::IndirectArgument(position)), ty)
+                }
+                Callee::Library => return,
+            };
+            self.add(program, Assignment { target, file, value, ty, is_static: false });
+        }
+    }
+
+    /// Adds the results of the functions of the unit `file`, and the parameters that indirect calls assign.
+    fn add_functions(&mut self, program: &Program<'_, 'a>, file: usize) {
+        let unit = program.units[file];
+        let mut returns =
+            Vec::from_iter(unit.ast().stmts.iter().filter_map(|(statement, range)| {
+                let &Stmt::Return(Some(value)) = statement else { return None };
+                Some((range.0, value))
+            }));
+        returns.sort_by_key(|&(start, _)| start);
+        for item in &unit.ast().items {
+            let Item::Function { declarator, range, .. } = item else { continue };
+            let Some((name, _)) = declarator.name() else { continue };
+            let callee = program.function(file, name);
+            if matches!(callee, Callee::Indirect) {
+                for (position, param) in declarator.params().into_iter().flatten().enumerate() {
+                    if let Some(id) = unit.declared_by(&param.declarator) {
+                        self.add_indirect_parameter(program, (file, id), position);
+                    }
+                }
+            }
+            let declaration = unit.top_level(name, DeclarationKind::Function);
+            let (Some(target), Some(Type::Function(function))) =
+                (callee.result(), declaration.map(|it| &it.ty))
+            else {
+                continue;
+            };
+            let [first, end] = [range.0, range.1]
+                .map(|offset| returns.partition_point(|&(start, _)| start < offset));
+            for &(_, value) in &returns[first..end] {
+                let ty = function.ret.clone();
+                self.add(program, Assignment { target, file, value, ty, is_static: false });
+            }
+        }
+    }
+
+    fn add_indirect_parameter(
+        &mut self,
+        program: &Program<'_, 'a>,
+        parameter: Variable,
+        position: usize,
+    ) {
+        let ty = &program.units[parameter.0].declaration(parameter.1).ty;
+        let arguments = Holder::of(Site::IndirectArgument(position));
+        if may_lead_to_pointers(ty) {
+            self.aliases.push([program.declared(parameter).pointee(), arguments.pointee()]);
+        }
+        if is_data_pointer(ty) {
+            self.indirect_parameters.push((parameter, arguments));
+        }
+    }
+}

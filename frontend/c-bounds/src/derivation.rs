@@ -1,0 +1,178 @@
+// SPDX-License-Identifier: Apache-2.0
+//! What the value of a pointer expression is computed from.
+//!
+//! The bounds follow a pointer through sums, conversions, conditional expressions, and searches such as `strchr`. All
+//! rows of a member with several dimensions have the bounds of that member.
+
+use c_sema::UnitModel;
+use c_sema::compatibility::interchangeable;
+use c_sema::layout::{find_member, size_align};
+use c_sema::model::DeclarationKind;
+use c_sema::types::Type;
+use c_spec::Fact;
+use c_syntax::ast::{Binary, Expr, ExprRef, Unary};
+
+/// What a pointer is computed from by additions and conversions.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
+pub enum Derivation {
+    /// An expression that selects a member array, and the size of that array in bytes.
+    Member(ExprRef, u64),
+    /// An lvalue or a call, which yields the pointer that some holder has.
+    Held(ExprRef),
+    /// A conditional expression of which an arm has a derivation.
+    Choice {
+        /// The condition, which identifies the expression.
+        condition: ExprRef,
+        /// The two arms.
+        arms: [ExprRef; 2],
+    },
+}
+
+/// What the expression `pointer` is derived from, if that may bound it more tightly than its object.
+pub fn derivation(unit: UnitModel<'_>, pointer: ExprRef) -> Option<Derivation> {
+    let (ast, pointer) = (unit.ast(), unit.chosen(pointer));
+    let of_sum = |left, right| derivation(unit, pointer_operand(unit, left, right));
+    match *ast.expr(pointer) {
+        Expr::Call(..) if let Some(start) = searched_pointer(unit, pointer) => {
+            derivation(unit, start)
+        }
+        Expr::Ident(_)
+        | Expr::Member { .. }
+        | Expr::Index(..)
+        | Expr::Unary(Unary::Deref, _)
+        | Expr::Call(..)
+            if is_data_pointer(&unit.type_of(pointer)) =>
+        {
+            Some(Derivation::Held(pointer))
+        }
+        Expr::Member { .. } => {
+            Some(Derivation::Member(pointer, size_of_bounded_member(unit, pointer)?))
+        }
+        Expr::Update { target, .. } | Expr::Assign(_, target, _) => derivation(unit, target),
+        Expr::Comma(ref parts) => derivation(unit, *parts.last()?),
+        // `container_of` leaves the member on purpose.
+        Expr::Binary(Binary::Sub, _, right) if is_distance_to_header(unit, right) => None,
+        Expr::Binary(Binary::Add | Binary::Sub, left, right)
+            if unit.type_of(pointer).is_pointer_like() =>
+        {
+            of_sum(left, right)
+        }
+        Expr::Unary(Unary::AddrOf, element)
+            if let Expr::Index(array, index) = *ast.expr(element) =>
+        {
+            of_sum(array, index)
+        }
+        Expr::Index(array, index) if matches!(unit.type_of(pointer), Type::Array(..)) => {
+            of_sum(array, index)
+        }
+        Expr::Cond(condition, Some(yes), no) => {
+            let is_derived = derivation(unit, yes).or_else(|| derivation(unit, no)).is_some();
+            is_derived.then_some(Derivation::Choice { condition, arms: [yes, no] })
+        }
+        // A converted pointer to the first member points to the structure (C17 6.7.2.1p15).
+        Expr::Cast(_, operand) if !is_first_member(unit, operand) => {
+            converted_derivation(unit, operand, &unit.type_of(pointer))
+        }
+        _ => None,
+    }
+}
+
+/// The [`derivation`] of `pointer` after its conversion to `ty`. A pointer that becomes one to a structure may be
+/// meant to reach all of that structure.
+pub fn converted_derivation(
+    unit: UnitModel<'_>,
+    pointer: ExprRef,
+    ty: &Type,
+) -> Option<Derivation> {
+    let Type::Pointer(target) = ty else { return None };
+    if **target == Type::Void && is_first_member(unit, pointer) {
+        return None;
+    }
+    let derivation = derivation(unit, pointer)?;
+    let is_same = || interchangeable(target, &unit.accessed_type(pointer, true), unit.records());
+    (!matches!(**target, Type::Record(_)) || is_same()).then_some(derivation)
+}
+
+/// If `at` is a search such as `strchr(text, ':')`, possibly with a cast: the pointer from which it starts. The
+/// result of the search may be null.
+pub fn searched_pointer(unit: UnitModel<'_>, at: ExprRef) -> Option<ExprRef> {
+    match *unit.ast().expr(unit.chosen(at)) {
+        Expr::Cast(_, operand) | Expr::Assign(None, _, operand) => searched_pointer(unit, operand),
+        Expr::Call(callee, ref args) if let Expr::Ident(name) = *unit.ast().expr(callee) => {
+            let is_function = unit.referent(callee)?.kind == DeclarationKind::Function;
+            args.first().copied().filter(|_| is_function && Fact::SearchesString.holds_for(name))
+        }
+        _ => None,
+    }
+}
+
+/// The members and holders from which `value` may be derived after its conversion to `ty`, each with the
+/// expression that is derived from it. None of them is a [`Derivation::Choice`].
+pub(crate) fn sources(
+    unit: UnitModel<'_>,
+    value: ExprRef,
+    ty: &Type,
+) -> Vec<(ExprRef, Derivation)> {
+    match converted_derivation(unit, value, ty) {
+        Some(Derivation::Choice { arms, .. }) => {
+            arms.into_iter().flat_map(|arm| sources(unit, arm, ty)).collect()
+        }
+        other => Vec::from_iter(other.map(|derivation| (value, derivation))),
+    }
+}
+
+/// Whether `value` has the very address of the member or holder from which it is derived.
+pub(crate) fn keeps_address(unit: UnitModel<'_>, value: ExprRef) -> bool {
+    let value = unit.chosen(value);
+    match *unit.ast().expr(value) {
+        Expr::Cast(_, operand) | Expr::Assign(None, operand, _) => keeps_address(unit, operand),
+        Expr::Cond(_, Some(yes), no) => [yes, no]
+            .into_iter()
+            .all(|it| derivation(unit, it).is_none() || keeps_address(unit, it)),
+        _ => matches!(
+            derivation(unit, value),
+            Some(Derivation::Member(source, _) | Derivation::Held(source)) if source == value
+        ),
+    }
+}
+
+/// The operand of a sum or a subscript that is the pointer.
+pub(crate) fn pointer_operand(unit: UnitModel<'_>, left: ExprRef, right: ExprRef) -> ExprRef {
+    if unit.type_of(left).is_pointer_like() { left } else { right }
+}
+
+/// Whether `ty` is a pointer to anything but a function.
+pub(crate) fn is_data_pointer(ty: &Type) -> bool {
+    matches!(ty, Type::Pointer(target) if !matches!(**target, Type::Function(_)))
+}
+
+/// Whether `at` is an `offsetof` or a `sizeof`, by which a pointer steps back to the start of its structure.
+pub(crate) fn is_distance_to_header(unit: UnitModel<'_>, at: ExprRef) -> bool {
+    match *unit.ast().expr(at) {
+        Expr::Cast(_, operand) => is_distance_to_header(unit, operand),
+        // The address is that of `&((type *)0)->member`.
+        Expr::Offsetof(..)
+        | Expr::SizeofType(_)
+        | Expr::SizeofValue(_)
+        | Expr::Unary(Unary::AddrOf, _) => true,
+        _ => false,
+    }
+}
+
+fn is_first_member(unit: UnitModel<'_>, at: ExprRef) -> bool {
+    if let Expr::Cond(_, Some(yes), no) = *unit.ast().expr(at) {
+        return is_first_member(unit, yes) || is_first_member(unit, no);
+    }
+    let Expr::Member { object, field, arrow } = *unit.ast().expr(at) else { return false };
+    let Type::Record(record) = unit.accessed_type(object, arrow) else { return false };
+    find_member(unit.records(), record, field)
+        .is_some_and(|(bit, member)| bit == 0 && matches!(member.ty, Type::Array(..)))
+}
+
+/// The size in bytes of the member array `at`, unless programs customarily go beyond such an array: a
+/// trailing one, a part of a union, or one of a single element that marks where other members start.
+fn size_of_bounded_member(unit: UnitModel<'_>, at: ExprRef) -> Option<u64> {
+    let ty @ Type::Array(_, Some(2..)) = unit.type_of(at) else { return None };
+    let (size, _) = size_align(&ty, unit.records(), unit.machine())?;
+    (!unit.is_last_member(at) && unit.enclosing_unions(at).is_empty()).then_some(size)
+}

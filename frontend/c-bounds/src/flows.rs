@@ -1,0 +1,407 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The member arrays that reach each holder.
+
+use std::ops::RangeInclusive;
+
+use c_sema::UnitModel;
+use c_sema::layout::{find_member, size_align};
+use c_sema::model::DeclarationId;
+use c_sema::symbols::Symbols;
+use c_sema::types::Type;
+use c_syntax::ast::{Expr, ExprRef};
+use petgraph::unionfind::UnionFind;
+use rustc_hash::{FxHashMap, FxHashSet};
+
+use crate::assignments::{Assignment, Assignments};
+use crate::derivation::{Derivation, derivation, keeps_address, sources};
+use crate::holders::{Holder, Program, Variable};
+
+/// An expression, with the index of its translation unit.
+type Expression = (usize, ExprRef);
+
+/// A class of holders.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
+pub struct ClassId(pub usize);
+
+/// The position of an [`Origin`] in [`Flows::origins`].
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
+pub struct OriginId(pub usize);
+
+/// A member array from which pointers are derived. All numbers count bytes.
+#[derive(Clone, PartialEq, Eq, Hash, Debug)]
+pub struct Origin {
+    /// The name of the member.
+    pub name: String,
+    /// The size of the array.
+    pub size: u64,
+    /// The offset of the array in its structure.
+    pub offset: u64,
+    /// The size of that structure.
+    pub structure_size: u64,
+    /// The expression that selects the array, if it stands in the initialiser of a static object. Each such
+    /// expression is an origin of its own.
+    pub static_selection: Option<Expression>,
+}
+
+/// A member array that may bound the pointers of a holder.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct Candidate {
+    /// The array.
+    pub origin: OriginId,
+    /// Whether a pointer may have moved away from the start of the array.
+    pub is_displaced: bool,
+}
+
+/// An expression whose value a bounded class receives.
+#[derive(Clone, Debug)]
+pub struct Store {
+    /// The class.
+    pub class: ClassId,
+    /// The type to which the value is converted.
+    pub ty: Type,
+}
+
+/// A vertex of the graph in which pointers flow.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
+enum Vertex {
+    Variable(Variable),
+    Class(ClassId),
+}
+
+/// An edge of that graph.
+#[derive(Clone, Copy)]
+struct Flow {
+    target: Vertex,
+    /// Whether something may be added to the pointer.
+    displaces: bool,
+}
+
+/// The bounded holders of a program, and the expressions that read and write them.
+#[derive(Default)]
+pub struct Flows {
+    origins: Vec<Origin>,
+    /// The candidates of each bounded vertex.
+    candidates: FxHashMap<Vertex, Vec<Candidate>>,
+    /// The lvalues and calls that yield a pointer of a bounded vertex.
+    readers: FxHashMap<Expression, Vertex>,
+    stores: FxHashMap<Expression, Store>,
+    /// The lvalues of bounded classes that are incremented within their members.
+    increments: FxHashSet<Expression>,
+    /// The class from which each bounded parameter of an indirectly called function gets its value.
+    indirect_parameters: FxHashMap<Variable, ClassId>,
+    stepped: FxHashSet<Variable>,
+    displaced: FxHashSet<Expression>,
+    escaping: FxHashMap<Expression, OriginId>,
+}
+
+impl Flows {
+    /// Analyses the user's `units`. `has_unseen_calls` tells by the name of a function whether anything but a
+    /// direct call may enter it.
+    pub fn new<'a>(
+        units: &[UnitModel<'a>],
+        symbols: &Symbols<'a>,
+        has_unseen_calls: impl Fn(&str) -> bool,
+    ) -> Self {
+        let program = Program::new(units, symbols, has_unseen_calls);
+        let assignments = Assignments::of(&program);
+        let mut graph = Graph::new(&program, &assignments);
+        graph.add_flows();
+        graph.propagate();
+        graph.finish()
+    }
+
+    /// Whether no holder is bounded.
+    pub fn is_empty(&self) -> bool {
+        self.candidates.is_empty()
+    }
+
+    /// Whether a class is bounded.
+    pub fn has_classes(&self) -> bool {
+        !self.escaping.is_empty()
+    }
+
+    /// All origins.
+    pub fn origins(&self) -> &[Origin] {
+        &self.origins
+    }
+
+    /// The member arrays that may bound the pointers of `class`.
+    pub fn candidates(&self, class: ClassId) -> &[Candidate] {
+        &self.candidates[&Vertex::Class(class)]
+    }
+
+    /// The bounded variables of the unit `file`.
+    pub fn variables(&self, file: usize) -> impl Iterator<Item = DeclarationId> {
+        self.candidates.keys().filter_map(move |vertex| match *vertex {
+            Vertex::Variable((own, id)) if own == file => Some(id),
+            _ => None,
+        })
+    }
+
+    /// Whether the declaration `id` of the unit `file` is that of a bounded variable.
+    pub fn is_bounded(&self, file: usize, id: DeclarationId) -> bool {
+        self.candidates.contains_key(&Vertex::Variable((file, id)))
+    }
+
+    /// Whether a variable gets values that are derived from itself, as by `p++`.
+    pub fn is_stepped(&self, file: usize, id: DeclarationId) -> bool {
+        self.stepped.contains(&(file, id))
+    }
+
+    /// Whether a holder receives the expression `member` with a cast or an offset, as in `p = s->m + i`.
+    pub fn is_displaced(&self, file: usize, member: ExprRef) -> bool {
+        self.displaced.contains(&(file, member))
+    }
+
+    /// The origin of the expression `member`, if its value may get into a class.
+    pub fn escaping_origin(&self, file: usize, member: ExprRef) -> Option<OriginId> {
+        self.escaping.get(&(file, member)).copied()
+    }
+
+    /// The bounded class from which the lvalue or call `at` yields a pointer.
+    pub fn class_of(&self, file: usize, at: ExprRef) -> Option<ClassId> {
+        match self.readers.get(&(file, at))? {
+            Vertex::Class(class) => Some(*class),
+            Vertex::Variable(_) => None,
+        }
+    }
+
+    /// The bounded class that receives the value of the expression `value`.
+    pub fn store_of(&self, file: usize, value: ExprRef) -> Option<&Store> {
+        self.stores.get(&(file, value))
+    }
+
+    /// Whether the pointer at `lvalue`, which belongs to a bounded class, keeps its bounds when it is incremented.
+    pub fn keeps_bounds(&self, file: usize, lvalue: ExprRef) -> bool {
+        self.increments.contains(&(file, lvalue))
+    }
+
+    /// The bounded class from which the parameter `id` of an indirectly called function gets its value.
+    pub fn class_of_arguments(&self, file: usize, id: DeclarationId) -> Option<ClassId> {
+        self.indirect_parameters.get(&(file, id)).copied()
+    }
+
+    /// The least and the greatest size in bytes of the member arrays that may bound a pointer with this
+    /// `derivation` in the unit `file`; `None` if no member array does.
+    pub fn sizes(
+        &self,
+        (file, unit): (usize, UnitModel<'_>),
+        source: Derivation,
+    ) -> Option<RangeInclusive<u64>> {
+        let ranges = match source {
+            Derivation::Member(_, size) => return Some(size..=size),
+            Derivation::Held(at) => {
+                let candidates = &self.candidates[self.readers.get(&(file, at))?];
+                let sizes = candidates.iter().map(|it| self.origins[it.origin.0].size);
+                Vec::from_iter(sizes.map(|size| size..=size))
+            }
+            Derivation::Choice { arms, .. } => Vec::from_iter(
+                arms.iter().filter_map(|&arm| self.sizes((file, unit), derivation(unit, arm)?)),
+            ),
+        };
+        ranges.into_iter().reduce(|a, b| *a.start().min(b.start())..=*a.end().max(b.end()))
+    }
+}
+
+/// An expression that selects a member array, and where its value goes.
+struct Selection {
+    member: Expression,
+    origin: OriginId,
+    flow: Flow,
+}
+
+/// The state of the analysis.
+struct Graph<'g, 'a> {
+    program: &'g Program<'g, 'a>,
+    assignments: &'g Assignments<'a>,
+    /// The position of each holder in `classes`.
+    holders: FxHashMap<Holder<'a>, usize>,
+    classes: UnionFind<usize>,
+    origins: FxHashMap<Origin, OriginId>,
+    selections: Vec<Selection>,
+    flows: FxHashMap<Vertex, Vec<Flow>>,
+    result: Flows,
+}
+
+impl<'g, 'a> Graph<'g, 'a> {
+    /// A graph without edges, whose classes unite all holders that may be the same memory.
+    fn new(program: &'g Program<'g, 'a>, assignments: &'g Assignments<'a>) -> Self {
+        let mut graph = Graph {
+            program,
+            assignments,
+            holders: FxHashMap::default(),
+            classes: UnionFind::new_empty(),
+            origins: FxHashMap::default(),
+            selections: Vec::new(),
+            flows: FxHashMap::default(),
+            result: Flows::default(),
+        };
+        for &holders in &assignments.aliases {
+            graph.unite(holders);
+            graph.unite(holders.map(Holder::pointee));
+        }
+        for &(parameter, arguments) in &assignments.indirect_parameters {
+            let holder = program.declared(parameter);
+            if assignments.plain_variable(program, holder).is_none() {
+                graph.unite([holder, arguments]);
+            }
+        }
+        graph
+    }
+
+    fn position(&mut self, holder: Holder<'a>) -> usize {
+        *self.holders.entry(holder).or_insert_with(|| self.classes.new_set())
+    }
+
+    fn unite(&mut self, holders: [Holder<'a>; 2]) {
+        let [one, other] = holders.map(|holder| self.position(holder));
+        self.classes.union(one, other);
+    }
+
+    fn vertex(&mut self, holder: Holder<'a>) -> Vertex {
+        if let Some(variable) = self.assignments.plain_variable(self.program, holder) {
+            return Vertex::Variable(variable);
+        }
+        let position = self.position(holder);
+        Vertex::Class(ClassId(self.classes.find_mut(position)))
+    }
+
+    fn add_flow(&mut self, source: Vertex, flow: Flow) {
+        if let Vertex::Variable(variable) = source
+            && source == flow.target
+        {
+            self.result.stepped.insert(variable);
+        }
+        self.flows.entry(source).or_default().push(flow);
+    }
+
+    fn add_flows(&mut self) {
+        let all = self.assignments;
+        for assignment in &all.assignments {
+            self.add_assignment(assignment);
+        }
+        for increment in all.increments.iter().filter(|it| !it.leaves_member) {
+            let target = self.vertex(increment.target);
+            self.add_flow(target, Flow { target, displaces: true });
+        }
+        for &(parameter, arguments) in &all.indirect_parameters {
+            let target = self.vertex(self.program.declared(parameter));
+            let source = self.vertex(arguments);
+            self.add_flow(source, Flow { target, displaces: false });
+        }
+    }
+
+    fn add_assignment(&mut self, assignment: &Assignment<'a>) {
+        let &Assignment { target, file, value, ref ty, is_static } = assignment;
+        let unit = self.program.units[file];
+        let flow = Flow { target: self.vertex(target), displaces: !keeps_address(unit, value) };
+        for (derived, source) in sources(unit, value, ty) {
+            match source {
+                Derivation::Member(member, size) => {
+                    let static_selection = is_static.then_some((file, member));
+                    let Some(origin) = origin_of(unit, member, size) else { continue };
+                    let origin = self.intern(Origin { static_selection, ..origin });
+                    self.selections.push(Selection { member: (file, member), origin, flow });
+                    if member != derived {
+                        self.result.displaced.insert((file, member));
+                    }
+                }
+                Derivation::Held(at) => {
+                    if let Some(holder) = self.program.holder(file, at) {
+                        let source = self.vertex(holder);
+                        self.add_flow(source, flow);
+                    }
+                }
+                Derivation::Choice { .. } => unreachable!("its arms are the sources"),
+            }
+        }
+    }
+
+    fn intern(&mut self, origin: Origin) -> OriginId {
+        *self.origins.entry(origin).or_insert_with_key(|origin| {
+            self.result.origins.push(origin.clone());
+            OriginId(self.result.origins.len() - 1)
+        })
+    }
+
+    /// Computes the candidates of all vertices.
+    fn propagate(&mut self) {
+        let mut worklist = Vec::from_iter(self.selections.iter().map(|it| {
+            (it.flow.target, Candidate { origin: it.origin, is_displaced: it.flow.displaces })
+        }));
+        while let Some((vertex, candidate)) = worklist.pop() {
+            let known = self.result.candidates.entry(vertex).or_default();
+            match known.binary_search_by_key(&candidate.origin.0, |it| it.origin.0) {
+                Ok(at) if known[at].is_displaced || !candidate.is_displaced => continue,
+                Ok(at) => known[at] = candidate,
+                Err(at) => known.insert(at, candidate),
+            }
+            for flow in self.flows.get(&vertex).into_iter().flatten() {
+                let is_displaced = candidate.is_displaced || flow.displaces;
+                worklist.push((flow.target, Candidate { is_displaced, ..candidate }));
+            }
+        }
+    }
+
+    /// The vertex of `holder`, if it is bounded.
+    fn bounded(&mut self, holder: Holder<'a>) -> Option<Vertex> {
+        Some(self.vertex(holder)).filter(|it| self.result.candidates.contains_key(it))
+    }
+
+    /// Lists the expressions that concern bounded holders.
+    fn finish(mut self) -> Flows {
+        if self.selections.is_empty() {
+            return self.result;
+        }
+        let (program, all) = (self.program, self.assignments);
+        for (file, &unit) in program.units.iter().enumerate() {
+            for at in (0..unit.ast().exprs.len()).map(|index| ExprRef(index as u32)) {
+                if derivation(unit, at) == Some(Derivation::Held(at))
+                    && let Some(vertex) = program.holder(file, at).and_then(|it| self.bounded(it))
+                {
+                    self.result.readers.insert((file, at), vertex);
+                }
+            }
+        }
+        for Assignment { target, file, value, ty, .. } in &all.assignments {
+            if let Some(Vertex::Class(class)) = self.bounded(*target) {
+                self.result.stores.insert((*file, *value), Store { class, ty: ty.clone() });
+            }
+        }
+        let increments = all.increments.iter().filter(|it| !it.leaves_member);
+        self.result.increments.extend(increments.map(|it| (it.file, it.lvalue)));
+        for &(parameter, arguments) in &all.indirect_parameters {
+            if let Some(Vertex::Class(class)) = self.bounded(arguments) {
+                self.result.indirect_parameters.insert(parameter, class);
+            }
+        }
+        self.find_escaping_members();
+        self.result
+    }
+
+    fn find_escaping_members(&mut self) {
+        let mut predecessors = FxHashMap::<Vertex, Vec<Vertex>>::default();
+        for (&source, flows) in &self.flows {
+            for flow in flows {
+                predecessors.entry(flow.target).or_default().push(source);
+            }
+        }
+        let vertices = self.result.candidates.keys().copied();
+        let classes = Vec::from_iter(vertices.filter(|it| matches!(it, Vertex::Class(_))));
+        let escaping: FxHashSet<Vertex> =
+            cfa::reachable(classes, |it| predecessors.get(&it).into_iter().flatten().copied());
+        for selection in self.selections.iter().filter(|it| escaping.contains(&it.flow.target)) {
+            self.result.escaping.insert(selection.member, selection.origin);
+        }
+    }
+}
+
+/// The origin that the expression `member` selects, an array of `size` bytes.
+fn origin_of(unit: UnitModel<'_>, member: ExprRef, size: u64) -> Option<Origin> {
+    let Expr::Member { object, field, arrow } = *unit.ast().expr(member) else { return None };
+    let structure @ Type::Record(index) = unit.accessed_type(object, arrow) else { return None };
+    let (bit, _) = find_member(unit.records(), index, field)?;
+    let (structure_size, _) = size_align(&structure, unit.records(), unit.machine())?;
+    let name = field.to_owned();
+    Some(Origin { name, size, offset: bit / 8, structure_size, static_selection: None })
+}

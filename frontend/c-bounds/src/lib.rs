@@ -1,0 +1,30 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Which pointers may be derived from a member array, and so may reach only that array (C17 6.5.6p8).
+//!
+//! ```c
+//! struct job { char name[8]; struct job *next; };
+//! void clear(char *to, int count) { while (count--) *to++ = 0; }   // `to` is a bounded variable
+//! clear(job->name, 9);                                             // the ninth store fails
+//! option->text = job->name;                                        // all members `text` form a bounded class
+//! option->text[8] = 0;                                             // this store fails too
+//! ```
+//!
+//! A *holder* is something in which a program keeps a pointer. An automatic variable whose address is not taken
+//! is a holder of its own. All other holders are grouped into *classes*: static variables, members, elements,
+//! the results of functions, and the arguments of functions that are called through pointers. A holder is *bounded* if
+//! a pointer into a member array may get there. The analysis ignores the order of statements.
+//!
+//! | Module | Contents |
+//! |---|---|
+//! | `derivation` | what the value of one expression is computed from |
+//! | `holders` | the holder that an expression denotes |
+//! | `assignments` | the assignments, arguments and results that move pointers between holders |
+//! | `flows` | [`Flows`], the member arrays that reach each holder |
+
+mod assignments;
+mod derivation;
+mod flows;
+mod holders;
+
+pub use derivation::{Derivation, converted_derivation, derivation, searched_pointer};
+pub use flows::{Candidate, ClassId, Flows, Origin, OriginId, Store};

@@ -1,0 +1,278 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The bounds of the pointers that a program keeps outside plain local variables, in a *class* of [`c_bounds`].
+//!
+//! ```c
+//! option->text = job->name;
+//! option->text[8] = 0;          // outside `char name[8]`
+//! ```
+//!
+//! A concrete execution records the position of each pointer that a bounded class receives, and looks it up after a load.
+//!
+//! A proof needs no such table. For each member array whose address may get into a class, two ghost variables say where
+//! one instance of the array lies: the size of its object, and its offset in that object. Each selection of the member may
+//! replace that instance. A loaded pointer may then be bounded by the array if its own object and offset fit. Both choices
+//! are a [`HavocOrigin::Derivation`], so a proof covers all instances, and no counterexample relies on a false match.
+
+use c_bounds::{Candidate, ClassId, OriginId};
+use cfa::objects::Query;
+use cfa::{BinOp, CmpOp, ExprId, HavocOrigin, IntTy, Op, Scope, VarId};
+use cfa_passes::Executable;
+use rustc_hash::FxHashMap;
+
+use super::member_bounds::Position;
+use crate::ast::{ExprRef, Range};
+use crate::lower::{Init, Lower, Rank, Val};
+
+/// Where an instance of a member array lies. Both numbers count bytes.
+#[derive(Clone, Copy)]
+struct Instance {
+    object_size: VarId,
+    offset: VarId,
+}
+
+/// The ghost variables for the bounds of stored pointers. All are global.
+#[derive(Default)]
+pub(super) struct StoredBounds {
+    instances: FxHashMap<OriginId, Instance>,
+    /// For each class: whether it has received a pointer that lay outside its member array.
+    has_strays: FxHashMap<ClassId, VarId>,
+}
+
+impl Lower<'_> {
+    /// Notes that the expression `member` has been evaluated to an array at `address`.
+    pub(super) fn note_instance(&mut self, member: ExprRef, address: ExprId) {
+        let Some(origin) = self.checks.members.flows.escaping_origin(self.file, member) else {
+            return;
+        };
+        if self.execution.is_some() || self.unevaluated_at.is_some() {
+            return;
+        }
+        let (instance, range) = (self.instance(origin), self.expr_range(member));
+        let vars = [instance.object_size, instance.offset];
+        if !self.is_evaluated() {
+            if let Some((object, offset)) = self.exprs.as_address(address) {
+                let size = self.memory.objects[object.index()].size;
+                self.initialise_ghosts(vars, [size.into(), offset.into()], range);
+            }
+            return;
+        }
+        let replaces = self.choose_derivation(range);
+        for (var, query) in vars.into_iter().zip([Query::Size, Query::Offset]) {
+            let (new, old) = (self.signed_query(query, address, range), self.read_variable(var));
+            let value = self.exprs.ite(replaces, new, old);
+            self.emit_unchecked(Op::Assign { var, value }, range);
+        }
+    }
+
+    /// Notes the `value` of the expression `at`, if a bounded class receives it.
+    pub(super) fn note_stored_pointer(&mut self, at: ExprRef, value: &Val) {
+        let (Some(store), &Val::Int(pointer, crate::types::Type::Pointer(_))) =
+            (self.checks.members.flows.store_of(self.file, at).cloned(), value)
+        else {
+            return;
+        };
+        if self.records_positions(store.class) && self.exprs.as_const(pointer).is_none() {
+            let position = self.received_position(at, pointer, &store.ty);
+            self.store_position(store.class, pointer, position, self.expr_range(at));
+        }
+    }
+
+    /// Notes that an increment or a compound assignment changes the pointer at `lvalue` from `old` to `new`.
+    pub(in crate::lower) fn note_increment(&mut self, lvalue: ExprRef, old: &Val, new: ExprId) {
+        let (Some(class), true) =
+            (self.checks.members.flows.class_of(self.file, lvalue), self.is_evaluated())
+        else {
+            return;
+        };
+        self.note_held_pointer(lvalue, old);
+        if self.records_positions(class) {
+            let mut position = None;
+            if self.checks.members.flows.keeps_bounds(self.file, lvalue) {
+                position = self.position_from(c_bounds::Derivation::Held(lvalue), new);
+            }
+            let position = position.unwrap_or_else(|| self.no_position());
+            self.store_position(class, new, position, self.expr_range(lvalue));
+        }
+        // If `lvalue` is a variable, it is about to lose its old value.
+        if let Some([start, copy]) = self.checks.members.starts.get_mut(&(self.file, lvalue)) {
+            *start = *copy;
+        }
+    }
+
+    /// Whether the position of a pointer matters when `class` receives it.
+    fn records_positions(&self, class: ClassId) -> bool {
+        if self.execution.is_some() {
+            return self.unevaluated_at.is_none();
+        }
+        let candidates = self.checks.members.flows.candidates(class);
+        self.is_evaluated() && candidates.iter().any(|it| it.is_displaced)
+    }
+
+    fn store_position(
+        &mut self,
+        class: ClassId,
+        pointer: ExprId,
+        Position { offset, size }: Position<ExprId>,
+        range: Range,
+    ) {
+        if self.execution.is_some() {
+            let callee = self.import(Executable::STORE_BOUNDS, self.span(range));
+            let args = vec![self.class_number(class), pointer, offset, size];
+            let has_constants = args.iter().all(|&it| self.exprs.is_constant(it));
+            let call = Op::Call { callee, args, result: None };
+            if self.is_evaluated() {
+                self.emit_unchecked(call, range);
+            } else if has_constants {
+                let span = self.span(range);
+                self.inits.push(Init { ops: vec![call], rank: Rank::Explicit, span });
+            }
+            return;
+        }
+        let exprs = &mut self.exprs;
+        let (is_before, is_beyond) =
+            (exprs.outside(offset, 0, i128::MAX), exprs.cmp(CmpOp::Lt, size, offset));
+        let is_outside = exprs.or(is_before, is_beyond);
+        let is_stray = exprs.and(size, is_outside);
+        if exprs.as_truth(is_stray) != Some(false) {
+            let var = self.has_strays(class);
+            let (old, one) = (self.read_variable(var), self.exprs.constant(self.offset_type(), 1));
+            let value = self.exprs.ite(is_stray, one, old);
+            self.emit_unchecked(Op::Assign { var, value }, range);
+        }
+    }
+
+    /// The position of a `pointer` that has been loaded from `class`.
+    pub(super) fn stored_position(
+        &mut self,
+        class: ClassId,
+        pointer: ExprId,
+        range: Range,
+    ) -> Position<ExprId> {
+        let vars = self.position_variables();
+        if self.execution.is_some() {
+            let args = vec![self.class_number(class), pointer];
+            for (name, var) in
+                [(Executable::STORED_OFFSET, vars.offset), (Executable::STORED_SIZE, vars.size)]
+            {
+                let callee = self.import(name, self.span(range));
+                self.emit_unchecked(
+                    Op::Call { callee, args: args.clone(), result: Some(var) },
+                    range,
+                );
+            }
+        } else {
+            self.set_position_unless_null(vars, pointer, range, |lower| {
+                lower.choose_position(class, pointer, range)
+            });
+        }
+        Position { offset: self.read_variable(vars.offset), size: self.read_variable(vars.size) }
+    }
+
+    /// Any position that a `pointer` of `class`, which is not null, may have.
+    fn choose_position(
+        &mut self,
+        class: ClassId,
+        pointer: ExprId,
+        range: Range,
+    ) -> Position<ExprId> {
+        let [object_size, offset] =
+            [Query::Size, Query::Offset].map(|query| self.signed_query(query, pointer, range));
+        let choice = self.choose_derivation(range);
+        let candidates = self.checks.members.flows.candidates(class).to_vec();
+        let (vars, none) = (self.position_variables(), self.no_position());
+        self.set_position(vars, none, range);
+        for (number, &Candidate { origin, is_displaced }) in (1..).zip(&candidates) {
+            let (instance, size) = (self.instance(origin), self.size_of_origin(origin));
+            let [own_object_size, start] =
+                [instance.object_size, instance.offset].map(|it| self.read_variable(it));
+            let distance = self.exprs.binary(BinOp::Sub, offset, start);
+            let mut is_reachable = self.exprs.cmp(CmpOp::Eq, offset, start);
+            if is_displaced {
+                let has_strays = self.has_strays(class);
+                let has_strays = self.read_variable(has_strays);
+                let is_outside = self.exprs.outside(distance, 0, size);
+                let is_inside = self.exprs.not(is_outside);
+                is_reachable = self.exprs.or(is_inside, has_strays);
+            }
+            let [old_offset, old_size] = [vars.offset, vars.size].map(|it| self.read_variable(it));
+            let (offset_type, exprs) = (self.offset_type(), &mut self.exprs);
+            let has_size = exprs.cmp(CmpOp::Eq, object_size, own_object_size);
+            let (is_chosen, fits) =
+                (exprs.equals(choice, number), exprs.and(has_size, is_reachable));
+            let (is_derived, size) =
+                (exprs.and(is_chosen, fits), exprs.constant(offset_type, size));
+            let position = Position {
+                offset: match (is_displaced, candidates.len()) {
+                    (false, _) => old_offset,
+                    // Without a choice, an analysis keeps the relation between the pointer and its position.
+                    (true, 1) => distance,
+                    (true, _) => exprs.ite(is_derived, distance, old_offset),
+                },
+                size: exprs.ite(is_derived, size, old_size),
+            };
+            self.set_position(vars, position, range);
+        }
+        Position { offset: self.read_variable(vars.offset), size: self.read_variable(vars.size) }
+    }
+
+    fn size_of_origin(&self, origin: OriginId) -> i128 {
+        self.checks.members.flows.origins()[origin.0].size.into()
+    }
+
+    fn class_number(&mut self, class: ClassId) -> ExprId {
+        self.exprs.constant(self.machine.size_type(), class.0 as i128)
+    }
+
+    fn choose_derivation(&mut self, range: Range) -> ExprId {
+        let var = self.temporary(IntTy::INT);
+        self.vars[var.index()].ghost = true;
+        self.emit_unchecked(Op::Havoc { var, origin: HavocOrigin::Derivation }, range);
+        self.read_variable(var)
+    }
+
+    fn signed_query(&mut self, query: Query, pointer: ExprId, range: Range) -> ExprId {
+        let value = self.query(query, pointer, range);
+        self.exprs.cast(value, self.offset_type())
+    }
+
+    /// The ghost variables of `origin`. They start with an object that is just the structure, which most objects are.
+    fn instance(&mut self, origin: OriginId) -> Instance {
+        if let Some(&instance) = self.checks.members.stored.instances.get(&origin) {
+            return instance;
+        }
+        let data = self.checks.members.flows.origins()[origin.0].clone();
+        let vars @ [object_size, offset] = ["object", "offset"].map(|what| {
+            self.ghost(&format!("({what} of {})", data.name), self.offset_type(), Scope::Global)
+        });
+        self.initialise_ghosts(vars, [data.structure_size.into(), data.offset.into()], (0, 0));
+        let instance = Instance { object_size, offset };
+        self.checks.members.stored.instances.insert(origin, instance);
+        instance
+    }
+
+    fn has_strays(&mut self, class: ClassId) -> VarId {
+        if let Some(&var) = self.checks.members.stored.has_strays.get(&class) {
+            return var;
+        }
+        let var = self.ghost("(has strays)", self.offset_type(), Scope::Global);
+        self.initialise_ghosts([var], [0], (0, 0));
+        self.checks.members.stored.has_strays.insert(class, var);
+        var
+    }
+
+    /// Gives `values` to the global ghost variables `vars` before the program starts. A later call overrides an earlier one.
+    fn initialise_ghosts<const N: usize>(
+        &mut self,
+        vars: [VarId; N],
+        values: [i128; N],
+        range: Range,
+    ) {
+        let ops = Vec::from_iter(vars.into_iter().zip(values).map(|(var, value)| Op::Assign {
+            var,
+            value: self.exprs.constant(self.offset_type(), value),
+        }));
+        // Initialisers run in the order of their spans, and otherwise in that of this list.
+        let span = cfa::Span { file: 0, ..self.span(range) };
+        self.inits.push(Init { ops, rank: Rank::Explicit, span });
+    }
+}
