@@ -32,10 +32,10 @@ const REPETITION_STEPS: Steps = Steps::giga(60);
 /// expected to end. That pass proves half of the lines of a large program, but nothing before its end.
 const STEPS_PER_EDGE: Steps = Steps::new(350_000);
 /// The first fixpoint of most programs of a few thousand lines ends within this head start. It takes 8
-/// to 20 times the steps of the floor. In a smaller program the order of the passes does not matter, and
+/// to 25 times the steps of the floor. In a smaller program the order of the passes does not matter, and
 /// in a larger one the head start would not suffice.
 const HEAD_START: HeadStart =
-    HeadStart { floor_steps: Steps::mega(12)..Steps::mega(230), steps: Steps::mega(2400) };
+    HeadStart { floor_steps: Steps::mega(12)..Steps::mega(230), steps: Steps::mega(3600) };
 /// A search of a large program is expected to prove no more checks than this.
 const FEW_CHECKS: usize = 16;
 /// With more open checks than this, no refinement is expected to complete the proof.
