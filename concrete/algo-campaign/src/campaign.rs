@@ -52,6 +52,9 @@ use crate::{Plan, Transcript, fields};
 /// The instruction limit for running a sample, or any other test case that is not a mutant.
 const SAMPLE_WORK: u64 = 10_000_000_000;
 const FIRST_WORK: u64 = 100_000_000;
+/// How often the run without input may read at the end of a file, and how often a mutant may if that run was cut off.
+const FIRST_READS_AT_END: u32 = 20_000;
+const MUTANT_READS_AT_END: u32 = 8;
 /// A mutant may execute this many times the instructions of its seed, plus a fixed allowance and an
 /// allowance per byte.
 const MUTANT_FACTOR: u64 = 4;
@@ -166,6 +169,8 @@ pub struct Campaign {
     /// The program with all guards. `focused` omits the guards of proved checks.
     complete: Process,
     focused: Process,
+    /// Whether the program reads forever if its input is empty. It is then likely to do so at the end of most mutants.
+    spins_without_input: bool,
     corpus: Corpus,
     /// The test cases of an earlier campaign that have not been run yet.
     earlier_corpus: VecDeque<TestCase>,
@@ -335,6 +340,7 @@ impl Campaign {
             to_replay: Vec::new(),
             partial_matches: Vec::new(),
             focused,
+            spins_without_input: false,
             corpus: Corpus::new(complete.machine().counts().len()),
             earlier_corpus: VecDeque::new(),
             split_samples: Vec::new(),
@@ -821,6 +827,7 @@ impl Campaign {
         steps::charge(INSTRUCTION_COST, case.size().min(MAX_CHARGED_BYTES) / 4);
         let values = self.choosing.as_ref().map(|choosing| Rc::clone(&choosing.values));
         self.focused.set_generator(values.clone().map(|values| values as _));
+        self.focused.limit_reads_at_end(self.spins_without_input.then_some(MUTANT_READS_AT_END));
         let ending = match observer {
             Some(observer) => run_traced(&mut self.focused, &case, observer, max_work),
             None => run(&mut self.focused, &case, max_work),
@@ -831,10 +838,13 @@ impl Campaign {
         self.runs += 1;
         let is_regression = self.is_regression_of_inherited_failure(&case);
         let machine = self.focused.machine();
+        let work_before_spinning =
+            self.focused.work_before_spinning(&ending).filter(|_| self.spins_without_input);
         // The first valid input may take far longer than its seed, which the program has rejected.
         if matches!(ending, Ending::Exhausted(Resource::Work, _))
             && max_work < FIRST_WORK
             && !has_choices
+            && work_before_spinning.is_none()
             && self.retry_steps * RETRY_SHARE < self.steps
             && self.guidance.has_new_block(machine.counts())
         {
@@ -850,6 +860,9 @@ impl Campaign {
             _ if case.failure.is_some() => {
                 self.guidance.cover(machine.counts());
                 false
+            }
+            Ending::Exhausted(..) if let Some(work) = work_before_spinning => {
+                self.corpus.observe(machine.counts(), cost(work, size)) > Novelty::None
             }
             Ending::Failed | Ending::Exhausted(..) if !has_choices => false,
             // Tasks never end, so the counts of a long run only show its length.
@@ -869,7 +882,7 @@ impl Campaign {
             *self.obstacles.entry((what, span)).or_default() += 1;
         }
         if is_interesting {
-            let work = self.focused.work_from_start();
+            let work = work_before_spinning.unwrap_or(self.focused.work_from_start());
             // All guards take more work. The modelled world has only those that are needed.
             let max_work = if self.is_modelled { work } else { 3 * work + MUTANT_WORK };
             if let Some((start, calls)) = self.focused.long_start() {
@@ -917,11 +930,18 @@ impl Campaign {
         let has_working_directory = matches!(origin, Origin::Sample(_) | Origin::SplitSample);
         let real_files = self.read_entry.map(|read| RealFiles { read, has_working_directory });
         let watch = Stopwatch::start();
+        self.complete.limit_reads_at_end(match origin {
+            Origin::Start => Some(FIRST_READS_AT_END),
+            // The run must have the same counts as that of the mutant.
+            Origin::Mutant { .. } => self.spins_without_input.then_some(MUTANT_READS_AT_END),
+            _ => None,
+        });
         let ending = if let Origin::Sample(_) | Origin::Recorded = origin {
             self.complete.run_sample(&case, max_work, real_files)
         } else {
             self.complete.run_with_real_files(&case, max_work, real_files).0
         };
+        self.complete.limit_reads_at_end(None);
         let case = self.complete.completed_case();
         charge(&self.complete, &case, watch);
         self.runs += 1;
@@ -947,12 +967,19 @@ impl Campaign {
             self.redundant_steps += watch.elapsed() * u32::from(is_redundant);
         }
         let is_cut_off = has_choices && matches!(ending, Ending::Exhausted(Resource::Work, _));
-        let ends_well = has_choices || !matches!(ending, Ending::Failed | Ending::Exhausted(..));
+        let work_before_spinning = self.complete.work_before_spinning(&ending);
+        if origin == Origin::Start {
+            self.spins_without_input = work_before_spinning.is_some();
+        }
+        let ends_well = has_choices
+            || work_before_spinning.is_some()
+            || !matches!(ending, Ending::Failed | Ending::Exhausted(..));
         if let Origin::Sample(_) = origin {
             self.samples
                 .push(SampleRun { ending: ending.clone(), output: observations.output[..].into() });
         }
-        let (failures, work) = (machine.failures().to_vec(), self.complete.work_from_start());
+        let failures = machine.failures().to_vec();
+        let work = work_before_spinning.unwrap_or(self.complete.work_from_start());
         if !case.is_disturbed()
             && !is_redundant
             && (ends_well || is_sample || origin == Origin::Start)

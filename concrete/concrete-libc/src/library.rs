@@ -259,6 +259,8 @@ pub(crate) struct Libc {
     pub(crate) task: Task,
     /// Whether the run would be repeated with a terminal, so that it need not go on without one.
     pub(crate) may_change_surroundings: bool,
+    /// The number of reads at the end of a file after which the run is cut off.
+    pub(crate) max_reads_at_end: Option<u32>,
     pub(crate) threads: Vec<threads::Thread>,
     pub(crate) limits: limits::Limits,
     pub(crate) catalogues: catalogues::Catalogues,

@@ -49,10 +49,17 @@ pub struct Observations {
     pub sockets: usize,
     /// The number of other programs that have been started.
     pub started_programs: usize,
+    /// How many reads of streams have met the end of their file.
+    pub(crate) reads_at_end: u32,
+    /// The work of the machine when `reads_at_end` reached [`SPINNING_READS`].
+    pub(crate) work_before_spinning: Option<u64>,
     pub(crate) terminal: Demand,
     /// Whether the process has looked at its user, or has tried what only root may do.
     pub(crate) asks_for_root: bool,
 }
+
+/// A run that does not end, and has met the end of a file so often, is taken to wait for more input in a loop.
+pub(crate) const SPINNING_READS: u32 = 8;
 
 /// How much a run without a terminal has wanted one.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Default)]

@@ -111,6 +111,7 @@ pub struct Process {
     /// the test case of that run.
     paused: Option<Paused>,
     is_observed: bool,
+    max_reads_at_end: Option<u32>,
     generator: Option<Rc<RefCell<dyn Generator>>>,
     /// The number of instructions that the latest run skipped by starting from a snapshot.
     skipped_work: u64,
@@ -148,6 +149,7 @@ impl Process {
             initial,
             paused: None,
             is_observed: false,
+            max_reads_at_end: None,
             generator: None,
             skipped_work: 0,
         })
@@ -171,6 +173,19 @@ impl Process {
     /// The work of the latest run, in instructions, as if it had not started from a snapshot.
     pub fn work_from_start(&self) -> u64 {
         self.machine.work() - self.initial_work
+    }
+
+    /// If the latest run, which had this `ending`, has used up its work in a loop that reads at the end of its input, as
+    /// a menu does that ignores the result of `scanf`: its [work](Self::work_from_start) up to the first rounds of that loop.
+    pub fn work_before_spinning(&self, ending: &Ending) -> Option<u64> {
+        let is_cut_off = matches!(ending, Ending::Exhausted(Resource::Work, _));
+        let work = self.libc.observations.work_before_spinning.filter(|_| is_cut_off)?;
+        Some(work.saturating_sub(self.initial_work))
+    }
+
+    /// Lets the following runs exhaust their work once they have read `limit` times at the end of a file.
+    pub fn limit_reads_at_end(&mut self, limit: Option<u32>) {
+        self.max_reads_at_end = limit;
     }
 
     /// Decides whether the following runs fill all of their [`Observations`], which makes them slower.
@@ -328,6 +343,7 @@ impl Process {
     /// Prepares a run from the state that has just been restored.
     fn begin_run(&mut self, max_work: u64) {
         self.libc.choices.generator.clone_from(&self.generator);
+        self.libc.max_reads_at_end = self.max_reads_at_end;
         self.skipped_work = self.machine.work();
         self.machine.limit_work(self.skipped_work.saturating_add(max_work));
     }

@@ -4,7 +4,7 @@
 pub(crate) mod memory;
 
 use cfa::Fault;
-use cfa_vm::{Address, Contents, Event, Kind, Stop};
+use cfa_vm::{Address, Contents, Event, Kind, Resource, Stop};
 use libc::{EBADF, EINVAL, EIO, EMFILE, ENOMEM, ENOSPC};
 
 use crate::call::{Call, Errno, Error, MINUS_ONE, Outcome, error, unsupported};
@@ -386,6 +386,14 @@ impl Call<'_> {
         let descriptor = self.stream(address)?.descriptor;
         if let Some(special) = self.libc.special(descriptor) {
             self.libc.kernel.pass_end(special);
+        }
+        let observations = &mut self.libc.observations;
+        observations.reads_at_end = observations.reads_at_end.saturating_add(1);
+        if observations.reads_at_end == crate::observations::SPINNING_READS {
+            observations.work_before_spinning = Some(self.machine.work());
+        }
+        if Some(observations.reads_at_end) == self.libc.max_reads_at_end {
+            return Err(Stop::Exhausted(Resource::Work).into());
         }
         let has_failed = std::mem::take(&mut self.libc.task.attempt.is_cut_short);
         self.set_indicator(address, if has_failed { ERROR_INDICATOR } else { END_INDICATOR })
