@@ -34,6 +34,8 @@ pub enum Role {
     VariantNumber,
     /// The size in bytes of the member array that bounds a pointer, or 0 if only its object does.
     MemberSize,
+    /// What a proof knows about the member arrays into which stored pointers may lead.
+    StoredBounds,
 }
 
 /// What a function is for.

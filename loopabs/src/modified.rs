@@ -65,6 +65,10 @@ impl Site<'_> {
     pub(crate) fn outlives_iteration(&self, id: VarId) -> bool {
         let var = self.program.var(id);
         match var.scope {
+            // Emitted C cannot name such a ghost variable, and gets its own when it is verified.
+            Scope::Global if var.role == cfa::Role::StoredBounds => {
+                self.facts.purpose != crate::Purpose::Emission
+            }
             Scope::Global => !self.program.loop_sites.return_slots.contains(&id),
             Scope::Local(func) => {
                 func == self.statement.func

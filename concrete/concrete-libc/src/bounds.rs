@@ -16,7 +16,8 @@ struct Position {
 
 /// The positions of the pointers that the program has stored, by the class of the destination and the pointer.
 ///
-/// An entry does not depend on where the pointer is, so it also serves the copies that `memcpy` or `qsort` make.
+/// An entry does not depend on where the pointer is, so it also serves a copy of a structure. It outlives its object,
+/// but each later store of the same address to the class is recorded too.
 #[derive(Clone, Default)]
 pub(crate) struct StoredBounds(FxHashMap<(u64, Address), Position>);
 
@@ -56,6 +57,12 @@ pub(crate) const FUNCTIONS: &[Definition] = &[
     function(Executable::STORED_SIZE, |call| {
         let [class, pointer] = call.arguments();
         Ok(call.libc.stored_bounds.position(class, pointer).size)
+    })
+    .repeatable(),
+    function(Executable::FORGET_BOUNDS, |call| {
+        let [class, pointer] = call.arguments();
+        call.libc.stored_bounds.0.remove(&(class, pointer));
+        Ok(0)
     })
     .repeatable(),
 ];

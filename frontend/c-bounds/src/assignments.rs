@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The operations that move pointers between holders: assignments, initialisers, arguments and results.
 
+use c_sema::UnitModel;
 use c_sema::initialisers::{self, Step};
 use c_sema::model::DeclarationKind;
 use c_sema::types::Type;
@@ -43,6 +44,8 @@ pub(crate) struct Assignments<'a> {
     pub(crate) aliases: Vec<[Holder<'a>; 2]>,
     /// The parameters of the functions that are called through pointers, each with the holder of its arguments.
     pub(crate) indirect_parameters: Vec<(Variable, Holder<'a>)>,
+    /// The holders to which the library may store pointers.
+    pub(crate) written_by_library: Vec<Holder<'a>>,
     /// The automatic variables that may change without an assignment that names them, or that leave their members.
     irregular: FxHashSet<Variable>,
 }
@@ -63,6 +66,9 @@ impl<'a> Assignments<'a> {
                 found.add_expression(program, file, ExprRef(index as u32));
             }
             found.add_functions(program, file);
+        }
+        if let Some(&unit) = program.units.first() {
+            found.add_unions(unit);
         }
         found
     }
@@ -148,7 +154,13 @@ impl<'a> Assignments<'a> {
             Expr::Call(callee, ref args) => self.add_arguments(program, file, callee, args),
             Expr::Compound(_, initialiser) => {
                 let object = (Holder::of(Site::Literal), &unit.type_of(at));
-                self.add_initialiser(program, file, object, initialiser, false);
+                let start = unit.ast().expr_range(at).0;
+                let is_in_function = unit.ast().items.iter().any(|item| {
+                    matches!(item, Item::Function { range, .. } if (range.0..range.1).contains(&start))
+                });
+                let is_static =
+                    !is_in_function || unit.ast().static_literals.contains(&initialiser);
+                self.add_initialiser(program, file, object, initialiser, is_static);
             }
             Expr::Cond(condition, yes, no) => {
                 let arms = [yes.unwrap_or(condition), no];
@@ -207,11 +219,48 @@ impl<'a> Assignments<'a> {
                 Callee::Indirect => {
                     let ty = declared.get(position).cloned();
                     let ty = ty.unwrap_or_else(|| unit.type_of(value).decayed());
-                    (Holder::of(Site::IndirectArgument(position)), ty)
+                    (Holder::of_argument(position, &ty), ty)
                 }
-                Callee::Library => return,
+                Callee::Library => return self.add_library_call(program, file, args, &declared),
             };
             self.add(program, Assignment { target, file, value, ty, is_static: false });
+        }
+    }
+
+    /// Adds what a function of the library, which has the `declared` parameters, may do with the pointers to which its
+    /// `args` lead. It stores its own through a typed parameter, as `strtol` does. It copies those that it gets as plain memory,
+    /// as `memcpy` does, and passes their addresses to a comparator, as `qsort` does.
+    fn add_library_call(
+        &mut self,
+        program: &Program<'_, 'a>,
+        file: usize,
+        args: &[ExprRef],
+        declared: &[Type],
+    ) {
+        let (unit, untyped) = (program.units[file], Type::Pointer(Type::Void.into()));
+        let mut copied = Vec::new();
+        for (position, &arg) in args.iter().enumerate() {
+            let Some(target) = program.target(file, arg) else { continue };
+            if declared.get(position) != Some(&untyped) {
+                self.written_by_library.push(target);
+            } else if unit.type_of(arg) != untyped || !copied.is_empty() {
+                copied.push(target);
+            }
+        }
+        let is_function = |ty: &Type| matches!(ty, Type::Pointer(_)) && !is_data_pointer(ty);
+        if !copied.is_empty() && declared.iter().any(is_function) {
+            copied.extend([0, 1].map(|position| Holder::of_argument(position, &untyped).pointee()));
+        }
+        self.aliases.extend(copied.windows(2).map(|pair| [pair[0], pair[1]]));
+    }
+
+    /// Unites the pointers that are members of one union. `unit` is any unit, since all have the same table of records.
+    fn add_unions(&mut self, unit: UnitModel<'a>) {
+        for record in unit.records().iter().filter(|record| record.union) {
+            let pointers = record.members.iter().flatten().filter(|it| is_data_pointer(&it.ty));
+            let names = pointers.filter_map(|member| member.name.as_deref());
+            let holders = Vec::from_iter(names.map(|name| Holder::of(Site::Member(name))));
+            self.aliases.extend(holders.windows(2).map(|pair| [pair[0], pair[1]]));
         }
     }
 
@@ -257,7 +306,7 @@ impl<'a> Assignments<'a> {
         position: usize,
     ) {
         let ty = &program.units[parameter.0].declaration(parameter.1).ty;
-        let arguments = Holder::of(Site::IndirectArgument(position));
+        let arguments = Holder::of_argument(position, ty);
         if may_lead_to_pointers(ty) {
             self.aliases.push([program.declared(parameter).pointee(), arguments.pointee()]);
         }

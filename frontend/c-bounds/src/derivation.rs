@@ -10,7 +10,7 @@ use c_sema::layout::{find_member, size_align};
 use c_sema::model::DeclarationKind;
 use c_sema::types::Type;
 use c_spec::Fact;
-use c_syntax::ast::{Binary, Expr, ExprRef, Unary};
+use c_syntax::ast::{Binary, Expr, ExprRef, Stmt, Unary};
 
 /// What a pointer is computed from by additions and conversions.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
@@ -35,6 +35,14 @@ pub fn derivation(unit: UnitModel<'_>, pointer: ExprRef) -> Option<Derivation> {
     match *ast.expr(pointer) {
         Expr::Call(..) if let Some(start) = searched_pointer(unit, pointer) => {
             derivation(unit, start)
+        }
+        Expr::Unary(Unary::AddrOf, lvalue)
+            if let Expr::Unary(Unary::Deref, operand) = *ast.expr(lvalue) =>
+        {
+            derivation(unit, operand)
+        }
+        Expr::Block(ref statements) if let Stmt::Expr(last) = *ast.stmt(*statements.last()?) => {
+            derivation(unit, last)
         }
         Expr::Ident(_)
         | Expr::Member { .. }
@@ -65,7 +73,8 @@ pub fn derivation(unit: UnitModel<'_>, pointer: ExprRef) -> Option<Derivation> {
         Expr::Index(array, index) if matches!(unit.type_of(pointer), Type::Array(..)) => {
             of_sum(array, index)
         }
-        Expr::Cond(condition, Some(yes), no) => {
+        Expr::Cond(condition, yes, no) => {
+            let yes = yes.unwrap_or(condition);
             let is_derived = derivation(unit, yes).or_else(|| derivation(unit, no)).is_some();
             is_derived.then_some(Derivation::Choice { condition, arms: [yes, no] })
         }
@@ -93,14 +102,15 @@ pub fn converted_derivation(
     (!matches!(**target, Type::Record(_)) || is_same()).then_some(derivation)
 }
 
-/// If `at` is a search such as `strchr(text, ':')`, possibly with a cast: the pointer from which it starts. The
-/// result of the search may be null.
+/// If `at` is a call of the library that returns a pointer into one of its arguments, such as `strchr(text, ':')`
+/// or `strcpy(to, from)`, possibly with a cast: that argument. The result may be null.
 pub fn searched_pointer(unit: UnitModel<'_>, at: ExprRef) -> Option<ExprRef> {
     match *unit.ast().expr(unit.chosen(at)) {
         Expr::Cast(_, operand) | Expr::Assign(None, _, operand) => searched_pointer(unit, operand),
         Expr::Call(callee, ref args) if let Expr::Ident(name) = *unit.ast().expr(callee) => {
             let is_function = unit.referent(callee)?.kind == DeclarationKind::Function;
-            args.first().copied().filter(|_| is_function && Fact::SearchesString.holds_for(name))
+            let is_derived = is_function && Fact::ReturnsIntoFirstArgument.holds_for(name);
+            args.first().copied().filter(|_| is_derived)
         }
         _ => None,
     }
@@ -126,7 +136,7 @@ pub(crate) fn keeps_address(unit: UnitModel<'_>, value: ExprRef) -> bool {
     let value = unit.chosen(value);
     match *unit.ast().expr(value) {
         Expr::Cast(_, operand) | Expr::Assign(None, operand, _) => keeps_address(unit, operand),
-        Expr::Cond(_, Some(yes), no) => [yes, no]
+        Expr::Cond(condition, yes, no) => [yes.unwrap_or(condition), no]
             .into_iter()
             .all(|it| derivation(unit, it).is_none() || keeps_address(unit, it)),
         _ => matches!(

@@ -89,6 +89,8 @@ pub struct Flows {
     increments: FxHashSet<Expression>,
     /// The class from which each bounded parameter of an indirectly called function gets its value.
     indirect_parameters: FxHashMap<Variable, ClassId>,
+    /// The classes that may also get pointers from the library.
+    written_by_library: FxHashSet<ClassId>,
     stepped: FxHashSet<Variable>,
     displaced: FxHashSet<Expression>,
     escaping: FxHashMap<Expression, OriginId>,
@@ -128,6 +130,11 @@ impl Flows {
     /// The member arrays that may bound the pointers of `class`.
     pub fn candidates(&self, class: ClassId) -> &[Candidate] {
         &self.candidates[&Vertex::Class(class)]
+    }
+
+    /// Whether only the assignments of the program put pointers into `class`, so that a run can record all their bounds.
+    pub fn is_closed(&self, class: ClassId) -> bool {
+        !self.written_by_library.contains(&class)
     }
 
     /// The bounded variables of the unit `file`.
@@ -224,7 +231,7 @@ struct Graph<'g, 'a> {
 }
 
 impl<'g, 'a> Graph<'g, 'a> {
-    /// A graph without edges, whose classes unite all holders that may be the same memory.
+    /// A graph without edges, whose classes unite the holders that are aliases.
     fn new(program: &'g Program<'g, 'a>, assignments: &'g Assignments<'a>) -> Self {
         let mut graph = Graph {
             program,
@@ -370,9 +377,19 @@ impl<'g, 'a> Graph<'g, 'a> {
         }
         let increments = all.increments.iter().filter(|it| !it.leaves_member);
         self.result.increments.extend(increments.map(|it| (it.file, it.lvalue)));
+        let mut written_by_library = all.written_by_library.clone();
         for &(parameter, arguments) in &all.indirect_parameters {
             if let Some(Vertex::Class(class)) = self.bounded(arguments) {
                 self.result.indirect_parameters.insert(parameter, class);
+            }
+            // The library may call the function, and the argument then stays in the class.
+            if all.plain_variable(program, program.declared(parameter)).is_none() {
+                written_by_library.push(arguments);
+            }
+        }
+        for holder in written_by_library {
+            if let Some(Vertex::Class(class)) = self.bounded(holder) {
+                self.result.written_by_library.insert(class);
             }
         }
         self.find_escaping_members();

@@ -3,7 +3,8 @@
 //!
 //! All members of one name are one holder, and so are all elements of an array. What a pointer to pointers leads
 //! to is a holder too, which is later united with the holders whose addresses that pointer gets
-//! (Steensgaard, 1996).
+//! (Steensgaard, 1996). So are the members of a union. Memory that is accessed through
+//! a pointer to another type is not.
 
 use c_sema::UnitModel;
 use c_sema::layout::size_align;
@@ -33,8 +34,8 @@ pub(crate) enum Site<'a> {
     Result(SymbolKey<'a>),
     /// The results of all other functions.
     IndirectResult,
-    /// The arguments at this position of those other functions.
-    IndirectArgument(usize),
+    /// The arguments of those other functions that have one position and point to one kind of type.
+    IndirectArgument { position: usize, is_untyped: bool },
 }
 
 /// A site, or the pointers to which the pointers of that site lead.
@@ -45,6 +46,12 @@ pub(crate) struct Holder<'a> {
 }
 
 impl<'a> Holder<'a> {
+    /// The holder of the arguments of type `ty` at a `position` of the functions that are called through pointers.
+    pub(crate) fn of_argument(position: usize, ty: &Type) -> Self {
+        let is_untyped = matches!(ty, Type::Pointer(target) if **target == Type::Void);
+        Holder::of(Site::IndirectArgument { position, is_untyped })
+    }
+
     pub(crate) fn of(site: Site<'a>) -> Self {
         Holder { site, is_pointee: false }
     }
@@ -172,6 +179,12 @@ impl<'p, 'a> Program<'p, 'a> {
             Expr::Comma(ref parts) => self.target(file, *parts.last()?),
             Expr::Binary(Binary::Add | Binary::Sub, left, right) => {
                 self.target(file, pointer_operand(unit, left, right))
+            }
+            // The result of `realloc` leads to the pointers of its argument.
+            Expr::Call(callee, ref args)
+                if matches!(self.callee(file, callee), Callee::Library) =>
+            {
+                args.iter().find_map(|&arg| self.target(file, arg))
             }
             // The targets of the two arms are united.
             Expr::Cond(condition, yes, no) => {

@@ -5,7 +5,7 @@
 
 use c_expand::Val;
 use c_sema::types::Type;
-use c_spec::{Clause, Entry, Extent, Operand, Parameter, Place};
+use c_spec::{Clause, Entry, Extent, Fact, Operand, Parameter, Place};
 use c_syntax::ast::{Ast, Binary, Expr, ExprRef, Unary};
 use cfa::{CmpOp, ExprId, Fault, Operands, plain_name};
 
@@ -56,7 +56,11 @@ pub(crate) fn check_terminators(
         {
             let check = |out: &mut _| {
                 let length = check_string(out, *text, 8, None);
-                check_terminator(out, room, length);
+                if Fact::MayStopWithinString.holds_for(&entry.names[0]) {
+                    doubt_terminator(out, call, room, length);
+                } else {
+                    check_terminator(out, room, length);
+                }
             };
             if pointer.may_be_null {
                 out.when(*text, check);
@@ -71,6 +75,21 @@ pub(crate) fn check_terminators(
 pub(crate) fn check_terminator(out: &mut impl Caller, room: ExprId, length: ExprId) {
     let cond = out.exprs().cmp(CmpOp::Le, room, length);
     out.guard(Fault::OutOfBoundsRead, cond, Operands::Index { index: room, length: room });
+}
+
+/// Leaves the check of the terminator open unless it holds. Headers of archives have numbers that end with a space, and
+/// programs customarily pass such a member to `strtol`.
+fn doubt_terminator(out: &mut impl Caller, call: &Call<'_>, room: ExprId, length: ExprId) {
+    let is_beyond = out.exprs().cmp(CmpOp::Le, room, length);
+    out.when(is_beyond, |out| {
+        let what = format!(
+            "how far '{}' reads in a member array without a terminator",
+            plain_name(call.name)
+        );
+        let read = out.unmodelled(&what, &Type::Int(out.machine().size_type()));
+        let read = out.promoted(read);
+        check_terminator(out, room, read);
+    });
 }
 
 /// Checks that a model in C stays within the member array that it writes to, if its preconditions do

@@ -416,7 +416,7 @@ pub fn called_name(name: &str) -> &str {
         "__number_char" => "strtol",
         "__number_wchar_t" => "wcstol",
         "__next_character" => "getchar",
-        "__scan_text" => "scanf",
+        "__scan_text" | "__scan_word" => "scanf",
         "__translate" => "gettext",
         "__any_order_bsearch" => "bsearch",
         _ if name.starts_with(environment::PREFIX) => "getenv",

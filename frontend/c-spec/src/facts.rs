@@ -177,8 +177,10 @@ facts! {
     AcceptsNullIfEmpty,
     /// Prints bytes to the buffer in its first argument.
     PrintsToBuffer,
-    /// Returns null, or a pointer to what it has found in the string that is its first argument. ISO C reserves its name.
-    SearchesString,
+    /// Returns null, or a pointer into the array that is its first argument. ISO C reserves its name.
+    ReturnsIntoFirstArgument,
+    /// May have its result before it comes to the terminator of the strings that are its first two arguments.
+    MayStopWithinString,
     /// Returns an order, of which C specifies only the sign.
     Compares,
     /// Returns an unspecified non-zero value if a character is in a class.

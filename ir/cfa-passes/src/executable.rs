@@ -107,10 +107,19 @@ impl Executable {
     /// The name of an internal library function, which takes a class and a pointer, and returns the recorded size.
     pub const STORED_SIZE: &str = "__cpa_stored_size";
 
+    /// The name of an internal library function, which takes a class and a pointer, and removes their record.
+    pub const FORGET_BOUNDS: &str = "__cpa_forget_bounds";
+
     /// Whether `name` is that of one of these functions. Their calls are no operations of the program.
     pub fn keeps_bounds(name: &str) -> bool {
-        [Self::MEMBER_BOUNDS, Self::STORE_BOUNDS, Self::STORED_OFFSET, Self::STORED_SIZE]
-            .contains(&name)
+        [
+            Self::MEMBER_BOUNDS,
+            Self::STORE_BOUNDS,
+            Self::STORED_OFFSET,
+            Self::STORED_SIZE,
+            Self::FORGET_BOUNDS,
+        ]
+        .contains(&name)
     }
 
     /// Completes a module that the front end has lowered for execution.

@@ -299,7 +299,12 @@ impl<'p> Runner<'p> {
             && !self.module.is_per_thread(var)
             && world.threads.len() > 1
         {
-            return Err(Stop::Unmodelled("a change of the C library's state while threads run"));
+            return Err(Stop::Unmodelled(match self.module.vars[var.index()].role {
+                cfa::Role::StoredBounds => {
+                    "a pointer into a member array that is stored while threads run"
+                }
+                _ => "a change of the C library's state while threads run",
+            }));
         }
         match (&edge.op, edge.op.as_object()) {
             (Op::Unsupported { construct: Construct::Spawn }, _) => Ok((edge.dst, Vec::new())),

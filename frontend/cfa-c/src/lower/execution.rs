@@ -75,7 +75,9 @@ impl<'a> Lower<'a> {
             return Some(self.unsupported_value(format!("the result of '{name}'"), range));
         }
         let mut members = Vec::new();
-        for (&arg, &pointer) in call.args.iter().zip(&args) {
+        // The library's own scan of such a string may go further than the function needs.
+        let strings = if Fact::MayStopWithinString.holds_for(plain_name(name)) { 2 } else { 0 };
+        for (&arg, &pointer) in call.args.iter().zip(&args).skip(strings) {
             members
                 .extend(self.room_in_member(arg, pointer, range).map(|room| vec![pointer, room]));
         }

@@ -233,6 +233,7 @@ impl<'a> Lower<'a> {
         if self.unit().is_implication(cond, no) {
             return self.implication(cond, no, range);
         }
+        self.start_choice(cond, [cond, no]);
         let value = self.value(cond);
         let kept = if value.is_multiword() {
             value
@@ -240,11 +241,14 @@ impl<'a> Lower<'a> {
             let (cond, cond_ty) = self.integer(value, range);
             Val::Int(self.saved_as(cond, &cond_ty, range), cond_ty)
         };
-        let (yes, other) = (self.fresh(), self.fresh());
+        let (start, other) = (self.fresh(), self.fresh());
         let truth = self.condition(kept.clone(), range);
-        self.assume(truth, yes, other, range);
-        self.cur = other;
+        self.assume(truth, start, other, range);
+        self.cur = start;
+        self.note_arm(cond, cond, &kept);
+        let yes = std::mem::replace(&mut self.cur, other);
         let value = self.value(no);
+        self.note_arm(cond, no, &value);
         if kept.is_multiword() || value.is_multiword() {
             return self.join_multiword([(yes, kept), (self.cur, value)], range);
         }

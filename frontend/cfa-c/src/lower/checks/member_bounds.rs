@@ -162,7 +162,7 @@ impl<'a> Lower<'a> {
                 let position = match class.zip(self.bounded_variable(id)) {
                     Some((class, (var, _))) => {
                         let pointer = self.read_variable(var);
-                        self.stored_position(class, pointer, start)
+                        self.position_of_argument(class, pointer, start)
                     }
                     None => self.no_position(),
                 };

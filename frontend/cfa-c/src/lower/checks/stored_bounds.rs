@@ -7,6 +7,7 @@
 //! ```
 //!
 //! A concrete execution records the position of each pointer that a bounded class receives, and looks it up after a load.
+//! It does without bounds for a class to which the library may store.
 //!
 //! A proof needs no such table. For each member array whose address may get into a class, two ghost variables say where
 //! one instance of the array lies: the size of its object, and its offset in that object. Each selection of the member may
@@ -14,6 +15,7 @@
 //! are a [`HavocOrigin::Derivation`], so a proof covers all instances, and no counterexample relies on a false match.
 
 use c_bounds::{Candidate, ClassId, OriginId};
+use c_expand::Emitter;
 use cfa::objects::Query;
 use cfa::{BinOp, CmpOp, ExprId, HavocOrigin, IntTy, Op, Scope, VarId};
 use cfa_passes::Executable;
@@ -56,12 +58,21 @@ impl Lower<'_> {
             }
             return;
         }
-        let replaces = self.choose_derivation(range);
-        for (var, query) in vars.into_iter().zip([Query::Size, Query::Offset]) {
-            let (new, old) = (self.signed_query(query, address, range), self.read_variable(var));
-            let value = self.exprs.ite(replaces, new, old);
-            self.emit_unchecked(Op::Assign { var, value }, range);
-        }
+        let new = [Query::Size, Query::Offset].map(|it| self.signed_query(it, address, range));
+        let old = vars.map(|var| self.read_variable(var));
+        let [size_differs, offset_differs] =
+            [0, 1].map(|at| self.exprs.cmp(CmpOp::Ne, new[at], old[at]));
+        let differs = self.exprs.or(size_differs, offset_differs);
+        // Not all engines can follow a write to a global variable, and most programs need none.
+        let choice = self.choice_variable();
+        let replaces = self.read_variable(choice);
+        self.emitter(range).when(differs, |out| {
+            out.emit_unchecked(Op::Havoc { var: choice, origin: HavocOrigin::Derivation });
+            for at in 0..vars.len() {
+                let value = out.exprs().ite(replaces, new[at], old[at]);
+                out.emit_unchecked(Op::Assign { var: vars[at], value });
+            }
+        });
     }
 
     /// Notes the `value` of the expression `at`, if a bounded class receives it.
@@ -101,11 +112,13 @@ impl Lower<'_> {
 
     /// Whether the position of a pointer matters when `class` receives it.
     fn records_positions(&self, class: ClassId) -> bool {
-        if self.execution.is_some() {
-            return self.unevaluated_at.is_none();
-        }
-        let candidates = self.checks.members.flows.candidates(class);
-        self.is_evaluated() && candidates.iter().any(|it| it.is_displaced)
+        let flows = &self.checks.members.flows;
+        let is_needed = if self.execution.is_some() {
+            flows.is_closed(class)
+        } else {
+            flows.candidates(class).iter().any(|it| it.is_displaced)
+        };
+        is_needed && self.unevaluated_at.is_none()
     }
 
     fn store_position(
@@ -133,12 +146,36 @@ impl Lower<'_> {
             (exprs.outside(offset, 0, i128::MAX), exprs.cmp(CmpOp::Lt, size, offset));
         let is_outside = exprs.or(is_before, is_beyond);
         let is_stray = exprs.and(size, is_outside);
-        if exprs.as_truth(is_stray) != Some(false) {
-            let var = self.has_strays(class);
-            let (old, one) = (self.read_variable(var), self.exprs.constant(self.offset_type(), 1));
-            let value = self.exprs.ite(is_stray, one, old);
-            self.emit_unchecked(Op::Assign { var, value }, range);
+        match (exprs.as_truth(is_stray), self.is_evaluated()) {
+            (Some(false), _) => {}
+            (_, true) => {
+                let (var, value) =
+                    (self.has_strays(class), self.exprs.constant(self.offset_type(), 1));
+                self.emitter(range)
+                    .when(is_stray, |out| out.emit_unchecked(Op::Assign { var, value }));
+            }
+            (_, false) => {
+                let var = self.has_strays(class);
+                self.initialise_ghosts([var], [1], range);
+            }
         }
+    }
+
+    /// The position of the argument `pointer` of a function that is called through pointers, which `class` has received.
+    pub(super) fn position_of_argument(
+        &mut self,
+        class: ClassId,
+        pointer: ExprId,
+        range: Range,
+    ) -> Position<ExprId> {
+        let position = self.stored_position(class, pointer, range);
+        // A later call by the library, which records nothing, must not find the same record.
+        if self.execution.is_some() {
+            let callee = self.import(Executable::FORGET_BOUNDS, self.span(range));
+            let args = vec![self.class_number(class), pointer];
+            self.emit_unchecked(Op::Call { callee, args, result: None }, range);
+        }
+        position
     }
 
     /// The position of a `pointer` that has been loaded from `class`.
@@ -177,7 +214,9 @@ impl Lower<'_> {
     ) -> Position<ExprId> {
         let [object_size, offset] =
             [Query::Size, Query::Offset].map(|query| self.signed_query(query, pointer, range));
-        let choice = self.choose_derivation(range);
+        let var = self.choice_variable();
+        self.emit_unchecked(Op::Havoc { var, origin: HavocOrigin::Derivation }, range);
+        let choice = self.read_variable(var);
         let candidates = self.checks.members.flows.candidates(class).to_vec();
         let (vars, none) = (self.position_variables(), self.no_position());
         self.set_position(vars, none, range);
@@ -223,11 +262,11 @@ impl Lower<'_> {
         self.exprs.constant(self.machine.size_type(), class.0 as i128)
     }
 
-    fn choose_derivation(&mut self, range: Range) -> ExprId {
+    /// A new variable for a [`HavocOrigin::Derivation`].
+    fn choice_variable(&mut self) -> VarId {
         let var = self.temporary(IntTy::INT);
         self.vars[var.index()].ghost = true;
-        self.emit_unchecked(Op::Havoc { var, origin: HavocOrigin::Derivation }, range);
-        self.read_variable(var)
+        var
     }
 
     fn signed_query(&mut self, query: Query, pointer: ExprId, range: Range) -> ExprId {
@@ -241,9 +280,8 @@ impl Lower<'_> {
             return instance;
         }
         let data = self.checks.members.flows.origins()[origin.0].clone();
-        let vars @ [object_size, offset] = ["object", "offset"].map(|what| {
-            self.ghost(&format!("({what} of {})", data.name), self.offset_type(), Scope::Global)
-        });
+        let vars @ [object_size, offset] = ["object", "offset"]
+            .map(|what| self.global_ghost(&format!("({what} of {})", data.name)));
         self.initialise_ghosts(vars, [data.structure_size.into(), data.offset.into()], (0, 0));
         let instance = Instance { object_size, offset };
         self.checks.members.stored.instances.insert(origin, instance);
@@ -254,9 +292,15 @@ impl Lower<'_> {
         if let Some(&var) = self.checks.members.stored.has_strays.get(&class) {
             return var;
         }
-        let var = self.ghost("(has strays)", self.offset_type(), Scope::Global);
+        let var = self.global_ghost("(has strays)");
         self.initialise_ghosts([var], [0], (0, 0));
         self.checks.members.stored.has_strays.insert(class, var);
+        var
+    }
+
+    fn global_ghost(&mut self, name: &str) -> VarId {
+        let var = self.ghost(name, self.offset_type(), Scope::Global);
+        self.vars[var.index()].role = cfa::Role::StoredBounds;
         var
     }
 
