@@ -3,8 +3,9 @@
 //!
 //! An instance holds one formula as clauses and takes all others as assumptions, so nothing is ever
 //! retracted. Callers assert the formula of a block first; its instance, with all learnt clauses, is
-//! thus found again by later scopes. Functional consistency of arrays is added on demand
-//! (Brummayer and Biere, *Lemmas on Demand for the Extensional Theory of Arrays*, 2009).
+//! thus found again by later scopes. Functional consistency of arrays, and the values of reads over
+//! many writes, are added on demand (Brummayer and Biere, *Lemmas on Demand for the Extensional
+//! Theory of Arrays*, 2009).
 
 use std::collections::hash_map::Entry;
 use std::rc::Rc;
@@ -42,6 +43,8 @@ pub(crate) struct Effort {
 }
 
 struct Instance {
+    /// The asserted formula.
+    base: TermId,
     translator: Translator,
     solver: Solver,
     /// The SAT variables after the first query.
@@ -73,6 +76,7 @@ impl Instances {
         let known = self.all.shift_remove(&(base, input_bits));
         let is_new = known.is_none();
         let mut instance = known.unwrap_or_else(|| Instance {
+            base,
             translator: Translator::new(input_bits, self.sums),
             solver: Solver::default(),
             first_size: None,
@@ -116,8 +120,13 @@ impl Instance {
                     Answer::Unknown => break,
                 };
             let conflicting = self.conflicting_cells(&mut model);
-            if conflicting.is_empty() {
+            let roots = [&[self.base], formulas].concat();
+            let definitions = self.translator.missing_definitions(terms, &roots, &mut model);
+            if conflicting.is_empty() && definitions.is_empty() {
                 return Some(Decision::Sat(self.values(terms, &mut model)));
+            }
+            for definition in definitions {
+                self.solver.assert(&self.translator.circuit, definition)?;
             }
             for (a, b) in conflicting {
                 let circuit = &mut self.translator.circuit;

@@ -17,6 +17,9 @@ use crate::translate::Sums;
 const FEW_CONFLICTS: i32 = 1_000;
 /// The widths to which variables are narrowed in the search for a model of a nonlinear formula.
 const NARROW_WIDTHS: [u32; 2] = [3, 8];
+/// A larger formula that is nonlinear only by its quotients skips the layers for nonlinear formulas.
+/// Each of them would encode it anew, which costs more than its dividers do.
+const MAX_QUOTIENT_SIZE: usize = 1_000;
 /// The step limit of a query in linear integer arithmetic.
 const INTEGER_STEPS: Steps = Steps::mega(300);
 
@@ -116,6 +119,11 @@ impl LayeredSolver {
         limits: &Limits,
     ) -> Option<Decision> {
         let conjunction = terms.and_all(formulas);
+        if terms.size(conjunction) > MAX_QUOTIENT_SIZE
+            && !smt_algebra::has_product(terms, conjunction)
+        {
+            return None;
+        }
         if let Some(abstracted) = smt_algebra::all_without_products(terms, formulas) {
             let decision = match self.blast(terms, &abstracted, u64::BITS, effort) {
                 Some(Decision::Sat(values)) => satisfying(terms, &Model::new(values), conjunction),

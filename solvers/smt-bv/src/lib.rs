@@ -15,8 +15,9 @@
 //! | bit-blasting with few conflicts | formulas without floating point | both |
 //! | linear integer arithmetic | formulas without products | both |
 //!
-//!  Formulas with integers, square roots, rounding to integral
-//! values, words above 64 bits or equations between arrays go to Z3.
+//! A large formula with quotients but without products counts as linear. Formulas with integers,
+//! square roots, rounding to integral values, words above 64 bits or equations between arrays go
+//! to Z3.
 //!
 //! ```
 //! use smt::solver::{Limits, Solver};
@@ -38,12 +39,14 @@
 //! | `guessing` | models of floating-point formulas without a solver |
 //! | `instance` | incremental SAT instances, and array lemmas on demand |
 //! | `translate`, `floats` | terms to the words of `sat-circuit` |
+//! | `quotients` | comparisons of quotients with constants, without a divider |
 
 mod floats;
 mod fragment;
 mod guessing;
 mod instance;
 mod layers;
+mod quotients;
 mod translate;
 
 pub use layers::LayeredSolver;

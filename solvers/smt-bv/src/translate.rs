@@ -1,15 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Translates terms to words. A read over a write becomes an if-then-else, and a read of an array
-//! variable a fresh input, which is called a cell.
+//! variable a fresh input, which is called a cell. A read over many writes is *deferred*: an input
+//! stands for it until a model depends on its value.
+
+use std::cell::RefCell;
 
 use rustc_hash::FxHashMap;
-use sat_circuit::{Circuit, Op, Word};
+use sat_circuit::{Circuit, Model, Op, Word};
 use smt::{BvBin, BvCmp, BvUn, Sort, Term, TermId, Terms};
 
 use crate::floats::Floats;
+use crate::quotients::Quotients;
 
 /// A constant factor with this many ones needs a deep multiplier.
 const DENSE_BITS: u32 = 6;
+/// A read is deferred if it adds more words than this to the circuit.
+const MAX_READ_WORDS: usize = 32;
 
 /// The form in which equations between sums are bit-blasted.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -67,13 +73,30 @@ pub(crate) struct Translator {
     /// their operands as translated.
     words: FxHashMap<TermId, Word>,
     reads: FxHashMap<(TermId, Word), Word>,
+    /// The exact word of each deferred read.
+    deferred: FxHashMap<TermId, Word>,
+    quotients: Quotients,
+    /// The number of inputs of the circuit.
+    inputs: u32,
 }
 
 impl Translator {
     /// A translator that restricts variables to `input_bits` bits; with 64 it is exact.
     pub(crate) fn new(input_bits: u32, sums: Sums) -> Self {
-        let (circuit, variables, cells, words, reads) = Default::default();
-        Self { circuit, variables, cells, input_bits, sums, words, reads }
+        let (circuit, variables, cells, words, reads, deferred, quotients) = Default::default();
+        let inputs = 0;
+        Self {
+            circuit,
+            variables,
+            cells,
+            input_bits,
+            sums,
+            words,
+            reads,
+            deferred,
+            quotients,
+            inputs,
+        }
     }
 
     /// The word of a term of [`Fragment::Floats`](crate::fragment::Fragment::Floats).
@@ -85,13 +108,63 @@ impl Translator {
             let is_array = matches!(terms.sort(t), Sort::Array { .. });
             let word = if is_array { Word::FALSE } else { self.operator(terms, t) };
             self.words.insert(t, word);
+            self.quotients.record(terms, t);
         }
         self.words[&root]
     }
 
+    /// The equations that define the deferred reads on which the values of `roots` in `model`
+    /// depend, if the model violates one of them. If there are none, the roots have the same
+    /// values with the exact reads.
+    pub(crate) fn missing_definitions(
+        &mut self,
+        terms: &Terms,
+        roots: &[TermId],
+        model: &mut Model,
+    ) -> Vec<Word> {
+        if self.deferred.is_empty() {
+            return Vec::new();
+        }
+        let mut relevant = self.justification(terms, roots, model);
+        relevant.retain(|t| self.deferred.contains_key(t));
+        let mut value = |word| model.value(&self.circuit, word);
+        if relevant.iter().all(|t| value(self.words[t]) == value(self.deferred[t])) {
+            return Vec::new();
+        }
+        let define = |t| self.circuit.apply(Op::Eq, self.words[&t], self.deferred[&t]);
+        relevant.into_iter().map(define).collect()
+    }
+
+    /// The terms that determine the values of `roots` in `model`. They include only one branch of an
+    /// if-then-else, and one operand of a false conjunction or a true disjunction.
+    fn justification(&self, terms: &Terms, roots: &[TermId], model: &mut Model) -> Vec<TermId> {
+        let model = RefCell::new(model);
+        let holds = |t: TermId| model.borrow_mut().value(&self.circuit, self.words[&t]) == 1;
+        let reasons = |t: TermId, visit: &mut dyn FnMut(TermId)| match *terms.get(t) {
+            Term::Ite(cond, yes, no) => {
+                visit(cond);
+                visit(if holds(cond) { yes } else { no });
+            }
+            Term::And(ref parts) | Term::Or(ref parts) => {
+                let decisive = matches!(terms.get(t), Term::Or(_));
+                match parts.iter().find(|&&part| holds(part) == decisive) {
+                    Some(&part) => visit(part),
+                    None => parts.iter().copied().for_each(visit),
+                }
+            }
+            _ => self.sums.operands(terms, t, visit),
+        };
+        terms.post_order_by(roots, |_| false, reasons)
+    }
+
+    /// The input of a variable or a cell.
     fn input(&mut self, width: u32) -> Word {
-        let number = (self.variables.len() + self.cells.len()) as u32;
-        self.circuit.input(number, width.min(self.input_bits))
+        self.unrestricted_input(width.min(self.input_bits))
+    }
+
+    fn unrestricted_input(&mut self, width: u32) -> Word {
+        self.inputs += 1;
+        self.circuit.input(self.inputs - 1, width)
     }
 
     /// Distributes `extend(x + k) * c` for constants `k` and a dense `c`, so that it shares the
@@ -120,6 +193,9 @@ impl Translator {
     fn operator(&mut self, terms: &Terms, t: TermId) -> Word {
         if let Some(word) = self.distributed(terms, t) {
             return word;
+        }
+        if let Some(bit) = self.quotients.comparison((terms, &self.words), &mut self.circuit, t) {
+            return bit;
         }
         let (circuit, of) = (&mut self.circuit, |operand: &TermId| self.words[operand]);
         match terms.get(t) {
@@ -158,7 +234,17 @@ impl Translator {
             Term::FpUn(op, a) => Floats { circuit }.unary(*op, of(a)),
             Term::FpBin(op, a, b) => Floats { circuit }.binary(*op, of(a), of(b)),
             Term::FpCmp(op, a, b) => Floats { circuit }.compare(*op, of(a), of(b)),
-            Term::Select(array, index) => self.read(terms, *array, self.words[index]),
+            Term::Select(array, index) => {
+                let size = circuit.size();
+                let exact = self.read(terms, *array, self.words[index]);
+                if self.circuit.size() <= size + MAX_READ_WORDS
+                    || self.circuit.value(exact).is_some()
+                {
+                    return exact;
+                }
+                self.deferred.insert(t, exact);
+                self.unrestricted_input(terms.width(t))
+            }
             Term::ConstArray { .. } | Term::Store { .. } => unreachable!("arrays have no word"),
             Term::Int(_)
             | Term::IntAdd(_)

@@ -10,6 +10,7 @@ use smt::testing::reference::{Decoder, Env, VARS, env_value};
 use smt::{BvBin, BvCmp, Sort, TermId, Terms, Value};
 use smt_bv::{LayeredSolver, Sums};
 use smt_z3::{Z3Config, Z3Solver};
+use steps::{Steps, Stopwatch};
 
 fn solver(sums: Sums) -> LayeredSolver {
     LayeredSolver::with_sums(&Z3Config::default(), sums)
@@ -52,6 +53,43 @@ proptest! {
         }
     }
 
+    /// Compares chains of signed divisions and other operations with a constant, for all values of
+    /// their variable.
+    #[test]
+    fn comparisons_of_quotients_are_exact(
+        chains in prop::array::uniform3(prop::collection::vec((0..5usize, -9..9i8), 0..4)),
+        (comparison, is_swapped, constant) in (0..5usize, any::<bool>(), -16..16i128),
+    ) {
+        let mut b = Builder::new(5);
+        let (x, flag, constant) = (b.var("x"), b.bool("flag"), b.k(constant));
+        let [yes, no] = [0, 1].map(|branch| with_constants(&mut b, x, &chains[branch]));
+        let choice = b.terms.ite(flag, yes, no);
+        let value = with_constants(&mut b, choice, &chains[2]);
+        let (left, right) = if is_swapped { (constant, value) } else { (value, constant) };
+        let formula = match [BvCmp::Slt, BvCmp::Sle, BvCmp::Ult, BvCmp::Ule].get(comparison) {
+            Some(&op) => b.terms.bv_cmp(op, left, right),
+            None => b.terms.eq(left, right),
+        };
+        let mut points = Vec::new();
+        for (bits, is_set) in (0..32).flat_map(|bits| [(bits, false), (bits, true)]) {
+            let holds = b.terms.eval(formula, &mut |sym, _| match b.terms.symbol_sort(sym) {
+                Sort::Bool => Value::Bool(is_set),
+                _ => Value::Bv { width: 5, bits },
+            });
+            if holds == Value::Bool(true) {
+                let value = b.terms.bv(5, bits);
+                let literal = if is_set { flag } else { b.terms.not(flag) };
+                let is_value = b.terms.eq(x, value);
+                points.push(b.terms.and(is_value, literal));
+            }
+        }
+        let table = b.terms.or_all(&points);
+        let differs = b.terms.xor(formula, table);
+        let mut solver = solver(Sums::Normalised);
+        let answer = solver.check(&mut b.terms, &[differs], &Limits::none()).truth();
+        prop_assert_eq!(answer, Some(false), "{}", b.terms.display(formula));
+    }
+
     /// Tests on random formulas that models satisfy the query and that Z3 confirms unsatisfiable
     /// cores. Several queries share a solver, so that SAT instances and array lemmas are reused.
     #[test]
@@ -79,6 +117,81 @@ proptest! {
             solver.pop();
         }
     }
+}
+
+/// Applies to `t` operations with constants, each chosen by a number and given with its constant.
+fn with_constants(b: &mut Builder, t: TermId, operations: &[(usize, i8)]) -> TermId {
+    const OPERATORS: [BvBin; 5] = [BvBin::Sdiv, BvBin::Srem, BvBin::Add, BvBin::Mul, BvBin::Sub];
+    operations.iter().fold(t, |t, &(operator, constant)| {
+        let constant = b.k(constant.into());
+        match OPERATORS[operator] {
+            BvBin::Sub => b.sub(constant, t),
+            op => b.terms.bv_bin(op, t, constant),
+        }
+    })
+}
+
+#[test]
+fn many_quotients_are_compared_without_dividers() {
+    let mut b = Builder::new(32);
+    let (x, state) = (b.var("x"), b.var("state"));
+    let mut next = b.k(0);
+    for case in 1..=300 {
+        let [label, summand, divisor] = [case, 1000 * case, 5 + 2 * case].map(|k| b.k(k));
+        let (is_case, sum) = (b.terms.eq(state, label), b.add(x, summand));
+        let quotient = b.terms.bv_bin(BvBin::Sdiv, sum, divisor);
+        next = b.terms.ite(is_case, quotient, next);
+    }
+    let [zero, most, goal] = [0, 1_000_000, 100_000].map(|k| b.k(k));
+    let [is_small, is_large, is_negative] =
+        [(BvCmp::Ule, x, most), (BvCmp::Sle, goal, next), (BvCmp::Slt, next, zero)]
+            .map(|(op, left, right)| b.terms.bv_cmp(op, left, right));
+    let (mut solver, watch) = (solver(Sums::Normalised), Stopwatch::start());
+    assert!(solver.check(&mut b.terms, &[is_small, is_large], &Limits::none()).is_sat());
+    assert!(solver.check(&mut b.terms, &[is_small, is_negative], &Limits::none()).is_unsat());
+    assert!(watch.elapsed() < Steps::mega(300), "{}", watch.elapsed());
+}
+
+/// The terms `a[i]` and `a[j]`, where each `a[k]` below `length` has been set to `k + first`.
+fn reads_over_writes(b: &mut Builder, length: i128) -> [TermId; 2] {
+    let array = b.terms.symbol("a", Sort::Array { index: 32, element: 32 });
+    let (mut array, first) = (b.terms.var(array, 0), b.var("first"));
+    for k in 0..length {
+        let index = b.k(k);
+        let element = b.add(first, index);
+        array = b.terms.store(array, index, element);
+    }
+    ["i", "j"].map(|name| {
+        let index = b.var(name);
+        b.terms.select(array, index)
+    })
+}
+
+#[test]
+fn deferred_reads_have_their_exact_values() {
+    let mut b = Builder::new(32);
+    let [x, y] = reads_over_writes(&mut b, 40);
+    let ([i, j], length) = (["i", "j"].map(|name| b.var(name)), b.k(40));
+    let [i_inside, j_inside] = [i, j].map(|index| b.terms.bv_cmp(BvCmp::Ult, index, length));
+    let (first, differ, equal) = (b.var("first"), b.terms.ne(i, j), b.terms.eq(x, y));
+    let query = [b.terms.eq(first, length), differ, equal, i_inside, j_inside];
+    let mut solver = solver(Sums::Normalised);
+    let CheckResult::Sat(model) = solver.check(&mut b.terms, &query[..4], &Limits::none()) else {
+        panic!("an element that was not written may have any value")
+    };
+    assert!(query[..4].iter().all(|&formula| model.holds(&b.terms, formula) == Some(true)));
+    drop(model);
+    assert!(solver.check(&mut b.terms, &query, &Limits::none()).is_unsat());
+}
+
+#[test]
+fn a_read_that_decides_nothing_is_not_encoded() {
+    let mut b = Builder::new(32);
+    let [x, y] = reads_over_writes(&mut b, 1000);
+    let cycle = [(x, y), (y, x)].map(|(low, high)| b.terms.bv_cmp(BvCmp::Ult, low, high));
+    let (mut solver, watch) = (solver(Sums::Normalised), Stopwatch::start());
+    assert!(solver.check(&mut b.terms, &cycle, &Limits::none()).is_unsat());
+    assert!(watch.elapsed() < Steps::mega(100), "{}", watch.elapsed());
 }
 
 #[test]
