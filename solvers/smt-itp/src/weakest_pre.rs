@@ -73,6 +73,9 @@ impl<'a, 'q> WeakestPre<'a, 'q> {
             if !is_head || outs.is_empty() {
                 continue;
             }
+            if self.limits.interrupted() {
+                return Err("interrupted".to_owned());
+            }
             let mut parts = Vec::with_capacity(outs.len());
             for &first in outs {
                 let mut chain = vec![first];

@@ -167,3 +167,16 @@ fn engines_restore_the_assertion_stack() {
     assert!(matches!(solver.check(&mut ctx.terms, &[zero], &Limits::none()), CheckResult::Sat(_)));
     assert!(matches!(solver.check(&mut ctx.terms, &[one], &Limits::none()), CheckResult::Sat(_)));
 }
+
+#[test]
+fn weakest_preconditions_stop_at_the_limit() {
+    let mut ctx = Ctx::new(Mode::Signed(8));
+    let one = ctx.is("x", 1);
+    let query = ctx.query(&[vec![ctx.assume(one)]]);
+    let path = Path::new(&mut ctx.terms, &query);
+    let mut solver = Z3Solver::new(&Z3Config::default());
+    let limits = Attempt::new(Steps::ZERO).within(&Limits::none());
+    let slice = slice::Slice::uniform(&path, true);
+    let mut backward = weakest_pre::WeakestPre::new(&path, slice, &mut solver, &limits);
+    assert_eq!(backward.sequence(&mut ctx.terms), Err("interrupted".to_owned()));
+}
