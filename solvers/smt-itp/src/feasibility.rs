@@ -48,7 +48,7 @@ pub(crate) fn feasibility(
         }),
     };
     solver.pop();
-    match run.map(|run| run.walk(terms, path, path.len())) {
+    match run.map(|run| run.walk(terms, path)) {
         Err(answer) => answer,
         Ok(Some(witness)) => Feasibility::Feasible(witness),
         Ok(None) => {
@@ -94,18 +94,9 @@ impl ComposedPath {
         formula
     }
 
-    /// The free choices of an execution: initial values and inputs.
-    pub(crate) fn choices(&self, terms: &mut Terms) -> Vec<TermId> {
-        self.symbols
-            .iter()
-            .map(|&sym| terms.var(sym, 0))
-            .chain(self.reads.values().copied())
-            .collect()
-    }
-
     /// Reads the initial values and the inputs of an execution from `model`; `None` if a value
     /// cannot be represented.
-    pub(crate) fn run(&self, terms: &Terms, model: &Model<'_>) -> Option<TestVector> {
+    fn run(&self, terms: &Terms, model: &Model<'_>) -> Option<TestVector> {
         let initial = self.symbols.iter().map(|&sym| Some((sym, model.value(terms, sym, 0)?)));
         let inputs = self.reads.iter().map(|(&at, &input)| Some((at, model.eval(terms, input)?)));
         Some(TestVector {
@@ -116,7 +107,7 @@ impl ComposedPath {
 }
 
 /// The choices that determine an execution.
-pub(crate) struct TestVector {
+struct TestVector {
     initial: Vec<(SymId, Value)>,
     inputs: BTreeMap<(usize, usize), Value>,
 }
@@ -165,9 +156,9 @@ impl Replay<'_> {
 }
 
 impl TestVector {
-    /// Executes the first `blocks` blocks of the path; where several edges can be taken, tries them
-    /// in order.
-    pub(crate) fn walk(&self, terms: &Terms, path: &Path<'_>, blocks: usize) -> Option<Witness> {
+    /// Executes the path; where several edges can be taken, tries them in order.
+    fn walk(&self, terms: &Terms, path: &Path<'_>) -> Option<Witness> {
+        let blocks = path.len();
         let state = self.initial.iter().cloned().collect();
         let mut walk = Replay { terms, state, steps: Vec::new(), undo: Vec::new() };
         // Per step: the block, the source node and the next outgoing edge to try.

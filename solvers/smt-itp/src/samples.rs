@@ -4,16 +4,14 @@
 //! Samples only suggest candidates, which are checked later. Soft constraints steer inputs to small
 //! random values, which makes coincidental equalities rare.
 
+use std::collections::{BTreeMap, BTreeSet};
+
 use rand::{RngExt, SeedableRng};
 use rand_pcg::Pcg32;
-use std::collections::BTreeMap;
-
-use crate::feasibility::ComposedPath;
-use crate::query::Witness;
-use crate::task::Task;
-use smt::path::Stmt;
 use smt::solver::CheckResult;
-use smt::term::{Sort, SymId, TermId, Value};
+use smt::term::{Evaluator, Sort, SymId, TermId, Value};
+
+use crate::task::Task;
 
 /// The number of executions to sample.
 const SAMPLES: usize = 6;
@@ -21,78 +19,84 @@ const SAMPLES: usize = 6;
 /// How often conflicting soft constraints are relaxed.
 const MAX_ITERATIONS: usize = 6;
 
-/// The symbol of the activation literals of soft constraints.
-const SOFT: &str = "soft!";
-
 /// The values of the variables at some point.
 pub(crate) type State = BTreeMap<SymId, Value>;
 
+/// The initial value of a variable, or an input.
+type Instance = (SymId, u32);
+
 /// Some states after the first block of the path.
 pub(crate) fn states_after_first_block(task: &mut Task<'_>) -> Vec<State> {
-    let composed = ComposedPath::new(task.terms, task.path);
-    let runs = runs(task, &composed);
-    runs.iter().map(|run| end_state(task, run)).collect()
-}
-
-/// The state after an execution of the first block.
-fn end_state(task: &Task<'_>, run: &Witness) -> State {
-    let mut state: State = run.initial.iter().cloned().collect();
-    for step in &run.steps {
-        let value = |t: TermId| task.terms.eval(t, &mut |sym, _| state[&sym].clone());
-        let written = match task.path.dag(0).edges[step.edge].stmt {
-            Stmt::Skip | Stmt::Assume(_) => None,
-            Stmt::Assign(sym, t) => Some((sym, value(t))),
-            Stmt::Havoc(sym) => step.input.clone().map(|input| (sym, input)),
-        };
-        state.extend(written);
-    }
-    state
-}
-
-/// A few executions of the first block.
-fn runs(task: &mut Task<'_>, composed: &ComposedPath) -> Vec<Witness> {
-    let choices = composed.choices(task.terms);
+    let Some(formula) = &task.path.formulas[0] else { return Vec::new() };
+    let symbols = task.path.symbols(task.terms);
+    let results = Vec::from_iter(symbols.iter().map(|&sym| formula.value(task.terms, sym)));
+    let constrained = task.terms.symbols(formula.pc);
+    let instances = &constrained | &task.terms.symbols_of_all(&results);
+    let mut evaluator = Evaluator::new(task.terms, &results);
+    let (mut states, mut rng) = (Vec::new(), Pcg32::seed_from_u64(0));
     task.solver.push();
-    task.solver.assert(task.terms, composed.conditions[0]);
-    let mut found = Vec::new();
-    let mut rng = Pcg32::seed_from_u64(0);
-    let guard = task.terms.symbol(SOFT, Sort::Bool);
-    for sample in 0..SAMPLES {
-        let mut soft_literals = Vec::with_capacity(choices.len());
-        for (i, &choice) in choices.iter().enumerate() {
-            let number = rng.random_range(0..64u128) + (i % 16) as u128 + 1;
-            let Some(value) = value(task, choice, number) else { continue };
-            let equal = task.terms.eq(choice, value);
-            let literal =
-                task.terms.var(guard, u32::try_from(sample * choices.len() + i + 1).unwrap_or(0));
-            let soft = task.terms.implies(literal, equal);
-            task.solver.assert(task.terms, soft);
-            soft_literals.push(literal);
+    task.solver.assert(task.terms, formula.pc);
+    for _ in 0..SAMPLES {
+        let wanted = random_values(task, &instances, &mut rng);
+        if let Some(solved) = solve_near(task, &constrained, &wanted) {
+            let terms = &*task.terms;
+            let mut value = |sym, index| {
+                let unconstrained = || terms.as_value(*wanted.get(&(sym, index))?);
+                let value = solved.get(&(sym, index)).cloned().or_else(unconstrained);
+                value.unwrap_or_else(|| terms.default_value(sym))
+            };
+            let values = evaluator.run(terms, &mut value);
+            states.extend(values.map(|values| symbols.iter().copied().zip(values).collect()));
         }
-        for _ in 0..MAX_ITERATIONS {
-            match task.solver.check(task.terms, &soft_literals, &task.attempt) {
-                CheckResult::Sat(model) => {
-                    let run = composed.run(task.terms, &model);
-                    found.extend(run.and_then(|run| run.walk(task.terms, task.path, 1)));
-                    break;
-                }
-                CheckResult::Unsat(core) if core.is_empty() => break,
-                CheckResult::Unsat(core) => {
-                    let mut i = 0;
-                    soft_literals.retain(|_| {
-                        i += 1;
-                        !core.contains(i - 1)
-                    });
-                }
-                CheckResult::Unknown(_) => break,
-            }
-        }
-        if found.is_empty() {
+        if states.is_empty() {
             break;
         }
     }
     task.solver.pop();
-    found
+    states
+}
+
+/// A small random constant for each instance that is a number.
+fn random_values(
+    task: &mut Task<'_>,
+    instances: &BTreeSet<Instance>,
+    rng: &mut Pcg32,
+) -> BTreeMap<Instance, TermId> {
+    let draw = |(position, &(sym, index)): (usize, &Instance)| {
+        let number = rng.random_range(0..64u128) + (position % 16) as u128 + 1;
+        let var = task.terms.var(sym, index);
+        Some(((sym, index), value(task, var, number)?))
+    };
+    instances.iter().enumerate().filter_map(draw).collect()
+}
+
+/// Values of the `constrained` instances that satisfy the solver's assertions, and of which many are
+/// the `wanted` ones.
+fn solve_near(
+    task: &mut Task<'_>,
+    constrained: &BTreeSet<Instance>,
+    wanted: &BTreeMap<Instance, TermId>,
+) -> Option<BTreeMap<Instance, Value>> {
+    let equation = |&(sym, index): &Instance| {
+        let var = task.terms.var(sym, index);
+        Some(task.terms.eq(var, *wanted.get(&(sym, index))?))
+    };
+    let mut soft = Vec::from_iter(constrained.iter().filter_map(equation));
+    for _ in 0..MAX_ITERATIONS {
+        match task.solver.check(task.terms, &soft, &task.attempt) {
+            CheckResult::Sat(model) => {
+                let value =
+                    |&(sym, i): &Instance| Some(((sym, i), model.value(task.terms, sym, i)?));
+                return constrained.iter().map(value).collect();
+            }
+            CheckResult::Unsat(core) if !core.is_empty() => {
+                let kept = (0..soft.len()).filter(|&position| !core.contains(position));
+                soft = kept.map(|position| soft[position]).collect();
+            }
+            CheckResult::Unsat(_) | CheckResult::Unknown(_) => break,
+        }
+    }
+    None
 }
 
 /// The constant `number` in the sort of `var`, truncated or clamped to its range; `None` for

@@ -180,3 +180,22 @@ fn weakest_preconditions_stop_at_the_limit() {
     let mut backward = weakest_pre::WeakestPre::new(&path, slice, &mut solver, &limits);
     assert_eq!(backward.sequence(&mut ctx.terms), Err("interrupted".to_owned()));
 }
+
+#[test]
+fn samples_satisfy_the_first_block_and_vary_elsewhere() {
+    let mut ctx = Ctx::new(Mode::Signed(8));
+    let is_hundred = ctx.is("x", 100);
+    let first = vec![ctx.havoc("x"), ctx.assume(is_hundred), ctx.inc("x", 1), ctx.havoc("y")];
+    let blocks = [first, vec![ctx.inc("z", 1)]];
+    let query = ctx.query(&blocks);
+    let [x, y, z] = ["x", "y", "z"].map(|name| ctx.sym(name));
+    let path = Path::new(&mut ctx.terms, &query);
+    let mut solver = Z3Solver::new(&Z3Config::default());
+    let (hints, config, limits) = (Hints::default(), untimed(), Limits::none());
+    let mut task = Task::new(&mut ctx.terms, &mut solver, &path, &hints, &config, &limits);
+    let states = samples::states_after_first_block(&mut task);
+    assert!(states.iter().all(|state| state[&x].as_signed() == Some(101)));
+    for free in [y, z] {
+        assert!(states.iter().any(|state| state[&free] != states[0][&free]));
+    }
+}
