@@ -82,22 +82,23 @@ impl<'a> HoareChecker<'a> {
         let violated = self.terms.not(after);
         let assumptions = [before, &[violated]].concat();
         // The values of the variables at the end, before the model borrows the solver.
-        let reads: Vec<(SymId, TermId)> = self
+        let (symbols, reads): (Vec<SymId>, Vec<TermId>) = self
             .terms
             .symbols_of_all(probes)
             .into_iter()
             .map(|(sym, _)| (sym, formula.value(self.terms, sym)))
-            .collect();
+            .unzip();
         match self.solver.check(self.terms, &assumptions, self.limits) {
             CheckResult::Unsat(core) => Violation::None(
                 core.indices().iter().copied().filter(|&i| i < before.len()).collect(),
             ),
+            CheckResult::Sat(_) if probes.is_empty() => Violation::Found(Vec::new()),
             CheckResult::Sat(model) => {
                 let terms = &*self.terms;
-                let values = reads.iter().map(|&(sym, t)| Some((sym, model.eval(terms, t)?)));
-                let Some(values) = values.collect::<Option<FxHashMap<_, _>>>() else {
+                let Some(values) = model.values(terms, &reads) else {
                     return Violation::Unknown(Error::Inexpressible.to_string());
                 };
+                let values = FxHashMap::from_iter(symbols.into_iter().zip(values));
                 let value = |t| terms.eval(t, &mut |sym, _| values[&sym].clone());
                 Violation::Found(probes.iter().map(|&t| value(t) == Value::Bool(true)).collect())
             }
