@@ -20,7 +20,7 @@ pub enum EngineKind {
 impl EngineKind {
     /// All engines in their default order. [`EngineKind::Stepwise`] leads on paths without a loop.
     pub(crate) const ALL: [EngineKind; 4] =
-        [EngineKind::Invariants, EngineKind::Ic3, EngineKind::Newton, EngineKind::Stepwise];
+        [EngineKind::Invariants, EngineKind::Ic3, EngineKind::Stepwise, EngineKind::Newton];
 
     /// The name in statistics.
     pub fn name(self) -> &'static str {
