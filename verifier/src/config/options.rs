@@ -269,21 +269,21 @@ options! {
     /// If a program without run-time checks has unsupported accesses, try a proof with `analysis.ignoreMemory` before the analysis itself.
     "analysis.ignoreMemoryFirst" in Proof,
     ignores_memory_first: bool = "true";
-    /// Leave the states that have exactly one successor out of the graph. Has no effect under BAM or beside other domains.
-    "cpa.composite.aggregateBasicBlocks" in Domain("value"),
+    /// Leave the states that have exactly one successor out of the graph. Has no effect under BAM, beside other domains, or if states are merged.
+    "cpa.composite.aggregateBasicBlocks" in ValueRefinement,
     aggregates: bool = "false";
     /// Let the value analysis remember that a variable of unknown value is not zero.
     "cpa.value.trackNonZero" in Domain("value"),
     value_non_zero: bool = "false";
-    /// Where the value analysis continues after a refinement: at the first state of the path that
+    /// Where the analysis continues after a refinement by values: at the first state of the path that
     /// lacks a value, or at the entry of the program. BAM requires PIVOT.
-    "cpa.value.refinement.restartStrategy" in Domain("value"),
+    "cpa.value.refinement.restartStrategy" in ValueRefinement,
     value_restart: cpa_value::Restart = "PIVOT";
     /// Track the lvalues of all infeasible prefixes of a path that need no loop counter, and not only those of the cheapest.
-    "cpa.value.refinement.useAllPrefixes" in Domain("value"),
+    "cpa.value.refinement.useAllPrefixes" in ValueRefinement,
     value_all_prefixes: bool = "false";
     /// Whether CEGAR searches on for a violation after a path that it can neither confirm nor exclude.
-    "counterexample.continueAfterInfeasibleError" in Domain("value"),
+    "counterexample.continueAfterInfeasibleError" in ValueRefinement,
     continues_after_infeasible: bool = "false";
     /// The initial unrolling bound, for iterations per loop entry and for recursion depth.
     "cpa.loopbound.maxLoopIterations" in Unrolling,

@@ -6,6 +6,8 @@
 
 use std::fmt;
 
+use cpa_octagon::MergeKind;
+
 use super::{Config, InitialPrecision, Technique};
 
 /// The part of the verifier that reads an option.
@@ -36,6 +38,8 @@ pub(super) enum Scope {
     PredicatesWithoutBam,
     Numerical,
     OctagonRefinement,
+    /// An exploration whose precision the value refiner extends.
+    ValueRefinement,
 }
 
 impl Scope {
@@ -72,11 +76,20 @@ impl Scope {
             Self::OctagonRefinement => {
                 uses(Self::Domain("octagon")) && config.octagon_precision == InitialPrecision::Empty
             }
+            Self::ValueRefinement => uses(Self::Domain("value")) || uses(Self::OctagonRefinement),
         }
     }
 }
 
 impl Config {
+    /// Whether `cpa.composite.aggregateBasicBlocks` is set, and applies to the domains. A state that
+    /// is left out of the graph cannot be merged.
+    pub(crate) fn may_aggregate(&self) -> bool {
+        let keeps_states_apart = self.uses_only("value")
+            || self.uses_only("octagon") && self.octagon_merge == MergeKind::Separate;
+        self.aggregates && keeps_states_apart && !self.loop_abstraction
+    }
+
     /// Whether `analysis.ignoreMemoryFirst` is set, and applies to the technique.
     pub(crate) fn may_ignore_memory_first(&self) -> bool {
         self.ignores_memory_first && Scope::Proof.is_used_by(self) && !self.loop_abstraction
@@ -111,6 +124,7 @@ impl fmt::Display for Scope {
             Self::PredicatesWithoutBam => ("the predicate analysis without BAM", "predicate"),
             Self::Numerical => ("a numerical domain", "octagon"),
             Self::OctagonRefinement => ("the refinement of octagons", "octagon-refiner"),
+            Self::ValueRefinement => ("the value analysis or the refinement of octagons", "value"),
         };
         write!(f, "{what}, such as --preset {preset}")
     }

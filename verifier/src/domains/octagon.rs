@@ -17,6 +17,7 @@ use crate::config::InitialPrecision;
 use crate::{Error, Task};
 
 pub(super) fn install(task: &Task, assembly: &mut Assembly) -> Result<(), Error> {
+    super::value::check_restart(&task.config, assembly)?;
     assembly.octagon = Some(add(task, assembly));
     Ok(())
 }
@@ -55,7 +56,7 @@ pub(crate) fn add(task: &Task, assembly: &mut Assembly) -> Handle<OctagonCpa> {
         // The delegating refiner of Stieglmaier (2014): explicit values first, then octagons.
         let values = Rc::new(ValueTransfer::new(program.clone()));
         let tracker = Box::new(OctagonTracker { handle, values: values.clone() });
-        super::value::add_refiner(assembly, ValueRefiner::new(values, tracker));
+        super::value::add_refiner(config, assembly, ValueRefiner::new(values, tracker));
         assembly.refiners.push(Box::new(OctagonRefiner::new(
             transfer,
             handle,

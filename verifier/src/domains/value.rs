@@ -9,16 +9,13 @@ use cpa_value::{
 };
 
 use super::Assembly;
-use crate::config::Technique;
+use crate::config::{Config, Technique};
 use crate::error::require;
 use crate::{Error, Task};
 
 pub(super) fn install(task: &Task, assembly: &mut Assembly) -> Result<(), Error> {
     let (program, config) = (task.program.clone(), &task.config);
-    require(
-        config.value_restart == Restart::Pivot || assembly.bam.is_none(),
-        "BAM requires cpa.value.refinement.restartStrategy = PIVOT",
-    )?;
+    check_restart(config, assembly)?;
     let mut values = ValueTransfer::new(program.clone());
     if config.value_non_zero {
         values = values.tracking_non_zero();
@@ -34,19 +31,27 @@ pub(super) fn install(task: &Task, assembly: &mut Assembly) -> Result<(), Error>
         reducers.add(handle, ValueReducer::new(values.clone(), blocks.clone()));
     }
     let tracker = ValueTracker::new(handle, values.clone());
-    let mut refiner = ValueRefiner::new(values, Box::new(tracker));
-    if config.value_all_prefixes {
-        refiner = refiner.using_all_prefixes();
-    }
-    add_refiner(assembly, refiner.restarting_at(config.value_restart));
+    add_refiner(config, assembly, ValueRefiner::new(values, Box::new(tracker)));
     assembly.exporters.push(Box::new(move |state, _, facts| {
         facts.values.extend(state.get(handle).known_vars(&program));
     }));
     Ok(())
 }
 
-/// Adds a value refiner together with its statistics.
-pub(super) fn add_refiner(assembly: &mut Assembly, refiner: ValueRefiner) {
+/// Fails if the analysis cannot continue where the value refiner is to restart it.
+pub(super) fn check_restart(config: &Config, assembly: &Assembly) -> Result<(), Error> {
+    require(
+        config.value_restart == Restart::Pivot || assembly.bam.is_none(),
+        "BAM requires cpa.value.refinement.restartStrategy = PIVOT",
+    )
+}
+
+/// Adds a value refiner with the options of `config`, together with its statistics.
+pub(super) fn add_refiner(config: &Config, assembly: &mut Assembly, refiner: ValueRefiner) {
+    let mut refiner = refiner.restarting_at(config.value_restart);
+    if config.value_all_prefixes {
+        refiner = refiner.using_all_prefixes();
+    }
     let counters = refiner.statistics();
     assembly.refiners.push(Box::new(refiner));
     assembly.reporters.push(Box::new(move |_| {

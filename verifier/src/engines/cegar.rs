@@ -117,8 +117,7 @@ impl CegarAnalysis {
             refiner = Box::new(StrategyRefiner::new(refiner, cfa, handle, composite.cpa(handle)));
         }
         let mut exploration = Exploration::new(waitlist(&task.config), remerge);
-        if task.config.aggregates && task.config.uses_only("value") && !task.config.loop_abstraction
-        {
+        if task.config.may_aggregate() {
             exploration = exploration.aggregating();
         }
         let mut cegar = Cegar::new(composite, exploration, refiner);

@@ -4,7 +4,7 @@
 use std::cell::Cell;
 
 use crate::analysis;
-use cpa_core::{Budget, CancelToken, Cx, Stop, Verdict};
+use cpa_core::{Budget, CancelToken, Cx, Metric, Stop, Verdict};
 
 use crate::{HEADER, config, task};
 
@@ -37,6 +37,24 @@ fn refinement_tracks_constants_in_memory() {
     for write in ["set(cells + (__VERIFIER_nondet_int() & 1), 1);", "((char *)cells)[1] = 1;"] {
         assert_eq!(verdict(&program(write), "octagon-refiner", &[]), "FALSE", "{write}");
     }
+}
+
+/// With a precision for each subtree, every combination of the locks would need its own refinement.
+#[test]
+fn refinement_discovers_each_variable_once() {
+    let each = |text: &str| String::from_iter((0..7).map(|i| text.replace('#', &i.to_string())));
+    let body = format!(
+        "{HEADER} int main(void) {{ {} {} {} return 0; }}",
+        each("int wanted# = __VERIFIER_nondet_int() & 1, lock# = 0;"),
+        each("if (wanted#) lock# = 1;"),
+        each("if (wanted# && lock# != 1) reach_error();"),
+    );
+    let (program, targets) = task(&body, "main");
+    let mut engine = analysis(program, targets, &config("octagon-refiner", &[])).unwrap();
+    assert!(matches!(engine.run(&mut Cx::unlimited()).verdict(), Verdict::True));
+    let statistics = engine.statistics();
+    let refinements = statistics.get("Number of CEGAR refinements");
+    assert!(matches!(refinements, Some(Metric::Count(..=14))), "{refinements:?}");
 }
 
 #[test]
