@@ -6,6 +6,8 @@
 //! (Steensgaard, 1996). So are the members of a union. Memory that is accessed through
 //! a pointer to another type is not.
 
+use std::mem::{Discriminant, discriminant};
+
 use c_sema::UnitModel;
 use c_sema::layout::size_align;
 use c_sema::model::{DeclarationId, DeclarationKind};
@@ -35,7 +37,7 @@ pub(crate) enum Site<'a> {
     /// The results of all other functions.
     IndirectResult,
     /// The arguments of those other functions that have one position and point to one kind of type.
-    IndirectArgument { position: usize, is_untyped: bool },
+    IndirectArgument { position: usize, pointee: Option<Discriminant<Type>> },
 }
 
 /// A site, or the pointers to which the pointers of that site lead.
@@ -48,8 +50,11 @@ pub(crate) struct Holder<'a> {
 impl<'a> Holder<'a> {
     /// The holder of the arguments of type `ty` at a `position` of the functions that are called through pointers.
     pub(crate) fn of_argument(position: usize, ty: &Type) -> Self {
-        let is_untyped = matches!(ty, Type::Pointer(target) if **target == Type::Void);
-        Holder::of(Site::IndirectArgument { position, is_untyped })
+        let pointee = match ty {
+            Type::Pointer(target) => Some(discriminant(&**target)),
+            _ => None,
+        };
+        Holder::of(Site::IndirectArgument { position, pointee })
     }
 
     pub(crate) fn of(site: Site<'a>) -> Self {
