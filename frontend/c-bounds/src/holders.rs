@@ -37,7 +37,24 @@ pub(crate) enum Site<'a> {
     /// The results of all other functions.
     IndirectResult,
     /// The arguments of those other functions that have one position and point to one kind of type.
-    IndirectArgument { position: usize, pointee: Option<Discriminant<Type>> },
+    IndirectArgument { position: usize, pointee: Option<Pointee> },
+}
+
+/// What a pointer points to, as far as compatible types of different units agree on that.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
+pub(crate) enum Pointee {
+    /// An integer of this many bits.
+    Integer(u32),
+    Other(Discriminant<Type>),
+}
+
+impl Pointee {
+    fn of(ty: &Type) -> Self {
+        match ty {
+            Type::Int(integer) => Pointee::Integer(integer.bits),
+            _ => Pointee::Other(discriminant(ty)),
+        }
+    }
 }
 
 /// A site, or the pointers to which the pointers of that site lead.
@@ -51,7 +68,7 @@ impl<'a> Holder<'a> {
     /// The holder of the arguments of type `ty` at a `position` of the functions that are called through pointers.
     pub(crate) fn of_argument(position: usize, ty: &Type) -> Self {
         let pointee = match ty {
-            Type::Pointer(target) => Some(discriminant(&**target)),
+            Type::Pointer(target) => Some(Pointee::of(target)),
             _ => None,
         };
         Holder::of(Site::IndirectArgument { position, pointee })
