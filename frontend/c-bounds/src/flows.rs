@@ -68,6 +68,15 @@ enum Vertex {
     Class(ClassId),
 }
 
+/// What the pointers of a class point to. A pointer loses its bounds when it is converted to one to another structure,
+/// so the holders that are aliases form one class for each such target.
+#[derive(Clone, Copy, PartialEq, Eq, Hash)]
+enum Target<'a> {
+    /// The structures and unions with this tag.
+    Structure(Option<&'a str>),
+    Other,
+}
+
 /// An edge of that graph.
 #[derive(Clone, Copy)]
 struct Flow {
@@ -224,6 +233,8 @@ struct Graph<'g, 'a> {
     /// The position of each holder in `classes`.
     holders: FxHashMap<Holder<'a>, usize>,
     classes: UnionFind<usize>,
+    /// The class of each representative in `classes` and each target.
+    class_ids: FxHashMap<(usize, Target<'a>), ClassId>,
     origins: FxHashMap<Origin, OriginId>,
     selections: Vec<Selection>,
     flows: FxHashMap<Vertex, Vec<Flow>>,
@@ -238,6 +249,7 @@ impl<'g, 'a> Graph<'g, 'a> {
             assignments,
             holders: FxHashMap::default(),
             classes: UnionFind::new_empty(),
+            class_ids: FxHashMap::default(),
             origins: FxHashMap::default(),
             selections: Vec::new(),
             flows: FxHashMap::default(),
@@ -265,12 +277,28 @@ impl<'g, 'a> Graph<'g, 'a> {
         self.classes.union(one, other);
     }
 
-    fn vertex(&mut self, holder: Holder<'a>) -> Vertex {
+    fn representative(&mut self, holder: Holder<'a>) -> usize {
+        let position = self.position(holder);
+        self.classes.find_mut(position)
+    }
+
+    /// The vertex of the pointers of type `ty` in `holder`.
+    fn vertex(&mut self, holder: Holder<'a>, ty: &Type) -> Vertex {
         if let Some(variable) = self.assignments.plain_variable(self.program, holder) {
             return Vertex::Variable(variable);
         }
-        let position = self.position(holder);
-        Vertex::Class(ClassId(self.classes.find_mut(position)))
+        let target = match ty {
+            Type::Pointer(pointee) if let Type::Record(index) = **pointee => {
+                Target::Structure(self.program.units[0].records()[index].tag.as_deref())
+            }
+            _ => Target::Other,
+        };
+        let (key, next) = ((self.representative(holder), target), ClassId(self.class_ids.len()));
+        Vertex::Class(*self.class_ids.entry(key).or_insert(next))
+    }
+
+    fn type_of_variable(&self, (file, id): Variable) -> &'a Type {
+        &self.program.units[file].declaration(id).ty
     }
 
     fn add_flow(&mut self, source: Vertex, flow: Flow) {
@@ -288,12 +316,14 @@ impl<'g, 'a> Graph<'g, 'a> {
             self.add_assignment(assignment);
         }
         for increment in all.increments.iter().filter(|it| !it.leaves_member) {
-            let target = self.vertex(increment.target);
+            let ty = self.program.units[increment.file].type_of(increment.lvalue);
+            let target = self.vertex(increment.target, &ty);
             self.add_flow(target, Flow { target, displaces: true });
         }
         for &(parameter, arguments) in &all.indirect_parameters {
-            let target = self.vertex(self.program.declared(parameter));
-            let source = self.vertex(arguments);
+            let ty = self.type_of_variable(parameter);
+            let target = self.vertex(self.program.declared(parameter), ty);
+            let source = self.vertex(arguments, ty);
             self.add_flow(source, Flow { target, displaces: false });
         }
     }
@@ -301,7 +331,12 @@ impl<'g, 'a> Graph<'g, 'a> {
     fn add_assignment(&mut self, assignment: &Assignment<'a>) {
         let &Assignment { target, file, value, ref ty, is_static } = assignment;
         let unit = self.program.units[file];
-        let flow = Flow { target: self.vertex(target), displaces: !keeps_address(unit, value) };
+        let flow = Flow { target: self.vertex(target, ty), displaces: !keeps_address(unit, value) };
+        // Allocators and containers keep untyped pointers, and would spread each origin over the whole program.
+        let is_untyped = matches!(ty, Type::Pointer(pointee) if **pointee == Type::Void);
+        if is_untyped && matches!(flow.target, Vertex::Class(_)) {
+            return;
+        }
         for (derived, source) in sources(unit, value, ty) {
             match source {
                 Derivation::Member(member, size) => {
@@ -315,7 +350,7 @@ impl<'g, 'a> Graph<'g, 'a> {
                 }
                 Derivation::Held(at) => {
                     if let Some(holder) = self.program.holder(file, at) {
-                        let source = self.vertex(holder);
+                        let source = self.vertex(holder, &unit.type_of(at));
                         self.add_flow(source, flow);
                     }
                 }
@@ -350,9 +385,9 @@ impl<'g, 'a> Graph<'g, 'a> {
         }
     }
 
-    /// The vertex of `holder`, if it is bounded.
-    fn bounded(&mut self, holder: Holder<'a>) -> Option<Vertex> {
-        Some(self.vertex(holder)).filter(|it| self.result.candidates.contains_key(it))
+    /// The [vertex](Self::vertex) of `holder`, if it is bounded.
+    fn bounded(&mut self, holder: Holder<'a>, ty: &Type) -> Option<Vertex> {
+        Some(self.vertex(holder, ty)).filter(|it| self.result.candidates.contains_key(it))
     }
 
     /// Lists the expressions that concern bounded holders.
@@ -364,14 +399,15 @@ impl<'g, 'a> Graph<'g, 'a> {
         for (file, &unit) in program.units.iter().enumerate() {
             for at in (0..unit.ast().exprs.len()).map(|index| ExprRef(index as u32)) {
                 if derivation(unit, at) == Some(Derivation::Held(at))
-                    && let Some(vertex) = program.holder(file, at).and_then(|it| self.bounded(it))
+                    && let Some(holder) = program.holder(file, at)
+                    && let Some(vertex) = self.bounded(holder, &unit.type_of(at))
                 {
                     self.result.readers.insert((file, at), vertex);
                 }
             }
         }
         for Assignment { target, file, value, ty, .. } in &all.assignments {
-            if let Some(Vertex::Class(class)) = self.bounded(*target) {
+            if let Some(Vertex::Class(class)) = self.bounded(*target, ty) {
                 self.result.stores.insert((*file, *value), Store { class, ty: ty.clone() });
             }
         }
@@ -379,7 +415,9 @@ impl<'g, 'a> Graph<'g, 'a> {
         self.result.increments.extend(increments.map(|it| (it.file, it.lvalue)));
         let mut written_by_library = all.written_by_library.clone();
         for &(parameter, arguments) in &all.indirect_parameters {
-            if let Some(Vertex::Class(class)) = self.bounded(arguments) {
+            if let Some(Vertex::Class(class)) =
+                self.bounded(arguments, self.type_of_variable(parameter))
+            {
                 self.result.indirect_parameters.insert(parameter, class);
             }
             // The library may call the function, and the argument then stays in the class.
@@ -387,8 +425,10 @@ impl<'g, 'a> Graph<'g, 'a> {
                 written_by_library.push(arguments);
             }
         }
-        for holder in written_by_library {
-            if let Some(Vertex::Class(class)) = self.bounded(holder) {
+        let written =
+            FxHashSet::from_iter(written_by_library.into_iter().map(|it| self.representative(it)));
+        for ((representative, _), &class) in &self.class_ids {
+            if written.contains(representative) {
                 self.result.written_by_library.insert(class);
             }
         }
