@@ -8,10 +8,11 @@ use c_sema::types::Type;
 use c_syntax::ast::{Binary, Expr, ExprRef, Item, Stmt, Storage, Unary};
 use rustc_hash::FxHashSet;
 
-use crate::derivation::{is_data_pointer, is_distance_to_header};
+use crate::derivation::{is_data_pointer, is_distance_to_header, pointer_operand};
 use crate::holders::{
-    Callee, Holder, Program, Site, Variable, has_pointers, may_lead_to_pointers, member_at,
+    Arity, Callee, Holder, Program, Site, Variable, has_pointers, may_lead_to_pointers, member_at,
 };
+use crate::library::{IndirectAccess, LibraryCall, Source, Transfer};
 
 /// A holder gets the value of an expression.
 pub(crate) struct Assignment<'a> {
@@ -40,6 +41,10 @@ pub(crate) struct Increment<'a> {
 pub(crate) struct Assignments<'a> {
     pub(crate) assignments: Vec<Assignment<'a>>,
     pub(crate) increments: Vec<Increment<'a>>,
+    pub(crate) transfers: Vec<Transfer<'a>>,
+    /// The pointers through which the program or the library may access memory, each with the index of its unit.
+    pub(crate) accessed: Vec<(usize, ExprRef)>,
+    pub(crate) indirect_accesses: Vec<IndirectAccess<'a>>,
     /// The pairs of holders that may be the same memory.
     pub(crate) aliases: Vec<[Holder<'a>; 2]>,
     /// The parameters of the functions that are called through pointers, each with the holder of its arguments.
@@ -105,6 +110,16 @@ impl<'a> Assignments<'a> {
         self.assignments.push(assignment);
     }
 
+    pub(crate) fn add_transfer(&mut self, program: &Program<'_, 'a>, transfer: Transfer<'a>) {
+        let pointee = match transfer.source {
+            _ if !may_lead_to_pointers(&transfer.ty) => None,
+            Source::Value(file, value) => program.target(file, value),
+            Source::Held(holder) => Some(holder.pointee()),
+        };
+        self.aliases.extend(pointee.map(|pointee| [transfer.target.pointee(), pointee]));
+        self.transfers.push(transfer);
+    }
+
     /// Adds the values that `initialiser` gives to an `object`, which is described by its holder and its type.
     fn add_initialiser(
         &mut self,
@@ -151,7 +166,14 @@ impl<'a> Assignments<'a> {
                     self.mark_irregular(program, file, output);
                 }
             }
-            Expr::Call(callee, ref args) => self.add_arguments(program, file, callee, args),
+            Expr::Unary(Unary::Deref, pointer)
+            | Expr::Member { object: pointer, arrow: true, .. } => {
+                self.accessed.push((file, pointer));
+            }
+            Expr::Index(left, right) => {
+                self.accessed.push((file, pointer_operand(unit, left, right)));
+            }
+            Expr::Call(callee, ref args) => self.add_call(program, (file, at), callee, args),
             Expr::Compound(_, initialiser) => {
                 let object = (Holder::of(Site::Literal), &unit.type_of(at));
                 let start = unit.ast().expr_range(at).0;
@@ -195,20 +217,33 @@ impl<'a> Assignments<'a> {
         self.irregular.extend(unit.resolve(unit.chosen(lvalue)).map(|id| (file, id)));
     }
 
-    fn add_arguments(
+    fn add_call(
         &mut self,
         program: &Program<'_, 'a>,
-        file: usize,
+        (file, at): (usize, ExprRef),
         callee: ExprRef,
         args: &[ExprRef],
     ) {
-        let (unit, entered) = (program.units[file], program.callee(file, callee));
+        let (unit, entered) = (program.units[file], program.callee(file, callee, args));
         let declared = match unit.accessed_type(callee, true) {
-            Type::Function(function) => function.params.clone(),
-            _ => Vec::new(),
+            Type::Function(function) => Some(function),
+            _ => None,
         };
-        for (position, &value) in args.iter().enumerate() {
+        let parameters = declared.as_ref().map_or(&[][..], |function| &function.params);
+        let is_variadic = declared.as_ref().is_some_and(|function| function.variadic);
+        let arguments = args.iter().enumerate().map(|(position, &value)| {
+            let ty = parameters.get(position).cloned();
+            (value, ty.unwrap_or_else(|| unit.type_of(value).decayed()))
+        });
+        if let Callee::Library(name) = entered {
+            let call = LibraryCall::new(program, (file, at), name, arguments.collect());
+            return call.add_to(self);
+        }
+        for (position, (value, ty)) in arguments.enumerate() {
             let (target, ty) = match entered {
+                _ if is_variadic && position >= parameters.len() => {
+                    (Holder::of(Site::VariableArgument), ty)
+                }
                 Callee::Direct(_, function) => {
                     let Some(&Some(parameter)) = function.parameters.get(position) else {
                         continue;
@@ -216,42 +251,11 @@ impl<'a> Assignments<'a> {
                     let ty = &program.units[parameter.0].declaration(parameter.1).ty;
                     (program.declared(parameter), ty.clone())
                 }
-                Callee::Indirect => {
-                    let ty = declared.get(position).cloned();
-                    let ty = ty.unwrap_or_else(|| unit.type_of(value).decayed());
-                    (Holder::of_argument(position, &ty), ty)
-                }
-                Callee::Library => return self.add_library_call(program, file, args, &declared),
+                Callee::Indirect(arity) => (program.indirect_argument(arity, position, &ty), ty),
+                Callee::Library(_) => unreachable!("the call was handled above"),
             };
             self.add(program, Assignment { target, file, value, ty, is_static: false });
         }
-    }
-
-    /// Adds what a function of the library, which has the `declared` parameters, may do with the pointers to which its
-    /// `args` lead. It stores its own through a typed parameter, as `strtol` does. It copies those that it gets as plain memory,
-    /// as `memcpy` does, and passes their addresses to a comparator, as `qsort` does.
-    fn add_library_call(
-        &mut self,
-        program: &Program<'_, 'a>,
-        file: usize,
-        args: &[ExprRef],
-        declared: &[Type],
-    ) {
-        let (unit, untyped) = (program.units[file], Type::Pointer(Type::Void.into()));
-        let mut copied = Vec::new();
-        for (position, &arg) in args.iter().enumerate() {
-            let Some(target) = program.target(file, arg) else { continue };
-            if declared.get(position) != Some(&untyped) {
-                self.written_by_library.push(target);
-            } else if unit.type_of(arg) != untyped || !copied.is_empty() {
-                copied.push(target);
-            }
-        }
-        let is_function = |ty: &Type| matches!(ty, Type::Pointer(_)) && !is_data_pointer(ty);
-        if !copied.is_empty() && declared.iter().any(is_function) {
-            copied.extend([0, 1].map(|position| Holder::of_argument(position, &untyped).pointee()));
-        }
-        self.aliases.extend(copied.windows(2).map(|pair| [pair[0], pair[1]]));
     }
 
     /// Unites the pointers that are members of one union. `unit` is any unit, since all have the same table of records.
@@ -277,19 +281,16 @@ impl<'a> Assignments<'a> {
             let Item::Function { declarator, range, .. } = item else { continue };
             let Some((name, _)) = declarator.name() else { continue };
             let callee = program.function(file, name);
-            if matches!(callee, Callee::Indirect) {
+            if let Callee::Indirect(arity) = callee {
                 for (position, param) in declarator.params().into_iter().flatten().enumerate() {
                     if let Some(id) = unit.declared_by(&param.declarator) {
-                        self.add_indirect_parameter(program, (file, id), position);
+                        self.add_indirect_parameter(program, (file, id), arity, position);
                     }
                 }
             }
             let declaration = unit.top_level(name, DeclarationKind::Function);
-            let (Some(target), Some(Type::Function(function))) =
-                (callee.result(), declaration.map(|it| &it.ty))
-            else {
-                continue;
-            };
+            let Some(Type::Function(function)) = declaration.map(|it| &it.ty) else { continue };
+            let Some(target) = program.result(&callee, &function.ret) else { continue };
             let [first, end] = [range.0, range.1]
                 .map(|offset| returns.partition_point(|&(start, _)| start < offset));
             for &(_, value) in &returns[first..end] {
@@ -303,10 +304,11 @@ impl<'a> Assignments<'a> {
         &mut self,
         program: &Program<'_, 'a>,
         parameter: Variable,
+        arity: Arity,
         position: usize,
     ) {
         let ty = &program.units[parameter.0].declaration(parameter.1).ty;
-        let arguments = Holder::of_argument(position, ty);
+        let arguments = program.indirect_argument(arity, position, ty);
         if may_lead_to_pointers(ty) {
             self.aliases.push([program.declared(parameter).pointee(), arguments.pointee()]);
         }

@@ -33,7 +33,7 @@ pub fn derivation(unit: UnitModel<'_>, pointer: ExprRef) -> Option<Derivation> {
     let (ast, pointer) = (unit.ast(), unit.chosen(pointer));
     let of_sum = |left, right| derivation(unit, pointer_operand(unit, left, right));
     match *ast.expr(pointer) {
-        Expr::Call(..) if let Some(start) = searched_pointer(unit, pointer) => {
+        Expr::Call(..) if let Some(start) = returned_argument(unit, pointer) => {
             derivation(unit, start)
         }
         Expr::Unary(Unary::AddrOf, lvalue)
@@ -58,8 +58,13 @@ pub fn derivation(unit: UnitModel<'_>, pointer: ExprRef) -> Option<Derivation> {
         }
         Expr::Update { target, .. } | Expr::Assign(_, target, _) => derivation(unit, target),
         Expr::Comma(ref parts) => derivation(unit, *parts.last()?),
-        // `container_of` leaves the member on purpose.
-        Expr::Binary(Binary::Sub, _, right) if is_distance_to_header(unit, right) => None,
+        // `container_of` leaves the member on purpose. A step back from a sum, as in `p + n - sizeof x`, does not.
+        Expr::Binary(Binary::Sub, left, right)
+            if is_distance_to_header(unit, right)
+                && !matches!(ast.expr(left), Expr::Binary(Binary::Add, ..)) =>
+        {
+            None
+        }
         Expr::Binary(Binary::Add | Binary::Sub, left, right)
             if unit.type_of(pointer).is_pointer_like() =>
         {
@@ -104,9 +109,9 @@ pub fn converted_derivation(
 
 /// If `at` is a call of the library that returns a pointer into one of its arguments, such as `strchr(text, ':')`
 /// or `strcpy(to, from)`, possibly with a cast: that argument. The result may be null.
-pub fn searched_pointer(unit: UnitModel<'_>, at: ExprRef) -> Option<ExprRef> {
+pub fn returned_argument(unit: UnitModel<'_>, at: ExprRef) -> Option<ExprRef> {
     match *unit.ast().expr(unit.chosen(at)) {
-        Expr::Cast(_, operand) | Expr::Assign(None, _, operand) => searched_pointer(unit, operand),
+        Expr::Cast(_, operand) | Expr::Assign(None, _, operand) => returned_argument(unit, operand),
         Expr::Call(callee, ref args) if let Expr::Ident(name) = *unit.ast().expr(callee) => {
             let is_function = unit.referent(callee)?.kind == DeclarationKind::Function;
             let is_derived = is_function && Fact::ReturnsIntoFirstArgument.holds_for(name);
@@ -116,14 +121,18 @@ pub fn searched_pointer(unit: UnitModel<'_>, at: ExprRef) -> Option<ExprRef> {
     }
 }
 
-/// The members and holders from which `value` may be derived after its conversion to `ty`, each with the
+/// The members and holders from which `value` may be derived after its conversion to `ty`, if any, each with the
 /// expression that is derived from it. None of them is a [`Derivation::Choice`].
 pub(crate) fn sources(
     unit: UnitModel<'_>,
     value: ExprRef,
-    ty: &Type,
+    ty: Option<&Type>,
 ) -> Vec<(ExprRef, Derivation)> {
-    match converted_derivation(unit, value, ty) {
+    let derive = |value| match ty {
+        Some(ty) => converted_derivation(unit, value, ty),
+        None => derivation(unit, value),
+    };
+    match derive(value) {
         Some(Derivation::Choice { arms, .. }) => {
             arms.into_iter().flat_map(|arm| sources(unit, arm, ty)).collect()
         }

@@ -8,13 +8,15 @@ use c_sema::layout::{find_member, size_align};
 use c_sema::model::DeclarationId;
 use c_sema::symbols::Symbols;
 use c_sema::types::Type;
+use c_spec::Specifications;
 use c_syntax::ast::{Expr, ExprRef};
 use petgraph::unionfind::UnionFind;
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use crate::assignments::{Assignment, Assignments};
 use crate::derivation::{Derivation, derivation, keeps_address, sources};
-use crate::holders::{Holder, Program, Variable};
+use crate::holders::{Holder, Pointee, Program, Variable, untyped_pointer};
+use crate::library::{Access, Source, Transfer};
 
 /// An expression, with the index of its translation unit.
 type Expression = (usize, ExprRef);
@@ -68,15 +70,6 @@ enum Vertex {
     Class(ClassId),
 }
 
-/// What the pointers of a class point to. A pointer loses its bounds when it is converted to one to another structure,
-/// so the holders that are aliases form one class for each such target.
-#[derive(Clone, Copy, PartialEq, Eq, Hash)]
-enum Target<'a> {
-    /// The structures and unions with this tag.
-    Structure(Option<&'a str>),
-    Other,
-}
-
 /// An edge of that graph.
 #[derive(Clone, Copy)]
 struct Flow {
@@ -100,23 +93,27 @@ pub struct Flows {
     indirect_parameters: FxHashMap<Variable, ClassId>,
     /// The classes that may also get pointers from the library.
     written_by_library: FxHashSet<ClassId>,
+    /// The arguments from which the library loads pointers of a bounded class, and what it does through those pointers.
+    indirect_accesses: FxHashMap<Expression, Access>,
     stepped: FxHashSet<Variable>,
     displaced: FxHashSet<Expression>,
     escaping: FxHashMap<Expression, OriginId>,
 }
 
 impl Flows {
-    /// Analyses the user's `units`. `has_unseen_calls` tells by the name of a function whether anything but a
+    /// Analyses the user's `units`, which call a library with these `specifications`. `has_unseen_calls` tells by the name of a function whether anything but a
     /// direct call may enter it.
     pub fn new<'a>(
         units: &[UnitModel<'a>],
         symbols: &Symbols<'a>,
+        specifications: &Specifications,
         has_unseen_calls: impl Fn(&str) -> bool,
     ) -> Self {
-        let program = Program::new(units, symbols, has_unseen_calls);
+        let program = Program::new(units, symbols, specifications, has_unseen_calls);
         let assignments = Assignments::of(&program);
         let mut graph = Graph::new(&program, &assignments);
         graph.add_flows();
+        graph.remove_unused_flows();
         graph.propagate();
         graph.finish()
     }
@@ -197,6 +194,11 @@ impl Flows {
         self.indirect_parameters.get(&(file, id)).copied()
     }
 
+    /// What the library may do through the bounded pointers that it loads from the memory to which `argument` leads.
+    pub fn indirect_access(&self, file: usize, argument: ExprRef) -> Option<Access> {
+        self.indirect_accesses.get(&(file, argument)).copied()
+    }
+
     /// The least and the greatest size in bytes of the member arrays that may bound a pointer with this
     /// `derivation` in the unit `file`; `None` if no member array does.
     pub fn sizes(
@@ -226,6 +228,14 @@ struct Selection {
     flow: Flow,
 }
 
+/// An lvalue or call that yields the pointer of a vertex.
+struct Read {
+    at: Expression,
+    source: Vertex,
+    /// The vertex to which the pointer goes; `None` if memory is accessed through the pointer.
+    target: Option<Vertex>,
+}
+
 /// The state of the analysis.
 struct Graph<'g, 'a> {
     program: &'g Program<'g, 'a>,
@@ -233,11 +243,13 @@ struct Graph<'g, 'a> {
     /// The position of each holder in `classes`.
     holders: FxHashMap<Holder<'a>, usize>,
     classes: UnionFind<usize>,
-    /// The class of each representative in `classes` and each target.
-    class_ids: FxHashMap<(usize, Target<'a>), ClassId>,
+    /// The class of each representative in `classes`. A pointer loses its bounds when it is converted to one to another
+    /// structure, so the pointers to each structure form a class of their own.
+    class_ids: FxHashMap<(usize, Option<Pointee<'a>>), ClassId>,
     origins: FxHashMap<Origin, OriginId>,
     selections: Vec<Selection>,
     flows: FxHashMap<Vertex, Vec<Flow>>,
+    reads: Vec<Read>,
     result: Flows,
 }
 
@@ -253,6 +265,7 @@ impl<'g, 'a> Graph<'g, 'a> {
             origins: FxHashMap::default(),
             selections: Vec::new(),
             flows: FxHashMap::default(),
+            reads: Vec::new(),
             result: Flows::default(),
         };
         for &holders in &assignments.aliases {
@@ -287,13 +300,8 @@ impl<'g, 'a> Graph<'g, 'a> {
         if let Some(variable) = self.assignments.plain_variable(self.program, holder) {
             return Vertex::Variable(variable);
         }
-        let target = match ty {
-            Type::Pointer(pointee) if let Type::Record(index) = **pointee => {
-                Target::Structure(self.program.units[0].records()[index].tag.as_deref())
-            }
-            _ => Target::Other,
-        };
-        let (key, next) = ((self.representative(holder), target), ClassId(self.class_ids.len()));
+        let record = self.program.pointee(ty).filter(|it| matches!(it, Pointee::Record(_)));
+        let (key, next) = ((self.representative(holder), record), ClassId(self.class_ids.len()));
         Vertex::Class(*self.class_ids.entry(key).or_insert(next))
     }
 
@@ -312,13 +320,31 @@ impl<'g, 'a> Graph<'g, 'a> {
 
     fn add_flows(&mut self) {
         let all = self.assignments;
-        for assignment in &all.assignments {
-            self.add_assignment(assignment);
+        for &Assignment { target, file, value, ref ty, is_static } in &all.assignments {
+            let displaces = !keeps_address(self.program.units[file], value);
+            let flow = Flow { target: self.vertex(target, ty), displaces };
+            self.add_value((file, value), ty, flow, is_static);
         }
-        for increment in all.increments.iter().filter(|it| !it.leaves_member) {
+        for &Transfer { ref source, target, ref ty, displaces } in &all.transfers {
+            let flow = Flow { target: self.vertex(target, ty), displaces };
+            match *source {
+                Source::Value(file, value) => {
+                    let displaces = displaces || !keeps_address(self.program.units[file], value);
+                    self.add_value((file, value), ty, Flow { displaces, ..flow }, false);
+                }
+                Source::Held(holder) => {
+                    let source = self.vertex(holder, ty);
+                    self.add_flow(source, flow);
+                }
+            }
+        }
+        for increment in &all.increments {
             let ty = self.program.units[increment.file].type_of(increment.lvalue);
             let target = self.vertex(increment.target, &ty);
-            self.add_flow(target, Flow { target, displaces: true });
+            self.add_read((increment.file, increment.lvalue), Some(target));
+            if !increment.leaves_member {
+                self.add_flow(target, Flow { target, displaces: true });
+            }
         }
         for &(parameter, arguments) in &all.indirect_parameters {
             let ty = self.type_of_variable(parameter);
@@ -328,16 +354,22 @@ impl<'g, 'a> Graph<'g, 'a> {
         }
     }
 
-    fn add_assignment(&mut self, assignment: &Assignment<'a>) {
-        let &Assignment { target, file, value, ref ty, is_static } = assignment;
+    /// Notes that the pointer of the lvalue or call `at` goes to `target`, and returns the vertex of that pointer.
+    fn add_read(
+        &mut self,
+        at @ (file, lvalue): Expression,
+        target: Option<Vertex>,
+    ) -> Option<Vertex> {
+        let holder = self.program.holder(file, lvalue)?;
+        let source = self.vertex(holder, &self.program.units[file].type_of(lvalue));
+        self.reads.push(Read { at, source, target });
+        Some(source)
+    }
+
+    /// Adds the `flow` of `value`, which is converted to `ty`.
+    fn add_value(&mut self, (file, value): Expression, ty: &Type, flow: Flow, is_static: bool) {
         let unit = self.program.units[file];
-        let flow = Flow { target: self.vertex(target, ty), displaces: !keeps_address(unit, value) };
-        // Allocators and containers keep untyped pointers, and would spread each origin over the whole program.
-        let is_untyped = matches!(ty, Type::Pointer(pointee) if **pointee == Type::Void);
-        if is_untyped && matches!(flow.target, Vertex::Class(_)) {
-            return;
-        }
-        for (derived, source) in sources(unit, value, ty) {
+        for (derived, source) in sources(unit, value, Some(ty)) {
             match source {
                 Derivation::Member(member, size) => {
                     let static_selection = is_static.then_some((file, member));
@@ -349,8 +381,7 @@ impl<'g, 'a> Graph<'g, 'a> {
                     }
                 }
                 Derivation::Held(at) => {
-                    if let Some(holder) = self.program.holder(file, at) {
-                        let source = self.vertex(holder, &unit.type_of(at));
+                    if let Some(source) = self.add_read((file, at), Some(flow.target)) {
                         self.add_flow(source, flow);
                     }
                 }
@@ -364,6 +395,42 @@ impl<'g, 'a> Graph<'g, 'a> {
             self.result.origins.push(origin.clone());
             OriginId(self.result.origins.len() - 1)
         })
+    }
+
+    /// Removes the flows of pointers through which no memory is accessed later, such as those that are only freed.
+    fn remove_unused_flows(&mut self) {
+        if self.selections.is_empty() {
+            return;
+        }
+        for &(file, pointer) in &self.assignments.accessed {
+            for (_, source) in sources(self.program.units[file], pointer, None) {
+                if let Derivation::Held(at) = source {
+                    self.add_read((file, at), None);
+                }
+            }
+        }
+        let reads = self.reads.iter().filter(|it| it.target.is_none());
+        let mut accessed = Vec::from_iter(reads.map(|it| it.source));
+        for indirect in &self.assignments.indirect_accesses {
+            accessed.push(self.vertex(indirect.holder, &untyped_pointer()));
+        }
+        let used = self.leading_to(accessed);
+        self.selections.retain(|it| used.contains(&it.flow.target));
+        self.reads.retain(|it| it.target.is_none_or(|target| used.contains(&target)));
+        for flows in self.flows.values_mut() {
+            flows.retain(|it| used.contains(&it.target));
+        }
+    }
+
+    /// The vertices from which a pointer may flow to one of `targets`, and those targets.
+    fn leading_to(&self, targets: Vec<Vertex>) -> FxHashSet<Vertex> {
+        let mut predecessors = FxHashMap::<Vertex, Vec<Vertex>>::default();
+        for (&source, flows) in &self.flows {
+            for flow in flows {
+                predecessors.entry(flow.target).or_default().push(source);
+            }
+        }
+        cfa::reachable(targets, |it| predecessors.get(&it).into_iter().flatten().copied())
     }
 
     /// Computes the candidates of all vertices.
@@ -396,19 +463,19 @@ impl<'g, 'a> Graph<'g, 'a> {
             return self.result;
         }
         let (program, all) = (self.program, self.assignments);
-        for (file, &unit) in program.units.iter().enumerate() {
-            for at in (0..unit.ast().exprs.len()).map(|index| ExprRef(index as u32)) {
-                if derivation(unit, at) == Some(Derivation::Held(at))
-                    && let Some(holder) = program.holder(file, at)
-                    && let Some(vertex) = self.bounded(holder, &unit.type_of(at))
-                {
-                    self.result.readers.insert((file, at), vertex);
-                }
-            }
-        }
+        let bounded =
+            self.reads.iter().filter(|it| self.result.candidates.contains_key(&it.source));
+        self.result.readers = bounded.map(|it| (it.at, it.source)).collect();
         for Assignment { target, file, value, ty, .. } in &all.assignments {
             if let Some(Vertex::Class(class)) = self.bounded(*target, ty) {
                 self.result.stores.insert((*file, *value), Store { class, ty: ty.clone() });
+            }
+        }
+        for indirect in &all.indirect_accesses {
+            if self.bounded(indirect.holder, &untyped_pointer()).is_some() {
+                let known = self.result.indirect_accesses.entry(indirect.argument);
+                let known = known.or_insert(indirect.access);
+                *known = indirect.access.max(*known);
             }
         }
         let increments = all.increments.iter().filter(|it| !it.leaves_member);
@@ -437,16 +504,9 @@ impl<'g, 'a> Graph<'g, 'a> {
     }
 
     fn find_escaping_members(&mut self) {
-        let mut predecessors = FxHashMap::<Vertex, Vec<Vertex>>::default();
-        for (&source, flows) in &self.flows {
-            for flow in flows {
-                predecessors.entry(flow.target).or_default().push(source);
-            }
-        }
         let vertices = self.result.candidates.keys().copied();
         let classes = Vec::from_iter(vertices.filter(|it| matches!(it, Vertex::Class(_))));
-        let escaping: FxHashSet<Vertex> =
-            cfa::reachable(classes, |it| predecessors.get(&it).into_iter().flatten().copied());
+        let escaping = self.leading_to(classes);
         for selection in self.selections.iter().filter(|it| escaping.contains(&it.flow.target)) {
             self.result.escaping.insert(selection.member, selection.origin);
         }

@@ -13,6 +13,7 @@ use c_sema::layout::size_align;
 use c_sema::model::{DeclarationId, DeclarationKind};
 use c_sema::symbols::{SymbolKey, Symbols};
 use c_sema::types::Type;
+use c_spec::Specifications;
 use c_syntax::ast::{Binary, Expr, ExprRef, Item, Unary};
 use rustc_hash::FxHashMap;
 
@@ -34,27 +35,30 @@ pub(crate) enum Site<'a> {
     Literal,
     /// The result of a function that only direct calls enter.
     Result(SymbolKey<'a>),
-    /// The results of all other functions.
-    IndirectResult,
+    /// The results of the other functions of one arity that point to one kind of type.
+    IndirectResult { arity: Arity, pointee: Option<Pointee<'a>> },
     /// The arguments of those other functions that have one position and point to one kind of type.
-    IndirectArgument { position: usize, pointee: Option<Pointee> },
+    IndirectArgument { arity: Arity, position: usize, pointee: Option<Pointee<'a>> },
+    /// The arguments that the user's functions get for `...`.
+    VariableArgument,
+    /// The result of one call of the library, in the unit with this index.
+    LibraryResult(usize, ExprRef),
+    /// The pointers that the library keeps for the function of this name, or for all functions.
+    Kept(Option<&'a str>),
 }
+
+/// The number of parameters of a function, without `...`. A call with another number fails its check `incompatible-call`.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
+pub(crate) struct Arity(pub(crate) usize);
 
 /// What a pointer points to, as far as compatible types of different units agree on that.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
-pub(crate) enum Pointee {
+pub(crate) enum Pointee<'a> {
     /// An integer of this many bits.
     Integer(u32),
+    /// A structure or union with this tag.
+    Record(Option<&'a str>),
     Other(Discriminant<Type>),
-}
-
-impl Pointee {
-    fn of(ty: &Type) -> Self {
-        match ty {
-            Type::Int(integer) => Pointee::Integer(integer.bits),
-            _ => Pointee::Other(discriminant(ty)),
-        }
-    }
 }
 
 /// A site, or the pointers to which the pointers of that site lead.
@@ -65,15 +69,6 @@ pub(crate) struct Holder<'a> {
 }
 
 impl<'a> Holder<'a> {
-    /// The holder of the arguments of type `ty` at a `position` of the functions that are called through pointers.
-    pub(crate) fn of_argument(position: usize, ty: &Type) -> Self {
-        let pointee = match ty {
-            Type::Pointer(target) => Some(Pointee::of(target)),
-            _ => None,
-        };
-        Holder::of(Site::IndirectArgument { position, pointee })
-    }
-
     pub(crate) fn of(site: Site<'a>) -> Self {
         Holder { site, is_pointee: false }
     }
@@ -87,6 +82,7 @@ impl<'a> Holder<'a> {
 /// A function of the user.
 pub(crate) struct Function {
     pub(crate) parameters: Vec<Option<Variable>>,
+    arity: Arity,
     /// Whether anything but a direct call may enter the function.
     pub(crate) has_unseen_calls: bool,
 }
@@ -96,15 +92,16 @@ pub(crate) enum Callee<'p, 'a> {
     /// A function that only direct calls enter.
     Direct(SymbolKey<'a>, &'p Function),
     /// A function whose address is taken.
-    Indirect,
-    /// A function that the user does not define.
-    Library,
+    Indirect(Arity),
+    /// The function of this name, which the user does not define.
+    Library(&'a str),
 }
 
 /// The user's translation units.
 pub(crate) struct Program<'p, 'a> {
     pub(crate) units: &'p [UnitModel<'a>],
     pub(crate) symbols: &'p Symbols<'a>,
+    pub(crate) specifications: &'p Specifications,
     pub(crate) functions: FxHashMap<SymbolKey<'a>, Function>,
 }
 
@@ -112,6 +109,7 @@ impl<'p, 'a> Program<'p, 'a> {
     pub(crate) fn new(
         units: &'p [UnitModel<'a>],
         symbols: &'p Symbols<'a>,
+        specifications: &'p Specifications,
         has_unseen_calls: impl Fn(&str) -> bool,
     ) -> Self {
         let mut functions = FxHashMap::default();
@@ -121,24 +119,63 @@ impl<'p, 'a> Program<'p, 'a> {
                     && let Some((name, _)) = declarator.name()
                 {
                     let parameters = declarator.params().into_iter().flatten();
-                    let parameters =
-                        parameters.map(|it| Some((file, unit.declared_by(&it.declarator)?)));
+                    let parameters = Vec::from_iter(
+                        parameters.map(|it| Some((file, unit.declared_by(&it.declarator)?))),
+                    );
+                    // A parameter may have no name, and an old-style definition has no prototype.
+                    let typed =
+                        match unit.top_level(name, DeclarationKind::Function).map(|it| &it.ty) {
+                            Some(Type::Function(function)) => function.params.len(),
+                            _ => 0,
+                        };
                     let function = Function {
-                        parameters: parameters.collect(),
+                        arity: Arity(typed.max(parameters.iter().flatten().count())),
+                        parameters,
                         has_unseen_calls: has_unseen_calls(name),
                     };
                     functions.insert(symbols.key(file, name), function);
                 }
             }
         }
-        Program { units, symbols, functions }
+        Program { units, symbols, specifications, functions }
     }
 
-    /// What a call of the expression `callee` in the unit `file` enters.
-    pub(crate) fn callee(&self, file: usize, callee: ExprRef) -> Callee<'_, 'a> {
+    /// What a value of type `ty` points to, if it is a pointer.
+    pub(crate) fn pointee(&self, ty: &Type) -> Option<Pointee<'a>> {
+        let Type::Pointer(target) = ty else { return None };
+        Some(match **target {
+            Type::Int(integer) => Pointee::Integer(integer.bits),
+            // All units have the same table of records.
+            Type::Record(index) => Pointee::Record(self.units[0].records()[index].tag.as_deref()),
+            _ => Pointee::Other(discriminant(target)),
+        })
+    }
+
+    /// The holder of the arguments of type `ty` at a `position` of the functions that are called through pointers.
+    pub(crate) fn indirect_argument(&self, arity: Arity, position: usize, ty: &Type) -> Holder<'a> {
+        Holder::of(Site::IndirectArgument { arity, position, pointee: self.pointee(ty) })
+    }
+
+    /// The holder of the results of type `ty` of the functions that are called through pointers.
+    pub(crate) fn indirect_result(&self, arity: Arity, ty: &Type) -> Holder<'a> {
+        Holder::of(Site::IndirectResult { arity, pointee: self.pointee(ty) })
+    }
+
+    /// The holder of the result of `callee`, which has type `ty`, unless the library computes it.
+    pub(crate) fn result(&self, callee: &Callee<'_, 'a>, ty: &Type) -> Option<Holder<'a>> {
+        match *callee {
+            Callee::Direct(key, _) => Some(Holder::of(Site::Result(key))),
+            Callee::Indirect(arity) => Some(self.indirect_result(arity, ty)),
+            Callee::Library("__builtin_va_arg") => Some(Holder::of(Site::VariableArgument)),
+            Callee::Library(_) => None,
+        }
+    }
+
+    /// What a call of the expression `callee` with `args` in the unit `file` enters.
+    pub(crate) fn callee(&self, file: usize, callee: ExprRef, args: &[ExprRef]) -> Callee<'_, 'a> {
         let unit = self.units[file];
         match *unit.ast().expr(unit.chosen(callee)) {
-            Expr::Unary(Unary::Deref | Unary::AddrOf, inner) => self.callee(file, inner),
+            Expr::Unary(Unary::Deref | Unary::AddrOf, inner) => self.callee(file, inner, args),
             Expr::Ident(name)
                 if unit
                     .referent(unit.chosen(callee))
@@ -146,7 +183,10 @@ impl<'p, 'a> Program<'p, 'a> {
             {
                 self.function(file, name)
             }
-            _ => Callee::Indirect,
+            _ => Callee::Indirect(match unit.accessed_type(callee, true) {
+                Type::Function(function) if function.variadic => Arity(function.params.len()),
+                _ => Arity(args.len()),
+            }),
         }
     }
 
@@ -154,10 +194,18 @@ impl<'p, 'a> Program<'p, 'a> {
     pub(crate) fn function(&self, file: usize, name: &'a str) -> Callee<'_, 'a> {
         let key = self.symbols.key(file, name);
         match self.functions.get(&key) {
-            Some(function) if function.has_unseen_calls => Callee::Indirect,
+            Some(function) if function.has_unseen_calls => Callee::Indirect(function.arity),
             Some(function) => Callee::Direct(key, function),
-            None => Callee::Library,
+            None => Callee::Library(name),
         }
+    }
+
+    /// The holder of the members with this `name`, if a structure of the program has one.
+    pub(crate) fn member_named(&self, name: &str) -> Option<Holder<'a>> {
+        let records = self.units[0].records();
+        let members = records.iter().flat_map(|record| record.members.iter().flatten());
+        let name = members.filter_map(|member| member.name.as_deref()).find(|&it| it == name)?;
+        Some(Holder::of(Site::Member(name)))
     }
 
     /// The holder that a declaration declares.
@@ -180,7 +228,10 @@ impl<'p, 'a> Program<'p, 'a> {
             Expr::Compound(..) => Some(Holder::of(Site::Literal)),
             Expr::Index(left, right) => self.target(file, pointer_operand(unit, left, right)),
             Expr::Unary(Unary::Deref, pointer) => self.target(file, pointer),
-            Expr::Call(callee, _) => self.callee(file, callee).result(),
+            Expr::Call(callee, ref args) => {
+                let result = self.result(&self.callee(file, callee, args), &unit.type_of(at));
+                Some(result.unwrap_or(Holder::of(Site::LibraryResult(file, at))))
+            }
             _ => None,
         }
     }
@@ -204,9 +255,10 @@ impl<'p, 'a> Program<'p, 'a> {
             }
             // The result of `realloc` leads to the pointers of its argument.
             Expr::Call(callee, ref args)
-                if matches!(self.callee(file, callee), Callee::Library) =>
+                if self.result(&self.callee(file, callee, args), &ty).is_none()
+                    && let Some(target) = args.iter().find_map(|&arg| self.target(file, arg)) =>
             {
-                args.iter().find_map(|&arg| self.target(file, arg))
+                Some(target)
             }
             // The targets of the two arms are united.
             Expr::Cond(condition, yes, no) => {
@@ -218,15 +270,9 @@ impl<'p, 'a> Program<'p, 'a> {
     }
 }
 
-impl<'a> Callee<'_, 'a> {
-    /// The holder of the result, unless the library computes it.
-    pub(crate) fn result(&self) -> Option<Holder<'a>> {
-        match *self {
-            Callee::Direct(key, _) => Some(Holder::of(Site::Result(key))),
-            Callee::Indirect => Some(Holder::of(Site::IndirectResult)),
-            Callee::Library => None,
-        }
-    }
+/// The type `void *`.
+pub(crate) fn untyped_pointer() -> Type {
+    Type::Pointer(Type::Void.into())
 }
 
 /// Whether a value of type `ty` may be the address of a pointer.

@@ -12,19 +12,22 @@
 //! A *holder* is something in which a program keeps a pointer. An automatic variable whose address is not taken
 //! is a holder of its own. All other holders are grouped into *classes*: static variables, members, elements,
 //! the results of functions, and the arguments of functions that are called through pointers. A holder is *bounded* if
-//! a pointer into a member array may get there. The analysis ignores the order of statements.
+//! a pointer into a member array may get there, and may go on from there to an access. The analysis ignores the order of statements.
 //!
 //! | Module | Contents |
 //! |---|---|
 //! | `derivation` | what the value of one expression is computed from |
 //! | `holders` | the holder that an expression denotes |
 //! | `assignments` | the assignments, arguments and results that move pointers between holders |
+//! | `library` | the pointers that the library hands back or loads |
 //! | `flows` | [`Flows`], the member arrays that reach each holder |
 
 mod assignments;
 mod derivation;
 mod flows;
 mod holders;
+mod library;
 
-pub use derivation::{Derivation, converted_derivation, derivation, searched_pointer};
+pub use derivation::{Derivation, converted_derivation, derivation, returned_argument};
 pub use flows::{Candidate, ClassId, Flows, Origin, OriginId, Store};
+pub use library::Access;

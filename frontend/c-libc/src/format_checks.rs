@@ -19,6 +19,7 @@ use crate::caller::fail;
 use crate::format::{Count, MODIFIERS, Size, Specification, contains_percent_n};
 use crate::format::{is_universal_length, may_be_written};
 use crate::format_cases::{Format, Translations, by_cases};
+use crate::members::Characters;
 use crate::preconditions::{check_string, scan_string, word_argument};
 use crate::{Call, Caller};
 
@@ -151,6 +152,13 @@ pub(crate) fn check_format(out: &mut impl Caller, call: &Call<'_>, values: &[Val
             out.when(is_read, |out| {
                 let bytes = out.size(1);
                 out.check(Check::Access { pointer, bytes, write: false });
+                let is_wide =
+                    matches!(values[at].pointee(), Some(Type::Int(IntTy { bits: 9.., .. })));
+                let bits = character_bits(&values[at], is_wide);
+                if let Some(member) = Characters::new(out, call.args[at], pointer, bits) {
+                    let length = check_string(out, pointer, bits, None);
+                    member.check_end(out, length, None);
+                }
                 printing.by_cases(out, &format);
             });
         }
@@ -370,10 +378,10 @@ impl Printing<'_> {
         let text = word_argument(out, values, at)?;
         let bits = character_bits(&values[at], wide);
         let length = check_string(out, text, bits, limit);
-        if let (Some(&arg), 8, None) = (args.get(at), bits, limit)
-            && let Some(room) = out.room_in_member(arg, text)
+        if let Some(&arg) = args.get(at)
+            && let Some(member) = Characters::new(out, arg, text, bits)
         {
-            crate::members::check_terminator(out, room, length);
+            member.check_end(out, length, limit);
         }
         // At least the first byte of the destination is written.
         let one = out.exprs().constant(word, 1);

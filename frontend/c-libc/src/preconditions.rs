@@ -16,7 +16,7 @@ use crate::aliases::target_of;
 use crate::caller::fail;
 use crate::entries::{check_entry, implicit_effects};
 use crate::format_checks::check_format;
-use crate::members::{check_room, check_terminators};
+use crate::members::{check_reads_of_model, check_room, doubt_loaded_pointers};
 use crate::names::CHARACTERS;
 use crate::selection::computes_on_arguments;
 use crate::streams::{end_closed_stream, prepare_streams};
@@ -121,7 +121,8 @@ pub fn check_preconditions(out: &mut impl Caller, call: &Call<'_>, values: &[Val
     let name = plain_name(called_name(call.name));
     let entry = c_spec::library::entry(target_of(name));
     if let Some(entry) = entry.filter(|_| out.checks_reads()) {
-        check_terminators(out, call, entry, values);
+        doubt_loaded_pointers(out, call);
+        check_reads_of_model(out, call, entry, values);
     }
     let Some(requirements) = requirements(name) else {
         if let Some(entry) = entry {

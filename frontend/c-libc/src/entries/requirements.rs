@@ -3,7 +3,7 @@
 
 use c_expand::Val;
 use c_sema::types::Type;
-use c_spec::{Clause, Expr, Extent, Keeping, Operand, Place, Pointer, Resource};
+use c_spec::{Clause, Expr, Extent, Fact, Keeping, Operand, Parameter, Place, Pointer, Resource};
 use cfa::objects::{Check, Query};
 use cfa::{ExprId, Fault, Operands, Scope};
 
@@ -12,7 +12,9 @@ use super::operands::{Address, Range};
 use crate::Caller;
 use crate::caller::fail;
 use crate::format_checks::check_format;
+use crate::members::Characters;
 use crate::preconditions::{check_range, check_string};
+use crate::selection::EXTENT;
 
 impl<C: Caller> Expansion<'_, '_, C> {
     pub(super) fn require(&mut self, clause: &Clause) -> Option<()> {
@@ -34,8 +36,13 @@ impl<C: Caller> Expansion<'_, '_, C> {
             Clause::Writes(place, _) | Clause::Updates(place, _) => {
                 self.require_place(place, true)?
             }
-            Clause::MayRead(place) | Clause::MayWrite(place) if has_model => {
+            Clause::MayRead(place) if has_model => self.require_non_null(place)?,
+            Clause::MayWrite(place) if has_model => {
                 self.require_non_null(place)?;
+                // Some models have a function that computes how much they write.
+                if !self.out.is_linked(&format!("{EXTENT}{}", self.name)) {
+                    self.doubt_range_in_member(place, true)?;
+                }
             }
             Clause::MayRead(place) => self.test_place(place, false)?,
             Clause::MayWrite(place) => self.test_place(place, true)?,
@@ -101,10 +108,12 @@ impl<C: Caller> Expansion<'_, '_, C> {
         let operand = &place.pointer.operand;
         match &place.extent {
             Extent::String(_) if !write && self.is_literal(operand) => Some(()),
-            Extent::String(None) if !write => self.length(operand, None).map(drop),
-            Extent::String(Some(limit)) if !write => {
-                self.require_non_null(place)?;
-                self.length(operand, Some(limit)).map(drop)
+            Extent::String(limit) if !write => {
+                if limit.is_some() {
+                    self.require_non_null(place)?;
+                }
+                let length = self.length(operand, limit.as_ref())?;
+                self.require_end_in_member(&place.pointer, length, limit.as_ref())
             }
             Extent::Strings if !write => self.require_strings(&place.pointer),
             Extent::Each { count, base, length } => {
@@ -144,6 +153,54 @@ impl<C: Caller> Expansion<'_, '_, C> {
         }
     }
 
+    /// The characters of `bits` bits at `start`, the value of `operand`, if a member array may bound that operand.
+    fn member(&mut self, operand: &Operand, start: ExprId, bits: u32) -> Option<Characters> {
+        let Operand::Argument(at) = operand else { return None };
+        Characters::new(self.out, *self.call.args.get(at.0)?, start, bits)
+    }
+
+    /// Checks that the read of the string at `pointer`, which has `length` characters, ends within its member array.
+    fn require_end_in_member(
+        &mut self,
+        pointer: &Pointer,
+        length: ExprId,
+        limit: Option<&Expr>,
+    ) -> Option<()> {
+        // The call of a model has that check already.
+        if self.extent == super::Extent::Checks {
+            return Some(());
+        }
+        let Address { start, pointee, is_present } = self.address(pointer)?;
+        let Some(member) = self.member(&pointer.operand, start, self.character(&pointee).bits)
+        else {
+            return Some(());
+        };
+        let limit = match limit {
+            Some(limit) => Some(self.size(limit)?),
+            None => None,
+        };
+        self.when(is_present, |this| {
+            if Fact::MayStopWithinString.holds_for(this.name) {
+                member.doubt_end(this.out, this.call, length, limit);
+            } else {
+                member.check_end(this.out, length, limit);
+            }
+            Some(())
+        })
+    }
+
+    /// Leaves an access to a part of `place` open if the place goes beyond its member array.
+    fn doubt_range_in_member(&mut self, place: &Place, write: bool) -> Option<()> {
+        let start = self.address(&place.pointer)?.start;
+        let Some(member) = self.member(&place.pointer.operand, start, 8) else { return Some(()) };
+        let Range { address, bytes, .. } = self.range(place)?;
+        let fault = if write { Fault::OutOfBoundsWrite } else { Fault::OutOfBoundsRead };
+        self.when(address.is_present, |this| {
+            member.doubt_range(this.out, this.call, bytes, fault);
+            Some(())
+        })
+    }
+
     /// Emits an `UncheckedCall` guard that fails unless all of `place` may be read, or written if
     /// `write`. Used where the function may access only a part, so that a failure is no definite
     /// error.
@@ -152,6 +209,7 @@ impl<C: Caller> Expansion<'_, '_, C> {
         if let (Extent::String(limit), false) = (&place.extent, write) {
             return self.test_string(&place.pointer, limit.as_ref());
         }
+        self.doubt_range_in_member(place, write)?;
         let Range { address, bytes, .. } = self.range(place)?;
         let is_accessed = self.out.exprs().and(address.is_present, bytes);
         self.when(is_accessed, |this| {
@@ -187,8 +245,12 @@ impl<C: Caller> Expansion<'_, '_, C> {
         };
         let character = self.character(&pointee);
         let width = i64::from(character.bits / 8);
+        let member = self.member(&pointer.operand, start, character.bits);
         self.when(is_present, |this| {
             this.repeat(limit, |this, index| {
+                if let Some(member) = &member {
+                    member.doubt_end(this.out, this.call, index, None);
+                }
                 let address = this.out.exprs().offset(start, index, width);
                 let bytes = this.out.size(width.into());
                 let is_valid = this.test_access(address, bytes, false);
@@ -224,14 +286,19 @@ impl<C: Caller> Expansion<'_, '_, C> {
     /// Checks that the variable arguments are strings up to a null pointer.
     fn require_variable_strings(&mut self) {
         let end = self.out.fresh();
-        for argument in &self.arguments[self.entry.required..] {
+        for (position, argument) in self.arguments.iter().enumerate().skip(self.entry.required) {
             match *argument {
                 Val::Void => {}
                 Val::Int(text, Type::Pointer(_)) => {
                     let next = self.out.fresh();
                     self.out.branch(text, next, end);
                     self.out.resume(next);
-                    check_string(self.out, text, 8, None);
+                    let length = check_string(self.out, text, 8, None);
+                    if let Some(member) =
+                        self.member(&Operand::Argument(Parameter(position)), text, 8)
+                    {
+                        member.check_end(self.out, length, None);
+                    }
                 }
                 _ => {
                     // An `int` may pass for a null pointer, depending on the calling convention.

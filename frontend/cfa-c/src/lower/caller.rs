@@ -50,7 +50,6 @@ impl<'a> Caller for Construct<'_, 'a, Call<'_, 'a>> {
         fn query(query: Query, pointer: ExprId) -> ExprId = query;
         fn havoc(origin: HavocOrigin, ty: &Type) -> Val = havoc;
         fn havoc_bytes(to: ExprId, size: ExprId, unit: u32) = havoc_bytes;
-        fn room_in_member(arg: ExprRef, pointer: ExprId) -> Option<ExprId> = room_in_member;
         fn any_value(origin: HavocOrigin, ty: &Type) -> Val = any_value;
         fn static_object(name: &str, layout: (u64, u64)) -> ExprId = static_object;
         fn call_function(func: FuncId, values: Vec<Val>) -> Val = call_values;
@@ -59,6 +58,14 @@ impl<'a> Caller for Construct<'_, 'a, Call<'_, 'a>> {
         fn end_process(name: &str) = end_process;
         fn refuse_call(call: cfa::Construct, values: &[Val]) = refuse_call;
         fn note_protection(pointer: cfa::ExprId) = note_protection;
+    }
+
+    fn room_in_member(&mut self, arg: ExprRef, pointer: ExprId) -> Option<ExprId> {
+        self.lower.room_in_member(&self.syntax, arg, pointer)
+    }
+
+    fn fault_of_loaded_pointers(&self, arg: ExprRef) -> Option<Fault> {
+        self.lower.fault_of_loaded_pointers(arg)
     }
 
     fn prototype(&self) -> Option<FunctionType> {

@@ -78,8 +78,7 @@ impl<'a> Lower<'a> {
         // The library's own scan of such a string may go further than the function needs.
         let strings = if Fact::MayStopWithinString.holds_for(plain_name(name)) { 2 } else { 0 };
         for (&arg, &pointer) in call.args.iter().zip(&args).skip(strings) {
-            members
-                .extend(self.room_in_member(arg, pointer, range).map(|room| vec![pointer, room]));
+            members.extend(self.room_in_member(call, arg, pointer).map(|room| vec![pointer, room]));
         }
         for args in members {
             let callee = self.import(Executable::MEMBER_BOUNDS, self.span(range));

@@ -8,7 +8,7 @@
 
 use std::ops::RangeInclusive;
 
-use c_bounds::{Derivation, Flows, converted_derivation, derivation, searched_pointer};
+use c_bounds::{Derivation, Flows, converted_derivation, derivation, returned_argument};
 use c_sema::model::DeclarationId;
 use cfa::{BinOp, CmpOp, ExprId, Fault, FuncId, IntTy, Op, Operands, Role, Scope, VarId};
 use itertools::Itertools;
@@ -75,8 +75,10 @@ impl<'a> Lower<'a> {
                 (0..self.library).map(|file| self.model.unit(file, &self.asts[file])),
             );
             self.checks.members.is_enabled = true;
+            let (specifications, has_unseen_calls) =
+                (&self.libc.specifications, |name: &str| self.has_unseen_calls(name));
             self.checks.members.flows =
-                Flows::new(&units, self.symbols, |name| self.has_unseen_calls(name));
+                Flows::new(&units, self.symbols, specifications, has_unseen_calls);
         }
     }
 
@@ -179,11 +181,18 @@ impl<'a> Lower<'a> {
 
     /// New ghost variables for the position of an intermediate value.
     pub(super) fn position_variables(&mut self) -> Position<VarId> {
-        let [offset, size] = [(); 2].map(|()| self.temporary(self.offset_type()));
-        for var in [offset, size] {
-            self.vars[var.index()].ghost = true;
-        }
+        let [offset, size] = [(); 2].map(|()| self.ghost_temporary(&Type::Int(self.offset_type())));
         Position { offset, size }
+    }
+
+    pub(super) fn ghost_temporary(&mut self, ty: &Type) -> VarId {
+        let var = self.typed_temporary(ty);
+        self.vars[var.index()].ghost = true;
+        var
+    }
+
+    pub(super) fn read_position(&mut self, vars: Position<VarId>) -> Position<ExprId> {
+        Position { offset: self.read_variable(vars.offset), size: self.read_variable(vars.size) }
     }
 
     pub(super) fn set_position(
@@ -264,8 +273,7 @@ impl<'a> Lower<'a> {
             && unit.constant_value(condition).is_none()
         {
             let position = self.position_variables();
-            let value = self.typed_temporary(&Type::Pointer(Type::Void.into()));
-            self.vars[value.index()].ghost = true;
+            let value = self.ghost_temporary(&Type::Pointer(Type::Void.into()));
             self.checks.members.choices.insert(key, (position, value));
         }
     }
@@ -364,13 +372,13 @@ impl<'a> Lower<'a> {
         }
         let vars = self.position_variables();
         self.set_received_position(vars, source, value, ty);
-        Position { offset: self.read_variable(vars.offset), size: self.read_variable(vars.size) }
+        self.read_position(vars)
     }
 
     /// Whether `at` is a search in a string that a member array may bound. Its result may be null.
     fn is_bounded_search(&self, at: ExprRef) -> bool {
         let unit = self.unit();
-        searched_pointer(unit, at).is_some()
+        returned_argument(unit, at).is_some()
             && derivation(unit, at).and_then(|it| self.sizes(it)).is_some()
     }
 
@@ -439,8 +447,8 @@ impl<'a> Lower<'a> {
             }
             Derivation::Member(..) => return None,
         };
-        let [base, offset, size] = [base, vars.offset, vars.size].map(|it| self.read_variable(it));
-        Some(self.moved(Position { offset, size }, [base; 2], address))
+        let (base, position) = (self.read_variable(base), self.read_position(vars));
+        Some(self.moved(position, [base; 2], address))
     }
 
     /// The position of `address`, which is computed from a pointer at `position`. That pointer is given by its

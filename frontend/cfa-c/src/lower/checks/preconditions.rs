@@ -6,7 +6,7 @@ use c_libc::names;
 use cfa::objects::Check;
 use cfa::{BinOp, CmpOp, ExprId, Fault, Operands, plain_name};
 
-use crate::ast::{Binary, ExprRef, Range};
+use crate::ast::{Binary, Expr, ExprRef, Range, Unary};
 use crate::lower::call::Call;
 use crate::lower::{Lower, Val};
 use crate::types::{Type, int};
@@ -50,16 +50,19 @@ impl<'a> Lower<'a> {
     /// See [`c_libc::Caller::room_in_member`].
     pub(in crate::lower) fn room_in_member(
         &mut self,
+        call: &Call<'_, 'a>,
         arg: ExprRef,
         pointer: ExprId,
-        range: Range,
     ) -> Option<ExprId> {
+        let range = call.range;
         if !self.is_checked(Fault::OutOfBoundsPointer) {
             return None;
         }
         // The library is also held to a member that is named directly and bounds no variable, such as one of a union.
         let is_array = |&member: &ExprRef| matches!(self.unit().type_of(member), Type::Array(..));
-        let named = c_libc::member_in(self.ast(), arg).filter(is_array);
+        let named =
+            c_libc::member_in(self.ast(), arg).or_else(|| self.member_taken_as_text(call, arg));
+        let named = named.filter(is_array);
         let member = match (named, derivation(self.unit(), arg)) {
             (Some(member), _) | (None, Some(Derivation::Member(member, _))) => member,
             (None, _) => return self.room_of_held_pointer(arg, pointer, range),
@@ -89,6 +92,24 @@ impl<'a> Lower<'a> {
             (self.exprs.binary(BinOp::Sub, size, offset), self.exprs.constant(size_type, 0));
         let room = self.exprs.ite(is_inside, rest, none);
         Some(self.saved(room, range))
+    }
+
+    /// The member `s.m`, if `arg` is `&s.m`, possibly with a cast, and `call` takes it as text. Where a function takes
+    /// plain memory, as `memset` does, that address customarily stands for the rest of the structure.
+    fn member_taken_as_text(&self, call: &Call<'_, 'a>, arg: ExprRef) -> Option<ExprRef> {
+        let mut address = arg;
+        while let Expr::Cast(_, operand) = *self.ast().expr(address) {
+            address = operand;
+        }
+        let Expr::Unary(Unary::AddrOf, member) = *self.ast().expr(address) else { return None };
+        let (declared, position) =
+            (self.declared_type(call)?, call.args.iter().position(|&it| it == arg)?);
+        let is_text = match declared.params.get(position) {
+            Some(Type::Pointer(character)) => matches!(**character, Type::Int(_)),
+            Some(_) => false,
+            None => declared.variadic,
+        };
+        (is_text && matches!(self.ast().expr(member), Expr::Member { .. })).then_some(member)
     }
 
     /// Emits a guard that the argument of a `<ctype.h>` macro lies in -128..=255, the range of

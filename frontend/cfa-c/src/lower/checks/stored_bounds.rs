@@ -14,16 +14,17 @@
 //! replace that instance. A loaded pointer may then be bounded by the array if its own object and offset fit. Both choices
 //! are a [`HavocOrigin::Derivation`], so a proof covers all instances, and no counterexample relies on a false match.
 
-use c_bounds::{Candidate, ClassId, OriginId};
+use c_bounds::{Access, Candidate, ClassId, OriginId};
 use c_expand::Emitter;
 use cfa::objects::Query;
-use cfa::{BinOp, CmpOp, ExprId, HavocOrigin, IntTy, Op, Scope, VarId};
+use cfa::{BinOp, CmpOp, ExprId, Fault, HavocOrigin, IntTy, Op, Scope, VarId};
 use cfa_passes::Executable;
 use rustc_hash::FxHashMap;
 
 use super::member_bounds::Position;
 use crate::ast::{ExprRef, Range};
 use crate::lower::{Init, Lower, Rank, Val};
+use crate::types::Type;
 
 /// Where an instance of a member array lies. Both numbers count bytes.
 #[derive(Clone, Copy)]
@@ -37,7 +38,7 @@ struct Instance {
 pub(super) struct StoredBounds {
     instances: FxHashMap<OriginId, Instance>,
     /// For each class: whether it has received a pointer that lay outside its member array.
-    has_strays: FxHashMap<ClassId, VarId>,
+    has_outside_pointers: FxHashMap<ClassId, VarId>,
 }
 
 impl Lower<'_> {
@@ -64,7 +65,7 @@ impl Lower<'_> {
             [0, 1].map(|at| self.exprs.cmp(CmpOp::Ne, new[at], old[at]));
         let differs = self.exprs.or(size_differs, offset_differs);
         // Not all engines can follow a write to a global variable, and most programs need none.
-        let choice = self.choice_variable();
+        let choice = self.ghost_temporary(&Type::Int(IntTy::INT));
         let replaces = self.read_variable(choice);
         self.emitter(range).when(differs, |out| {
             out.emit_unchecked(Op::Havoc { var: choice, origin: HavocOrigin::Derivation });
@@ -77,7 +78,7 @@ impl Lower<'_> {
 
     /// Notes the `value` of the expression `at`, if a bounded class receives it.
     pub(super) fn note_stored_pointer(&mut self, at: ExprRef, value: &Val) {
-        let (Some(store), &Val::Int(pointer, crate::types::Type::Pointer(_))) =
+        let (Some(store), &Val::Int(pointer, Type::Pointer(_))) =
             (self.checks.members.flows.store_of(self.file, at).cloned(), value)
         else {
             return;
@@ -108,6 +109,16 @@ impl Lower<'_> {
         if let Some([start, copy]) = self.checks.members.starts.get_mut(&(self.file, lvalue)) {
             *start = *copy;
         }
+    }
+
+    /// See [`c_libc::Caller::fault_of_loaded_pointers`].
+    pub(in crate::lower) fn fault_of_loaded_pointers(&self, arg: ExprRef) -> Option<Fault> {
+        let access = self.checks.members.flows.indirect_access(self.file, arg)?;
+        let fault = match access {
+            Access::Read => Fault::OutOfBoundsRead,
+            Access::Write => Fault::OutOfBoundsWrite,
+        };
+        self.execution.is_none().then_some(fault)
     }
 
     /// Whether the position of a pointer matters when `class` receives it.
@@ -145,17 +156,17 @@ impl Lower<'_> {
         let (is_before, is_beyond) =
             (exprs.outside(offset, 0, i128::MAX), exprs.cmp(CmpOp::Lt, size, offset));
         let is_outside = exprs.or(is_before, is_beyond);
-        let is_stray = exprs.and(size, is_outside);
-        match (exprs.as_truth(is_stray), self.is_evaluated()) {
+        let has_left_member = exprs.and(size, is_outside);
+        match (exprs.as_truth(has_left_member), self.is_evaluated()) {
             (Some(false), _) => {}
             (_, true) => {
                 let (var, value) =
-                    (self.has_strays(class), self.exprs.constant(self.offset_type(), 1));
+                    (self.has_outside_pointers(class), self.exprs.constant(self.offset_type(), 1));
                 self.emitter(range)
-                    .when(is_stray, |out| out.emit_unchecked(Op::Assign { var, value }));
+                    .when(has_left_member, |out| out.emit_unchecked(Op::Assign { var, value }));
             }
             (_, false) => {
-                let var = self.has_strays(class);
+                let var = self.has_outside_pointers(class);
                 self.initialise_ghosts([var], [1], range);
             }
         }
@@ -185,6 +196,9 @@ impl Lower<'_> {
         pointer: ExprId,
         range: Range,
     ) -> Position<ExprId> {
+        if self.execution.is_some() && !self.checks.members.flows.is_closed(class) {
+            return self.no_position();
+        }
         let vars = self.position_variables();
         if self.execution.is_some() {
             let args = vec![self.class_number(class), pointer];
@@ -202,7 +216,7 @@ impl Lower<'_> {
                 lower.choose_position(class, pointer, range)
             });
         }
-        Position { offset: self.read_variable(vars.offset), size: self.read_variable(vars.size) }
+        self.read_position(vars)
     }
 
     /// Any position that a `pointer` of `class`, which is not null, may have.
@@ -214,7 +228,7 @@ impl Lower<'_> {
     ) -> Position<ExprId> {
         let [object_size, offset] =
             [Query::Size, Query::Offset].map(|query| self.signed_query(query, pointer, range));
-        let var = self.choice_variable();
+        let var = self.ghost_temporary(&Type::Int(IntTy::INT));
         self.emit_unchecked(Op::Havoc { var, origin: HavocOrigin::Derivation }, range);
         let choice = self.read_variable(var);
         let candidates = self.checks.members.flows.candidates(class).to_vec();
@@ -227,11 +241,11 @@ impl Lower<'_> {
             let distance = self.exprs.binary(BinOp::Sub, offset, start);
             let mut is_reachable = self.exprs.cmp(CmpOp::Eq, offset, start);
             if is_displaced {
-                let has_strays = self.has_strays(class);
-                let has_strays = self.read_variable(has_strays);
+                let has_outside_pointers = self.has_outside_pointers(class);
+                let has_outside_pointers = self.read_variable(has_outside_pointers);
                 let is_outside = self.exprs.outside(distance, 0, size);
                 let is_inside = self.exprs.not(is_outside);
-                is_reachable = self.exprs.or(is_inside, has_strays);
+                is_reachable = self.exprs.or(is_inside, has_outside_pointers);
             }
             let [old_offset, old_size] = [vars.offset, vars.size].map(|it| self.read_variable(it));
             let (offset_type, exprs) = (self.offset_type(), &mut self.exprs);
@@ -251,7 +265,7 @@ impl Lower<'_> {
             };
             self.set_position(vars, position, range);
         }
-        Position { offset: self.read_variable(vars.offset), size: self.read_variable(vars.size) }
+        self.read_position(vars)
     }
 
     fn size_of_origin(&self, origin: OriginId) -> i128 {
@@ -260,13 +274,6 @@ impl Lower<'_> {
 
     fn class_number(&mut self, class: ClassId) -> ExprId {
         self.exprs.constant(self.machine.size_type(), class.0 as i128)
-    }
-
-    /// A new variable for a [`HavocOrigin::Derivation`].
-    fn choice_variable(&mut self) -> VarId {
-        let var = self.temporary(IntTy::INT);
-        self.vars[var.index()].ghost = true;
-        var
     }
 
     fn signed_query(&mut self, query: Query, pointer: ExprId, range: Range) -> ExprId {
@@ -288,13 +295,13 @@ impl Lower<'_> {
         instance
     }
 
-    fn has_strays(&mut self, class: ClassId) -> VarId {
-        if let Some(&var) = self.checks.members.stored.has_strays.get(&class) {
+    fn has_outside_pointers(&mut self, class: ClassId) -> VarId {
+        if let Some(&var) = self.checks.members.stored.has_outside_pointers.get(&class) {
             return var;
         }
-        let var = self.global_ghost("(has strays)");
+        let var = self.global_ghost("(has pointers outside their members)");
         self.initialise_ghosts([var], [0], (0, 0));
-        self.checks.members.stored.has_strays.insert(class, var);
+        self.checks.members.stored.has_outside_pointers.insert(class, var);
         var
     }
 

@@ -1,0 +1,279 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The pointers that the library hands back to the program or loads from memory, according to its [specifications](c_spec).
+//!
+//! ```c
+//! strtol(job->name, &end, 10);                   // `stores into text in *end`
+//! word = strtok(job->name, " ");                 // `returns null or into text`
+//! pthread_create(&thread, 0, work, job->name);   // `calls concurrently start(argument)`
+//! readv(file, vector, 2);                        // `writes each vector[count].iov_base[.iov_len]`
+//! ```
+
+use c_sema::types::{FunctionType, Type};
+use c_spec::{Clause, Entry, Extent, Keeping, Operand, Parameter, Place, Timing, Value};
+use c_syntax::ast::ExprRef;
+
+use crate::assignments::Assignments;
+use crate::derivation::{is_data_pointer, returned_argument};
+use crate::holders::{Arity, Holder, Program, Site, untyped_pointer};
+
+/// A pointer that the library gets or gives.
+#[derive(Clone)]
+pub(crate) enum Source<'a> {
+    /// The value of an expression in the unit with this index.
+    Value(usize, ExprRef),
+    Held(Holder<'a>),
+}
+
+/// The library passes a pointer on to a holder. The lowering does not see that happen.
+pub(crate) struct Transfer<'a> {
+    pub(crate) source: Source<'a>,
+    pub(crate) target: Holder<'a>,
+    /// The type of the pointer in `target`.
+    pub(crate) ty: Type,
+    /// Whether the library may add something to the pointer.
+    pub(crate) displaces: bool,
+}
+
+/// What the library does with memory.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub enum Access {
+    /// It only reads.
+    Read,
+    /// It may write.
+    Write,
+}
+
+/// The library loads a pointer from memory to which an argument leads, and accesses memory through that pointer, as `readv` does.
+pub(crate) struct IndirectAccess<'a> {
+    /// The argument, with the index of its unit.
+    pub(crate) argument: (usize, ExprRef),
+    pub(crate) holder: Holder<'a>,
+    pub(crate) access: Access,
+}
+
+/// A call of a function that the user does not define.
+pub(crate) struct LibraryCall<'c, 'a> {
+    program: &'c Program<'c, 'a>,
+    file: usize,
+    at: ExprRef,
+    name: &'a str,
+    /// The arguments in the order of the function's entry, each with the type of its parameter.
+    arguments: Vec<(ExprRef, Type)>,
+    entry: Option<&'c Entry>,
+}
+
+impl<'c, 'a> LibraryCall<'c, 'a> {
+    /// The call `at` of the function `name` in the unit `file`.
+    pub(crate) fn new(
+        program: &'c Program<'c, 'a>,
+        (file, at): (usize, ExprRef),
+        name: &'a str,
+        mut arguments: Vec<(ExprRef, Type)>,
+    ) -> Self {
+        let specifications = program.specifications;
+        let name = if specifications.describes(name) { name } else { cfa::plain_name(name) };
+        let mut entry = specifications.entry(name);
+        if let Some(alias) = specifications.alias(name) {
+            entry = specifications.entry(&alias.target);
+            if let Some(passed) = &alias.arguments {
+                let positions = passed.positions(arguments.len()).unwrap_or_default();
+                arguments = positions.into_iter().map(|it| arguments[it].clone()).collect();
+            }
+        }
+        LibraryCall { program, file, at, name, arguments, entry }
+    }
+
+    /// Adds to `found` what the call may do with pointers.
+    pub(crate) fn add_to(&self, found: &mut Assignments<'a>) {
+        self.add_copies(found);
+        self.add_accesses(found);
+        let unit = self.program.units[self.file];
+        for clause in self.entry.iter().flat_map(|entry| entry.all_clauses()) {
+            match clause {
+                Clause::Reads(place) | Clause::MayRead(place) => {
+                    self.add_place(found, place, Access::Read);
+                }
+                Clause::Writes(place, _) | Clause::Updates(place, _) | Clause::MayWrite(place) => {
+                    self.add_place(found, place, Access::Write);
+                }
+                Clause::Prints(_) => self.add_list(found, Access::Read),
+                Clause::Scans(_) => self.add_list(found, Access::Write),
+                Clause::Returns(values) if returned_argument(unit, self.at).is_none() => {
+                    let result = Holder::of(Site::LibraryResult(self.file, self.at));
+                    self.add_values(found, values, result, &unit.type_of(self.at));
+                    found.written_by_library.push(result);
+                }
+                Clause::Stores { values, target, member: None, .. } => {
+                    if let Some((pointer, Type::Pointer(ty))) = self.argument(&target.operand)
+                        && let Some(target) = self.program.target(self.file, *pointer)
+                    {
+                        self.add_values(found, values, target, ty);
+                    }
+                }
+                Clause::Keeps(Keeping::Cookie(operand)) => self.add_kept(found, operand),
+                Clause::Keeps(Keeping::Readable(place) | Keeping::Writable(place)) => {
+                    self.add_kept(found, &place.pointer.operand);
+                }
+                Clause::Calls { timing, function, arguments } => {
+                    self.add_callback(found, *timing, &function.operand, arguments);
+                }
+                _ => {}
+            }
+        }
+    }
+
+    /// Adds the arguments through which the function may access memory: all but a block that it frees.
+    fn add_accesses(&self, found: &mut Assignments<'a>) {
+        let mut clauses = self.entry.iter().flat_map(|entry| &entry.clauses);
+        let freed = clauses.find_map(|clause| match clause {
+            Clause::Frees(_, block, _) => self.argument(&block.operand),
+            _ => None,
+        });
+        let accessed =
+            self.arguments.iter().filter(|it| is_data_pointer(&it.1) && Some(*it) != freed);
+        found.accessed.extend(accessed.map(|&(argument, _)| (self.file, argument)));
+    }
+
+    /// Adds the access to `place`, if the library reaches it through a pointer that it loads.
+    fn add_place(&self, found: &mut Assignments<'a>, place: &Place, access: Access) {
+        let operand = &place.pointer.operand;
+        let Some(&(argument, _)) = self.arguments.get(operand.parameter().0) else { return };
+        let holder = match (&place.extent, operand) {
+            (Extent::Each { base: member, .. }, _) | (_, Operand::Member(_, member)) => {
+                self.program.member_named(member)
+            }
+            (Extent::Strings, _) | (_, Operand::Pointee(_)) => {
+                self.program.target(self.file, argument)
+            }
+            (_, Operand::Argument(_)) => None,
+        };
+        let argument = (self.file, argument);
+        found.indirect_accesses.extend(holder.map(|holder| IndirectAccess {
+            argument,
+            holder,
+            access,
+        }));
+    }
+
+    /// Adds the accesses of a function that has a format, if it takes its other arguments from a `va_list`.
+    fn add_list(&self, found: &mut Assignments<'a>, access: Access) {
+        if self.entry.is_some_and(|entry| !entry.is_variadic)
+            && let Some(&(list, _)) = self.arguments.last()
+        {
+            let holder = Holder::of(Site::VariableArgument);
+            found.indirect_accesses.push(IndirectAccess {
+                argument: (self.file, list),
+                holder,
+                access,
+            });
+        }
+    }
+
+    /// Adds what the function may do with the pointers to which its arguments lead. It stores its own through a
+    /// typed parameter, as `strtol` does. It copies those that it gets as plain memory, as `memcpy` does, and passes
+    /// their addresses to a comparator, as `qsort` does.
+    fn add_copies(&self, found: &mut Assignments<'a>) {
+        let (unit, untyped) = (self.program.units[self.file], untyped_pointer());
+        let mut copied = Vec::new();
+        for (argument, declared) in &self.arguments {
+            let Some(target) = self.program.target(self.file, *argument) else { continue };
+            if *declared != untyped {
+                found.written_by_library.push(target);
+            } else if unit.type_of(*argument) != untyped || !copied.is_empty() {
+                copied.push(target);
+            }
+        }
+        if !copied.is_empty()
+            && let Some(comparator) = self.arguments.iter().find_map(|(_, ty)| called_type(ty))
+        {
+            let arity = Arity(comparator.params.len());
+            let compared =
+                [0, 1].map(|position| self.program.indirect_argument(arity, position, &untyped));
+            copied.extend(compared.map(Holder::pointee));
+        }
+        found.aliases.extend(copied.windows(2).map(|pair| [pair[0], pair[1]]));
+    }
+
+    /// Adds that `target`, which holds values of type `ty`, gets one of `values`.
+    fn add_values(
+        &self,
+        found: &mut Assignments<'a>,
+        values: &[Value],
+        target: Holder<'a>,
+        ty: &Type,
+    ) {
+        if !is_data_pointer(ty) {
+            return;
+        }
+        for value in values {
+            let (source, displaces) = match value {
+                Value::Exactly(c_spec::Expr::Operand(operand)) => (self.source(operand), false),
+                Value::Into(operand) => (self.source(operand), true),
+                Value::Any => (Some(Source::Held(self.kept(ty))), *ty != untyped_pointer()),
+                _ => continue,
+            };
+            let Some(source) = source else { continue };
+            found
+                .add_transfer(self.program, Transfer { source, target, ty: ty.clone(), displaces });
+        }
+    }
+
+    /// The holder of the pointers of type `ty` that the library keeps. An untyped pointer may come back from another
+    /// function, as from `pthread_getspecific`. Any other comes back from the function that has got it, as from `strtok`.
+    fn kept(&self, ty: &Type) -> Holder<'a> {
+        Holder::of(Site::Kept((*ty != untyped_pointer()).then_some(self.name)))
+    }
+
+    fn add_kept(&self, found: &mut Assignments<'a>, operand: &Operand) {
+        if let Some((_, ty)) = self.argument(operand) {
+            let value = Value::Exactly(c_spec::Expr::Operand(operand.clone()));
+            self.add_values(found, &[value], self.kept(ty), ty);
+        }
+    }
+
+    /// Adds that the library calls `function` with these alternatives for its `arguments`.
+    fn add_callback(
+        &self,
+        found: &mut Assignments<'a>,
+        timing: Timing,
+        function: &Operand,
+        arguments: &[Vec<Value>],
+    ) {
+        let Some(callback) = self.argument(function).and_then(|(_, ty)| called_type(ty)) else {
+            return;
+        };
+        let arity = Arity(callback.params.len());
+        for (position, (values, ty)) in arguments.iter().zip(&callback.params).enumerate() {
+            self.add_values(found, values, self.program.indirect_argument(arity, position, ty), ty);
+        }
+        // `pthread_join` hands back the result of a thread.
+        if timing == Timing::Concurrently && is_data_pointer(&callback.ret) {
+            let ty = callback.ret.clone();
+            let (source, target) =
+                (Source::Held(self.program.indirect_result(arity, &ty)), self.kept(&ty));
+            found.add_transfer(self.program, Transfer { source, target, ty, displaces: false });
+        }
+    }
+
+    /// The argument that `operand` is, with the type of its parameter.
+    fn argument(&self, operand: &Operand) -> Option<&(ExprRef, Type)> {
+        let &Operand::Argument(Parameter(position)) = operand else { return None };
+        self.arguments.get(position)
+    }
+
+    fn source(&self, operand: &Operand) -> Option<Source<'a>> {
+        let &(argument, _) = self.arguments.get(operand.parameter().0)?;
+        match operand {
+            Operand::Argument(_) => Some(Source::Value(self.file, argument)),
+            Operand::Pointee(_) => self.program.target(self.file, argument).map(Source::Held),
+            Operand::Member(..) => None,
+        }
+    }
+}
+
+/// The type of the function to which a value of type `ty` points, if it is a pointer to a function.
+fn called_type(ty: &Type) -> Option<&FunctionType> {
+    let Type::Pointer(target) = ty else { return None };
+    let Type::Function(function) = &**target else { return None };
+    Some(function)
+}
