@@ -166,6 +166,9 @@ fn describe(known: Known, checked: &CheckedModule, guarded: EdgeId) -> String {
             format!("left operand{of_operator} {}, right operand {}", is(left), is(right))
         }
         Known::Index { index, length } => format!("index {}, length {}", is(index), is(length)),
+        Known::Room { bytes, room } => {
+            format!("{}, where the member array has room for {}", count(bytes), count(room))
+        }
         Known::Access { offset, bytes, size, object } => {
             let bytes = if bytes.high == 0 { String::new() } else { format!("{}, ", count(bytes)) };
             let is_any = Interval::of_type(module.machine.size_type()).high / 2

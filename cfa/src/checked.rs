@@ -114,6 +114,7 @@ impl From<Operands> for Subject {
             | Operands::Binary(..)
             | Operands::Conversion { .. }
             | Operands::Index { .. }
+            | Operands::Room { .. }
             | Operands::Variant { .. }
             | Operands::Shared(_) => Self::Values,
         }

@@ -295,6 +295,13 @@ pub enum Operands {
         /// The number of elements.
         length: ExprId,
     },
+    /// An access of the library to a member array.
+    Room {
+        /// The number of bytes that are accessed.
+        bytes: ExprId,
+        /// The number of bytes from the first of those to the end of the array.
+        room: ExprId,
+    },
     /// An access or a deallocation.
     Access {
         /// The first byte.
@@ -327,7 +334,9 @@ impl Operands {
             Self::Value(value)
             | Self::Conversion { value, .. }
             | Self::Variant { pointer: value, .. } => vec![value],
-            Self::Binary(_, one, other) | Self::Index { index: one, length: other } => {
+            Self::Binary(_, one, other)
+            | Self::Index { index: one, length: other }
+            | Self::Room { bytes: one, room: other } => {
                 vec![one, other]
             }
             Self::Access { address, base, bytes } => vec![address, base, bytes],

@@ -17,6 +17,12 @@ fn count(number: impl Into<i128>, noun: &str) -> String {
     }
 }
 
+/// Says that the library accesses `bytes` bytes of a member array that has `room` for fewer.
+fn describe_overrun(bytes: i128, room: i128) -> String {
+    let [bytes, room] = [bytes, room].map(|it| count(it, "byte"));
+    format!("access to {bytes}, where the member array has room for {room}")
+}
+
 /// What goes wrong in an operation such as "1 / 0", whose type has a name and so many bits.
 fn describe_arithmetic(fault: Fault, operation: &str, type_name: &str, bits: u32) -> String {
     match fault {
@@ -77,10 +83,7 @@ impl Machine {
         if let Some(Overrun { fault, room, needed }) =
             self.memory.overrun.take().filter(|_| has_returned)
         {
-            let (needed, room) = (count(needed, "byte"), count(room, "byte"));
-            self.survive(fault, |_| {
-                format!("access to {needed}, where the member array has room for {room}")
-            });
+            self.survive(fault, |_| describe_overrun(needed.into(), room.into()));
         }
     }
 
@@ -157,6 +160,9 @@ impl Machine {
             (_, Operands::Index { index, length }) => {
                 let elements = count(self.value(length)?, "element");
                 format!("index {} is outside an array of {elements}", self.value(index)?)
+            }
+            (_, Operands::Room { bytes, room }) => {
+                describe_overrun(self.value(bytes)?, self.value(room)?)
             }
             (_, Operands::Value(value)) => format!("the operand is {}", self.value(value)?),
             _ => return None,

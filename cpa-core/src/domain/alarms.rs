@@ -119,6 +119,13 @@ pub enum Known {
         /// The number of elements.
         length: Interval,
     },
+    /// An access of the library to a member array.
+    Room {
+        /// The number of bytes that are accessed.
+        bytes: Interval,
+        /// The number of bytes up to the end of the array.
+        room: Interval,
+    },
     /// An access that may race.
     Race {
         /// The other access, or the call of the library that makes it.
@@ -151,6 +158,9 @@ impl Known {
             (Self::Value(a), Self::Value(b)) => Self::Value(a.join(b)),
             (Self::Operands(a), Self::Operands(b)) => {
                 Self::Operands([a[0].join(b[0]), a[1].join(b[1])])
+            }
+            (Self::Room { bytes, room }, Self::Room { bytes: b, room: r }) => {
+                Self::Room { bytes: bytes.join(b), room: room.join(r) }
             }
             (Self::Index { index, length }, Self::Index { index: i, length: l }) => {
                 Self::Index { index: index.join(i), length: length.join(l) }

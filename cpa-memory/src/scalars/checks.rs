@@ -532,6 +532,7 @@ impl State {
             let known = self.known_operands(heap, operands)?;
             let decisive = match operands {
                 Operands::Index { index: id, .. }
+                | Operands::Room { bytes: id, .. }
                 | Operands::Value(id)
                 | Operands::Binary(_, _, id) => self.evaluate(heap, id)?.form,
                 _ => Form::ZERO,
@@ -542,7 +543,7 @@ impl State {
             let cause = if is_evidence { Cause::SmallExcess } else { cause };
             alarms.raise_from(fault, cause, known, self.numbers.store_of(&decisive));
             self.numbers.note_failure(&decisive);
-        } else if !matches!(operands, Operands::Index { .. }) {
+        } else if !matches!(operands, Operands::Index { .. } | Operands::Room { .. }) {
             return Ok(());
         }
         if is_fatal { self.assume(heap, cond, false) } else { Ok(()) }
@@ -565,6 +566,9 @@ impl State {
             Operands::Binary(_, left, right) => Known::Operands([bounds(left)?, bounds(right)?]),
             Operands::Index { index, length } => {
                 Known::Index { index: bounds(index)?, length: bounds(length)? }
+            }
+            Operands::Room { bytes, room } => {
+                Known::Room { bytes: bounds(bytes)?, room: bounds(room)? }
             }
             _ => Known::Nothing,
         })

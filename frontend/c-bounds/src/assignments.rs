@@ -12,7 +12,7 @@ use crate::derivation::{is_data_pointer, is_distance_to_header, pointer_operand}
 use crate::holders::{
     Arity, Callee, Holder, Program, Site, Variable, has_pointers, may_lead_to_pointers, member_at,
 };
-use crate::library::{IndirectAccess, LibraryCall, Source, Transfer};
+use crate::library::{IndirectAccess, LibraryCall, Source, Transfer, called_type};
 
 /// A holder gets the value of an expression.
 pub(crate) struct Assignment<'a> {
@@ -99,6 +99,10 @@ impl<'a> Assignments<'a> {
     }
 
     fn add(&mut self, program: &Program<'_, 'a>, assignment: Assignment<'a>) {
+        if called_type(&assignment.ty).is_some() {
+            let own = program.units[assignment.file].type_of(assignment.value).decayed();
+            self.add_conversion(program, &own, &assignment.ty);
+        }
         if !is_data_pointer(&assignment.ty) {
             return;
         }
@@ -108,6 +112,22 @@ impl<'a> Assignments<'a> {
             self.aliases.push([assignment.target.pointee(), target]);
         }
         self.assignments.push(assignment);
+    }
+
+    /// Unites the arguments and the results of two types of functions, if a pointer is converted `from` one `to` the
+    /// other, as in `(void (*)(void *))clear`.
+    fn add_conversion(&mut self, program: &Program<'_, 'a>, from: &Type, to: &Type) {
+        let (Some(from), Some(to)) = (called_type(from), called_type(to)) else { return };
+        let arity = Arity(from.params.len().max(to.params.len()));
+        if is_data_pointer(&from.ret) && is_data_pointer(&to.ret) {
+            self.aliases.push([&from.ret, &to.ret].map(|ty| program.indirect_result(arity, ty)));
+        }
+        for (position, (one, other)) in from.params.iter().zip(&to.params).enumerate() {
+            if is_data_pointer(one) && is_data_pointer(other) {
+                self.aliases
+                    .push([one, other].map(|ty| program.indirect_argument(arity, position, ty)));
+            }
+        }
     }
 
     pub(crate) fn add_transfer(&mut self, program: &Program<'_, 'a>, transfer: Transfer<'a>) {
@@ -134,7 +154,7 @@ impl<'a> Assignments<'a> {
             return;
         }
         initialisers::walk(unit, ty, initialiser, &mut |part, step, value| {
-            if matches!(step, Step::Value) && is_data_pointer(&part.ty) {
+            if matches!(step, Step::Value) && matches!(part.ty, Type::Pointer(_)) {
                 let member = member_at(unit, ty, part.offset);
                 let target = member.map_or(holder, |name| Holder::of(Site::Member(name)));
                 let ty = part.ty.clone();
@@ -172,6 +192,9 @@ impl<'a> Assignments<'a> {
             }
             Expr::Index(left, right) => {
                 self.accessed.push((file, pointer_operand(unit, left, right)));
+            }
+            Expr::Cast(_, operand) if called_type(&unit.type_of(at)).is_some() => {
+                self.add_conversion(program, &unit.type_of(operand).decayed(), &unit.type_of(at));
             }
             Expr::Call(callee, ref args) => self.add_call(program, (file, at), callee, args),
             Expr::Compound(_, initialiser) => {
@@ -235,12 +258,16 @@ impl<'a> Assignments<'a> {
             let ty = parameters.get(position).cloned();
             (value, ty.unwrap_or_else(|| unit.type_of(value).decayed()))
         });
-        if let Callee::Library(name) = entered {
-            let call = LibraryCall::new(program, (file, at), name, arguments.collect());
-            return call.add_to(self);
+        let arguments = Vec::from_iter(arguments);
+        for name in program.library_functions(&entered) {
+            LibraryCall::new(program, (file, at), name, arguments.clone()).add_to(self);
         }
-        for (position, (value, ty)) in arguments.enumerate() {
+        for (position, (value, ty)) in arguments.into_iter().enumerate() {
             let (target, ty) = match entered {
+                Callee::Library(_) => {
+                    self.add_conversion(program, &unit.type_of(value).decayed(), &ty);
+                    continue;
+                }
                 _ if is_variadic && position >= parameters.len() => {
                     (Holder::of(Site::VariableArgument), ty)
                 }
@@ -252,7 +279,6 @@ impl<'a> Assignments<'a> {
                     (program.declared(parameter), ty.clone())
                 }
                 Callee::Indirect(arity) => (program.indirect_argument(arity, position, &ty), ty),
-                Callee::Library(_) => unreachable!("the call was handled above"),
             };
             self.add(program, Assignment { target, file, value, ty, is_static: false });
         }

@@ -121,6 +121,18 @@ pub fn returned_argument(unit: UnitModel<'_>, at: ExprRef) -> Option<ExprRef> {
     }
 }
 
+/// Whether `pointer` is a member array or the address of one of its elements, as `s.m + i` and `&s.m[i]` are.
+pub fn selects_element(unit: UnitModel<'_>, pointer: ExprRef) -> bool {
+    match *unit.ast().expr(unit.chosen(pointer)) {
+        Expr::Member { .. } => true,
+        Expr::Unary(Unary::AddrOf, element) => selects_element(unit, element),
+        Expr::Binary(Binary::Add | Binary::Sub, left, right) | Expr::Index(left, right) => {
+            selects_element(unit, pointer_operand(unit, left, right))
+        }
+        _ => false,
+    }
+}
+
 /// The members and holders from which `value` may be derived after its conversion to `ty`, if any, each with the
 /// expression that is derived from it. None of them is a [`Derivation::Choice`].
 pub(crate) fn sources(

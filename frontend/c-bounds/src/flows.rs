@@ -14,7 +14,7 @@ use petgraph::unionfind::UnionFind;
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use crate::assignments::{Assignment, Assignments};
-use crate::derivation::{Derivation, derivation, keeps_address, sources};
+use crate::derivation::{Derivation, derivation, keeps_address, selects_element, sources};
 use crate::holders::{Holder, Pointee, Program, Variable, untyped_pointer};
 use crate::library::{Access, Source, Transfer};
 
@@ -24,6 +24,11 @@ type Expression = (usize, ExprRef);
 /// A class of holders.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub struct ClassId(pub usize);
+
+/// The classes that may share their memory, as the members of a union do. A concrete run keeps one table of
+/// bounds for them, so that a store to one class overrides an earlier store to another.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
+pub struct TableId(pub usize);
 
 /// The position of an [`Origin`] in [`Flows::origins`].
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
@@ -54,7 +59,7 @@ pub struct Candidate {
     pub is_displaced: bool,
 }
 
-/// An expression whose value a bounded class receives.
+/// An expression whose value a class receives that shares its table with a bounded one, or is bounded itself.
 #[derive(Clone, Debug)]
 pub struct Store {
     /// The class.
@@ -93,8 +98,10 @@ pub struct Flows {
     indirect_parameters: FxHashMap<Variable, ClassId>,
     /// The classes that may also get pointers from the library.
     written_by_library: FxHashSet<ClassId>,
-    /// The arguments from which the library loads pointers of a bounded class, and what it does through those pointers.
-    indirect_accesses: FxHashMap<Expression, Access>,
+    /// For each argument through which the library loads pointers: their bounded classes, and what it does through them.
+    loaded: FxHashMap<Expression, Vec<(ClassId, Access)>>,
+    /// The table of each class.
+    tables: Vec<TableId>,
     stepped: FxHashSet<Variable>,
     displaced: FxHashSet<Expression>,
     escaping: FxHashMap<Expression, OriginId>,
@@ -113,14 +120,10 @@ impl Flows {
         let assignments = Assignments::of(&program);
         let mut graph = Graph::new(&program, &assignments);
         graph.add_flows();
+        graph.add_accesses();
         graph.remove_unused_flows();
         graph.propagate();
         graph.finish()
-    }
-
-    /// Whether no holder is bounded.
-    pub fn is_empty(&self) -> bool {
-        self.candidates.is_empty()
     }
 
     /// Whether a class is bounded.
@@ -135,7 +138,7 @@ impl Flows {
 
     /// The member arrays that may bound the pointers of `class`.
     pub fn candidates(&self, class: ClassId) -> &[Candidate] {
-        &self.candidates[&Vertex::Class(class)]
+        self.candidates.get(&Vertex::Class(class)).map_or(&[], Vec::as_slice)
     }
 
     /// Whether only the assignments of the program put pointers into `class`, so that a run can record all their bounds.
@@ -161,7 +164,7 @@ impl Flows {
         self.stepped.contains(&(file, id))
     }
 
-    /// Whether a holder receives the expression `member` with a cast or an offset, as in `p = s->m + i`.
+    /// Whether the expression `member` is used with a cast or an offset that a check needs, as in `p = s->m + i`.
     pub fn is_displaced(&self, file: usize, member: ExprRef) -> bool {
         self.displaced.contains(&(file, member))
     }
@@ -194,9 +197,26 @@ impl Flows {
         self.indirect_parameters.get(&(file, id)).copied()
     }
 
-    /// What the library may do through the bounded pointers that it loads from the memory to which `argument` leads.
-    pub fn indirect_access(&self, file: usize, argument: ExprRef) -> Option<Access> {
-        self.indirect_accesses.get(&(file, argument)).copied()
+    /// The bounded classes from which the library loads pointers when it gets `argument`, and what it does through those pointers.
+    pub fn loaded_through(&self, file: usize, argument: ExprRef) -> &[(ClassId, Access)] {
+        self.loaded.get(&(file, argument)).map_or(&[], Vec::as_slice)
+    }
+
+    /// The table in which a concrete run records the bounds of the pointers of `class`.
+    pub fn table_of(&self, class: ClassId) -> TableId {
+        self.tables[class.0]
+    }
+
+    /// The least and the greatest size in bytes of the member arrays that may bound the pointers of the bounded `class`.
+    pub fn sizes_of_class(&self, class: ClassId) -> RangeInclusive<u64> {
+        self.sizes_of_vertex(Vertex::Class(class))
+    }
+
+    fn sizes_of_vertex(&self, bounded: Vertex) -> RangeInclusive<u64> {
+        let sizes = self.candidates[&bounded].iter().map(|it| self.origins[it.origin.0].size);
+        let (least, greatest) = sizes
+            .fold((u64::MAX, 0), |(least, greatest), size| (least.min(size), greatest.max(size)));
+        least..=greatest
     }
 
     /// The least and the greatest size in bytes of the member arrays that may bound a pointer with this
@@ -206,18 +226,15 @@ impl Flows {
         (file, unit): (usize, UnitModel<'_>),
         source: Derivation,
     ) -> Option<RangeInclusive<u64>> {
-        let ranges = match source {
-            Derivation::Member(_, size) => return Some(size..=size),
-            Derivation::Held(at) => {
-                let candidates = &self.candidates[self.readers.get(&(file, at))?];
-                let sizes = candidates.iter().map(|it| self.origins[it.origin.0].size);
-                Vec::from_iter(sizes.map(|size| size..=size))
+        match source {
+            Derivation::Member(_, size) => Some(size..=size),
+            Derivation::Held(at) => Some(self.sizes_of_vertex(*self.readers.get(&(file, at))?)),
+            Derivation::Choice { arms, .. } => {
+                let ranges =
+                    arms.iter().filter_map(|&arm| self.sizes((file, unit), derivation(unit, arm)?));
+                ranges.reduce(|a, b| *a.start().min(b.start())..=*a.end().max(b.end()))
             }
-            Derivation::Choice { arms, .. } => Vec::from_iter(
-                arms.iter().filter_map(|&arm| self.sizes((file, unit), derivation(unit, arm)?)),
-            ),
-        };
-        ranges.into_iter().reduce(|a, b| *a.start().min(b.start())..=*a.end().max(b.end()))
+        }
     }
 }
 
@@ -301,8 +318,11 @@ impl<'g, 'a> Graph<'g, 'a> {
             return Vertex::Variable(variable);
         }
         let record = self.program.pointee(ty).filter(|it| matches!(it, Pointee::Record(_)));
-        let (key, next) = ((self.representative(holder), record), ClassId(self.class_ids.len()));
-        Vertex::Class(*self.class_ids.entry(key).or_insert(next))
+        let representative = self.representative(holder);
+        Vertex::Class(*self.class_ids.entry((representative, record)).or_insert_with(|| {
+            self.result.tables.push(TableId(representative));
+            ClassId(self.result.tables.len() - 1)
+        }))
     }
 
     fn type_of_variable(&self, (file, id): Variable) -> &'a Type {
@@ -397,18 +417,26 @@ impl<'g, 'a> Graph<'g, 'a> {
         })
     }
 
-    /// Removes the flows of pointers through which no memory is accessed later, such as those that are only freed.
-    fn remove_unused_flows(&mut self) {
-        if self.selections.is_empty() {
-            return;
-        }
+    /// Notes from what the pointers are derived through which memory is accessed.
+    fn add_accesses(&mut self) {
         for &(file, pointer) in &self.assignments.accessed {
-            for (_, source) in sources(self.program.units[file], pointer, None) {
-                if let Derivation::Held(at) = source {
-                    self.add_read((file, at), None);
+            let unit = self.program.units[file];
+            for (_, source) in sources(unit, pointer, None) {
+                match source {
+                    Derivation::Held(at) if !self.selections.is_empty() => {
+                        self.add_read((file, at), None);
+                    }
+                    Derivation::Member(member, _) if !selects_element(unit, pointer) => {
+                        self.result.displaced.insert((file, member));
+                    }
+                    _ => {}
                 }
             }
         }
+    }
+
+    /// Removes the flows of pointers through which no memory is accessed later, such as those that are only freed.
+    fn remove_unused_flows(&mut self) {
         let reads = self.reads.iter().filter(|it| it.target.is_none());
         let mut accessed = Vec::from_iter(reads.map(|it| it.source));
         for indirect in &self.assignments.indirect_accesses {
@@ -466,16 +494,28 @@ impl<'g, 'a> Graph<'g, 'a> {
         let bounded =
             self.reads.iter().filter(|it| self.result.candidates.contains_key(&it.source));
         self.result.readers = bounded.map(|it| (it.at, it.source)).collect();
-        for Assignment { target, file, value, ty, .. } in &all.assignments {
-            if let Some(Vertex::Class(class)) = self.bounded(*target, ty) {
+        let targets =
+            Vec::from_iter(all.assignments.iter().map(|it| self.vertex(it.target, &it.ty)));
+        let mut bounded_tables = FxHashSet::default();
+        for vertex in self.result.candidates.keys() {
+            if let Vertex::Class(class) = *vertex {
+                bounded_tables.insert(self.result.table_of(class));
+            }
+        }
+        for (Assignment { file, value, ty, .. }, target) in all.assignments.iter().zip(targets) {
+            if let Vertex::Class(class) = target
+                && bounded_tables.contains(&self.result.table_of(class))
+            {
                 self.result.stores.insert((*file, *value), Store { class, ty: ty.clone() });
             }
         }
         for indirect in &all.indirect_accesses {
-            if self.bounded(indirect.holder, &untyped_pointer()).is_some() {
-                let known = self.result.indirect_accesses.entry(indirect.argument);
-                let known = known.or_insert(indirect.access);
-                *known = indirect.access.max(*known);
+            if let Some(Vertex::Class(class)) = self.bounded(indirect.holder, &untyped_pointer()) {
+                let loaded = self.result.loaded.entry(indirect.argument).or_default();
+                match loaded.iter_mut().find(|(known, _)| *known == class) {
+                    Some((_, access)) => *access = indirect.access.max(*access),
+                    None => loaded.push((class, indirect.access)),
+                }
             }
         }
         let increments = all.increments.iter().filter(|it| !it.leaves_member);

@@ -103,6 +103,8 @@ pub(crate) struct Program<'p, 'a> {
     pub(crate) symbols: &'p Symbols<'a>,
     pub(crate) specifications: &'p Specifications,
     pub(crate) functions: FxHashMap<SymbolKey<'a>, Function>,
+    /// The functions of the library whose addresses are taken.
+    taken: Vec<(&'a str, Arity)>,
 }
 
 impl<'p, 'a> Program<'p, 'a> {
@@ -137,7 +139,31 @@ impl<'p, 'a> Program<'p, 'a> {
                 }
             }
         }
-        Program { units, symbols, specifications, functions }
+        let mut taken = Vec::new();
+        for (file, unit) in units.iter().enumerate() {
+            for (_, declaration) in unit.declarations() {
+                if let (DeclarationKind::Function, Type::Function(function)) =
+                    (declaration.kind, &declaration.ty)
+                    && has_unseen_calls(declaration.name)
+                    && !functions.contains_key(&symbols.key(file, declaration.name))
+                    && !taken.iter().any(|&(name, _)| name == declaration.name)
+                {
+                    taken.push((declaration.name, Arity(function.params.len())));
+                }
+            }
+        }
+        Program { units, symbols, specifications, functions, taken }
+    }
+
+    /// The names of the functions of the library that a call of `callee` may enter.
+    pub(crate) fn library_functions(&self, callee: &Callee<'_, 'a>) -> Vec<&'a str> {
+        match *callee {
+            Callee::Direct(..) => Vec::new(),
+            Callee::Indirect(arity) => {
+                self.taken.iter().filter(|&&(_, own)| own == arity).map(|&(name, _)| name).collect()
+            }
+            Callee::Library(name) => vec![name],
+        }
     }
 
     /// What a value of type `ty` points to, if it is a pointer.

@@ -28,6 +28,8 @@ mod flows;
 mod holders;
 mod library;
 
-pub use derivation::{Derivation, converted_derivation, derivation, returned_argument};
-pub use flows::{Candidate, ClassId, Flows, Origin, OriginId, Store};
+pub use derivation::{
+    Derivation, converted_derivation, derivation, returned_argument, selects_element,
+};
+pub use flows::{Candidate, ClassId, Flows, Origin, OriginId, Store, TableId};
 pub use library::Access;

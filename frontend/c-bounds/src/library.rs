@@ -87,6 +87,9 @@ impl<'c, 'a> LibraryCall<'c, 'a> {
     pub(crate) fn add_to(&self, found: &mut Assignments<'a>) {
         self.add_copies(found);
         self.add_accesses(found);
+        if self.entry.is_none() {
+            self.add_exchanges(found);
+        }
         let unit = self.program.units[self.file];
         for clause in self.entry.iter().flat_map(|entry| entry.all_clauses()) {
             match clause {
@@ -99,9 +102,7 @@ impl<'c, 'a> LibraryCall<'c, 'a> {
                 Clause::Prints(_) => self.add_list(found, Access::Read),
                 Clause::Scans(_) => self.add_list(found, Access::Write),
                 Clause::Returns(values) if returned_argument(unit, self.at).is_none() => {
-                    let result = Holder::of(Site::LibraryResult(self.file, self.at));
-                    self.add_values(found, values, result, &unit.type_of(self.at));
-                    found.written_by_library.push(result);
+                    self.add_result(found, values);
                 }
                 Clause::Stores { values, target, member: None, .. } => {
                     if let Some((pointer, Type::Pointer(ty))) = self.argument(&target.operand)
@@ -120,6 +121,42 @@ impl<'c, 'a> LibraryCall<'c, 'a> {
                 _ => {}
             }
         }
+    }
+
+    /// Adds that the result of the call is one of `values`.
+    fn add_result(&self, found: &mut Assignments<'a>, values: &[Value]) {
+        let ty = self.program.units[self.file].type_of(self.at);
+        if is_data_pointer(&ty)
+            && let Some(result) = self.program.holder(self.file, self.at)
+        {
+            self.add_values(found, values, result, &ty);
+            found.written_by_library.push(result);
+        }
+    }
+
+    /// Adds what a function without an entry, such as an atomic builtin, may do with a pointer to which its first argument
+    /// leads: exchange it for another argument or for a pointer to which that argument leads, and return it.
+    fn add_exchanges(&self, found: &mut Assignments<'a>) {
+        let Some((first, Type::Pointer(ty))) = self.arguments.first() else { return };
+        let (Some(target), true) = (self.program.target(self.file, *first), is_data_pointer(ty))
+        else {
+            return;
+        };
+        for (position, (argument, own)) in self.arguments.iter().enumerate().skip(1) {
+            if matches!(own, Type::Pointer(pointee) if pointee == ty) {
+                found
+                    .aliases
+                    .extend(self.program.target(self.file, *argument).map(|it| [target, it]));
+            } else if is_data_pointer(own) {
+                self.add_values(
+                    found,
+                    &[Value::Into(Operand::Argument(Parameter(position)))],
+                    target,
+                    ty,
+                );
+            }
+        }
+        self.add_result(found, &[Value::Into(Operand::Pointee(Parameter(0)))]);
     }
 
     /// Adds the arguments through which the function may access memory: all but a block that it frees.
@@ -174,18 +211,21 @@ impl<'c, 'a> LibraryCall<'c, 'a> {
     /// their addresses to a comparator, as `qsort` does.
     fn add_copies(&self, found: &mut Assignments<'a>) {
         let (unit, untyped) = (self.program.units[self.file], untyped_pointer());
-        let mut copied = Vec::new();
+        let (mut copied, mut has_typed_argument) = (Vec::new(), false);
         for (argument, declared) in &self.arguments {
             let Some(target) = self.program.target(self.file, *argument) else { continue };
             if *declared != untyped {
                 found.written_by_library.push(target);
-            } else if unit.type_of(*argument) != untyped || !copied.is_empty() {
+            } else {
+                has_typed_argument |= unit.type_of(*argument) != untyped;
                 copied.push(target);
             }
         }
-        if !copied.is_empty()
-            && let Some(comparator) = self.arguments.iter().find_map(|(_, ty)| called_type(ty))
-        {
+        // Untyped memory is mostly plain data.
+        if !has_typed_argument {
+            return;
+        }
+        if let Some(comparator) = self.arguments.iter().find_map(|(_, ty)| called_type(ty)) {
             let arity = Arity(comparator.params.len());
             let compared =
                 [0, 1].map(|position| self.program.indirect_argument(arity, position, &untyped));
@@ -272,7 +312,7 @@ impl<'c, 'a> LibraryCall<'c, 'a> {
 }
 
 /// The type of the function to which a value of type `ty` points, if it is a pointer to a function.
-fn called_type(ty: &Type) -> Option<&FunctionType> {
+pub(crate) fn called_type(ty: &Type) -> Option<&FunctionType> {
     let Type::Pointer(target) = ty else { return None };
     let Type::Function(function) = &**target else { return None };
     Some(function)

@@ -6,9 +6,10 @@ use c_expand::{Assumption, Val};
 use c_sema::types::{Type, int};
 use c_syntax::ast::Binary;
 use cfa::threads::{MemoryOrder, Primitive};
-use cfa::{Architecture, BinOp, CmpOp, ExprId, Exprs, IntTy, UnOp};
+use cfa::{Architecture, BinOp, CmpOp, ExprId, Exprs, Fault, IntTy, UnOp};
 
 use crate::caller::{any_result, or_unsupported};
+use crate::members::check_element;
 use crate::{Call, Caller};
 
 /// The size in bytes of the largest structure for a compare-exchange.
@@ -119,6 +120,11 @@ pub fn atomic(out: &mut impl Caller, call: &Call<'_>) -> Option<Val> {
     let is_access =
         !matches!(access, Access::Nothing | Access::IsLockFree) && call.name != "__c11_atomic_init";
     if is_access {
+        if let Val::Int(object, Type::Pointer(ty)) = &values[0] {
+            let is_load = call.name.contains("_load");
+            let fault = if is_load { Fault::OutOfBoundsRead } else { Fault::OutOfBoundsWrite };
+            check_element(out, call.args[0], *object, ty, fault);
+        }
         let [order, failure_order] = memory_orders(out, call.name, &access, &values);
         let arguments = vec![values[0].clone(), order, failure_order];
         out.call_model(Primitive::BeginAtomic.function(), arguments);

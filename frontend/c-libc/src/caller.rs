@@ -195,6 +195,9 @@ pub trait Caller: Emitter + Sized {
     /// The number of bytes from `pointer`, the value of an argument, to the end of the member array
     /// that the argument names; `None` if it names none, or if members are not checked.
     fn room_in_member(&mut self, arg: ExprRef, pointer: ExprId) -> Option<ExprId>;
+    /// Like [`Self::room_in_member`], for a `pointer` that the library has loaded from the memory or the `va_list` to
+    /// which an argument leads.
+    fn room_of_loaded_pointer(&mut self, arg: ExprRef, pointer: ExprId) -> Option<ExprId>;
     /// The fault of the call if it leaves a member array through a pointer that it loads from the memory to which
     /// an argument leads; `None` if no such pointer is derived from a member array.
     fn fault_of_loaded_pointers(&self, arg: ExprRef) -> Option<Fault>;

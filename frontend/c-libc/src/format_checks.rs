@@ -19,7 +19,7 @@ use crate::caller::fail;
 use crate::format::{Count, MODIFIERS, Size, Specification, contains_percent_n};
 use crate::format::{is_universal_length, may_be_written};
 use crate::format_cases::{Format, Translations, by_cases};
-use crate::members::Characters;
+use crate::members::{self, Characters, check_room};
 use crate::preconditions::{check_string, scan_string, word_argument};
 use crate::{Call, Caller};
 
@@ -155,7 +155,9 @@ pub(crate) fn check_format(out: &mut impl Caller, call: &Call<'_>, values: &[Val
                 let is_wide =
                     matches!(values[at].pointee(), Some(Type::Int(IntTy { bits: 9.., .. })));
                 let bits = character_bits(&values[at], is_wide);
-                if let Some(member) = Characters::new(out, call.args[at], pointer, bits) {
+                if let Some(member) =
+                    Characters::new(out, members::Source::Argument(call.args[at]), pointer, bits)
+                {
                     let length = check_string(out, pointer, bits, None);
                     member.check_end(out, length, None);
                 }
@@ -308,6 +310,12 @@ impl Printing<'_> {
                     Some(&Val::Int(pointer, Type::Pointer(_) | Type::Int(_))),
                 ) if out.exprs().ty(pointer).bits == word.bits => {
                     let pointer = out.exprs().cast(pointer, word);
+                    if let Some(room) =
+                        self.source_of(args, at).and_then(|it| it.room(out, pointer))
+                    {
+                        let bytes = out.size((bits / 8).into());
+                        check_room(out, room, bytes, Fault::OutOfBoundsWrite);
+                    }
                     let count = out.unmodelled("the count that '%n' stores", &int(bits, true));
                     out.unsequenced_writes(|out| out.write(pointer, &int(bits, true), count));
                     Some(())
@@ -352,6 +360,14 @@ impl Printing<'_> {
         is_checked
     }
 
+    /// Where the value at position `at` after the format comes from. `args` are the expressions of those values.
+    fn source_of(&self, args: &[ExprRef], at: usize) -> Option<members::Source> {
+        match self.source {
+            Source::Call => args.get(at).copied().map(members::Source::Argument),
+            Source::List(_) => self.call.args.last().copied().map(members::Source::LoadedThrough),
+        }
+    }
+
     /// Checks that `values[at]`, the argument of a `%s`, is readable up to its terminator or
     /// `precision`, and does not overlap a destination buffer. A precision `*` is `values[at - 1]`.
     /// Returns `None` if the argument cannot be checked.
@@ -378,8 +394,8 @@ impl Printing<'_> {
         let text = word_argument(out, values, at)?;
         let bits = character_bits(&values[at], wide);
         let length = check_string(out, text, bits, limit);
-        if let Some(&arg) = args.get(at)
-            && let Some(member) = Characters::new(out, arg, text, bits)
+        if let Some(source) = self.source_of(args, at)
+            && let Some(member) = Characters::new(out, source, text, bits)
         {
             member.check_end(out, length, limit);
         }

@@ -4,6 +4,7 @@
 //! A model knows only the whole object behind a pointer, so these bounds are checked at the call.
 
 use c_expand::Val;
+use c_sema::layout::size_align;
 use c_sema::types::Type;
 use c_spec::{Clause, Entry, Extent, Fact, Operand, Operator, Parameter, Place, Pointer};
 use c_syntax::ast::{Ast, Binary, Expr, ExprRef, Unary};
@@ -35,7 +36,23 @@ pub fn member_in(ast: &Ast<'_>, mut arg: ExprRef) -> Option<ExprRef> {
 /// Checks that `bytes` bytes fit into the `room` that is left in a member.
 pub(crate) fn check_room(out: &mut impl Caller, room: ExprId, bytes: ExprId, fault: Fault) {
     let cond = out.exprs().cmp(CmpOp::Lt, room, bytes);
-    out.guard(fault, cond, Operands::Index { index: room, length: room });
+    out.guard(fault, cond, Operands::Room { bytes, room });
+}
+
+/// Checks that an object of type `ty` at `address`, the value of `arg`, lies within its member array.
+pub(crate) fn check_element(
+    out: &mut impl Caller,
+    arg: ExprRef,
+    address: ExprId,
+    ty: &Type,
+    fault: Fault,
+) {
+    if let Some((size, _)) = size_align(ty, out.records(), out.machine())
+        && let Some(room) = out.room_in_member(arg, address)
+    {
+        let bytes = out.size(size.into());
+        check_room(out, room, bytes, fault);
+    }
 }
 
 /// Checks the reads of a model whose extent the arguments do not give: up to the terminator of a string, or up to
@@ -115,7 +132,26 @@ fn evaluate(out: &mut impl Caller, values: &[Val], count: &c_spec::Expr) -> Opti
     }
 }
 
-/// An argument that points into a member array of characters, or to plain memory in any member array.
+/// Where the library gets a pointer from.
+#[derive(Clone, Copy)]
+pub(crate) enum Source {
+    /// The pointer is the value of this argument.
+    Argument(ExprRef),
+    /// The pointer is loaded from the memory or the `va_list` to which this argument leads.
+    LoadedThrough(ExprRef),
+}
+
+impl Source {
+    /// The number of bytes from `pointer` to the end of its member array, if a member array may bound it.
+    pub(crate) fn room(self, out: &mut impl Caller, pointer: ExprId) -> Option<ExprId> {
+        match self {
+            Source::Argument(arg) => out.room_in_member(arg, pointer),
+            Source::LoadedThrough(arg) => out.room_of_loaded_pointer(arg, pointer),
+        }
+    }
+}
+
+/// A pointer into a member array of characters, or to plain memory in any member array.
 pub(crate) struct Characters {
     start: ExprId,
     /// The width of a character.
@@ -125,14 +161,14 @@ pub(crate) struct Characters {
 }
 
 impl Characters {
-    /// The characters of `bits` bits at `start`, the value of `arg`, if a member array may bound that argument.
+    /// The characters of `bits` bits at `start`, if a member array may bound the `source` of that pointer.
     pub(crate) fn new(
         out: &mut impl Caller,
-        arg: ExprRef,
+        source: Source,
         start: ExprId,
         bits: u32,
     ) -> Option<Self> {
-        let mut room = out.room_in_member(arg, start)?;
+        let mut room = source.room(out, start)?;
         if bits > 8 {
             let width = out.size((bits / 8).into());
             room = out.exprs().binary(BinOp::Div, room, width);
@@ -153,7 +189,7 @@ impl Characters {
             Type::Void => 8,
             _ => return None,
         };
-        Characters::new(out, *call.args.get(at)?, start, bits)
+        Characters::new(out, Source::Argument(*call.args.get(at)?), start, bits)
     }
 
     /// Whether a read of at most `limit` characters may go beyond the member.
@@ -174,8 +210,11 @@ impl Characters {
     /// Checks that a read of a string of `length` characters stops within the member, at the terminator or at `limit`.
     pub(crate) fn check_end(&self, out: &mut impl Caller, length: ExprId, limit: Option<ExprId>) {
         let cond = self.is_left(out, length, limit);
-        let operands = Operands::Index { index: self.room, length: self.room };
-        out.guard(Fault::OutOfBoundsRead, cond, operands);
+        let (one, width) = (out.size(1), out.size((self.bits / 8).into()));
+        let with_terminator = out.exprs().binary(BinOp::Add, length, one);
+        let [bytes, room] =
+            [with_terminator, self.room].map(|it| out.exprs().binary(BinOp::Mul, it, width));
+        out.guard(Fault::OutOfBoundsRead, cond, Operands::Room { bytes, room });
     }
 
     /// Like [`Self::check_end`], but only leaves the check open, since the function may stop before the terminator.
@@ -189,7 +228,7 @@ impl Characters {
     ) {
         let cond = self.is_left(out, length, limit);
         let what = format!(
-            "how far '{}' reads in a member array without a terminator",
+            "the number of bytes that '{}' reads in a member array without a terminator",
             plain_name(call.name)
         );
         self.doubt(out, cond, &what, Fault::OutOfBoundsRead);
@@ -205,7 +244,7 @@ impl Characters {
     ) {
         let cond = self.may_be_left(out, Some(count));
         let what = format!(
-            "how far '{}' goes in a member array that is shorter than its limit",
+            "the number of bytes that '{}' accesses in a member array that is shorter than its limit",
             plain_name(call.name)
         );
         self.doubt(out, cond, &what, fault);
@@ -254,18 +293,18 @@ fn check_string_in_member(
     Some(())
 }
 
-/// Leaves the accesses open that the function makes through the pointers that it loads, as `readv` and `vprintf` do,
+/// Leaves the accesses open that a model makes through the pointers that it loads, as `strsep` and `vsscanf` do,
 /// if such a pointer may be derived from a member array.
 pub(crate) fn doubt_loaded_pointers(out: &mut impl Caller, call: &Call<'_>) {
     for &arg in call.args {
         if let Some(fault) = out.fault_of_loaded_pointers(arg) {
             let what = format!(
-                "whether '{}' stays within the member array from which a stored pointer is derived",
+                "the number of bytes by which '{}' leaves the member array from which a stored pointer is derived",
                 plain_name(call.name)
             );
-            let leaves_member = out.unmodelled(&what, &Type::Int(out.machine().size_type()));
-            let leaves_member = out.promoted(leaves_member);
-            out.guard(fault, leaves_member, Operands::None);
+            let excess = out.unmodelled(&what, &Type::Int(out.machine().size_type()));
+            let excess = out.promoted(excess);
+            out.guard(fault, excess, Operands::Value(excess));
         }
     }
 }

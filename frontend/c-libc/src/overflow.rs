@@ -6,9 +6,10 @@ use c_expand::Val;
 use c_expand::arith::overflowing;
 use c_sema::types::Type;
 use c_syntax::ast::Expr;
-use cfa::{BinOp, IntTy, MachineModel};
+use cfa::{BinOp, Fault, IntTy, MachineModel};
 
 use crate::caller::or_unsupported;
+use crate::members::check_element;
 use crate::{Call, Caller};
 
 /// The operator of a builtin, and its parameter type unless it is type-generic.
@@ -54,6 +55,7 @@ pub(crate) fn overflow(out: &mut impl Caller, call: &Call<'_>) -> Option<Val> {
         let (value, overflows) =
             overflowing(out, op, [left, right], ty.integer().filter(|_| *ty != Type::Bool)?)?;
         let overflows = out.saved(overflows);
+        check_element(out, call.args[2], address, &ty, Fault::OutOfBoundsWrite);
         out.write(address, &ty, value);
         Some(overflows)
     });

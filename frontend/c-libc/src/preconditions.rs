@@ -16,7 +16,7 @@ use crate::aliases::target_of;
 use crate::caller::fail;
 use crate::entries::{check_entry, implicit_effects};
 use crate::format_checks::check_format;
-use crate::members::{check_reads_of_model, check_room, doubt_loaded_pointers};
+use crate::members::{Source, check_reads_of_model, check_room, doubt_loaded_pointers};
 use crate::names::CHARACTERS;
 use crate::selection::computes_on_arguments;
 use crate::streams::{end_closed_stream, prepare_streams};
@@ -121,7 +121,11 @@ pub fn check_preconditions(out: &mut impl Caller, call: &Call<'_>, values: &[Val
     let name = plain_name(called_name(call.name));
     let entry = c_spec::library::entry(target_of(name));
     if let Some(entry) = entry.filter(|_| out.checks_reads()) {
-        doubt_loaded_pointers(out, call);
+        // The checks of an entry and those of a format for printing cover the pointers that they load.
+        let scans = entry.clauses.iter().any(|clause| matches!(clause, Clause::Scans(_)));
+        if scans || requirements(name).is_some() && format_of(name).is_none() {
+            doubt_loaded_pointers(out, call);
+        }
         check_reads_of_model(out, call, entry, values);
     }
     let Some(requirements) = requirements(name) else {
@@ -211,7 +215,7 @@ fn require(
         Copies => {
             let length = check_string(out, arg(1)?, 8, None);
             let bytes = out.exprs().binary(BinOp::Add, length, one);
-            check_range(out, call.args[0], arg(0)?, bytes, true);
+            check_range(out, Source::Argument(call.args[0]), arg(0)?, bytes, true);
             out.check(Check::Disjoint { pointers: [arg(0)?, arg(1)?], bytes: [bytes; 2] });
         }
         CopiesPadded | Appends => {
@@ -265,19 +269,19 @@ pub(crate) fn saturating_product(out: &mut impl Caller, a: ExprId, b: ExprId) ->
 
 /// Like `check_range`, but checks nothing if `bytes` is 0 at run time.
 fn check_buffer(out: &mut impl Caller, arg: ExprRef, pointer: ExprId, bytes: ExprId, write: bool) {
-    out.when(bytes, |out| check_range(out, arg, pointer, bytes, write));
+    out.when(bytes, |out| check_range(out, Source::Argument(arg), pointer, bytes, write));
 }
 
-/// Checks that a range lies within its object, and within the member array that `arg` names.
+/// Checks that a range lies within its object, and within the member array that bounds the `source` of its pointer.
 pub(crate) fn check_range(
     out: &mut impl Caller,
-    arg: ExprRef,
+    source: Source,
     pointer: ExprId,
     bytes: ExprId,
     write: bool,
 ) {
     out.check(Check::Access { pointer, bytes, write });
-    if let Some(room) = out.room_in_member(arg, pointer) {
+    if let Some(room) = source.room(out, pointer) {
         let fault = if write { Fault::OutOfBoundsWrite } else { Fault::OutOfBoundsRead };
         check_room(out, room, bytes, fault);
     }

@@ -14,7 +14,7 @@ use cfa::{ExprId, Fault, IntTy, NodeId, Op, VarId};
 
 use crate::caller::{any_result, clobber_errno, fail, only_if};
 use crate::format::{Size, is_universal_length, literal_format};
-use crate::members::check_room;
+use crate::members::{check_element, check_room};
 use crate::names::nondet_type;
 use crate::{Call, Caller, called_name, check_preconditions, expect_open_stream};
 
@@ -421,7 +421,10 @@ fn store_scanned(
     }
     match to {
         Target::Variable(variable) => out.assign(variable, value),
-        Target::Memory { address, .. } => out.write(address, ty, value),
+        Target::Memory { arg, address } => {
+            check_element(out, arg, address, ty, Fault::OutOfBoundsWrite);
+            out.write(address, ty, value);
+        }
     }
     Some(())
 }

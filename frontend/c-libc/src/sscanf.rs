@@ -8,7 +8,7 @@ use cfa::{BinOp, ExprId, Fault, HavocOrigin, MachineModel, NodeId, Op, VarId, pl
 
 use crate::caller::{clobber_errno, fail};
 use crate::format::{Size, literal_format};
-use crate::members::check_room;
+use crate::members::{check_element, check_room};
 use crate::{Call, Caller, check_preconditions};
 
 const SKIP_BLANKS: &str = "__skip_blanks_char";
@@ -356,7 +356,7 @@ impl Parser {
         let mut values = vec![
             out.constant(width, Type::Int(size_type)),
             out.constant(is_stored.into(), Type::Bool),
-            Val::Int(address, Type::Pointer(target.into())),
+            Val::Int(address, Type::Pointer(target.clone().into())),
         ];
         values.extend(more.into_iter().map(|value| out.constant(value.into(), int(64, false))));
         let start = self.at;
@@ -374,9 +374,11 @@ impl Parser {
             out.flow_to(short);
             out.resume(short);
         }
-        if matches!(kind, Kind::Characters | Kind::Word | Kind::Set(_))
-            && let Some(room) = to.and_then(|to| out.room_in_member(to.arg, to.address))
-        {
+        if !matches!(kind, Kind::Characters | Kind::Word | Kind::Set(_)) {
+            if let Some(to) = to {
+                check_element(out, to.arg, to.address, &target, Fault::OutOfBoundsWrite);
+            }
+        } else if let Some(room) = to.and_then(|to| out.room_in_member(to.arg, to.address)) {
             let length = self.distance(out, start);
             let terminator = out.size((kind != Kind::Characters).into());
             let bytes = out.exprs().binary(BinOp::Add, length, terminator);

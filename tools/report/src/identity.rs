@@ -170,6 +170,7 @@ fn ranges(known: Known) -> Ranges {
         Known::Index { index, length } => {
             vec![(Quantity::Index, index), (Quantity::Length, length)]
         }
+        Known::Room { bytes, room } => vec![(Quantity::Bytes, bytes), (Quantity::Size, room)],
         Known::Access { offset, bytes, size, .. } => {
             vec![(Quantity::Offset, offset), (Quantity::Bytes, bytes), (Quantity::Size, size)]
         }

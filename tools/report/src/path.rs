@@ -245,6 +245,7 @@ impl<'a> Tracer<'a> {
             Operands::Value(value) | Operands::Conversion { value, .. } => vec![value],
             Operands::Binary(_, a, b)
             | Operands::Index { index: a, length: b }
+            | Operands::Room { bytes: a, room: b }
             | Operands::Access { address: a, bytes: b, .. } => vec![a, b],
         };
         dynamic_slice(&mut events, error, self.read(&operands).map(Slot::Var).collect());

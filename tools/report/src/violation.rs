@@ -257,6 +257,11 @@ impl<'a> Explainer<'a> {
                 let elements = count(self.value(length)?, "element");
                 format!("index {} is outside an array of {elements}", self.value(index)?)
             }
+            (_, Operands::Room { bytes, room }) => {
+                let [bytes, room] =
+                    [self.value(bytes)?, self.value(room)?].map(|it| count(it, "byte"));
+                format!("access to {bytes}, where the member array has room for {room}")
+            }
             (fault, Operands::Access { address, base, bytes }) => {
                 self.access(fault, self.value(address)?, self.value(base)?, self.value(bytes)?)?
             }

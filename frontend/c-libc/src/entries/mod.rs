@@ -42,7 +42,6 @@ use cfa::{
 use self::operands::Scalar;
 use crate::aliases::target_of;
 use crate::caller::{fail, over_approximate};
-use crate::members::doubt_loaded_pointers;
 use crate::streams::prepare_streams;
 use crate::{Call, Caller, called_name, names};
 
@@ -128,7 +127,6 @@ pub fn expand_entry(out: &mut impl Caller, call: &Call<'_>, values: &[Val]) -> O
         return None;
     }
     prepare_streams(out, call, values);
-    doubt_loaded_pointers(out, call);
     let mut expansion = Expansion::new(out, call, entry, values, Extent::Effects);
     if expansion.is_users() {
         expansion.out.rely_on(Assumption::Specified(call.name.into(), entry.position.to_string()));

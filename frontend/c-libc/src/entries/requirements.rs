@@ -12,7 +12,7 @@ use super::operands::{Address, Range};
 use crate::Caller;
 use crate::caller::fail;
 use crate::format_checks::check_format;
-use crate::members::Characters;
+use crate::members::{Characters, Source};
 use crate::preconditions::{check_range, check_string};
 use crate::selection::EXTENT;
 
@@ -28,6 +28,14 @@ impl<C: Caller> Expansion<'_, '_, C> {
         }
         if !self.checks_memory {
             return Some(());
+        }
+        if let Clause::Keeps(Keeping::Readable(place) | Keeping::Writable(place)) = clause
+            && matches!(place.extent, Extent::Elements(_))
+        {
+            self.doubt_range_in_member(
+                place,
+                matches!(clause, Clause::Keeps(Keeping::Writable(_))),
+            )?;
         }
         // A model makes its own accesses, which are checked.
         let has_model = self.extent == super::Extent::Checks;
@@ -48,13 +56,13 @@ impl<C: Caller> Expansion<'_, '_, C> {
             Clause::MayWrite(place) => self.test_place(place, true)?,
             Clause::ReadsVariableStrings => self.require_variable_strings(),
             Clause::Stores { target, member, .. } if !has_model => {
-                let target = self.address(target)?;
+                let (operand, target) = (&target.operand, self.address(target)?);
                 self.when(target.is_present, |this| {
                     let (pointer, ty) =
                         this.part(target.start, &target.pointee, member.as_deref())?;
                     let (size, _) = this.layout(&ty)?;
                     let bytes = this.out.size(size.into());
-                    this.out.check(Check::Access { pointer, bytes, write: true });
+                    this.require_range(operand, pointer, bytes, true);
                     Some(())
                 })?;
             }
@@ -122,8 +130,11 @@ impl<C: Caller> Expansion<'_, '_, C> {
                     this.repeat(Some(count), |this, index| {
                         let (pointer, bytes) =
                             this.buffer(&vector, index, base, length.as_deref())?;
-                        this.out
-                            .when(bytes, |out| out.check(Check::Access { pointer, bytes, write }));
+                        this.when(bytes, |this| {
+                            let loaded = Operand::Pointee(operand.parameter());
+                            this.require_range(&loaded, pointer, bytes, write);
+                            Some(())
+                        })?;
                         Some(this.out.exprs().truth_const(true))
                     })
                 })
@@ -140,23 +151,33 @@ impl<C: Caller> Expansion<'_, '_, C> {
                     if place.extent == Extent::Object && this.extent != super::Extent::Declaration {
                         this.out.report_at_call(pointer);
                     }
-                    if let Operand::Argument(at) = operand
-                        && let Some(&arg) = this.call.args.get(at.0)
-                    {
-                        check_range(this.out, arg, pointer, bytes, write);
-                    } else {
-                        this.out.check(Check::Access { pointer, bytes, write });
-                    }
+                    this.require_range(operand, pointer, bytes, write);
                     Some(())
                 })
             }
         }
     }
 
+    /// Where the value of `operand` comes from.
+    fn source(&self, operand: &Operand) -> Option<Source> {
+        let &arg = self.call.args.get(operand.parameter().0)?;
+        Some(match operand {
+            Operand::Argument(_) => Source::Argument(arg),
+            Operand::Pointee(_) | Operand::Member(..) => Source::LoadedThrough(arg),
+        })
+    }
+
     /// The characters of `bits` bits at `start`, the value of `operand`, if a member array may bound that operand.
     fn member(&mut self, operand: &Operand, start: ExprId, bits: u32) -> Option<Characters> {
-        let Operand::Argument(at) = operand else { return None };
-        Characters::new(self.out, *self.call.args.get(at.0)?, start, bits)
+        Characters::new(self.out, self.source(operand)?, start, bits)
+    }
+
+    /// Checks that a range lies within its object, and within the member array of its pointer, the value of `operand`.
+    fn require_range(&mut self, operand: &Operand, pointer: ExprId, bytes: ExprId, write: bool) {
+        match self.source(operand) {
+            Some(source) => check_range(self.out, source, pointer, bytes, write),
+            None => self.out.check(Check::Access { pointer, bytes, write }),
+        }
     }
 
     /// Checks that the read of the string at `pointer`, which has `length` characters, ends within its member array.
@@ -167,7 +188,7 @@ impl<C: Caller> Expansion<'_, '_, C> {
         limit: Option<&Expr>,
     ) -> Option<()> {
         // The call of a model has that check already.
-        if self.extent == super::Extent::Checks {
+        if self.extent == super::Extent::Checks && matches!(pointer.operand, Operand::Argument(_)) {
             return Some(());
         }
         let Address { start, pointee, is_present } = self.address(pointer)?;
@@ -264,6 +285,14 @@ impl<C: Caller> Expansion<'_, '_, C> {
         })
     }
 
+    /// Checks that `text`, the value of `operand`, is a string of bytes that ends within its member array.
+    fn require_string(&mut self, operand: &Operand, text: ExprId) {
+        let length = check_string(self.out, text, 8, None);
+        if let Some(member) = self.member(operand, text, 8) {
+            member.check_end(self.out, length, None);
+        }
+    }
+
     fn require_strings(&mut self, pointer: &Pointer) -> Option<()> {
         let Address { start, pointee, is_present } = self.address(pointer)?;
         let element = match pointee {
@@ -277,7 +306,10 @@ impl<C: Caller> Expansion<'_, '_, C> {
                 let address = this.out.exprs().offset(start, index, stride as i64);
                 let text = this.load(address, &element);
                 this.out.check(Check::Initialised(text));
-                this.out.when(text, |out| check_string(out, text, 8, None));
+                this.when(text, |this| {
+                    this.require_string(&Operand::Pointee(pointer.operand.parameter()), text);
+                    Some(())
+                })?;
                 Some(text)
             })
         })
@@ -293,12 +325,7 @@ impl<C: Caller> Expansion<'_, '_, C> {
                     let next = self.out.fresh();
                     self.out.branch(text, next, end);
                     self.out.resume(next);
-                    let length = check_string(self.out, text, 8, None);
-                    if let Some(member) =
-                        self.member(&Operand::Argument(Parameter(position)), text, 8)
-                    {
-                        member.check_end(self.out, length, None);
-                    }
+                    self.require_string(&Operand::Argument(Parameter(position)), text);
                 }
                 _ => {
                     // An `int` may pass for a null pointer, depending on the calling convention.

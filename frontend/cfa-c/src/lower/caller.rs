@@ -50,6 +50,7 @@ impl<'a> Caller for Construct<'_, 'a, Call<'_, 'a>> {
         fn query(query: Query, pointer: ExprId) -> ExprId = query;
         fn havoc(origin: HavocOrigin, ty: &Type) -> Val = havoc;
         fn havoc_bytes(to: ExprId, size: ExprId, unit: u32) = havoc_bytes;
+        fn room_of_loaded_pointer(arg: ExprRef, pointer: ExprId) -> Option<ExprId> = room_of_loaded_pointer;
         fn any_value(origin: HavocOrigin, ty: &Type) -> Val = any_value;
         fn static_object(name: &str, layout: (u64, u64)) -> ExprId = static_object;
         fn call_function(func: FuncId, values: Vec<Val>) -> Val = call_values;

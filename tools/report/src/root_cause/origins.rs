@@ -144,6 +144,7 @@ fn operands<'a>(checked: &'a CheckedModule, check: &Check) -> Option<(&'a Edge, 
             }
             Operands::Binary(_, left, right) => vec![left, right],
             Operands::Index { index: value, .. }
+            | Operands::Room { bytes: value, .. }
             | Operands::Access { address: value, .. }
             | Operands::Conversion { value, .. }
             | Operands::Value(value) => vec![value],

@@ -8,7 +8,9 @@
 
 use std::ops::RangeInclusive;
 
-use c_bounds::{Derivation, Flows, converted_derivation, derivation, returned_argument};
+use c_bounds::{
+    Derivation, Flows, converted_derivation, derivation, returned_argument, selects_element,
+};
 use c_sema::model::DeclarationId;
 use cfa::{BinOp, CmpOp, ExprId, Fault, FuncId, IntTy, Op, Operands, Role, Scope, VarId};
 use itertools::Itertools;
@@ -29,7 +31,7 @@ pub(super) struct Position<T> {
 }
 
 /// What a guard needs of a [`Position`].
-struct Bounds {
+pub(super) struct Bounds {
     /// Non-zero if a member array bounds the pointer. Otherwise the other fields mean nothing.
     is_bounded: ExprId,
     offset: ExprId,
@@ -464,23 +466,36 @@ impl<'a> Lower<'a> {
         Position { offset: self.exprs.binary(BinOp::Add, position.offset, distance), ..position }
     }
 
-    /// The bounds of `address`, if the expression `pointer` that leads to it is derived from a bounded holder
-    /// or from a choice.
+    /// The bounds of `address`, if the expression `pointer` that leads to it may be derived from a member array.
     fn bounds_through(&mut self, pointer: ExprRef, address: ExprId) -> Option<Bounds> {
-        let MemberBounds { flows, choices, .. } = &self.checks.members;
-        if flows.is_empty() && choices.is_empty() || !self.is_checked(Fault::OutOfBoundsPointer) {
+        if !self.checks.members.is_enabled || !self.is_checked(Fault::OutOfBoundsPointer) {
             return None;
         }
         let derivation = derivation(self.unit(), pointer)?;
         let sizes = self.sizes(derivation)?;
-        let Position { offset, size: is_bounded } = self.position_from(derivation, address)?;
+        let position = match derivation {
+            // The check of a subscript covers these accesses.
+            Derivation::Member(..) if selects_element(self.unit(), pointer) => return None,
+            Derivation::Member(member, size) => self.position_in(member, size, pointer, address)?,
+            _ => self.position_from(derivation, address)?,
+        };
+        Some(self.bounds_at(position, sizes))
+    }
+
+    /// The bounds of a pointer at `position`, whose member array has one of the `sizes`.
+    pub(super) fn bounds_at(
+        &mut self,
+        position: Position<ExprId>,
+        sizes: RangeInclusive<u64>,
+    ) -> Bounds {
+        let Position { offset, size: is_bounded } = position;
         // An interval of sizes that includes 0 includes the sizes below the least one too.
         let mut size = self.exprs.constant(self.offset_type(), (*sizes.start()).into());
         if sizes.start() != sizes.end() {
             let is_less = self.exprs.cmp(CmpOp::Lt, is_bounded, size);
             size = self.exprs.ite(is_less, size, is_bounded);
         }
-        Some(Bounds { is_bounded, offset, size })
+        Bounds { is_bounded, offset, size }
     }
 
     /// Guards the lvalue at `range`, which reaches an `element` at `address` through the expression `pointer`.
@@ -522,7 +537,13 @@ impl<'a> Lower<'a> {
         pointer: ExprId,
         range: Range,
     ) -> Option<ExprId> {
-        let Bounds { is_bounded, offset, size } = self.bounds_through(arg, pointer)?;
+        let bounds = self.bounds_through(arg, pointer)?;
+        Some(self.room_within(bounds, range))
+    }
+
+    /// The number of bytes from a pointer with these `bounds` to their end; the greatest size if they do not apply.
+    pub(super) fn room_within(&mut self, bounds: Bounds, range: Range) -> ExprId {
+        let Bounds { is_bounded, offset, size } = bounds;
         let (word, exprs) = (self.machine.size_type(), &mut self.exprs);
         let [offset, size] = [offset, size].map(|it| exprs.cast(it, word));
         let [none, unlimited] = [0, word.max()].map(|it| exprs.constant(word, it));
@@ -530,6 +551,6 @@ impl<'a> Lower<'a> {
             (exprs.cmp(CmpOp::Le, offset, size), exprs.binary(BinOp::Sub, size, offset));
         let room = exprs.ite(is_inside, rest, none);
         let room = exprs.ite(is_bounded, room, unlimited);
-        Some(self.saved(room, range))
+        self.saved(room, range)
     }
 }

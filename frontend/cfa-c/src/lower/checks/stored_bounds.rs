@@ -111,10 +111,34 @@ impl Lower<'_> {
         }
     }
 
+    /// See [`c_libc::Caller::room_of_loaded_pointer`].
+    pub(in crate::lower) fn room_of_loaded_pointer(
+        &mut self,
+        arg: ExprRef,
+        pointer: ExprId,
+        range: Range,
+    ) -> Option<ExprId> {
+        if !self.is_checked(Fault::OutOfBoundsPointer) {
+            return None;
+        }
+        // An argument may lead to several classes, as that of `sendmsg` does.
+        let mut least = None;
+        for (class, _) in self.checks.members.flows.loaded_through(self.file, arg).to_vec() {
+            let position = self.stored_position(class, pointer, range);
+            let bounds = self.bounds_at(position, self.checks.members.flows.sizes_of_class(class));
+            let room = self.room_within(bounds, range);
+            least = Some(least.map_or(room, |other| {
+                let is_less = self.exprs.cmp(CmpOp::Lt, room, other);
+                self.exprs.ite(is_less, room, other)
+            }));
+        }
+        least
+    }
+
     /// See [`c_libc::Caller::fault_of_loaded_pointers`].
     pub(in crate::lower) fn fault_of_loaded_pointers(&self, arg: ExprRef) -> Option<Fault> {
-        let access = self.checks.members.flows.indirect_access(self.file, arg)?;
-        let fault = match access {
+        let loaded = self.checks.members.flows.loaded_through(self.file, arg);
+        let fault = match loaded.iter().map(|&(_, access)| access).max()? {
             Access::Read => Fault::OutOfBoundsRead,
             Access::Write => Fault::OutOfBoundsWrite,
         };
@@ -141,7 +165,7 @@ impl Lower<'_> {
     ) {
         if self.execution.is_some() {
             let callee = self.import(Executable::STORE_BOUNDS, self.span(range));
-            let args = vec![self.class_number(class), pointer, offset, size];
+            let args = vec![self.table_number(class), pointer, offset, size];
             let has_constants = args.iter().all(|&it| self.exprs.is_constant(it));
             let call = Op::Call { callee, args, result: None };
             if self.is_evaluated() {
@@ -183,7 +207,7 @@ impl Lower<'_> {
         // A later call by the library, which records nothing, must not find the same record.
         if self.execution.is_some() {
             let callee = self.import(Executable::FORGET_BOUNDS, self.span(range));
-            let args = vec![self.class_number(class), pointer];
+            let args = vec![self.table_number(class), pointer];
             self.emit_unchecked(Op::Call { callee, args, result: None }, range);
         }
         position
@@ -201,7 +225,7 @@ impl Lower<'_> {
         }
         let vars = self.position_variables();
         if self.execution.is_some() {
-            let args = vec![self.class_number(class), pointer];
+            let args = vec![self.table_number(class), pointer];
             for (name, var) in
                 [(Executable::STORED_OFFSET, vars.offset), (Executable::STORED_SIZE, vars.size)]
             {
@@ -272,8 +296,9 @@ impl Lower<'_> {
         self.checks.members.flows.origins()[origin.0].size.into()
     }
 
-    fn class_number(&mut self, class: ClassId) -> ExprId {
-        self.exprs.constant(self.machine.size_type(), class.0 as i128)
+    fn table_number(&mut self, class: ClassId) -> ExprId {
+        let table = self.checks.members.flows.table_of(class);
+        self.exprs.constant(self.machine.size_type(), table.0 as i128)
     }
 
     fn signed_query(&mut self, query: Query, pointer: ExprId, range: Range) -> ExprId {
