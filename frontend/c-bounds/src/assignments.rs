@@ -4,15 +4,17 @@
 use c_sema::UnitModel;
 use c_sema::initialisers::{self, Step};
 use c_sema::model::DeclarationKind;
-use c_sema::types::Type;
+use c_sema::types::{FunctionType, Type};
 use c_syntax::ast::{Binary, Expr, ExprRef, Item, Stmt, Storage, Unary};
 use rustc_hash::FxHashSet;
 
 use crate::derivation::{is_data_pointer, is_distance_to_header, pointer_operand};
 use crate::holders::{
-    Arity, Callee, Holder, Program, Site, Variable, has_pointers, may_lead_to_pointers, member_at,
+    Callee, Holder, Program, Site, Variable, has_pointers, may_lead_to_pointers, member_at,
+    untyped_pointer,
 };
-use crate::library::{IndirectAccess, LibraryCall, Source, Transfer, called_type};
+use crate::library::{IndirectAccess, LibraryCall, Source, Transfer};
+use crate::signatures::{Signature, called_type};
 
 /// A holder gets the value of an expression.
 pub(crate) struct Assignment<'a> {
@@ -60,6 +62,13 @@ impl<'a> Assignments<'a> {
         let mut found = Self::default();
         for (file, &unit) in program.units.iter().enumerate() {
             for (id, declaration) in unit.declarations() {
+                // A declaration need not agree with the definition on what the parameters point to.
+                if let Type::Function(declared) = &declaration.ty
+                    && declaration.kind == DeclarationKind::Function
+                    && let Some(defined) = program.type_of_taken_function(file, declaration.name)
+                {
+                    found.unite_functions(program, declared, defined);
+                }
                 if let Some(initialiser) = declaration.initialiser {
                     let is_static =
                         declaration.has_linkage() || declaration.storage == Storage::Static;
@@ -99,9 +108,8 @@ impl<'a> Assignments<'a> {
     }
 
     fn add(&mut self, program: &Program<'_, 'a>, assignment: Assignment<'a>) {
-        if called_type(&assignment.ty).is_some() {
-            let own = program.units[assignment.file].type_of(assignment.value).decayed();
-            self.add_conversion(program, &own, &assignment.ty);
+        if matches!(assignment.ty, Type::Pointer(_)) {
+            self.add_conversion(program, assignment.file, assignment.value, &assignment.ty);
         }
         if !is_data_pointer(&assignment.ty) {
             return;
@@ -114,18 +122,69 @@ impl<'a> Assignments<'a> {
         self.assignments.push(assignment);
     }
 
-    /// Unites the arguments and the results of two types of functions, if a pointer is converted `from` one `to` the
-    /// other, as in `(void (*)(void *))clear`.
-    fn add_conversion(&mut self, program: &Program<'_, 'a>, from: &Type, to: &Type) {
-        let (Some(from), Some(to)) = (called_type(from), called_type(to)) else { return };
-        let arity = Arity(from.params.len().max(to.params.len()));
-        if is_data_pointer(&from.ret) && is_data_pointer(&to.ret) {
-            self.aliases.push([&from.ret, &to.ret].map(|ty| program.indirect_result(arity, ty)));
+    /// Adds the conversion of `value` to the type `to`, if either is a pointer to a function, as in `(void (*)(void *))clear`.
+    fn add_conversion(
+        &mut self,
+        program: &Program<'_, 'a>,
+        file: usize,
+        value: ExprRef,
+        to: &Type,
+    ) {
+        let unit = program.units[file];
+        let from = unit.type_of(value).decayed();
+        match (called_type(&from), called_type(to)) {
+            (Some(from), Some(to)) => self.unite_functions(program, from, to),
+            (Some(function), None) | (None, Some(function))
+                if [&from, to].contains(&&untyped_pointer())
+                    && unit.is_null_pointer(value) != Some(true) =>
+            {
+                self.forget_prototype(program, function);
+            }
+            _ => {}
         }
-        for (position, (one, other)) in from.params.iter().zip(&to.params).enumerate() {
-            if is_data_pointer(one) && is_data_pointer(other) {
-                self.aliases
-                    .push([one, other].map(|ty| program.indirect_argument(arity, position, ty)));
+    }
+
+    /// Unites the arguments and the results of the functions of two types.
+    fn unite_functions(
+        &mut self,
+        program: &Program<'_, 'a>,
+        one: &FunctionType,
+        other: &FunctionType,
+    ) {
+        if one.unspecified || other.unspecified || one.params.len() != other.params.len() {
+            self.forget_prototype(program, one);
+            self.forget_prototype(program, other);
+        } else if one != other {
+            self.unite_signatures(program, [one, other].map(|it| (program.signature(it, 0), it)));
+        }
+    }
+
+    /// Unites the arguments and the results of the functions of one type with those of calls without a prototype.
+    fn forget_prototype(&mut self, program: &Program<'_, 'a>, function: &FunctionType) {
+        if !function.unspecified {
+            let own = program.signature(function, 0);
+            self.unite_signatures(
+                program,
+                [own, Signature::without_prototype(own.arity)].map(|it| (it, function)),
+            );
+        }
+    }
+
+    fn unite_signatures(
+        &mut self,
+        program: &Program<'_, 'a>,
+        pair: [(Signature, &FunctionType); 2],
+    ) {
+        if pair.iter().all(|(_, function)| is_data_pointer(&function.ret)) {
+            self.aliases.push(
+                pair.map(|(signature, function)| program.indirect_result(signature, &function.ret)),
+            );
+        }
+        for position in 0..pair[0].0.arity {
+            if pair.iter().all(|(_, function)| is_data_pointer(&function.params[position])) {
+                self.aliases.push(pair.map(|(signature, function)| {
+                    program.indirect_argument(signature, position, &function.params[position])
+                }));
             }
         }
     }
@@ -193,8 +252,8 @@ impl<'a> Assignments<'a> {
             Expr::Index(left, right) => {
                 self.accessed.push((file, pointer_operand(unit, left, right)));
             }
-            Expr::Cast(_, operand) if called_type(&unit.type_of(at)).is_some() => {
-                self.add_conversion(program, &unit.type_of(operand).decayed(), &unit.type_of(at));
+            Expr::Cast(_, operand) if let ty @ Type::Pointer(_) = unit.type_of(at) => {
+                self.add_conversion(program, file, operand, &ty);
             }
             Expr::Call(callee, ref args) => self.add_call(program, (file, at), callee, args),
             Expr::Compound(_, initialiser) => {
@@ -265,7 +324,7 @@ impl<'a> Assignments<'a> {
         for (position, (value, ty)) in arguments.into_iter().enumerate() {
             let (target, ty) = match entered {
                 Callee::Library(_) => {
-                    self.add_conversion(program, &unit.type_of(value).decayed(), &ty);
+                    self.add_conversion(program, file, value, &ty);
                     continue;
                 }
                 _ if is_variadic && position >= parameters.len() => {
@@ -278,7 +337,9 @@ impl<'a> Assignments<'a> {
                     let ty = &program.units[parameter.0].declaration(parameter.1).ty;
                     (program.declared(parameter), ty.clone())
                 }
-                Callee::Indirect(arity) => (program.indirect_argument(arity, position, &ty), ty),
+                Callee::Indirect(signature) => {
+                    (program.indirect_argument(signature, position, &ty), ty)
+                }
             };
             self.add(program, Assignment { target, file, value, ty, is_static: false });
         }
@@ -307,10 +368,10 @@ impl<'a> Assignments<'a> {
             let Item::Function { declarator, range, .. } = item else { continue };
             let Some((name, _)) = declarator.name() else { continue };
             let callee = program.function(file, name);
-            if let Callee::Indirect(arity) = callee {
+            if let Callee::Indirect(signature) = callee {
                 for (position, param) in declarator.params().into_iter().flatten().enumerate() {
                     if let Some(id) = unit.declared_by(&param.declarator) {
-                        self.add_indirect_parameter(program, (file, id), arity, position);
+                        self.add_indirect_parameter(program, (file, id), signature, position);
                     }
                 }
             }
@@ -330,11 +391,11 @@ impl<'a> Assignments<'a> {
         &mut self,
         program: &Program<'_, 'a>,
         parameter: Variable,
-        arity: Arity,
+        signature: Signature,
         position: usize,
     ) {
         let ty = &program.units[parameter.0].declaration(parameter.1).ty;
-        let arguments = program.indirect_argument(arity, position, ty);
+        let arguments = program.indirect_argument(signature, position, ty);
         if may_lead_to_pointers(ty) {
             self.aliases.push([program.declared(parameter).pointee(), arguments.pointee()]);
         }

@@ -15,8 +15,9 @@ use rustc_hash::{FxHashMap, FxHashSet};
 
 use crate::assignments::{Assignment, Assignments};
 use crate::derivation::{Derivation, derivation, keeps_address, selects_element, sources};
-use crate::holders::{Holder, Pointee, Program, Variable, untyped_pointer};
+use crate::holders::{Holder, Program, Variable, untyped_pointer};
 use crate::library::{Access, Source, Transfer};
+use crate::signatures::Pointee;
 
 /// An expression, with the index of its translation unit.
 type Expression = (usize, ExprRef);

@@ -6,18 +6,17 @@
 //! (Steensgaard, 1996). So are the members of a union. Memory that is accessed through
 //! a pointer to another type is not.
 
-use std::mem::{Discriminant, discriminant};
-
 use c_sema::UnitModel;
 use c_sema::layout::size_align;
 use c_sema::model::{DeclarationId, DeclarationKind};
 use c_sema::symbols::{SymbolKey, Symbols};
-use c_sema::types::Type;
+use c_sema::types::{FunctionType, Type};
 use c_spec::Specifications;
 use c_syntax::ast::{Binary, Expr, ExprRef, Item, Unary};
 use rustc_hash::FxHashMap;
 
 use crate::derivation::pointer_operand;
+use crate::signatures::{Pointee, Signature};
 
 /// A declaration, with the index of its translation unit.
 pub(crate) type Variable = (usize, DeclarationId);
@@ -35,30 +34,16 @@ pub(crate) enum Site<'a> {
     Literal,
     /// The result of a function that only direct calls enter.
     Result(SymbolKey<'a>),
-    /// The results of the other functions of one arity that point to one kind of type.
-    IndirectResult { arity: Arity, pointee: Option<Pointee<'a>> },
+    /// The results of the other functions of one signature that point to one kind of type.
+    IndirectResult { signature: Signature, pointee: Option<Pointee<'a>> },
     /// The arguments of those other functions that have one position and point to one kind of type.
-    IndirectArgument { arity: Arity, position: usize, pointee: Option<Pointee<'a>> },
+    IndirectArgument { signature: Signature, position: usize, pointee: Option<Pointee<'a>> },
     /// The arguments that the user's functions get for `...`.
     VariableArgument,
     /// The result of one call of the library, in the unit with this index.
     LibraryResult(usize, ExprRef),
     /// The pointers that the library keeps for the function of this name, or for all functions.
     Kept(Option<&'a str>),
-}
-
-/// The number of parameters of a function, without `...`. A call with another number fails its check `incompatible-call`.
-#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
-pub(crate) struct Arity(pub(crate) usize);
-
-/// What a pointer points to, as far as compatible types of different units agree on that.
-#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
-pub(crate) enum Pointee<'a> {
-    /// An integer of this many bits.
-    Integer(u32),
-    /// A structure or union with this tag.
-    Record(Option<&'a str>),
-    Other(Discriminant<Type>),
 }
 
 /// A site, or the pointers to which the pointers of that site lead.
@@ -82,7 +67,8 @@ impl<'a> Holder<'a> {
 /// A function of the user.
 pub(crate) struct Function {
     pub(crate) parameters: Vec<Option<Variable>>,
-    arity: Arity,
+    signature: Signature,
+    ty: FunctionType,
     /// Whether anything but a direct call may enter the function.
     pub(crate) has_unseen_calls: bool,
 }
@@ -92,7 +78,7 @@ pub(crate) enum Callee<'p, 'a> {
     /// A function that only direct calls enter.
     Direct(SymbolKey<'a>, &'p Function),
     /// A function whose address is taken.
-    Indirect(Arity),
+    Indirect(Signature),
     /// The function of this name, which the user does not define.
     Library(&'a str),
 }
@@ -103,8 +89,8 @@ pub(crate) struct Program<'p, 'a> {
     pub(crate) symbols: &'p Symbols<'a>,
     pub(crate) specifications: &'p Specifications,
     pub(crate) functions: FxHashMap<SymbolKey<'a>, Function>,
-    /// The functions of the library whose addresses are taken.
-    taken: Vec<(&'a str, Arity)>,
+    /// The functions of the library whose addresses are taken, each with the number of its parameters.
+    taken: Vec<(&'a str, usize)>,
 }
 
 impl<'p, 'a> Program<'p, 'a> {
@@ -124,14 +110,15 @@ impl<'p, 'a> Program<'p, 'a> {
                     let parameters = Vec::from_iter(
                         parameters.map(|it| Some((file, unit.declared_by(&it.declarator)?))),
                     );
-                    // A parameter may have no name, and an old-style definition has no prototype.
-                    let typed =
-                        match unit.top_level(name, DeclarationKind::Function).map(|it| &it.ty) {
-                            Some(Type::Function(function)) => function.params.len(),
-                            _ => 0,
-                        };
+                    let arity = parameters.iter().flatten().count();
+                    let ty = match unit.top_level(name, DeclarationKind::Function).map(|it| &it.ty)
+                    {
+                        Some(Type::Function(function)) => (**function).clone(),
+                        _ => FunctionType::unprototyped(Type::Void),
+                    };
                     let function = Function {
-                        arity: Arity(typed.max(parameters.iter().flatten().count())),
+                        signature: Signature::of(&ty, arity, unit.records()),
+                        ty,
                         parameters,
                         has_unseen_calls: has_unseen_calls(name),
                     };
@@ -148,7 +135,7 @@ impl<'p, 'a> Program<'p, 'a> {
                     && !functions.contains_key(&symbols.key(file, declaration.name))
                     && !taken.iter().any(|&(name, _)| name == declaration.name)
                 {
-                    taken.push((declaration.name, Arity(function.params.len())));
+                    taken.push((declaration.name, function.params.len()));
                 }
             }
         }
@@ -159,39 +146,47 @@ impl<'p, 'a> Program<'p, 'a> {
     pub(crate) fn library_functions(&self, callee: &Callee<'_, 'a>) -> Vec<&'a str> {
         match *callee {
             Callee::Direct(..) => Vec::new(),
-            Callee::Indirect(arity) => {
-                self.taken.iter().filter(|&&(_, own)| own == arity).map(|&(name, _)| name).collect()
-            }
+            Callee::Indirect(signature) => self
+                .taken
+                .iter()
+                .filter(|&&(_, own)| own == signature.arity)
+                .map(|&(name, _)| name)
+                .collect(),
             Callee::Library(name) => vec![name],
         }
     }
 
     /// What a value of type `ty` points to, if it is a pointer.
     pub(crate) fn pointee(&self, ty: &Type) -> Option<Pointee<'a>> {
-        let Type::Pointer(target) = ty else { return None };
-        Some(match **target {
-            Type::Int(integer) => Pointee::Integer(integer.bits),
-            // All units have the same table of records.
-            Type::Record(index) => Pointee::Record(self.units[0].records()[index].tag.as_deref()),
-            _ => Pointee::Other(discriminant(target)),
-        })
+        // All units have the same table of records.
+        Pointee::of(ty, self.units[0].records())
+    }
+
+    /// See [`Signature::of`].
+    pub(crate) fn signature(&self, function: &FunctionType, arity: usize) -> Signature {
+        Signature::of(function, arity, self.units[0].records())
     }
 
     /// The holder of the arguments of type `ty` at a `position` of the functions that are called through pointers.
-    pub(crate) fn indirect_argument(&self, arity: Arity, position: usize, ty: &Type) -> Holder<'a> {
-        Holder::of(Site::IndirectArgument { arity, position, pointee: self.pointee(ty) })
+    pub(crate) fn indirect_argument(
+        &self,
+        signature: Signature,
+        position: usize,
+        ty: &Type,
+    ) -> Holder<'a> {
+        Holder::of(Site::IndirectArgument { signature, position, pointee: self.pointee(ty) })
     }
 
     /// The holder of the results of type `ty` of the functions that are called through pointers.
-    pub(crate) fn indirect_result(&self, arity: Arity, ty: &Type) -> Holder<'a> {
-        Holder::of(Site::IndirectResult { arity, pointee: self.pointee(ty) })
+    pub(crate) fn indirect_result(&self, signature: Signature, ty: &Type) -> Holder<'a> {
+        Holder::of(Site::IndirectResult { signature, pointee: self.pointee(ty) })
     }
 
     /// The holder of the result of `callee`, which has type `ty`, unless the library computes it.
     pub(crate) fn result(&self, callee: &Callee<'_, 'a>, ty: &Type) -> Option<Holder<'a>> {
         match *callee {
             Callee::Direct(key, _) => Some(Holder::of(Site::Result(key))),
-            Callee::Indirect(arity) => Some(self.indirect_result(arity, ty)),
+            Callee::Indirect(signature) => Some(self.indirect_result(signature, ty)),
             Callee::Library("__builtin_va_arg") => Some(Holder::of(Site::VariableArgument)),
             Callee::Library(_) => None,
         }
@@ -210,8 +205,8 @@ impl<'p, 'a> Program<'p, 'a> {
                 self.function(file, name)
             }
             _ => Callee::Indirect(match unit.accessed_type(callee, true) {
-                Type::Function(function) if function.variadic => Arity(function.params.len()),
-                _ => Arity(args.len()),
+                Type::Function(function) => self.signature(&function, args.len()),
+                _ => Signature::without_prototype(args.len()),
             }),
         }
     }
@@ -220,10 +215,20 @@ impl<'p, 'a> Program<'p, 'a> {
     pub(crate) fn function(&self, file: usize, name: &'a str) -> Callee<'_, 'a> {
         let key = self.symbols.key(file, name);
         match self.functions.get(&key) {
-            Some(function) if function.has_unseen_calls => Callee::Indirect(function.arity),
+            Some(function) if function.has_unseen_calls => Callee::Indirect(function.signature),
             Some(function) => Callee::Direct(key, function),
             None => Callee::Library(name),
         }
+    }
+
+    /// The type of the user's function that `name` denotes in the unit `file`, if anything but a direct call may enter it.
+    pub(crate) fn type_of_taken_function(
+        &self,
+        file: usize,
+        name: &'a str,
+    ) -> Option<&FunctionType> {
+        let function = self.functions.get(&self.symbols.key(file, name))?;
+        function.has_unseen_calls.then_some(&function.ty)
     }
 
     /// The holder of the members with this `name`, if a structure of the program has one.

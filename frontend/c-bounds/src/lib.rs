@@ -17,6 +17,7 @@
 //! | Module | Contents |
 //! |---|---|
 //! | `derivation` | what the value of one expression is computed from |
+//! | `signatures` | the types of pointers and functions by which holders are told apart |
 //! | `holders` | the holder that an expression denotes |
 //! | `assignments` | the assignments, arguments and results that move pointers between holders |
 //! | `library` | the pointers that the library hands back or loads |
@@ -27,6 +28,7 @@ mod derivation;
 mod flows;
 mod holders;
 mod library;
+mod signatures;
 
 pub use derivation::{
     Derivation, converted_derivation, derivation, returned_argument, selects_element,

@@ -8,13 +8,14 @@
 //! readv(file, vector, 2);                        // `writes each vector[count].iov_base[.iov_len]`
 //! ```
 
-use c_sema::types::{FunctionType, Type};
+use c_sema::types::Type;
 use c_spec::{Clause, Entry, Extent, Keeping, Operand, Parameter, Place, Timing, Value};
 use c_syntax::ast::ExprRef;
 
 use crate::assignments::Assignments;
 use crate::derivation::{is_data_pointer, returned_argument};
-use crate::holders::{Arity, Holder, Program, Site, untyped_pointer};
+use crate::holders::{Holder, Program, Site, untyped_pointer};
+use crate::signatures::called_type;
 
 /// A pointer that the library gets or gives.
 #[derive(Clone)]
@@ -226,9 +227,9 @@ impl<'c, 'a> LibraryCall<'c, 'a> {
             return;
         }
         if let Some(comparator) = self.arguments.iter().find_map(|(_, ty)| called_type(ty)) {
-            let arity = Arity(comparator.params.len());
-            let compared =
-                [0, 1].map(|position| self.program.indirect_argument(arity, position, &untyped));
+            let signature = self.program.signature(comparator, 2);
+            let compared = [0, 1]
+                .map(|position| self.program.indirect_argument(signature, position, &untyped));
             copied.extend(compared.map(Holder::pointee));
         }
         found.aliases.extend(copied.windows(2).map(|pair| [pair[0], pair[1]]));
@@ -282,15 +283,20 @@ impl<'c, 'a> LibraryCall<'c, 'a> {
         let Some(callback) = self.argument(function).and_then(|(_, ty)| called_type(ty)) else {
             return;
         };
-        let arity = Arity(callback.params.len());
+        let signature = self.program.signature(callback, arguments.len());
         for (position, (values, ty)) in arguments.iter().zip(&callback.params).enumerate() {
-            self.add_values(found, values, self.program.indirect_argument(arity, position, ty), ty);
+            self.add_values(
+                found,
+                values,
+                self.program.indirect_argument(signature, position, ty),
+                ty,
+            );
         }
         // `pthread_join` hands back the result of a thread.
         if timing == Timing::Concurrently && is_data_pointer(&callback.ret) {
             let ty = callback.ret.clone();
             let (source, target) =
-                (Source::Held(self.program.indirect_result(arity, &ty)), self.kept(&ty));
+                (Source::Held(self.program.indirect_result(signature, &ty)), self.kept(&ty));
             found.add_transfer(self.program, Transfer { source, target, ty, displaces: false });
         }
     }
@@ -309,11 +315,4 @@ impl<'c, 'a> LibraryCall<'c, 'a> {
             Operand::Member(..) => None,
         }
     }
-}
-
-/// The type of the function to which a value of type `ty` points, if it is a pointer to a function.
-pub(crate) fn called_type(ty: &Type) -> Option<&FunctionType> {
-    let Type::Pointer(target) = ty else { return None };
-    let Type::Function(function) = &**target else { return None };
-    Some(function)
 }
