@@ -11,6 +11,7 @@ use cfa::{
     AllocKind, BinOp, EdgeId, ExprId, ExprKind, HavocOrigin, IntTy, Module, Op, PointerExpr,
     RegionId, Scope, VarId,
 };
+use fixedbitset::FixedBitSet;
 use rustc_hash::FxHashSet;
 
 /// Linux's `MAX_ARG_STRLEN`, which includes the terminator.
@@ -71,7 +72,14 @@ fn used_elements(module: &Module, argv: VarId, terminates: usize) -> Option<i128
     loop {
         let is_copy =
             |expr| matches!(exprs.get(expr).kind, ExprKind::Var(var) if copies.contains(&var));
-        let mentions = |expr: &ExprId| exprs.vars(*expr).iter().any(|var| copies.contains(var));
+        // Operands come before the expressions that use them.
+        let mut has_copy = FixedBitSet::with_capacity(exprs.len());
+        for expr in exprs.ids() {
+            if is_copy(expr) || exprs.operands(expr).any(|it| has_copy.contains(it.index())) {
+                has_copy.insert(expr.index());
+            }
+        }
+        let mentions = |expr: &ExprId| has_copy.contains(expr.index());
         let offset = |addr| match exprs.get(addr).kind {
             ExprKind::Pointer(PointerExpr::Offset { base, index, scale }) if is_copy(base) => {
                 Some(exprs.as_const(index)? * i128::from(scale))

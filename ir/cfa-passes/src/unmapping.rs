@@ -45,14 +45,20 @@ pub(crate) fn refuse_variables(
             continue;
         }
         Builder::before(module, at, |code| {
-            for object in declared {
-                let is_variable = code.points_to(pointer, object);
-                code.when(is_variable, |code| refuse(code, options));
-            }
+            // A mapping has no dynamic size.
+            let dynamic_size = code.query(Query::DynamicSize, pointer);
             if may_be_on_stack {
-                // A mapping has no dynamic size.
-                let size = code.query(Query::DynamicSize, pointer);
-                code.when(size, |code| refuse(code, options));
+                code.when(dynamic_size, |code| refuse(code, options));
+            }
+            // A test for each object would make the module quadratic where a pointer may point anywhere.
+            if !declared.is_empty() {
+                let has_object = code.query(Query::SameObject { other: pointer }, pointer);
+                let is_unknown = code.query(Query::IsUnknown, pointer);
+                let exprs = &mut code.module.exprs;
+                let is_other = exprs.or(dynamic_size, is_unknown);
+                let is_no_other = exprs.not(is_other);
+                let is_variable = exprs.and(has_object, is_no_other);
+                code.when(is_variable, |code| refuse(code, options));
             }
         });
     }

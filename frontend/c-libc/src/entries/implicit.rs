@@ -54,6 +54,8 @@ pub(crate) struct Observations {
     has_stream_on_channel: bool,
     /// Whether the program may read the contents of a file.
     reads_files: bool,
+    /// Whether a string literal may be the path of a device.
+    names_device: bool,
 }
 
 impl Observations {
@@ -82,6 +84,9 @@ impl Observations {
             let name = target_of(name).trim_end_matches("_unlocked");
             Fact::ModelReadsStream.holds_for(name) || Fact::ReadsFile.holds_for(name)
         });
+        let mut exprs = asts.iter().flat_map(|ast| &ast.exprs);
+        found.names_device =
+            exprs.any(|(expr, _)| matches!(expr, Expr::Str(text) if text.contains("dev")));
         // The program may be its own peer.
         found.has_channel |=
             mentions(Fact::AwaitsPeers.functions()) && mentions(Fact::AddressesPeer.functions());
@@ -184,6 +189,7 @@ impl<'e, C: Caller> Expansion<'e, '_, C> {
         let position = usize::from(function == "openat");
         if !Fact::OpensPath.holds_for(function)
             || !self.call.program.observations.reads_files
+            || !self.call.program.observations.names_device
             || self.denies_reading(position + 1)
         {
             return None;
