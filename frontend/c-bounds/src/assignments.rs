@@ -93,8 +93,7 @@ impl<'a> Assignments<'a> {
         program: &Program<'_, 'a>,
         holder: Holder<'a>,
     ) -> Option<Variable> {
-        let Holder { site: Site::Variable(variable @ (file, id)), is_pointee: false } = holder
-        else {
+        let Holder { site: Site::Variable(variable @ (file, id)), dereferences: 0 } = holder else {
             return None;
         };
         let declaration = program.units[file].declaration(id);

@@ -10,9 +10,9 @@ use c_sema::symbols::Symbols;
 use c_sema::types::Type;
 use c_spec::Specifications;
 use c_syntax::ast::{Expr, ExprRef};
-use petgraph::unionfind::UnionFind;
 use rustc_hash::{FxHashMap, FxHashSet};
 
+use crate::aliases::{AliasSet, Aliases};
 use crate::assignments::{Assignment, Assignments};
 use crate::derivation::{Derivation, derivation, keeps_address, selects_element, sources};
 use crate::holders::{Holder, Program, Variable, untyped_pointer};
@@ -25,11 +25,6 @@ type Expression = (usize, ExprRef);
 /// A class of holders.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub struct ClassId(pub usize);
-
-/// The classes that may share their memory, as the members of a union do. A concrete run keeps one table of
-/// bounds for them, so that a store to one class overrides an earlier store to another.
-#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
-pub struct TableId(pub usize);
 
 /// The position of an [`Origin`] in [`Flows::origins`].
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
@@ -60,7 +55,7 @@ pub struct Candidate {
     pub is_displaced: bool,
 }
 
-/// An expression whose value a class receives that shares its table with a bounded one, or is bounded itself.
+/// An expression whose value a class receives whose set of aliases has a bounded class.
 #[derive(Clone, Debug)]
 pub struct Store {
     /// The class.
@@ -101,8 +96,8 @@ pub struct Flows {
     written_by_library: FxHashSet<ClassId>,
     /// For each argument through which the library loads pointers: their bounded classes, and what it does through them.
     loaded: FxHashMap<Expression, Vec<(ClassId, Access)>>,
-    /// The table of each class.
-    tables: Vec<TableId>,
+    /// The set of aliases of each class.
+    sets: Vec<AliasSet>,
     stepped: FxHashSet<Variable>,
     displaced: FxHashSet<Expression>,
     escaping: FxHashMap<Expression, OriginId>,
@@ -203,9 +198,9 @@ impl Flows {
         self.loaded.get(&(file, argument)).map_or(&[], Vec::as_slice)
     }
 
-    /// The table in which a concrete run records the bounds of the pointers of `class`.
-    pub fn table_of(&self, class: ClassId) -> TableId {
-        self.tables[class.0]
+    /// The set of aliases to which the holders of `class` belong.
+    pub fn set_of(&self, class: ClassId) -> AliasSet {
+        self.sets[class.0]
     }
 
     /// The least and the greatest size in bytes of the member arrays that may bound the pointers of the bounded `class`.
@@ -258,12 +253,10 @@ struct Read {
 struct Graph<'g, 'a> {
     program: &'g Program<'g, 'a>,
     assignments: &'g Assignments<'a>,
-    /// The position of each holder in `classes`.
-    holders: FxHashMap<Holder<'a>, usize>,
-    classes: UnionFind<usize>,
-    /// The class of each representative in `classes`. A pointer loses its bounds when it is converted to one to another
+    aliases: Aliases<'a>,
+    /// The class of each set of aliases. A pointer loses its bounds when it is converted to one to another
     /// structure, so the pointers to each structure form a class of their own.
-    class_ids: FxHashMap<(usize, Option<Pointee<'a>>), ClassId>,
+    class_ids: FxHashMap<(AliasSet, Option<Pointee<'a>>), ClassId>,
     origins: FxHashMap<Origin, OriginId>,
     selections: Vec<Selection>,
     flows: FxHashMap<Vertex, Vec<Flow>>,
@@ -274,43 +267,22 @@ struct Graph<'g, 'a> {
 impl<'g, 'a> Graph<'g, 'a> {
     /// A graph without edges, whose classes unite the holders that are aliases.
     fn new(program: &'g Program<'g, 'a>, assignments: &'g Assignments<'a>) -> Self {
-        let mut graph = Graph {
+        // A parameter that is no plain variable is the same memory as the arguments.
+        let parameters = assignments.indirect_parameters.iter();
+        let parameters = parameters
+            .map(|&(parameter, arguments)| [program.declared(parameter), arguments])
+            .filter(|&[parameter, _]| assignments.plain_variable(program, parameter).is_none());
+        Graph {
             program,
             assignments,
-            holders: FxHashMap::default(),
-            classes: UnionFind::new_empty(),
+            aliases: Aliases::new(assignments.aliases.iter().copied().chain(parameters)),
             class_ids: FxHashMap::default(),
             origins: FxHashMap::default(),
             selections: Vec::new(),
             flows: FxHashMap::default(),
             reads: Vec::new(),
             result: Flows::default(),
-        };
-        for &holders in &assignments.aliases {
-            graph.unite(holders);
-            graph.unite(holders.map(Holder::pointee));
         }
-        for &(parameter, arguments) in &assignments.indirect_parameters {
-            let holder = program.declared(parameter);
-            if assignments.plain_variable(program, holder).is_none() {
-                graph.unite([holder, arguments]);
-            }
-        }
-        graph
-    }
-
-    fn position(&mut self, holder: Holder<'a>) -> usize {
-        *self.holders.entry(holder).or_insert_with(|| self.classes.new_set())
-    }
-
-    fn unite(&mut self, holders: [Holder<'a>; 2]) {
-        let [one, other] = holders.map(|holder| self.position(holder));
-        self.classes.union(one, other);
-    }
-
-    fn representative(&mut self, holder: Holder<'a>) -> usize {
-        let position = self.position(holder);
-        self.classes.find_mut(position)
     }
 
     /// The vertex of the pointers of type `ty` in `holder`.
@@ -319,10 +291,10 @@ impl<'g, 'a> Graph<'g, 'a> {
             return Vertex::Variable(variable);
         }
         let record = self.program.pointee(ty).filter(|it| matches!(it, Pointee::Record(_)));
-        let representative = self.representative(holder);
-        Vertex::Class(*self.class_ids.entry((representative, record)).or_insert_with(|| {
-            self.result.tables.push(TableId(representative));
-            ClassId(self.result.tables.len() - 1)
+        let set = self.aliases.set_of(holder);
+        Vertex::Class(*self.class_ids.entry((set, record)).or_insert_with(|| {
+            self.result.sets.push(set);
+            ClassId(self.result.sets.len() - 1)
         }))
     }
 
@@ -497,15 +469,15 @@ impl<'g, 'a> Graph<'g, 'a> {
         self.result.readers = bounded.map(|it| (it.at, it.source)).collect();
         let targets =
             Vec::from_iter(all.assignments.iter().map(|it| self.vertex(it.target, &it.ty)));
-        let mut bounded_tables = FxHashSet::default();
+        let mut bounded_sets = FxHashSet::default();
         for vertex in self.result.candidates.keys() {
             if let Vertex::Class(class) = *vertex {
-                bounded_tables.insert(self.result.table_of(class));
+                bounded_sets.insert(self.result.set_of(class));
             }
         }
         for (Assignment { file, value, ty, .. }, target) in all.assignments.iter().zip(targets) {
             if let Vertex::Class(class) = target
-                && bounded_tables.contains(&self.result.table_of(class))
+                && bounded_sets.contains(&self.result.set_of(class))
             {
                 self.result.stores.insert((*file, *value), Store { class, ty: ty.clone() });
             }
@@ -534,9 +506,9 @@ impl<'g, 'a> Graph<'g, 'a> {
             }
         }
         let written =
-            FxHashSet::from_iter(written_by_library.into_iter().map(|it| self.representative(it)));
-        for ((representative, _), &class) in &self.class_ids {
-            if written.contains(representative) {
+            FxHashSet::from_iter(written_by_library.into_iter().map(|it| self.aliases.set_of(it)));
+        for ((set, _), &class) in &self.class_ids {
+            if written.contains(set) {
                 self.result.written_by_library.insert(class);
             }
         }

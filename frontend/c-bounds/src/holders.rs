@@ -2,8 +2,8 @@
 //! The holder that an expression denotes.
 //!
 //! All members of one name are one holder, and so are all elements of an array. What a pointer to pointers leads
-//! to is a holder too, which is later united with the holders whose addresses that pointer gets
-//! (Steensgaard, 1996). So are the members of a union. Memory that is accessed through
+//! to is a holder too, which is later united with the holders whose addresses that pointer gets.
+//! So are the members of a union. Memory that is accessed through
 //! a pointer to another type is not.
 
 use c_sema::UnitModel;
@@ -50,17 +50,18 @@ pub(crate) enum Site<'a> {
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub(crate) struct Holder<'a> {
     pub(crate) site: Site<'a>,
-    pub(crate) is_pointee: bool,
+    /// How many pointers are followed from the site: 2 for `**p`.
+    pub(crate) dereferences: u32,
 }
 
 impl<'a> Holder<'a> {
     pub(crate) fn of(site: Site<'a>) -> Self {
-        Holder { site, is_pointee: false }
+        Holder { site, dereferences: 0 }
     }
 
-    /// The holder to which the pointers of this one lead. Further levels are not told apart.
+    /// The holder to which the pointers of this one lead.
     pub(crate) fn pointee(self) -> Self {
-        Holder { is_pointee: true, ..self }
+        Holder { dereferences: self.dereferences + 1, ..self }
     }
 }
 

@@ -21,8 +21,10 @@
 //! | `holders` | the holder that an expression denotes |
 //! | `assignments` | the assignments, arguments and results that move pointers between holders |
 //! | `library` | the pointers that the library hands back or loads |
+//! | `aliases` | the sets of holders that may be the same memory |
 //! | `flows` | [`Flows`], the member arrays that reach each holder |
 
+mod aliases;
 mod assignments;
 mod derivation;
 mod flows;
@@ -30,8 +32,9 @@ mod holders;
 mod library;
 mod signatures;
 
+pub use aliases::AliasSet;
 pub use derivation::{
     Derivation, converted_derivation, derivation, returned_argument, selects_element,
 };
-pub use flows::{Candidate, ClassId, Flows, Origin, OriginId, Store, TableId};
+pub use flows::{Candidate, ClassId, Flows, Origin, OriginId, Store};
 pub use library::Access;

@@ -297,7 +297,7 @@ impl Lower<'_> {
     }
 
     fn table_number(&mut self, class: ClassId) -> ExprId {
-        let table = self.checks.members.flows.table_of(class);
+        let table = self.checks.members.flows.set_of(class);
         self.exprs.constant(self.machine.size_type(), table.0 as i128)
     }
 
