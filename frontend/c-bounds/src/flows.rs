@@ -55,7 +55,7 @@ pub struct Candidate {
     pub is_displaced: bool,
 }
 
-/// An expression whose value a class receives whose set of aliases has a bounded class.
+/// An expression whose value goes to a bounded class, or to an alias of one.
 #[derive(Clone, Debug)]
 pub struct Store {
     /// The class.
@@ -104,8 +104,8 @@ pub struct Flows {
 }
 
 impl Flows {
-    /// Analyses the user's `units`, which call a library with these `specifications`. `has_unseen_calls` tells by the name of a function whether anything but a
-    /// direct call may enter it.
+    /// Analyses the user's `units`, which call a library with these `specifications`. `has_unseen_calls` tells
+    /// by the name of a function whether anything but a direct call may enter it.
     pub fn new<'a>(
         units: &[UnitModel<'a>],
         symbols: &Symbols<'a>,
@@ -178,7 +178,7 @@ impl Flows {
         }
     }
 
-    /// The bounded class that receives the value of the expression `value`.
+    /// The class that receives the value of the expression `value`, if that class or an alias of it is bounded.
     pub fn store_of(&self, file: usize, value: ExprRef) -> Option<&Store> {
         self.stores.get(&(file, value))
     }

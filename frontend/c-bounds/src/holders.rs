@@ -2,9 +2,8 @@
 //! The holder that an expression denotes.
 //!
 //! All members of one name are one holder, and so are all elements of an array. What a pointer to pointers leads
-//! to is a holder too, which is later united with the holders whose addresses that pointer gets.
-//! So are the members of a union. Memory that is accessed through
-//! a pointer to another type is not.
+//! to is a holder too, which is later [united](crate::aliases) with the holders whose addresses that pointer gets.
+//! So are the members of a union. Memory that is accessed through a pointer to another type is not.
 
 use c_sema::UnitModel;
 use c_sema::layout::size_align;

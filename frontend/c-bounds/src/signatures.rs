@@ -36,7 +36,7 @@ impl<'a> Pointee<'a> {
 pub(crate) struct Signature {
     /// The number of parameters, without `...`. A call with another number fails its check `incompatible-call`.
     pub(crate) arity: usize,
-    /// A hash of what the parameters point to; `None` without a prototype.
+    /// A hash of what the parameters point to, in which a structure counts as `void`; `None` without a prototype.
     pointees: Option<u64>,
 }
 
@@ -48,7 +48,12 @@ impl Signature {
         }
         let mut hasher = FxBuildHasher.build_hasher();
         for parameter in &function.params {
-            Pointee::of(parameter, records).hash(&mut hasher);
+            // Tables of methods are often cast to those of a base structure, without a conversion of each function.
+            let pointee = match Pointee::of(parameter, records) {
+                Some(Pointee::Record(_)) => Some(Pointee::Other(discriminant(&Type::Void))),
+                other => other,
+            };
+            pointee.hash(&mut hasher);
         }
         Signature { arity: function.params.len(), pointees: Some(hasher.finish()) }
     }
