@@ -219,9 +219,7 @@ impl NativeRun {
         let why = match harness.fault.map(|fault| sanitizers::report(fault, messages)) {
             Some(Ok(report)) => return Ok(format!("the program triggers {report} ({how})")),
             Some(Err(Some(other))) => format!("the report is of another kind: {other}"),
-            Some(Err(None)) => {
-                format!("no sanitizer reports it, and the compiled program {ending}")
-            }
+            Some(Err(None)) => sanitizers::explain_silence(harness.fault, &ending),
             None => format!("the compiled program {ending}"),
         };
         Err(why + &caveat(harness))

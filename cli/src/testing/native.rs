@@ -260,9 +260,9 @@ impl SanitizerBuild {
         if fault == Some(Fault::NonTermination) && status.is_none() {
             return Ok(format!("the program {ending} ({})", self.toolchain.compiler));
         }
-        let mut why = place.mismatch(&messages).unwrap_or_else(|| {
-            format!("no sanitizer reports it, and the compiled program {ending}")
-        });
+        let mut why = place
+            .mismatch(&messages)
+            .unwrap_or_else(|| sanitizers::explain_silence(fault, &ending));
         if finding.earlier_failure.is_some() {
             why +=
                 "; it follows other undefined behaviour, which the compiler may treat differently";

@@ -207,6 +207,15 @@ fn source_of(frame: &str) -> Option<&str> {
     Some(named.split_once(' ')?.1)
 }
 
+/// Says that no sanitizer has reported `fault` in a run. `ending` tells what the program did, as in "ends by a signal".
+pub fn explain_silence(fault: Option<Fault>, ending: &str) -> String {
+    let mut text = format!("no sanitizer reports it, and the compiled program {ending}");
+    if matches!(fault, Some(Fault::OutOfBoundsRead | Fault::OutOfBoundsWrite)) {
+        text += "; sanitizers miss an access that leaves a member array but not its structure";
+    }
+    text
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -1,5 +1,5 @@
 // expect: FALSE
-// output: index 4 is outside an array of 4 elements
+// output: access to 6 bytes, where the member array has room for 4 bytes
 #include <stdio.h>
 struct { char name[4]; char rest[64]; } u;
 int main(void) {
