@@ -3,11 +3,6 @@
 
 use crate::ast::Range;
 
-const PUNCTUATORS: [&str; 22] = [
-    "<<=", ">>=", "...", "->", "++", "--", "<<", ">>", "<=", ">=", "==", "!=", "&&", "||", "+=",
-    "-=", "*=", "/=", "%=", "&=", "|=", "^=",
-];
-
 /// A token, or a whole preprocessing directive.
 #[derive(Clone, Copy, Debug)]
 pub struct Token<'t> {
@@ -107,13 +102,7 @@ pub fn tokenize_without<'t>(text: &'t str, skipped: &[Range]) -> Vec<Token<'t>> 
             }
             '(' | ')' | '[' | ']' | '{' | '}' | ',' | ';' => (1, true),
             _ if first.is_whitespace() || first == '\\' => (1, false),
-            _ => (
-                PUNCTUATORS
-                    .iter()
-                    .find(|one| one.starts_with(first) && rest.starts_with(**one))
-                    .map_or(1, |one| one.len()),
-                true,
-            ),
+            _ => (punctuator_length(rest.as_bytes()), true),
         };
         let token = Token { text: &rest[..length], start };
         if significant && !token.is_line_marker() {
@@ -122,6 +111,17 @@ pub fn tokenize_without<'t>(text: &'t str, skipped: &[Range]) -> Vec<Token<'t>> 
         start += length;
     }
     tokens
+}
+
+/// The length in bytes of the punctuator with which `text` starts (C17 6.4.6). Digraphs count as two.
+fn punctuator_length(text: &[u8]) -> usize {
+    match text {
+        [b'<', b'<', b'=', ..] | [b'>', b'>', b'=', ..] | [b'.', b'.', b'.', ..] => 3,
+        [b'-', b'>', ..] => 2,
+        [first @ (b'+' | b'-' | b'<' | b'>' | b'&' | b'|'), second, ..] if first == second => 2,
+        [first, b'=', ..] if b"<>=!+-*/%&|^".contains(first) => 2,
+        _ => 1,
+    }
 }
 
 /// The offset of the first unescaped `delimiter` or line end after the first byte.

@@ -6,7 +6,7 @@ use std::ops::RangeInclusive;
 
 use cfa::objects::{Check, CopyShape};
 use cfa::{AllocKind, Construct, ExprId, Fault, FuncId, ObjectOp, Op, Options, Scope, VarId};
-use cfa_analysis::effects::{Effects, OpEffect};
+use cfa_analysis::effects::{Effects, OpEffect, TrackedVariables};
 use cfa_analysis::memory::{ObjectSet, Survey, Tag};
 use rustc_hash::{FxHashMap, FxHashSet};
 
@@ -23,6 +23,8 @@ pub(super) struct Steps<'s> {
     survey: &'s Survey,
     pointers: &'s Pointers<'s>,
     redirected: &'s Redirected,
+    /// The global variables. Handlers share no others with the code that they interrupt.
+    globals: TrackedVariables,
     /// The footprints of the stubs, each of which is one step.
     stubs: FxHashMap<FuncId, Footprint>,
     /// The functions whose return ends the lifetime of an object.
@@ -43,10 +45,12 @@ impl<'s> Steps<'s> {
         redirected: &'s Redirected,
     ) -> Self {
         let module = &survey.module;
+        let is_global = |var: VarId| module.vars[var.index()].scope == Scope::Global;
         let mut steps = Self {
             survey,
             pointers,
             redirected,
+            globals: TrackedVariables::new(module, is_global),
             stubs: software.stubs.iter().map(|&stub| (stub, Footprint::default())).collect(),
             has_objects: software.functions_with_objects.clone(),
             private: survey.private_accesses(),
@@ -81,11 +85,9 @@ impl<'s> Steps<'s> {
             _ => false,
         };
         if !is_ignored {
-            effects.add_operation(&module.exprs, op);
+            effects.add_variables(&module.exprs, op, &self.globals);
+            effects.add_except_variables(&module.exprs, op);
         }
-        let is_global = |var: &VarId| module.vars[var.index()].scope == Scope::Global;
-        effects.reads.retain(is_global);
-        effects.writes.retain(is_global);
         effects.frees |= effects.closes;
         let regions = self.survey.partition.of_edges.get(&at).into_iter().flatten();
         match op.as_object() {
