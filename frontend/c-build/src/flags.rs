@@ -138,10 +138,10 @@ pub fn interpret(
         match flag {
             "-fwrapv" | "-fno-strict-overflow" => compiler.wrapv = true,
             "-fno-wrapv" | "-fstrict-overflow" => compiler.wrapv = false,
-            // Level 0 is the compilers' default, at which longer arrays are checked all the same.
-            "-fno-strict-flex-arrays" | "-fstrict-flex-arrays=0" | "-fstrict-flex-arrays=1" => {
-                compiler.flexible_arrays = FlexibleArrays::ZeroOrOne;
+            "-fno-strict-flex-arrays" | "-fstrict-flex-arrays=0" => {
+                compiler.flexible_arrays = FlexibleArrays::AnyLength;
             }
+            "-fstrict-flex-arrays=1" => compiler.flexible_arrays = FlexibleArrays::ZeroOrOne,
             "-fstrict-flex-arrays=2" => compiler.flexible_arrays = FlexibleArrays::Zero,
             "-fstrict-flex-arrays=3" | "-fstrict-flex-arrays" => {
                 compiler.flexible_arrays = FlexibleArrays::Incomplete;
