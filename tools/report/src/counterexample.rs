@@ -154,6 +154,9 @@ fn line(
         Origin::Library(choice) => {
             (input.value != 0).then(|| format!("{place}: {}", choice.describe(input.value)))
         }
+        Origin::Uninitialised if program.func(program.main).params.contains(&input.var) => {
+            Some(format!("{place}: {} = {value}", source_name(&var.name)))
+        }
         Origin::Uninitialised => (!var.temporary)
             .then(|| format!("{place}: {} = {value} (uninitialised)", source_name(&var.name))),
     }

@@ -467,7 +467,11 @@ impl<'a> Tracer<'a> {
         let program = self.program;
         let edge = program.edge(step.edge());
         let temporary = edge.op.written().filter(|&var| program.var(var).temporary);
-        self.source_texts.extend(temporary.map(|var| (var, shown.text.clone())));
+        // A pass may update a temporary in place, which still stands for the same operand.
+        let is_update = |var: &VarId| self.read(&edge.op.operands()).any(|read| read == *var);
+        if let Some(var) = temporary.filter(|var| !is_update(var)) {
+            self.source_texts.insert(var, shown.text.clone());
+        }
         shown.kind = StepKind::Write;
         match (step, &edge.op) {
             (_, Op::Object(_)) => cfa::removed_by_passes(),
@@ -532,6 +536,9 @@ impl<'a> Tracer<'a> {
                 shown.values = self.values([*var]);
                 shown.text = match origin.unmodelled() {
                     Some(what) => format!("{name} is any {what}"),
+                    None if program.func(program.main).params.contains(var) => {
+                        format!("{name} is an input")
+                    }
                     None => format!("{name} is not initialised"),
                 };
                 return temporary.is_none();
