@@ -18,6 +18,8 @@ pub enum Behaviour {
     MapsCode,
     /// It provides memory that other processes may change at any time.
     SharesMemory,
+    /// It keeps memory of the program, which the library may write at any later time. It runs no code of the program.
+    WritesLater,
     /// It sends the bytes of a buffer to where the program may read them again.
     SendsBytes,
     /// It closes the standard streams without being given them.
@@ -56,6 +58,12 @@ impl Behaviours {
     /// Whether the set has `behaviour`.
     pub fn contains(self, behaviour: Behaviour) -> bool {
         self.0 & behaviour.bit() != 0
+    }
+
+    /// The set with one more behaviour.
+    #[must_use]
+    pub fn with(self, behaviour: Behaviour) -> Self {
+        Self(self.0 | behaviour.bit())
     }
 
     /// Whether the set has no behaviour.

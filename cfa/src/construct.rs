@@ -57,6 +57,12 @@ impl Construct {
         )
     }
 
+    /// Whether the construct [interferes](Self::may_interfere) only by writing memory that the call was given, as
+    /// `fmemopen` and `sigaltstack` do.
+    pub fn only_writes_later(&self) -> bool {
+        self.has_behaviour(Behaviour::WritesLater)
+    }
+
     /// Marks the construct as one after which functions of the program may run at any time.
     pub fn interfering(self) -> Self {
         if self.may_interfere() { self } else { Self::Interfering(self.into()) }

@@ -156,10 +156,7 @@ impl Transfer<'_> {
         ty: IntTy,
     ) -> Result<Slot, Infeasible> {
         let term = Term::unary(Operator::Load(address.offset, ty), address.base);
-        if self.tables.has_shared_memory
-            && path.state[address.base].as_pointer(self.memory.word).is_wild()
-        {
-            // Another process may have changed the value since the last access.
+        if self.may_change_at_any_time(&path.state[address.base]) {
             path.state.facts.retain(|fact| fact.term != term);
         }
         let slot = path.state.find(term).unwrap_or_else(|| {
@@ -168,6 +165,16 @@ impl Transfer<'_> {
             if self.has_threads() { path.state.add(value) } else { path.state.define(term, value) }
         });
         typed(&mut path.state, slot, ty)
+    }
+
+    /// Whether another process or the library may write to the target of `pointer` between any two accesses.
+    fn may_change_at_any_time(&mut self, pointer: &Value) -> bool {
+        if !self.tables.has_shared_memory && !self.syntax.lends_memory {
+            return false;
+        }
+        let pointer = pointer.as_pointer(self.memory.word);
+        pointer.is_wild()
+            || self.syntax.lends_memory && self.ask(Question::HasEscaped(pointer.targets))
     }
 
     /// Writes `slot`, of type `ty`, at an `address` that has been checked.

@@ -18,6 +18,8 @@ pub(crate) struct Syntax {
     pub(crate) locals: Vec<Vec<VarId>>,
     /// The functions that handlers may run.
     pub(crate) in_handlers: FixedBitSet,
+    /// Whether the library may keep memory of the program, and write it at any time.
+    pub(crate) lends_memory: bool,
 }
 
 impl Syntax {
@@ -54,8 +56,12 @@ impl Syntax {
         }
         let dispatchers = tables.interrupts.values().map(|it| it.dispatcher);
         let in_handlers = tables.calls.reachable(dispatchers).iter().map(|it| it.index()).collect();
+        let lends_memory = module.graph.edges.iter().any(
+            |edge| matches!(&edge.op, Op::Unsupported { construct } if construct.only_writes_later()),
+        );
         Self {
             jump,
+            lends_memory,
             in_handlers,
             null_pointers: pointers.zip(0..Globals::CAPACITY).collect(),
             locals,

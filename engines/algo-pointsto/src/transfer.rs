@@ -153,7 +153,7 @@ impl Transfer<'_> {
     }
 
     fn pass_construct(&mut self, path: &mut Path, construct: &Construct) -> Result<(), Infeasible> {
-        if construct.may_interfere() {
+        if construct.may_interfere() && !construct.only_writes_later() {
             // Code that is not analysed may run at any time from here on.
             *self.has_given_up = true;
             return Err(Infeasible);

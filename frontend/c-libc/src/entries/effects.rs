@@ -7,10 +7,10 @@ use c_sema::types::Type;
 use c_spec::{Clause, Expr, Fact, Implicit, Keeping, Resource, State, Timing, Value};
 use cfa::{AllocKind, CmpOp, ExprId, Fault, IntTy, ObjectOp, Op};
 
-use super::Expansion;
 use super::operands::{Address, Scalar};
 use super::values::Subject;
 use super::writes::Written;
+use super::{Expansion, LaterEffect};
 use crate::callbacks::call_through;
 use crate::caller::clobber_errno;
 use crate::{Caller, Usage, may_end_process, may_keep, names};
@@ -224,13 +224,13 @@ impl<'e, C: Caller> Expansion<'e, '_, C> {
                     }
                     _ => return Some(()),
                 };
-                self.refuse(reason, false);
+                self.refuse(reason, LaterEffect::None);
                 return None;
             }
         };
         let is_present = self.address(pointer)?.is_present;
         self.when(is_present, |this| {
-            this.refuse(reason, true);
+            this.refuse(reason, LaterEffect::of(clause));
             Some(())
         })
     }

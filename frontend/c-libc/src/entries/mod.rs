@@ -35,15 +35,15 @@ use c_sema::types::{FunctionType, Type};
 use c_spec::{Alias, Clause, Entry, Expr, Keeping, Specifications, State, Structure, Timing};
 use c_syntax::error::LoadError;
 use cfa::{
-    BinOp, CmpOp, Construct, ExprId, Fault, HavocOrigin, Op, Options, UndefinedFunctions,
-    plain_name,
+    Behaviour, BinOp, CmpOp, Construct, ExprId, Fault, HavocOrigin, Op, Options,
+    UndefinedFunctions, plain_name,
 };
 
 use self::operands::Scalar;
 use crate::aliases::target_of;
 use crate::caller::{fail, over_approximate};
 use crate::streams::prepare_streams;
-use crate::{Call, Caller, called_name, names};
+use crate::{Call, Caller, behaviours_of, called_name, names};
 
 pub(crate) use self::implicit::Observations;
 pub use self::promises::PromisedCall;
@@ -80,7 +80,10 @@ pub fn entry_for<'s>(
         |clause| matches!(clause, &Clause::Calls { timing: Timing::Concurrently, .. });
     let is_refused = |clause: &Clause| match clause {
         Clause::Changes(state) => matches!(state, State::Environment | State::Rounding),
-        _ => matches!(clause, Clause::Unsupported(_) | Clause::Scans(_)) || acts_later(clause),
+        _ => {
+            matches!(clause, Clause::Unsupported(_) | Clause::Scans(_))
+                || LaterEffect::of(clause) != LaterEffect::None
+        }
     };
     // What the user asks to skip is not refused, unless it may start a thread.
     let is_skipped = meaning == UndefinedFunctions::Skip
@@ -134,7 +137,7 @@ pub fn expand_entry(out: &mut impl Caller, call: &Call<'_>, values: &[Val]) -> O
     let mut clauses = Vec::from_iter(&entry.clauses);
     if entry.needs_glibc && !expansion.out.machine().has_glibc() {
         if !clauses.iter().all(|clause| is_portable(clause)) {
-            expansion.refuse("a function that is specified only for glibc", false);
+            expansion.refuse("a function that is specified only for glibc", LaterEffect::None);
             return Some(expansion.any_result());
         }
         clauses.retain(|clause| !matches!(clause, Clause::Returns(_)));
@@ -189,6 +192,27 @@ fn is_portable(clause: &Clause) -> bool {
             | Clause::Lends(_)
             | Clause::Invalidates(_)
     )
+}
+
+/// What an unsupported call may do after it has returned. Each variant includes those before it.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum LaterEffect {
+    None,
+    /// The library may write memory that the call was given.
+    Writes,
+    /// The library may call a function of the program.
+    Calls,
+}
+
+impl LaterEffect {
+    /// What `clause` lets the library do after the call has returned.
+    fn of(clause: &Clause) -> Self {
+        match clause {
+            Clause::Keeps(Keeping::Writable(_)) => Self::Writes,
+            Clause::Calls { timing: Timing::Later | Timing::Concurrently, .. } => Self::Calls,
+            _ => Self::None,
+        }
+    }
 }
 
 /// How much of an entry is expanded.
@@ -298,23 +322,25 @@ impl<'e, 'c, C: Caller> Expansion<'e, 'c, C> {
             let problem = format!("the entry at {position} does not fit '{name}': {why}");
             self.out.reject(problem, "correct the entry or the declaration");
         } else if self.extent == Extent::Effects {
-            self.refuse(&format!("its specification does not fit: {why}"), false);
+            self.refuse(&format!("its specification does not fit: {why}"), LaterEffect::None);
         } else {
             fail(self.out, Fault::UncheckedCall);
         }
         None
     }
 
-    /// Makes the call unsupported. `acts_later` says that it has effects after it has returned.
-    fn refuse(&mut self, reason: &str, acts_later: bool) {
+    /// Makes the call unsupported.
+    fn refuse(&mut self, reason: &str, later: LaterEffect) {
         let name = self.name.into();
         let call = if self.is_users() {
             Construct::UndefinedCall(name)
+        } else if later == LaterEffect::Writes {
+            Construct::UnmodelledCall(name, behaviours_of(self.name).with(Behaviour::WritesLater))
         } else {
             crate::unmodelled_call(name)
         };
         let mut construct = Construct::Explained(call.into(), reason.into());
-        if acts_later {
+        if later != LaterEffect::None {
             construct = construct.interfering();
         }
         crate::callbacks::refuse_call(self.out, construct, self.arguments);
@@ -338,7 +364,8 @@ impl<'e, 'c, C: Caller> Expansion<'e, 'c, C> {
         }
         for clause in clauses {
             if let Clause::Unsupported(reason) = clause {
-                self.refuse(reason, clauses.iter().any(|clause| acts_later(clause)));
+                let later = clauses.iter().map(|clause| LaterEffect::of(clause)).max();
+                self.refuse(reason, later.unwrap_or(LaterEffect::None));
                 return Some(self.any_result());
             }
         }
@@ -447,13 +474,4 @@ impl<'e, 'c, C: Caller> Expansion<'e, 'c, C> {
     fn checks_leaks(&self) -> bool {
         self.out.is_checked(Fault::MemoryLeak) || self.out.is_checked(Fault::UnfreedMemory)
     }
-}
-
-/// Whether a clause lets the library write memory or call functions after the call has returned.
-fn acts_later(clause: &Clause) -> bool {
-    matches!(
-        clause,
-        Clause::Keeps(Keeping::Writable(_))
-            | Clause::Calls { timing: Timing::Later | Timing::Concurrently, .. }
-    )
 }

@@ -18,8 +18,8 @@ use c_spec::{Clause, Expr, Implicit, Specifications, Value};
 use c_syntax::ast::{self, Ast};
 use cfa::{AllocKind, BinOp, ExprId, ObjectOp, Op, VarId};
 
-use super::Expansion;
 use super::values::Subject;
+use super::{Expansion, LaterEffect};
 use crate::{Caller, Usage};
 
 /// The name of the arena, the object in which static strings without a bound lie, and of the ghost
@@ -168,7 +168,10 @@ impl<C: Caller> Expansion<'_, '_, C> {
 
     fn shared_object(&mut self, name: &str, layout: (u64, u64)) -> ExprId {
         if self.out.options().has_frames {
-            self.refuse("static storage of the library in a program with frame conditions", false);
+            self.refuse(
+                "static storage of the library in a program with frame conditions",
+                LaterEffect::None,
+            );
         }
         self.out.static_object(name, layout)
     }
