@@ -52,7 +52,7 @@ const ALLOWED: &[(&str, &[&str])] = &[
     ("c-harness", &["cfa", "c-syntax", "c-sema", "c-spec"]),
     ("c-expand", &["cfa", "c-syntax", "c-sema"]),
     ("c-assembly", &["cfa", "c-syntax", "c-sema", "c-expand"]),
-    ("c-libc", &["cfa", "c-syntax", "c-sema", "c-spec", "c-expand"]),
+    ("c-libc", &["cfa", "c-syntax", "c-sema", "c-spec", "c-bounds", "c-expand"]),
     (
         "cfa-c",
         &[

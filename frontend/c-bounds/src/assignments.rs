@@ -44,6 +44,8 @@ pub(crate) struct Assignments<'a> {
     pub(crate) assignments: Vec<Assignment<'a>>,
     pub(crate) increments: Vec<Increment<'a>>,
     pub(crate) transfers: Vec<Transfer<'a>>,
+    /// The members that an argument of the library names with an offset or a cast, each with the index of its unit.
+    pub(crate) displaced_in_arguments: Vec<(usize, ExprRef)>,
     /// The pointers through which the program or the library may access memory, each with the index of its unit.
     pub(crate) accessed: Vec<(usize, ExprRef)>,
     pub(crate) indirect_accesses: Vec<IndirectAccess<'a>>,
@@ -82,7 +84,7 @@ impl<'a> Assignments<'a> {
             found.add_functions(program, file);
         }
         if let Some(&unit) = program.units.first() {
-            found.add_unions(unit);
+            found.add_unions(program, unit);
         }
         found
     }
@@ -234,7 +236,8 @@ impl<'a> Assignments<'a> {
                 }
             }
             Expr::Assign(Some(operator), lvalue, right) => {
-                let leaves_member = operator == Binary::Sub && is_distance_to_header(unit, right);
+                let leaves_member =
+                    operator == Binary::Sub && is_distance_to_header(unit.ast(), right);
                 self.add_increment(program, file, lvalue, leaves_member);
             }
             Expr::Update { target, .. } => self.add_increment(program, file, target, false),
@@ -345,12 +348,25 @@ impl<'a> Assignments<'a> {
     }
 
     /// Unites the pointers that are members of one union. `unit` is any unit, since all have the same table of records.
-    fn add_unions(&mut self, unit: UnitModel<'a>) {
+    fn add_unions(&mut self, program: &Program<'_, 'a>, unit: UnitModel<'a>) {
         for record in unit.records().iter().filter(|record| record.union) {
             let pointers = record.members.iter().flatten().filter(|it| is_data_pointer(&it.ty));
             let names = pointers.filter_map(|member| member.name.as_deref());
             let holders = Vec::from_iter(names.map(|name| Holder::of(Site::Member(name))));
             self.aliases.extend(holders.windows(2).map(|pair| [pair[0], pair[1]]));
+            let members = record.members.iter().flatten();
+            let functions = Vec::from_iter(members.filter_map(|member| called_type(&member.ty)));
+            for (position, one) in functions.iter().enumerate() {
+                // Functions with different numbers of parameters are variants of which only one is called.
+                for other in functions[..position].iter() {
+                    if one.unspecified
+                        || other.unspecified
+                        || one.params.len() == other.params.len()
+                    {
+                        self.unite_functions(program, one, other);
+                    }
+                }
+            }
         }
     }
 

@@ -10,7 +10,7 @@ use c_sema::layout::{find_member, size_align};
 use c_sema::model::DeclarationKind;
 use c_sema::types::Type;
 use c_spec::Fact;
-use c_syntax::ast::{Binary, Expr, ExprRef, Stmt, Unary};
+use c_syntax::ast::{Ast, Binary, Expr, ExprRef, Stmt, Unary};
 
 /// What a pointer is computed from by additions and conversions.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
@@ -44,8 +44,11 @@ pub fn derivation(unit: UnitModel<'_>, pointer: ExprRef) -> Option<Derivation> {
         Expr::Block(ref statements) if let Stmt::Expr(last) = *ast.stmt(*statements.last()?) => {
             derivation(unit, last)
         }
+        // The initialiser of a pointer may stand in braces.
+        Expr::Init(ref items) => derivation(unit, items.first()?.value),
         Expr::Ident(_)
         | Expr::Member { .. }
+        | Expr::Compound(..)
         | Expr::Index(..)
         | Expr::Unary(Unary::Deref, _)
         | Expr::Call(..)
@@ -58,15 +61,10 @@ pub fn derivation(unit: UnitModel<'_>, pointer: ExprRef) -> Option<Derivation> {
         }
         Expr::Update { target, .. } | Expr::Assign(_, target, _) => derivation(unit, target),
         Expr::Comma(ref parts) => derivation(unit, *parts.last()?),
-        // `container_of` leaves the member on purpose. A step back from a sum, as in `p + n - sizeof x`, does not.
-        Expr::Binary(Binary::Sub, left, right)
-            if is_distance_to_header(unit, right)
-                && !matches!(ast.expr(left), Expr::Binary(Binary::Add, ..)) =>
-        {
-            None
-        }
+        _ if steps_back_to_header(ast, pointer) || is_generic_container_of(unit, pointer) => None,
         Expr::Binary(Binary::Add | Binary::Sub, left, right)
-            if unit.type_of(pointer).is_pointer_like() =>
+            if let ty = unit.type_of(pointer)
+                && (ty.is_pointer_like() || matches!(ty, Type::Unknown(_))) =>
         {
             of_sum(left, right)
         }
@@ -77,6 +75,12 @@ pub fn derivation(unit: UnitModel<'_>, pointer: ExprRef) -> Option<Derivation> {
         }
         Expr::Index(array, index) if matches!(unit.type_of(pointer), Type::Array(..)) => {
             of_sum(array, index)
+        }
+        Expr::Unary(Unary::Deref, rows) if matches!(unit.type_of(pointer), Type::Array(..)) => {
+            match *ast.expr(rows) {
+                Expr::Unary(Unary::AddrOf, array) => derivation(unit, array),
+                _ => derivation(unit, rows),
+            }
         }
         Expr::Cond(condition, yes, no) => {
             let yes = yes.unwrap_or(condition);
@@ -113,22 +117,52 @@ pub fn returned_argument(unit: UnitModel<'_>, at: ExprRef) -> Option<ExprRef> {
     match *unit.ast().expr(unit.chosen(at)) {
         Expr::Cast(_, operand) | Expr::Assign(None, _, operand) => returned_argument(unit, operand),
         Expr::Call(callee, ref args) if let Expr::Ident(name) = *unit.ast().expr(callee) => {
-            let is_function = unit.referent(callee)?.kind == DeclarationKind::Function;
-            let is_derived = is_function && Fact::ReturnsIntoFirstArgument.holds_for(name);
+            let is_function =
+                unit.referent(callee).is_none_or(|it| it.kind == DeclarationKind::Function);
+            let is_derived =
+                is_function && Fact::ReturnsIntoFirstArgument.holds_for(cfa::plain_name(name));
             args.first().copied().filter(|_| is_derived)
         }
         _ => None,
     }
 }
 
-/// Whether `pointer` is a member array or the address of one of its elements, as `s.m + i` and `&s.m[i]` are.
-pub fn selects_element(unit: UnitModel<'_>, pointer: ExprRef) -> bool {
+/// The member expression `s.m` in an argument of the form `s.m`, `s.m + i` or `&s.m[i]`, possibly
+/// with a cast. The test is syntactic, so the member need not be an array.
+pub fn named_member(ast: &Ast<'_>, mut argument: ExprRef) -> Option<ExprRef> {
+    while let Expr::Cast(_, inner) = ast.expr(argument) {
+        argument = *inner;
+    }
+    loop {
+        argument = match *ast.expr(argument) {
+            Expr::Member { .. } => return Some(argument),
+            _ if steps_back_to_header(ast, argument) => return None,
+            Expr::Binary(Binary::Add | Binary::Sub, left, _) => left,
+            Expr::Unary(Unary::AddrOf, element) => match *ast.expr(element) {
+                Expr::Index(array, _) => array,
+                _ => return None,
+            },
+            _ => return None,
+        };
+    }
+}
+
+/// Whether the lvalue `element`, such as `s.m[i]` or `*p`, may be an element of a member array.
+pub fn may_be_element_of_member(unit: UnitModel<'_>, element: ExprRef) -> bool {
+    let pointer = match *unit.ast().expr(unit.chosen(element)) {
+        Expr::Index(left, right) => pointer_operand(unit, left, right),
+        Expr::Unary(Unary::Deref, pointer) => pointer,
+        _ => return false,
+    };
+    derivation(unit, pointer).is_some()
+}
+
+/// Whether `pointer` is a member array or one of its rows, as `s.m` and `s.m[i]` are. The check of a subscript then
+/// keeps each access through `pointer` within that member.
+pub fn is_named_array(unit: UnitModel<'_>, pointer: ExprRef) -> bool {
     match *unit.ast().expr(unit.chosen(pointer)) {
         Expr::Member { .. } => true,
-        Expr::Unary(Unary::AddrOf, element) => selects_element(unit, element),
-        Expr::Binary(Binary::Add | Binary::Sub, left, right) | Expr::Index(left, right) => {
-            selects_element(unit, pointer_operand(unit, left, right))
-        }
+        Expr::Index(left, right) => is_named_array(unit, pointer_operand(unit, left, right)),
         _ => false,
     }
 }
@@ -168,8 +202,11 @@ pub(crate) fn keeps_address(unit: UnitModel<'_>, value: ExprRef) -> bool {
 }
 
 /// The operand of a sum or a subscript that is the pointer.
-pub(crate) fn pointer_operand(unit: UnitModel<'_>, left: ExprRef, right: ExprRef) -> ExprRef {
-    if unit.type_of(left).is_pointer_like() { left } else { right }
+pub fn pointer_operand(unit: UnitModel<'_>, left: ExprRef, right: ExprRef) -> ExprRef {
+    // The result of a builtin may have an unknown type.
+    let is_reversed =
+        unit.type_of(right).is_pointer_like() && !unit.type_of(left).is_pointer_like();
+    if is_reversed { right } else { left }
 }
 
 /// Whether `ty` is a pointer to anything but a function.
@@ -177,10 +214,27 @@ pub(crate) fn is_data_pointer(ty: &Type) -> bool {
     matches!(ty, Type::Pointer(target) if !matches!(**target, Type::Function(_)))
 }
 
+/// Whether `pointer` leaves its member on purpose, as the difference in `container_of` does. A step back from a sum,
+/// as in `p + n - sizeof x`, does not.
+fn steps_back_to_header(ast: &Ast<'_>, pointer: ExprRef) -> bool {
+    let Expr::Binary(Binary::Sub, left, right) = *ast.expr(pointer) else { return false };
+    is_distance_to_header(ast, right) && !matches!(ast.expr(left), Expr::Binary(Binary::Add, ..))
+}
+
+/// Whether `pointer` has the form `(char *)key - offset`, where `key` is a `void *` and `offset` is a variable or member. A generic
+/// container finds its element that way, with an `offsetof` that its user has given it.
+fn is_generic_container_of(unit: UnitModel<'_>, pointer: ExprRef) -> bool {
+    let ast = unit.ast();
+    let Expr::Binary(Binary::Sub, left, offset) = *ast.expr(pointer) else { return false };
+    let Expr::Cast(_, key) = *ast.expr(left) else { return false };
+    matches!(ast.expr(offset), Expr::Ident(_) | Expr::Member { .. })
+        && matches!(unit.type_of(key), Type::Pointer(target) if *target == Type::Void)
+}
+
 /// Whether `at` is an `offsetof` or a `sizeof`, by which a pointer steps back to the start of its structure.
-pub(crate) fn is_distance_to_header(unit: UnitModel<'_>, at: ExprRef) -> bool {
-    match *unit.ast().expr(at) {
-        Expr::Cast(_, operand) => is_distance_to_header(unit, operand),
+pub(crate) fn is_distance_to_header(ast: &Ast<'_>, at: ExprRef) -> bool {
+    match *ast.expr(at) {
+        Expr::Cast(_, operand) => is_distance_to_header(ast, operand),
         // The address is that of `&((type *)0)->member`.
         Expr::Offsetof(..)
         | Expr::SizeofType(_)
@@ -190,9 +244,13 @@ pub(crate) fn is_distance_to_header(unit: UnitModel<'_>, at: ExprRef) -> bool {
     }
 }
 
+/// Whether `at` selects an array at the start of its structure. A choice between such an array and another bounded
+/// pointer is a choice between arrays, and not between structures.
 fn is_first_member(unit: UnitModel<'_>, at: ExprRef) -> bool {
     if let Expr::Cond(_, Some(yes), no) = *unit.ast().expr(at) {
-        return is_first_member(unit, yes) || is_first_member(unit, no);
+        return [yes, no]
+            .into_iter()
+            .all(|arm| is_first_member(unit, arm) || derivation(unit, arm).is_none());
     }
     let Expr::Member { object, field, arrow } = *unit.ast().expr(at) else { return false };
     let Type::Record(record) = unit.accessed_type(object, arrow) else { return false };

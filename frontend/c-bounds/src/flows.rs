@@ -14,8 +14,8 @@ use rustc_hash::{FxHashMap, FxHashSet};
 
 use crate::aliases::{AliasSet, Aliases};
 use crate::assignments::{Assignment, Assignments};
-use crate::derivation::{Derivation, derivation, keeps_address, selects_element, sources};
-use crate::holders::{Holder, Program, Variable, untyped_pointer};
+use crate::derivation::{Derivation, derivation, is_named_array, keeps_address, sources};
+use crate::holders::{Holder, Program, Site, Variable, untyped_pointer};
 use crate::library::{Access, Source, Transfer};
 use crate::signatures::Pointee;
 
@@ -62,6 +62,8 @@ pub struct Store {
     pub class: ClassId,
     /// The type to which the value is converted.
     pub ty: Type,
+    /// Whether the expression is an argument of a call through a pointer, so that the class has it only during that call.
+    pub is_argument: bool,
 }
 
 /// A vertex of the graph in which pointers flow.
@@ -392,6 +394,7 @@ impl<'g, 'a> Graph<'g, 'a> {
 
     /// Notes from what the pointers are derived through which memory is accessed.
     fn add_accesses(&mut self) {
+        self.result.displaced.extend(&self.assignments.displaced_in_arguments);
         for &(file, pointer) in &self.assignments.accessed {
             let unit = self.program.units[file];
             for (_, source) in sources(unit, pointer, None) {
@@ -399,7 +402,7 @@ impl<'g, 'a> Graph<'g, 'a> {
                     Derivation::Held(at) if !self.selections.is_empty() => {
                         self.add_read((file, at), None);
                     }
-                    Derivation::Member(member, _) if !selects_element(unit, pointer) => {
+                    Derivation::Member(member, _) if !is_named_array(unit, pointer) => {
                         self.result.displaced.insert((file, member));
                     }
                     _ => {}
@@ -475,11 +478,14 @@ impl<'g, 'a> Graph<'g, 'a> {
                 bounded_sets.insert(self.result.set_of(class));
             }
         }
-        for (Assignment { file, value, ty, .. }, target) in all.assignments.iter().zip(targets) {
-            if let Vertex::Class(class) = target
+        for (assignment, vertex) in all.assignments.iter().zip(targets) {
+            if let Vertex::Class(class) = vertex
                 && bounded_sets.contains(&self.result.set_of(class))
             {
-                self.result.stores.insert((*file, *value), Store { class, ty: ty.clone() });
+                let Assignment { target, file, value, ref ty, .. } = *assignment;
+                let is_argument = matches!(target.site, Site::IndirectArgument { .. });
+                let store = Store { class, ty: ty.clone(), is_argument };
+                self.result.stores.insert((file, value), store);
             }
         }
         for indirect in &all.indirect_accesses {

@@ -11,7 +11,7 @@ use c_sema::model::{DeclarationId, DeclarationKind};
 use c_sema::symbols::{SymbolKey, Symbols};
 use c_sema::types::{FunctionType, Type};
 use c_spec::Specifications;
-use c_syntax::ast::{Binary, Expr, ExprRef, Item, Unary};
+use c_syntax::ast::{Binary, Expr, ExprRef, Item, Stmt, Unary};
 use rustc_hash::FxHashMap;
 
 use crate::derivation::pointer_operand;
@@ -281,6 +281,11 @@ impl<'p, 'a> Program<'p, 'a> {
             | Expr::Update { target: inner, .. }
             | Expr::Assign(_, inner, _) => self.target(file, inner),
             Expr::Comma(ref parts) => self.target(file, *parts.last()?),
+            Expr::Block(ref statements)
+                if let Stmt::Expr(last) = *unit.ast().stmt(*statements.last()?) =>
+            {
+                self.target(file, last)
+            }
             Expr::Binary(Binary::Add | Binary::Sub, left, right) => {
                 self.target(file, pointer_operand(unit, left, right))
             }

@@ -34,7 +34,8 @@ mod signatures;
 
 pub use aliases::AliasSet;
 pub use derivation::{
-    Derivation, converted_derivation, derivation, returned_argument, selects_element,
+    Derivation, converted_derivation, derivation, is_named_array, may_be_element_of_member,
+    named_member, pointer_operand, returned_argument,
 };
 pub use flows::{Candidate, ClassId, Flows, Origin, OriginId, Store};
 pub use library::Access;

@@ -13,7 +13,7 @@ use c_spec::{Clause, Entry, Extent, Keeping, Operand, Parameter, Place, Timing, 
 use c_syntax::ast::ExprRef;
 
 use crate::assignments::Assignments;
-use crate::derivation::{is_data_pointer, returned_argument};
+use crate::derivation::{is_data_pointer, named_member, returned_argument};
 use crate::holders::{Holder, Program, Site, untyped_pointer};
 use crate::signatures::called_type;
 
@@ -87,6 +87,7 @@ impl<'c, 'a> LibraryCall<'c, 'a> {
     /// Adds to `found` what the call may do with pointers.
     pub(crate) fn add_to(&self, found: &mut Assignments<'a>) {
         self.add_copies(found);
+        self.add_reinterpretation(found);
         self.add_accesses(found);
         if self.entry.is_none() {
             self.add_exchanges(found);
@@ -169,7 +170,16 @@ impl<'c, 'a> LibraryCall<'c, 'a> {
         });
         let accessed =
             self.arguments.iter().filter(|it| is_data_pointer(&it.1) && Some(*it) != freed);
-        found.accessed.extend(accessed.map(|&(argument, _)| (self.file, argument)));
+        let unit = self.program.units[self.file];
+        for &(argument, _) in accessed {
+            found.accessed.push((self.file, argument));
+            if let Some(member) = named_member(unit.ast(), argument)
+                && member != argument
+                && matches!(unit.type_of(member), Type::Array(..))
+            {
+                found.displaced_in_arguments.push((self.file, member));
+            }
+        }
     }
 
     /// Adds the access to `place`, if the library reaches it through a pointer that it loads.
@@ -233,6 +243,22 @@ impl<'c, 'a> LibraryCall<'c, 'a> {
             copied.extend(compared.map(Holder::pointee));
         }
         found.aliases.extend(copied.windows(2).map(|pair| [pair[0], pair[1]]));
+    }
+
+    /// Adds that the function may copy pointers between the members of different structures, as `memcpy(&a, &b, size)` does.
+    fn add_reinterpretation(&self, found: &mut Assignments<'a>) {
+        let (unit, untyped) = (self.program.units[self.file], untyped_pointer());
+        let plain = self.arguments.iter().filter(|(_, declared)| *declared == untyped);
+        let structures = Vec::from_iter(plain.filter_map(|&(argument, _)| {
+            let Type::Record(index) = unit.accessed_type(argument, true) else { return None };
+            let members = unit.records()[index].members.iter().flatten();
+            Some(Vec::from_iter(members.filter_map(|member| member.name.as_deref())))
+        }));
+        // Members of the same name are one holder anyway.
+        if structures.windows(2).any(|pair| pair[0] != pair[1]) {
+            let names = structures.into_iter().flatten();
+            found.written_by_library.extend(names.map(|name| Holder::of(Site::Member(name))));
+        }
     }
 
     /// Adds that `target`, which holds values of type `ty`, gets one of `values`.

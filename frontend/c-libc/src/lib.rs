@@ -118,7 +118,6 @@ pub use intrinsics::intrinsic;
 pub use links::Links;
 pub use macros::{character_table, errno_escapes, is_errno};
 pub use math::needs_prototype;
-pub use members::member_in;
 pub use model_calls::{ProgramFacts, call_model};
 pub use preconditions::{check_preconditions, covers_accesses, reads_argument};
 pub(crate) use printf::printing;

@@ -7,31 +7,12 @@ use c_expand::Val;
 use c_sema::layout::size_align;
 use c_sema::types::Type;
 use c_spec::{Clause, Entry, Extent, Fact, Operand, Operator, Parameter, Place, Pointer};
-use c_syntax::ast::{Ast, Binary, Expr, ExprRef, Unary};
+use c_syntax::ast::ExprRef;
 use cfa::{BinOp, CmpOp, ExprId, Fault, Operands, plain_name};
 
 use crate::preconditions::{check_string, saturating_product, word_argument};
 use crate::selection::EXTENT;
 use crate::{Call, Caller};
-
-/// The member expression `s.m` in an argument of the form `s.m`, `s.m + i` or `&s.m[i]`, possibly
-/// with a cast. The test is syntactic, so the member need not be an array.
-pub fn member_in(ast: &Ast<'_>, mut arg: ExprRef) -> Option<ExprRef> {
-    while let Expr::Cast(_, inner) = ast.expr(arg) {
-        arg = *inner;
-    }
-    loop {
-        arg = match *ast.expr(arg) {
-            Expr::Member { .. } => return Some(arg),
-            Expr::Binary(Binary::Add | Binary::Sub, left, _) => left,
-            Expr::Unary(Unary::AddrOf, element) => match *ast.expr(element) {
-                Expr::Index(array, _) => array,
-                _ => return None,
-            },
-            _ => return None,
-        };
-    }
-}
 
 /// Checks that `bytes` bytes fit into the `room` that is left in a member.
 pub(crate) fn check_room(out: &mut impl Caller, room: ExprId, bytes: ExprId, fault: Fault) {

@@ -80,7 +80,7 @@ pub fn call_model(out: &mut impl Caller, call: &Call<'_>, func: FuncId) -> Val {
     }
     let (name, params) = (call.name, out.parameters(func).to_vec());
     let mut values = out.values(&params);
-    if call.args.iter().any(|&arg| crate::member_in(call.ast, arg).is_some())
+    if call.args.iter().any(|&arg| c_bounds::named_member(call.ast, arg).is_some())
         && out.is_in_function()
     {
         save_sizes(out, &mut values);

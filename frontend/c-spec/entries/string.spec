@@ -14,7 +14,7 @@ memset(to, byte, size): writes to[size]; returns to; keeps errno
 memcmp(left, right, size): reads left[size]; reads right[size]; keeps errno
 memchr(bytes, byte, size): may read bytes[size]; returns null or into bytes; keeps errno
 memrchr(bytes, byte, size): reads bytes[size]; returns null or into bytes; keeps errno
-rawmemchr(bytes, byte): unsupported "a search without a bound"
+rawmemchr(bytes, byte): unsupported "a search without a bound"; returns into bytes
 memmem(bytes, size, wanted, length): reads bytes[size]; reads wanted[length];
     returns null or into bytes; keeps errno
 memfrob(bytes, size): updates bytes[size]; returns bytes; keeps errno

@@ -5,14 +5,14 @@ use c_expand::Val;
 use c_sema::types::Type;
 use c_spec::{Clause, Expr, Extent, Fact, Keeping, Operand, Parameter, Place, Pointer, Resource};
 use cfa::objects::{Check, Query};
-use cfa::{ExprId, Fault, Operands, Scope};
+use cfa::{BinOp, ExprId, Fault, Operands, Scope};
 
 use super::Expansion;
 use super::operands::{Address, Range};
 use crate::Caller;
 use crate::caller::fail;
 use crate::format_checks::check_format;
-use crate::members::{Characters, Source};
+use crate::members::{Characters, Source, check_room};
 use crate::preconditions::{check_range, check_string};
 use crate::selection::EXTENT;
 
@@ -302,7 +302,14 @@ impl<C: Caller> Expansion<'_, '_, C> {
         };
         let (stride, _) = self.layout(&element)?;
         self.when(is_present, |this| {
+            let room = this.source(&pointer.operand).and_then(|it| it.room(this.out, start));
             this.repeat(None, |this, index| {
+                if let Some(room) = room {
+                    let (one, width) = (this.out.size(1), this.out.size(stride.into()));
+                    let count = this.out.exprs().binary(BinOp::Add, index, one);
+                    let bytes = this.out.exprs().binary(BinOp::Mul, count, width);
+                    check_room(this.out, room, bytes, Fault::OutOfBoundsRead);
+                }
                 let address = this.out.exprs().offset(start, index, stride as i64);
                 let text = this.load(address, &element);
                 this.out.check(Check::Initialised(text));

@@ -129,7 +129,7 @@ impl<'a> Lower<'a> {
                 // An array may be a member of a packed structure.
                 let checks_alignment = self.is_checked(cfa::Fault::MisalignedAccess)
                     && matches!(self.unit().type_of(*array), Type::Pointer(_));
-                let subscripted = *array;
+                let subscripted = c_bounds::pointer_operand(self.unit(), *array, *index);
                 let first = self.subscripted_value(*array);
                 let mut pending = [self.subscripted(first, self.expr_range(*array))];
                 let (length, second) = (self.array_length(*array), *index);
@@ -207,8 +207,9 @@ impl<'a> Lower<'a> {
                             (&member.place, &member.ty)
                         {
                             self.note_start_of_member(at, address);
-                        } else if let (&Place::Memory(start), true) = (&record.place, *arrow) {
-                            self.check_member_bounds(*object, start, &record.ty, range);
+                        }
+                        if let (&Place::Memory(start), true) = (&record.place, *arrow) {
+                            self.check_structure_in_member(*object, start, &record.ty, range);
                         }
                         member
                     }

@@ -9,7 +9,7 @@
 use std::ops::RangeInclusive;
 
 use c_bounds::{
-    Derivation, Flows, converted_derivation, derivation, returned_argument, selects_element,
+    Derivation, Flows, converted_derivation, derivation, is_named_array, returned_argument,
 };
 use c_sema::model::DeclarationId;
 use cfa::{BinOp, CmpOp, ExprId, Fault, FuncId, IntTy, Op, Operands, Role, Scope, VarId};
@@ -60,8 +60,8 @@ pub(in crate::lower) struct MemberBounds {
     ghosts: FxHashMap<(usize, DeclarationId), Ghosts>,
     /// For each function, the indices of the parameters whose positions follow all its other parameters.
     parameters: FxHashMap<FuncId, Vec<usize>>,
-    /// The last value of each displaced member array and of each expression that reads a bounded class, and a copy of
-    /// that value.
+    /// The last value of each member array, of each expression that reads a bounded class and of each argument that
+    /// goes to one. With it is a copy, if the rest of the expression may change a variable of that value before it is needed.
     pub(super) starts: FxHashMap<(usize, ExprRef), [ExprId; 2]>,
 }
 
@@ -301,6 +301,8 @@ impl<'a> Lower<'a> {
     pub(in crate::lower) fn note_start_of_member(&mut self, member: ExprRef, address: ExprId) {
         if self.checks.members.flows.is_displaced(self.file, member) {
             self.note_start(member, address);
+        } else if self.unevaluated_at.is_none() {
+            self.checks.members.starts.insert((self.file, member), [address; 2]);
         }
         self.note_instance(member, address);
     }
@@ -312,6 +314,10 @@ impl<'a> Lower<'a> {
         }
         match *self.ast().expr(at) {
             Expr::Assign(None, left, _) => self.note_held_pointer(left, value),
+            Expr::Call(_, ref args) => {
+                self.forget_arguments(args);
+                self.note_held_pointer(at, value);
+            }
             _ => self.note_held_pointer(at, value),
         }
         self.note_stored_pointer(at, value);
@@ -328,7 +334,7 @@ impl<'a> Lower<'a> {
     }
 
     /// Notes the `pointer` from which the expressions around `at` compute other pointers.
-    fn note_start(&mut self, at: ExprRef, pointer: ExprId) {
+    pub(super) fn note_start(&mut self, at: ExprRef, pointer: ExprId) {
         // The rest of the expression may change a variable of the pointer.
         let is_temporary = |var: VarId| self.vars[var.index()].temporary;
         let mut copy = pointer;
@@ -415,12 +421,17 @@ impl<'a> Lower<'a> {
         value: ExprId,
     ) -> Option<Position<ExprId>> {
         let size = self.exprs.constant(self.offset_type(), size.into());
-        let position = Position { size, ..self.no_position() };
         if member == source {
-            return Some(position);
+            return Some(Position { size, ..self.no_position() });
         }
+        Some(Position { offset: self.offset_in_member(member, value)?, size })
+    }
+
+    /// The distance in bytes from the array `member`, which has just been evaluated, to a `pointer` that is derived from it.
+    pub(super) fn offset_in_member(&mut self, member: ExprRef, pointer: ExprId) -> Option<ExprId> {
         let &start = self.checks.members.starts.get(&(self.file, member))?;
-        Some(self.moved(position, start, value))
+        let at_start = self.no_position();
+        Some(self.moved(at_start, start, pointer).offset)
     }
 
     /// The position of `address`, which has this `derivation`; `None` unless that is a bounded holder or a choice.
@@ -474,8 +485,7 @@ impl<'a> Lower<'a> {
         let derivation = derivation(self.unit(), pointer)?;
         let sizes = self.sizes(derivation)?;
         let position = match derivation {
-            // The check of a subscript covers these accesses.
-            Derivation::Member(..) if selects_element(self.unit(), pointer) => return None,
+            Derivation::Member(..) if is_named_array(self.unit(), pointer) => return None,
             Derivation::Member(member, size) => self.position_in(member, size, pointer, address)?,
             _ => self.position_from(derivation, address)?,
         };
@@ -506,8 +516,33 @@ impl<'a> Lower<'a> {
         element: &Type,
         range: Range,
     ) {
-        let usage = self.checks.uses.get(&self.span(range)).copied().unwrap_or(Use::Read);
-        if usage == Use::Address || matches!(element, Type::Array(..) | Type::Void) {
+        let usage = self.use_at(range);
+        if usage != Use::Address {
+            self.check_element_of_member(pointer, address, element, usage, range);
+        }
+    }
+
+    /// Guards the selection of a member at `range` from the structure at `address`, to which the expression `pointer`
+    /// leads. The structure must exist even if only the address of the member is taken.
+    pub(in crate::lower) fn check_structure_in_member(
+        &mut self,
+        pointer: ExprRef,
+        address: ExprId,
+        structure: &Type,
+        range: Range,
+    ) {
+        self.check_element_of_member(pointer, address, structure, self.use_at(range), range);
+    }
+
+    fn check_element_of_member(
+        &mut self,
+        pointer: ExprRef,
+        address: ExprId,
+        element: &Type,
+        usage: Use,
+        range: Range,
+    ) {
+        if matches!(element, Type::Array(..) | Type::Void) {
             return;
         }
         let Some(Bounds { is_bounded, offset, size }) = self.bounds_through(pointer, address)

@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The checks at calls of the library, whose requirements [`c_libc`] states.
 
-use c_bounds::{Derivation, derivation};
+use c_bounds::{Derivation, derivation, named_member};
 use c_libc::names;
 use cfa::objects::Check;
 use cfa::{BinOp, CmpOp, ExprId, Fault, Operands, plain_name};
 
-use crate::ast::{Binary, Expr, ExprRef, Range, Unary};
+use crate::ast::{Expr, ExprRef, Range, Unary};
 use crate::lower::call::Call;
 use crate::lower::{Lower, Val};
-use crate::types::{Type, int};
+use crate::types::Type;
 
 impl<'a> Lower<'a> {
     /// Whether the requirements of a model imply that all its accesses are valid.
@@ -60,8 +60,7 @@ impl<'a> Lower<'a> {
         }
         // The library is also held to a member that is named directly and bounds no variable, such as one of a union.
         let is_array = |&member: &ExprRef| matches!(self.unit().type_of(member), Type::Array(..));
-        let named =
-            c_libc::member_in(self.ast(), arg).or_else(|| self.member_taken_as_text(call, arg));
+        let named = named_member(self.ast(), arg).or_else(|| self.member_taken_as_text(call, arg));
         let named = named.filter(is_array);
         let member = match (named, derivation(self.unit(), arg)) {
             (Some(member), _) | (None, Some(Derivation::Member(member, _))) => member,
@@ -77,16 +76,9 @@ impl<'a> Lower<'a> {
         if member == arg {
             return Some(size);
         }
-        // The start of the member is evaluated a second time.
-        if self.has_effects(|lower| drop(lower.value(member))) {
-            return None;
-        }
-        let Val::Int(start, _) = self.value(member) else { return None };
-        let [end, start] =
-            [pointer, start].map(|at| Val::Int(at, Type::Pointer(int(8, true).into())));
         let size_type = self.machine.size_type();
-        let offset = self.arithmetic(Binary::Sub, end, start, range);
-        let offset = self.convert_int(offset, &Type::Int(size_type), range);
+        let offset = self.offset_in_member(member, pointer)?;
+        let offset = self.exprs.cast(offset, size_type);
         let is_inside = self.exprs.cmp(CmpOp::Le, offset, size);
         let (rest, none) =
             (self.exprs.binary(BinOp::Sub, size, offset), self.exprs.constant(size_type, 0));

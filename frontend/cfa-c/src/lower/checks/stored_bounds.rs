@@ -14,7 +14,7 @@
 //! replace that instance. A loaded pointer may then be bounded by the array if its own object and offset fit. Both choices
 //! are a [`HavocOrigin::Derivation`], so a proof covers all instances, and no counterexample relies on a false match.
 
-use c_bounds::{Access, Candidate, ClassId, OriginId};
+use c_bounds::{Access, Candidate, ClassId, OriginId, Store};
 use c_expand::Emitter;
 use cfa::objects::Query;
 use cfa::{BinOp, CmpOp, ExprId, Fault, HavocOrigin, IntTy, Op, Scope, VarId};
@@ -86,7 +86,32 @@ impl Lower<'_> {
         if self.records_positions(store.class) && self.exprs.as_const(pointer).is_none() {
             let position = self.received_position(at, pointer, &store.ty);
             self.store_position(store.class, pointer, position, self.expr_range(at));
+            if store.is_argument && self.execution.is_some() && self.is_evaluated() {
+                self.note_start(at, pointer);
+            }
         }
+    }
+
+    /// Removes the records of `args` after their call. The callee may not have used them, and a later call by the
+    /// library, which records nothing, must not find them.
+    pub(super) fn forget_arguments(&mut self, args: &[ExprRef]) {
+        if self.execution.is_none() || !self.is_evaluated() {
+            return;
+        }
+        for &arg in args {
+            if let Some(&Store { class, is_argument: true, .. }) =
+                self.checks.members.flows.store_of(self.file, arg)
+                && let Some(&[_, pointer]) = self.checks.members.starts.get(&(self.file, arg))
+            {
+                self.forget_position(class, pointer, self.expr_range(arg));
+            }
+        }
+    }
+
+    fn forget_position(&mut self, class: ClassId, pointer: ExprId, range: Range) {
+        let callee = self.import(Executable::FORGET_BOUNDS, self.span(range));
+        let args = vec![self.table_number(class), pointer];
+        self.emit_unchecked(Op::Call { callee, args, result: None }, range);
     }
 
     /// Notes that an increment or a compound assignment changes the pointer at `lvalue` from `old` to `new`.
@@ -204,11 +229,9 @@ impl Lower<'_> {
         range: Range,
     ) -> Position<ExprId> {
         let position = self.stored_position(class, pointer, range);
-        // A later call by the library, which records nothing, must not find the same record.
+        // The function may itself let the library make a call, which records nothing.
         if self.execution.is_some() {
-            let callee = self.import(Executable::FORGET_BOUNDS, self.span(range));
-            let args = vec![self.table_number(class), pointer];
-            self.emit_unchecked(Op::Call { callee, args, result: None }, range);
+            self.forget_position(class, pointer, range);
         }
         position
     }

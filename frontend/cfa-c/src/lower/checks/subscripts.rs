@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Guards that need C types: array subscripts, the scaling of indices, and array lengths.
 
+use c_expand::arith::{Selection, check_index};
 use cfa::{ExprId, Fault, IntTy, Operands};
 
-use crate::ast::{ExprRef, Range};
+use crate::ast::{Expr, ExprRef, Range};
 use crate::lower::lvalue::{Lvalue, Place};
 use crate::lower::{Lower, Val};
 use crate::types::Type;
@@ -16,6 +17,9 @@ pub(in crate::lower) enum Use {
     Write,
     /// Only its address is computed.
     Address,
+    /// The address of one of its members is computed. That address need not stay in the array of the lvalue, so the
+    /// lvalue must not be the end of that array.
+    AddressOfMember,
 }
 
 impl Use {
@@ -23,7 +27,7 @@ impl Use {
         match self {
             Use::Read => Fault::OutOfBoundsRead,
             Use::Write => Fault::OutOfBoundsWrite,
-            Use::Address => Fault::OutOfBoundsPointer,
+            Use::Address | Use::AddressOfMember => Fault::OutOfBoundsPointer,
         }
     }
 }
@@ -31,10 +35,16 @@ impl Use {
 impl Lower<'_> {
     /// Records how the lvalue `at`, which is about to be lowered, is used. The use also applies to
     /// the objects that contain it, such as `a[i]` for `a[i].m`.
-    pub(in crate::lower) fn mark_use(&mut self, mut at: ExprRef, usage: Use) {
+    pub(in crate::lower) fn mark_use(&mut self, mut at: ExprRef, mut usage: Use) {
         while self.checks.has_memory() {
             self.checks.uses.entry(self.span(self.expr_range(at))).or_insert(usage);
             let Some(enclosing) = self.unit().enclosing(at) else { return };
+            if usage == Use::Address
+                && matches!(self.ast().expr(at), Expr::Member { .. })
+                && c_bounds::may_be_element_of_member(self.unit(), enclosing)
+            {
+                usage = Use::AddressOfMember;
+            }
             at = enclosing;
         }
     }
@@ -88,11 +98,26 @@ impl Lower<'_> {
         if !self.is_checked(Fault::OutOfBoundsRead) {
             return;
         }
-        let usage = *self.checks.uses.entry(self.span(range)).or_insert(Use::Read);
+        self.checks.uses.entry(self.span(range)).or_insert(Use::Read);
         let (Some(length), &Val::Int(index, Type::Int(_) | Type::Bool)) = (length, index) else {
             return self.check_scaling(index, of, range);
         };
-        c_expand::arith::check_index(&mut self.emitter(range), index, length, usage.fault());
+        self.check_index(index, length, range);
+    }
+
+    /// Guards the subscript at `range`, which selects an element of an array of `length` elements.
+    pub(super) fn check_index(&mut self, index: ExprId, length: ExprId, range: Range) {
+        let usage = self.use_at(range);
+        let selection = match usage {
+            Use::Address => Selection::ElementOrEnd,
+            Use::Read | Use::Write | Use::AddressOfMember => Selection::Element,
+        };
+        check_index(&mut self.emitter(range), index, length, selection, usage.fault());
+    }
+
+    /// How the lvalue at `range` is used.
+    pub(super) fn use_at(&self, range: Range) -> Use {
+        self.checks.uses.get(&self.span(range)).copied().unwrap_or(Use::Read)
     }
 
     /// Guards a store to `array[index]` against a negative index, if `array` is the last member of a structure.
