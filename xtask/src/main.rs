@@ -34,6 +34,8 @@ use std::{
     process::ExitCode,
 };
 
+use fuzz_checks::pointers::Grammar;
+
 const USAGE: &str = "usage: cargo xtask tidy           check the rules of docs/ARCHITECTURE.md
        cargo xtask dist           build the release archive and the wheel in target/dist
        cargo xtask sv-comp [--bin-dir DIR]
@@ -68,6 +70,9 @@ const USAGE: &str = "usage: cargo xtask tidy           check the rules of docs/A
        cargo xtask fuzz-pointers VERIFIER N [FIRST]
                                   compare verdicts with ASan and UBSan on N random programs
                                   with pointer idioms, in ILP32 and LP64
+       cargo xtask fuzz-members VERIFIER N [FIRST]
+                                  verify N random programs in which a pointer into a member
+                                  array takes detours, and half of which then leave the array
        cargo xtask fuzz-threads VERIFIER N [FIRST [COMPILER]]
                                   compare each check with exhaustive scheduling on N random
                                   programs with threads, and with COMPILER's ThreadSanitizer
@@ -107,8 +112,12 @@ fn main() -> ExitCode {
         ["fuzz-invariants", count, ref options @ ..] => {
             fuzz_invariants::run(&root(), count, options)
         }
-        ["fuzz-pointers", verifier, count] => fuzz_pointers(verifier, count, "0"),
-        ["fuzz-pointers", verifier, count, first] => fuzz_pointers(verifier, count, first),
+        ["fuzz-pointers", verifier, count, ref first @ ..] if first.len() < 2 => {
+            fuzz_pointers(Grammar::Pointers, verifier, count, first.first())
+        }
+        ["fuzz-members", verifier, count, ref first @ ..] if first.len() < 2 => {
+            fuzz_pointers(Grammar::Members, verifier, count, first.first())
+        }
         ["fuzz-threads", verifier, count, ref rest @ ..] if rest.len() <= 2 => {
             fuzz_threads(verifier, count, rest)
         }
@@ -153,8 +162,14 @@ fn fuzz_link(verifier: &str, count: &str, first: &str) -> Result<String, String>
     linking::compare(Path::new(verifier), number(count)?, number(first)?)
 }
 
-fn fuzz_pointers(verifier: &str, count: &str, first: &str) -> Result<String, String> {
-    fuzz_checks::pointers::compare(Path::new(verifier), number(count)?, number(first)?)
+fn fuzz_pointers(
+    grammar: Grammar,
+    verifier: &str,
+    count: &str,
+    first: Option<&&str>,
+) -> Result<String, String> {
+    let first = first.map_or(Ok(0), |first| number(first))?;
+    fuzz_checks::pointers::compare(grammar, Path::new(verifier), number(count)?, first)
 }
 
 fn fuzz_threads(verifier: &str, count: &str, rest: &[&str]) -> Result<String, String> {

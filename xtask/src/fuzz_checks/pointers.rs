@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Differential fuzzing of the memory model on the pointer idioms of `pointers.txt`.
+//! Differential fuzzing of the memory model on the pointer idioms of a [`Grammar`].
 //!
 //! The verdict must be that of the native runs under sanitizers, or UNKNOWN. Programs are compiled
 //! in batches, because linking and starting the sanitizers costs more than a program does.
@@ -31,6 +31,47 @@ const BATCH: usize = 400;
 
 const TIME_LIMIT: &str = "2s";
 
+/// The kind of the generated programs.
+#[derive(Clone, Copy)]
+pub(crate) enum Grammar {
+    /// Pointers that stay within their objects, except for the defect.
+    Pointers,
+    /// Pointers into member arrays. Sanitizers miss an overrun of such an array, but each defect fails in each run.
+    Members,
+}
+
+impl Grammar {
+    fn text(self) -> &'static str {
+        match self {
+            Self::Pointers => include_str!("pointers.txt"),
+            Self::Members => include_str!("members.txt"),
+        }
+    }
+
+    fn command(self) -> &'static str {
+        match self {
+            Self::Pointers => "fuzz-pointers",
+            Self::Members => "fuzz-members",
+        }
+    }
+
+    /// The first error of each of the `programs`, which have pointers of `bits` bits.
+    fn errors(
+        self,
+        scratch: &Path,
+        programs: &[Program],
+        bits: u32,
+    ) -> Result<Vec<Option<String>>, String> {
+        let overrun = |program: &Program| {
+            program.has_defect.then(|| "the access leaves its member".to_owned())
+        };
+        match self {
+            Self::Pointers => execute(scratch, programs, bits),
+            Self::Members => Ok(programs.iter().map(overrun).collect()),
+        }
+    }
+}
+
 struct Program {
     seed: u64,
     has_defect: bool,
@@ -40,8 +81,8 @@ struct Program {
 
 impl Program {
     /// The program of a seed; those of odd seeds have a defect.
-    fn new(seed: u64) -> Self {
-        let mut generator = Generator::new(include_str!("pointers.txt"), seed);
+    fn new(grammar: Grammar, seed: u64) -> Self {
+        let mut generator = Generator::new(grammar.text(), seed);
         let text = generator.scenario(&format!("void scenario{seed}(int k, word x)"), seed);
         let has_defect = seed % 2 == 1;
         Self { seed, has_defect, scenario: generator.resolve_sites(&text, has_defect) }
@@ -112,7 +153,7 @@ impl Results {
             (_, Some(error)) if !program.has_defect => format!("unintended defect: {error}"),
             (Err(crash), _) => crash.clone(),
             (Ok("true"), Some(error)) => format!("TRUE, but {error}"),
-            (Ok("false"), None) => "FALSE, but the native runs are clean".to_owned(),
+            (Ok("false"), None) => "FALSE, but no run fails".to_owned(),
             (Ok(verdict), _) => {
                 let reason = result.iter().find_map(|result| result["reason"].as_str());
                 // Locations would split the programs that share a reason.
@@ -127,15 +168,21 @@ impl Results {
     }
 }
 
-/// Runs `cargo xtask fuzz-pointers` on `count` seeds from `first` on.
-pub(crate) fn compare(verifier: &Path, count: u64, first: u64) -> Result<String, String> {
+/// Verifies the programs that `grammar` has for `count` seeds from `first` on.
+pub(crate) fn compare(
+    grammar: Grammar,
+    verifier: &Path,
+    count: u64,
+    first: u64,
+) -> Result<String, String> {
     let scratch = system::temp_dir()?;
     let mut results = Results::default();
     for seeds in Vec::from_iter(first..first + count).chunks(BATCH) {
         for bits in [64, 32] {
             let seeds = seeds.iter().copied().filter(|&seed| pointer_bits(seed) == bits);
-            let programs: Vec<_> = seeds.map(Program::new).collect();
-            for (program, error) in programs.iter().zip(execute(scratch.path(), &programs, bits)?) {
+            let programs: Vec<_> = seeds.map(|seed| Program::new(grammar, seed)).collect();
+            let errors = grammar.errors(scratch.path(), &programs, bits)?;
+            for (program, error) in programs.iter().zip(errors) {
                 results.check(verifier, scratch.path(), program, error.as_deref())?;
             }
         }
@@ -148,7 +195,8 @@ pub(crate) fn compare(verifier: &Path, count: u64, first: u64) -> Result<String,
     if !disagreements.is_empty() || verdicts.keys().any(|row| row.starts_with("UNKNOWN")) {
         lines.push(format!("the programs are in {}", scratch.keep().display()));
     }
-    lines.push(format!("fuzz-pointers: {count} programs, {} disagreements", disagreements.len()));
+    let command = grammar.command();
+    lines.push(format!("{command}: {count} programs, {} disagreements", disagreements.len()));
     if disagreements.is_empty() { Ok(lines.join("\n")) } else { Err(lines.join("\n")) }
 }
 
@@ -157,9 +205,17 @@ mod tests {
     use super::*;
 
     #[test]
+    fn the_grammar_of_members_expands_completely() {
+        for seed in 0..200 {
+            let text = Program::new(Grammar::Members, seed).text();
+            assert!(text.is_ascii() && !text.contains(['$', '^']), "{text}");
+        }
+    }
+
+    #[test]
     fn only_seeded_defects_fail_natively() {
         let scratch = system::temp_dir().unwrap();
-        let programs: Vec<_> = (0..100).map(Program::new).collect();
+        let programs: Vec<_> = (0..100).map(|seed| Program::new(Grammar::Pointers, seed)).collect();
         let errors = execute(scratch.path(), &programs, 64).unwrap();
         for (program, error) in programs.iter().zip(&errors) {
             assert!(program.has_defect || error.is_none(), "{error:?} in\n{}", program.text());
