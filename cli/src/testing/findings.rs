@@ -99,6 +99,7 @@ pub(crate) fn violation(
             .as_ref()
             .map(|it| format!("call number {} of `{}`", it.occurrence, it.function)),
         timing: timing(finding),
+        uninitialized: finding.uninitialised_use.map(|span| checked.location(span).to_string()),
         names_outside_path: !case.outside_paths().is_empty(),
         priority: priority(finding),
         folder: None,

@@ -1051,6 +1051,7 @@ impl Campaign {
                         None
                     },
                     unset_variables: Vec::new(),
+                    uninitialised_use: None,
                     schedule_need: ScheduleNeed::Unknown,
                     old_behaviour,
                 };
@@ -1073,6 +1074,7 @@ impl Campaign {
             self.minimise(&mut finding);
             finding.unset_variables = self.variables_that_matter(&finding, work);
             finding.schedule_need = self.schedule_need(&finding, work);
+            finding.uninitialised_use = self.uninitialised_use_before(&finding);
         } else if !self.is_modelled && finding.failure.turns.is_empty() {
             finding.schedule_need = ScheduleNeed::NoThreads;
         }

@@ -25,6 +25,8 @@ pub struct Finding {
     pub failed_call: Option<Span>,
     /// The commonly set environment variables that must be unset to reproduce the failure.
     pub unset_variables: Vec<Bytes>,
+    /// The first use of an uninitialised value on the way to the failure, which another build may then not show.
+    pub uninitialised_use: Option<Span>,
     /// The index of the sample that fails the check without any mutation, if there is one.
     pub sample: Option<usize>,
     /// Whether the failure depends on the order in which threads run.

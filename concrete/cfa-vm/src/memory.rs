@@ -593,7 +593,12 @@ impl Memory {
         }
         let (mut window, mut start, mut length) = (0, 0, 0);
         while length < limit {
-            (window, start) = self.access(address, address, length + 1, false)?;
+            let located = self.access(address, address, length + 1, false);
+            // A string may leave its object because nothing has initialised it.
+            if located.is_err() && length > 0 {
+                self.notify(MemoryEvent::Scan { address, size: length });
+            }
+            (window, start) = located?;
             self.store_prefix(window, start + length + 1)?;
             let stored = &self.objects[window].bytes[(start + length) as usize..];
             let part = &stored[..stored.len().min((limit - length) as usize)];

@@ -39,6 +39,9 @@ pub struct Reproducer {
     /// A sentence that says whether the violation needs a signal or a particular schedule of threads.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub timing: Option<String>,
+    /// The place of the first use of an uninitialised value on the way to the violation.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub uninitialized: Option<String>,
     /// Whether the commands name a path outside the folder in which they are run.
     pub names_outside_path: bool,
     /// The rank of the violation in the output.
@@ -58,6 +61,9 @@ impl Reproducer {
         }];
         lines.extend(self.commands.iter().map(|command| format!("  {command}")));
         lines.extend(self.timing.clone());
+        lines.extend(self.uninitialized.iter().map(|place| {
+            format!("The run uses an uninitialized value at {place}, so your build may need -ftrivial-auto-var-init=pattern.")
+        }));
         if self.names_outside_path {
             lines.push("Take care: the program may act on the path outside that folder. --confirm prevents that.".into());
         }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Looks for uses of uninitialised values although their check is not selected.
 //!
-//! Only the seeds are run for this, once each, so mutants are as fast as without it.
+//! Only the seeds and the findings are run for this, once each, so mutants are as fast as without it.
 
 use std::cell::RefCell;
 use std::rc::Rc;
@@ -34,11 +34,28 @@ pub(super) struct Warnings {
 }
 
 impl Campaign {
+    fn warns_of_uninitialised(&self) -> bool {
+        // In a harness, an uninitialised variable often stands for any value.
+        self.complete.machine().code().executable().observed.warns_of_uninitialised
+            && self.choosing.is_none()
+    }
+
+    /// The first use of an uninitialised value in the run of `finding`, up to its failure.
+    pub(super) fn uninitialised_use_before(&mut self, finding: &Finding) -> Option<Span> {
+        if !self.warns_of_uninitialised() || finding.choices.work > MAX_WORK {
+            return None;
+        }
+        let is_own = |failure: &Failure| {
+            (&failure.kind, failure.span) == (&finding.failure.kind, finding.failure.span)
+        };
+        let failures = self.observe_initialisation(&finding.case, MAX_WORK);
+        let earlier = &failures[..failures.iter().position(is_own)?];
+        earlier.iter().find(|failure| is_use(failure)).map(|failure| failure.span)
+    }
+
     /// Runs the new seeds under the observer of initialisation, as far as the share allows.
     pub(super) fn look_for_warnings(&mut self) {
-        while self.complete.machine().code().executable().observed.warns_of_uninitialised
-            // In a harness, an uninitialised variable often stands for any value.
-            && self.choosing.is_none()
+        while self.warns_of_uninitialised()
             && self.warnings.seeds < self.corpus.len()
             && self.warnings.reported.len() < MAX_WARNINGS
             && self.warnings.steps.saturating_sub(FIRST_STEPS) * SHARE <= self.steps
@@ -82,6 +99,7 @@ impl Campaign {
             earlier_failure: None,
             failed_call: None,
             unset_variables: Vec::new(),
+            uninitialised_use: None,
             sample: None,
             schedule_need,
         });
@@ -89,15 +107,21 @@ impl Campaign {
 
     /// Runs a test case, and returns its first use of an uninitialised value that is not reported yet.
     fn first_new_use(&mut self, case: &TestCase, max_work: u64) -> Option<Failure> {
+        let mut failures = self.observe_initialisation(case, max_work).into_iter();
+        failures.find(|failure| is_use(failure) && !self.warnings.reported.contains(&failure.span))
+    }
+
+    /// Runs a test case under the observer of initialisation, and returns its failures in their order.
+    fn observe_initialisation(&mut self, case: &TestCase, max_work: u64) -> Vec<Failure> {
         let (process, watch) = (&mut self.complete, Stopwatch::start());
         let observer = Initialisation::new(process.machine().code(), Uses::Decisive);
         process.run_with(Rc::new(RefCell::new(observer)), &Rc::new(case.clone()), max_work);
         charge(process, case, watch);
         steps::charge(INSTRUCTION_COST, ((TRACING_SLOWDOWN - 1) * process.work()) as usize);
-        let is_new = |failure: &&Failure| {
-            failure.kind == FailureKind::Fault(Fault::UninitializedRead)
-                && !self.warnings.reported.contains(&failure.span)
-        };
-        process.machine().failures().iter().find(is_new).cloned()
+        process.machine().failures().to_vec()
     }
+}
+
+fn is_use(failure: &Failure) -> bool {
+    failure.kind == FailureKind::Fault(Fault::UninitializedRead)
 }
