@@ -55,10 +55,7 @@ impl Machine {
     /// Turns an invalid access into a failure of the current instruction. Other stops are unchanged.
     pub(crate) fn explain(&mut self, stop: Stop) -> Stop {
         let Stop::Access(access) = stop else { return stop };
-        let object = access.window.map(|window| self.memory.object(window));
-        let related = object.map_or(Vec::new(), |object| self.history(object));
-        let detail = self.describe_access(access, object);
-        self.record(FailureKind::Fault(access.fault), false, detail, related);
+        self.record_access(access, false);
         Stop::Failed
     }
 
@@ -67,13 +64,22 @@ impl Machine {
         if self.has_failed_here() {
             return;
         }
+        self.record_access(access, true);
+    }
+
+    fn record_access(&mut self, access: InvalidAccess, is_survived: bool) {
         let object = access.window.map(|window| self.memory.object(window));
         let related = object.map_or(Vec::new(), |object| self.history(object));
-        let detail = self.describe_access(access, object);
-        let detail = format!(
-            "{detail}; the function may make this access, although it does not in this run"
-        );
-        self.record(FailureKind::Fault(access.fault), true, detail, related);
+        let static_object = match object.map(|object| &object.kind) {
+            Some(&Kind::Static(id)) => Some(id),
+            _ => None,
+        };
+        let mut detail = self.describe_access(access, object);
+        if is_survived {
+            detail += "; the function may make this access, although it does not in this run";
+        }
+        let failure = self.record(FailureKind::Fault(access.fault), is_survived, detail, related);
+        failure.static_object = static_object;
     }
 
     /// Stops [watching](crate::Memory::watch_members) member arrays. If the library call

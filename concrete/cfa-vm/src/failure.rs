@@ -3,7 +3,7 @@
 
 use std::sync::Arc;
 
-use cfa::{Fault, Span};
+use cfa::{Fault, ObjectId, Span};
 
 use crate::memory::InvalidAccess;
 use crate::threads::Turn;
@@ -97,6 +97,8 @@ pub struct Failure {
     pub is_survived: bool,
     /// What goes wrong, with the values of the operands. It may be empty.
     pub detail: String,
+    /// The object with static storage duration that an invalid access concerns, if any.
+    pub static_object: Option<ObjectId>,
     /// Other places with their roles, such as where the object was freed.
     pub related: Vec<(Span, &'static str)>,
     /// The innermost active calls, from the inside out.

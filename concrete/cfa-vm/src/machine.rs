@@ -474,21 +474,22 @@ impl Machine {
         is_survived: bool,
         detail: String,
         related: Vec<(Span, &'static str)>,
-    ) {
+    ) -> &mut Failure {
         let callers =
             self.call_stack().skip(1).take(MAX_CALLERS).map(|call| self.code.span(call)).collect();
         let span = self.span().unwrap_or(self.code.span(self.pc()));
         let turns = self.state.threads.turns_until(span);
-        self.state.failures.push(Failure {
+        self.state.failed_at.push(self.pc());
+        self.state.failures.push_mut(Failure {
             kind,
             span,
             is_survived,
             detail,
+            static_object: None,
             related,
             callers,
             turns,
-        });
-        self.state.failed_at.push(self.pc());
+        })
     }
 
     /// How often each block has been entered, by its counter; at most 255. Zeros make the length a multiple

@@ -57,6 +57,10 @@ impl DriverProcess {
             is_fatal: !failure.is_survived,
             // The history of an object starts with its allocation.
             allocated_at: failure.related.first().and_then(|&(span, _)| self.driver.line_at(span)),
+            concerns_item: failure.static_object.is_some_and(|id| {
+                let module = &self.process.machine().code().executable().module;
+                self.driver.defines_items(&module.objects[id.index()].name)
+            }),
         }
     }
 }

@@ -80,13 +80,15 @@ pub(crate) enum Purpose {
     Number,
     /// One of so many enumerators.
     Enumerator(usize),
+    /// One of the two addresses for a pointer that the library seems not to follow.
+    Item,
     /// The length of an array or a string.
     Length,
     /// An element of an array of numbers, or the result of a callback that delivers input.
     Contents,
     /// A character of a string.
     Character,
-    /// The result of any other callback.
+    /// The result of any other callback, or a number that a callback stores.
     CallbackResult,
 }
 

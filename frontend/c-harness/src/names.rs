@@ -32,6 +32,9 @@ const HANDLES: &[&str] = &[
     "state", "stream", "ud", "user", "userdata",
 ];
 const TEXTS: &[&str] = &["filename", "fmt", "format", "mode", "name", "path"];
+const SOURCES: &[&str] =
+    &["fetch", "fill", "get", "in", "input", "load", "read", "reader", "receive", "recv", "rx"];
+const SINKS: &[&str] = &["emit", "log", "out", "output", "print", "put", "tx", "write", "writer"];
 const SENTINELS: &[&str] = &["count", "last", "max", "num"];
 /// The words that are often appended without a separator, as in `buflen`.
 const SUFFIXES: [&str; 5] = ["length", "len", "size", "count", "end"];
@@ -82,6 +85,18 @@ impl Name {
     /// Whether the name suggests that a last enumerator counts the others, and is no valid value.
     pub(crate) fn is_sentinel(&self) -> bool {
         self.has(SENTINELS)
+    }
+
+    /// Whether the name suggests a callback that delivers data.
+    pub(crate) fn is_source(&self) -> bool {
+        self.has(SOURCES)
+    }
+
+    /// Whether the name suggests a callback that only takes data.
+    pub(crate) fn is_sink(&self) -> bool {
+        // The word `send` is split like `s_end`.
+        let sends = self.0.windows(2).any(|pair| pair == ["s", "end"]);
+        (sends || self.has(SINKS)) && !self.is_source()
     }
 
     pub(crate) fn is_end(&self) -> bool {

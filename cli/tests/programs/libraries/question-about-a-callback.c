@@ -1,3 +1,3 @@
 // expect: UNKNOWN
-// output: does `reversed` restrict what `compare` may read or return?
+// output: does `reversed` restrict what `compare` may read, write or return?
 int reversed(int (*compare)(int, int)) { return -compare(1, 2); }

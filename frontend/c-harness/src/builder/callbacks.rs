@@ -7,7 +7,7 @@ use itertools::Itertools;
 use super::{Builder, unnamed};
 use crate::Unsupported;
 use crate::listing::Purpose;
-use crate::names::HeapFunction;
+use crate::names::{HeapFunction, Name};
 use crate::place::Place;
 
 /// The name of a stub's parameter at a position.
@@ -60,6 +60,35 @@ fn length_of(function: &Function, at: usize) -> Option<usize> {
     (integer.is_size || target.is_number() && integer.ty.bits > 8).then_some(at + 1)
 }
 
+/// The name of the parameter or member that `place` is.
+fn last_name(place: &Place) -> &str {
+    place.path.rsplit(['.', '>']).next().unwrap_or_default()
+}
+
+/// What a callback may deliver through a pointer.
+enum Output<'t> {
+    /// One number of this type.
+    Number(&'t Type),
+    /// As many bytes as the parameter at the position `length` says.
+    Buffer { length: usize },
+}
+
+/// The output to which the parameter `at` of the callback `name` points, if any. Programs often omit `const` for
+/// strings and for the data that they send, and a `void *` is mostly a context, so the name decides for those.
+fn output_at<'t>(name: &Name, function: &'t Function, at: usize) -> Option<Output<'t>> {
+    let target = function.params[at].target().filter(|target| !target.qualifiers.constant)?;
+    if !target.is_byte() {
+        return target.is_number().then_some(Output::Number(target));
+    }
+    match length_of(function, at) {
+        Some(length) if name.is_source() || target.is_number() && !name.is_sink() => {
+            Some(Output::Buffer { length })
+        }
+        None if name.is_source() && target.is_number() => Some(Output::Number(target)),
+        _ => None,
+    }
+}
+
 impl<'a> Builder<'_, 'a> {
     /// Lets a function pointer point to a stub.
     pub(super) fn callback(
@@ -79,7 +108,12 @@ impl<'a> Builder<'_, 'a> {
             Some(behaviour) => behaviour.to_owned(),
             None => {
                 let reads = self.context.is_some() && self.read_arguments(place, function);
-                let effect = if reads { "reads its arguments" } else { "changes nothing" };
+                let writes = self.context.is_some() && self.write_outputs(place, function)?;
+                let effect = match (reads, writes) {
+                    (_, true) => "fills the numbers and buffers that it may write",
+                    (true, false) => "only reads its arguments",
+                    (false, false) => "changes nothing",
+                };
                 format!("{effect}{}", self.return_any(place, function)?)
             }
         };
@@ -97,8 +131,7 @@ impl<'a> Builder<'_, 'a> {
         if function.result.target().is_some() {
             context.is_context_last = function.params.last().is_some_and(Type::is_void_pointer);
         }
-        let call =
-            heap_call(place.path.rsplit(['.', '>']).next()?, function, context.is_context_last)?;
+        let call = heap_call(last_name(place), function, context.is_context_last)?;
         if function.result.target().is_some() {
             self.code.line(format!("void *memory = {call};"));
             self.code.assume("memory != 0");
@@ -130,6 +163,42 @@ impl<'a> Builder<'_, 'a> {
             has_read = true;
         }
         has_read
+    }
+
+    /// Emits stores of any values to the [outputs](output_at) of a stub. Returns whether there is any.
+    fn write_outputs(&mut self, place: &Place, function: &Function) -> Result<bool, Unsupported> {
+        let name = Name::new(last_name(place));
+        let mut has_written = false;
+        for at in 0..function.params.len() {
+            let Some(output) = output_at(&name, function, at) else { continue };
+            let pointer = parameter(at);
+            let store = |text: &str, ty: &Type, purpose| {
+                let variable = Place::variable(text, ty, format!("an output of {}", place.subject));
+                Place {
+                    is_new: false,
+                    purpose,
+                    stem: pointer.clone(),
+                    ..variable.at_path(&place.path)
+                }
+            };
+            match output {
+                Output::Number(ty) => {
+                    self.code.open(&format!("if ({pointer})"));
+                    self.value(&store(&format!("*{pointer}"), ty, Purpose::CallbackResult))?;
+                }
+                Output::Buffer { length } => {
+                    let length = parameter(length);
+                    self.code.open(&format!("if ({pointer} && {length} > 0)"));
+                    let index = self.code.open_loop(&format!("(size_t){length}"));
+                    let byte = format!("((unsigned char *){pointer})[{index}]");
+                    self.value(&store(&byte, &Type::byte(), Purpose::Contents))?;
+                    self.code.close_loop();
+                }
+            }
+            self.code.close();
+            has_written = true;
+        }
+        Ok(has_written)
     }
 
     /// Emits the `return` of a stub, and returns the end of the sentence that describes the stub.

@@ -110,7 +110,7 @@ impl<'a> Builder<'_, 'a> {
         });
         let choice = self.code.nondet("bool", "_Bool");
         self.store(place, &format!("&{items}[{choice}]"))?;
-        let index = Place { is_new: false, purpose: Purpose::Enumerator(2), ..place.clone() };
+        let index = Place { is_new: false, purpose: Purpose::Item, ..place.clone() };
         self.mark_input(&index, choice, Scalar::Truth);
         self.state(place, "is one of two fixed addresses");
         Ok(())

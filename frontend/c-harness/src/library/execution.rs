@@ -38,6 +38,15 @@ impl Appendix {
         (span.file as usize == self.unit && line < self.listing.0.len()).then_some(LineId(line))
     }
 
+    /// Whether the static object with this `name` holds the *items*: what the driver passes for the pointers that the
+    /// library seems only to store, compare or pass on. The driver defines no other object at file scope.
+    pub fn defines_items(&self, name: &str) -> bool {
+        self.listing
+            .0
+            .iter()
+            .any(|line| matches!(&line.kind, LineKind::Definition(own) if own == name))
+    }
+
     /// Whether a line makes one of the calls of the protocol.
     pub fn is_call(&self, line: LineId) -> bool {
         self.listing[line].kind == LineKind::Call
@@ -156,6 +165,8 @@ pub struct FailedCheck {
     pub is_fatal: bool,
     /// The line of the driver that has allocated the block which the fault concerns.
     pub allocated_at: Option<LineId>,
+    /// Whether the fault concerns an [item](Appendix::defines_items).
+    pub concerns_item: bool,
 }
 
 impl Trace {

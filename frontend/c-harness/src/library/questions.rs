@@ -4,6 +4,7 @@
 //! | The failure | The question |
 //! |---|---|
 //! | lies just beyond an array whose size is a guess | must it have more elements? |
+//! | lies beyond the target of a pointer that seemed not to be followed | what must it point to? |
 //! | concerns memory that the driver has freed | does the library keep it, or free it? |
 //! | needs an extreme number, or one that the function does not test | must it lie in a range? |
 //! | is an assertion about an argument | the same |
@@ -261,7 +262,7 @@ impl Subject {
 
     fn ask_callback(&self, path: &str) -> Option<Question> {
         let text = format!(
-            "does `{}` restrict what `{path}` may read or return? If so, write such a function",
+            "does `{}` restrict what `{path}` may read, write or return? If so, write such a function",
             self.name
         );
         self.ask(path, text, &format!("cpa_requires({path} == YOUR_FUNCTION)"))
@@ -308,6 +309,7 @@ impl Guesses {
             });
         line.and_then(|line| self.about_driver(line, fault))
             .or_else(|| self.about_memory(driver, &likely_blocks, fault))
+            .or_else(|| self.about_item(driver, &experiments))
             .or_else(|| self.about_failed_constructor(&mut experiments))
             .or_else(|| self.about_habit(&experiments, span))
             .or_else(|| self.about_values(driver, &mut experiments, fault))
@@ -324,6 +326,10 @@ impl Guesses {
         match &line.kind {
             LineKind::Read { .. } if is_dangling => None,
             LineKind::Read { path: Some(path) } => subject.ask_callback(path),
+            // The callback was not meant to write there.
+            LineKind::Input(input) if fault == Some(Fault::WriteToConstant) => {
+                subject.ask_callback(&input.path)
+            }
             LineKind::Read { path: None } => {
                 let text = format!(
                     "may `{}` return a pointer that must not be read, such as an end?",
@@ -358,6 +364,22 @@ impl Guesses {
                 }
                 _ => None,
             }
+        })
+    }
+
+    /// The question about the latest pointer for which the driver has passed an item, if the library accesses more.
+    fn about_item(&self, driver: &Appendix, experiments: &Experiments<'_>) -> Option<Question> {
+        if !experiments.overruns_item() {
+            return None;
+        }
+        experiments.latest_lines().into_iter().find_map(|id| {
+            let Line { function, kind: LineKind::Input(input), .. } = &driver.listing[id] else {
+                return None;
+            };
+            let (subject, path) = (&self.0[function], &input.path);
+            let text = format!("what must `{path}` of `{}` point to? State its size", subject.name);
+            let clause = format!("cpa_requires({})", has_elements(path, "YOUR_SIZE", true));
+            subject.ask(path, text, &clause).filter(|_| input.purpose == Purpose::Item)
         })
     }
 
@@ -456,7 +478,9 @@ impl Guesses {
                 Purpose::Number if is_trusted || is_assertion => {
                     experiments.passing_range(id, input)
                 }
-                Purpose::Enumerator(_) if is_assertion => experiments.passing_range(id, input),
+                Purpose::Enumerator(_) | Purpose::Item if is_assertion => {
+                    experiments.passing_range(id, input)
+                }
                 Purpose::Contents | Purpose::Character
                     if is_assertion
                         && owner

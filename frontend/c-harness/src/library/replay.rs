@@ -69,8 +69,10 @@ fn helper(listing: &Listing, head: usize, events: &[Event]) -> Vec<String> {
     };
     let mut body = Vec::new();
     for (at, line) in listing.body(head).map(|at| (at, &listing.0[at])) {
+        let indent = "  ".repeat(line.depth.saturating_sub(1));
+        let text = format!("{indent}{}", line.text).trim_end().to_owned();
         let LineKind::Input(input) = &line.kind else {
-            body.extend((line.kind != LineKind::Assumption).then(|| line.text.clone()));
+            body.extend((line.kind != LineKind::Assumption).then_some(text));
             continue;
         };
         let results = Vec::from_iter(events.iter().filter_map(|event| match *event {
@@ -78,14 +80,14 @@ fn helper(listing: &Listing, head: usize, events: &[Event]) -> Vec<String> {
             _ => None,
         }));
         if results.iter().all_equal() {
-            body.push(line.text.replace(&input.call, results.first().map_or("0", String::as_str)));
+            body.push(text.replace(&input.call, results.first().map_or("0", String::as_str)));
         } else {
             let ty = if let Scalar::Float(_) = input.ty { "double" } else { "long long" };
             body.push(format!(
-                "static const {ty} results[] = {{{}}}, *next = results;",
+                "{indent}static const {ty} results[] = {{{}}}, *next = results;",
                 results.join(", ")
             ));
-            body.push(line.text.replace(&input.call, "*next++"));
+            body.push(text.replace(&input.call, "*next++"));
         }
     }
     braced(start, body)

@@ -12,7 +12,7 @@ use itertools::Itertools;
 
 use cfa::Fault;
 
-use super::{Counterexample, overlap};
+use super::{Counterexample, is_overrun, overlap};
 use crate::library::DEFAULT_MAX_LENGTH;
 use crate::library::execution::{Appendix, Choices, FailedCheck, Runner, Trace};
 use crate::library::replay::Event;
@@ -122,6 +122,12 @@ impl<'e> Experiments<'e> {
 
     pub(super) fn fault(&self) -> Option<Fault> {
         self.counterexample.fault
+    }
+
+    /// Whether the failure is an access beyond an [item](Appendix::defines_items).
+    pub(super) fn overruns_item(&self) -> bool {
+        let failure = self.original.as_ref().map(|(_, failure)| failure);
+        failure.is_some_and(|it| it.concerns_item && is_overrun(it.fault))
     }
 
     /// What happens if a `line` chooses these `values`.
