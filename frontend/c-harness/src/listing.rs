@@ -88,8 +88,10 @@ pub(crate) enum Purpose {
     Contents,
     /// A character of a string.
     Character,
-    /// The result of any other callback, or a number that a callback stores.
+    /// The result of any other callback.
     CallbackResult,
+    /// Whether a callback stores to a pointer that may or may not be meant as an output.
+    CallbackStores,
 }
 
 #[derive(Default)]

@@ -1,5 +1,5 @@
 // expect: FALSE
-// output: 'receive' points to a function that fills the numbers and buffers that it may write
+// output: 'receive' points to a function that may store any values to its outputs
 // output: `seen[head[0]]`
 #include <stddef.h>
 static int seen[4];

@@ -1,8 +1,8 @@
 // expect: UNKNOWN
 // output: does `pick` restrict what `choose` may read, write or return?
 static int table[4];
-int pick(void (*choose)(unsigned *index)) {
-  unsigned index = 0;
+int pick(void (*choose)(int *index)) {
+  int index = 0;
   choose(&index);
   return table[index];
 }

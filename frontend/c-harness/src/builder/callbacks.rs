@@ -70,7 +70,11 @@ enum Output<'t> {
     /// One number of this type.
     Number(&'t Type),
     /// As many bytes as the parameter at the position `length` says.
-    Buffer { length: usize },
+    Buffer {
+        length: usize,
+        /// Whether the bytes are evidently input, which has no rules. Text may have to be terminated.
+        is_input: bool,
+    },
 }
 
 /// The output to which the parameter `at` of the callback `name` points, if any. Programs often omit `const` for
@@ -82,7 +86,7 @@ fn output_at<'t>(name: &Name, function: &'t Function, at: usize) -> Option<Outpu
     }
     match length_of(function, at) {
         Some(length) if name.is_source() || target.is_number() && !name.is_sink() => {
-            Some(Output::Buffer { length })
+            Some(Output::Buffer { length, is_input: name.is_source() && !target.is_character() })
         }
         None if name.is_source() && target.is_number() => Some(Output::Number(target)),
         _ => None,
@@ -110,7 +114,7 @@ impl<'a> Builder<'_, 'a> {
                 let reads = self.context.is_some() && self.read_arguments(place, function);
                 let writes = self.context.is_some() && self.write_outputs(place, function)?;
                 let effect = match (reads, writes) {
-                    (_, true) => "fills the numbers and buffers that it may write",
+                    (_, true) => "may store any values to its outputs",
                     (true, false) => "only reads its arguments",
                     (false, false) => "changes nothing",
                 };
@@ -172,28 +176,38 @@ impl<'a> Builder<'_, 'a> {
         for at in 0..function.params.len() {
             let Some(output) = output_at(&name, function, at) else { continue };
             let pointer = parameter(at);
-            let store = |text: &str, ty: &Type, purpose| {
+            let part = |text: &str, ty: &Type, purpose| {
                 let variable = Place::variable(text, ty, format!("an output of {}", place.subject));
-                Place {
-                    is_new: false,
-                    purpose,
-                    stem: pointer.clone(),
-                    ..variable.at_path(&place.path)
-                }
+                Place { purpose, stem: pointer.clone(), ..variable.at_path(&place.path) }
+            };
+            let target = |text: &str, ty: &Type| Place {
+                is_new: false,
+                ..part(text, ty, Purpose::Contents)
             };
             match output {
-                Output::Number(ty) => {
-                    self.code.open(&format!("if ({pointer})"));
-                    self.value(&store(&format!("*{pointer}"), ty, Purpose::CallbackResult))?;
+                Output::Number(_) => self.code.open(&format!("if ({pointer})")),
+                Output::Buffer { length, .. } => {
+                    self.code.open(&format!("if ({pointer} && {} > 0)", parameter(length)));
                 }
-                Output::Buffer { length } => {
-                    let length = parameter(length);
-                    self.code.open(&format!("if ({pointer} && {length} > 0)"));
-                    let index = self.code.open_loop(&format!("(size_t){length}"));
+            }
+            let is_input = matches!(output, Output::Buffer { is_input: true, .. });
+            if !is_input {
+                let stores = self.code.fresh("stores");
+                let boolean = Type { name: Some("_Bool".into()), ..Type::unnamed(Kind::Bool) };
+                self.value(&part(&stores, &boolean, Purpose::CallbackStores))?;
+                self.code.open(&format!("if ({stores})"));
+            }
+            match output {
+                Output::Number(ty) => self.value(&target(&format!("*{pointer}"), ty))?,
+                Output::Buffer { length, .. } => {
+                    let index = self.code.open_loop(&format!("(size_t){}", parameter(length)));
                     let byte = format!("((unsigned char *){pointer})[{index}]");
-                    self.value(&store(&byte, &Type::byte(), Purpose::Contents))?;
+                    self.value(&target(&byte, &Type::byte()))?;
                     self.code.close_loop();
                 }
+            }
+            if !is_input {
+                self.code.close();
             }
             self.code.close();
             has_written = true;

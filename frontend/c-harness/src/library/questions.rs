@@ -8,7 +8,7 @@
 //! | concerns memory that the driver has freed | does the library keep it, or free it? |
 //! | needs an extreme number, or one that the function does not test | must it lie in a range? |
 //! | is an assertion about an argument | the same |
-//! | needs particular results of a callback | does the callback have rules? |
+//! | needs particular results or stores of a callback | does the callback have rules? |
 //! | needs a failed allocation in a constructor that returns a structure | must callers test the object? |
 //! | has occurred in nearly all trials | must another call come first? |
 //! | follows an operation with a name such as `flush` or `deinit` | must that be the last one? |
@@ -453,6 +453,11 @@ impl Guesses {
                 && !self.0[function].facts.answered.covers(&input.path)
             {
                 inputs.push((id, input, &self.0[function]));
+            }
+        }
+        for &(id, input, subject) in &inputs {
+            if input.purpose == Purpose::CallbackStores && experiments.needs_truth(id) {
+                return subject.ask_callback(&input.path);
             }
         }
         for &(id, input, subject) in &inputs {

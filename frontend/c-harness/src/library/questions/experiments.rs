@@ -275,6 +275,12 @@ impl<'e> Experiments<'e> {
         has_empty_block || self.fault() == Some(Fault::DivisionByZero)
     }
 
+    /// Whether the failure needs a `line` that chooses a Boolean to choose true at least once.
+    pub(super) fn needs_truth(&mut self, line: LineId) -> bool {
+        self.choices.values[&line].iter().any(|&value| value != 0)
+            && self.outcome(line, vec![0]) != Outcome::FailsAlike
+    }
+
     /// Whether the failure needs a callback whose results differ from call to call.
     pub(super) fn needs_variation(&mut self, line: LineId) -> bool {
         let values = Vec::from_iter(self.choices.values[&line].iter().copied().unique());

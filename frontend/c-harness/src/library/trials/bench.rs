@@ -215,6 +215,7 @@ fn draw(input: &Input, constants: &[i128], random: &mut Pcg64Mcg) -> Vec<i128> {
         (Purpose::Number, 2..4) => (0..=1, 1),
         (Purpose::Number, _) => (1..=8, 1),
         (Purpose::Enumerator(count), _) => (0..=count as i128 - 1, 1),
+        (Purpose::CallbackStores, _) => (0..=0, 1),
         (Purpose::CallbackResult | Purpose::Item, _) => (0..=1, 1),
         (Purpose::Character | Purpose::Contents, 0) => (letters(b'0', b'9'), PERIOD),
         (Purpose::Character, 1..3) => (letters(b'A', b'Z'), PERIOD),
