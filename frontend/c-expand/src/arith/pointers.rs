@@ -63,25 +63,11 @@ pub(crate) fn pointer_arithmetic(
     }
 }
 
-/// What an index of an array may select.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Selection {
-    /// An element, as in `a[i]`.
-    Element,
-    /// An element or the end of the array, as in `&a[i]`.
-    ElementOrEnd,
-}
-
-/// Emits a guard for `fault` that fails unless `index` makes a valid `selection` in an array of `length` elements.
-pub fn check_index(
-    out: &mut impl Emitter,
-    index: ExprId,
-    length: ExprId,
-    selection: Selection,
-    fault: Fault,
-) {
+/// Emits a guard that fails unless `0 <= index < length`. If `fault` is `OutOfBoundsPointer`, as
+/// for `&a[i]`, the index may also equal `length`.
+pub fn check_index(out: &mut impl Emitter, index: ExprId, length: ExprId, fault: Fault) {
     let machine = out.machine();
-    let one_past = selection == Selection::ElementOrEnd;
+    let one_past = fault == Fault::OutOfBoundsPointer;
     let cond = match out.exprs().as_const(length) {
         Some(length @ 1..) => out.exprs().outside(index, 0, length - i128::from(!one_past)),
         _ => {

@@ -130,6 +130,9 @@ impl<'a> Lower<'a> {
                 let checks_alignment = self.is_checked(cfa::Fault::MisalignedAccess)
                     && matches!(self.unit().type_of(*array), Type::Pointer(_));
                 let subscripted = c_bounds::pointer_operand(self.unit(), *array, *index);
+                if matches!(self.ast().expr(subscripted), Expr::Member { arrow: true, .. }) {
+                    self.mark_use(at, super::checks::Use::Read);
+                }
                 let first = self.subscripted_value(*array);
                 let mut pending = [self.subscripted(first, self.expr_range(*array))];
                 let (length, second) = (self.array_length(*array), *index);
@@ -209,7 +212,12 @@ impl<'a> Lower<'a> {
                             self.note_start_of_member(at, address);
                         }
                         if let (&Place::Memory(start), true) = (&record.place, *arrow) {
-                            self.check_structure_in_member(*object, start, &record.ty, range);
+                            self.check_structure_in_member(
+                                *object,
+                                (start, &record.ty),
+                                &member.ty,
+                                range,
+                            );
                         }
                         member
                     }

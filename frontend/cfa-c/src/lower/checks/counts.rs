@@ -7,6 +7,7 @@
 use c_syntax::promises::Promise;
 use cfa::{BinOp, Fault};
 
+use super::Use;
 use crate::ast::{ExprRef, Range};
 use crate::lower::lvalue::{Lvalue, Place};
 use crate::lower::{Lower, Val};
@@ -80,7 +81,8 @@ impl Lower<'_> {
         if counter.is_in_bytes {
             length = self.exprs.binary(BinOp::Div, length, size);
         }
-        self.check_index(index, length, range);
+        let fault = self.checks.uses.get(&self.span(range)).unwrap_or(&Use::Read).fault();
+        c_expand::arith::check_index(&mut self.emitter(range), index, length, fault);
     }
 
     /// `__builtin_counted_by_ref(member)`: the address of the counter, or null if there is none.

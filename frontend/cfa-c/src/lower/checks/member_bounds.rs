@@ -516,22 +516,29 @@ impl<'a> Lower<'a> {
         element: &Type,
         range: Range,
     ) {
-        let usage = self.use_at(range);
+        let usage = self.checks.uses.get(&self.span(range)).copied().unwrap_or(Use::Read);
         if usage != Use::Address {
             self.check_element_of_member(pointer, address, element, usage, range);
         }
     }
 
-    /// Guards the selection of a member at `range` from the structure at `address`, to which the expression `pointer`
-    /// leads. The structure must exist even if only the address of the member is taken.
+    /// Guards the selection of a member of type `ty` at `range` from the `structure` at `address`, to which the
+    /// expression `pointer` leads.
     pub(in crate::lower) fn check_structure_in_member(
         &mut self,
         pointer: ExprRef,
-        address: ExprId,
-        structure: &Type,
+        (address, structure): (ExprId, &Type),
+        ty: &Type,
         range: Range,
     ) {
-        self.check_element_of_member(pointer, address, structure, self.use_at(range), range);
+        let usage = match self.checks.uses.get(&self.span(range)) {
+            Some(Use::Address) => Use::AddressOfMember,
+            Some(&usage) => usage,
+            // An array that is not subscripted is converted to its address.
+            None if matches!(ty, Type::Array(..)) => Use::AddressOfMember,
+            None => Use::Read,
+        };
+        self.check_element_of_member(pointer, address, structure, usage, range);
     }
 
     fn check_element_of_member(
@@ -561,7 +568,11 @@ impl<'a> Lower<'a> {
         let is_outside = exprs.or(is_before, is_beyond);
         let cond = exprs.and(is_bounded, is_outside);
         let [index, length] = [offset, size].map(|it| exprs.binary(BinOp::Div, it, bytes));
-        self.guard(usage.fault(), cond, Operands::Index { index, length }, range);
+        if usage == Use::AddressOfMember {
+            self.doubt_element(cond, Operands::Index { index, length }, range);
+        } else {
+            self.guard(usage.fault(), cond, Operands::Index { index, length }, range);
+        }
     }
 
     /// The number of bytes from `pointer`, the value of `arg`, to the end of its member array; the greatest size if

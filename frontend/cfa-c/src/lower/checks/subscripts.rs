@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Guards that need C types: array subscripts, the scaling of indices, and array lengths.
 
-use c_expand::arith::{Selection, check_index};
-use cfa::{ExprId, Fault, IntTy, Operands};
+use cfa::{CmpOp, ExprId, Fault, HavocOrigin, IntTy, Op, Operands};
 
 use crate::ast::{Expr, ExprRef, Range};
 use crate::lower::lvalue::{Lvalue, Place};
@@ -17,8 +16,7 @@ pub(in crate::lower) enum Use {
     Write,
     /// Only its address is computed.
     Address,
-    /// The address of one of its members is computed. That address need not stay in the array of the lvalue, so the
-    /// lvalue must not be the end of that array.
+    /// It is an element of a member array, and only the address of one of its own members is computed.
     AddressOfMember,
 }
 
@@ -98,26 +96,35 @@ impl Lower<'_> {
         if !self.is_checked(Fault::OutOfBoundsRead) {
             return;
         }
-        self.checks.uses.entry(self.span(range)).or_insert(Use::Read);
+        let usage = *self.checks.uses.entry(self.span(range)).or_insert(Use::Read);
         let (Some(length), &Val::Int(index, Type::Int(_) | Type::Bool)) = (length, index) else {
             return self.check_scaling(index, of, range);
         };
-        self.check_index(index, length, range);
+        c_expand::arith::check_index(&mut self.emitter(range), index, length, usage.fault());
+        if usage == Use::AddressOfMember {
+            let position = self.exprs.cast(index, self.exprs.ty(length));
+            let is_end = self.exprs.cmp(CmpOp::Eq, position, length);
+            self.doubt_element(is_end, Operands::Index { index, length }, range);
+        }
     }
 
-    /// Guards the subscript at `range`, which selects an element of an array of `length` elements.
-    pub(super) fn check_index(&mut self, index: ExprId, length: ExprId, range: Range) {
-        let usage = self.use_at(range);
-        let selection = match usage {
-            Use::Address => Selection::ElementOrEnd,
-            Use::Read | Use::Write | Use::AddressOfMember => Selection::Element,
-        };
-        check_index(&mut self.emitter(range), index, length, selection, usage.fault());
-    }
-
-    /// How the lvalue at `range` is used.
-    pub(super) fn use_at(&self, range: Range) -> Use {
-        self.checks.uses.get(&self.span(range)).copied().unwrap_or(Use::Read)
+    /// Leaves the lvalue at `range` open if the element of whose member it takes the address `is_missing`.
+    ///
+    /// C defines no such address, and it no longer has the bounds of the array. But programs customarily compute
+    /// `&s.m[count].x` as an end, or as a link that they overwrite, so no execution fails here.
+    pub(super) fn doubt_element(&mut self, is_missing: ExprId, operands: Operands, range: Range) {
+        if self.execution.is_some() || self.exprs.as_truth(is_missing) == Some(false) {
+            return;
+        }
+        let what = "whether the program accesses a member of the element after the last one";
+        let var = self.ghost_temporary(&Type::Int(IntTy::INT));
+        self.emit_unchecked(
+            Op::Havoc { var, origin: HavocOrigin::Unmodelled { what: what.into() } },
+            range,
+        );
+        let is_accessed = self.read_variable(var);
+        let cond = self.exprs.and(is_missing, is_accessed);
+        self.guard(Fault::OutOfBoundsPointer, cond, operands, range);
     }
 
     /// Guards a store to `array[index]` against a negative index, if `array` is the last member of a structure.

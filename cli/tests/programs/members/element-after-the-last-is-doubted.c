@@ -1,7 +1,7 @@
-// expect: FALSE
-// run: --64 --steplimit 3G
-// output: 6 violations
-// Each case selects a member of the element that follows the last one of `users`.
+// expect: UNKNOWN
+// run: --64 --sample program --steplimit 500M
+// output: 4 open
+// The address of a member of the element after the last one may serve as an end, but an access through it is a fault.
 #include <stdio.h>
 #include <string.h>
 struct user { char name[8]; int age; };
@@ -14,9 +14,8 @@ int main(void) {
   case 'a': set(&table.users[count].age); break;
   case 'b': set(&end->age); break;
   case 'c': set(&end[0].age); break;
-  case 'd': end->name[0] = 0; break;
-  case 'e': strcpy(end->name, "nobody"); break;
-  case 'f': (table.users + count)->name[0] = 0; break;
+  case 'd': strcpy(end->name, "nobody"); break;
+  case 'e': set(&table.users[count - 1].age); break;
   }
   return 0;
 }
