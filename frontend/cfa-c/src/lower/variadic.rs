@@ -86,8 +86,25 @@ impl<'a> Lower<'a> {
 
     /// The storage that an expression designates, if it is a `va_list`.
     fn list(&mut self, at: ExprRef) -> Option<Place> {
+        if let Some(list) = self.list_behind_cast(at) {
+            return Some(self.lvalue(list).place);
+        }
         let list = self.lvalue(at);
         (list.ty == Type::VaList).then_some(list.place)
+    }
+
+    /// The list in `(__va_list_tag *)&list`, which is how CIL prints the decay of a `va_list` that is an array.
+    /// CIL may also declare the list as an array of one list.
+    fn list_behind_cast(&self, at: ExprRef) -> Option<ExprRef> {
+        let &Expr::Cast(_, address) = self.ast().expr(at) else { return None };
+        let &Expr::Unary(crate::ast::Unary::AddrOf, list) = self.ast().expr(address) else {
+            return None;
+        };
+        let mut ty = &self.unit().type_of(list);
+        while let Type::Array(element, Some(1)) = ty {
+            ty = element;
+        }
+        (*ty == Type::VaList).then_some(list)
     }
 
     /// The address from which a temporary was loaded, unless a call may change that expression.
