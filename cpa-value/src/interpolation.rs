@@ -22,8 +22,11 @@ use crate::transfer::ValueTransfer;
 /// one counterexample.
 const EFFORT: usize = 3_000_000;
 
-/// The maximum number of infeasible prefixes of one path for which a refutation is computed.
-const PREFIXES: usize = 12;
+/// How many of the shortest infeasible prefixes of a path get a refutation.
+const SHORTEST_PREFIXES: usize = 12;
+
+/// How many of the longest infeasible prefixes of a path get a refutation. These end near the target.
+const LONGEST_PREFIXES: usize = 4;
 
 /// Checks the budget at every 64th step.
 fn poll(cx: &Cx, index: usize) -> Result<(), Stop> {
@@ -48,14 +51,12 @@ pub(crate) struct Refutation {
     pub(crate) needed: Vec<Vec<Slot>>,
 }
 
-/// Executes `steps` with explicit values for the `tracked` lvalues. Skips infeasible steps, and
-/// stops after `contradictions` of them.
+/// Executes `steps` with explicit values for the `tracked` lvalues. Skips infeasible steps.
 pub(crate) fn run(
     cx: &Cx,
     transfer: &ValueTransfer,
     steps: &[Step],
     tracked: Tracked<'_>,
-    contradictions: usize,
 ) -> Result<PathStates, Stop> {
     let mut run = PathStates { states: vec![transfer.initial()], contradictions: Vec::new() };
     let mut activations = Vec::new();
@@ -70,24 +71,26 @@ pub(crate) fn run(
             }
         };
         run.states.push(next);
-        if run.contradictions.len() >= contradictions {
-            break;
-        }
     }
     Ok(run)
 }
 
-/// One refutation per infeasible prefix; empty if explicit values do not refute the path.
+/// The refutations of the shortest and the longest infeasible prefixes, in the order of their
+/// lengths; empty if explicit values do not refute the path.
 pub(crate) fn refutations(
     cx: &Cx,
     transfer: &ValueTransfer,
     steps: &[Step],
     cost: &dyn Fn(Slot) -> u32,
 ) -> Result<Vec<Refutation>, Stop> {
-    let full = run(cx, transfer, steps, Tracked::All, PREFIXES)?;
+    let full = run(cx, transfer, steps, Tracked::All)?;
+    let first_long = full.contradictions.len().saturating_sub(LONGEST_PREFIXES);
     let mut effort = EFFORT;
     let mut result = Vec::new();
     for (number, &end) in full.contradictions.iter().enumerate() {
+        if (SHORTEST_PREFIXES..first_long).contains(&number) {
+            continue;
+        }
         let skipped = &full.contradictions[..number];
         let slice = slice(cx, transfer, steps, &full.states, end, skipped)?;
         let mut slots: SlotSet = slice.needed.iter().flatten().copied().collect();
@@ -99,7 +102,7 @@ pub(crate) fn refutations(
             slots = all.collect();
             add_zeros(transfer, &mut slots);
         }
-        let run = run(cx, transfer, &steps[..=end], Tracked::Set(&slots), usize::MAX)?;
+        let run = run(cx, transfer, &steps[..=end], Tracked::Set(&slots))?;
         let needed =
             self::slice(cx, transfer, steps, &run.states, end, &run.contradictions)?.needed;
         result.push(Refutation { slots, needed });

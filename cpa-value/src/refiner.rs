@@ -133,6 +133,25 @@ impl ValueRefiner {
         }
     }
 
+    /// Whether tracking the lvalues of `refutation` is likely to unroll a loop.
+    fn may_unroll(&self, refutation: &Refutation) -> bool {
+        refutation.slots.iter().any(|slot| self.cost(slot) >= UNROLLING_COST)
+    }
+
+    /// Selects one of the refutations of a path, which are ordered by the lengths of their prefixes
+    /// (Beyer, Löwe and Wendler, *Refinement Selection*, 2015).
+    ///
+    /// A path to a double lock may contradict itself at many unrelated tests, and last at the test
+    /// of the lock. Only the last contradiction also excludes the other paths to the target. So the
+    /// choice is the longest prefix that unrolls no loop, and otherwise the cheapest prefix.
+    fn select<'r>(&self, refutations: &'r [Refutation]) -> Option<&'r Refutation> {
+        let cost = |refutation: &&Refutation| {
+            refutation.slots.iter().map(|slot| u64::from(self.cost(slot))).sum::<u64>()
+        };
+        let longest = refutations.iter().rfind(|refutation| !self.may_unroll(refutation));
+        longest.or_else(|| refutations.iter().min_by_key(cost))
+    }
+
     fn count(&self, change: impl FnOnce(&mut RefinerStatistics)) {
         let mut statistics = self.statistics.get();
         change(&mut statistics);
@@ -148,11 +167,7 @@ impl Refiner for ValueRefiner {
     fn refine(&mut self, cx: &mut Cx, arg: &Arg, target: ArgId) -> Result<Refinement, Stop> {
         let path = arg.path_to(target);
         let found = refutations(cx, &self.transfer, &path.steps, &|slot| self.cost(slot))?;
-        // The cheapest refutation avoids loop counters if possible.
-        let cost = |refutation: &&Refutation| {
-            refutation.slots.iter().map(|slot| u64::from(self.cost(slot))).sum::<u64>()
-        };
-        let Some(refutation) = found.iter().min_by_key(cost) else {
+        let Some(refutation) = self.select(&found) else {
             return Ok(Refinement::Inconclusive);
         };
         let lacking = |position: &usize| {
@@ -165,8 +180,7 @@ impl Refiner for ValueRefiner {
         };
         let mut slots = refutation.slots.clone();
         if self.uses_all_prefixes {
-            let is_cheap = |slot| self.cost(slot) < UNROLLING_COST;
-            for other in found.iter().filter(|other| other.slots.iter().all(is_cheap)) {
+            for other in found.iter().filter(|other| !self.may_unroll(other)) {
                 slots.extend(&other.slots);
             }
         }

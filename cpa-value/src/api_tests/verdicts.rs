@@ -90,6 +90,20 @@ fn irrelevant_counters_are_not_tracked() {
 }
 
 #[test]
+fn the_contradiction_nearest_to_the_target_is_refined() {
+    // Each option contradicts one side of its test, so the path has many infeasible prefixes.
+    let tests: String = (0..20)
+        .map(|n| format!("int option{n} = off(); if (option{n}) work(); if (!option{n}) work();"))
+        .collect();
+    let text = format!(
+        "int is_locked; int off(void) {{ return 0; }} void work(void) {{}}
+         void check(int state) {{ if (state) reach_error(); }}
+         int main(void) {{ is_locked = 1; {tests} is_locked = 0; check(is_locked); return 0; }}"
+    );
+    check(&text, "TRUE", "is_locked check::state");
+}
+
+#[test]
 fn assumptions_yield_values() {
     check(
         "int main(void) { int x = __VERIFIER_nondet_int(); if (x + 3 == 10) { if (x != 7) reach_error(); } return 0; }",
