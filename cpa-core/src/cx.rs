@@ -222,6 +222,14 @@ impl Cx {
         }
     }
 
+    /// Does `work` in a [share](Self::share) of `steps`, whose progress reports go to the listener of this context.
+    pub fn with_share<T>(&mut self, steps: Steps, work: impl FnOnce(&mut Self) -> T) -> T {
+        let mut share = Self { listener: self.listener.take(), ..self.share(steps) };
+        let result = work(&mut share);
+        self.listener = share.listener;
+        result
+    }
+
     /// A context without limits.
     pub fn unlimited() -> Self {
         Self::new(Box::new(Unlimited), CancelToken::new())
@@ -322,5 +330,13 @@ mod tests {
         assert_eq!((share.check(), inner.allowance()), (Ok(()), Steps::mega(2)));
         steps::advance(Steps::mega(2));
         assert_eq!((inner.check(), whole.check()), (Err(Stop::ShareUsed), Ok(())));
+    }
+
+    #[test]
+    fn a_share_borrows_the_listener() {
+        let mut whole = Cx::unlimited();
+        whole.on_progress(|_| {});
+        assert!(whole.with_share(Steps::mega(1), |share| share.has_listener()));
+        assert!(whole.has_listener());
     }
 }

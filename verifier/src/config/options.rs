@@ -269,6 +269,10 @@ options! {
     /// If a program without run-time checks has unsupported accesses, try a proof with `analysis.ignoreMemory` before the analysis itself.
     "analysis.ignoreMemoryFirst" in Proof,
     ignores_memory_first: bool = "true";
+    /// The preset for the first proof of `analysis.ignoreMemoryFirst`, in place of the analysis itself. If it is set, each large
+    /// program that accesses memory gets such a proof attempt, of at most 2G steps.
+    "analysis.withoutMemory.config" in Proof,
+    without_memory_preset: Option<String> = "none";
     /// Leave the states that have exactly one successor out of the graph. Has no effect under BAM, beside other domains, or if states are merged.
     "cpa.composite.aggregateBasicBlocks" in ValueRefinement,
     aggregates: bool = "false";
@@ -279,7 +283,7 @@ options! {
     /// lacks a value, or at the entry of the program. BAM requires PIVOT.
     "cpa.value.refinement.restartStrategy" in ValueRefinement,
     value_restart: cpa_value::Restart = "PIVOT";
-    /// Track the lvalues of all infeasible prefixes of a path that need no loop counter, and not only those of the cheapest.
+    /// Track the lvalues of all infeasible prefixes of a path that need no loop counter, and not only those of the longest.
     "cpa.value.refinement.useAllPrefixes" in ValueRefinement,
     value_all_prefixes: bool = "false";
     /// Whether CEGAR searches on for a violation after a path that it can neither confirm nor exclude.

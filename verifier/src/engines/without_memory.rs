@@ -6,13 +6,18 @@
 //! addresses. The abstraction includes all executions, so it gives proofs. Its counterexamples are not reported.
 //!
 //! With `analysis.ignoreMemoryFirst`, the abstraction is the first step of refinement: if it gives no proof, the analysis
-//! starts again on the program itself.
+//! starts again on the program itself. `analysis.withoutMemory.config` may name another analysis for the first step.
 
 use cfa::{Construct, HavocOrigin, NodeId, Op, Program};
 use cpa_core::{Arg, Cx, Engine, Invariants, Outcome, Reason, Statistics, Stop, Verdict};
+use steps::{Steps, Stopwatch};
 
+use crate::features::{Feature, features};
 use crate::verifier::SLICED_EDGE_COST;
 use crate::{Config, Error, Task};
+
+/// The work on the abstraction of a program that has no unsupported accesses, before the program itself is analysed.
+const STEPS_OF_ATTEMPT: Steps = Steps::giga(2);
 
 /// An analysis of the abstraction, which an analysis of the program may follow.
 pub(super) struct WithoutMemory {
@@ -21,14 +26,24 @@ pub(super) struct WithoutMemory {
     is_abstract: bool,
     /// The task that follows if the abstraction gives no proof.
     next: Option<Task>,
+    /// The work that is left for the abstraction, if that work is limited.
+    steps_left: Option<Steps>,
 }
 
-/// Whether `analysis.ignoreMemoryFirst` applies. An analysis of the program itself would have to show that each
-/// unsupported access is unreachable, which seldom holds.
+/// Whether `analysis.ignoreMemoryFirst` applies.
 pub(super) fn comes_first(task: &Task) -> bool {
-    task.config.may_ignore_memory_first()
-        && task.program.guards.is_empty()
-        && unsupported_accesses(&task.program).any(|target| task.targets.contains(&target))
+    if !task.config.may_ignore_memory_first() || !task.program.guards.is_empty() {
+        return false;
+    }
+    has_unsupported_accesses(task)
+        || task.config.without_memory_preset.is_some()
+            && features(&task.program).is_superset(&[Feature::Large, Feature::Memory].into())
+}
+
+/// Whether an analysis of the program itself would have to show that unsupported accesses are unreachable, which
+/// seldom holds.
+fn has_unsupported_accesses(task: &Task) -> bool {
+    unsupported_accesses(&task.program).any(|target| task.targets.contains(&target))
 }
 
 impl WithoutMemory {
@@ -40,10 +55,32 @@ impl WithoutMemory {
             Config { ignores_memory: false, ignores_memory_first: false, ..task.config.clone() };
         let next =
             (!task.config.ignores_memory).then(|| Task { config: config.clone(), ..task.clone() });
-        // A search for violations of the abstraction would be in vain.
-        let config = Config { continues_after_infeasible: false, cex_search_steps: None, ..config };
+        let config = match &config.without_memory_preset {
+            Some(preset) if next.is_some() => {
+                task.nested("analysis.withoutMemory.config", preset)?.config
+            }
+            _ => config,
+        };
+        let config = Config {
+            ignores_memory_first: false,
+            // A search for violations of the abstraction would be in vain.
+            continues_after_infeasible: false,
+            cex_search_steps: None,
+            ..config
+        };
         let engine = super::build(&Task { program, targets, config, ..task.clone() })?;
-        Ok(Self { engine, is_abstract: true, next })
+        let is_limited = next.is_some() && !has_unsupported_accesses(task);
+        let steps_left = is_limited.then_some(STEPS_OF_ATTEMPT);
+        Ok(Self { engine, is_abstract: true, next, steps_left })
+    }
+
+    /// Runs the current engine within the work that is left for it.
+    fn resume(&mut self, cx: &mut Cx) -> Outcome {
+        let Some(left) = self.steps_left else { return self.engine.run(cx) };
+        let watch = Stopwatch::start();
+        let outcome = cx.with_share(left, |share| self.engine.run(share));
+        self.steps_left = Some(left.saturating_sub(watch.elapsed()));
+        outcome
     }
 }
 
@@ -77,8 +114,11 @@ fn without_memory(program: &Program) -> Program {
 
 impl Engine for WithoutMemory {
     fn run(&mut self, cx: &mut Cx) -> Outcome {
-        let outcome = self.engine.run(cx);
+        let outcome = self.resume(cx);
         let has_failed = match outcome.verdict() {
+            Verdict::Unknown(Reason::Stopped(Stop::ShareUsed)) => {
+                self.steps_left == Some(Steps::ZERO)
+            }
             Verdict::Unknown(Reason::Stopped(Stop::GaveUp(_))) => self.next.is_some(),
             Verdict::True | Verdict::Unknown(Reason::Stopped(_)) => false,
             // An unsupported construct may be reached only because of the abstraction, too.
@@ -89,7 +129,7 @@ impl Engine for WithoutMemory {
         }
         match self.next.take().map(|task| super::build(&task)) {
             Some(Ok(engine)) => {
-                (self.engine, self.is_abstract) = (engine, false);
+                (self.engine, self.is_abstract, self.steps_left) = (engine, false, None);
                 self.engine.run(cx)
             }
             Some(Err(error)) => Outcome::unknown(Reason::Stopped(Stop::GaveUp(error.to_string()))),
