@@ -10,7 +10,7 @@ use c_sema::layout::{find_member, size_align};
 use c_sema::model::DeclarationKind;
 use c_sema::types::Type;
 use c_spec::Fact;
-use c_syntax::ast::{Ast, Binary, Expr, ExprRef, Stmt, Unary};
+use c_syntax::ast::{Ast, Binary, Expr, ExprRef, Stmt, Storage, Unary};
 
 /// What a pointer is computed from by additions and conversions.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
@@ -117,14 +117,20 @@ pub fn returned_argument(unit: UnitModel<'_>, at: ExprRef) -> Option<ExprRef> {
     match *unit.ast().expr(unit.chosen(at)) {
         Expr::Cast(_, operand) | Expr::Assign(None, _, operand) => returned_argument(unit, operand),
         Expr::Call(callee, ref args) if let Expr::Ident(name) = *unit.ast().expr(callee) => {
-            let is_function =
-                unit.referent(callee).is_none_or(|it| it.kind == DeclarationKind::Function);
-            let is_derived =
-                is_function && Fact::ReturnsIntoFirstArgument.holds_for(cfa::plain_name(name));
+            let is_derived = Fact::ReturnsIntoFirstArgument.holds_for(cfa::plain_name(name))
+                && is_external_function(unit, callee);
             args.first().copied().filter(|_| is_derived)
         }
         _ => None,
     }
+}
+
+/// Whether the identifier `callee` names a function with external linkage. Only then does C reserve a name of the
+/// library for that function (C17 7.1.3).
+fn is_external_function(unit: UnitModel<'_>, callee: ExprRef) -> bool {
+    let ids = unit.resolve(callee).into_iter().flat_map(|id| unit.history(id));
+    ids.map(|id| unit.declaration(id))
+        .all(|it| it.kind == DeclarationKind::Function && it.storage != Storage::Static)
 }
 
 /// The member expression `s.m` in an argument of the form `s.m`, `s.m + i` or `&s.m[i]`, possibly

@@ -7,7 +7,7 @@
 //! ```
 //!
 //! A concrete execution records the position of each pointer that a bounded class receives, and looks it up after a load.
-//! It does without bounds for a class to which the library may store.
+//! It does without bounds for a class to which the library may store, or which the program may overwrite with an integer.
 //!
 //! A proof needs no such table. For each member array whose address may get into a class, two ghost variables say where
 //! one instance of the array lies: the size of its object, and its offset in that object. Each selection of the member may
