@@ -160,7 +160,7 @@ pub fn may_be_element_of_member(unit: UnitModel<'_>, element: ExprRef) -> bool {
         Expr::Unary(Unary::Deref, pointer) => pointer,
         _ => return false,
     };
-    derivation(unit, pointer).is_some()
+    is_named_array(unit, pointer) || derivation(unit, pointer).is_some()
 }
 
 /// Whether `pointer` is a member array or one of its rows, as `s.m` and `s.m[i]` are. The check of a subscript then
