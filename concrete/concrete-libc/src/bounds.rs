@@ -3,8 +3,9 @@
 
 use cfa_passes::Executable;
 use cfa_vm::Address;
-use rustc_hash::FxHashMap;
+use rustc_hash::{FxHashMap, FxHashSet};
 
+use crate::call::Call;
 use crate::library::{Definition, function};
 
 /// Where a pointer lies in its member array, in bytes. The size is 0 if only its object bounds the pointer.
@@ -19,20 +20,32 @@ struct Position {
 /// An entry does not depend on where the pointer is, so it also serves a copy of a structure. It outlives its object,
 /// but each later store of the same address to the class is recorded too.
 #[derive(Clone, Default)]
-pub(crate) struct StoredBounds(FxHashMap<(u64, Address), Position>);
+pub(crate) struct StoredBounds {
+    positions: FxHashMap<(u64, Address), Position>,
+    /// The starts of the objects of which the program has converted an address to an integer.
+    exposed: FxHashSet<Address>,
+}
 
 impl StoredBounds {
     fn record(&mut self, class: u64, pointer: Address, position: Position) {
-        let known = self.0.entry((class, pointer)).or_insert(position);
+        let known = self.positions.entry((class, pointer)).or_insert(position);
         // One address may be the end of a member and the start of the next. A load cannot tell which it has got.
         if *known != position {
             *known = Position::default();
         }
     }
+}
 
-    fn position(&self, class: u64, pointer: Address) -> Position {
-        self.0.get(&(class, pointer)).copied().unwrap_or_default()
-    }
+/// The start of the object into which `pointer` points.
+fn start_of_object(call: &Call<'_>, pointer: Address) -> Option<Address> {
+    call.machine.memory.extent(pointer).map(|(start, ..)| start)
+}
+
+/// The position that is recorded for a `pointer` of `class`.
+fn position(call: &Call<'_>, class: u64, pointer: Address) -> Position {
+    let StoredBounds { positions, exposed } = &call.libc.stored_bounds;
+    let is_exposed = || start_of_object(call, pointer).is_some_and(|it| exposed.contains(&it));
+    positions.get(&(class, pointer)).copied().filter(|_| !is_exposed()).unwrap_or_default()
 }
 
 pub(crate) const FUNCTIONS: &[Definition] = &[
@@ -51,17 +64,24 @@ pub(crate) const FUNCTIONS: &[Definition] = &[
     .repeatable(),
     function(Executable::STORED_OFFSET, |call| {
         let [class, pointer] = call.arguments();
-        Ok(call.libc.stored_bounds.position(class, pointer).offset)
+        Ok(position(call, class, pointer).offset)
     })
     .repeatable(),
     function(Executable::STORED_SIZE, |call| {
         let [class, pointer] = call.arguments();
-        Ok(call.libc.stored_bounds.position(class, pointer).size)
+        Ok(position(call, class, pointer).size)
     })
     .repeatable(),
     function(Executable::FORGET_BOUNDS, |call| {
         let [class, pointer] = call.arguments();
-        call.libc.stored_bounds.0.remove(&(class, pointer));
+        call.libc.stored_bounds.positions.remove(&(class, pointer));
+        Ok(0)
+    })
+    .repeatable(),
+    function(Executable::EXPOSE_OBJECT, |call| {
+        let [address] = call.arguments();
+        let start = start_of_object(call, address);
+        call.libc.stored_bounds.exposed.extend(start);
         Ok(0)
     })
     .repeatable(),

@@ -94,7 +94,7 @@ pub struct Flows {
     increments: FxHashSet<Expression>,
     /// The class from which each bounded parameter of an indirectly called function gets its value.
     indirect_parameters: FxHashMap<Variable, ClassId>,
-    /// The classes that may also get pointers from the library, or as integers or bytes.
+    /// The classes that may also get pointers from the library, also as bytes.
     with_unseen_stores: FxHashSet<ClassId>,
     /// For each argument through which the library loads pointers: their bounded classes, and what it does through them.
     loaded: FxHashMap<Expression, Vec<(ClassId, Access)>>,

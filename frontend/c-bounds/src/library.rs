@@ -240,7 +240,7 @@ impl<'c, 'a> LibraryCall<'c, 'a> {
         if !has_typed_argument {
             return;
         }
-        // A pointer may arrive as an integer or as bytes, as in `memcpy(&text, &address, size)`.
+        // A pointer may arrive as bytes, as in `memcpy(&text, buffer, size)`.
         if copies_other_data {
             found.with_unseen_stores.extend(&copied);
         }

@@ -110,6 +110,10 @@ impl Executable {
     /// The name of an internal library function, which takes a class and a pointer, and removes their record.
     pub const FORGET_BOUNDS: &str = "__cpa_forget_bounds";
 
+    /// The name of an internal library function, which takes an address that has become an integer. From then on, no
+    /// record applies to a pointer into the object at that address.
+    pub const EXPOSE_OBJECT: &str = "__cpa_expose_object";
+
     /// Whether `name` is that of one of these functions. Their calls are no operations of the program.
     pub fn keeps_bounds(name: &str) -> bool {
         [
@@ -118,6 +122,7 @@ impl Executable {
             Self::STORED_OFFSET,
             Self::STORED_SIZE,
             Self::FORGET_BOUNDS,
+            Self::EXPOSE_OBJECT,
         ]
         .contains(&name)
     }

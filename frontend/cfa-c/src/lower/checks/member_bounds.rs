@@ -314,6 +314,7 @@ impl<'a> Lower<'a> {
         }
         match *self.ast().expr(at) {
             Expr::Assign(None, left, _) => self.note_held_pointer(left, value),
+            Expr::Cast(_, operand) => self.note_exposure(at, operand, value),
             Expr::Call(_, ref args) => {
                 self.forget_arguments(args);
                 self.note_held_pointer(at, value);

@@ -7,7 +7,7 @@
 //! ```
 //!
 //! A concrete execution records the position of each pointer that a bounded class receives, and looks it up after a load.
-//! It does without bounds for a class to which the library may store, or which the program may overwrite with an integer.
+//! It does without bounds for a class to which the library may store, and for an object whose address has become an integer.
 //!
 //! A proof needs no such table. For each member array whose address may get into a class, two ghost variables say where
 //! one instance of the array lies: the size of its object, and its offset in that object. Each selection of the member may
@@ -89,6 +89,36 @@ impl Lower<'_> {
             if store.is_argument && self.execution.is_some() && self.is_evaluated() {
                 self.note_start(at, pointer);
             }
+        }
+    }
+
+    /// Notes that the cast `at` has converted its pointer `operand` to the integer `value`. The program may store that
+    /// integer over a pointer with the same address, and no record would tell.
+    pub(super) fn note_exposure(&mut self, at: ExprRef, operand: ExprRef, value: &Val) {
+        if let &Val::Int(address, Type::Int(ty)) = value
+            && self.execution.is_some()
+            && self.unevaluated_at.is_none()
+            && self.file < self.library
+            && ty.bits == self.machine.pointer_bits
+            && self.unit().type_of(operand).is_pointer_like()
+            && self.exprs.as_const(address).is_none()
+        {
+            let address = self.exprs.cast(address, self.machine.size_type());
+            self.call_table(Executable::EXPOSE_OBJECT, vec![address], self.expr_range(at));
+        }
+    }
+
+    /// Calls the internal function `name`, which changes the table of a concrete execution. In a static initialiser,
+    /// the call is made at the start of the program.
+    fn call_table(&mut self, name: &'static str, args: Vec<ExprId>, range: Range) {
+        let callee = self.import(name, self.span(range));
+        let has_constants = args.iter().all(|&it| self.exprs.is_constant(it));
+        let call = Op::Call { callee, args, result: None };
+        if self.is_evaluated() {
+            self.emit_unchecked(call, range);
+        } else if has_constants {
+            let span = self.span(range);
+            self.inits.push(Init { ops: vec![call], rank: Rank::Explicit, span });
         }
     }
 
@@ -189,16 +219,8 @@ impl Lower<'_> {
         range: Range,
     ) {
         if self.execution.is_some() {
-            let callee = self.import(Executable::STORE_BOUNDS, self.span(range));
             let args = vec![self.table_number(class), pointer, offset, size];
-            let has_constants = args.iter().all(|&it| self.exprs.is_constant(it));
-            let call = Op::Call { callee, args, result: None };
-            if self.is_evaluated() {
-                self.emit_unchecked(call, range);
-            } else if has_constants {
-                let span = self.span(range);
-                self.inits.push(Init { ops: vec![call], rank: Rank::Explicit, span });
-            }
+            self.call_table(Executable::STORE_BOUNDS, args, range);
             return;
         }
         let exprs = &mut self.exprs;
