@@ -7,7 +7,9 @@ typedef struct __va_list_tag __va_list_tag;
 static int plain(int count, ...) {
   __builtin_va_list list;
   __builtin_va_start((__va_list_tag *)&list, count);
-  int value = __builtin_va_arg(list, int);
+  __builtin_va_list copy;
+  __builtin_va_copy((__va_list_tag *)&copy, (__va_list_tag *)&list);
+  int value = __builtin_va_arg(copy, int);
   __builtin_va_end((__va_list_tag *)&list);
   return value;
 }

@@ -2,6 +2,7 @@
 //! `va_start`, `va_arg`, `va_copy` and `va_end`, on the representation of [`c_expand::variadic`].
 
 use c_expand::variadic;
+use c_sema::model::DeclarationKind;
 use cfa::{ExprId, ExprKind, Fault, HavocOrigin, IntTy, Op, VarId};
 
 use crate::ast::{Expr, ExprRef, Param, Range};
@@ -29,7 +30,8 @@ impl<'a> Lower<'a> {
         match (name, args) {
             ("__builtin_va_copy", [to, from]) => {
                 let to = self.list(*to)?;
-                let Val::Int(value, Type::VaList) = self.value(*from) else { return None };
+                let from = self.list_behind_cast(*from).unwrap_or(*from);
+                let Val::Int(value, Type::VaList) = self.value(from) else { return None };
                 self.store_at(&to, value, range);
                 Some(Val::Void)
             }
@@ -104,7 +106,10 @@ impl<'a> Lower<'a> {
         while let Type::Array(element, Some(1)) = ty {
             ty = element;
         }
-        (*ty == Type::VaList).then_some(list)
+        // Where a list is an array, a parameter of that type is a pointer.
+        let is_parameter =
+            self.unit().referent(list).is_some_and(|it| it.kind == DeclarationKind::Parameter);
+        (*ty == Type::VaList && !is_parameter).then_some(list)
     }
 
     /// The address from which a temporary was loaded, unless a call may change that expression.
