@@ -269,10 +269,10 @@ options! {
     /// If a program without run-time checks has unsupported accesses, try a proof with `analysis.ignoreMemory` before the analysis itself.
     "analysis.ignoreMemoryFirst" in Proof,
     ignores_memory_first: bool = "true";
-    /// The preset for the first proof of `analysis.ignoreMemoryFirst`, in place of the analysis itself. If it is set, each large
-    /// program that accesses memory gets such a proof attempt, of at most 2G steps.
-    "analysis.withoutMemory.config" in Proof,
-    without_memory_preset: Option<String> = "none";
+    /// Begin the attempts of `analysis.ignoreMemoryFirst` with one that uses BAM. A large program that accesses memory gets
+    /// this attempt even if all its accesses are supported, but then with at most 2G steps. Has no effect beside other domains.
+    "analysis.ignoreMemoryWithBam" in Domain("value"),
+    ignores_memory_with_bam: bool = "false";
     /// Leave the states that have exactly one successor out of the graph. Has no effect under BAM, beside other domains, or if states are merged.
     "cpa.composite.aggregateBasicBlocks" in ValueRefinement,
     aggregates: bool = "false";

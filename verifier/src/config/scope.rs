@@ -90,6 +90,11 @@ impl Config {
         self.aggregates && keeps_states_apart && !self.loop_abstraction
     }
 
+    /// Whether `analysis.ignoreMemoryWithBam` is set, and applies to the domains.
+    pub(crate) fn may_ignore_memory_with_bam(&self) -> bool {
+        self.ignores_memory_with_bam && self.uses_only("value")
+    }
+
     /// Whether `analysis.ignoreMemoryFirst` is set, and applies to the technique.
     pub(crate) fn may_ignore_memory_first(&self) -> bool {
         self.ignores_memory_first && Scope::Proof.is_used_by(self) && !self.loop_abstraction

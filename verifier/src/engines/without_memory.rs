@@ -6,12 +6,15 @@
 //! addresses. The abstraction includes all executions, so it gives proofs. Its counterexamples are not reported.
 //!
 //! With `analysis.ignoreMemoryFirst`, the abstraction is the first step of refinement: if it gives no proof, the analysis
-//! starts again on the program itself. `analysis.withoutMemory.config` may name another analysis for the first step.
+//! starts again on the program itself. With `analysis.ignoreMemoryWithBam`, an attempt with BAM precedes both.
+
+use std::collections::VecDeque;
 
 use cfa::{Construct, HavocOrigin, NodeId, Op, Program};
 use cpa_core::{Arg, Cx, Engine, Invariants, Outcome, Reason, Statistics, Stop, Verdict};
 use steps::{Steps, Stopwatch};
 
+use crate::config::Technique;
 use crate::features::{Feature, features};
 use crate::verifier::SLICED_EDGE_COST;
 use crate::{Config, Error, Task};
@@ -19,14 +22,21 @@ use crate::{Config, Error, Task};
 /// The work on the abstraction of a program that has no unsupported accesses, before the program itself is analysed.
 const STEPS_OF_ATTEMPT: Steps = Steps::giga(2);
 
-/// An analysis of the abstraction, which an analysis of the program may follow.
+/// An analysis that may follow another.
+struct Attempt {
+    task: Task,
+    /// Whether the program of `task` is the abstraction.
+    is_abstract: bool,
+}
+
+/// Analyses of the abstraction, which an analysis of the program may follow.
 pub(super) struct WithoutMemory {
     engine: Box<dyn Engine>,
     /// Whether `engine` analyses the abstraction.
     is_abstract: bool,
-    /// The task that follows if the abstraction gives no proof.
-    next: Option<Task>,
-    /// The work that is left for the abstraction, if that work is limited.
+    /// The attempts that follow if `engine` gives no proof.
+    later: VecDeque<Attempt>,
+    /// The work that is left for `engine`, if that work is limited.
     steps_left: Option<Steps>,
 }
 
@@ -36,7 +46,7 @@ pub(super) fn comes_first(task: &Task) -> bool {
         return false;
     }
     has_unsupported_accesses(task)
-        || task.config.without_memory_preset.is_some()
+        || task.config.may_ignore_memory_with_bam()
             && features(&task.program).is_superset(&[Feature::Large, Feature::Memory].into())
 }
 
@@ -53,25 +63,32 @@ impl WithoutMemory {
         let program = without_memory(&task.program).slice(&targets).program;
         let config =
             Config { ignores_memory: false, ignores_memory_first: false, ..task.config.clone() };
-        let next =
-            (!task.config.ignores_memory).then(|| Task { config: config.clone(), ..task.clone() });
-        let config = match &config.without_memory_preset {
-            Some(preset) if next.is_some() => {
-                task.nested("analysis.withoutMemory.config", preset)?.config
-            }
-            _ => config,
+        // A search for violations of the abstraction would be in vain.
+        let for_proofs =
+            Config { continues_after_infeasible: false, cex_search_steps: None, ..config.clone() };
+        let abstraction = |config| Attempt {
+            task: Task {
+                program: program.clone(),
+                targets: targets.clone(),
+                config,
+                ..task.clone()
+            },
+            is_abstract: true,
         };
-        let config = Config {
-            ignores_memory_first: false,
-            // A search for violations of the abstraction would be in vain.
-            continues_after_infeasible: false,
-            cex_search_steps: None,
-            ..config
-        };
-        let engine = super::build(&Task { program, targets, config, ..task.clone() })?;
-        let is_limited = next.is_some() && !has_unsupported_accesses(task);
-        let steps_left = is_limited.then_some(STEPS_OF_ATTEMPT);
-        Ok(Self { engine, is_abstract: true, next, steps_left })
+        let is_needed = task.config.ignores_memory || has_unsupported_accesses(task);
+        let mut later = VecDeque::new();
+        if task.config.may_ignore_memory_with_bam() {
+            later.push_back(abstraction(with_bam(for_proofs.clone())));
+        }
+        if is_needed {
+            later.push_back(abstraction(for_proofs));
+        }
+        if !task.config.ignores_memory {
+            later.push_back(Attempt { task: Task { config, ..task.clone() }, is_abstract: false });
+        }
+        let first = later.pop_front().expect("the abstraction is needed, or is tried with BAM");
+        let steps_left = (!is_needed).then_some(STEPS_OF_ATTEMPT);
+        Ok(Self { engine: super::build(&first.task)?, is_abstract: true, later, steps_left })
     }
 
     /// Runs the current engine within the work that is left for it.
@@ -82,6 +99,12 @@ impl WithoutMemory {
         self.steps_left = Some(left.saturating_sub(watch.elapsed()));
         outcome
     }
+}
+
+/// The analysis of `config` with BAM, which summarises recursive and frequent calls.
+fn with_bam(config: Config) -> Config {
+    // BAM cannot restart anywhere else.
+    Config { algorithm: Technique::Bam, value_restart: cpa_value::Restart::Pivot, ..config }
 }
 
 /// The targets before the accesses that are not supported. The abstraction includes whatever such an access does, so
@@ -119,7 +142,7 @@ impl Engine for WithoutMemory {
             Verdict::Unknown(Reason::Stopped(Stop::ShareUsed)) => {
                 self.steps_left == Some(Steps::ZERO)
             }
-            Verdict::Unknown(Reason::Stopped(Stop::GaveUp(_))) => self.next.is_some(),
+            Verdict::Unknown(Reason::Stopped(Stop::GaveUp(_))) => !self.later.is_empty(),
             Verdict::True | Verdict::Unknown(Reason::Stopped(_)) => false,
             // An unsupported construct may be reached only because of the abstraction, too.
             Verdict::False(_) | Verdict::Unknown(_) => true,
@@ -127,12 +150,14 @@ impl Engine for WithoutMemory {
         if !self.is_abstract || !has_failed {
             return outcome;
         }
-        match self.next.take().map(|task| super::build(&task)) {
-            Some(Ok(engine)) => {
-                (self.engine, self.is_abstract, self.steps_left) = (engine, false, None);
-                self.engine.run(cx)
+        match self.later.pop_front().map(|next| (super::build(&next.task), next.is_abstract)) {
+            Some((Ok(engine), is_abstract)) => {
+                (self.engine, self.is_abstract, self.steps_left) = (engine, is_abstract, None);
+                self.run(cx)
             }
-            Some(Err(error)) => Outcome::unknown(Reason::Stopped(Stop::GaveUp(error.to_string()))),
+            Some((Err(error), _)) => {
+                Outcome::unknown(Reason::Stopped(Stop::GaveUp(error.to_string())))
+            }
             None => Outcome::unknown(Reason::Imprecise(
                 "the property is not proved without the contents of memory".into(),
             )),

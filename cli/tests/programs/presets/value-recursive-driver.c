@@ -1,6 +1,6 @@
 // expect: TRUE
 // run: --64 --checks assertions --preset value
-// The store is not supported, and the recursion needs summaries. So the proof comes from `analysis.withoutMemory.config`.
+// The store is not supported, and the recursion needs summaries. So the proof comes from `analysis.ignoreMemoryWithBam`.
 #include <stdint.h>
 void reach_error(void);
 long __VERIFIER_nondet_long(void);
