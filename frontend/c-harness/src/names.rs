@@ -35,6 +35,8 @@ const TEXTS: &[&str] = &["filename", "fmt", "format", "mode", "name", "path"];
 const SOURCES: &[&str] =
     &["fetch", "fill", "get", "in", "input", "load", "read", "reader", "receive", "recv", "rx"];
 const SINKS: &[&str] = &["emit", "log", "out", "output", "print", "put", "tx", "write", "writer"];
+const CONSUMERS: &[&str] =
+    &["complete", "done", "handle", "handler", "notify", "on", "process", "set"];
 const SENTINELS: &[&str] = &["count", "last", "max", "num"];
 /// The words that are often appended without a separator, as in `buflen`.
 const SUFFIXES: [&str; 5] = ["length", "len", "size", "count", "end"];
@@ -90,6 +92,11 @@ impl Name {
     /// Whether the name suggests a callback that delivers data.
     pub(crate) fn is_source(&self) -> bool {
         self.has(SOURCES)
+    }
+
+    /// Whether the name suggests a [source](Self::is_source), and not a handler or a setter such as `on_receive`.
+    pub(crate) fn is_plain_source(&self) -> bool {
+        self.is_source() && !self.has(CONSUMERS)
     }
 
     /// Whether the name suggests a callback that only takes data.

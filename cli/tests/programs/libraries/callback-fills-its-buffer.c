@@ -1,5 +1,5 @@
 // expect: FALSE
-// output: 'receive' points to a function that may store any values to its outputs
+// output: 'receive' points to a function that changes only argument_2 bytes at argument_1
 // output: `seen[head[0]]`
 #include <stddef.h>
 static int seen[4];

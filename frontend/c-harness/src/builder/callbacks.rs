@@ -69,12 +69,23 @@ fn last_name(place: &Place) -> &str {
 enum Output<'t> {
     /// One number of this type.
     Number(&'t Type),
-    /// As many bytes as the parameter at the position `length` says.
+    /// Bytes.
     Buffer {
-        length: usize,
+        /// The number of the bytes, as an expression over the parameters of the stub.
+        length: String,
         /// Whether the bytes are evidently input, which has no rules. Text may have to be terminated.
         is_input: bool,
     },
+}
+
+impl Output<'_> {
+    /// What a stub writes through its parameter `at`, in words.
+    fn description(&self, at: usize) -> String {
+        match self {
+            Self::Number(_) => format!("*{}", parameter(at)),
+            Self::Buffer { length, .. } => format!("{length} bytes at {}", parameter(at)),
+        }
+    }
 }
 
 /// The output to which the parameter `at` of the callback `name` points, if any. Programs often omit `const` for
@@ -84,9 +95,20 @@ fn output_at<'t>(name: &Name, function: &'t Function, at: usize) -> Option<Outpu
     if !target.is_byte() {
         return target.is_number().then_some(Output::Number(target));
     }
+    let is_size = |at: usize| {
+        function.params.get(at).and_then(Type::standard_integer).is_some_and(|it| it.is_size)
+    };
     match length_of(function, at) {
+        // The two sizes are those of `fread`.
+        Some(size) if name.is_source() && !target.is_number() && is_size(size + 1) => {
+            let length = format!("{} * {}", parameter(size), parameter(size + 1));
+            Some(Output::Buffer { length, is_input: false })
+        }
         Some(length) if name.is_source() || target.is_number() && !name.is_sink() => {
-            Some(Output::Buffer { length, is_input: name.is_source() && !target.is_character() })
+            // A first `void *` may be a context, as in `read_register(void *device, size_t number)`.
+            let may_be_context = at == 0 && !target.is_number();
+            let is_input = name.is_plain_source() && !target.is_character() && !may_be_context;
+            Some(Output::Buffer { length: parameter(length), is_input })
         }
         None if name.is_source() && target.is_number() => Some(Output::Number(target)),
         _ => None,
@@ -112,11 +134,14 @@ impl<'a> Builder<'_, 'a> {
             Some(behaviour) => behaviour.to_owned(),
             None => {
                 let reads = self.context.is_some() && self.read_arguments(place, function);
-                let writes = self.context.is_some() && self.write_outputs(place, function)?;
-                let effect = match (reads, writes) {
-                    (_, true) => "may store any values to its outputs",
-                    (true, false) => "only reads its arguments",
-                    (false, false) => "changes nothing",
+                let mut outputs = Vec::new();
+                if self.context.is_some() {
+                    outputs = self.write_outputs(place, function)?;
+                }
+                let effect = match (reads, &outputs[..]) {
+                    (true, []) => "only reads its arguments".into(),
+                    (false, []) => "changes nothing".into(),
+                    _ => format!("changes only {}", outputs.join(" and ")),
                 };
                 format!("{effect}{}", self.return_any(place, function)?)
             }
@@ -169,10 +194,14 @@ impl<'a> Builder<'_, 'a> {
         has_read
     }
 
-    /// Emits stores of any values to the [outputs](output_at) of a stub. Returns whether there is any.
-    fn write_outputs(&mut self, place: &Place, function: &Function) -> Result<bool, Unsupported> {
+    /// Emits stores of any values to the [outputs](output_at) of a stub. Returns their descriptions.
+    fn write_outputs(
+        &mut self,
+        place: &Place,
+        function: &Function,
+    ) -> Result<Vec<String>, Unsupported> {
         let name = Name::new(last_name(place));
-        let mut has_written = false;
+        let mut written = Vec::new();
         for at in 0..function.params.len() {
             let Some(output) = output_at(&name, function, at) else { continue };
             let pointer = parameter(at);
@@ -186,8 +215,8 @@ impl<'a> Builder<'_, 'a> {
             };
             match output {
                 Output::Number(_) => self.code.open(&format!("if ({pointer})")),
-                Output::Buffer { length, .. } => {
-                    self.code.open(&format!("if ({pointer} && {} > 0)", parameter(length)));
+                Output::Buffer { ref length, .. } => {
+                    self.code.open(&format!("if ({pointer} && {length} > 0)"));
                 }
             }
             let is_input = matches!(output, Output::Buffer { is_input: true, .. });
@@ -199,8 +228,8 @@ impl<'a> Builder<'_, 'a> {
             }
             match output {
                 Output::Number(ty) => self.value(&target(&format!("*{pointer}"), ty))?,
-                Output::Buffer { length, .. } => {
-                    let index = self.code.open_loop(&format!("(size_t){}", parameter(length)));
+                Output::Buffer { ref length, .. } => {
+                    let index = self.code.open_loop(&format!("(size_t){length}"));
                     let byte = format!("((unsigned char *){pointer})[{index}]");
                     self.value(&target(&byte, &Type::byte()))?;
                     self.code.close_loop();
@@ -210,9 +239,9 @@ impl<'a> Builder<'_, 'a> {
                 self.code.close();
             }
             self.code.close();
-            has_written = true;
+            written.push(output.description(at));
         }
-        Ok(has_written)
+        Ok(written)
     }
 
     /// Emits the `return` of a stub, and returns the end of the sentence that describes the stub.
