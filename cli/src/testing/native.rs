@@ -132,7 +132,11 @@ impl SanitizerBuild {
             .print(&checked.sources, &checked.options)
             .map_err(|error| error.to_string())?;
         for (source, unit) in printed.iter().zip(&input.units) {
-            let text = source.text.split(MARKER).next().unwrap_or_default();
+            let text = match caller {
+                // The runtime has a driver in place of the generated harness.
+                Caller::Fuzzer => source.text.split(MARKER).next().unwrap_or_default(),
+                Caller::Startup | Caller::Harness => &source.text,
+            };
             let mut flags = unit.compiler.flags();
             flags.extend(unit.compiler.wrapv.then(|| "-fwrapv".into()));
             // The project's own driver of a fuzz target gives way to the driver of the runtime.
