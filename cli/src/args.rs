@@ -295,7 +295,7 @@ pub(crate) struct Args {
     #[arg(long, short, conflicts_with = "quiet", help_heading = "Output")]
     pub(crate) verbose: bool,
     /// Print all open checks and assumptions, and the counts of all files and functions.
-    #[arg(long, conflicts_with_all = ["json", "sarif", "quiet"], help_heading = "Output")]
+    #[arg(long, conflicts_with_all = ["json", "quiet"], help_heading = "Output")]
     pub(crate) list_open: bool,
     /// Print all options with documentation and defaults.
     #[arg(long, help_heading = "Information")]

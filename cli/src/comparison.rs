@@ -135,7 +135,9 @@ impl Session {
                 new.search_steps = u64::MAX;
             }
         }
-        summary.compare_with(old, &new, self.strictness()).revision.clone_from(&self.args.since);
+        let change = summary.compare_with(old, &new, self.strictness());
+        change.revision.clone_from(&self.args.since);
+        change.lists_all = self.args.list_open;
     }
 
     /// Makes the final `summary` one about the change, if the run is compared with an old version.
@@ -206,12 +208,12 @@ impl Session {
             && ledger.campaign.report.as_ref().is_none_or(|report| report.untried > 0)
     }
 
-    /// Gives the old version the inputs of a violation that the campaign has not tried there.
+    /// Gives the old version the inputs of a violated or questioned check that the campaign has not tried there.
     fn replay_on_old_version(&self, old: &OldVersion, ledger: &Ledger, result: &mut CheckResult) {
-        let Some(finding) = result.finding.as_mut().filter(|it| it.severity == Severity::Violated)
-        else {
+        let Some(finding) = &mut result.finding else { return };
+        if finding.severity != Severity::Violated && !finding.is_questioned {
             return;
-        };
+        }
         if finding
             .row
             .is_some_and(|row| old.borrowed_files.contains(&ledger.listing.lines[row].file))
@@ -233,7 +235,8 @@ impl Session {
             .expect("the result is of a check");
         let has_only_choices = !ledger.campaign.takes_input;
         let choices = || ledger.choices_of_finding(check).filter(|_| has_only_choices);
-        if let Some(run) = ledger.counterexample(check.id).cloned().or_else(choices)
+        let questioned = ledger.questioned_failures.get(&check.id).and_then(|it| it.run.as_ref());
+        if let Some(run) = ledger.counterexample(check.id).or(questioned).cloned().or_else(choices)
             && !ledger.loaded.checked().module.has_threads()
             && let Some(loaded) = old.loaded()
         {

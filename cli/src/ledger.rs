@@ -93,6 +93,8 @@ pub(crate) struct Ledger {
     pub(crate) judge: Arc<questions::Judge>,
     /// The checks that fail only if a guess of the driver is right.
     pub(crate) questions: BTreeMap<CheckId, c_harness::library::Question>,
+    /// The failure behind each of the `questions`.
+    pub(crate) questioned_failures: BTreeMap<CheckId, questions::Failure>,
     pub(crate) reviews: Comments,
     pub(crate) outlook: Outlook,
     pub(crate) facts: Facts,
@@ -147,6 +149,7 @@ impl Ledger {
             driver: None,
             judge: Arc::default(),
             questions: BTreeMap::new(),
+            questioned_failures: BTreeMap::new(),
             reviews: Comments::default(),
             outlook: Outlook::default(),
             facts: Facts::default(),
@@ -549,6 +552,9 @@ impl Ledger {
             finding.has_alarm = alarm.is_some_and(|alarm| alarm.cause != AlarmCause::NotAnalysed);
             finding.open_calls = Some(self.open_calls(check.id).len()).filter(|&calls| calls > 0);
             finding.old_behaviour = self.finding(check.id).and_then(|it| it.old_behaviour);
+            if let Some(failure) = self.questioned_failures.get(&check.id) {
+                (finding.is_questioned, finding.old_behaviour) = (true, failure.old_behaviour);
+            }
         }
         self.assumptions.iter().map(|assumption| assumption.identified(&identities)).collect()
     }

@@ -220,7 +220,9 @@ impl Finder<'_> {
             return Ok(result);
         }
         if !self.session.args.quiet {
-            eprintln!("Verifying {} first; the cache keeps its result.", self.name);
+            let is_kept = !self.session.args.no_cache;
+            let remark = if is_kept { "; the cache keeps its result" } else { "" };
+            eprintln!("Verifying {} first{remark}.", self.name);
         }
         let verify = || {
             let errors = tempfile::NamedTempFile::new()?;

@@ -18,6 +18,15 @@ use crate::ledger::Ledger;
 /// The reason for UNKNOWN if there is a question.
 pub(crate) const REASON: &str = "a question about the use of the library has no answer";
 
+/// What a comparison with an old version needs of a violation that has become a question.
+#[derive(Clone)]
+pub(crate) struct Failure {
+    /// The execution, if an engine has found it.
+    pub(crate) run: Option<cpa_core::Counterexample>,
+    /// What the old version does on the test case, if the campaign has found it.
+    pub(crate) old_behaviour: Option<test_case::OldBehaviour>,
+}
+
 /// Judges each violation once, for all copies of a ledger.
 #[derive(Default)]
 pub(crate) struct Judge {
@@ -58,6 +67,11 @@ pub(crate) fn raise(ledger: &mut Ledger) {
         });
         if let Some(question) = question {
             ledger.questions.insert(check.id, question.clone());
+            let failure = Failure {
+                run: ledger.counterexample(check.id).cloned(),
+                old_behaviour: ledger.finding(check.id).and_then(|it| it.old_behaviour),
+            };
+            ledger.questioned_failures.insert(check.id, failure);
             ledger.campaign.findings.remove(&check.id);
             ledger.possible.remove(&check.id);
             let open = Outcome::unknown(Reason::NotPrecise(REASON.into()));

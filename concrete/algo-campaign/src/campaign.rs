@@ -5,6 +5,7 @@
 //! again with all guards, so no finding rests on a proof.
 
 mod choices;
+mod chosen_values;
 mod exchange;
 mod regressions;
 mod schedules;
@@ -907,8 +908,10 @@ impl Campaign {
             && self.guidance.relevance(machine.counts()).reaches_change()
         {
             let work = self.focused.work_from_start();
-            let behaviour = regressions
-                .replay(&self.limits, FailedRun { case, failure, failed_call: None, work });
+            let behaviour = regressions.replay(
+                &self.limits,
+                FailedRun { case, failure, failed_call: None, work, choices: None },
+            );
             regressions.charge(watch);
             return behaviour == OldBehaviour::Passes;
         }
@@ -1036,7 +1039,8 @@ impl Campaign {
             if !is_new && !self.regressions.as_ref().is_some_and(|it| it.is_inherited(failure)) {
                 continue;
             }
-            let failed = FailedRun { case: &case, failure, failed_call, work };
+            let failed =
+                FailedRun { case: &case, failure, failed_call, work, choices: Some(&choices) };
             let old_behaviour = self.regressions.as_mut().map(|it| it.replay(&self.limits, failed));
             if is_new || old_behaviour == Some(OldBehaviour::Passes) {
                 let finding = Finding {
@@ -1122,8 +1126,9 @@ impl Campaign {
             if let Some(regressions) = &mut self.regressions {
                 let (failure, failed_call) =
                     (&failures[position], process.observations().failed_call);
+                let choices = Some(&transcript(process));
                 let behaviour = regressions
-                    .replay(&self.limits, FailedRun { case, failure, failed_call, work });
+                    .replay(&self.limits, FailedRun { case, failure, failed_call, work, choices });
                 let is_old_fault = behaviour == OldBehaviour::FailsAlike && case.size() < size;
                 if finding.old_behaviour == Some(OldBehaviour::Passes)
                     && behaviour != OldBehaviour::Passes

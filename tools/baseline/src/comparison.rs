@@ -15,6 +15,10 @@ use crate::{Baseline, Effort, Finding, Line, Severity, Site};
 
 const DATA_RACE: &str = "data-race";
 const INHERITED_ALARM: &str = "it was proved only behind an open check with the same cause";
+const QUESTIONED_REGRESSION: &str =
+    "it fails on calls that pass in the old version, unless the library forbids them";
+const UNTRIED_VIOLATION: &str =
+    "it is now violated, by an input that cannot be tried on the old version";
 
 /// What fails a comparison.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -188,6 +192,7 @@ impl Baseline {
         let mut successors =
             HashMap::from_iter(successors.filter_map(|(&old, new)| Some((old?, new))));
         for (finding, &counterpart) in new.findings.iter().zip(&counterparts) {
+            let is_strict = is_strict || finding.is_questioned_regression();
             let counterpart = counterpart.map(|index| &self.findings[index]);
             let mut standing = standing(new, finding, counterpart, &correspondence);
             if let Standing::LostProof { old_row } = standing
@@ -207,7 +212,8 @@ impl Baseline {
                 && !(is_strict
                     || is_at_hand
                     || old.review.is_some()
-                    || old.severity == Severity::Assumed)
+                    || old.severity == Severity::Assumed
+                    || old.severity < Severity::Violated && finding.severity == Severity::Violated)
             {
                 standing = Standing::Accepted;
             }
@@ -348,6 +354,7 @@ fn standing(
         |old: &Finding| old.regression(finding).map_or(Standing::Accepted, Standing::Worse);
     match (finding.severity, counterpart) {
         (Severity::Proved | Severity::Dead, _) => Standing::Accepted,
+        _ if finding.is_questioned_regression() => Standing::Worse(QUESTIONED_REGRESSION.into()),
         (Severity::Violated, _) => match (finding.old_behaviour, counterpart) {
             // An old race is no new one because a new input, such as a new option, leads to it.
             (_, Some(old)) if old.severity == Severity::Violated && old.rule == DATA_RACE => {
@@ -362,7 +369,7 @@ fn standing(
             (Some(OldBehaviour::FailsElsewhere), _) if precedent == Precedent::New => Standing::New,
             (Some(OldBehaviour::FailsElsewhere), _) => Standing::Accepted,
             (Some(OldBehaviour::Unknown), Some(old)) if old.severity > Severity::Dead => {
-                against(old)
+                Standing::Worse(UNTRIED_VIOLATION.into())
             }
             (Some(OldBehaviour::Unknown) | None, _) => Standing::Broken,
         },

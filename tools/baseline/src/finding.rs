@@ -102,9 +102,12 @@ pub struct Finding {
     /// The text of the review comment that accepts the finding.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub review: Option<String>,
-    /// For a violation, what the old version does on its input; `None` if that version is not at hand.
+    /// For a violation or a questioned check, what the old version does on its input; `None` if that version is not at hand.
     #[serde(skip)]
     pub old_behaviour: Option<OldBehaviour>,
+    /// Whether the check fails on some calls, and stays open only since the library may forbid those calls.
+    #[serde(skip)]
+    pub is_questioned: bool,
 }
 
 impl Finding {
@@ -124,7 +127,13 @@ impl Finding {
             masked: None,
             review: None,
             old_behaviour: None,
+            is_questioned: false,
         }
+    }
+
+    /// Whether the check is questioned, and its failing calls pass in the old version.
+    pub(crate) fn is_questioned_regression(&self) -> bool {
+        self.is_questioned && self.old_behaviour == Some(OldBehaviour::Passes)
     }
 
     pub(crate) fn site(&self) -> Option<Site<'_>> {

@@ -65,6 +65,8 @@ pub struct ChangedLines {
 pub struct Change {
     /// The git revision of the old version; `None` for the file of a baseline.
     pub revision: Option<String>,
+    /// Whether the text of the answer in JSON and SARIF has all differences, and the old violations.
+    pub lists_all: bool,
     /// The answer.
     pub judgement: Judgement,
     /// The checks that are new or worse.

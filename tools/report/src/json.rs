@@ -13,6 +13,7 @@ use crate::functions::PublicFunction;
 use crate::needs::Condition;
 use crate::review::{CauseGroup, Origin, Review};
 use crate::summary::Summary;
+use crate::text::Style;
 use crate::verdict::VerdictLine;
 use crate::violation::Violation;
 
@@ -195,7 +196,7 @@ impl Summary {
             "reason": change.reason,
             "lines": change.lines,
             "differences": Value::from_iter(self.checks.iter().filter_map(entry)),
-            "text": self.answer(change, Default::default()),
+            "text": self.answer(change, Style { list_open: change.lists_all, ..Style::default() }),
         }))
     }
 }

@@ -18,7 +18,9 @@ use steps::{Steps, Stopwatch};
 use test_case::OldBehaviour;
 use test_case::TestCase;
 
-use super::{MUTANT_FACTOR, MUTANT_WORK, Symptom, new_process, run, symptom};
+use super::chosen_values::ChosenValues;
+use super::{MUTANT_FACTOR, MUTANT_WORK, Symptom, new_process, symptom};
+use crate::replay::Transcript;
 
 /// Further inputs for the failures of both versions get one in this many steps of the campaign.
 const INHERITED_SHARE: u32 = 8;
@@ -51,6 +53,8 @@ pub(super) struct FailedRun<'r> {
     pub(super) failed_call: Option<Span>,
     /// The instructions of the run.
     pub(super) work: u64,
+    /// The nondeterministic values of the run, if they were recorded.
+    pub(super) choices: Option<&'r Transcript>,
 }
 
 /// Runs failing test cases on the old version.
@@ -95,16 +99,14 @@ impl Regressions {
 
     /// Runs the old version on the test case of a failed run.
     pub(super) fn replay(&mut self, cx: &Cx, failed: FailedRun<'_>) -> OldBehaviour {
-        let FailedRun { case, failure, failed_call, work } = failed;
-        // Streams are named after the edges of one version.
-        if !case.streams.is_empty() {
-            return OldBehaviour::Unknown;
-        }
+        let FailedRun { case, failure, failed_call, work, choices } = failed;
+        let Some(values) = ChosenValues::of(case, choices) else { return OldBehaviour::Unknown };
         let old_version = &*self.old_version;
         let Some(process) = self.process.get_or_insert_with(|| start(cx, old_version)) else {
             return OldBehaviour::Unknown;
         };
-        let ending = run(process, case, MUTANT_FACTOR * (work + MUTANT_WORK));
+        let max_work = MUTANT_FACTOR * (work + MUTANT_WORK);
+        let (ending, has_same_values) = values.run(process, case, max_work);
         let is_alike = |old: &Failure| {
             old.kind == failure.kind
                 && old_version.is_same_line(old.span, failure.span) != Some(false)
@@ -117,7 +119,9 @@ impl Regressions {
         let machine = process.machine();
         match ending {
             _ if machine.failures().iter().any(is_alike) => OldBehaviour::FailsAlike,
-            _ if !is_same_call || machine.has_started_threads() => OldBehaviour::Unknown,
+            _ if !is_same_call || !has_same_values || machine.has_started_threads() => {
+                OldBehaviour::Unknown
+            }
             Ending::Failed => OldBehaviour::FailsElsewhere,
             Ending::Exit(_) | Ending::Signal(_) | Ending::Waiting => OldBehaviour::Passes,
             Ending::Unsupported(..) | Ending::Exhausted(..) => OldBehaviour::Unknown,

@@ -8,6 +8,7 @@ use super::review::count;
 use super::{Style, some_of};
 use crate::change::{Change, ChangedLines, Difference};
 use crate::checks::CheckResult;
+use crate::questions::OpenQuestion;
 use crate::reviewed::KEYWORD;
 use crate::summary::Summary;
 
@@ -86,6 +87,7 @@ impl Summary {
             lines.extend(list("Further lost proof", groups.lost_proofs.get(explained..), most));
             lines.extend(list("New open check", Some(&groups.failing), most));
             lines.extend(list("Note: new open check", Some(&groups.notes), most));
+            lines.extend(self.questions_about(&groups).take(most).flat_map(OpenQuestion::lines));
             lines.extend(unrepeated(change, &groups, style));
         }
         for (place, judgement) in &change.assumptions {
@@ -102,6 +104,14 @@ impl Summary {
         lines.extend(next_step(change).map(|step| format!("Next: {step}")));
         lines.push(last);
         lines
+    }
+
+    /// The questions on which a new or worse open check depends.
+    fn questions_about(&self, groups: &Groups<'_>) -> impl Iterator<Item = &OpenQuestion> {
+        let locations =
+            groups.failing.iter().chain(&groups.notes).map(|(check, _)| &check.source.location);
+        let places = Vec::from_iter(locations.map(|it| format!("{}:{}", it.file, it.line)));
+        self.questions.iter().filter(move |it| it.places.iter().any(|place| places.contains(place)))
     }
 
     /// The number of the violations that the change has fixed, and on request those that remain.
