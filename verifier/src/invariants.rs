@@ -67,7 +67,9 @@ impl Run<'_> {
             bounding_assertions: false,
             ..Config::single_analysis("kinduction")?
         };
-        for config in [induction, Config::single_analysis("predicate")?] {
+        let predicates =
+            Config { ignores_memory_with_bam: false, ..Config::single_analysis("predicate")? };
+        for config in [induction, predicates] {
             let mut engine =
                 crate::engines::build(&Task::new(program.clone(), targets.clone(), config))?;
             if *engine.run(&mut cx.share(INVARIANT_STEPS / 2)).verdict() == Verdict::True {

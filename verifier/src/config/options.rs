@@ -269,9 +269,10 @@ options! {
     /// If a program without run-time checks has unsupported accesses, try a proof with `analysis.ignoreMemory` before the analysis itself.
     "analysis.ignoreMemoryFirst" in Proof,
     ignores_memory_first: bool = "true";
-    /// Begin the attempts of `analysis.ignoreMemoryFirst` with one that uses BAM. A large program that accesses memory gets
-    /// this attempt even if all its accesses are supported, but then with at most 2G steps. Has no effect beside other domains.
-    "analysis.ignoreMemoryWithBam" in Domain("value"),
+    /// Begin the attempts of `analysis.ignoreMemoryFirst` with one that uses BAM. A large or recursive program that accesses memory gets
+    /// this attempt even if all its accesses are supported, but then with at most 2G steps. Has an effect only for values alone or
+    /// predicates alone, and only if the other options allow BAM.
+    "analysis.ignoreMemoryWithBam" in Refinement,
     ignores_memory_with_bam: bool = "false";
     /// Leave the states that have exactly one successor out of the graph. Has no effect under BAM, beside other domains, or if states are merged.
     "cpa.composite.aggregateBasicBlocks" in ValueRefinement,

@@ -46,8 +46,14 @@ pub(super) fn comes_first(task: &Task) -> bool {
         return false;
     }
     has_unsupported_accesses(task)
-        || task.config.may_ignore_memory_with_bam()
-            && features(&task.program).is_superset(&[Feature::Large, Feature::Memory].into())
+        || task.config.may_ignore_memory_with_bam() && may_gain_from_bam(&task.program)
+}
+
+/// Whether `program` accesses memory, and is large or recursive, as most drivers are.
+fn may_gain_from_bam(program: &Program) -> bool {
+    let features = features(program);
+    features.contains(&Feature::Memory)
+        && (features.contains(&Feature::Large) || features.contains(&Feature::Calls))
 }
 
 /// Whether an analysis of the program itself would have to show that unsupported accesses are unreachable, which
@@ -77,18 +83,22 @@ impl WithoutMemory {
         };
         let is_needed = task.config.ignores_memory || has_unsupported_accesses(task);
         let mut later = VecDeque::new();
-        if task.config.may_ignore_memory_with_bam() {
-            later.push_back(abstraction(with_bam(for_proofs.clone())));
-        }
         if is_needed {
-            later.push_back(abstraction(for_proofs));
+            later.push_back(abstraction(for_proofs.clone()));
         }
         if !task.config.ignores_memory {
             later.push_back(Attempt { task: Task { config, ..task.clone() }, is_abstract: false });
         }
-        let first = later.pop_front().expect("the abstraction is needed, or is tried with BAM");
-        let steps_left = (!is_needed).then_some(STEPS_OF_ATTEMPT);
-        Ok(Self { engine: super::build(&first.task)?, is_abstract: true, later, steps_left })
+        // The other options may exclude BAM.
+        if task.config.may_ignore_memory_with_bam()
+            && let Ok(engine) = super::build(&abstraction(with_bam(for_proofs)).task)
+        {
+            let steps_left = (!is_needed).then_some(STEPS_OF_ATTEMPT);
+            return Ok(Self { engine, is_abstract: true, later, steps_left });
+        }
+        let Attempt { task, is_abstract } =
+            later.pop_front().expect("there is an attempt with or without memory");
+        Ok(Self { engine: super::build(&task)?, is_abstract, later, steps_left: None })
     }
 
     /// Runs the current engine within the work that is left for it.

@@ -1,5 +1,5 @@
 // expect: TRUE
-// run: --64 --checks assertions --preset predicate
+// run: --64 --checks assertions --preset predicate --option analysis.ignoreMemoryWithBam=false
 // The store is not supported and is reachable, so only the analysis without memory gives a proof.
 #include <stdint.h>
 void reach_error(void);

@@ -1,5 +1,6 @@
 // expect: TRUE
 // run: --64 --checks assertions --preset value
+// run: --64 --checks assertions --preset predicate
 // The store is not supported, and the recursion needs summaries. So the proof comes from `analysis.ignoreMemoryWithBam`.
 #include <stdint.h>
 void reach_error(void);

@@ -1,5 +1,6 @@
 // expect: FALSE
 // run: --64 --checks assertions --preset value
+// run: --64 --checks assertions --preset predicate
 // The attempt without memory gives no proof, and the analysis of the program itself finds the second `lock`.
 #include <stdint.h>
 void reach_error(void);
