@@ -208,7 +208,10 @@ impl Session {
             && ledger.campaign.report.as_ref().is_none_or(|report| report.untried > 0)
     }
 
-    /// Gives the old version the inputs of a violated or questioned check that the campaign has not tried there.
+    /// Gives the old version the inputs of a violated or questioned check, unless the campaign knows what happens there.
+    ///
+    /// The campaign replays its choices in their order, which fails if a change has added or removed one. Here they
+    /// are matched by the operations that read them, like the inputs of any other counterexample.
     fn replay_on_old_version(&self, old: &OldVersion, ledger: &Ledger, result: &mut CheckResult) {
         let Some(finding) = &mut result.finding else { return };
         if finding.severity != Severity::Violated && !finding.is_questioned {

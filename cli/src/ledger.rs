@@ -91,10 +91,8 @@ pub(crate) struct Ledger {
     /// The generated driver, if the program is a library.
     pub(crate) driver: Option<Arc<c_harness::library::Driver>>,
     pub(crate) judge: Arc<questions::Judge>,
-    /// The checks that fail only if a guess of the driver is right.
-    pub(crate) questions: BTreeMap<CheckId, c_harness::library::Question>,
-    /// The failure behind each of the `questions`.
-    pub(crate) questioned_failures: BTreeMap<CheckId, questions::Failure>,
+    /// The checks that failed in a way that a guess of the driver may explain, and that are open again.
+    pub(crate) questioned_failures: BTreeMap<CheckId, questions::QuestionedFailure>,
     pub(crate) reviews: Comments,
     pub(crate) outlook: Outlook,
     pub(crate) facts: Facts,
@@ -148,7 +146,6 @@ impl Ledger {
             caller: Caller::Startup,
             driver: None,
             judge: Arc::default(),
-            questions: BTreeMap::new(),
             questioned_failures: BTreeMap::new(),
             reviews: Comments::default(),
             outlook: Outlook::default(),
@@ -427,10 +424,12 @@ impl Ledger {
                 Verdict::False(_) if self.is_confirmed_natively(check.id) => {
                     Status::Violated(self.describe_possible(sources, check))
                 }
-                Verdict::Unknown(why) if let Some(question) = self.questions.get(&check.id) => {
+                Verdict::Unknown(why)
+                    if let Some(failure) = self.questioned_failures.get(&check.id) =>
+                {
                     Status::Unknown(Doubt {
                         cause: causes::of_question(),
-                        reason: question.text.clone(),
+                        reason: failure.question.text.clone(),
                         is_own: true,
                         ..self.doubt(sources, check, why)
                     })

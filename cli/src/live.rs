@@ -37,7 +37,8 @@ pub(crate) fn print_violations(
         let sources = SourceMap::new(ledger.loaded.checked());
         let mut ledger = ledger.clone();
         crate::library::questions::raise(&mut ledger);
-        let violated = checks.iter().filter(|check| !ledger.questions.contains_key(&check.id));
+        let violated =
+            checks.iter().filter(|check| !ledger.questioned_failures.contains_key(&check.id));
         let results = violated.map(|check| ledger.result(&sources, check, true));
         Vec::from_iter(results.flat_map(|result| extended.add(&result, style(args))))
     };

@@ -585,7 +585,7 @@ impl Session {
             library::questions::raise(&mut questioned);
             reopened = search_for(&questioned, search);
             results.ledger = &questioned;
-            if !questioned.questions.is_empty() {
+            if !questioned.questioned_failures.is_empty() {
                 results.search = &reopened;
             }
         }

@@ -18,9 +18,10 @@ use crate::ledger::Ledger;
 /// The reason for UNKNOWN if there is a question.
 pub(crate) const REASON: &str = "a question about the use of the library has no answer";
 
-/// What a comparison with an old version needs of a violation that has become a question.
+/// A violation that has become a question.
 #[derive(Clone)]
-pub(crate) struct Failure {
+pub(crate) struct QuestionedFailure {
+    pub(crate) question: Question,
     /// The execution, if an engine has found it.
     pub(crate) run: Option<cpa_core::Counterexample>,
     /// What the old version does on the test case, if the campaign has found it.
@@ -66,8 +67,8 @@ pub(crate) fn raise(ledger: &mut Ledger) {
             )
         });
         if let Some(question) = question {
-            ledger.questions.insert(check.id, question.clone());
-            let failure = Failure {
+            let failure = QuestionedFailure {
+                question: question.clone(),
                 run: ledger.counterexample(check.id).cloned(),
                 old_behaviour: ledger.finding(check.id).and_then(|it| it.old_behaviour),
             };
@@ -82,10 +83,12 @@ pub(crate) fn raise(ledger: &mut Ledger) {
 
 /// One question for each topic, with the checks that depend on it. Answers belong in `file`.
 pub(crate) fn list(ledger: &Ledger, file: &Path) -> Vec<OpenQuestion> {
-    let all = ledger.questions.values().chain(ledger.driver.iter().flat_map(|it| &it.questions));
+    let of_failures = ledger.questioned_failures.values().map(|failure| &failure.question);
+    let all = of_failures.chain(ledger.driver.iter().flat_map(|it| &it.questions));
     let open = |Question { topic, text, yes, no }: &Question| {
-        let depends =
-            |check: &&Check| ledger.questions.get(&check.id).is_some_and(|it| it.topic == *topic);
+        let depends = |check: &&Check| {
+            ledger.questioned_failures.get(&check.id).is_some_and(|it| it.question.topic == *topic)
+        };
         let places = ledger
             .checks
             .iter()
