@@ -54,7 +54,7 @@ pub(crate) struct Assignments<'a> {
     /// The parameters of the functions that are called through pointers, each with the holder of its arguments.
     pub(crate) indirect_parameters: Vec<(Variable, Holder<'a>)>,
     /// The holders to which the library may store pointers, also as bytes.
-    pub(crate) with_unseen_stores: Vec<Holder<'a>>,
+    pub(crate) written_by_library: Vec<Holder<'a>>,
     /// The automatic variables that may change without an assignment that names them, or that leave their members.
     irregular: FxHashSet<Variable>,
 }

@@ -132,7 +132,7 @@ impl<'c, 'a> LibraryCall<'c, 'a> {
             && let Some(result) = self.program.holder(self.file, self.at)
         {
             self.add_values(found, values, result, &ty);
-            found.with_unseen_stores.push(result);
+            found.written_by_library.push(result);
         }
     }
 
@@ -230,7 +230,7 @@ impl<'c, 'a> LibraryCall<'c, 'a> {
                 continue;
             };
             if *declared != untyped {
-                found.with_unseen_stores.push(target);
+                found.written_by_library.push(target);
             } else {
                 has_typed_argument |= unit.type_of(*argument) != untyped;
                 copied.push(target);
@@ -242,7 +242,7 @@ impl<'c, 'a> LibraryCall<'c, 'a> {
         }
         // A pointer may arrive as bytes, as in `memcpy(&text, buffer, size)`.
         if copies_other_data {
-            found.with_unseen_stores.extend(&copied);
+            found.written_by_library.extend(&copied);
         }
         if let Some(comparator) = self.arguments.iter().find_map(|(_, ty)| called_type(ty)) {
             let signature = self.program.signature(comparator, 2);
@@ -265,7 +265,7 @@ impl<'c, 'a> LibraryCall<'c, 'a> {
         // Members of the same name are one holder anyway.
         if structures.windows(2).any(|pair| pair[0] != pair[1]) {
             let names = structures.into_iter().flatten();
-            found.with_unseen_stores.extend(names.map(|name| Holder::of(Site::Member(name))));
+            found.written_by_library.extend(names.map(|name| Holder::of(Site::Member(name))));
         }
     }
 

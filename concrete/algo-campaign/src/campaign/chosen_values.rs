@@ -19,12 +19,12 @@ use crate::replay::Transcript;
 
 /// What an edge that chooses values has in common with its counterpart in another version.
 #[derive(PartialEq, Eq)]
-struct Chooser {
+struct ChoicePoint {
     function: Arc<str>,
     ty: Option<IntTy>,
 }
 
-impl Chooser {
+impl ChoicePoint {
     fn at(module: &Module, edge: usize) -> Self {
         let function = module.funcs[module.func_of(edge).index()].name.clone();
         let variable = module.graph.edges[edge].op.written();
@@ -33,7 +33,7 @@ impl Chooser {
 }
 
 /// The values of a run, in their order.
-pub(super) struct ChosenValues(VecDeque<(Chooser, u64)>);
+pub(super) struct ChosenValues(VecDeque<(ChoicePoint, u64)>);
 
 impl ChosenValues {
     /// The values of the run of `case`, whose `transcript` lists them. `None` if the test case has values that are not
@@ -48,8 +48,9 @@ impl ChosenValues {
             listed.contains(&(stream.id.edge as usize)) || stream.bytes.iter().all(|&it| it == 0)
         };
         let module = &executable.module;
-        let chosen =
-            values.iter().map(|&(edge, value)| (Chooser::at(module, edge.index()), value as u64));
+        let chosen = values
+            .iter()
+            .map(|&(edge, value)| (ChoicePoint::at(module, edge.index()), value as u64));
         case.streams.iter().all(is_covered).then(|| Self(chosen.collect()))
     }
 
@@ -65,29 +66,30 @@ impl ChosenValues {
             return (super::run(process, case, max_work), true);
         }
         let executable = Arc::clone(process.machine().code().executable());
-        let supply = Rc::new(RefCell::new(Supply { values: self, executable, fits: true }));
-        process.set_generator(Some(Rc::clone(&supply) as _));
+        let generator =
+            Rc::new(RefCell::new(ReplayingGenerator { values: self, executable, fits: true }));
+        process.set_generator(Some(Rc::clone(&generator) as _));
         let without_streams =
             Rc::new(TestCase { streams: Arc::default(), ..TestCase::clone(case) });
         let ending = super::run(process, &without_streams, max_work);
         process.set_generator(None);
-        let supply = supply.borrow();
-        (ending, supply.fits && supply.values.0.is_empty())
+        let generator = generator.borrow();
+        (ending, generator.fits && generator.values.0.is_empty())
     }
 }
 
 /// Hands out the values to a run of `executable`.
-struct Supply {
+struct ReplayingGenerator {
     values: ChosenValues,
     executable: Arc<Executable>,
     /// Whether all values so far have gone to the counterparts of their operations.
     fits: bool,
 }
 
-impl Generator for Supply {
+impl Generator for ReplayingGenerator {
     fn value(&mut self, stream: &Stream, _: IntTy, _: Option<u64>) -> u64 {
-        let Some((chooser, value)) = self.values.0.pop_front() else { return 0 };
-        self.fits &= chooser == Chooser::at(&self.executable.module, stream.id.edge as usize);
+        let Some((point, value)) = self.values.0.pop_front() else { return 0 };
+        self.fits &= point == ChoicePoint::at(&self.executable.module, stream.id.edge as usize);
         value
     }
 

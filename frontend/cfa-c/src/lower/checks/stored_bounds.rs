@@ -139,9 +139,8 @@ impl Lower<'_> {
     }
 
     fn forget_position(&mut self, class: ClassId, pointer: ExprId, range: Range) {
-        let callee = self.import(Executable::FORGET_BOUNDS, self.span(range));
         let args = vec![self.table_number(class), pointer];
-        self.emit_unchecked(Op::Call { callee, args, result: None }, range);
+        self.call_table(Executable::FORGET_BOUNDS, args, range);
     }
 
     /// Notes that an increment or a compound assignment changes the pointer at `lvalue` from `old` to `new`.
