@@ -89,8 +89,10 @@ impl WithoutMemory {
         if !task.config.ignores_memory {
             later.push_back(Attempt { task: Task { config, ..task.clone() }, is_abstract: false });
         }
+        let is_repetition = is_needed && task.config.algorithm == Technique::Bam;
         // The other options may exclude BAM.
         if task.config.may_ignore_memory_with_bam()
+            && !is_repetition
             && let Ok(engine) = super::build(&abstraction(with_bam(for_proofs)).task)
         {
             let steps_left = (!is_needed).then_some(STEPS_OF_ATTEMPT);
