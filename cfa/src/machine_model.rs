@@ -282,6 +282,20 @@ impl MachineModel {
         IntTy { bits: self.int_bits, signed: true }
     }
 
+    /// How a message calls the type in which this target computes values of `ty`. On AVR, the type with 16 bits is
+    /// `int`. If both `long` and `long long` have 64 bits, the name is `int64_t`, since `ty` may stand for either.
+    pub fn name_of(self, ty: IntTy) -> &'static str {
+        match (ty.bits, ty.signed) {
+            (16, true) if self.int_bits == 16 => "int",
+            (16, false) if self.int_bits == 16 => "unsigned int",
+            (32, true) if self.int_bits == 16 => "long",
+            (32, false) if self.int_bits == 16 => "unsigned long",
+            (64, true) if self.long_bits == 64 => "int64_t",
+            (64, false) if self.long_bits == 64 => "uint64_t",
+            _ => ty.c_name(),
+        }
+    }
+
     /// Plain `char`.
     pub fn plain_char(self) -> IntTy {
         IntTy { bits: 8, signed: !self.unsigned_char }

@@ -156,7 +156,8 @@ impl Machine {
             }
             (_, Operands::Binary(operator, left, right)) => {
                 let operation = format!("{} {operator} {}", self.value(left)?, self.value(right)?);
-                describe_arithmetic(fault, &operation, exprs.ty(left).c_name(), exprs.ty(left).bits)
+                let (ty, machine) = (exprs.ty(left), self.code.executable.module.machine);
+                describe_arithmetic(fault, &operation, machine.name_of(ty), ty.bits)
             }
             (_, Operands::Conversion { value, format, to }) => {
                 let value = self.value(value)?;

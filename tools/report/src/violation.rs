@@ -278,7 +278,7 @@ impl<'a> Explainer<'a> {
                 format!(
                     "-({}) does not fit in `{}`",
                     self.value(value)?,
-                    type_name(program, program.exprs.ty(value))
+                    program.machine.name_of(program.exprs.ty(value))
                 )
             }
             (Fault::ArrayLength, Operands::Value(length)) => {
@@ -406,18 +406,6 @@ impl<'a> Explainer<'a> {
     }
 }
 
-/// The name of the C type in which the target platform computes values of `ty`. On AVR, the type
-/// with 16 bits is `int`.
-fn type_name(program: &Program, ty: IntTy) -> &'static str {
-    match (program.machine.int_bits, ty.bits, ty.signed) {
-        (16, 16, true) => "int",
-        (16, 16, false) => "unsigned int",
-        (16, 32, true) => "long",
-        (16, 32, false) => "unsigned long",
-        _ => ty.c_name(),
-    }
-}
-
 fn arithmetic(
     program: &Program,
     fault: Fault,
@@ -430,12 +418,12 @@ fn arithmetic(
     match fault {
         Fault::DivisionByZero => format!("the divisor is zero in {operation}"),
         Fault::DivisionOverflow => {
-            format!("the quotient of {operation} does not fit in `{}`", type_name(program, ty))
+            format!("the quotient of {operation} does not fit in `{}`", program.machine.name_of(ty))
         }
         Fault::ShiftCount => {
             format!("the count of {operation} is outside the range 0 to {}", ty.bits - 1)
         }
         Fault::ShiftNegative => format!("the left operand of {operation} is negative"),
-        _ => format!("{operation} does not fit in `{}`", type_name(program, ty)),
+        _ => format!("{operation} does not fit in `{}`", program.machine.name_of(ty)),
     }
 }
