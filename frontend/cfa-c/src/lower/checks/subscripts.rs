@@ -16,7 +16,7 @@ pub(in crate::lower) enum Use {
     Write,
     /// Only its address is computed.
     Address,
-    /// It is an element of a member array, and only the address of one of its own members is computed.
+    /// It may be the element after the last one, and only the address of one of its members or elements is computed.
     AddressOfMember,
 }
 
@@ -44,6 +44,22 @@ impl Lower<'_> {
                 usage = Use::AddressOfMember;
             }
             at = enclosing;
+        }
+    }
+
+    /// Records that nothing is read if the value of `at` is an array in the element after the last one, and the
+    /// subscript is constant. Programs write `rows[COUNT]` or `table[COUNT].name` for the end of an iteration.
+    pub(in crate::lower) fn mark_end_pointer(&mut self, at: ExprRef) {
+        let (unit, mut element) = (self.unit(), at);
+        while let Expr::Member { object, arrow: false, .. } = *self.ast().expr(element) {
+            element = object;
+        }
+        if let Expr::Index(array, index) = *self.ast().expr(element)
+            && let Type::Array(_, Some(length)) = unit.type_of(array)
+            && matches!(unit.type_of(at), Type::Array(..))
+            && unit.constant_value(index) == Some(length.into())
+        {
+            self.mark_use(element, Use::AddressOfMember);
         }
     }
 
