@@ -4,10 +4,9 @@
 //! Equal expressions have equal ids. Simplification preserves both value and definedness.
 
 mod pointers;
+mod table;
 
-use indexmap::IndexSet;
-use rustc_hash::FxBuildHasher;
-
+use self::table::Table;
 use crate::eval::{Undefined, binary_value, cmp_value, unary_value};
 use crate::floats;
 use crate::ids::{ExprId, VarId};
@@ -18,7 +17,7 @@ use crate::objects::PointerExpr;
 /// them.
 #[derive(Clone, Debug, Default)]
 pub struct Exprs {
-    table: IndexSet<Expr, FxBuildHasher>,
+    table: Table,
     facts: Vec<Facts>,
 }
 
@@ -38,14 +37,13 @@ impl Exprs {
 
     /// An empty store with room for `count` expressions.
     pub fn with_capacity(count: usize) -> Self {
-        let table = IndexSet::with_capacity_and_hasher(count, FxBuildHasher);
-        Self { table, facts: Vec::with_capacity(count) }
+        Self { table: Table::with_capacity(count), facts: Vec::with_capacity(count) }
     }
 
     /// The expression with the given id.
     #[inline]
     pub fn get(&self, id: ExprId) -> &Expr {
-        self.table.get_index(id.index()).expect("expression ids are made by this store")
+        self.table.get(id)
     }
 
     /// The type of an expression.
@@ -66,7 +64,7 @@ impl Exprs {
 
     /// Whether there is no expression.
     pub fn is_empty(&self) -> bool {
-        self.table.is_empty()
+        self.len() == 0
     }
 
     /// All ids, operands before the expressions that use them.
@@ -226,9 +224,9 @@ impl Exprs {
             ExprKind::FloatToInt(..) => false,
             _ => true,
         };
-        let (index, new) = self.table.insert_full(Expr { kind, ty });
-        let id = ExprId::new(index);
-        if new {
+        let id = self.table.insert(Expr { kind, ty });
+        let is_new = id.index() == self.facts.len();
+        if is_new {
             let mut facts = Facts { total: own_total, depth: 1 };
             for operand in self.operands(id) {
                 let of_operand = self.facts[operand.index()];
