@@ -23,7 +23,7 @@ use cfa::{Category, MachineModel, Options, Program, Source};
 use cfa_passes::{Lowered, NeedsExternalsInMemory};
 
 use crate::link::{Kept, Linked, link, parse, with_unused_bodies};
-use crate::lower::Units;
+use crate::lower::{Purpose, SourceFacts, Units};
 
 pub use c_libc::modelled_functions;
 pub use cfa_passes::{Executable, InstalledAddresses, Loaded};
@@ -214,9 +214,10 @@ fn lower_analysed<'a, T>(
         asts.push(ast);
     }
     let library = sources.len() - usize::from(options.firmware.kernel.is_some());
+    let units = Units { sources: &all, asts: &asts, symbols: &symbols, model: &model, library };
+    let facts = SourceFacts::new(units, options, Purpose::Proof)?;
     for externals_in_memory in [false, true] {
-        let units = Units { sources: &all, asts: &asts, symbols: &symbols, model: &model, library };
-        let (lowered, sites) = lower::lower(units, options, externals_in_memory)?;
+        let (lowered, sites) = lower::lower(units, &facts, options, externals_in_memory)?;
         if let Ok(result) = passes(lowered, sites) {
             return Ok(result);
         }

@@ -43,7 +43,7 @@ pub struct Literal {
 }
 
 /// The string literals that a format argument may denote, according to the flow analysis.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub struct PossibleFormats {
     /// The literals that may flow to the format argument.
     pub literals: Vec<Literal>,
@@ -93,6 +93,10 @@ pub struct FormatFlow<'a> {
     origins: OnceCell<Origins<'a>>,
     /// The cached set of the `gettext` messages for which [`Self::is_indirect_format`] holds.
     indirect_formats: OnceCell<FxHashSet<Site>>,
+    /// The cached results of [`Self::possible_formats`].
+    possible_formats: RefCell<FxHashMap<Site, PossibleFormats>>,
+    /// The cached result of [`Self::has_messages`].
+    has_messages: OnceCell<bool>,
     /// The cached results of [`Self::is_array_of_characters`].
     arrays: RefCell<FxHashMap<Site, bool>>,
 }
@@ -110,13 +114,20 @@ impl<'a> FormatFlow<'a> {
             symbols,
             origins: OnceCell::new(),
             indirect_formats: OnceCell::new(),
+            possible_formats: RefCell::default(),
+            has_messages: OnceCell::new(),
             arrays: RefCell::default(),
         }
     }
 
     /// The string literals that may flow to the expression `format` in the translation unit `file`.
     pub fn possible_formats(&self, file: usize, format: ExprRef) -> PossibleFormats {
-        self.search(file, format, |_| false)
+        // Once no further literal is collected, the search can only find messages.
+        let is_full =
+            |found: &PossibleFormats| found.literals.len() == MAX_LITERALS && !found.is_complete;
+        let search = || self.search(file, format, |found| is_full(found) && !self.has_messages());
+        let mut known = self.possible_formats.borrow_mut();
+        known.entry(Site { file, expr: format }).or_insert_with(search).clone()
     }
 
     /// Like [`Self::possible_formats`], but only if the result is complete. That is found out without
@@ -126,12 +137,20 @@ impl<'a> FormatFlow<'a> {
             .filter(|found| found.is_complete)
     }
 
+    /// Whether the program calls `gettext` or one of its relatives.
+    fn has_messages(&self) -> bool {
+        *self.has_messages.get_or_init(|| {
+            let mut calls = self.units.iter().flat_map(|unit| unit.ast().calls_by_name());
+            calls.any(|(name, _)| message_arguments(name).is_some())
+        })
+    }
+
     /// Searches backwards from `format`, until all is found or the result `suffices`.
     fn search(
         &self,
         file: usize,
         format: ExprRef,
-        suffices: fn(&PossibleFormats) -> bool,
+        suffices: impl Fn(&PossibleFormats) -> bool,
     ) -> PossibleFormats {
         if file >= self.units.len() {
             return PossibleFormats::default();

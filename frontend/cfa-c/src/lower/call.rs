@@ -35,6 +35,14 @@ pub(super) struct Call<'c, 'a> {
     pub(super) range: Range,
 }
 
+/// The cached result of [`Lower::callable_functions`].
+#[derive(Default)]
+pub(super) struct CallableFunctions {
+    found: Vec<FuncId>,
+    /// The number of the functions among which these were found.
+    examined: usize,
+}
+
 impl<'a> Lower<'a> {
     pub(super) fn call(&mut self, callee: ExprRef, args: &'a [ExprRef], range: Range) -> Val {
         if let Some(value) = self.overloaded_call(callee, args, range) {
@@ -138,12 +146,8 @@ impl<'a> Lower<'a> {
         let after = self.fresh();
         let is_checked = self.checks.has(Fault::IncompatibleCall);
         let (mut mismatches, mut candidates) = (Vec::new(), Vec::new());
-        for at in 0..self.funcs.len() {
-            let func = FuncId::new(at);
-            let cfa::Function { name, body, .. } = &self.funcs[at];
-            if !self.preanalysis.is_function_callable(name) {
-                continue;
-            }
+        for func in self.callable_functions() {
+            let cfa::Function { name, body, .. } = &self.funcs[func.index()];
             let is_null = body.is_none()
                 && self.symbols.external(name).is_some_and(|it| it.weak)
                 && self.links.is_null(name);
@@ -161,7 +165,7 @@ impl<'a> Lower<'a> {
                 mismatches.push(cond);
                 continue;
             }
-            candidates.push((cond, self.funcs[at].name.clone(), Some(func), agreement));
+            candidates.push((cond, self.funcs[func.index()].name.clone(), Some(func), agreement));
         }
         for address in self.fixed_code.callees(ty, self.options) {
             let name = format!("(code at {address:#x})").into();
@@ -217,6 +221,17 @@ impl<'a> Lower<'a> {
             None if ty.ret == Type::Void => Val::Void,
             None => Val::opaque(ty.ret.clone()),
         }
+    }
+
+    /// The functions declared so far that a call through a pointer may reach, in ascending order.
+    fn callable_functions(&mut self) -> Vec<FuncId> {
+        for at in self.callable.examined..self.funcs.len() {
+            if self.preanalysis.is_function_callable(&self.funcs[at].name) {
+                self.callable.found.push(FuncId::new(at));
+            }
+        }
+        self.callable.examined = self.funcs.len();
+        self.callable.found.clone()
     }
 
     /// One branch of a call through a pointer.

@@ -22,7 +22,7 @@ use crate::types::{FunctionType, Type};
 use super::assumptions::Assumption;
 use super::call::Call;
 use super::lvalue::Place;
-use super::{Binding, Init, Lower, Rank, Val};
+use super::{Binding, Init, Lower, Rank, SourceFacts, Val};
 
 /// The state of the lowering that concerns the C library.
 pub(super) struct Libc {
@@ -49,13 +49,13 @@ pub(super) struct Libc {
 }
 
 impl Libc {
-    pub(super) fn new(asts: &[Ast<'_>], specifications: Rc<Specifications>) -> Self {
+    pub(super) fn new(asts: &[Ast<'_>], facts: &SourceFacts<'_>) -> Self {
         Libc {
             usages: asts.iter().map(c_libc::usages).collect(),
             errno: None,
             characters_restricted: c_libc::restricts_characters(asts),
-            program: c_libc::ProgramFacts::new(asts, &specifications),
-            specifications,
+            program: facts.use_of_library.clone(),
+            specifications: Rc::clone(&facts.specifications),
             static_objects: FxHashMap::default(),
             volatile_structures: OnceCell::new(),
             state_pointers: FxHashSet::default(),

@@ -48,6 +48,7 @@ mod qualifiers;
 mod restrictions;
 mod side_effects;
 mod sorting;
+mod source_facts;
 mod special_symbols;
 mod specified;
 mod startup;
@@ -60,6 +61,8 @@ mod unsequenced;
 mod unwinding;
 mod variables;
 mod variadic;
+
+pub(crate) use source_facts::{Purpose, SourceFacts};
 
 use std::collections::BTreeSet;
 use std::rc::Rc;
@@ -227,8 +230,9 @@ struct Lower<'a> {
     graph: RawGraph,
     cur: NodeId,
     cx: Cx<'a>,
-    preanalysis: Preanalysis<'a>,
-    function_casts: FunctionCasts<'a>,
+    preanalysis: Rc<Preanalysis<'a>>,
+    callable: call::CallableFunctions,
+    function_casts: Rc<FunctionCasts<'a>>,
     links: Links<'a>,
     /// Whether the code being lowered runs before the entry function.
     before_start: bool,
@@ -266,7 +270,7 @@ struct Lower<'a> {
     applications: FxHashMap<(String, Vec<cfa::IntTy>), Vec<VarId>>,
     open_contracts: contracts::OpenContracts,
     libc: libc::Libc,
-    formats: c_libc::FormatFlow<'a>,
+    formats: Rc<c_libc::FormatFlow<'a>>,
     options: &'a Options,
     /// The representation of plain `char`.
     plain_char: cfa::ir::IntTy,
@@ -303,10 +307,11 @@ pub(crate) struct Units<'a> {
 /// `externals_in_memory`; it is then lowered again.
 pub(crate) fn lower<'a>(
     units: Units<'a>,
+    facts: &SourceFacts<'a>,
     options: &'a Options,
     externals_in_memory: bool,
 ) -> Result<(Lowered, c_expand::Sites), LoadError> {
-    let mut lowering = begin(units, options, externals_in_memory, None)?;
+    let mut lowering = begin(units, facts, options, externals_in_memory, None);
     let main = lowering.program()?;
     lowering.find_handlers()?;
     let start = lowering.initialisation(main);
@@ -322,36 +327,26 @@ pub(crate) fn lower_for_execution<'a>(
     installed: &InstalledAddresses,
 ) -> Result<Executable, LoadError> {
     let execution = execution::Execution::new(is_provided, installed.clone());
-    let mut lowering = begin(units, options, false, Some(execution))?;
+    let facts = SourceFacts::new(units, options, Purpose::Execution)?;
+    let mut lowering = begin(units, &facts, options, false, Some(execution));
     let main = lowering.program()?;
     Ok(lowering.into_executable(main))
 }
 
-/// Creates the initial state of lowering. Fails if semantic analysis has found an error in a unit.
+/// Creates the initial state of lowering.
 fn begin<'a>(
     Units { sources, asts, symbols, model, library }: Units<'a>,
+    facts: &SourceFacts<'a>,
     options: &'a Options,
     externals_in_memory: bool,
     execution: Option<execution::Execution>,
-) -> Result<Lower<'a>, LoadError> {
-    for (file, ast) in asts.iter().enumerate() {
-        if let Some(error) = model.unit(file, ast).error() {
-            return Err(error.clone().locate(&sources[file], options.line_markers));
-        }
-    }
+) -> Lower<'a> {
     let mut graph = RawGraph::default();
     // An unreachable node for file-scope expressions: array sizes and initialisers.
     let nowhere = graph.node(FuncId::new(0), false);
     let cx = Cx::new(FuncId::new(0), "".into(), Type::Void, None, nowhere);
-    // Frame conditions are checked for writes to memory, so then `scanf` assigns no variable directly.
-    // Neither does that of the concrete library.
-    let places_read = if options.has_frames || execution.is_some() {
-        |_: &Ast<'_>, _: &str, _: &[ExprRef]| Vec::new()
-    } else {
-        c_libc::places_read
-    };
     let units = asts.iter().enumerate().map(|(file, ast)| model.unit(file, ast));
-    Ok(Lower {
+    let mut lowering = Lower {
         machine: options.machine,
         sources,
         asts,
@@ -384,8 +379,9 @@ fn begin<'a>(
         graph,
         cur: nowhere,
         cx,
-        function_casts: FunctionCasts::new(&asts[..library], model),
-        preanalysis: Preanalysis::new(asts, symbols, options, places_read),
+        function_casts: Rc::clone(&facts.function_casts),
+        preanalysis: Rc::clone(&facts.preanalysis),
+        callable: call::CallableFunctions::default(),
         links: Links(symbols),
         before_start: false,
         preemptible: false,
@@ -409,8 +405,8 @@ fn begin<'a>(
         checks: checks::Checks::new(&options.faults, asts),
         applications: FxHashMap::default(),
         open_contracts: contracts::OpenContracts::default(),
-        libc: libc::Libc::new(asts, c_libc::specifications(options)?.into()),
-        formats: c_libc::FormatFlow::new(&asts[..library], symbols, model),
+        libc: libc::Libc::new(asts, facts),
+        formats: Rc::clone(&facts.formats),
         options,
         plain_char: options.machine.plain_char(),
         sites: loop_sites::Sites::new(options.loop_sites),
@@ -422,7 +418,9 @@ fn begin<'a>(
         loop_statements: Vec::new(),
         goto_loops: FxHashMap::default(),
         execution,
-    })
+    };
+    lowering.find_bounded_variables(&facts.member_flows);
+    lowering
 }
 
 impl<'a> Lower<'a> {
@@ -433,7 +431,6 @@ impl<'a> Lower<'a> {
         self.has_only_signals = !c_sema::preanalysis::has_interrupts_or_threads(own, library);
         self.preemptible =
             !self.has_only_signals || c_sema::preanalysis::has_model(library, DELIVER_SIGNAL);
-        self.find_bounded_variables();
         for file in 0..self.asts.len() {
             self.file = file;
             pending.extend(self.file_scope().map_err(|error| self.locate(error))?);

@@ -6,6 +6,9 @@
 //! all analyses and both worlds have the same checks. [`stored_bounds`](super::stored_bounds) gives bounds to the
 //! pointers that come from elsewhere.
 
+use std::cell::OnceCell;
+use std::rc::Rc;
+
 use std::ops::RangeInclusive;
 
 use c_bounds::{
@@ -50,7 +53,7 @@ struct Ghosts {
 /// What the lowering records for the bounds of members.
 #[derive(Default)]
 pub(in crate::lower) struct MemberBounds {
-    pub(super) flows: Flows,
+    pub(super) flows: Rc<Flows>,
     pub(super) stored: StoredBounds,
     /// Whether any pointer but a member itself is bounded by its member.
     is_enabled: bool,
@@ -67,8 +70,8 @@ pub(in crate::lower) struct MemberBounds {
 
 impl<'a> Lower<'a> {
     /// Finds the bounded variables of the program. There are none with contracts, which could not speak of
-    /// the ghost variables.
-    pub(in crate::lower) fn find_bounded_variables(&mut self) {
+    /// the ghost variables. The flows of pointers may be `known` from an earlier lowering.
+    pub(in crate::lower) fn find_bounded_variables(&mut self, known: &OnceCell<Rc<Flows>>) {
         if self.checks.has(Fault::OutOfBoundsPointer)
             && !self.options.has_frames
             && self.options.stand_ins.is_empty()
@@ -79,8 +82,9 @@ impl<'a> Lower<'a> {
             self.checks.members.is_enabled = true;
             let (specifications, has_unseen_calls) =
                 (&self.libc.specifications, |name: &str| self.has_unseen_calls(name));
-            self.checks.members.flows =
-                Flows::new(&units, self.symbols, specifications, has_unseen_calls);
+            let analyse =
+                || Flows::new(&units, self.symbols, specifications, has_unseen_calls).into();
+            self.checks.members.flows = Rc::clone(known.get_or_init(analyse));
         }
     }
 
