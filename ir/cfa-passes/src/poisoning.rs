@@ -20,7 +20,20 @@ pub(crate) fn refuse_accesses(
     options: &Options,
     surveys: &mut Surveys,
 ) -> Result<(), NeedsExternalsInMemory> {
-    if annotations.last_poisoned.is_none() && annotations.last_protected.is_none() {
+    let mut last_protected = annotations.last_protected;
+    // Like `munmap`, `mremap` is defined only for mappings, and its call stays open.
+    if let Some(var) = last_protected
+        && creates_mappings(module)
+        && only_remaps(module, var)
+    {
+        let survey = surveys.of_pointers(module, annotations, options)?;
+        let may_be_mapping = survey.provenance().vars[var.index()].may_be(Tag::Unknown);
+        if may_be_mapping {
+            start_as_null(module, var);
+            last_protected = None;
+        }
+    }
+    if annotations.last_poisoned.is_none() && last_protected.is_none() {
         return Ok(());
     }
     let survey = surveys.of_edges(module, annotations, options)?;
@@ -42,17 +55,14 @@ pub(crate) fn refuse_accesses(
         let what = "access to memory that may be poisoned for AddressSanitizer";
         refuse_once_set(module, var, affected.map(|&(at, _)| at), what);
     }
-    if let Some(var) = annotations.last_protected {
+    if let Some(var) = last_protected {
         let protected = &provenance.vars[var.index()];
         // In such a program a mapping is an unknown pointer, whose accesses are open in any case.
         let may_be_anywhere = protected.may_be(Tag::Unknown) && !creates_mappings(module);
         let tags = Vec::from_iter(protected.objects().map(|object| provenance.objects[object].tag));
         // Objects of one kind of storage may share a page.
         let may_share_page = |object: usize| tags.contains(&provenance.objects[object].tag);
-        // Like `munmap`, `mremap` is defined only for mappings, and its call stays open.
-        let is_mapping =
-            protected.may_be(Tag::Unknown) && creates_mappings(module) && only_remaps(module, var);
-        let affected = accesses.iter().filter(|_| !is_mapping).filter(|&&(at, pointer)| {
+        let affected = accesses.iter().filter(|&&(at, pointer)| {
             if is_users(at) {
                 may_be_anywhere || may_access(pointer, &may_share_page)
             } else {
@@ -95,6 +105,10 @@ fn refuse_once_set(
     for at in edges {
         Builder::before(module, at, |code| code.unsupported_if(is_set, what));
     }
+    start_as_null(module, var);
+}
+
+fn start_as_null(module: &mut Module, var: VarId) {
     let null = module.word(0);
     Builder::at_startup(module, vec![Op::Assign { var, value: null }]);
 }
