@@ -160,9 +160,9 @@ impl<'p> PointsTo<'p> {
                 let (at, edge) = self.input.constraints[position];
                 self.edge(at, &edge.op);
                 self.propagate_changes();
-            }
-            if self.has_stopped() {
-                return false;
+                if self.has_stopped() {
+                    return false;
+                }
             }
             self.escape();
             self.propagate_changes();

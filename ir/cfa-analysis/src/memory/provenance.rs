@@ -165,6 +165,8 @@ pub struct Provenance {
     external: FixedBitSet,
     /// The abstract objects whose constant contents are given by a `cfa::Table`.
     tables: FixedBitSet,
+    /// The regions whose loads have not seen all of their contents yet. It is empty between updates.
+    grown_regions: FixedBitSet,
     by_tag: [FixedBitSet; Tag::Freed as usize + 1],
 }
 
@@ -199,6 +201,11 @@ impl Provenance {
             while let Some(position) = worklist.next_in_round() {
                 let at = edges[position];
                 self.flow(module, &mut worklist, at, startup);
+            }
+            // One region may have most of the loads. They wait until the variables are stable.
+            if worklist.is_empty() {
+                self.grown_regions.ones().for_each(|region| worklist.memory_changed(region));
+                self.grown_regions.clear();
             }
         }
         for &at in edges {
@@ -278,8 +285,8 @@ impl Provenance {
         FIRST_OBJECT + object.index()
     }
 
-    /// Propagates points-to sets along the edge `at`, and puts the readers of changed variables and
-    /// regions on `worklist`. `startup` holds the edges that run before the entry function.
+    /// Propagates points-to sets along the edge `at`, and puts the readers of changed variables
+    /// on `worklist`. `startup` holds the edges that run before the entry function.
     fn flow(
         &mut self,
         module: &Module,
@@ -293,7 +300,7 @@ impl Provenance {
             && !self.read(module, worklist, *from).targets.is_disjoint(&self.external)
         {
             for &region in regions {
-                self.store(worklist, region, &Pointer::default().or(Tag::Unknown));
+                self.store(region, &Pointer::default().or(Tag::Unknown));
             }
         }
         let value = match *op {
@@ -333,12 +340,12 @@ impl Provenance {
                     value.offset = Offset::Top;
                 }
                 worklist.read_memory(region.index());
-                self.store(worklist, region, &value);
+                self.store(region, &value);
                 value
             }
             Op::Store { value, region, .. } => {
                 let value = self.read(module, worklist, value);
-                return self.store(worklist, region, &value);
+                return self.store(region, &value);
             }
             _ => return,
         };
@@ -353,9 +360,9 @@ impl Provenance {
         }
     }
 
-    fn store(&mut self, worklist: &mut Worklist, region: RegionId, value: &Pointer) {
+    fn store(&mut self, region: RegionId, value: &Pointer) {
         if self.regions[region.index()].join(value) {
-            worklist.memory_changed(region.index());
+            self.grown_regions.grow_and_insert(region.index());
         }
     }
 

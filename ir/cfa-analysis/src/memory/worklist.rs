@@ -19,6 +19,8 @@ pub(super) struct Worklist {
     /// For each variable, the index of the latest of its `reads`.
     latest_read: Vec<Option<u32>>,
     reads: Vec<Read>,
+    /// The variables that no edge has read since their last change, so that their readers are still pending.
+    unread: FixedBitSet,
     /// For each part of memory, the edges that have read it since its last change.
     memory_readers: Vec<Vec<usize>>,
     /// The edges that wait for each [`Event`].
@@ -51,6 +53,7 @@ impl Worklist {
             is_first_round: true,
             latest_read: vec![None; vars],
             reads: Vec::new(),
+            unread: FixedBitSet::with_capacity(vars),
             memory_readers: vec![Vec::new(); parts],
             waiting: Default::default(),
         }
@@ -83,12 +86,18 @@ impl Worklist {
 
     /// Records that the current edge reads a variable. It must read the same ones in each round.
     pub(super) fn read_var(&mut self, var: VarId) {
+        self.unread.remove(var.index());
         if self.is_first_round
             && let Some(edge) = self.current
+            && self.latest_reader(var) != Some(edge)
         {
             let previous = self.latest_read[var.index()].replace(self.reads.len() as u32);
             self.reads.push(Read { edge: edge as u32, previous });
         }
+    }
+
+    fn latest_reader(&self, var: VarId) -> Option<usize> {
+        self.latest_read[var.index()].map(|index| self.reads[index as usize].edge as usize)
     }
 
     /// Records that the current edge reads a part of memory.
@@ -97,6 +106,9 @@ impl Worklist {
     }
 
     pub(super) fn var_changed(&mut self, var: VarId) {
+        if self.unread.put(var.index()) {
+            return;
+        }
         let mut next = self.latest_read[var.index()];
         while let Some(index) = next {
             let read = &self.reads[index as usize];
@@ -146,5 +158,19 @@ mod tests {
         worklist.var_changed(var);
         worklist.memory_changed(0);
         assert_eq!(round(&mut worklist), [0, 1, 3]);
+    }
+
+    #[test]
+    fn a_second_change_schedules_the_readers_that_have_seen_the_first() {
+        let (mut worklist, var) = (Worklist::new(2, 1, 0), VarId::new(0));
+        while worklist.next_in_round().is_some() {
+            worklist.read_var(var);
+        }
+        worklist.var_changed(var);
+        assert_eq!(worklist.next_in_round(), Some(0));
+        worklist.read_var(var);
+        worklist.var_changed(var);
+        assert_eq!(round(&mut worklist), [1]);
+        assert_eq!(round(&mut worklist), [0]);
     }
 }
