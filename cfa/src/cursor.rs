@@ -75,6 +75,9 @@ impl<'m> Builder<'m> {
 
     /// Inserts operations at nodes, ahead of all edges that leave them.
     pub fn at_nodes(module: &mut Module, insertions: BTreeMap<NodeId, Vec<Op>>) {
+        if insertions.is_empty() {
+            return;
+        }
         let leaving = module.graph.leaving();
         for (node, ops) in insertions {
             let edges = leaving.of(node.index());

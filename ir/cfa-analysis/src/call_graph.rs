@@ -28,9 +28,11 @@ impl CallGraph {
 
     /// The call graph of the edges of a module with the given indices.
     pub fn of_edges(module: &Module, edges: impl IntoIterator<Item = usize>) -> Self {
-        let operations =
-            edges.into_iter().map(|at| (module.func_of(at), &module.graph.edges[at].op));
-        Self::from_operations(module.funcs.len(), operations)
+        let calls = edges.into_iter().filter_map(|at| match module.graph.edges[at].op {
+            Op::Call { callee, .. } => Some((module.func_of(at), callee)),
+            _ => None,
+        });
+        Self::from_calls(module.funcs.len(), calls)
     }
 
     /// The call graph of a checked module, without the calls to which no path leads in their functions.

@@ -3,7 +3,7 @@
 
 use cfa::exprs::canonical;
 use cfa::ir::ShortList;
-use cfa::{BinOp, ExprId, ExprKind, Exprs, Module, Object, ObjectOp, Op, PointerExpr};
+use cfa::{BinOp, CmpOp, ExprId, ExprKind, Exprs, Module, Object, ObjectOp, Op, PointerExpr};
 use cfa_analysis::expressions_containing;
 use fixedbitset::FixedBitSet;
 
@@ -99,8 +99,27 @@ impl<'m> Folder<'m> {
         if !self.with_pointers.contains(cond.index()) {
             return self.module.exprs.as_truth(cond);
         }
+        if self.is_choice_of_addresses(cond) {
+            return None;
+        }
         let image = self.image(cond);
         self.flat.as_truth(image)
+    }
+
+    /// Whether a condition has the form `p == &f || p == &g`, which is never folded. Each call through a pointer has
+    /// such a guard, with a term for most functions of the program.
+    fn is_choice_of_addresses(&self, cond: ExprId) -> bool {
+        let exprs = &self.module.exprs;
+        match exprs.get(cond).kind {
+            ExprKind::Or(left, right) => {
+                self.is_choice_of_addresses(left) && self.is_choice_of_addresses(right)
+            }
+            ExprKind::Cmp(CmpOp::Eq, pointer, address) => {
+                matches!(exprs.get(pointer).kind, ExprKind::Var(_))
+                    && exprs.as_address(address).is_some()
+            }
+            _ => false,
+        }
     }
 
     fn image(&mut self, id: ExprId) -> ExprId {

@@ -58,10 +58,16 @@ pub(crate) fn mark_ends(
         let Some(locals) = of_function.get(&func) else { continue };
         let ends_main = scopes.returns.contains(&edge.dst)
             && module.funcs[func.index()].body.is_some_and(|body| body.exit != edge.dst);
+        let next_spans = leaving.of(edge.dst.index()).iter().map(|&next| edges[next as usize].span);
+        let next_spans = ShortList::from_iter(next_spans);
+        let is_within_edge =
+            |span: &Span| edge.span.start <= span.start && span.end <= edge.span.end;
+        if !ends_main && next_spans.iter().all(is_within_edge) {
+            continue;
+        }
         let leaves = |block: Span| {
             let is_inside = |span: Span| block.start <= span.start && span.end <= block.end;
-            let mut next = leaving.of(edge.dst.index()).iter();
-            is_inside(edge.span) && next.any(|&next| !is_inside(edges[next as usize].span))
+            is_inside(edge.span) && !next_spans.iter().copied().all(is_inside)
         };
         let dying = locals.iter().filter(|(_, local)| ends_main || local.block.is_some_and(leaves));
         let dying = Vec::from_iter(dying.map(|&(address, _)| address));

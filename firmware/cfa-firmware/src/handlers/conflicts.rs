@@ -57,7 +57,7 @@ impl<'s> Steps<'s> {
             device_steps: redirected.steps.iter().map(|it| (*it.end(), it.clone())).collect(),
             within_steps: redirected.steps.iter().flat_map(|it| *it.start()..*it.end()).collect(),
         };
-        for at in module.reachable_edges() {
+        for &at in &survey.edges_of_copy {
             let func = module.func_of(at);
             if steps.stubs.contains_key(&func) {
                 let footprint = steps.of_edge(at);
@@ -259,7 +259,8 @@ impl<'s> Conflicts<'s> {
     }
 
     pub(super) fn has_conflict(&self, at: usize) -> bool {
-        if self.context_after(at).is_none() || self.steps.within_steps.contains(&at) {
+        let is_empty = *self.steps.op(at) == Op::Skip && !self.steps.device_steps.contains_key(&at);
+        if is_empty || self.context_after(at).is_none() || self.steps.within_steps.contains(&at) {
             return false;
         }
         let mut own = self.steps.shared_footprint(at);

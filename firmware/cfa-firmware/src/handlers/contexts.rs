@@ -206,12 +206,16 @@ pub(crate) fn separate(
     contexts
 }
 
+/// The edges of the selected functions, in ascending order.
+fn edges_of(module: &Module, is_selected: impl Fn(FuncId) -> bool) -> Vec<usize> {
+    let selected = Vec::from_iter((0..module.funcs.len()).map(FuncId::new).map(is_selected));
+    (0..module.graph.edges.len()).filter(|&at| selected[module.func_of(at).index()]).collect()
+}
+
 /// The global temporaries in which the selected functions return structures.
 fn returned_parts(module: &Module, is_selected: impl Fn(FuncId) -> bool) -> FxHashSet<VarId> {
     let written = |at: usize| module.graph.edges[at].op.written();
-    let own = (0..module.graph.edges.len())
-        .filter(|&at| is_selected(module.func_of(at)))
-        .filter_map(written);
+    let own = edges_of(module, is_selected).into_iter().filter_map(written);
     let state = FxHashSet::from_iter(module.startup_edges().into_iter().filter_map(written));
     own.filter(|var| {
         let cfa::Var { scope, temporary, ghost, .. } = module.vars[var.index()];
@@ -231,9 +235,8 @@ fn shares_much_code(
     program: &BTreeSet<FuncId>,
 ) -> bool {
     let shared = program & &CallGraph::of_module(module).reachable(interrupts.signals);
-    let owners = (0..module.graph.edges.len()).map(|at| module.func_of(at));
-    let edges = owners.filter(|&func| shared.contains(&func) && !module.is_model(func));
-    interrupts.handlers.is_empty() && !module.has_threads() && edges.count() > MAX_COPIED_EDGES
+    let edges = edges_of(module, |func| shared.contains(&func) && !module.is_model(func));
+    interrupts.handlers.is_empty() && !module.has_threads() && edges.len() > MAX_COPIED_EDGES
 }
 
 /// Groups the handlers into levels, one for each context, the least urgent first. Handlers that may
@@ -412,9 +415,11 @@ impl Renaming {
         let copies = (module.funcs.len()..).map(FuncId::new);
         let mut this = Self { funcs: shared.zip(copies).collect(), ..Self::default() };
         let results = returned_parts(module, |func| this.funcs.contains_key(&func));
-        for (index, var) in module.vars.clone().into_iter().enumerate() {
-            let (id, scope) = (VarId::new(index), this.scope(var.scope));
+        for id in (0..module.vars.len()).map(VarId::new) {
+            let var = &module.vars[id.index()];
+            let scope = this.scope(var.scope);
             if scope != var.scope || results.contains(&id) {
+                let var = var.clone();
                 this.vars.insert(id, VarId::new(module.vars.len()));
                 module.vars.push(cfa::Var { name: module.names.fresh(&var.name), scope, ..var });
             }
@@ -427,8 +432,10 @@ impl Renaming {
                 module.objects.push(cfa::Object { name, scope, ..object });
             }
         }
+        let copy_of = |func| this.funcs.get(&FuncId::new(func)).copied();
+        let copies = Vec::from_iter((0..module.funcs.len()).map(copy_of));
         for node in (0..module.graph.len()).map(NodeId::new) {
-            if let Some(&func) = this.funcs.get(&module.graph.func(node)) {
+            if let Some(func) = copies[module.graph.func(node).index()] {
                 let is_pinned = module.graph.is_pinned(node);
                 this.nodes.insert(node, module.graph.node(func, is_pinned));
             }
@@ -508,10 +515,7 @@ impl Renaming {
     /// Copies the edges of the copied functions, and rewrites the edges of the other functions in
     /// `context` to refer to the copies.
     fn apply(&mut self, module: &mut Module, context: &BTreeSet<FuncId>) {
-        for at in 0..module.graph.edges.len() {
-            if !context.contains(&module.func_of(at)) {
-                continue;
-            }
+        for at in edges_of(module, |func| context.contains(&func)) {
             let cfa::Edge { src, dst, mut op, span } = module.graph.edges[at].clone();
             self.operation(module, &mut op);
             let Some((&src, &dst)) = self.nodes.get(&src).zip(self.nodes.get(&dst)) else {

@@ -10,6 +10,7 @@ use std::collections::BTreeSet;
 use cfa::cursor::Builder;
 use cfa::{FuncId, Module, NodeId, ObjectId, Op, Scope, VarId};
 use cfa_analysis::CallGraph;
+use cfa_analysis::memory::Survey;
 
 use super::contexts::Context;
 use super::preemption::atomic_bits;
@@ -77,10 +78,11 @@ fn preserve(module: &mut Module, func: FuncId, globals: &[VarId]) {
 /// holds if the only steps with a conflict are atomic stores with which a handler ends, as in
 /// `void stop(int number) { is_stopped = 1; }`.
 pub(crate) fn is_serialisable(
-    module: &Module,
+    survey: &Survey,
     contexts: &[Context],
     has_conflict: impl Fn(usize) -> bool,
 ) -> bool {
+    let module = &survey.module;
     let (graph, functions) = (CallGraph::of_module(module), &contexts[OUTER].functions);
     let users = BTreeSet::from_iter(functions.iter().filter(|&&func| !module.is_model(func)));
     let called = graph.reachable(users.iter().flat_map(|&&func| graph.callees(func)).copied());
@@ -101,7 +103,7 @@ pub(crate) fn is_serialisable(
             && module.exprs.ty(value).bits <= atomic_bits(module)
             && following.any(|node| node == exit)
     };
-    module.reachable_edges().into_iter().all(|at| {
+    survey.edges_of_copy.iter().all(|&at| {
         let func = module.func_of(at);
         let is_in_handler = users.contains(&func) || called.contains(&func);
         !is_in_handler || !has_conflict(at) || is_final_store(at)

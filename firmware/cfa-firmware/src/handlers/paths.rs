@@ -9,7 +9,8 @@ use std::collections::BTreeSet;
 
 use cfa::builder::Adjacency;
 use cfa::{CmpOp, Construct, ExprId, ExprKind, FuncId, Module, NodeId, Op};
-use cfa_analysis::memory::Provenance;
+use cfa_analysis::memory::{Provenance, Survey};
+use fixedbitset::FixedBitSet;
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use super::Interrupts;
@@ -31,8 +32,8 @@ impl ExcludedCases {
         }
     }
 
-    pub(super) fn new(module: &Module, pointers: &Pointers<'_>, interrupts: &Interrupts) -> Self {
-        let (mut found, edges) = (Self::default(), module.reachable_edges());
+    pub(super) fn new(survey: &Survey, pointers: &Pointers<'_>, interrupts: &Interrupts) -> Self {
+        let (mut found, module, edges) = (Self::default(), &survey.module, &survey.edges_of_copy);
         // The points-to sets lack what such code writes, and the addresses of routines in a ROM.
         let runs_other_code = |&at: &usize| match &module.graph.edges[at].op {
             Op::Unsupported { construct: Construct::InvalidCallee } => false,
@@ -48,7 +49,7 @@ impl ExcludedCases {
         let called = interrupts.called_pointers.values();
         let callees =
             FxHashMap::from_iter(called.filter_map(|&id| Some((id, pointers.callees(id)?))));
-        for at in edges {
+        for &at in edges {
             let edge = &module.graph.edges[at];
             let is_excluded = if let Some((pointer, function)) = selection(module, &edge.op) {
                 module.is_model(module.func_of(at))
@@ -90,15 +91,15 @@ impl<'m> Paths<'m> {
             excluded: cases.0.iter().copied().collect(),
             returns: vec![false; module.graph.len()],
         };
-        let mut dependants = vec![Vec::new(); module.graph.len()];
-        for at in 0..module.graph.edges.len() {
-            paths.successors(at).for_each(|node| dependants[node.index()].push(at));
-        }
+        let with_successors = |at| paths.successors(at).map(move |node| (node.index(), at));
+        let pairs = (0..module.graph.edges.len()).flat_map(with_successors);
+        let dependants = Adjacency::with_items(module.graph.len(), pairs);
         let mut open = Vec::from_iter(module.funcs.iter().filter_map(|it| Some(it.body?.exit)));
         while let Some(node) = open.pop() {
             if !std::mem::replace(&mut paths.returns[node.index()], true) {
-                let edges = dependants[node.index()].iter().filter(|&&at| paths.may_return(at));
-                open.extend(edges.map(|&at| module.graph.edges[at].src));
+                let edges = dependants.of(node.index()).iter().map(|&at| at as usize);
+                let returning = edges.filter(|&at| paths.may_return(at));
+                open.extend(returning.map(|at| module.graph.edges[at].src));
             }
         }
         paths
@@ -109,7 +110,7 @@ impl<'m> Paths<'m> {
     }
 
     /// The end of the edge `at`, and the entry of the function that it calls.
-    fn successors(&self, at: usize) -> impl Iterator<Item = NodeId> {
+    fn successors(&self, at: usize) -> impl Iterator<Item = NodeId> + Clone {
         let edge = &self.module.graph.edges[at];
         let entry = match edge.op {
             Op::Call { callee, .. } => self.entry(callee),
@@ -122,7 +123,7 @@ impl<'m> Paths<'m> {
         !self.excluded.contains(&at) && self.successors(at).all(|node| self.returns[node.index()])
     }
 
-    /// The edges that a call of `func` may take.
+    /// The edges that a call of `func` may take, in ascending order.
     pub(super) fn edges(&self, func: FuncId) -> Vec<usize> {
         self.reached_by(func, |at| !self.excluded.contains(&at))
     }
@@ -133,10 +134,19 @@ impl<'m> Paths<'m> {
     }
 
     fn reached_by(&self, func: FuncId, is_taken: impl Fn(usize) -> bool) -> Vec<usize> {
-        let leaving = |node: NodeId| {
-            self.leaving.of(node.index()).iter().map(|&at| at as usize).filter(|&at| is_taken(at))
-        };
-        let next = |node| leaving(node).flat_map(|at| self.successors(at));
-        cfa::reachable(self.entry(func), next).into_iter().flat_map(leaving).collect()
+        let mut nodes = FixedBitSet::with_capacity(self.module.graph.len());
+        let mut edges = FixedBitSet::with_capacity(self.module.graph.edges.len());
+        let mut open = Vec::from_iter(self.entry(func));
+        while let Some(node) = open.pop() {
+            if nodes.put(node.index()) {
+                continue;
+            }
+            let leaving = self.leaving.of(node.index()).iter().map(|&at| at as usize);
+            for at in leaving.filter(|&at| is_taken(at)) {
+                edges.insert(at);
+                open.extend(self.successors(at));
+            }
+        }
+        edges.ones().collect()
     }
 }

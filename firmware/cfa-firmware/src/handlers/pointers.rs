@@ -33,7 +33,7 @@ pub(super) struct Pointers<'s> {
     /// The edges that may store to each sealed object.
     stores: FxHashMap<usize, Vec<usize>>,
     definitions: FxHashMap<VarId, Vec<Origin>>,
-    startup: FxHashSet<usize>,
+    startup: &'s FxHashSet<usize>,
 }
 
 impl<'s> Pointers<'s> {
@@ -42,7 +42,7 @@ impl<'s> Pointers<'s> {
         let sealed = sealed_objects(survey, provenance, software);
         let mut stores = FxHashMap::<_, Vec<_>>::default();
         let mut definitions = FxHashMap::<_, Vec<_>>::default();
-        for at in module.reachable_edges() {
+        for &at in &survey.edges_of_copy {
             let op = &module.graph.edges[at].op;
             if let Some(var) = op.written() {
                 definitions.entry(var).or_default().push(Origin::Result(at));
@@ -57,7 +57,7 @@ impl<'s> Pointers<'s> {
                 }
             }
         }
-        let startup = module.startup_edges().into_iter().collect();
+        let startup = &survey.startup_of_copy;
         Self { module, provenance, sealed, stores, definitions, startup }
     }
 
@@ -168,7 +168,7 @@ fn sealed_objects(survey: &Survey, provenance: &Provenance, software: &Software)
         escaped.union_with(&provenance.value(module, pointer).targets);
     }
     let initialised =
-        module.startup_edges().into_iter().filter_map(|at| match module.graph.edges[at].op {
+        survey.startup_of_copy.iter().filter_map(|&at| match module.graph.edges[at].op {
             Op::Store { addr, .. } | Op::Zero { addr, .. } => {
                 Some(module.exprs.as_address(addr)?.0)
             }

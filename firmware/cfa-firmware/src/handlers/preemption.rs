@@ -46,7 +46,7 @@ pub(crate) fn insert(
     let survey = host.survey(module)?;
     let software = host.software();
     let pointers = Pointers::new(&survey, &software);
-    let excluded = ExcludedCases::new(&survey.module, &pointers, &annotations.interrupts);
+    let excluded = ExcludedCases::new(&survey, &pointers, &annotations.interrupts);
     excluded.cut_off(module);
     let paths = Paths::new(&survey.module, &excluded);
     let steps = Steps::new(&survey, &pointers, &software, redirected);
@@ -61,7 +61,7 @@ pub(crate) fn insert(
         nesting.remove_anchor(module);
         if annotations.interrupts.handlers.is_empty()
             && jumps.is_none()
-            && nesting::is_serialisable(&survey.module, contexts, |at| points.contains(&at))
+            && nesting::is_serialisable(&survey, contexts, |at| points.contains(&at))
         {
             points.retain(|&at| contexts[0].functions.contains(&survey.module.func_of(at)));
         }

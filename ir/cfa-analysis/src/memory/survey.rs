@@ -22,6 +22,10 @@ pub struct Survey {
     /// stores. Its copies and fills are expanded. It has the edges of the original under the same
     /// ids.
     pub module: Module,
+    /// The [reachable edges](Module::reachable_edges) of the analysed copy.
+    pub edges_of_copy: Vec<usize>,
+    /// The [startup edges](Module::startup_edges) of the analysed copy.
+    pub startup_of_copy: FxHashSet<usize>,
     /// The result of [`regions`](super::regions()).
     pub partition: Partition,
     /// For the edge index of each copy or fill, the range of edges with the loads and stores that
@@ -49,7 +53,19 @@ impl Survey {
         reachable.extend(edges.iter().copied());
         edges.retain(|at| startup.binary_search(at).is_err());
         let (vars, provenance) = (original.vars.len(), OnceCell::new());
-        Self { module, partition, expansions, edges, reachable, vars, provenance }
+        let edges_of_copy = module.reachable_edges();
+        let startup_of_copy = module.startup_edges().into_iter().collect();
+        Self {
+            module,
+            edges_of_copy,
+            startup_of_copy,
+            partition,
+            expansions,
+            edges,
+            reachable,
+            vars,
+            provenance,
+        }
     }
 
     /// Whether `module`, a later version of the original, has no further edges or variables.
@@ -79,12 +95,11 @@ impl Survey {
     pub fn provenance(&self) -> &Provenance {
         self.provenance.get_or_init(|| {
             let (module, mut provenance) = (&self.module, Provenance::default());
-            let startup = module.startup_edges().into_iter().collect();
             provenance.update(
                 module,
                 self.partition.regions.len(),
-                &module.reachable_edges(),
-                &startup,
+                &self.edges_of_copy,
+                &self.startup_of_copy,
             );
             provenance
         })
@@ -111,7 +126,7 @@ impl Survey {
             declared.is_some_and(|it| module.objects[it.index()].scope != Scope::Global)
                 && !escaped.contains(object)
         };
-        let mut edges = module.reachable_edges();
+        let mut edges = self.edges_of_copy.clone();
         edges.retain(|&at| match module.graph.edges[at].op {
             Op::Load { addr, .. } | Op::Store { addr, .. } => {
                 let pointer = provenance.value(module, addr);
