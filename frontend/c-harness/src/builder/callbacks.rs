@@ -69,12 +69,6 @@ fn last_name(place: &Place) -> &str {
 enum Output<'t> {
     /// One number of this type.
     Number(&'t Type),
-    /// Numbers that are wider than a byte.
-    Array {
-        element: &'t Type,
-        /// The number of the elements, as an expression over the parameters of the stub.
-        length: String,
-    },
     /// Bytes.
     Buffer {
         /// The number of the bytes, as an expression over the parameters of the stub.
@@ -89,7 +83,6 @@ impl Output<'_> {
     fn description(&self, at: usize) -> String {
         match self {
             Self::Number(_) => format!("*{}", parameter(at)),
-            Self::Array { length, .. } => format!("{length} elements at {}", parameter(at)),
             Self::Buffer { length, .. } => format!("{length} bytes at {}", parameter(at)),
         }
     }
@@ -99,15 +92,12 @@ impl Output<'_> {
 /// strings and for the data that they send, and a `void *` is mostly a context, so the name decides for those.
 fn output_at<'t>(name: &Name, function: &'t Function, at: usize) -> Option<Output<'t>> {
     let target = function.params[at].target().filter(|target| !target.qualifiers.constant)?;
+    if !target.is_byte() {
+        return target.is_number().then_some(Output::Number(target));
+    }
     let is_size = |at: usize| {
         function.params.get(at).and_then(Type::standard_integer).is_some_and(|it| it.is_size)
     };
-    if !target.is_byte() {
-        if target.is_number() && name.is_source() && is_size(at + 1) {
-            return Some(Output::Array { element: target, length: parameter(at + 1) });
-        }
-        return target.is_number().then_some(Output::Number(target));
-    }
     match length_of(function, at) {
         // The two sizes are those of `fread`.
         Some(size) if name.is_source() && !target.is_number() && is_size(size + 1) => {
@@ -225,7 +215,7 @@ impl<'a> Builder<'_, 'a> {
             };
             match output {
                 Output::Number(_) => self.code.open(&format!("if ({pointer})")),
-                Output::Array { ref length, .. } | Output::Buffer { ref length, .. } => {
+                Output::Buffer { ref length, .. } => {
                     self.code.open(&format!("if ({pointer} && {length} > 0)"));
                 }
             }
@@ -238,11 +228,6 @@ impl<'a> Builder<'_, 'a> {
             }
             match output {
                 Output::Number(ty) => self.value(&target(&format!("*{pointer}"), ty))?,
-                Output::Array { element, ref length } => {
-                    let index = self.code.open_loop(&format!("(size_t){length}"));
-                    self.value(&target(&format!("{pointer}[{index}]"), element))?;
-                    self.code.close_loop();
-                }
                 Output::Buffer { ref length, .. } => {
                     let index = self.code.open_loop(&format!("(size_t){length}"));
                     let byte = format!("((unsigned char *){pointer})[{index}]");
