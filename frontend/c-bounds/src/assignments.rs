@@ -53,8 +53,8 @@ pub(crate) struct Assignments<'a> {
     pub(crate) aliases: Vec<[Holder<'a>; 2]>,
     /// The parameters of the functions that are called through pointers, each with the holder of its arguments.
     pub(crate) indirect_parameters: Vec<(Variable, Holder<'a>)>,
-    /// The holders to which the library may store pointers, also as bytes.
-    pub(crate) written_by_library: Vec<Holder<'a>>,
+    /// The holders that may get a pointer without an assignment of one: from the library, or as an integer or bytes.
+    pub(crate) with_unseen_stores: Vec<Holder<'a>>,
     /// The automatic variables that may change without an assignment that names them, or that leave their members.
     irregular: FxHashSet<Variable>,
 }
@@ -123,7 +123,8 @@ impl<'a> Assignments<'a> {
         self.assignments.push(assignment);
     }
 
-    /// Adds the conversion of `value` to the type `to`, if either is a pointer to a function, as in `(void (*)(void *))clear`.
+    /// Adds the conversion of `value` to the type `to`, if either is a pointer to a function, as in `(void (*)(void *))clear`,
+    /// or if the result presents pointers as integers, as `(uintptr_t *)&text` does.
     fn add_conversion(
         &mut self,
         program: &Program<'_, 'a>,
@@ -133,6 +134,9 @@ impl<'a> Assignments<'a> {
     ) {
         let unit = program.units[file];
         let from = unit.type_of(value).decayed();
+        if matches!(to, Type::Pointer(target) if target.integer().is_some()) {
+            self.with_unseen_stores.extend(program.target(file, value));
+        }
         match (called_type(&from), called_type(to)) {
             (Some(from), Some(to)) => self.unite_functions(program, from, to),
             (Some(function), None) | (None, Some(function))
@@ -354,6 +358,12 @@ impl<'a> Assignments<'a> {
             let names = pointers.filter_map(|member| member.name.as_deref());
             let holders = Vec::from_iter(names.map(|name| Holder::of(Site::Member(name))));
             self.aliases.extend(holders.windows(2).map(|pair| [pair[0], pair[1]]));
+            let can_hold_address = |ty: &Type| {
+                ty.integer().is_some_and(|it| it.bits >= unit.machine().size_type().bits)
+            };
+            if record.members.iter().flatten().any(|member| can_hold_address(&member.ty)) {
+                self.with_unseen_stores.extend(holders);
+            }
             let members = record.members.iter().flatten();
             let functions = Vec::from_iter(members.filter_map(|member| called_type(&member.ty)));
             for (position, one) in functions.iter().enumerate() {

@@ -94,8 +94,8 @@ pub struct Flows {
     increments: FxHashSet<Expression>,
     /// The class from which each bounded parameter of an indirectly called function gets its value.
     indirect_parameters: FxHashMap<Variable, ClassId>,
-    /// The classes that may also get pointers from the library, also as bytes.
-    written_by_library: FxHashSet<ClassId>,
+    /// The classes that may also get pointers from the library, or as integers or bytes.
+    with_unseen_stores: FxHashSet<ClassId>,
     /// For each argument through which the library loads pointers: their bounded classes, and what it does through them.
     loaded: FxHashMap<Expression, Vec<(ClassId, Access)>>,
     /// The set of aliases of each class.
@@ -141,7 +141,7 @@ impl Flows {
 
     /// Whether only the assignments of the program put pointers into `class`, so that a run can record all their bounds.
     pub fn is_closed(&self, class: ClassId) -> bool {
-        !self.written_by_library.contains(&class)
+        !self.with_unseen_stores.contains(&class)
     }
 
     /// The bounded variables of the unit `file`.
@@ -499,7 +499,7 @@ impl<'g, 'a> Graph<'g, 'a> {
         }
         let increments = all.increments.iter().filter(|it| !it.leaves_member);
         self.result.increments.extend(increments.map(|it| (it.file, it.lvalue)));
-        let mut written_by_library = all.written_by_library.clone();
+        let mut with_unseen_stores = all.with_unseen_stores.clone();
         for &(parameter, arguments) in &all.indirect_parameters {
             if let Some(Vertex::Class(class)) =
                 self.bounded(arguments, self.type_of_variable(parameter))
@@ -508,14 +508,14 @@ impl<'g, 'a> Graph<'g, 'a> {
             }
             // The library may call the function, and the argument then stays in the class.
             if all.plain_variable(program, program.declared(parameter)).is_none() {
-                written_by_library.push(arguments);
+                with_unseen_stores.push(arguments);
             }
         }
         let written =
-            FxHashSet::from_iter(written_by_library.into_iter().map(|it| self.aliases.set_of(it)));
+            FxHashSet::from_iter(with_unseen_stores.into_iter().map(|it| self.aliases.set_of(it)));
         for ((set, _), &class) in &self.class_ids {
             if written.contains(set) {
-                self.result.written_by_library.insert(class);
+                self.result.with_unseen_stores.insert(class);
             }
         }
         self.find_escaping_members();

@@ -132,7 +132,7 @@ impl<'c, 'a> LibraryCall<'c, 'a> {
             && let Some(result) = self.program.holder(self.file, self.at)
         {
             self.add_values(found, values, result, &ty);
-            found.written_by_library.push(result);
+            found.with_unseen_stores.push(result);
         }
     }
 
@@ -230,7 +230,7 @@ impl<'c, 'a> LibraryCall<'c, 'a> {
                 continue;
             };
             if *declared != untyped {
-                found.written_by_library.push(target);
+                found.with_unseen_stores.push(target);
             } else {
                 has_typed_argument |= unit.type_of(*argument) != untyped;
                 copied.push(target);
@@ -240,9 +240,9 @@ impl<'c, 'a> LibraryCall<'c, 'a> {
         if !has_typed_argument {
             return;
         }
-        // A pointer may arrive as bytes, as in `memcpy(&text, buffer, size)`.
+        // A pointer may arrive as an integer or as bytes, as in `memcpy(&text, &address, size)`.
         if copies_other_data {
-            found.written_by_library.extend(&copied);
+            found.with_unseen_stores.extend(&copied);
         }
         if let Some(comparator) = self.arguments.iter().find_map(|(_, ty)| called_type(ty)) {
             let signature = self.program.signature(comparator, 2);
@@ -265,7 +265,7 @@ impl<'c, 'a> LibraryCall<'c, 'a> {
         // Members of the same name are one holder anyway.
         if structures.windows(2).any(|pair| pair[0] != pair[1]) {
             let names = structures.into_iter().flatten();
-            found.written_by_library.extend(names.map(|name| Holder::of(Site::Member(name))));
+            found.with_unseen_stores.extend(names.map(|name| Holder::of(Site::Member(name))));
         }
     }
 

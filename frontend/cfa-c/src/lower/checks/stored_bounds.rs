@@ -7,7 +7,8 @@
 //! ```
 //!
 //! A concrete execution records the position of each pointer that a bounded class receives, and looks it up after a load.
-//! It does without bounds for a class to which the library may store, and for an object whose address has become an integer.
+//! It does without bounds for a class to which the library may store, or which the program may overwrite with an integer or
+//! bytewise. Since not every such store is evident, it also does without them for an object whose address has become an integer.
 //!
 //! A proof needs no such table. For each member array whose address may get into a class, two ghost variables say where
 //! one instance of the array lies: the size of its object, and its offset in that object. Each selection of the member may
@@ -17,7 +18,9 @@
 use c_bounds::{Access, Candidate, ClassId, OriginId, Store};
 use c_expand::Emitter;
 use cfa::objects::Query;
-use cfa::{BinOp, CmpOp, ExprId, Fault, HavocOrigin, IntTy, Op, Scope, VarId};
+use cfa::{
+    BinOp, CmpOp, ExprId, ExprKind, Fault, HavocOrigin, IntTy, Op, PointerExpr, Scope, VarId,
+};
 use cfa_passes::Executable;
 use rustc_hash::FxHashMap;
 
@@ -95,7 +98,7 @@ impl Lower<'_> {
     /// Notes that the cast `at` has converted its pointer `operand` to the integer `value`. The program may store that
     /// integer over a pointer with the same address, and no record would tell.
     pub(super) fn note_exposure(&mut self, at: ExprRef, operand: ExprRef, value: &Val) {
-        if let &Val::Int(address, Type::Int(ty)) = value
+        if let &Val::Int(mut address, Type::Int(ty)) = value
             && self.execution.is_some()
             && self.unevaluated_at.is_none()
             && self.file < self.library
@@ -103,7 +106,11 @@ impl Lower<'_> {
             && self.unit().type_of(operand).is_pointer_like()
             && self.exprs.as_const(address).is_none()
         {
-            let address = self.exprs.cast(address, self.machine.size_type());
+            address = self.exprs.cast(address, self.machine.size_type());
+            // Only the pointer itself counts as a constant in a static initialiser.
+            if let ExprKind::Pointer(PointerExpr::Expose(pointer)) = self.exprs.get(address).kind {
+                address = pointer;
+            }
             self.call_table(Executable::EXPOSE_OBJECT, vec![address], self.expr_range(at));
         }
     }
