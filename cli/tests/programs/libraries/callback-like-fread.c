@@ -1,5 +1,5 @@
 // expect: UNKNOWN
-// output: changes only argument_2 * argument_3 bytes at argument_1
+// output: changes only argument_2 * (argument_3 ? argument_3 : 1) bytes at argument_1
 // output: does `next_code` restrict what `read` may read, write or return?
 #include <stddef.h>
 static int codes[4];

@@ -99,9 +99,10 @@ fn output_at<'t>(name: &Name, function: &'t Function, at: usize) -> Option<Outpu
         function.params.get(at).and_then(Type::standard_integer).is_some_and(|it| it.is_size)
     };
     match length_of(function, at) {
-        // The two sizes are those of `fread`.
+        // The two sizes are those of `fread`. If the second is 0, it may rather be the offset of `pread`.
         Some(size) if name.is_source() && !target.is_number() && is_size(size + 1) => {
-            let length = format!("{} * {}", parameter(size), parameter(size + 1));
+            let (size, count) = (parameter(size), parameter(size + 1));
+            let length = format!("{size} * ({count} ? {count} : 1)");
             Some(Output::Buffer { length, is_input: false })
         }
         Some(length) if name.is_source() || target.is_number() && !name.is_sink() => {
