@@ -24,8 +24,7 @@ pub(crate) enum Purpose {
     Execution,
 }
 
-/// The results of the analyses. A clone shares them.
-#[derive(Clone)]
+/// The results of the analyses, which the lowerings of one program share.
 pub(crate) struct SourceFacts<'a> {
     pub(super) specifications: Rc<Specifications>,
     pub(super) preanalysis: Rc<Preanalysis<'a>>,
@@ -33,7 +32,7 @@ pub(crate) struct SourceFacts<'a> {
     pub(super) formats: Rc<FormatFlow<'a>>,
     pub(super) use_of_library: ProgramFacts,
     /// Where pointers into member arrays flow. The first lowering that needs to know finds out.
-    pub(super) member_flows: Rc<OnceCell<Rc<Flows>>>,
+    pub(super) member_flows: OnceCell<Rc<Flows>>,
 }
 
 impl<'a> SourceFacts<'a> {
@@ -61,7 +60,7 @@ impl<'a> SourceFacts<'a> {
             function_casts: FunctionCasts::new(&asts[..library], model).into(),
             formats: FormatFlow::new(&asts[..library], symbols, model).into(),
             use_of_library: ProgramFacts::new(asts, &specifications),
-            member_flows: Rc::default(),
+            member_flows: OnceCell::new(),
             specifications,
         })
     }

@@ -3,7 +3,8 @@
 //!
 //! An edge says what it reads while it is evaluated, and is evaluated again only after one of those
 //! has changed (compare Fecht and Seidl, *A Faster Solver for General Systems of Equations*, 1999).
-//! The edges of a round keep their order, so the result is that of evaluating them all.
+//! The edges of a round keep their order, so a round has the effect of evaluating them all, given the changes that
+//! the analysis has reported.
 
 use cfa::VarId;
 use fixedbitset::{Block, FixedBitSet};

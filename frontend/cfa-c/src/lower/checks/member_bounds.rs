@@ -7,9 +7,8 @@
 //! pointers that come from elsewhere.
 
 use std::cell::OnceCell;
-use std::rc::Rc;
-
 use std::ops::RangeInclusive;
+use std::rc::Rc;
 
 use c_bounds::{
     Derivation, Flows, converted_derivation, derivation, is_named_array, returned_argument,
