@@ -33,6 +33,7 @@ impl Lower<'_> {
         right: ExprRef,
         range: Range,
     ) -> Val {
+        self.mark_end_pointer(right);
         let Some((var, ty)) = self.target(left) else {
             return self.assign_to(op, left, right, range);
         };

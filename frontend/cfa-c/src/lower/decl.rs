@@ -213,6 +213,7 @@ impl<'a> Lower<'a> {
     /// The value of the initialiser of a scalar, which may be in braces.
     pub(super) fn initial_value(&mut self, init: ExprRef, ty: &Type) -> ExprId {
         let range = self.expr_range(init);
+        self.mark_end_pointer(init);
         let value = match self.ast().expr(init) {
             Expr::Init(items) => match items.first() {
                 Some(item) => return self.initial_value(item.value, ty),

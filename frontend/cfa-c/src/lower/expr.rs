@@ -18,7 +18,6 @@ use super::{DEPTH_LIMIT, Lower, Val};
 impl<'a> Lower<'a> {
     /// Lowers an expression with its side effects and checks, and returns its value.
     pub(super) fn value(&mut self, at: ExprRef) -> Val {
-        self.mark_end_pointer(at);
         let value = self.subscripted_value(at);
         self.expose(&value);
         value

@@ -191,6 +191,7 @@ impl<'a> Lower<'a> {
     fn fill_value(&mut self, target: &Target, init: ExprRef, filled: &mut Filled, range: Range) {
         let (ty, middle, node) = (&target.lvalue.ty, self.graph.edges.len(), self.cur);
         self.note_copy(init, ty);
+        self.mark_end_pointer(init);
         let mut value = self.value(init);
         if let Type::Record(_) = ty {
             return match value {

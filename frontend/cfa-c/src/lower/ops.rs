@@ -16,6 +16,10 @@ impl<'a> Lower<'a> {
         let mut spine = Vec::new();
         let mut next = at;
         while let Expr::Binary(op, left, right) = self.ast().expr(next) {
+            if op.is_comparison() || *op == Binary::Sub {
+                self.mark_end_pointer(*left);
+                self.mark_end_pointer(*right);
+            }
             spine.push((*op, *right, self.expr_range(next)));
             next = *left;
         }

@@ -1,12 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Guards that need C types: array subscripts, the scaling of indices, and array lengths.
 
-use cfa::{CmpOp, ExprId, Fault, HavocOrigin, IntTy, Op, Operands};
+use cfa::objects::Check;
+use cfa::{CmpOp, ExprId, Fault, HavocOrigin, IntTy, Op, Operands, Scope};
 
 use crate::ast::{Expr, ExprRef, Range};
 use crate::lower::lvalue::{Lvalue, Place};
 use crate::lower::{Lower, Val};
 use crate::types::Type;
+
+/// The unmodelled value on which the check of an address such as `&s.m[length].x` depends.
+const MISSING_ELEMENT: &str =
+    "whether the program accesses a member of the element after the last one";
 
 /// Whether an lvalue is read, is written or only has its address taken, which determines the fault
 /// of an invalid subscript.
@@ -47,9 +52,12 @@ impl Lower<'_> {
         }
     }
 
-    /// Records that nothing is read if the value of `at` is an array in the element after the last one, and the
-    /// subscript is constant. Programs write `rows[COUNT]` or `table[COUNT].name` for the end of an iteration.
-    pub(in crate::lower) fn mark_end_pointer(&mut self, at: ExprRef) {
+    /// Notes that the value of `at` is only compared, subtracted or stored. Programs write `rows[COUNT]` or
+    /// `table[COUNT].name` in such a place for the end of an iteration, and the subscript is then no access.
+    pub(in crate::lower) fn mark_end_pointer(&mut self, mut at: ExprRef) {
+        while let Expr::Cast(_, operand) = *self.ast().expr(at) {
+            at = operand;
+        }
         let (unit, mut element) = (self.unit(), at);
         while let Expr::Member { object, arrow: false, .. } = *self.ast().expr(element) {
             element = object;
@@ -59,7 +67,7 @@ impl Lower<'_> {
             && matches!(unit.type_of(at), Type::Array(..))
             && unit.constant_value(index) == Some(length.into())
         {
-            self.mark_use(element, Use::AddressOfMember);
+            self.checks.uses.insert(self.span(self.expr_range(element)), Use::AddressOfMember);
         }
     }
 
@@ -109,6 +117,11 @@ impl Lower<'_> {
         of: &Type,
         range: Range,
     ) {
+        if self.before_start
+            && let (Some(length), &Val::Int(index, _)) = (length, index)
+        {
+            return self.doubt_static_subscript(index, length, range);
+        }
         if !self.is_checked(Fault::OutOfBoundsRead) {
             return;
         }
@@ -132,15 +145,35 @@ impl Lower<'_> {
         if self.execution.is_some() || self.exprs.as_truth(is_missing) == Some(false) {
             return;
         }
-        let what = "whether the program accesses a member of the element after the last one";
         let var = self.ghost_temporary(&Type::Int(IntTy::INT));
         self.emit_unchecked(
-            Op::Havoc { var, origin: HavocOrigin::Unmodelled { what: what.into() } },
+            Op::Havoc { var, origin: HavocOrigin::Unmodelled { what: MISSING_ELEMENT.into() } },
             range,
         );
         let is_accessed = self.read_variable(var);
         let cond = self.exprs.and(is_missing, is_accessed);
         self.guard(Fault::OutOfBoundsPointer, cond, operands, range);
+    }
+
+    /// Like [`Self::doubt_element`], for a subscript in a static initialiser, which has no other checks.
+    fn doubt_static_subscript(&mut self, index: ExprId, length: ExprId, range: Range) {
+        let (fault, span) = (Fault::OutOfBoundsPointer, self.span(range));
+        let (Some(position), Some(count)) =
+            (self.exprs.as_const(index), self.exprs.as_const(length))
+        else {
+            return;
+        };
+        let is_missing =
+            !(0..count).contains(&position) && self.checks.uses.get(&span) != Some(&Use::Address);
+        let is_checked = self.is_on(fault, range) && self.file < self.library;
+        if is_missing && is_checked && self.execution.is_none() && self.unevaluated_at.is_none() {
+            let var = self.ghost("(is accessed)", IntTy::INT, Scope::Global);
+            let origin = HavocOrigin::Unmodelled { what: MISSING_ELEMENT.into() };
+            self.emit_unchecked(Op::Havoc { var, origin }, range);
+            let (cond, operands) = (self.read_variable(var), Operands::Index { index, length });
+            let guard = Check::Guard { fault, span, cond, operands, is_fatal: fault.is_fatal() };
+            self.emit_unchecked(guard.into(), range);
+        }
     }
 
     /// Guards a store to `array[index]` against a negative index, if `array` is the last member of a structure.

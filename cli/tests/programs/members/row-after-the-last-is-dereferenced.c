@@ -1,9 +1,8 @@
 // expect: FALSE
 // run: --64
-// output: out-of-bounds-write
-#include <string.h>
+// output: index 2 is outside an array of 2 elements
 struct { char names[2][8]; long secret; } table;
 int main(void) {
-  strcpy(table.names[2], "guest");
+  *table.names[2] = 1;
   return 0;
 }
