@@ -1,5 +1,6 @@
 // expect: UNKNOWN
 // run: --64 --steplimit 1G
+// output: unknown [out-of-bounds-write] `front[6]`
 // Valid C: after the swap, `front` points to the whole structure, at the address that it had before.
 #include <stddef.h>
 struct user { char name[4], city[8]; } user;
