@@ -18,7 +18,7 @@
 //!   [`firmware`], [`threads`].
 //! - Analyses: [`loops`], [`liveness`], [`postdominators`], `reachability`, `scc`, `relevance`.
 //! - Transformations: [`builder`], [`cursor`], `rewrite`, `slice`, `path_program`, `summarized`.
-//! - Source mapping: [`location`], [`encoding`], [`names`], [`types`], [`lvalues`], [`sites`], [`cexpr`], [`dump`].
+//! - Source mapping: [`location`], [`names`], [`types`], [`lvalues`], [`sites`], [`cexpr`], [`dump`].
 
 pub mod addresses;
 pub mod assertions;
@@ -31,7 +31,6 @@ mod construct;
 pub mod cursor;
 mod derivation;
 pub mod dump;
-pub mod encoding;
 pub mod eval;
 pub mod exprs;
 pub mod firmware;

@@ -3,22 +3,22 @@
 
 use std::fmt;
 
-use crate::encoding::escaped_byte;
+use plain_text::{from_c_string, one_line};
 
 /// A source location.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub struct Location {
-    /// The name of the file.
+    /// The name of the file, as [lossless text](plain_text).
     pub file: String,
     /// The line, from 1.
     pub line: u32,
-    /// The column in bytes, from 1.
+    /// The column in characters, from 1.
     pub column: u32,
 }
 
 impl fmt::Display for Location {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}:{}:{}", self.file, self.line, self.column)
+        write!(f, "{}:{}:{}", one_line(&self.file), self.line, self.column)
     }
 }
 
@@ -26,8 +26,8 @@ impl fmt::Display for Location {
 #[derive(Clone, Debug)]
 pub struct LineTable {
     starts: Vec<u32>,
-    /// The offsets of escape characters, which take four bytes in the text and one in the file.
-    escapes: Vec<usize>,
+    /// The offsets of the bytes that do not begin a character.
+    continuations: Vec<u32>,
     /// For each line marker: the next line's 0-based index, its presumed number and its file.
     markers: Vec<(usize, u32, Option<String>)>,
 }
@@ -53,21 +53,20 @@ impl LineTable {
         } else {
             Vec::new()
         };
-        let mut escapes = Vec::new();
+        let mut continuations = Vec::new();
         if !text.is_ascii() {
-            escapes.extend(text.match_indices(|c| escaped_byte(c).is_some()).map(|(at, _)| at));
+            let offsets = 0..text.len() as u32;
+            continuations.extend(offsets.filter(|&at| !text.is_char_boundary(at as usize)));
         }
-        Self { starts, escapes, markers }
+        Self { starts, continuations, markers }
     }
 
     /// Line and column of a byte, both from 1, and the file if a line marker tells it. The column
     /// is that of the text, which the expansion of macros may have changed.
     pub fn place(&self, at: u32) -> (Option<&str>, u32, u32) {
         let line = self.starts.partition_point(|start| *start <= at) - 1;
-        let in_file = |at: u32| {
-            at - 3 * self.escapes.partition_point(|escape| escape + 4 <= at as usize) as u32
-        };
-        let column = in_file(at) - in_file(self.starts[line]) + 1;
+        let index = |at: u32| at - self.continuations.partition_point(|&it| it <= at) as u32;
+        let column = index(at) - index(self.starts[line]) + 1;
         let number = |line: usize| u32::try_from(line).expect("fewer lines than bytes");
         let marker = self.markers.partition_point(|(first, ..)| *first <= line);
         match marker.checked_sub(1).map(|marker| &self.markers[marker]) {
@@ -94,12 +93,19 @@ fn line_marker(line: &str) -> Option<(u32, Option<String>)> {
     };
     let name = rest.trim_start().strip_prefix('"')?;
     let name = &name[..name.rfind('"')?];
-    Some((number.parse().ok()?, Some(name.replace("\\\\", "\\").replace("\\\"", "\""))))
+    Some((number.parse().ok()?, Some(from_c_string(name))))
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn columns_count_characters() {
+        let text = plain_text::decode(b"\xb0\n\xb0\xc3\xa9x");
+        let at = text.find('x').unwrap();
+        assert_eq!(LineTable::new(&text, false).place(at as u32), (None, 2, 3));
+    }
 
     #[test]
     fn line_markers_are_followed() {

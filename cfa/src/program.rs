@@ -24,7 +24,7 @@ use crate::sites::LoopSites;
 pub struct Source {
     /// The file's name for messages.
     pub name: String,
-    /// The file's text: preprocessed C, as [`crate::encoding::decode`] gives it.
+    /// The file's text: preprocessed C, as [`plain_text::decode`] gives it.
     pub text: String,
 }
 

@@ -286,7 +286,7 @@ impl WorkDir {
 
     pub(crate) fn file(&self, name: &str, text: &str) -> Result<PathBuf, String> {
         let path = self.0.path().join(name);
-        fs::write(&path, cfa::encoding::encode(text))
+        fs::write(&path, plain_text::encode(text))
             .map_err(|error| format!("cannot write {}: {error}", path.display()))?;
         Ok(path)
     }

@@ -182,7 +182,7 @@ impl<'a> Entry<'a> {
              #include \"{}\" {REPLACES}\n#undef {name}\n\n{text}",
             included.display()
         );
-        output::write(path, &cfa::encoding::encode(&file))?;
+        output::write(path, &plain_text::encode(&file))?;
         let path = path.display();
         Ok(format!("Wrote {path}. To verify it, add it to the files and pass --function {entry}."))
     }

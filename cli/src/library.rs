@@ -292,7 +292,7 @@ pub(crate) fn write(driver: &Driver, input: &Input, path: &Path) -> Result<Strin
     for header in driver.host.missing_headers.iter().map(Path::new).chain(answers) {
         text += &format!("#include \"{}\"\n", include_path(header, path)?.display());
     }
-    output::write(path, &cfa::encoding::encode(&(text + &driver.text() + FUZZER_OPTIONS)))?;
+    output::write(path, &plain_text::encode(&(text + &driver.text() + FUZZER_OPTIONS)))?;
     Ok(format!("Wrote {}. To verify it, add it to the source files.", path.display()))
 }
 
@@ -304,7 +304,7 @@ fn write_answers(driver: &Driver, path: &Path) -> Result<String, Failure> {
             .into()
     };
     text.extend(driver.proposed_answers.iter().map(|answer| format!("{answer}\n")));
-    output::write(path, &cfa::encoding::encode(&text))?;
+    output::write(path, &plain_text::encode(&text))?;
     Ok(format!(
         "Wrote {}. Compare it with the library's documentation, and correct it.",
         path.display()

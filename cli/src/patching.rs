@@ -15,7 +15,6 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::thread;
 use std::time::Duration;
 
-use cfa::encoding::encode;
 use cfa::{Program, Source};
 use cfa_c::LoadError;
 use clap::Parser;
@@ -25,6 +24,7 @@ use loopabs::{
     Dialect, Emitter, Guesses, Loops, Obligations, Purpose, Report, Strategy, same_tokens,
     unified_diff,
 };
+use plain_text::encode;
 use report::verdict::VerdictLine;
 use steps::Steps;
 use verifier::engines::InductionProof;

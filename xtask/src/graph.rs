@@ -6,12 +6,15 @@ use std::collections::BTreeSet;
 
 use crate::{Finding, manifests::Workspace};
 
-/// The crate that counts work in steps. Any crate may depend on it.
-const STEPS: &str = "steps";
+/// Any crate may depend on these.
+const FOUNDATIONS: [&str; 2] = ["steps", "plain-text"];
 
 /// Each crate with its permitted dependencies, in topological order. Tests may use any crate.
 const ALLOWED: &[(&str, &[&str])] = &[
     ("steps", &[]),
+    ("plain-text", &[]),
+    ("file-io", &[]),
+    ("subprocess", &[]),
     ("numeric", &["steps"]),
     ("houdini", &[]),
     ("candidates", &["numeric"]),
@@ -71,13 +74,26 @@ const ALLOWED: &[(&str, &[&str])] = &[
         ],
     ),
     ("c-rtos", &["cfa", "cfa-c"]),
-    ("c-build", &["cfa", "cfa-c", "board", "c-harness", "c-libc", "c-sema", "c-syntax"]),
+    (
+        "c-build",
+        &[
+            "file-io",
+            "subprocess",
+            "cfa",
+            "cfa-c",
+            "board",
+            "c-harness",
+            "c-libc",
+            "c-sema",
+            "c-syntax",
+        ],
+    ),
     ("cfa-replay", &["cfa", "cpa-core", "numeric", "steps"]),
     ("cfa-interp", &["cfa", "cpa-core", "cfa-replay", "steps"]),
-    ("test-case", &[]),
+    ("test-case", &["file-io"]),
     ("test-recorder", &["test-case"]),
     ("cfa-vm", &["cfa", "cfa-passes", "steps"]),
-    ("confined-libs", &["steps"]),
+    ("confined-libs", &["subprocess", "steps"]),
     ("concrete-libc", &["c-spec", "cfa", "cfa-passes", "cfa-vm", "confined-libs", "test-case"]),
     ("cfa-smt", &["numeric", "smt", "smt-z3", "cfa", "cpa-core", "steps"]),
     (
@@ -237,6 +253,7 @@ const ALLOWED: &[(&str, &[&str])] = &[
     (
         "verifier",
         &[
+            "file-io",
             "numeric",
             "smt",
             "smt-z3",
@@ -270,15 +287,17 @@ const ALLOWED: &[(&str, &[&str])] = &[
             "steps",
         ],
     ),
-    ("baseline", &["test-case"]),
-    ("lsp", &[]),
-    ("report", &["baseline", "cfa", "cpa-core", "c-syntax", "c-libc", "cfa-interp"]),
+    ("baseline", &["file-io", "subprocess", "test-case"]),
+    ("lsp", &["file-io", "subprocess"]),
+    ("report", &["file-io", "baseline", "cfa", "cpa-core", "c-syntax", "c-libc", "cfa-interp"]),
     ("cli-docs", &[]),
-    ("cluster", &[]),
-    ("project", &["baseline", "cluster", "report"]),
+    ("cluster", &["file-io", "subprocess"]),
+    ("project", &["file-io", "subprocess", "baseline", "cluster", "report"]),
     (
         "cli",
         &[
+            "file-io",
+            "subprocess",
             "baseline",
             "board",
             "lsp",
@@ -311,7 +330,7 @@ const ALLOWED: &[(&str, &[&str])] = &[
             "steps",
         ],
     ),
-    ("bench-harness", &["cli-docs", "cluster", "report"]),
+    ("bench-harness", &["file-io", "subprocess", "cli-docs", "cluster", "report"]),
     ("random-tests", &[]),
     ("workspace-features", &["smt"]),
     ("xtask", &[]),
@@ -346,7 +365,7 @@ pub(crate) fn check(workspace: &Workspace) -> Vec<Finding> {
             if !dependency.dev
                 && members.contains(known)
                 && known != member.name
-                && known != STEPS
+                && !FOUNDATIONS.contains(&known)
                 && !allowed.contains(&known)
             {
                 findings.push(Finding::new(

@@ -10,6 +10,8 @@ const LICENCE: &str = "// SPDX-License-Identifier: Apache-2.0";
 
 /// Crates that may perform I/O.
 const IO_CRATES: &[&str] = &[
+    "file-io",
+    "subprocess",
     "baseline",
     "c-build",
     "test-case",

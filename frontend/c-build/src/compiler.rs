@@ -6,7 +6,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
-use cfa::encoding::{decode, encode};
+use plain_text::{decode, encode};
 
 /// The text of `<cpa.h>`.
 pub const HEADER: &str = include_str!("cpa.h");

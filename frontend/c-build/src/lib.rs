@@ -61,7 +61,7 @@ pub struct Remarks {
     pub notes: BTreeSet<String>,
 }
 
-/// The text of a file, [decoded](cfa::encoding::decode) so that no byte is lost.
+/// The text of a file, [decoded](plain_text::decode) so that no byte is lost.
 ///
 /// # Errors
 ///
@@ -72,5 +72,5 @@ pub fn read(path: &Path) -> Result<String, String> {
     if bytes.contains(&0) && str::from_utf8(&bytes).is_err() {
         return Err(format!("{} is a binary file, not a C program", path.display()));
     }
-    Ok(cfa::encoding::decode(&bytes))
+    Ok(plain_text::decode(&bytes))
 }

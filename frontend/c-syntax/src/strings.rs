@@ -120,7 +120,7 @@ pub fn characters(text: &str, bits: u32) -> Option<Vec<i128>> {
     while at < text.len() {
         let plain = text[at..].split('\\').next()?;
         if !plain.is_empty() {
-            let bytes = cfa::encoding::encode(plain);
+            let bytes = plain_text::encode(plain);
             match bits {
                 8 => units.extend(bytes.into_iter().map(i128::from)),
                 // gcc rejects wide literals that are not UTF-8.

@@ -85,7 +85,7 @@ impl<'a> SourceMap<'a> {
         let read = || {
             let is_on_disk = self.checked.options.line_markers && Path::new(name).is_file();
             let text = if is_on_disk {
-                cfa::encoding::decode(&std::fs::read(name).ok()?)
+                plain_text::decode(&std::fs::read(name).ok()?)
             } else {
                 let source = self.checked.sources.iter().find(|source| source.name == name);
                 source.filter(|_| !self.checked.options.line_markers)?.text.clone()

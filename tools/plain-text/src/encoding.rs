@@ -1,14 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Lossless conversion between the bytes of a source file and its text.
+//! Lossless conversion between bytes and text.
 //!
-//! C sources need not be UTF-8, and gcc copies the bytes of narrow literals unchanged. As in PEP
+//! C sources and paths need not be UTF-8, and gcc copies the bytes of narrow literals unchanged. As in PEP
 //! 383 (von Löwis, 2009), each undecodable byte becomes an escape character. Rust strings cannot
 //! hold surrogates, so the escapes are U+10FF80 to U+10FFFF of the last private-use plane; where
 //! these occur in the input, their own bytes are escaped.
 
+use std::borrow::Cow;
+use std::ffi::{OsStr, OsString};
+use std::os::unix::ffi::{OsStrExt, OsStringExt};
+use std::path::PathBuf;
+
 const ESCAPES: u32 = 0x10_FF00;
 
-/// Decodes the bytes of a source file as UTF-8 without loss: each invalid byte becomes a reserved
+/// Decodes bytes as UTF-8 without loss: each invalid byte becomes a reserved
 /// escape character. [`encode`] is the inverse.
 pub fn decode(bytes: &[u8]) -> String {
     if bytes.is_ascii() {
@@ -35,6 +40,9 @@ pub fn decode(bytes: &[u8]) -> String {
 /// Encodes text as UTF-8, but turns the escape characters of `decode` back into the bytes that they
 /// stand for.
 pub fn encode(text: &str) -> Vec<u8> {
+    if text.is_ascii() {
+        return text.into();
+    }
     let mut bytes = Vec::with_capacity(text.len());
     for c in text.chars() {
         match escaped_byte(c) {
@@ -47,27 +55,49 @@ pub fn encode(text: &str) -> Vec<u8> {
 
 /// The non-ASCII byte for which `decode` uses `c` as an escape character; `None` for an ordinary
 /// character.
-pub(crate) fn escaped_byte(c: char) -> Option<u8> {
+fn escaped_byte(c: char) -> Option<u8> {
     u8::try_from(u32::from(c).checked_sub(ESCAPES)?).ok().filter(|byte| !byte.is_ascii())
+}
+
+/// The lossless text of a path or an argument.
+pub fn from_os(name: impl AsRef<OsStr>) -> String {
+    decode(name.as_ref().as_bytes())
+}
+
+/// The argument for which lossless `text` stands.
+pub fn to_os(text: impl AsRef<str>) -> OsString {
+    OsString::from_vec(encode(text.as_ref()))
+}
+
+/// The path for which lossless `text` stands.
+pub fn to_path(text: impl AsRef<str>) -> PathBuf {
+    to_os(text).into()
+}
+
+/// Lossless `text` for a reader: each escape character becomes the letter that its byte is in
+/// Latin-1. The number of characters stays the same.
+pub fn readable(text: &str) -> Cow<'_, str> {
+    if text.is_ascii() || !text.chars().any(|c| escaped_byte(c).is_some()) {
+        return text.into();
+    }
+    text.chars().map(|c| escaped_byte(c).map_or(c, char::from)).collect()
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::location::LineTable;
 
     proptest::proptest! {
         #[test]
         fn round_trip(before: Vec<u8>, after: Vec<u8>) {
             let bytes = [&before, "é\u{10FFB0}".as_bytes(), &after].concat();
             assert_eq!(encode(&decode(&bytes)), bytes);
+            assert_eq!(to_path(from_os(OsStr::from_bytes(&bytes))).as_os_str().as_bytes(), bytes);
         }
     }
 
     #[test]
-    fn columns_count_the_bytes_of_the_file() {
-        let text = decode(b"\xb0\n\xb0\xc3\xa9x");
-        let at = text.find('x').unwrap();
-        assert_eq!(LineTable::new(&text, false).place(at as u32), (None, 2, 4));
+    fn latin_1_and_utf_8_read_alike() {
+        assert_eq!(readable(&decode(b"M\xfcller, M\xc3\xbcller")), "Müller, Müller");
     }
 }
