@@ -9,14 +9,20 @@
 //! # Ok::<(), &str>(())
 //! ```
 
+use std::env;
 use std::path::{Path, PathBuf};
 use std::process::{Command, ExitStatus};
 use std::str::FromStr;
 use std::time::Duration;
-use std::{env, fs, io};
+
+use file_io::{Kind, Outputs};
+use plain_text::{decode, encode, from_os, one_line, readable};
 
 /// The start-up allowance that is added to the wall time requested from SLURM for a shard.
 const START_UP: Duration = Duration::from_secs(300);
+
+/// The comment between the options and the commands of a script.
+const REMARK: &str = "# Resubmitting skips completed runs.";
 
 /// One of N disjoint parts of a list of runs, written `K/N`: every N-th item, starting with the
 /// K-th, counted from 1.
@@ -53,6 +59,7 @@ impl FromStr for Shard {
 
 /// An array job. Each element runs the current executable in the current directory, with
 /// `--shard K/N`. The command must skip completed runs, so that submitting it again resumes.
+/// Options and arguments are [lossless text](plain_text).
 #[derive(Debug)]
 pub struct ArrayJob<'a> {
     /// The name of the job in the queue.
@@ -102,16 +109,18 @@ impl ArrayJob<'_> {
     /// Writes `job.sh` to the folder, and returns its path.
     ///
     /// # Errors
-    /// If the file cannot be written, or the current directory or executable is unknown.
+    /// If the file cannot be written or has been edited, an option has a line break, or the current
+    /// directory or executable is unknown.
     pub fn write(&self) -> Result<PathBuf, String> {
-        let path = self.folder.join("job.sh");
-        let written =
-            fs::create_dir_all(self.folder).and_then(|()| fs::write(&path, self.script()?));
-        written.map_err(|error| format!("cannot write {}: {error}", path.display()))?;
+        let (path, script) = (self.folder.join("job.sh"), self.script()?);
+        let mut outputs = Outputs::default().about("array job".into());
+        outputs.plan_shared_folder(self.folder)?;
+        outputs.write(&path, Kind::Document(is_script), &encode(&script))?;
+        outputs.remove_stale(&[])?;
         Ok(path)
     }
 
-    fn script(&self) -> io::Result<String> {
+    fn script(&self) -> Result<String, String> {
         let Self { name, parts, before, .. } = self;
         let mut options = vec![
             format!("--job-name={name}"),
@@ -125,18 +134,31 @@ impl ArrayJob<'_> {
             let bytes = bytes.saturating_add(bytes / 10 + 200_000_000);
             options.push(format!("--mem={}M", bytes.div_ceil(1_000_000)));
         }
-        options.push(format!("--output={}", quoted_path(&self.folder.join("part-%a.out"))));
+        // SLURM expands `%` in the name of a log.
+        let logs = from_os(self.folder.join("")).replace('%', "%%") + "part-%a.out";
+        options.push(format!("--output={}", quoted(&logs)));
         options.extend_from_slice(self.options);
+        // The options are comments for the shell, in which nothing quotes a line break.
+        if let Some(option) = options.iter().find(|option| option.contains(['\n', '\r'])) {
+            return Err(format!("sbatch takes no line break in an option: {}", one_line(option)));
+        }
         let options = String::from_iter(options.iter().map(|it| format!("#SBATCH {it}\n")));
         let after = String::from_iter(self.after.iter().map(|it| format!(" {}", quoted(it))));
-        let (here, program) =
-            (quoted_path(&env::current_dir()?), quoted_path(&env::current_exe()?));
+        let unknown = |error| format!("cannot find this program or its working directory: {error}");
+        let here = quoted_path(&env::current_dir().map_err(unknown)?);
+        let program = quoted_path(&env::current_exe().map_err(unknown)?);
         Ok(format!(
-            "#!/bin/sh\n{options}# Resubmitting skips completed runs.\n\
+            "#!/bin/sh\n{options}{REMARK}\n\
              part=${{SLURM_ARRAY_TASK_ID:?}}\ncd {here} || exit 1\n\
              exec {program} {before} --shard \"$part/{parts}\"{after}\n"
         ))
     }
+}
+
+/// Whether `text` is the script of an array job, with no command added.
+fn is_script(text: &str) -> bool {
+    let lines = Vec::from_iter(text.lines().filter(|line| !line.starts_with("#SBATCH ")));
+    matches!(lines[..], ["#!/bin/sh", REMARK, _, _, last] if last.starts_with("exec "))
 }
 
 /// Submits a script with `sbatch`.
@@ -144,18 +166,20 @@ impl ArrayJob<'_> {
 /// # Errors
 /// If `sbatch` cannot be run, or rejects the job.
 pub fn submit(script: &Path) -> Result<Submission, String> {
-    let output = Command::new("sbatch").arg(script).output();
+    // A relative path must not be taken for an option.
+    let output = subprocess::output(Command::new("sbatch").arg(Path::new(".").join(script)));
     let output = output.map_err(|error| format!("cannot run sbatch: {error}"))?;
-    let message = String::from_utf8_lossy(&output.stdout).trim().to_owned();
+    let text = |bytes: &[u8]| readable(decode(bytes).trim()).into_owned();
+    let message = text(&output.stdout);
     if !output.status.success() && message.is_empty() {
-        return Err(format!("sbatch failed: {}", String::from_utf8_lossy(&output.stderr).trim()));
+        return Err(format!("sbatch failed: {}", text(&output.stderr)));
     }
     Ok(Submission { message, status: output.status })
 }
 
-/// A path as one word of a POSIX shell.
+/// A path as one word of a POSIX shell, in lossless text.
 pub fn quoted_path(path: &Path) -> String {
-    quoted(&path.to_string_lossy())
+    quoted(&from_os(path))
 }
 
 fn quoted(text: &str) -> String {
