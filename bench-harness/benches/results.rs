@@ -50,6 +50,8 @@ fn records(tasks: usize, seed: usize) -> Vec<Record> {
             checksum: None,
             planned: None,
             log: None,
+            files: None,
+            started_unix_s: None,
         }
     };
     (0..tasks).map(record).collect()

@@ -6,6 +6,7 @@ use std::io;
 use std::io::BufRead;
 
 use anyhow::Result;
+use plain_text::{decode, readable};
 use regex::Regex;
 use report::verdict::VerdictLine;
 use serde::{Deserialize, Serialize};
@@ -135,8 +136,8 @@ const MAX_LINE: usize = 300;
 const LOG_LEVELS: [&str; 3] = [", INFO)", ", WARNING)", ", SEVERE)"];
 
 impl Answer {
-    /// Extracts the verdict, diagnostics and statistics from a tool's `output`. Invalid UTF-8 is
-    /// replaced.
+    /// Extracts the verdict, diagnostics and statistics from a tool's `output`. Bytes that are not
+    /// UTF-8 are read as Latin-1.
     ///
     /// # Errors
     ///
@@ -145,7 +146,7 @@ impl Answer {
         let mut answer = Answer::default();
         let mut bytes = Vec::new();
         while output.read_until(b'\n', &mut bytes)? > 0 {
-            let line = String::from_utf8_lossy(&bytes);
+            let line = readable(&decode(&bytes)).into_owned();
             answer.statistic(line.trim(), patterns);
             answer.line(line.trim(), patterns);
             bytes.clear();

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use std::fmt::Write;
 
 use itertools::Itertools;
+use plain_text::one_line;
 
 use crate::answer::Verdict;
 use crate::result::{Record, Status};
@@ -54,7 +55,7 @@ impl Pair<'_> {
             Status::Correct => format!("correct ({})", r.verdict.map_or("", Verdict::name)),
             _ => r.status.name().to_string(),
         });
-        format!("{}  {old} -> {new}{reason}", name(self.new))
+        one_line(&format!("{}  {old} -> {new}{reason}", name(self.new))).into()
     }
 
     fn ratio(&self) -> f64 {
@@ -65,7 +66,8 @@ impl Pair<'_> {
 
 /// The task, and the configuration if it has a name.
 fn name(record: &Record) -> String {
-    record.column().map_or(record.task.clone(), |column| format!("{column}: {}", record.task))
+    let column = record.column().map_or(String::new(), |column| column + ": ");
+    one_line(&(column + &record.task)).into()
 }
 
 /// Compares task by task, in the order of `new`. Configurations are matched by name unless each

@@ -1,30 +1,32 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Configurations (a tool with options and limits), jobs, and command-line overrides.
 
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 use std::{env, fs};
 
 use anyhow::{Context, Result, bail};
 use clap::Args;
+use itertools::Itertools;
+use plain_text::{from_os, to_path};
 use serde::Deserialize;
 use tempfile::TempDir;
 
 use crate::experiment::Scale;
 use crate::limits::{Limits, Termination};
-use crate::result;
 use crate::result::{Key, Parameter};
 use crate::task::{Task, UNREACH_CALL, is_selected};
 use crate::tool::{Description, Tool};
 use crate::units::{parse_bytes, parse_duration};
+use crate::{arguments, result};
 
 /// Command-line settings that take precedence over an experiment file.
 #[derive(Debug, Default, Args)]
 pub(crate) struct Overrides {
     /// The verifier, or NAME=PROGRAM for a tool of an experiment [default: cpa-verify next to this
     /// program or in PATH]
-    #[arg(long, value_name = "PROGRAM")]
+    #[arg(long, value_name = "PROGRAM", value_parser = arguments::lossless())]
     tool: Vec<String>,
     /// CPU time per run, over all processes [default: 20s, or the experiment's limit]
     #[arg(long, value_name = "TIME")]
@@ -36,7 +38,7 @@ pub(crate) struct Overrides {
     #[arg(long, value_name = "SIZE")]
     memlimit: Option<String>,
     /// Only tasks whose CATEGORY/NAME contains this text
-    #[arg(long, value_name = "TEXT")]
+    #[arg(long, value_name = "TEXT", value_parser = arguments::name())]
     filter: Option<String>,
     /// Experiments: a checkout of SV-Benchmarks, or another directory of tasks [default:
     /// $CPA_TASKS]
@@ -56,7 +58,7 @@ pub(crate) struct Overrides {
     #[arg(long, value_name = "N")]
     pub sample: Option<usize>,
     /// Experiments: run only these configurations
-    #[arg(long, value_name = "NAME", value_delimiter = ',')]
+    #[arg(long, value_name = "NAME", value_delimiter = ',', value_parser = arguments::name())]
     only: Vec<String>,
 }
 
@@ -88,11 +90,11 @@ impl Overrides {
     }
 
     /// The executable that `--tool` gives for the tool `name`, if any. The last such option wins.
-    pub(crate) fn program(&self, name: &str) -> Option<&Path> {
+    pub(crate) fn program(&self, name: &str) -> Option<PathBuf> {
         self.tool.iter().rev().find_map(|text| {
             let named = text.split_once('=').filter(|(tool, _)| !tool.contains('/'));
             let (tool, program) = named.unwrap_or(("cpa-verify", text));
-            (tool == name).then_some(Path::new(program))
+            (tool == name).then(|| to_path(program))
         })
     }
 
@@ -191,16 +193,17 @@ impl Configuration {
             "{options}" => [&self.options, extra].concat(),
             "{data_model}" => list(task.data_model.and_then(|model| data_model.get(&model))),
             "{property_options}" => list(property_options.get(&task.property)),
-            "{inputs}" => task.inputs.iter().map(|path| path.display().to_string()).collect(),
+            "{inputs}" => task.inputs.iter().map(from_os).collect(),
             text => vec![
-                text.replace("{property_file}", &task.property_file.to_string_lossy())
-                    .replace("{property}", &task.property)
-                    .replace("{timelimit}", &self.texts.time)
+                text.replace("{timelimit}", &self.texts.time)
                     .replace("{timelimit_s}", &self.limits.cpu.as_secs_f64().ceil().to_string())
                     .replace("{memlimit}", &self.texts.memory)
                     .replace("{memlimit_bytes}", &self.limits.memory.to_string())
                     .replace("{output}", ABSTRACTED)
-                    .replace("{cores}", &cores.to_string()),
+                    .replace("{cores}", &cores.to_string())
+                    // These come last, since a name may look like a placeholder.
+                    .replace("{property}", &task.property)
+                    .replace("{property_file}", &from_os(&task.property_file)),
             ],
         };
         template.iter().flat_map(expand).collect()
@@ -261,9 +264,20 @@ pub(crate) struct Workload {
     pub cores: Option<usize>,
     /// The directory of generated programs, which must outlive the jobs.
     pub generated: Option<Arc<TempDir>>,
+    /// The files from which the jobs were read, other than those of their tasks.
+    pub definitions: Vec<PathBuf>,
 }
 
 impl Workload {
+    /// The files that no output may replace.
+    pub(crate) fn inputs(&self) -> Vec<PathBuf> {
+        let files = self.jobs.iter().flat_map(|Job { configuration, task }| {
+            let others = [&task.definition, &task.property_file, &configuration.tool.program];
+            task.inputs.iter().chain(others)
+        });
+        files.chain(&self.definitions).unique().cloned().collect()
+    }
+
     /// Adds one job per task.
     pub(crate) fn add(&mut self, configuration: Configuration, tasks: impl Iterator<Item = Task>) {
         self.cores = configuration.texts.cores;

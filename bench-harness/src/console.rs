@@ -1,26 +1,26 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Terminal output: results on standard output, diagnostics and progress on standard error.
 
-use std::io;
-use std::io::Write;
-
-use anyhow::{Context, Result};
+use anyhow::{Error, Result};
+use file_io::console;
 use indicatif::{ProgressBar, ProgressStyle};
+use plain_text::one_line;
 
 use crate::units::show_rough;
 
 /// Prints results. A closed pipe, as with `| head`, is not an error.
 pub(crate) fn print(text: &str) -> Result<()> {
-    let mut out = io::stdout().lock();
-    match out.write_all(text.as_bytes()).and_then(|()| out.flush()) {
-        Err(error) if error.kind() == io::ErrorKind::BrokenPipe => Ok(()),
-        result => result.context("cannot write to standard output"),
-    }
+    console::print(text).map_err(Error::msg)
 }
 
-/// Prints a diagnostic, ignoring write errors.
+/// Prints a document for another program, in which the text is escaped already.
+pub(crate) fn print_document(text: &str) -> Result<()> {
+    console::print_verbatim(|out| out.write_all(text.as_bytes())).map_err(Error::msg)
+}
+
+/// Prints a diagnostic on one line, ignoring write errors.
 pub(crate) fn note(text: &str) {
-    let _ = writeln!(io::stderr(), "cpa-bench: {text}");
+    console::say(&format!("cpa-bench: {}", one_line(text)));
 }
 
 /// A progress bar on a terminal; elsewhere, a line after every fiftieth run.

@@ -5,6 +5,9 @@ use std::iter::once;
 
 use clap::ValueEnum;
 use itertools::Itertools;
+use plain_text::{csv_cell, one_line};
+
+use crate::markdown;
 
 /// An output format.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ValueEnum)]
@@ -48,8 +51,8 @@ impl Grid {
     pub(crate) fn render(&self, format: Format) -> String {
         let right = self.header.len().saturating_sub(1);
         match format {
-            Format::Text | Format::Html => self.text(),
-            Format::Markdown => self.markdown("--:"),
+            Format::Text | Format::Html => self.map(|cell| one_line(cell).into()).text(),
+            Format::Markdown => self.map(markdown::escape).markdown("--:"),
             Format::Latex => {
                 let rows = self.all().map(|row| row.iter().map(|c| latex(c)).join(" & ") + r" \\");
                 let body = self.with_rules(rows.collect(), r"\midrule");
@@ -58,20 +61,27 @@ impl Grid {
             }
             Format::Csv => {
                 let mut csv = csv::WriterBuilder::new().flexible(true).from_writer(Vec::new());
-                self.all().try_for_each(|row| csv.write_record(row)).expect("writing to memory");
+                // A dash alone marks a missing value, and is no formula.
+                let grid =
+                    self.map(|cell| if cell == "-" { cell.into() } else { csv_cell(cell).into() });
+                grid.all().try_for_each(|row| csv.write_record(row)).expect("writing to memory");
                 String::from_utf8_lossy(&csv.into_inner().expect("writing to memory")).into()
             }
         }
     }
 
-    /// Renders a table of texts in Markdown, with all columns left-aligned.
-    pub(crate) fn render_texts(&self) -> String {
-        self.markdown(":--")
+    /// A table with the cells that `convert` makes of these.
+    fn map(&self, convert: impl Fn(&str) -> String) -> Self {
+        let cells = |row: &Vec<String>| row.iter().map(|cell| convert(cell)).collect_vec();
+        let [rows, footer] = [&self.rows, &self.footer].map(|it| it.iter().map(cells).collect());
+        Grid { header: cells(&self.header), rows, footer }
     }
 
-    /// `alignment` is Markdown's notation for all columns but the first.
-    fn markdown(&self, alignment: &str) -> String {
-        let rows = self.all().map(|row| row.iter().map(|c| c.replace('|', "\\|")).join(" | "));
+    /// Renders a table whose cells are Markdown already. `alignment` is Markdown's notation for all
+    /// columns but the first.
+    pub(crate) fn markdown(&self, alignment: &str) -> String {
+        let cell = |cell: &String| cell.replace('|', "\\|").replace('\n', " ");
+        let rows = self.all().map(|row| row.iter().map(cell).join(" | "));
         let mut lines = rows.map(|row| format!("| {row} |\n")).collect_vec();
         let others = format!(" {alignment} |").repeat(self.header.len().saturating_sub(1));
         lines.insert(1, format!("| :-- |{others}\n"));
@@ -108,7 +118,7 @@ impl Grid {
 
 fn latex(cell: &str) -> String {
     let mut text = String::new();
-    for character in cell.chars() {
+    for character in one_line(cell).chars() {
         match character {
             '&' | '%' | '$' | '#' | '_' | '{' | '}' => text.extend(['\\', character]),
             '\\' => text.push_str("\\textbackslash{}"),
@@ -116,6 +126,8 @@ fn latex(cell: &str) -> String {
             '^' => text.push_str("\\textasciicircum{}"),
             '>' => text.push_str("$>$"),
             '<' => text.push_str("$<$"),
+            // At the start of a row, these would be an argument of the `\\` before it.
+            '[' | '*' => text.extend(['{', character, '}']),
             _ => text.push(character),
         }
     }

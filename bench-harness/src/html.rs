@@ -8,9 +8,11 @@ use std::path::Path;
 use anyhow::Result;
 use indexmap::IndexSet;
 use itertools::Itertools;
+use plain_text::{decode, readable, to_path, xml_characters};
 use quick_xml::escape::escape;
 use serde_json::{Value, json};
 
+use crate::logs::is_log;
 use crate::matrix::{Column, Matrix};
 use crate::plot;
 use crate::result::{Record, ResultFile};
@@ -30,7 +32,10 @@ pub fn page(matrix: &Matrix, sources: &[ResultFile], title: &str) -> Result<Stri
     let rows = matrix.rows.iter().map(|row| {
         let cells = row.cells.iter().zip(&matrix.columns).map(|(record, column)| {
             let (record, folder) = (record.as_ref()?, &sources[column.source].folder);
-            Some(cell(record, record.log.as_ref().and_then(|log| logs.add(&folder.join(log)))))
+            Some(cell(
+                record,
+                record.log.as_ref().and_then(|log| logs.add(&folder.join(to_path(log)))),
+            ))
         });
         json!({
             "task": row.task, "category": row.category, "property": row.property,
@@ -49,7 +54,7 @@ pub fn page(matrix: &Matrix, sources: &[ResultFile], title: &str) -> Result<Stri
         let (name, svg) = (escape(&chart.title), chart.svg()?);
         plots += &format!("<figure aria-label=\"{name}\">{svg}</figure>\n");
     }
-    Ok(format!(
+    let page = format!(
         include_str!("page/page.html"),
         title = escape(title),
         style = include_str!("page/page.css"),
@@ -57,7 +62,8 @@ pub fn page(matrix: &Matrix, sources: &[ResultFile], title: &str) -> Result<Stri
         plots = plots,
         // Escaping `<` keeps the data from closing its script element.
         data = data.to_string().replace('<', "\\u003c"),
-    ))
+    );
+    Ok(xml_characters(&page).into_owned())
 }
 
 fn cell(record: &Record, log: Option<usize>) -> Value {
@@ -80,7 +86,7 @@ impl Logs {
     /// Adds the tail of the log at `path`, unless the same text is stored already, and returns its
     /// index. `None` if the log is unreadable or would exceed the total size limit.
     fn add(&mut self, path: &Path) -> Option<usize> {
-        let text = end_of(path).ok()?;
+        let text = end_of(path)?;
         if self.texts.contains(&text) || self.size + text.len() > MAX_TOTAL_LOG_BYTES {
             return self.texts.get_index_of(&text);
         }
@@ -89,13 +95,18 @@ impl Logs {
     }
 }
 
-fn end_of(path: &Path) -> std::io::Result<String> {
-    let mut file = File::open(path)?;
-    let length = file.metadata()?.len();
+/// `None` unless the file is a log. Results from elsewhere must not bring other files into a page.
+fn end_of(path: &Path) -> Option<String> {
+    let length = path.metadata().ok().filter(|it| it.is_file())?.len();
+    let mut file = File::open(path).ok()?;
+    let mut part = |start| {
+        let mut bytes = Vec::new();
+        file.seek(SeekFrom::Start(start)).ok()?;
+        (&file).take(MAX_LOG_BYTES).read_to_end(&mut bytes).ok()?;
+        Some(readable(&decode(&bytes)).into_owned())
+    };
+    part(0).filter(|start| is_log(start))?;
     let skipped = length.saturating_sub(MAX_LOG_BYTES);
-    file.seek(SeekFrom::Start(skipped))?;
-    let mut bytes = Vec::new();
-    file.take(MAX_LOG_BYTES).read_to_end(&mut bytes)?;
-    let text = String::from_utf8_lossy(&bytes);
-    Ok(if skipped > 0 { format!("[{skipped} bytes omitted]\n{text}") } else { text.into_owned() })
+    let text = part(skipped)?;
+    Some(if skipped > 0 { format!("[{skipped} bytes omitted]\n{text}") } else { text })
 }

@@ -16,18 +16,22 @@
 //!
 //! | Stage | Modules |
 //! |---|---|
-//! | Command line | [`commands`] |
-//! | Inputs | `task`, `tool`, `configuration`, [`experiment`], `benchexec` |
-//! | Execution | `runner`, `limits`, `cgroup`, `sys`, `provenance` |
+//! | Command line | [`commands`], `arguments` |
+//! | Inputs | `task`, `pattern`, `tool`, `configuration`, [`experiment`], `benchexec` |
+//! | Execution | `runner`, `limits`, `cgroup`, `sys`, `sweeper`, `logs`, `provenance` |
 //! | Classification | [`answer`], [`result`], [`validation`] |
-//! | Reports | [`summary`], [`compare`], [`matrix`], [`table`], [`grid`], [`html`], `plot` |
+//! | Reports | [`summary`], [`compare`], [`matrix`], [`table`], [`grid`], [`html`], `plot`, `markdown`, `outputs` |
 //! | Reproduction | [`claims`], [`published`], `aggregate`, `reproduction` |
+//!
+//! Paths and options of tools are [lossless text](plain_text). Names, such as those of tasks, are
+//! [readable](plain_text::readable), so they do not depend on the encoding of a file.
 //!
 //! This is application code: every error ends in a message and exit code 1, so errors are untyped.
 //! The failure of a single run is not an error but a [`result::Status`].
 
 mod aggregate;
 pub mod answer;
+mod arguments;
 mod benchexec;
 mod budget;
 mod cgroup;
@@ -41,7 +45,11 @@ mod files;
 pub mod grid;
 pub mod html;
 mod limits;
+mod logs;
+mod markdown;
 pub mod matrix;
+mod outputs;
+mod pattern;
 mod plot;
 mod provenance;
 pub mod published;
@@ -49,6 +57,7 @@ mod reproduction;
 pub mod result;
 mod runner;
 pub mod summary;
+mod sweeper;
 mod sys;
 pub mod table;
 mod task;

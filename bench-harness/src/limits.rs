@@ -1,25 +1,25 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Runs a process tree under CPU time, wall time and memory limits.
 //!
-//! The tool leads its own process group. Usage comes from a cgroup if available, and otherwise from
+//! The tool runs in a process group of its own. Usage comes from a cgroup if available, and otherwise from
 //! polling `/proc` for group members and for processes that inherited a marker in their
 //! environment. Polling sums resident memory, so shared pages count once per process, and it misses
 //! processes that both leave the group and clear their environment. Final figures come from
-//! `wait4`, plus the polled usage of descendants that were not waited for.
+//! `waitid`, plus the polled usage of descendants that were not waited for.
 //!
 //! On a timeout the tool gets SIGTERM, then SIGKILL; on memory exhaustion, SIGKILL at once.
 
 use std::fs::File;
-use std::os::unix::process::CommandExt;
 use std::path::Path;
 use std::process::{Command, Stdio};
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
-use std::{fs, io, process, thread};
+use std::{fs, io, thread};
 
 use rustix::param::{clock_ticks_per_second, page_size};
 
 use crate::cgroup::{Cgroup, Cgroups};
+use crate::sweeper::{self, MARK};
 use crate::sys::{Leader, kill};
 
 /// Resource limits of one run.
@@ -37,8 +37,6 @@ pub(crate) struct Limits {
 const TIMEOUT_SLACK: Duration = Duration::from_millis(300);
 /// Grace period between SIGTERM and SIGKILL.
 const GRACE_PERIOD: Duration = Duration::from_millis(400);
-/// The name of the environment variable that marks the processes of a run.
-const MARK: &str = "CPA_BENCH_RUN";
 /// The maximum log size in bytes.
 const OUTPUT_LIMIT: u64 = 100_000_000;
 /// The maximum polling interval.
@@ -99,19 +97,18 @@ impl Supervisor<'_> {
         let Supervisor { limits, cgroups, .. } = self;
         static RUNS: AtomicU64 = AtomicU64::new(0);
         let number = RUNS.fetch_add(1, Ordering::Relaxed);
-        let mark = format!("{}.{number}", process::id());
+        let mark = sweeper::mark(number);
         let cgroup = cgroups.group(number, limits.memory)?;
         let mut command = cgroup.as_ref().map(|cgroup| cgroup.enter(&command)).unwrap_or(command);
         command.stdin(Stdio::null()).stdout(log.try_clone()?).stderr(log.try_clone()?);
-        command.env(MARK, &mark).process_group(0);
+        command.env(MARK, &mark);
         let started = Instant::now();
-        let child = command.spawn()?;
-        let leader = Leader::new(child.id());
+        let leader = Leader::spawn(&mut command)?;
         let mut group = Group::new(leader, format!("{MARK}={mark}\0"), cgroup);
         let watched = self.watch(&mut group, log, started);
         let wall = started.elapsed();
         group.kill();
-        let reaped = leader.reap()?;
+        let reaped = group.leader.reap()?;
         let (ended, usage) = watched?;
         let end = match (ended, reaped.exit_code, reaped.signal) {
             (Some(end), _, _) => end,
@@ -146,8 +143,8 @@ impl Supervisor<'_> {
         started: Instant,
     ) -> io::Result<(Option<Termination>, Usage)> {
         let Supervisor { limits, stop, .. } = self;
-        let leader = group.leader;
-        leader.set_limits(limits.cpu.saturating_add(Duration::from_secs(5)))?;
+        let leader = group.leader.id();
+        group.leader.set_limits(limits.cpu.saturating_add(Duration::from_secs(5)))?;
         let mut usage = Usage::default();
         let mut pause = Duration::from_millis(1);
         let mut terminated_at = None;
@@ -155,10 +152,9 @@ impl Supervisor<'_> {
             // Back off, keeping the wall time error below 5 % and 50 ms.
             thread::sleep(pause);
             pause = (started.elapsed() / 20).clamp(Duration::from_millis(1), MAX_POLL_INTERVAL);
-            if leader.has_ended()? {
+            if group.leader.has_ended()? {
                 group.search();
-                usage.left_over =
-                    group.members().filter(|m| m.pid != leader.id()).map(|m| m.cpu).sum();
+                usage.left_over = group.members().filter(|m| m.pid != leader).map(|m| m.cpu).sum();
                 break;
             }
             if pause == MAX_POLL_INTERVAL && poll % POLLS_PER_SCAN == 0 {
@@ -226,7 +222,7 @@ struct Member {
 impl Group {
     fn new(leader: Leader, mark: String, cgroup: Option<Cgroup>) -> Group {
         let since = stat(leader.id()).and_then(|fields| fields.number(19)).unwrap_or(0);
-        Group { leader, pids: vec![leader.id()], mark, since, cgroup }
+        Group { pids: vec![leader.id()], leader, mark, since, cgroup }
     }
 
     /// Rescans `/proc` for members.
@@ -277,7 +273,7 @@ impl Group {
     /// belongs to another run.
     fn member(&self, pid: i32) -> Option<Member> {
         let fields = stat(pid)?;
-        if fields.number(2)? != self.leader.id() as u64 {
+        if !self.leader.leads(pid, fields.number(2)? as i32) {
             // Processes older than the leader cannot be its descendants.
             let later = fields.number(19)? >= self.since;
             if !later
@@ -299,7 +295,8 @@ impl Group {
 struct Stat(String);
 
 fn stat(pid: i32) -> Option<Stat> {
-    let text = fs::read_to_string(Path::new("/proc").join(pid.to_string()).join("stat")).ok()?;
+    let bytes = fs::read(Path::new("/proc").join(pid.to_string()).join("stat")).ok()?;
+    let text = plain_text::decode(&bytes);
     // The second field is the program's name in parentheses and may contain anything.
     Some(Stat(text[text.rfind(')')? + 1..].to_string()))
 }

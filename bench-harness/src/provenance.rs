@@ -2,28 +2,99 @@
 //! Records the machine, tool versions, limits and a task checksum in `NAME.setup.json`.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::fs;
 use std::hash::Hasher;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::time::SystemTime;
 
-use anyhow::Result;
+use anyhow::{Error, Result};
+use file_io::{Format, Kind, MAX_TEXT_BYTES, Outputs, read_bytes, read_text, text_of};
+use itertools::Itertools;
+use plain_text::{readable, to_path};
 use serde_json::{Value, json};
 
 use crate::configuration::Job;
-use crate::files::cannot;
+use crate::files;
+use crate::outputs::is_special;
 use crate::runner::RunSettings;
 use crate::task::Task;
+use crate::units::parse_bytes;
 
-/// Records the setup of the benchmark in a `.setup.json` file next to the result file `results`.
-/// Does nothing if `results` is not a regular file.
-pub(crate) fn write(results: &Path, jobs: &[Job], plan: &RunSettings) -> Result<()> {
-    if !results.is_file() {
-        return Ok(());
+const FORMAT: Format = Format { name: "setup of a benchmark", version: 1 };
+
+const KIND: Kind = Kind::Document(|text| {
+    serde_json::from_str::<Value>(text).is_ok_and(|setup| setup["cpa_bench"].is_string())
+});
+
+/// What the setup of a result file says about its runs.
+#[derive(Default)]
+pub(crate) struct Setup {
+    /// Each as [`machine`] gives it. Merged results may have several.
+    pub machines: Vec<Value>,
+    pub started_unix_s: Option<u64>,
+}
+
+impl Setup {
+    /// Reads the setup beside the result file `results`. One that is missing or damaged says
+    /// nothing, and one of a later version is an error.
+    pub(crate) fn of(results: &Path) -> Result<Self> {
+        let Some(path) = path_for(results).filter(|path| path.is_file()) else {
+            return Ok(Self::default());
+        };
+        files::parse(&path, |text| {
+            FORMAT.accept_json(text).map_err(Error::msg)?;
+            let setup: Value = serde_json::from_str(text).unwrap_or_default();
+            let merged = setup["machines"].as_array().into_iter().flatten();
+            let machines = merged.chain(setup.get("machine")).cloned().collect();
+            Ok(Self { machines, started_unix_s: setup["started_unix_s"].as_u64() })
+        })
     }
-    let path = results.with_extension("setup.json");
-    let text = serde_json::to_string_pretty(&setup(jobs, plan)).unwrap_or_default() + "\n";
-    fs::write(&path, text).map_err(cannot("write", &path))
+}
+
+/// `None` if `results` is no regular file.
+fn path_for(results: &Path) -> Option<PathBuf> {
+    (!is_special(results)).then(|| results.with_extension("setup.json"))
+}
+
+/// The checked place of the setup of a result file.
+pub(crate) struct SetupFile {
+    path: Option<PathBuf>,
+    outputs: Outputs,
+}
+
+impl SetupFile {
+    /// Fails if the setup beside `results` cannot be replaced.
+    pub(crate) fn plan(results: &Path, inputs: &[PathBuf]) -> Result<Self> {
+        let (path, mut outputs) = (path_for(results), Outputs::new(inputs));
+        // Reading refuses a later version.
+        Setup::of(results)?;
+        path.iter().try_for_each(|path| outputs.plan(path, KIND))?;
+        Ok(Self { path, outputs })
+    }
+
+    /// Records the setup of runs that start now.
+    pub(crate) fn write(&self, jobs: &[Job], plan: &RunSettings) -> Result<()> {
+        self.put(&setup(jobs, plan))
+    }
+
+    /// Records the setup of merged results, from those of their `parts`.
+    pub(crate) fn write_merged(&self, parts: &[Setup]) -> Result<()> {
+        self.put(&json!({
+            "version": FORMAT.version,
+            "cpa_bench": env!("CARGO_PKG_VERSION"),
+            "started_unix_s": parts.iter().filter_map(|part| part.started_unix_s).min(),
+            "machines": parts.iter().flat_map(|part| &part.machines).unique().collect_vec(),
+        }))
+    }
+
+    fn put(&self, setup: &Value) -> Result<()> {
+        let Some(path) = &self.path else { return Ok(()) };
+        Ok(self.outputs.write(path, KIND, readable(&format!("{setup:#}\n")).as_bytes())?)
+    }
+}
+
+/// The seconds from 1970 to a time.
+pub(crate) fn unix_seconds(time: SystemTime) -> u64 {
+    time.duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default().as_secs()
 }
 
 fn setup(jobs: &[Job], plan: &RunSettings) -> Value {
@@ -42,8 +113,9 @@ fn setup(jobs: &[Job], plan: &RunSettings) -> Value {
         tasks.entry((&task.name, &task.property)).or_insert(task);
     }
     json!({
+        "version": FORMAT.version,
         "cpa_bench": env!("CARGO_PKG_VERSION"),
-        "started_unix_s": SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).map_or(0, |d| d.as_secs()),
+        "started_unix_s": unix_seconds(SystemTime::now()),
         "machine": machine(),
         "runs_at_once": plan.workers,
         "cores_per_run": plan.cores,
@@ -69,11 +141,13 @@ pub(crate) fn checksum<'t>(tasks: impl IntoIterator<Item = &'t Task>) -> String 
         let mut seen = BTreeSet::new();
         while let Some(file) = open.pop() {
             if seen.insert(file.canonicalize().unwrap_or_default()) {
-                let bytes = fs::read(&file).unwrap_or_default();
+                let bytes = read_bytes(&file, MAX_TEXT_BYTES).unwrap_or_default();
                 add(&bytes);
-                let text = String::from_utf8_lossy(&bytes);
+                let text = text_of(&bytes);
                 open.extend(
-                    text.lines().filter_map(included).map(|name| file.with_file_name(name)),
+                    text.lines()
+                        .filter_map(included)
+                        .map(|name| file.with_file_name(to_path(name))),
                 );
             }
         }
@@ -89,7 +163,7 @@ fn included(line: &str) -> Option<&str> {
 
 /// The name, kernel, processor, cores and memory of this machine.
 pub(crate) fn machine() -> Value {
-    let read = |path: &str| fs::read_to_string(path).unwrap_or_default();
+    let read = |path: &str| read_text(Path::new(path)).unwrap_or_default();
     let first = |text: String, label: &str| {
         let line = text.lines().find_map(|line| line.strip_prefix(label).map(str::to_string));
         line.map(|rest| rest.trim_start_matches([' ', '\t', ':']).to_string())
@@ -98,7 +172,13 @@ pub(crate) fn machine() -> Value {
         "name": read("/proc/sys/kernel/hostname").trim(),
         "kernel": read("/proc/sys/kernel/osrelease").trim(),
         "processor": first(read("/proc/cpuinfo"), "model name"),
+        "frequency_khz": read("/sys/devices/system/cpu/cpu0/cpufreq/cpuinfo_max_freq").trim().parse::<u64>().ok(),
         "cores": std::thread::available_parallelism().map_or(0, usize::from),
         "memory": first(read("/proc/meminfo"), "MemTotal"),
     })
+}
+
+/// The bytes of memory of a [`machine`].
+pub(crate) fn memory_of(machine: &Value) -> Option<u64> {
+    parse_bytes(&machine["memory"].as_str()?.replace("kB", "KiB")).ok()
 }

@@ -4,7 +4,7 @@
 
 use std::path::Path;
 
-use anyhow::{Context, Result};
+use anyhow::{Result, ensure};
 use indexmap::IndexMap;
 use itertools::Itertools;
 use serde::Deserialize;
@@ -15,7 +15,7 @@ use crate::matrix::{Matrix, Metric};
 use crate::table::Style;
 use crate::task::is_selected;
 use crate::units::show_number;
-use crate::{files, table};
+use crate::{files, markdown, pattern, table};
 
 /// A `[[table]]` of an experiment.
 #[derive(Clone, Debug, Deserialize)]
@@ -58,7 +58,9 @@ impl TableSpec {
     /// The caption in Markdown, which says so if there is nothing to compare with.
     pub(crate) fn caption(&self) -> String {
         let alone = if self.published.is_some() { "" } else { " Our figures only." };
-        format!("**{}.**{alone} {}", self.title, self.notes.trim()).trim_end().to_owned()
+        format!("**{}.**{alone} {}", markdown::escape(&self.title), self.notes.trim())
+            .trim_end()
+            .to_owned()
     }
 
     /// The table, with cells `ours | published` where there is a published value. Published rows
@@ -66,7 +68,7 @@ impl TableSpec {
     /// if the CSV file is unreadable or malformed, or an aggregate is unknown.
     pub(crate) fn render(&self, folder: &Path, matrix: &Matrix) -> Result<Option<Grid>> {
         let layout = match &self.published {
-            Some(file) => files::parse(&folder.join(file), read)?,
+            Some(file) => files::parse(&pattern::locate(folder, file), read)?,
             None => self.own_layout(matrix),
         };
         let mut matrix = matrix.clone();
@@ -148,9 +150,10 @@ fn solved<'a>(cells: impl Iterator<Item = &'a String>) -> String {
 
 /// Parses a published table. A program that is not among our tasks keeps its published name.
 fn read(text: &str) -> Result<Layout> {
-    let mut csv = csv::Reader::from_reader(text.as_bytes());
+    let mut csv = csv::ReaderBuilder::new().trim(csv::Trim::All).from_reader(text.as_bytes());
     let header: Vec<String> = csv.headers()?.deserialize(None)?;
-    let by_task = header.first().context("is empty")? != "number";
+    ensure!(header.len() > 1, "has no columns that are separated by commas");
+    let by_task = header[0] != "number";
     let names = if header.get(1).is_some_and(|label| label == "program") { 2 } else { 1 };
     let rows = csv.deserialize().map_ok(|cells: Vec<String>| {
         let name = cells[..names].iter().find(|name| !name.is_empty());

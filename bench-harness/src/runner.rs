@@ -2,15 +2,16 @@
 //! Parallel execution of jobs on a rayon thread pool.
 
 use std::collections::{BTreeMap, BTreeSet};
-
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
-use std::time::Duration;
+use std::time::{Duration, SystemTime};
 use std::{fs, io};
 
 use anyhow::{Context, Error, Result, ensure};
+use file_io::shown;
 use itertools::Itertools;
+use plain_text::from_os;
 use rayon::prelude::*;
 use serde_json::json;
 use signal_hook::consts::{SIGHUP, SIGINT, SIGTERM};
@@ -23,8 +24,10 @@ use crate::configuration::{ABSTRACTED, Configuration, Job};
 use crate::console::{Progress, note};
 use crate::files::relative;
 use crate::limits::{Outcome, Supervisor, Termination};
-use crate::result::{Key, Record, Status, Writer};
+use crate::logs::{self, Logs};
+use crate::result::{Key, Record, Status, TaskFiles, Writer};
 use crate::summary::Counts;
+use crate::sweeper::Sweeper;
 use crate::task::Task;
 use crate::{provenance, result, sys, validation};
 
@@ -37,9 +40,7 @@ pub(crate) struct RunSettings {
     pub cores: usize,
     /// Pin runs to dedicated cores. Requires `workers * cores` available cores.
     pub pin: bool,
-    /// The log directory, if logs are kept.
-    pub logs: Option<PathBuf>,
-    /// The directory that recorded log paths are relative to.
+    /// The directory that recorded paths are relative to.
     pub results: PathBuf,
     /// How usage is measured.
     pub cgroups: Cgroups,
@@ -57,7 +58,9 @@ pub(crate) fn run(
     jobs: &[Job],
     budget: &Budget,
     writer: &mut Writer,
+    logs: Option<&Logs>,
 ) -> Result<Vec<Record>> {
+    let _sweeper = Sweeper::start().context("cannot start /bin/sh")?;
     let stopped = catch_interrupts()?;
     let stop = || stopped.load(Ordering::Relaxed);
     let pool = rayon::ThreadPoolBuilder::new().num_threads(plan.workers).build()?;
@@ -71,7 +74,13 @@ pub(crate) fn run(
     let mut records = Vec::new();
     let output = Mutex::new((writer, &mut records, Counts::default()));
     let process = |job: &Job| -> Result<()> {
-        let Some(record) = run_one(plan, job, &stop)? else { return Ok(()) };
+        let scratch = tempfile::tempdir()?;
+        let record = run_one(plan, job, scratch.path(), &stop)?;
+        let kept = logs.map_or(Ok(()), |logs| logs.keep(job, scratch.path()));
+        let Some(mut record) = record else { return kept };
+        // A measurement is recorded even if its log is lost.
+        let log = logs.filter(|_| kept.is_ok()).map(|logs| logs.path(job, logs::MAIN));
+        record.log = log.map(|log| from_os(relative(&log, &plan.results)));
         budget.charge(job.cpu_limit(), total_cpu(&record));
         let (writer, records, counts) = &mut *output.lock().expect("workers do not panic");
         counts.add(&record);
@@ -86,7 +95,7 @@ pub(crate) fn run(
         let lost = |_: &Error| progress.message(&format!("not written: {}", json!(record)));
         writer.append(&record).inspect_err(lost)?;
         records.push(record);
-        Ok(())
+        kept
     };
     let abort = |_: &Error| stopped.store(true, Ordering::Relaxed);
     let queue =
@@ -109,18 +118,22 @@ fn catch_interrupts() -> Result<Arc<AtomicBool>> {
     Ok(flag)
 }
 
-/// Executes `job` and returns its record; `None` if the run was interrupted.
-fn run_one(plan: &RunSettings, job: &Job, stop: &dyn Fn() -> bool) -> Result<Option<Record>> {
+/// Executes `job` and returns its record; `None` if the run was interrupted. The logs are left in
+/// the empty folder `scratch`.
+fn run_one(
+    plan: &RunSettings,
+    job: &Job,
+    scratch: &Path,
+    stop: &dyn Fn() -> bool,
+) -> Result<Option<Record>> {
     let Job { configuration, task } = job;
     let Configuration { tool, limits, .. } = &**configuration;
     let checksum = provenance::checksum([task]);
+    let started = provenance::unix_seconds(SystemTime::now());
     // Each run gets an empty working directory.
-    let scratch = tempfile::tempdir()?;
-    let work = scratch.path().join("work");
+    let work = scratch.join("work");
     fs::create_dir(&work)?;
-    let logs = plan.logs.as_deref().unwrap_or(scratch.path());
-    let column = configuration.column().replace(['/', ' '], "_");
-    let path = logs.join(column).join(format!("{}.{}.log", task.name, task.property));
+    let path = scratch.join(logs::MAIN);
     let check = tool.description.validation.as_ref().filter(|_| plan.validate);
     let evidence = check.map_or(&[][..], |check| &check.options);
     let supervisor = Supervisor { limits: *limits, cgroups: &plan.cgroups, stop };
@@ -134,7 +147,7 @@ fn run_one(plan: &RunSettings, job: &Job, stop: &dyn Fn() -> bool) -> Result<Opt
         None => run(command, &path)?,
         Some(step) => {
             let arguments = step.arguments(&step.tool.description.command[1..], &[], task, 1);
-            let log = path.with_extension("abstraction.log");
+            let log = scratch.join(logs::ABSTRACTION);
             let (_, first) = step.tool.run(&arguments, &work, &log, &supervisor)?;
             let abstracted = Task { inputs: vec![work.join(ABSTRACTED)], ..task.clone() };
             after_abstraction(first, || run_on(&abstracted, command, &path))?
@@ -147,13 +160,14 @@ fn run_one(plan: &RunSettings, job: &Job, stop: &dyn Fn() -> bool) -> Result<Opt
     let (status, reason) = result::judge(task.expected.as_ref(), &answer, &outcome, limits);
     let mut checked = None;
     if let (Some(check), Status::Correct | Status::Wrong | Status::Unjudged) = (check, status) {
-        let (second, outcome) = run(&check.arguments, &path.with_extension("validation.log"))?;
+        let (second, outcome) = run(&check.arguments, &scratch.join(logs::VALIDATION))?;
         if outcome.end == Termination::Interrupted {
             return Ok(None);
         }
         is_cancelled |= outcome.end.is_cancellation();
         checked = Some(validation::judge(&answer, &second, &outcome, seconds(outcome.cpu)));
     }
+    let recorded = |path: &PathBuf| from_os(relative(path, &plan.results));
     Ok(Some(Record {
         task: task.name.clone(),
         category: task.category.clone(),
@@ -182,7 +196,13 @@ fn run_one(plan: &RunSettings, job: &Job, stop: &dyn Fn() -> bool) -> Result<Opt
         validation: checked,
         checksum: (!is_cancelled).then_some(checksum),
         planned: Some(plan.planned),
-        log: plan.logs.is_some().then(|| relative(&path, &plan.results)),
+        log: None,
+        files: Some(TaskFiles {
+            definition: recorded(&task.definition),
+            inputs: task.inputs.iter().map(recorded).collect(),
+            property: recorded(&task.property_file),
+        }),
+        started_unix_s: Some(started),
     }))
 }
 
@@ -245,7 +265,7 @@ pub(crate) fn remaining(
                 && record.memlimit_bytes == configuration.limits.memory
         });
         let message = "was made with other limits or options; use those, or another --output";
-        ensure!(same, "{} {message}", path.display());
+        ensure!(same, "{} {message}", shown(path));
     }
     let (by_key, all) =
         (BTreeMap::from_iter(jobs.iter().map(|job| (job.key(), job))), records.len());

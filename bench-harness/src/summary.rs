@@ -104,8 +104,11 @@ pub(crate) fn wrong(records: &[Record]) -> String {
     text
 }
 
+/// Appends one line, whatever names it contains. Only a line break at its start is kept.
 fn line(text: &mut String, content: impl AsRef<str>) {
-    text.push_str(content.as_ref().trim_end());
+    let content = content.as_ref().trim_end();
+    text.extend(content.starts_with('\n').then_some('\n'));
+    text.push_str(&plain_text::one_line(content.strip_prefix('\n').unwrap_or(content)));
     text.push('\n');
 }
 

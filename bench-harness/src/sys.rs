@@ -1,21 +1,27 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Linux process control and CPU affinity. `wait4` has no safe wrapper and is the only unsafe code
-//! in this crate.
+//! Linux process control and CPU affinity. No safe wrapper of `waitid` returns the resource usage,
+//! so that call is the only unsafe code in this crate.
 
+use std::os::unix::process::ExitStatusExt;
+use std::process::Command;
 use std::time::Duration;
 use std::{fs, io, mem};
 
 use indexmap::IndexMap;
 use rustix::io::Errno;
 use rustix::process::{
-    Pid, Resource, Rlimit, Signal, WaitId, WaitIdOptions, kill_process, kill_process_group,
-    prlimit, waitid,
+    Pid, Resource, Rlimit, Signal, WaitId, WaitIdOptions, getpgid, kill_process,
+    kill_process_group, prlimit, waitid,
 };
 use rustix::thread::{CpuSet, sched_getaffinity, sched_setaffinity};
 
-/// A child process that leads its own process group. It must be reaped only through this type.
-#[derive(Clone, Copy, Debug)]
-pub(crate) struct Leader(Pid);
+/// The first process of a run. It never outlives the harness, nor does its process group.
+pub(crate) struct Leader {
+    child: subprocess::Child,
+    pid: Pid,
+    /// The process group in which it has started, unless it has left that at once.
+    group: Pid,
+}
 
 /// How a process ended and what it used, descendants it waited for included.
 #[derive(Clone, Copy, Debug)]
@@ -27,38 +33,45 @@ pub(crate) struct Reaped {
 }
 
 impl Leader {
-    /// Wraps the PID of a `std::process::Child`.
-    pub(crate) fn new(id: u32) -> Leader {
-        Leader(Pid::from_raw(id as i32).expect("PIDs are positive"))
+    /// Starts the command.
+    pub(crate) fn spawn(command: &mut Command) -> io::Result<Leader> {
+        let child = subprocess::spawn(command)?;
+        let pid = Pid::from_child(&child);
+        Ok(Leader { child, pid, group: getpgid(Some(pid))? })
     }
 
-    /// The PID, which is also the process group ID.
-    pub(crate) fn id(self) -> i32 {
-        self.0.as_raw_nonzero().get()
+    pub(crate) fn id(&self) -> i32 {
+        self.pid.as_raw_nonzero().get()
+    }
+
+    /// Whether the process `pid` of the process `group` is in the group of the leader, or in one
+    /// that the leader has founded. The guard of [`subprocess`] is no part of a run.
+    pub(crate) fn leads(&self, pid: i32, group: i32) -> bool {
+        group == self.id() || group == self.group.as_raw_nonzero().get() && pid != group
     }
 
     /// Whether the process has exited. It is left as a zombie, so its PID cannot be reused.
-    pub(crate) fn has_ended(self) -> io::Result<bool> {
+    pub(crate) fn has_ended(&self) -> io::Result<bool> {
         let options = WaitIdOptions::EXITED | WaitIdOptions::NOHANG | WaitIdOptions::NOWAIT;
-        match waitid(WaitId::Pid(self.0), options) {
+        match waitid(WaitId::Pid(self.pid), options) {
             // Signals are handled through the stop flag.
             Err(Errno::INTR) => Ok(false),
             ended => Ok(ended?.is_some()),
         }
     }
 
-    /// Kills every process of the group. Only to be called before [`Leader::reap`], see
-    /// [`Leader::has_ended`].
-    pub(crate) fn kill_group(self) {
-        // Fails only if the group is empty.
-        let _ = kill_process_group(self.0, Signal::KILL);
+    /// Kills the processes that it [leads](Self::leads).
+    pub(crate) fn kill_group(&mut self) {
+        self.child.kill();
+        // Fails if it has founded no group.
+        let _ = kill_process_group(self.pid, Signal::KILL);
     }
 
-    /// Disables core dumps and sets `RLIMIT_CPU` as a backstop in case the harness dies.
-    pub(crate) fn set_limits(self, cpu: Duration) -> io::Result<()> {
+    /// Disables core dumps and sets `RLIMIT_CPU` as a backstop in case the harness is stopped.
+    pub(crate) fn set_limits(&self, cpu: Duration) -> io::Result<()> {
         for (resource, limit) in [(Resource::Cpu, cpu.as_secs() + 1), (Resource::Core, 0)] {
             let limit = Rlimit { current: Some(limit), maximum: Some(limit) };
-            match prlimit(Some(self.0), resource, limit) {
+            match prlimit(Some(self.pid), resource, limit) {
                 // It has ended already.
                 Err(Errno::SRCH) => return Ok(()),
                 other => other?,
@@ -68,15 +81,26 @@ impl Leader {
     }
 
     /// Waits for the end of the process and removes the zombie.
-    pub(crate) fn reap(self) -> io::Result<Reaped> {
-        let mut status = 0;
+    pub(crate) fn reap(mut self) -> io::Result<Reaped> {
         #[allow(unsafe_code)]
-        // SAFETY: rusage is plain data for which all zeros is a value.
-        let mut usage: libc::rusage = unsafe { mem::zeroed() };
+        // SAFETY: both are plain data for which all zeros is a value.
+        let (mut info, mut usage): (libc::siginfo_t, libc::rusage) = unsafe { mem::zeroed() };
+        // The zombie is left to `child`, which would otherwise signal a PID that is free again.
+        let (id, options) = (self.id(), libc::WEXITED | libc::WNOWAIT);
         loop {
             #[allow(unsafe_code)]
-            // SAFETY: both references are valid for writing during the call.
-            if unsafe { libc::wait4(self.id(), &mut status, 0, &mut usage) } == self.id() {
+            // SAFETY: both pointers are valid for writing during the call.
+            let result = unsafe {
+                libc::syscall(
+                    libc::SYS_waitid,
+                    libc::P_PID,
+                    id,
+                    &raw mut info,
+                    options,
+                    &raw mut usage,
+                )
+            };
+            if result == 0 {
                 break;
             }
             let error = io::Error::last_os_error();
@@ -84,11 +108,12 @@ impl Leader {
                 return Err(error);
             }
         }
+        let status = self.child.wait()?;
         let duration =
             |time: libc::timeval| Duration::new(time.tv_sec as u64, time.tv_usec as u32 * 1000);
         Ok(Reaped {
-            exit_code: libc::WIFEXITED(status).then(|| libc::WEXITSTATUS(status)),
-            signal: libc::WIFSIGNALED(status).then(|| libc::WTERMSIG(status)),
+            exit_code: status.code(),
+            signal: status.signal(),
             cpu: duration(usage.ru_utime) + duration(usage.ru_stime),
             peak_memory: usage.ru_maxrss as u64 * 1024,
         })

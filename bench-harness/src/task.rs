@@ -4,15 +4,16 @@
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
-use std::fs;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result, bail, ensure};
+use file_io::shown;
 use itertools::Itertools;
 use serde::Deserialize;
 
 use crate::files;
 use crate::files::{cannot, parent, stem};
+use crate::pattern::{expand, locate};
 
 /// A program together with one property.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -22,6 +23,8 @@ pub(crate) struct Task {
     pub name: String,
     /// The name of the definition's directory.
     pub category: String,
+    /// The definition file, absolute.
+    pub definition: PathBuf,
     /// The absolute paths of the program's source files.
     pub inputs: Vec<PathBuf>,
     /// The stem of the property file.
@@ -90,7 +93,7 @@ pub(crate) fn definitions(files: &[PathBuf]) -> Result<Vec<PathBuf>> {
             Some("yml" | "yaml") => definitions.push(file.clone()),
             _ => {
                 let message = "expected a task definition (.yml) or a list of them (.set)";
-                bail!("{}: {message}", file.display());
+                bail!("{}: {message}", shown(file));
             }
         }
     }
@@ -112,8 +115,9 @@ pub(crate) fn default_property(files: &[PathBuf]) -> Result<String> {
     let mut names = Vec::new();
     for file in definitions(files)? {
         let path = file.canonicalize().map_err(cannot("read", &file))?;
-        let definition: Definition = files::parse(&path, |text| Ok(yaml_serde::from_str(text)?))?;
-        names.extend(definition.properties.iter().map(|entry| stem(&entry.property_file)));
+        let definition: Definition =
+            files::parse_lossless(&path, |text| Ok(yaml_serde::from_str(text)?))?;
+        names.extend(definition.properties.iter().map(PropertyEntry::name));
     }
     let counts = names.into_iter().counts();
     let best = PROPERTIES.into_iter().min_by_key(|&name| Reverse(counts.get(name)));
@@ -131,13 +135,14 @@ pub(crate) fn load(files: &[PathBuf], property: &str) -> Result<Tasks> {
         if !seen.insert(path.clone()) {
             continue;
         }
-        let Some(task) = files::parse(&path, |text| parse_task(text, &path, property))? else {
+        let Some(task) = files::parse_lossless(&path, |text| parse_task(text, &path, property))?
+        else {
             loaded.without_property += 1;
             continue;
         };
         // Results are keyed by name, so names must be unique.
         if let Some(other) = names.insert(task.name.clone(), path.clone()) {
-            bail!("{} and {} have the same task name", path.display(), other.display());
+            bail!("{} and {} have the same task name", shown(path), shown(other));
         }
         loaded.tasks.push(task);
     }
@@ -146,12 +151,12 @@ pub(crate) fn load(files: &[PathBuf], property: &str) -> Result<Tasks> {
 
 /// Reads a `.set` file: one path or pattern per line, relative to that file. `#` begins a comment.
 fn read_set(path: &Path) -> Result<Vec<PathBuf>> {
-    let text = fs::read_to_string(path).map_err(cannot("read", path))?;
+    let text = files::parse(path, |text| Ok(text.to_owned()))?;
     let folder = parent(path);
     let mut files = Vec::new();
     for (index, line) in text.lines().enumerate() {
         let line = line.split('#').next().unwrap_or_default().trim();
-        let position = || format!("{}:{}", path.display(), index + 1);
+        let position = || format!("{}:{}", shown(path), index + 1);
         if !line.is_empty() {
             files.extend(expand(folder, line).with_context(position)?);
         }
@@ -183,6 +188,12 @@ struct PropertyEntry {
     subproperty: Option<String>,
 }
 
+impl PropertyEntry {
+    fn name(&self) -> String {
+        stem(plain_text::to_path(&self.property_file))
+    }
+}
+
 #[derive(Default, Deserialize)]
 struct Options {
     language: Option<String>,
@@ -196,7 +207,7 @@ fn parse_task(text: &str, path: &Path, property: &str) -> Result<Option<Task>> {
     let supported = ["1.0", "2.0", "2.1"].contains(&format_version.as_str());
     ensure!(supported, "format_version '{format_version}' is not known");
     ensure!(options.language.is_none_or(|language| language == "C"), "the language is not C");
-    let entry = properties.into_iter().find(|entry| stem(&entry.property_file) == property);
+    let entry = properties.into_iter().find(|entry| entry.name() == property);
     let Some(entry) = entry else { return Ok(None) };
     let folder = path.parent().unwrap_or(Path::new("/"));
     let patterns = match input_files {
@@ -204,33 +215,21 @@ fn parse_task(text: &str, path: &Path, property: &str) -> Result<Option<Task>> {
         OneOrMore::More(patterns) => patterns,
     };
     let inputs = patterns.iter().map(|text| expand(folder, text)).flatten_ok().try_collect()?;
-    let property_file = folder.join(&entry.property_file);
+    let property_file = locate(folder, &entry.property_file);
     let property_file = property_file.canonicalize().map_err(cannot("read", &property_file))?;
-    let category = folder.file_name().unwrap_or_default().to_string_lossy().into_owned();
+    let category = files::name(folder);
     let expected =
         entry.expected_verdict.map(|holds| Expected { holds, subproperty: entry.subproperty });
     Ok(Some(Task {
         name: format!("{category}/{}", stem(path)),
         category,
+        definition: path.into(),
         inputs,
         property: property.into(),
         property_file,
         expected,
         data_model: options.data_model,
     }))
-}
-
-/// The files matching a glob pattern relative to `folder`, sorted. Fails if there are none.
-pub(crate) fn expand(folder: &Path, pattern: &str) -> Result<Vec<PathBuf>> {
-    let path = folder.join(pattern);
-    if path.is_file() {
-        return Ok(vec![path]);
-    }
-    let pattern = Path::new(&glob::Pattern::escape(&folder.to_string_lossy())).join(pattern);
-    let matches = glob::glob(&pattern.to_string_lossy())?.flatten();
-    let found = matches.filter(|path| path.is_file()).collect_vec();
-    ensure!(!found.is_empty(), "no such file: {}", path.display());
-    Ok(found)
 }
 
 /// Whether `name` contains one of the substrings. An empty list selects everything.

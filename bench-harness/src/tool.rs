@@ -2,16 +2,17 @@
 //! Tool descriptions (command-line template and output patterns) and tool invocation.
 
 use std::collections::BTreeMap;
-use std::env;
 use std::fs::File;
 use std::io::{BufReader, Seek, SeekFrom};
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::sync::Arc;
 use std::time::Duration;
+use std::{env, fs};
 
 use anyhow::{Context, Result, bail, ensure};
-
+use file_io::shown;
+use plain_text::to_os;
 use regex::Regex;
 use serde::Deserialize;
 
@@ -137,9 +138,9 @@ impl Tool {
         }
         let bundled = program.is_none() && ["cpa-verify", "cpa-loopabs"].contains(&first.as_str());
         let program = program.unwrap_or(Path::new(first));
-        let context = format!("cannot run {}", program.display());
+        let context = format!("cannot run {}", shown(program));
         let program = find_program(program, bundled).context(context.clone())?;
-        let name = program.file_name().unwrap_or_default().to_string_lossy().into_owned();
+        let name = files::name(&program);
         let mut tool = Tool { name, program, patterns, description };
         match tool.probe(&tool.description.version)? {
             // The dynamic linker, a shell or `env` could not find a file.
@@ -152,7 +153,8 @@ impl Tool {
         Ok(Arc::new(tool))
     }
 
-    /// Runs the tool in `folder` and parses its output, which is logged after the command line.
+    /// Runs the tool in `folder` and parses its output, which follows the command line in the
+    /// temporary file `log`.
     pub(crate) fn run(
         &self,
         arguments: &[String],
@@ -161,11 +163,11 @@ impl Tool {
         supervisor: &Supervisor,
     ) -> Result<(Answer, Outcome)> {
         let mut command = Command::new(&self.program);
-        command.current_dir(folder).args(arguments);
+        command.current_dir(folder).args(arguments.iter().map(to_os));
         let header = format!("{command:?}\n\n");
-        files::write(log, &header)?;
+        fs::write(log, &header)?;
         let mut file = File::options().read(true).append(true).open(log)?;
-        let context = || format!("cannot run {}", self.program.display());
+        let context = || format!("cannot run {}", shown(&self.program));
         let outcome = supervisor.run(command, &file).with_context(context)?;
         file.seek(SeekFrom::Start(header.len() as u64))?;
         Ok((Answer::read(BufReader::new(file), &self.patterns)?, outcome))

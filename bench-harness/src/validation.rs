@@ -54,7 +54,9 @@ pub(crate) fn judge(
 ) -> ValidationResult {
     let why = second.explanation().unwrap_or("no reason given");
     let known = |verdict: Option<Verdict>| matches!(verdict, Some(Verdict::True | Verdict::False));
-    let (judgement, reason) = if second.verdict == first.verdict {
+    let (judgement, reason) = if outcome.end.is_cancellation() {
+        (ValidationStatus::Unknown, Some("witness: the check was killed".into()))
+    } else if second.verdict == first.verdict {
         match &first.executed {
             Some(Err(why)) => (ValidationStatus::Unknown, Some(format!("execution: {why}"))),
             Some(Ok(())) | None => (ValidationStatus::Confirmed, None),

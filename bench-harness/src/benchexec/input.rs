@@ -14,9 +14,9 @@ use roxmltree::{Document, Node, ParsingOptions};
 
 use crate::configuration::{Configuration, LimitTexts, Overrides, Workload};
 use crate::files::{parent, stem};
-use crate::task;
 use crate::task::Task;
 use crate::tool::{Description, Tool};
+use crate::{pattern, task};
 
 /// Builds the jobs of the BenchExec benchmark definition `text`, which was read from `path`. Each
 /// pair of run definition and task set becomes a configuration. `tools` describes tools other than
@@ -79,7 +79,7 @@ fn find_tool(
     };
     let labels = elements(root, "columns").flat_map(|columns| texts(columns, "column"));
     let program = overrides.program(name).or(overrides.program("cpa-verify"));
-    Tool::find(description, program, &labels.map_into().collect_vec())
+    Tool::find(description, program.as_deref(), &labels.map_into().collect_vec())
 }
 
 fn read_limits(root: Node) -> Result<LimitTexts> {
@@ -97,7 +97,8 @@ fn read_limits(root: Node) -> Result<LimitTexts> {
 /// Loads the tasks of a `<tasks>` element. `scopes` lists the enclosing XML elements and then the
 /// element itself; the innermost property files apply. Paths are relative to `folder`.
 fn load_tasks(scopes @ [.., set]: [Node; 3], folder: &Path) -> Result<Vec<Task>> {
-    let matches = |tag| texts(set, tag).map(|pattern| task::expand(folder, pattern)).flatten_ok();
+    let matches =
+        |tag| texts(set, tag).map(|pattern| pattern::expand(folder, pattern)).flatten_ok();
     let included: Vec<_> = matches("include").chain(matches("includesfile")).try_collect()?;
     let mut excluded = task::definitions(&matches("excludesfile").collect::<Result<Vec<_>>>()?)?;
     excluded.extend(matches("exclude").flatten());

@@ -5,4 +5,4 @@ mod input;
 mod output;
 
 pub(crate) use input::workload;
-pub(crate) use output::write_results;
+pub(crate) use output::export;

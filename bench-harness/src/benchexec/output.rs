@@ -1,38 +1,146 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Writes BenchExec result XML for its `table-generator`.
 
+use std::collections::BTreeSet;
 use std::io;
+use std::iter::once;
 use std::path::{Path, PathBuf};
+use std::time::{Duration, SystemTime};
 
 use anyhow::Result;
+use file_io::{Kind, Outputs};
+use itertools::Itertools;
+use plain_text::{from_os, to_path, xml_characters};
+use serde_json::Value;
 
 use crate::answer::Verdict;
-use crate::files;
-use crate::files::relative;
+use crate::files::{parent, relative};
 use crate::matrix::{Column, Matrix};
+use crate::provenance::{Setup, memory_of, unix_seconds};
 use crate::result::{Record, ResultFile, Status};
 
 /// The XML declaration and document type with which a BenchExec result file begins.
 const HEADER: &str = "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n<!DOCTYPE result PUBLIC \"+//IDN sosy-lab.org//DTD BenchExec \
                       result 3.12//EN\" \"https://www.sosy-lab.org/benchexec/result-3.12.dtd\">\n";
 
-/// Writes column `index` of `matrix` as a BenchExec result file into the directory `target`, and
-/// returns the file's path.
-pub(crate) fn write_results(
+const KIND: Kind = Kind::Document(|text| {
+    text.starts_with(HEADER)
+        && text.contains(" generator=\"cpa-bench ")
+        && text.ends_with("</result>")
+});
+
+/// The last second of the year 9999, after which RFC 3339 has no dates.
+const LAST_SECOND: u64 = 253_402_300_799;
+
+/// Writes a BenchExec result file for each configuration of the files `results` into the directory
+/// `target`, and returns their paths. Those of an earlier export of this `benchmark` are removed.
+pub(crate) fn export(
+    results: &[PathBuf],
+    benchmark: Option<&str>,
+    target: &Path,
+) -> Result<Vec<PathBuf>> {
+    let sources = ResultFile::read_all(results)?;
+    let setups: Vec<_> = results.iter().map(|path| setup_of(path)).try_collect()?;
+    let (matrix, benchmark) = (Matrix::new(&sources), benchmark.unwrap_or(&sources[0].name));
+    let paths = file_names(&matrix, benchmark).map(|name| target.join(name)).collect_vec();
+    let mut outputs = Outputs::new(results).about(format!("export of {benchmark}"));
+    outputs.plan_shared_folder(target)?;
+    paths.iter().try_for_each(|path| outputs.plan(path, KIND))?;
+    for (index, path) in paths.iter().enumerate() {
+        let source = matrix.columns[index].source;
+        let place = Place { results: &sources[source].folder, target };
+        let xml = document(&matrix, index, benchmark, &setups[source], place)?;
+        outputs.write(path, KIND, xml_characters(str::from_utf8(&xml)?).as_bytes())?;
+    }
+    outputs.remove_stale(&[])?;
+    Ok(paths)
+}
+
+/// The setup of a result file. If it has no time, the time of the file stands in.
+fn setup_of(results: &Path) -> Result<Setup> {
+    let setup = Setup::of(results)?;
+    let modified = results.metadata().and_then(|file| file.modified()).ok().map(unix_seconds);
+    Ok(Setup { started_unix_s: setup.started_unix_s.or(modified), ..setup })
+}
+
+/// A different file name for each column.
+fn file_names(matrix: &Matrix, benchmark: &str) -> impl Iterator<Item = String> {
+    let (benchmark, mut used) = (benchmark.replace('/', "_"), BTreeSet::new());
+    matrix.labels().map(move |label| {
+        let name = label.replace(|c: char| !c.is_ascii_alphanumeric() && !"-.=".contains(c), "_");
+        let mut names = once(name.clone()).chain((2..).map(|number| format!("{name}-{number}")));
+        let name = names.find(|name| used.insert(name.clone())).expect("they are unbounded");
+        format!("{benchmark}.{name}.results.xml")
+    })
+}
+
+/// The name and the version in the line by which a tool identifies itself. The version begins with
+/// the first word that is a number, and the name is empty if the tool prints none.
+fn name_and_version(line: &str) -> (&str, &str) {
+    let starts = once(0).chain(line.match_indices(' ').map(|(at, _)| at + 1));
+    let mut parts = starts.map(|at| line.split_at(at));
+    let is_number = |text: &str| text.trim_start_matches('v').starts_with(char::is_numeric);
+    let (name, version) = parts.find(|(_, rest)| is_number(rest)).unwrap_or((line, ""));
+    (name.trim_end().trim_end_matches(" version"), version)
+}
+
+/// The folders to which the paths in the records and those in the export are relative.
+#[derive(Clone, Copy)]
+struct Place<'p> {
+    results: &'p Path,
+    target: &'p Path,
+}
+
+impl Place<'_> {
+    /// The attributes of a run that name files.
+    fn paths(self, record: &Record) -> Vec<(&'static str, String)> {
+        let resolve = |path: &String| self.results.join(to_path(path));
+        let show = |path: &String, base: &Path| from_os(relative(&resolve(path), base));
+        let mut paths = match &record.files {
+            None => vec![
+                ("name", format!("{}.yml", record.task)),
+                ("propertyFile", format!("{}.prp", record.property)),
+            ],
+            Some(files) => {
+                // A task that was generated, or is on another machine, is named as in the results.
+                let definition = resolve(&files.definition);
+                let collection = parent(&definition).join("..");
+                let base = if definition.exists() { self.target } else { &collection };
+                let inputs = files.inputs.iter().map(|path| show(path, base)).join(", ");
+                vec![
+                    ("name", show(&files.definition, base)),
+                    ("files", format!("[{inputs}]")),
+                    ("propertyFile", show(&files.property, base)),
+                ]
+            }
+        };
+        paths.extend(record.log.iter().map(|log| ("logfile", show(log, self.target))));
+        paths
+    }
+}
+
+/// Column `index` of `matrix` as a result file.
+fn document(
     matrix: &Matrix,
     index: usize,
-    sources: &[ResultFile],
     benchmark: &str,
-    target: &Path,
-) -> Result<PathBuf> {
-    let Column { label, first, source, .. } = &matrix.columns[index];
-    let (tool, version) = first.tool.rsplit_once(' ').unwrap_or((&first.tool, ""));
+    setup: &Setup,
+    place: Place,
+) -> Result<Vec<u8>> {
+    let Column { label, config, first, .. } = &matrix.columns[index];
+    let (tool, version) = name_and_version(&first.tool);
+    let started = matrix.records(index).filter_map(|record| record.started_unix_s).min();
+    let seconds = started.or(setup.started_unix_s).unwrap_or(0).min(LAST_SECOND);
+    let time = SystemTime::UNIX_EPOCH + Duration::from_secs(seconds);
+    let time = humantime::format_rfc3339_seconds(time).to_string();
     let mut xml = Xml::new_with_indent(HEADER.into(), ' ', 0);
     let root = xml.create_element("result").with_attributes([
         ("benchmarkname", benchmark),
-        ("tool", tool),
+        ("date", &time.replace('T', " ").replace('Z', " UTC")),
+        ("starttime", &time.replace('Z', "+00:00")),
+        ("tool", if tool.is_empty() { config } else { tool }),
         ("version", version),
-        ("toolmodule", ""),
+        ("toolmodule", if tool == "cpa-verify" { "cpatools.cpa_verify" } else { "" }),
         ("options", &first.options.join(" ")),
         ("timelimit", &format!("{}s", first.timelimit_s)),
         ("memlimit", &format!("{}B", first.memlimit_bytes)),
@@ -48,30 +156,47 @@ pub(crate) fn write_results(
             }
             Ok(())
         })?;
+        // The document type requires a machine, even if nothing is known about it.
+        let unknown = setup.machines.is_empty().then_some(&Value::Null);
+        setup.machines.iter().chain(unknown).try_for_each(|machine| system(xml, machine))?;
         for record in matrix.records(index) {
-            let log = record.log.as_ref().map(|log| sources[*source].folder.join(log));
-            let log = log.map(|log| relative(&log, target).display().to_string());
+            let paths = place.paths(record);
             xml.create_element("run")
-                .with_attribute(("name", &*format!("{}.yml", record.task)))
-                .with_attributes([
-                    ("files", "[]"),
-                    ("options", ""),
-                    ("properties", &record.property),
-                ])
-                .with_attribute(("propertyFile", &*format!("{}.prp", record.property)))
+                .with_attributes(paths.iter().map(|(name, path)| (*name, path.as_str())))
+                .with_attribute(("properties", record.property.as_str()))
                 .with_attributes(record.expected.as_deref().map(|text| ("expectedVerdict", text)))
-                .with_attributes(log.as_deref().map(|log| ("logfile", log)))
                 .write_inner_content(|xml| columns(xml, record))?;
         }
         Ok(())
     })?;
-    let name = label.replace(|c: char| !c.is_ascii_alphanumeric() && !"-.=".contains(c), "_");
-    let path = target.join(format!("{benchmark}.{name}.results.xml"));
-    files::write(&path, xml.into_inner())?;
-    Ok(path)
+    Ok(xml.into_inner())
 }
 
 type Xml = quick_xml::Writer<Vec<u8>>;
+
+/// Describes a machine of a setup. What is not known is empty.
+fn system(xml: &mut Xml, machine: &Value) -> io::Result<()> {
+    let text = |key: &str| machine[key].as_str();
+    let number =
+        |value: Option<u64>, unit| value.map(|it| format!("{it}{unit}")).unwrap_or_default();
+    let system = text("kernel").map(|kernel| format!("Linux-{kernel}")).unwrap_or_default();
+    let cpu = [
+        ("cores", &*number(machine["cores"].as_u64(), "")),
+        ("frequency", &number(machine["frequency_khz"].as_u64(), "000Hz")),
+        ("model", text("processor").unwrap_or_default()),
+    ];
+    let host = text("name").map(|name| ("hostname", name));
+    let written =
+        xml.create_element("systeminfo").with_attributes(host).write_inner_content(|xml| {
+            xml.create_element("os").with_attribute(("name", &*system)).write_empty()?;
+            xml.create_element("cpu").with_attributes(cpu).write_empty()?;
+            let size = number(memory_of(machine), "B");
+            xml.create_element("ram").with_attribute(("size", &*size)).write_empty()?;
+            // The variables may hold secrets, and are not recorded.
+            xml.create_element("environment").write_empty().map(drop)
+        });
+    written.map(drop)
+}
 
 fn columns(xml: &mut Xml, record: &Record) -> io::Result<()> {
     let mut column = |title: &str, value: &str, hidden: bool| {
@@ -121,5 +246,21 @@ fn category(record: &Record) -> &'static str {
         Status::Unjudged => "missing",
         Status::Unknown => "unknown",
         Status::Timeout | Status::Memory | Status::Error | Status::Crash => "error",
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::name_and_version;
+
+    #[test]
+    fn versions_begin_with_a_number() {
+        assert_eq!(
+            name_and_version("cpa-verify 0.1.0 (Z3 5.3.2)"),
+            ("cpa-verify", "0.1.0 (Z3 5.3.2)")
+        );
+        assert_eq!(name_and_version("ESBMC version 7.4.0 64-bit"), ("ESBMC", "7.4.0 64-bit"));
+        assert_eq!(name_and_version("6.6.0 (cbmc-6.6.0)"), ("", "6.6.0 (cbmc-6.6.0)"));
+        assert_eq!(name_and_version("my verifier"), ("my verifier", ""));
     }
 }

@@ -11,9 +11,12 @@ use std::path::PathBuf;
 use anyhow::{Context, Result};
 use clap::{Args, Parser, Subcommand};
 use cli_docs::SelfDescription;
+use itertools::Itertools;
 
 use crate::compare::compare;
 use crate::console::{note, print};
+use crate::files::parent;
+use crate::provenance::{Setup, SetupFile};
 use crate::result::{Existing, Record, ResultFile, Writer};
 use crate::{result, summary};
 use report::{ExportArgs, PlotArgs, ScoreArgs, TableArgs};
@@ -118,10 +121,17 @@ pub fn execute(cli: Cli) -> Result<u8> {
 /// Executes `cpa-bench merge` and returns the exit code.
 fn merge(args: &MergeArgs) -> Result<u8> {
     let sources = ResultFile::read_all(&args.results)?;
-    let records = result::deduplicate(sources.into_iter().flat_map(|source| source.records));
+    let setups: Vec<_> = args.results.iter().map(|path| Setup::of(path)).try_collect()?;
     let existing = if args.overwrite { Existing::Overwrite } else { Existing::Keep };
-    let (mut writer, _) = Writer::open(&args.output, existing)?;
-    records.iter().try_for_each(|record| writer.append(record))?;
+    let (mut writer, _) = Writer::open(&args.output, existing, &args.results)?;
+    let setup = SetupFile::plan(&args.output, &args.results)?;
+    let target = parent(&args.output);
+    let records = sources.into_iter().flat_map(|ResultFile { folder, records, .. }| {
+        records.into_iter().map(move |record| record.moved(&folder, target))
+    });
+    let records = result::deduplicate(records);
+    writer.start(&records)?;
+    setup.write_merged(&setups)?;
     writer.finish()?;
     let planned = records.iter().filter_map(|record| record.planned).max().unwrap_or(0);
     let is_killed = |record: &&Record| record.planned.is_some() && record.checksum.is_none();

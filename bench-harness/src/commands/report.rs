@@ -5,17 +5,17 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result, bail};
 use clap::{Args, Subcommand};
+use file_io::{Kind, shown};
 use itertools::Itertools;
 
-use crate::console::print;
-use crate::files::write;
+use crate::console::{print, print_document};
 use crate::grid::Format;
 use crate::matrix::{Matrix, Metric};
 use crate::plot::PlotOptions;
 use crate::result::ResultFile;
 use crate::table::{self, Rows, Style};
 use crate::task::is_selected;
-use crate::{benchexec, html};
+use crate::{arguments, benchexec, html, outputs};
 
 /// Input selection and output file, shared by all reports.
 #[derive(Debug, Args)]
@@ -24,10 +24,10 @@ struct Selection {
     #[arg(required = true)]
     results: Vec<PathBuf>,
     /// Only these configurations, in this order; the name of a sweep selects all its values
-    #[arg(long, value_name = "NAME", value_delimiter = ',')]
+    #[arg(long, value_name = "NAME", value_delimiter = ',', value_parser = arguments::name())]
     columns: Vec<String>,
     /// Only tasks whose CATEGORY/NAME contains the text
-    #[arg(long, value_name = "TEXT")]
+    #[arg(long, value_name = "TEXT", value_parser = arguments::name())]
     filter: Option<String>,
     /// Only tasks where some configuration has a statistic in this interval, such as 'Number of
     /// CEGAR refinements=2..'
@@ -59,7 +59,7 @@ pub(crate) struct TableArgs {
     #[arg(long)]
     raw: bool,
     /// The title of the HTML page
-    #[arg(long, value_name = "TEXT", default_value = "cpa-bench results")]
+    #[arg(long, value_name = "TEXT", default_value = "cpa-bench results", value_parser = arguments::name())]
     title: String,
 }
 
@@ -90,7 +90,7 @@ enum PlotKind {
         #[command(flatten)]
         common: PlotCommon,
         /// The sweep to plot [default: the first]
-        #[arg(long, value_name = "NAME")]
+        #[arg(long, value_name = "NAME", value_parser = arguments::name())]
         series: Option<String>,
     },
 }
@@ -123,19 +123,14 @@ pub(crate) struct ExportArgs {
     #[arg(long, short, value_name = "FOLDER", default_value = ".")]
     output: PathBuf,
     /// The name of the benchmark [default: the first file's]
-    #[arg(long)]
+    #[arg(long, value_parser = arguments::name())]
     name: Option<String>,
 }
 
 /// Writes files for BenchExec and prints their names.
 pub(crate) fn export(args: &ExportArgs) -> Result<()> {
-    let sources = ResultFile::read_all(&args.results)?;
-    let (matrix, name) = (Matrix::new(&sources), args.name.as_ref().unwrap_or(&sources[0].name));
-    for column in 0..matrix.columns.len() {
-        let path = benchexec::write_results(&matrix, column, &sources, name, &args.output)?;
-        print(&format!("{}\n", path.display()))?;
-    }
-    Ok(())
+    let paths = benchexec::export(&args.results, args.name.as_deref(), &args.output)?;
+    print(&String::from_iter(paths.iter().map(|path| shown(path) + "\n")))
 }
 
 /// Executes `cpa-bench table`: renders the selected results as a table, to a file or standard
@@ -143,11 +138,14 @@ pub(crate) fn export(args: &ExportArgs) -> Result<()> {
 pub(crate) fn table(args: &TableArgs) -> Result<()> {
     let (matrix, sources) = args.selection.load()?;
     let text = match args.format {
-        Format::Html => html::page(&matrix, &sources, &args.title)?,
+        Format::Html => {
+            let page = html::page(&matrix, &sources, &args.title)?;
+            return args.selection.write_document(outputs::HTML, &page);
+        }
         format if args.raw => table::raw(&matrix).render(format),
         format => table::table(&matrix, args.style, args.rows, &args.metric).render(format),
     };
-    args.selection.write(&text)
+    args.selection.write_table(&text)
 }
 
 /// Executes `cpa-bench plot`: draws the selected results as SVG or PNG.
@@ -173,15 +171,17 @@ pub(crate) fn plot(args: &PlotArgs) -> Result<()> {
     };
     let is_png = |path: &Path| path.extension().is_some_and(|e| e.eq_ignore_ascii_case("png"));
     match &common.selection.output {
-        Some(path) if is_png(path) => write(path, chart.png()?),
-        _ => common.selection.write(&chart.svg()?),
+        Some(path) if is_png(path) => {
+            outputs::write(path, Kind::Listed, &chart.png()?, &common.selection.results)
+        }
+        _ => common.selection.write_document(outputs::SVG, &chart.svg()?),
     }
 }
 
 /// Executes `cpa-bench score`: writes a table of SV-COMP scores by category.
 pub(crate) fn score(args: &ScoreArgs) -> Result<()> {
     let (matrix, _) = args.selection.load()?;
-    args.selection.write(&table::scores(&matrix).render(args.format))
+    args.selection.write_table(&table::scores(&matrix).render(args.format))
 }
 
 impl Selection {
@@ -199,10 +199,17 @@ impl Selection {
         Ok((matrix, sources))
     }
 
-    fn write(&self, text: &str) -> Result<()> {
+    fn write_table(&self, text: &str) -> Result<()> {
         match &self.output {
             None => print(text),
-            Some(path) => write(path, text),
+            Some(path) => outputs::write(path, Kind::Listed, text.as_bytes(), &self.results),
+        }
+    }
+
+    fn write_document(&self, kind: Kind, text: &str) -> Result<()> {
+        match &self.output {
+            None => print_document(text),
+            Some(path) => outputs::write(path, kind, text.as_bytes(), &self.results),
         }
     }
 }

@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The `reproduce` subcommand: reruns published experiments and checks their claims.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use anyhow::{Context, Result, bail, ensure};
 use clap::Args;
+use file_io::{Outputs, shown};
 use include_dir::{Dir, include_dir};
 use itertools::Itertools;
 
@@ -16,13 +17,14 @@ use crate::budget::Budget;
 use crate::configuration::{Job, Workload};
 use crate::console::{note, print};
 use crate::experiment::{Experiment, Scale};
-use crate::files::{cannot, stem, write};
+use crate::files::{cannot, stem};
 use crate::matrix::Matrix;
+use crate::provenance::SetupFile;
 use crate::reproduction::Section;
-use crate::result::ResultFile;
+use crate::result::{ResultFile, Writer};
 use crate::runner::total_cpu;
 use crate::units::{parse_duration, show_rough};
-use crate::{html, reproduction, sys};
+use crate::{arguments, html, outputs, reproduction, sys};
 
 /// The experiments of the publications, with their programs and published tables.
 static EXPERIMENTS: Dir = include_dir!("$CARGO_MANIFEST_DIR/../experiments");
@@ -38,6 +40,7 @@ const LONG_BUDGET: Duration = Duration::from_secs(4 * 60 * 60);
 #[derive(Debug, Args)]
 pub(crate) struct ReproduceArgs {
     /// Names of experiments, such as abe-locks [default: all]
+    #[arg(value_parser = arguments::name())]
     names: Vec<String>,
     /// A directory of experiments to use instead of the built-in ones
     #[arg(long, value_name = "FOLDER")]
@@ -64,14 +67,16 @@ pub(crate) fn reproduce(mut args: ReproduceArgs) -> Result<u8> {
         EXPERIMENTS.extract(&unpacked).context("cannot unpack the experiments")?;
     }
     let folder = args.experiments.clone().unwrap_or(unpacked.path().into());
-    let all = names(&folder)?;
-    ensure!(!all.is_empty(), "no experiments (.toml) in {}", folder.display());
-    if let Some(unknown) = args.names.iter().find(|name| !all.contains(name)) {
-        bail!("no experiment '{unknown}'; there are {}", all.join(", "));
+    let all = experiments(&folder)?;
+    ensure!(!all.is_empty(), "no experiments (.toml) in {}", shown(&folder));
+    if let Some(unknown) = args.names.iter().find(|name| !all.contains_key(*name)) {
+        bail!("no experiment '{unknown}'; there are {}", all.keys().join(", "));
     }
     let mut planned = Vec::new();
-    for name in if args.names.is_empty() { all } else { args.names.clone() } {
-        let experiment = Experiment::read(&folder.join(format!("{name}.toml")))?;
+    let names =
+        if args.names.is_empty() { all.keys().cloned().collect() } else { args.names.clone() };
+    for name in names.into_iter().unique() {
+        let experiment = Experiment::read(&all[&name])?;
         if args.list {
             print(&format!("{name}: {}\n", experiment.title))?;
         } else {
@@ -85,6 +90,7 @@ pub(crate) fn reproduce(mut args: ReproduceArgs) -> Result<u8> {
     if args.list {
         return Ok(0);
     }
+    let outputs = args.plan(&planned)?;
     let jobs = || planned.iter().flat_map(|(_, work, _)| &work.jobs);
     let worst_case: Duration = jobs().map(Job::cpu_limit).sum();
     let (runs, time) = (jobs().count(), show_rough(worst_case));
@@ -97,7 +103,7 @@ pub(crate) fn reproduce(mut args: ReproduceArgs) -> Result<u8> {
         for (column, reason) in &work.unavailable {
             note(&format!("not run: {column}: {reason}"));
         }
-        let (section, worst) = args.run(name, experiment, work, &budget)?;
+        let (section, worst) = args.run(name, experiment, work, &budget, &outputs)?;
         if section.left > 0 {
             // The other experiments only report the results that they have.
             budget = Budget::new(Duration::ZERO);
@@ -111,8 +117,12 @@ pub(crate) fn reproduce(mut args: ReproduceArgs) -> Result<u8> {
             "{left} runs are left; repeat the command, or raise --budget if it is spent"
         ));
     }
-    print(&reproduction::write(&args.folder, &args.command(), &sections)?)?;
-    print(&format!("Overview, tables and plots: {}\n", args.folder.join("README.md").display()))?;
+    let overview = reproduction::write(&outputs, &args.folder, &args.command(), &sections)?;
+    // Results are reused, also those of other experiments and scales.
+    outputs
+        .remove_stale(&[Scale::Short, Scale::Long, Scale::Full].map(|it| args.results_at(it)))?;
+    let page = shown(args.folder.join("README.md"));
+    print(&format!("{overview}Overview, tables and plots: {page}\n"))?;
     Ok(code)
 }
 
@@ -124,9 +134,33 @@ impl ReproduceArgs {
         ["cpa-bench reproduce".to_owned()].into_iter().chain(words).join(" ")
     }
 
-    /// The folder of results and logs. Each scale has its own.
+    /// Checks the places of all that the `planned` experiments write, apart from single logs.
+    fn plan(&self, planned: &[(String, Workload, Experiment)]) -> Result<Outputs> {
+        let inputs = planned.iter().flat_map(|(_, work, _)| work.inputs()).unique().collect_vec();
+        let (mut outputs, folder) =
+            (Outputs::new(&inputs).about("reproduction".into()), self.results());
+        outputs.plan_shared_folder(&self.folder)?;
+        let experiments = planned.iter().map(|(name, _, it)| (name.as_str(), it)).collect_vec();
+        reproduction::plan(&mut outputs, &self.folder, &experiments)?;
+        outputs.plan_shared_folder(&folder)?;
+        for (name, _) in experiments {
+            outputs.plan_shared_folder(&folder.join(name))?;
+            outputs.plan(&folder.join(format!("{name}.html")), outputs::HTML)?;
+            let results = folder.join(format!("{name}.jsonl"));
+            Writer::plan(&results, &inputs)?;
+            SetupFile::plan(&results, &inputs)?;
+        }
+        Ok(outputs)
+    }
+
+    /// The folder of results and logs.
     fn results(&self) -> PathBuf {
-        self.folder.join(match self.common.overrides.scale() {
+        self.results_at(self.common.overrides.scale())
+    }
+
+    /// Each scale has its own folder.
+    fn results_at(&self, scale: Scale) -> PathBuf {
+        self.folder.join(match scale {
             Scale::Short => "results",
             Scale::Long => "results-long",
             Scale::Full => "results-full",
@@ -155,6 +189,7 @@ impl ReproduceArgs {
         experiment: Experiment,
         work: Workload,
         budget: &Budget,
+        outputs: &Outputs,
     ) -> Result<(Section, u8)> {
         let folder = self.results();
         let results = folder.join(format!("{name}.jsonl"));
@@ -180,17 +215,17 @@ impl ReproduceArgs {
         let present = columns.into_iter().filter(|label| matrix.labels().contains(label));
         matrix.select_columns(&present.collect_vec())?;
         let page = html::page(&matrix, &sources, &experiment.title)?;
-        write(&folder.join(format!("{name}.html")), page)?;
+        outputs.write(&folder.join(format!("{name}.html")), outputs::HTML, page.as_bytes())?;
         let lacks_collection = experiment.lacks_collection(&self.common.overrides);
         let scale = self.common.overrides.scale();
         Ok((Section { name, experiment, matrix, unavailable, lacks_collection, scale, left }, code))
     }
 }
 
-/// The names of the experiments in the folder.
-fn names(folder: &Path) -> Result<Vec<String>> {
+/// The files of the experiments in the folder, by their names.
+fn experiments(folder: &Path) -> Result<BTreeMap<String, PathBuf>> {
     let entries = fs::read_dir(folder).map_err(cannot("read", folder))?;
     let files = entries.flatten().map(|entry| entry.path());
     let experiments = files.filter(|path| path.extension().is_some_and(|suffix| suffix == "toml"));
-    Ok(experiments.map(stem).sorted().collect())
+    Ok(experiments.map(|path| (stem(&path), path)).collect())
 }

@@ -13,14 +13,16 @@ use crate::cgroup::Cgroups;
 use crate::configuration::{Configuration, LimitTexts, Overrides, Workload};
 use crate::console::{note, print};
 use crate::experiment::Experiment;
-use crate::files::{parent, stem};
+use crate::files::parent;
 use crate::grid::Format;
+use crate::logs::Logs;
 use crate::matrix::{Matrix, Metric};
+use crate::provenance::SetupFile;
 use crate::result::{Existing, Record, ResultFile, Status, Writer};
 use crate::runner::RunSettings;
 use crate::table::{Rows, Style};
 use crate::tool::{Description, Tool};
-use crate::{benchexec, experiment, files, provenance, runner, summary, sys, table, task};
+use crate::{arguments, benchexec, experiment, files, runner, summary, sys, table, task};
 
 /// Run tools on tasks, append one JSON line per run to a result file, and print a summary.
 #[derive(Debug, Args)]
@@ -35,7 +37,7 @@ pub(crate) struct RunArgs {
     /// Which property of the tasks to check. By default the one that most tasks have among
     /// unreach-call, valid-memsafety, no-overflow, valid-memcleanup, no-data-race and termination; the
     /// first in case of a tie
-    #[arg(long, value_name = "NAME")]
+    #[arg(long, value_name = "NAME", value_parser = arguments::name())]
     property: Option<String>,
     #[command(flatten)]
     pub(crate) common: RunOptions,
@@ -46,7 +48,7 @@ pub(crate) struct RunArgs {
     #[arg(long, value_name = "N")]
     limit: Option<usize>,
     /// Options for the tool
-    #[arg(last = true, value_name = "TOOL OPTION")]
+    #[arg(last = true, value_name = "TOOL OPTION", value_parser = arguments::lossless())]
     options: Vec<String>,
 }
 
@@ -139,6 +141,7 @@ impl RunArgs {
             files::parse(path, |text| benchexec::workload(text, path, &described, overrides))?
         };
         work.jobs.truncate(self.limit.unwrap_or(usize::MAX));
+        work.definitions.extend([path].into_iter().chain(&self.describe).cloned());
         Ok((work, Some(path)))
     }
 
@@ -161,9 +164,10 @@ impl RunArgs {
         tasks.retain(|task| overrides.selects_task(task));
         tasks.truncate(self.limit.unwrap_or(usize::MAX));
         ensure!(!tasks.is_empty(), "no task is left to run");
-        let tool = Tool::find(Description::cpa_verify(), overrides.program("cpa-verify"), &[])?;
+        let program = overrides.program("cpa-verify");
+        let tool = Tool::find(Description::cpa_verify(), program.as_deref(), &[])?;
         let limits = overrides.limits(LimitTexts::new("20s", "4GB"));
-        let mut work = Workload::default();
+        let mut work = Workload { definitions: files, ..Workload::default() };
         work.add(Configuration::new(&tool, self.options.clone(), limits)?, tasks.into_iter());
         Ok(work)
     }
@@ -178,9 +182,10 @@ impl RunOptions {
         name: &Path,
         budget: &Budget,
     ) -> Result<(Vec<Record>, usize)> {
-        let output = self.output.clone().unwrap_or(Path::new(&stem(name)).with_extension("jsonl"));
+        let output = Path::new(name.file_stem().unwrap_or_default()).with_extension("jsonl");
+        let (output, inputs) = (self.output.clone().unwrap_or(output), work.inputs());
         let Workload { jobs, cores, generated: _generated, .. } = work;
-        let plan = self.plan(cores, &output, jobs.len());
+        let planned = jobs.len();
         let mut jobs = Vec::from_iter(self.shard.unwrap_or(Shard::ALL).select(jobs));
         // Task by task, so that a change in the load of the machine affects all configurations alike.
         let tasks =
@@ -194,14 +199,20 @@ impl RunOptions {
             (false, true) => Existing::Overwrite,
             (false, false) => Existing::Keep,
         };
-        let (mut writer, mut earlier) = Writer::open(&output, existing)?;
-        let all = jobs.len();
-        provenance::write(&output, &jobs, &plan)?;
-        let jobs = runner::remaining(jobs, &mut earlier, &output)?;
-        if jobs.len() < all {
-            note(&format!("{} of {all} tasks are done already", all - jobs.len()));
+        let (mut writer, mut earlier) = Writer::open(&output, existing, &inputs)?;
+        let setup = SetupFile::plan(&output, &inputs)?;
+        let (all, jobs) = (jobs.clone(), runner::remaining(jobs, &mut earlier, &output)?);
+        let logs = self.log_dir.as_ref().map(|folder| Logs::plan(folder, &output, &jobs, &inputs));
+        let logs = logs.transpose()?;
+        // Nothing is replaced until all places are checked.
+        let plan = self.plan(cores, &output, planned);
+        writer.start(&[])?;
+        setup.write(&all, &plan)?;
+        logs.iter().try_for_each(|logs| logs.remove_stale(&jobs, !earlier.is_empty()))?;
+        if jobs.len() < all.len() {
+            note(&format!("{} of {} tasks are done already", all.len() - jobs.len(), all.len()));
         }
-        let ran = runner::run(&plan, &jobs, budget, &mut writer);
+        let ran = runner::run(&plan, &jobs, budget, &mut writer, logs.as_ref());
         writer.finish()?;
         let records = ran?;
         let left = jobs.len() - records.len();
@@ -221,15 +232,6 @@ impl RunOptions {
         }
         let cgroups = if self.polling { Cgroups::none() } else { Cgroups::find() };
         let results = parent(output).to_path_buf();
-        RunSettings {
-            workers,
-            cores,
-            pin,
-            logs: self.log_dir.clone(),
-            results,
-            cgroups,
-            validate: self.validate,
-            planned,
-        }
+        RunSettings { workers, cores, pin, results, cgroups, validate: self.validate, planned }
     }
 }

@@ -7,8 +7,10 @@ use std::time::Duration;
 use anyhow::{Error, Result, bail, ensure};
 use clap::{Args, Parser, ValueEnum};
 use cluster::{ArrayJob, quoted_path};
+use plain_text::to_os;
 
 use super::run::RunArgs;
+use crate::arguments;
 use crate::console::{note, print};
 use crate::units::show_rough;
 
@@ -27,13 +29,13 @@ pub(crate) struct SubmitArgs {
     #[arg(long, value_name = "FOLDER", default_value = "parts")]
     folder: PathBuf,
     /// An extra sbatch option, such as --partition=long; may be repeated
-    #[arg(long = "sbatch", value_name = "OPTION", allow_hyphen_values = true)]
+    #[arg(long = "sbatch", value_name = "OPTION", allow_hyphen_values = true, value_parser = arguments::lossless())]
     further: Vec<String>,
     /// Only write the script
     #[arg(long)]
     dry_run: bool,
     /// Arguments of `cpa-bench run`
-    #[arg(last = true, required = true)]
+    #[arg(last = true, required = true, value_parser = arguments::lossless())]
     arguments: Vec<String>,
 }
 
@@ -54,7 +56,7 @@ struct Run {
 /// Writes the script and submits it.
 pub(crate) fn submit(args: &SubmitArgs) -> Result<()> {
     let Engine::Slurm = args.engine;
-    let words = ["run".to_string()].into_iter().chain(args.arguments.iter().cloned());
+    let words = ["run".into()].into_iter().chain(args.arguments.iter().map(to_os));
     let run = Run::try_parse_from(words)?.run;
     if run.common.output.is_some() || run.common.shard.is_some() {
         bail!("--output and --shard are chosen for each part");
@@ -72,7 +74,7 @@ pub(crate) fn submit(args: &SubmitArgs) -> Result<()> {
         cores: work.cores.or(run.common.cores.map(usize::from)).unwrap_or(1),
         memory: limits().map(|limits| limits.memory).max(),
         options: &args.further,
-        before: format!("run --resume --output {}/part-\"$part\".jsonl", quoted_path(&args.folder)),
+        before: format!("run --resume --output={}/part-\"$part\".jsonl", quoted_path(&args.folder)),
         after: &args.arguments,
     };
     let script = array.write().map_err(Error::msg)?;
@@ -83,7 +85,7 @@ pub(crate) fn submit(args: &SubmitArgs) -> Result<()> {
         show_rough(array.time()),
         limits().map(|limits| limits.cpu).sum::<Duration>().as_secs_f64() / 3600.0
     ))?;
-    let folder = args.folder.display();
+    let folder = quoted_path(&args.folder);
     if !args.dry_run {
         let submission = cluster::submit(&script).map_err(Error::msg)?;
         note(&submission.message);

@@ -8,8 +8,10 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use anyhow::{Context, Error, Result, ensure};
+use file_io::Format;
 use itertools::Itertools;
 use serde::Deserialize;
+use serde::de::DeserializeOwned;
 
 use crate::claims::{Claim, Headline};
 use crate::configuration::{Configuration, LimitTexts, Overrides, Workload};
@@ -19,7 +21,7 @@ use crate::published::TableSpec;
 use crate::result::Parameter;
 use crate::task::{Task, is_selected};
 use crate::tool::{Description, Tool};
-use crate::{files, result, task};
+use crate::{files, pattern, result, task};
 use tasks::{Family, Group, sample_evenly};
 
 /// The built-in descriptions, in TOML, of tools other than `cpa-verify`. An experiment can use
@@ -29,10 +31,16 @@ const KNOWN_TOOLS: &str = include_str!("../../../contrib/tools.toml");
 /// Placeholder for the task directory.
 const TASKS: &str = "{tasks}";
 
+const FORMAT: Format = Format { name: "experiment", version: 1 };
+const TOOL_FORMAT: Format = Format { name: "description of tools", version: 1 };
+
 /// An experiment file.
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Experiment {
+    /// The version of the format.
+    #[serde(rename = "version")]
+    _version: Option<u32>,
     /// A one-line description.
     pub title: String,
     /// The short name of the publication. Experiments with the same one share a page; the default
@@ -232,12 +240,22 @@ fn cpa_verify() -> String {
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 struct ToolFile {
+    #[serde(rename = "version")]
+    _version: Option<u32>,
     tools: BTreeMap<String, Description>,
+}
+
+/// Parses the TOML `text` of a file, after accepting its version.
+fn parse<T: DeserializeOwned>(format: Format, text: &str) -> Result<T> {
+    let table: toml::Table = toml::from_str(text)?;
+    let version = table.get("version").map(|value| value.as_integer().unwrap_or(0));
+    format.accept(version).map_err(Error::msg)?;
+    Ok(toml::from_str(text)?)
 }
 
 /// Reads a file that describes tools.
 pub(crate) fn read_tools(path: &Path) -> Result<BTreeMap<String, Description>> {
-    files::parse(path, |text| Ok(toml::from_str::<ToolFile>(text)?.tools))
+    files::parse(path, |text| Ok(parse::<ToolFile>(TOOL_FORMAT, text)?.tools))
 }
 
 impl Experiment {
@@ -248,7 +266,7 @@ impl Experiment {
     /// Fails if the file is unreadable, malformed or inconsistent.
     pub fn read(path: &Path) -> Result<Experiment> {
         files::parse(path, |text| {
-            let mut this: Experiment = toml::from_str(text)?;
+            let mut this: Experiment = parse(FORMAT, text)?;
             this.folder = parent(path).into();
             let mut tools = toml::from_str::<ToolFile>(KNOWN_TOOLS)?.tools;
             tools.insert(cpa_verify(), Description::cpa_verify());
@@ -305,7 +323,8 @@ impl Experiment {
         let mut find = |name: &String| {
             let tool = tools.entry(name.clone()).or_insert_with(|| {
                 let description = self.tools[name].clone();
-                let tool = Tool::find(description, overrides.program(name), &self.statistics);
+                let tool =
+                    Tool::find(description, overrides.program(name).as_deref(), &self.statistics);
                 tool.map_err(|error| format!("{error:#}"))
             });
             tool.clone().map_err(Error::msg)
@@ -362,11 +381,11 @@ impl Experiment {
         let mut files = Vec::new();
         for pattern in &self.tasks {
             files.extend(match pattern.strip_prefix(TASKS) {
-                None => task::expand(&self.folder, pattern)?,
+                None => pattern::expand(&self.folder, pattern)?,
                 Some(rest) => {
                     let folder = overrides.collection();
                     let folder = folder.context("the experiment needs --tasks or CPA_TASKS")?;
-                    task::expand(&folder, rest.trim_start_matches('/'))?
+                    pattern::expand(&folder, rest.trim_start_matches('/'))?
                 }
             });
         }

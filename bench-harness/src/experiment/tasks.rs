@@ -6,11 +6,15 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Result, ensure};
+use file_io::shown;
 use itertools::Itertools;
+use plain_text::encode;
 use serde::Deserialize;
+use serde_json::json;
 
 use crate::console::note;
 use crate::files::{self, stem};
+use crate::pattern::{expand, locate};
 use crate::task::{self, Task, is_selected};
 
 /// A `[[collection]]` table: a sample of tasks from a checkout of SV-Benchmarks.
@@ -53,13 +57,16 @@ impl Group {
     ) -> Result<Vec<Task>> {
         let mut patterns = self.patterns.clone();
         if let Some(list) = &self.list {
-            let text = files::parse(&folder.join(list), |text| Ok(text.to_owned()))?;
-            let lines = text.lines().filter(|line| !line.is_empty() && !line.starts_with('#'));
+            let text = files::parse(&locate(folder, list), |text| Ok(text.to_owned()))?;
+            let lines = text
+                .lines()
+                .map(str::trim)
+                .filter(|line| !line.is_empty() && !line.starts_with('#'));
             patterns.extend(lines.map(String::from));
         }
         let step = self.every.filter(|_| !full).unwrap_or(1).max(1);
         let (found, missing): (Vec<_>, Vec<_>) = (patterns.iter().step_by(step))
-            .map(|pattern| task::expand(collection, &format!("{pattern}.yml")).map_err(|_| pattern))
+            .map(|pattern| expand(collection, &format!("{pattern}.yml")).map_err(|_| pattern))
             .partition_result();
         let loaded = found.into_iter().flatten().map(|file| task::load(&[file], property));
         let mut tasks = loaded.flatten().flat_map(|loaded| loaded.tasks).collect_vec();
@@ -72,7 +79,7 @@ impl Group {
             });
         }
         let first = patterns.first().map_or("", String::as_str);
-        ensure!(!tasks.is_empty(), "{} has no tasks such as {first}.yml", collection.display());
+        ensure!(!tasks.is_empty(), "{} has no tasks such as {first}.yml", shown(collection));
         if let [first, ..] = missing[..] {
             note(&format!("{} patterns match no task, such as {first}", missing.len()));
         }
@@ -98,23 +105,27 @@ fn yes() -> bool {
 
 impl Family {
     /// Writes one task `generated/TEMPLATE_SIZE` (`generated/TEMPLATE_bug_SIZE` if unsafe) for each
-    /// size below `output` and returns the task definitions. Fails on I/O errors.
+    /// size below the temporary folder `output` and returns the task definitions. Fails on I/O errors.
     pub(super) fn generate(&self, folder: &Path, output: &Path) -> Result<Vec<PathBuf>> {
-        let template = files::parse(&folder.join(&self.template), |text| Ok(text.to_owned()))?;
+        let template =
+            files::parse_lossless(&locate(folder, &self.template), |text| Ok(text.to_owned()))?;
         let template = template.replace("{safe}", if self.safe { "1" } else { "0" });
         let family = stem(stem(&self.template)) + if self.safe { "" } else { "_bug" };
         let output = output.join("generated");
-        files::write(&output.join("unreach-call.prp"), task::UNREACH_CALL)?;
+        fs::create_dir_all(&output)?;
+        fs::write(output.join("unreach-call.prp"), task::UNREACH_CALL)?;
         let write = |&size: &usize| {
             let name = format!("{family}_{size}");
-            files::write(&output.join(format!("{name}.c")), instantiate(&template, size))?;
+            let source = format!("{name}.c");
+            fs::write(output.join(&source), encode(&instantiate(&template, size)))?;
             let definition = format!(
-                "format_version: '2.0'\ninput_files: {name}.c\noptions: {{ data_model: ILP32 }}\n\
+                "format_version: '2.0'\ninput_files: {}\noptions: {{ data_model: ILP32 }}\n\
                  properties: [{{ property_file: unreach-call.prp, expected_verdict: {} }}]\n",
+                json!(source),
                 self.safe
             );
             let path = output.join(format!("{name}.yml"));
-            files::write(&path, definition).map(|()| path)
+            Ok(fs::write(&path, definition).map(|()| path)?)
         };
         self.sizes.iter().map(write).collect()
     }

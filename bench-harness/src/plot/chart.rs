@@ -3,6 +3,7 @@
 
 use anyhow::{Result, anyhow};
 use itertools::Itertools;
+use plain_text::{one_line, xml_characters};
 use plotters::coord::Shift;
 use plotters::coord::ranged1d::{AsRangedCoord, ValueFormatter};
 use plotters::prelude::*;
@@ -60,7 +61,7 @@ impl Chart {
     pub(crate) fn svg(&self) -> Result<String> {
         let mut svg = String::new();
         let tooltips = self.draw(SVGBackend::with_string(&mut svg, self.size()))?;
-        Ok(svg.replace("</svg>", &(tooltips + "</svg>")))
+        Ok(xml_characters(&svg.replace("</svg>", &(tooltips + "</svg>"))).into_owned())
     }
 
     /// Renders a PNG image.
@@ -105,13 +106,15 @@ impl Chart {
         let (field, _) = area.split_horizontally(WIDTH);
         let mut builder = ChartBuilder::on(&field);
         builder
-            .caption(&self.title, (FONT, 19))
+            .caption(one_line(&self.title), (FONT, 19))
             .margin(16)
             .x_label_area_size(44)
             .y_label_area_size(64);
         let mut chart = builder.build_cartesian_2d(x, y)?;
         let mut mesh = chart.configure_mesh();
-        mesh.x_desc(&self.x.label).y_desc(&self.y.label).label_style((FONT, 15));
+        mesh.x_desc(one_line(&self.x.label))
+            .y_desc(one_line(&self.y.label))
+            .label_style((FONT, 15));
         mesh.x_label_formatter(&tick).y_label_formatter(&tick).max_light_lines(0).draw()?;
         let pixel = |x: f64, y: f64| {
             chart.backend_coord(&(x.clamp(self.x.from, self.x.to), y.clamp(self.y.from, self.y.to)))
@@ -140,11 +143,11 @@ impl Chart {
             for ((x, y), (_, _, text)) in pixels.zip(points).step_by(stride) {
                 marker((x, y))?;
                 tooltips += &format!(r#"<circle cx="{x}" cy="{y}" r="5" opacity="0">"#);
-                tooltips += &format!("<title>{}</title></circle>\n", escape(text));
+                tooltips += &format!("<title>{}</title></circle>\n", escape(one_line(text)));
             }
             let y = 50 + LINE * index as i32;
             marker((WIDTH, y))?;
-            area.draw(&Text::new(name.as_str(), (WIDTH + 10, y - 6), (FONT, 15)))?;
+            area.draw(&Text::new(one_line(name), (WIDTH + 10, y - 6), (FONT, 15)))?;
         }
         area.present()?;
         Ok(tooltips)

@@ -7,6 +7,7 @@ use anyhow::{Result, bail};
 use clap::Args;
 use itertools::Itertools;
 
+use crate::arguments;
 use crate::matrix::{Matrix, Metric, VerdictFilter};
 use crate::result::Record;
 use chart::{Axis, Chart};
@@ -27,7 +28,7 @@ pub(crate) struct PlotOptions {
     #[arg(long)]
     pub linear: bool,
     /// The title of the plot
-    #[arg(long, value_name = "TEXT")]
+    #[arg(long, value_name = "TEXT", value_parser = arguments::name())]
     pub title: Option<String>,
 }
 

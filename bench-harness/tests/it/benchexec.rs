@@ -6,6 +6,7 @@ use std::path::Path;
 use std::process::Command;
 
 use expect_test::expect;
+use roxmltree::{Document, Node, ParsingOptions};
 
 use crate::{Bench, SAFE, UNSAFE, stderr, stdout};
 
@@ -44,6 +45,51 @@ fn bench(name: &str) -> Bench {
     bench
 }
 
+/// Parses an export, and requires the elements and attributes that BenchExec's `result.dtd` does.
+pub(crate) fn valid(xml: &str) -> Document<'_> {
+    let options = ParsingOptions { allow_dtd: true, ..ParsingOptions::default() };
+    let document = Document::parse_with_options(xml, options).unwrap();
+    for node in document.descendants().filter(Node::is_element) {
+        let (children, attributes) = match node.tag_name().name() {
+            "result" => (
+                "columns (systeminfo )+(run )*",
+                "benchmarkname starttime date tool toolmodule version generator",
+            ),
+            "systeminfo" => ("os cpu ram environment ", ""),
+            "columns" => ("(column )*", ""),
+            "run" => ("(column )*", "name"),
+            "column" => ("", "title"),
+            "os" => ("", "name"),
+            "cpu" => ("", "cores frequency model"),
+            "ram" => ("", "size"),
+            "environment" => ("", ""),
+            other => panic!("<{other}> is not declared"),
+        };
+        let found = node.children().filter(Node::is_element);
+        let found = String::from_iter(found.map(|it| format!("{} ", it.tag_name().name())));
+        assert!(regex::Regex::new(&format!("^{children}$")).unwrap().is_match(&found), "{found}");
+        assert!(attributes.split_whitespace().all(|name| node.has_attribute(name)), "{node:?}");
+    }
+    document
+}
+
+#[test]
+fn merged_results_are_exported_with_their_files_and_machine() {
+    let bench = bench("benchexec_merged");
+    bench.succeeds(&["merge", "bench.jsonl", "-o", "merged/all.jsonl"]);
+    let export = || {
+        bench.succeeds(&["export", "merged/all.jsonl", "-o", "xml"]);
+        bench.read("xml/all.all.u.results.xml")
+    };
+    let xml = export();
+    assert!(xml.contains(r#"files="[../b/3.c]""#) && xml.contains("<os name=\"Linux-"), "{xml}");
+    fs::remove_file(bench.folder.join("merged/all.setup.json")).unwrap();
+    fs::remove_dir_all(bench.folder.join("b")).unwrap();
+    let xml = export();
+    assert!(xml.contains(r#"<run name="b/3.yml" files="[b/3.c]""#), "{xml}");
+    valid(&xml);
+}
+
 #[test]
 fn a_definition_is_run() {
     let bench = bench("benchexec_definition");
@@ -72,6 +118,9 @@ fn results_for_the_table_generator() {
     let output = bench.command(&["export", "bench.jsonl", "--output", "xml"]).output().unwrap();
     assert_eq!(stdout(&output).lines().count(), 4, "{}", stderr(&output));
     let xml = fs::read_to_string(bench.folder.join("xml/bench.all.u.results.xml")).unwrap();
+    valid(&xml);
+    let varies = r#"( date| starttime| hostname|<os name| cores| frequency| model| size)="[^"]*""#;
+    let xml = regex::Regex::new(varies).unwrap().replace_all(&xml, "$1");
     let is_measured = |line: &&str| {
         !["cputime", "walltime", "memory"]
             .iter()
@@ -80,7 +129,7 @@ fn results_for_the_table_generator() {
     expect![[r#"
         <?xml version="1.0" encoding="UTF-8"?>
         <!DOCTYPE result PUBLIC "+//IDN sosy-lab.org//DTD BenchExec result 3.12//EN" "https://www.sosy-lab.org/benchexec/result-3.12.dtd">
-        <result benchmarkname="bench" tool="fake" version="1.0" toolmodule="" options="--stats" timelimit="7s" memlimit="1000000000B" name="all.u" generator="cpa-bench 0.1.0">
+        <result benchmarkname="bench" date starttime tool="fake" version="1.0" toolmodule="" options="--stats" timelimit="7s" memlimit="1000000000B" name="all.u" generator="cpa-bench 0.1.0">
         <columns>
         <column title="status"/>
         <column title="cputime"/>
@@ -88,7 +137,13 @@ fn results_for_the_table_generator() {
         <column title="memory"/>
         <column title="Size"/>
         </columns>
-        <run name="b/3.yml" files="[]" options="" properties="unreach-call" propertyFile="unreach-call.prp" expectedVerdict="true" logfile="../logs/all.u/b/3.unreach-call.log">
+        <systeminfo hostname>
+        <os name/>
+        <cpu cores frequency model/>
+        <ram size/>
+        <environment/>
+        </systeminfo>
+        <run name="../b/3.yml" files="[../b/3.c]" propertyFile="../props/unreach-call.prp" logfile="../logs/all.u/b/3.unreach-call.log" properties="unreach-call" expectedVerdict="true">
         <column title="status" value="false(unreach-call)"/>
         <column title="category" value="wrong" hidden="true"/>
         <column title="returnvalue" value="0" hidden="true"/>

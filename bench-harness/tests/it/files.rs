@@ -68,6 +68,24 @@ fn a_closed_pipe_is_no_error() {
 }
 
 #[test]
+fn closed_pipes_change_no_exit_code() {
+    let bench = Bench::new("closed_pipes");
+    bench.task("a/one", true, SAFE).run(&[]);
+    for (arguments, code) in [
+        (&["--help"][..], 0),
+        (&["plot", "quantile", "results.jsonl"], 0),
+        (&["merge", "results.jsonl", "-o", "/dev/stdout"], 0),
+        (&["show", "missing.jsonl"], 1),
+        (&["--misspelt"], 1),
+    ] {
+        let (_, pipe) = std::io::pipe().unwrap();
+        let status =
+            bench.command(arguments).stdout(pipe.try_clone().unwrap()).stderr(pipe).status();
+        assert_eq!(status.unwrap().code(), Some(code), "{arguments:?}");
+    }
+}
+
+#[test]
 fn comparison() {
     let bench = Bench::new("comparison");
     let unknown = "echo 'Verification result: UNKNOWN, x'";

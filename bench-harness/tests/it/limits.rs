@@ -3,6 +3,7 @@
 //!
 //! The tools under a time limit never terminate, so the outcomes do not depend on machine speed.
 
+use std::io::Read;
 use std::process::{Command, Stdio};
 use std::time::Duration;
 use std::{fs, thread};
@@ -138,4 +139,40 @@ fn an_interrupt_keeps_the_results() {
     assert!(stderr(&output).contains("interrupted: 1 tasks are left"), "{}", stderr(&output));
     assert_eq!(bench.statuses(), ["a/done: correct"]);
     assert!(!is_alive(&fs::read_to_string(&pid).unwrap()));
+}
+
+#[test]
+fn no_process_outlives_a_killed_harness() {
+    let bench = Bench::new("a_killed_harness");
+    let fifo = bench.folder.join("fifo");
+    assert!(Command::new("mkfifo").arg(&fifo).status().unwrap().success());
+    // One process leaves the group, and one clears its environment.
+    let child = "/bin/sh -c 'echo; exec sleep 1000'";
+    let script = format!("exec >'{}'; setsid {child} & env -i {child} & wait", fifo.display());
+    bench.task("a/one", true, &script);
+    let mut harness = bench.run_command(&[]).spawn().unwrap();
+    let mut pipe = fs::File::open(fifo).unwrap();
+    pipe.read_exact(&mut [0; 2]).unwrap();
+    harness.kill().and_then(|()| harness.wait()).unwrap();
+    // The pipe stays open for as long as one of them lives.
+    assert_eq!(pipe.read(&mut [0]).unwrap(), 0);
+}
+
+#[test]
+fn a_killed_run_is_not_correct() {
+    let bench = Bench::new("a_killed_run");
+    bench.task("a/direct", true, &format!("{SAFE}; kill -TERM $$"));
+    bench.task("a/wrapped", true, &format!("{SAFE}; sh -c 'kill -TERM $$'; exit $?"));
+    bench.run(&[]);
+    let killed = ["a/direct", "a/wrapped"].map(|task| format!("{task}: crash (killed by SIGTERM)"));
+    assert_eq!(bench.statuses(), killed);
+}
+
+#[test]
+fn the_name_of_a_process_need_not_be_utf_8() {
+    let bench = Bench::new("the_name_of_a_process");
+    let hog = "x=0123456789abcdef; while :; do x=$x$x; done";
+    bench.task("a/one", true, &format!("printf '\\374' >/proc/$$/comm; {hog}"));
+    bench.run(&["--memlimit", "50MB"]);
+    assert_eq!(bench.statuses(), ["a/one: memory"]);
 }

@@ -6,11 +6,14 @@ mod experiments;
 mod files;
 mod input;
 mod limits;
+mod outputs;
 mod properties;
 mod reports;
 mod reproduce;
 mod resuming;
+mod untidy;
 mod verdicts;
+mod versions;
 
 use std::fs;
 use std::os::unix::fs::PermissionsExt;
@@ -27,6 +30,9 @@ struct Bench {
 const SAFE: &str =
     "echo 'Verification result: TRUE. No property violation found by chosen configuration.'";
 const UNSAFE: &str = "echo 'Verification result: FALSE. Property violation (unreach-call) found by chosen configuration.'";
+
+/// The arguments that run all tasks.
+const RUN: [&str; 5] = ["run", "--tool", "./fake-verifier", "--set", "all.set"];
 
 impl Bench {
     fn new(name: &str) -> Bench {
@@ -75,13 +81,44 @@ impl Bench {
 
     /// `cpa-bench run` on all tasks with these further arguments.
     fn run_command(&self, arguments: &[&str]) -> Command {
-        let mut command = self.command(&["run", "--tool", "./fake-verifier", "--set", "all.set"]);
+        let mut command = self.command(&RUN);
         command.args(arguments);
         command
     }
 
     fn run(&self, arguments: &[&str]) -> Output {
         self.run_command(arguments).output().unwrap()
+    }
+
+    /// Runs a command that must succeed, and returns its standard output.
+    fn succeeds(&self, arguments: &[&str]) -> String {
+        let output = self.command(arguments).output().unwrap();
+        assert_eq!(output.status.code(), Some(0), "{}", stderr(&output));
+        stdout(&output)
+    }
+
+    /// Requires that a command fails with `message`, and leaves `file` as it is.
+    fn refuses(&self, arguments: &[&str], file: &str, message: &str) {
+        let before = self.read(file);
+        let output = self.command(arguments).output().unwrap();
+        assert_eq!(output.status.code(), Some(1), "{arguments:?}");
+        assert!(stderr(&output).contains(message), "{arguments:?}: {}", stderr(&output));
+        assert_eq!(self.read(file), before, "{arguments:?}");
+    }
+
+    fn read(&self, file: &str) -> String {
+        plain_text::decode(&fs::read(self.folder.join(file)).unwrap())
+    }
+
+    /// Writes lossless text, and creates the folder of the file.
+    fn write(&self, file: &str, text: &str) {
+        let path = self.folder.join(file);
+        fs::create_dir_all(path.parent().unwrap()).unwrap();
+        fs::write(path, plain_text::encode(text)).unwrap();
+    }
+
+    fn has(&self, file: &str) -> bool {
+        self.folder.join(file).exists()
     }
 
     /// The lines of the result file.

@@ -52,6 +52,7 @@ fn the_subproperty_must_match() {
         ]
     );
     bench.command(&["export", "results.jsonl", "-o", "xml"]).output().unwrap();
-    let file = fs::read_dir(bench.folder.join("xml")).unwrap().next().unwrap().unwrap();
-    assert!(fs::read_to_string(file.path()).unwrap().contains(r#"value="false(valid-deref)""#));
+    assert!(
+        bench.read("xml/results.results.results.xml").contains(r#"value="false(valid-deref)""#)
+    );
 }

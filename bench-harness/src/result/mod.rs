@@ -1,23 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Classification of runs, and result files in JSON Lines format.
+//! The record of a run, and its classification.
+
+mod file;
 
 use std::collections::BTreeMap;
-use std::fs::{File, TryLockError};
-use std::io::Write;
-use std::path::{Path, PathBuf};
-use std::{fs, io};
+use std::path::Path;
 
-use anyhow::{Context, Result, bail};
-use indexmap::IndexMap;
 use itertools::Itertools;
+use plain_text::{from_os, to_path};
 use serde::{Deserialize, Serialize};
 
 use crate::answer::{Answer, Cause, Verdict};
-use crate::console::note;
-use crate::files::{cannot, parent, stem};
+use crate::files::relative;
 use crate::limits::{Limits, Outcome, Termination};
 use crate::task::Expected;
 use crate::validation::ValidationResult;
+pub use file::ResultFile;
+pub(crate) use file::{Existing, Writer, deduplicate};
 
 /// The classification of a run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
@@ -132,7 +131,24 @@ pub struct Record {
     pub planned: Option<usize>,
     /// The output of the run, relative to the folder of the result file.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub log: Option<PathBuf>,
+    pub log: Option<String>,
+    /// The files of the task.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub files: Option<TaskFiles>,
+    /// When the run started, in seconds since 1970.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub started_unix_s: Option<u64>,
+}
+
+/// The paths of the files of a task, relative to the folder of the result file.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct TaskFiles {
+    /// The task definition.
+    pub definition: String,
+    /// The source files.
+    pub inputs: Vec<String>,
+    /// The property file.
+    pub property: String,
 }
 
 /// A parameter of a configuration with the value it had in a run.
@@ -172,6 +188,17 @@ impl Record {
             Status::Wrong => -16 * points,
             _ => 0,
         }
+    }
+
+    /// The record for a result file in the folder `to`, given one from the folder `from`.
+    pub(crate) fn moved(mut self, from: &Path, to: &Path) -> Self {
+        let files = self.files.iter_mut().flat_map(|TaskFiles { definition, inputs, property }| {
+            inputs.iter_mut().chain([definition, property])
+        });
+        for path in files.chain(&mut self.log) {
+            *path = from_os(relative(&from.join(to_path(&*path)), to));
+        }
+        self
     }
 
     /// The identity of this run.
@@ -224,6 +251,10 @@ pub(crate) fn judge(
         Termination::Time => return (Status::Timeout, None),
         Termination::Memory => return (Status::Memory, None),
         Termination::Output => return (Status::Error, Some("output limit exceeded".into())),
+        // A wrapper reports by its exit code that the tool was killed.
+        Termination::Exited(code) if outcome.end.is_cancellation() => {
+            return (Status::Crash, Some(format!("killed by {}", signal_name(code - 128))));
+        }
         Termination::Exited(_) | Termination::Interrupted => {}
     }
     if outcome.cpu > limits.cpu || outcome.wall > limits.wall {
@@ -277,117 +308,6 @@ fn signal_name(signal: i32) -> String {
         Some("SIGKILL") => "SIGKILL (is the machine out of memory?)".into(),
         Some(name) => name.into(),
         None => format!("signal {signal}"),
-    }
-}
-
-/// The contents of a result file.
-#[derive(Clone, Debug, Default)]
-pub struct ResultFile {
-    /// The file stem, which labels records without a configuration name.
-    pub name: String,
-    /// The directory that log paths are relative to.
-    pub folder: PathBuf,
-    /// One record per run, in order of first appearance.
-    pub records: Vec<Record>,
-}
-
-impl ResultFile {
-    /// Reads a result file. An incomplete last line is skipped with a warning.
-    ///
-    /// # Errors
-    ///
-    /// Fails if the file is unreadable or a complete line is malformed.
-    pub fn read(path: &Path) -> Result<ResultFile> {
-        let (records, complete) = read_records(path)?;
-        if complete < path.metadata()?.len() {
-            note(&format!("{}: the last line is incomplete and ignored", path.display()));
-        }
-        Ok(ResultFile { name: stem(path), folder: parent(path).into(), records })
-    }
-
-    pub(crate) fn read_all(paths: &[PathBuf]) -> Result<Vec<ResultFile>> {
-        paths.iter().map(|path| ResultFile::read(path)).collect()
-    }
-}
-
-/// Returns the last record of each run in a result file, and the total length in bytes of the
-/// file's complete lines. An incomplete last line is ignored.
-fn read_records(path: &Path) -> Result<(Vec<Record>, u64)> {
-    let bytes = fs::read(path).map_err(cannot("read", path))?;
-    let complete = bytes.iter().rposition(|byte| *byte == b'\n').map_or(0, |end| end + 1);
-    let lines = bytes[..complete].split(|byte| *byte == b'\n').zip(1..);
-    let records = lines.filter(|(line, _)| !line.is_empty()).map(|(line, number)| {
-        serde_json::from_slice(line)
-            .with_context(|| format!("{}:{number}: not a result line", path.display()))
-    });
-    Ok((records.process_results(|records| deduplicate(records))?, complete as u64))
-}
-
-/// Keeps the last record of each run, at the position of the first.
-pub(crate) fn deduplicate(records: impl Iterator<Item = Record>) -> Vec<Record> {
-    records.map(|record| (record.key(), record)).collect::<IndexMap<_, _>>().into_values().collect()
-}
-
-/// What to do with an existing result file.
-#[derive(Clone, Copy, Debug)]
-pub(crate) enum Existing {
-    Keep,
-    Resume,
-    Overwrite,
-}
-
-/// Appends to an exclusively locked result file.
-#[derive(Debug)]
-pub(crate) struct Writer {
-    file: File,
-    path: PathBuf,
-    length: u64,
-}
-
-impl Writer {
-    /// Opens and locks the file. Returns the existing records when resuming.
-    pub(crate) fn open(path: &Path, existing: Existing) -> Result<(Writer, Vec<Record>)> {
-        fs::create_dir_all(parent(path)).map_err(cannot("create", parent(path)))?;
-        let file =
-            File::options().append(true).create(true).open(path).map_err(cannot("write", path))?;
-        let name = path.display();
-        match file.try_lock() {
-            Err(TryLockError::WouldBlock) => bail!("{name} is being written by another process"),
-            result => result.with_context(|| format!("cannot lock {name}"))?,
-        }
-        let (mut records, mut length) = (Vec::new(), 0);
-        if path.is_file() && file.metadata()?.len() > 0 {
-            match existing {
-                Existing::Keep => bail!("{name} exists; use --resume or --overwrite"),
-                Existing::Resume => (records, length) = read_records(path)?,
-                Existing::Overwrite => {}
-            }
-            file.set_len(length).map_err(cannot("write", path))?;
-        }
-        Ok((Writer { file, path: path.into(), length }, records))
-    }
-
-    /// Appends one line. On failure, a partial line is removed.
-    pub(crate) fn append(&mut self, record: &Record) -> Result<()> {
-        let mut line = serde_json::to_vec(record)?;
-        line.push(b'\n');
-        if let Err(source) = self.file.write_all(&line) {
-            // Truncation fails on devices; report the write error.
-            let _ = self.file.set_len(self.length);
-            return Err(cannot("write", &self.path)(source));
-        }
-        self.length += line.len() as u64;
-        Ok(())
-    }
-
-    /// Syncs the file; some file systems report a full disk only then.
-    pub(crate) fn finish(self) -> Result<()> {
-        let result = self.file.sync_data();
-        match result.as_ref().map_err(io::Error::raw_os_error) {
-            // Not a regular file.
-            Err(Some(libc::EINVAL | libc::ENOTSUP | libc::EROFS)) => Ok(()),
-            _ => result.map_err(cannot("write", &self.path)),
-        }
     }
 }
 
