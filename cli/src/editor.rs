@@ -9,6 +9,7 @@ use baseline::{Judgement, Standing};
 use c_harness::library::PROTOCOL;
 use cfa::Location;
 use cfa_c::Loaded;
+use file_io::console;
 use lsp::events::{Check, Event, LineStates, Note, Place, Severity};
 use report::checks::{CheckResult, Status};
 use report::source::Excerpt;
@@ -19,7 +20,6 @@ use verifier::resources::stack_size;
 use crate::Failure;
 use crate::entry::HARNESS_FILE;
 use crate::ledger::{Ledger, is_cancelled};
-use crate::output::print;
 use crate::session::Session;
 
 /// The least time between two updates.
@@ -32,7 +32,8 @@ const URGENT_PAUSE_FACTOR: u32 = 2;
 const MAX_STEPS: usize = 30;
 
 fn send(event: &Event) -> Result<(), Failure> {
-    print(&event.to_line())
+    // Paths must arrive as they are, and JSON escapes what would control a terminal.
+    Ok(console::print_verbatim(|out| writeln!(out, "{}", event.to_line()))?)
 }
 
 /// Sends the final results.
@@ -90,7 +91,7 @@ pub(crate) fn send_states(session: &Session, loaded: &Loaded) -> Result<(), Fail
 pub(crate) fn send_updates(session: &Arc<Session>) -> Result<(), Failure> {
     let session = Arc::clone(session);
     let run = move || {
-        // Sending fails if the server has ended, and then nobody needs the results.
+        // Nobody gets the results if they cannot be sent.
         if follow(&session).is_err() {
             session.cancel.cancel();
         }
@@ -232,5 +233,5 @@ fn point(at: &Location) -> Place {
 }
 
 fn place(at: &Excerpt) -> Place {
-    Place { length: at.range.len(), ..point(&at.location) }
+    Place { length: at.line[at.range.clone()].chars().count(), ..point(&at.location) }
 }

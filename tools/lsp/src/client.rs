@@ -2,7 +2,6 @@
 //! Sends messages to the editor, and shows the progress of runs (`window/workDoneProgress`).
 
 use std::collections::BTreeMap;
-use std::sync::Arc;
 
 use lsp_server::{Connection, Message, Response};
 use lsp_types::notification::{Notification, Progress, ShowMessage};
@@ -16,7 +15,7 @@ use lsp_types::{
 use crate::command::RunId;
 
 pub(crate) struct Client {
-    connection: Arc<Connection>,
+    connection: Connection,
     supports_progress: bool,
     /// The indicators by the numbers of their runs, which also serve as tokens and request ids.
     indicators: BTreeMap<i32, Indicator>,
@@ -30,7 +29,7 @@ enum Indicator {
 }
 
 impl Client {
-    pub(crate) fn new(connection: Arc<Connection>, capabilities: &ClientCapabilities) -> Self {
+    pub(crate) fn new(connection: Connection, capabilities: &ClientCapabilities) -> Self {
         let progress = capabilities.window.as_ref().and_then(|window| window.work_done_progress);
         Self { connection, supports_progress: progress == Some(true), indicators: BTreeMap::new() }
     }
@@ -45,7 +44,7 @@ impl Client {
     }
 
     pub(crate) fn show_error(&self, error: &str) {
-        let message = format!("cpa-verify: {error}");
+        let message = format!("cpa-verify: {}", plain_text::readable(error));
         self.notify::<ShowMessage>(ShowMessageParams { typ: MessageType::ERROR, message });
     }
 

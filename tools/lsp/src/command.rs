@@ -3,9 +3,12 @@
 
 use std::io::{self, BufRead, BufReader, Read};
 use std::path::{Path, PathBuf};
-use std::process::{Child, Command, Stdio};
+use std::process::{Command, Stdio};
 use std::sync::mpsc::Sender;
 use std::thread;
+
+use plain_text::{from_os, to_os};
+use subprocess::Child;
 
 use crate::Input;
 
@@ -19,6 +22,7 @@ pub(crate) struct RunId(pub(crate) i32);
 /// How the verifier is started.
 pub(crate) struct Verifier {
     pub(crate) path: PathBuf,
+    /// As lossless text.
     pub(crate) arguments: Vec<String>,
     /// The root of the workspace.
     pub(crate) directory: PathBuf,
@@ -37,15 +41,19 @@ impl Verifier {
     /// Starts a process for the program of a source file, with some further `options`.
     pub(crate) fn start(&mut self, source: &Path, options: &[String]) -> io::Result<Run> {
         let mut command = Command::new(&self.path);
-        command.args(&self.arguments).arg("--events").args(options).current_dir(&self.directory);
+        command.args(self.arguments.iter().map(to_os)).arg("--events");
+        command.args(options.iter().map(to_os)).current_dir(&self.directory);
         if !self.arguments.iter().any(|argument| argument.starts_with("--timelimit")) {
             command.arg(TIME_LIMIT);
         }
         if !self.has_files() {
-            command.arg(source.strip_prefix(&self.directory).unwrap_or(source));
+            let relative = source.strip_prefix(&self.directory).ok();
+            // A relative name must not be taken for an option.
+            let is_plain = |name: &&Path| !from_os(name).starts_with(['-', '@']);
+            command.arg(relative.filter(is_plain).unwrap_or(source));
         }
         let ((output, stdout), (errors, stderr)) = (io::pipe()?, io::pipe()?);
-        let child = command.stdin(Stdio::null()).stdout(stdout).stderr(stderr).spawn()?;
+        let child = subprocess::spawn(command.stdin(Stdio::null()).stdout(stdout).stderr(stderr))?;
         self.runs += 1;
         let (id, queue) = (RunId(self.runs), self.queue.clone());
         // Sending fails only if the server is about to exit.
@@ -63,7 +71,7 @@ impl Verifier {
     }
 }
 
-/// A process of the verifier. Dropping the value kills the process.
+/// A process of the verifier. Dropping the value kills the process and all that it has started.
 pub(crate) struct Run {
     pub(crate) id: RunId,
     child: Child,
@@ -81,16 +89,9 @@ impl Run {
     }
 }
 
-impl Drop for Run {
-    fn drop(&mut self) {
-        // The process may have ended already.
-        let _ = self.child.kill().and_then(|()| self.child.wait());
-    }
-}
-
 /// Reads a pipe to its end or to the first error.
 fn read(mut pipe: impl Read) -> String {
     let mut bytes = Vec::new();
     let _ = pipe.read_to_end(&mut bytes);
-    String::from_utf8_lossy(&bytes).into_owned()
+    plain_text::decode(&bytes)
 }

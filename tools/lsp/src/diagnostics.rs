@@ -8,6 +8,7 @@ use lsp_types::{
     Diagnostic, DiagnosticRelatedInformation, DiagnosticSeverity, Location, NumberOrString,
     Position, Range,
 };
+use plain_text::{readable, to_path};
 
 use crate::events::{Check, Place, Severity};
 use crate::places;
@@ -30,7 +31,7 @@ impl<'d> Files<'d> {
 
     /// The canonical path for a file name in an event.
     pub(crate) fn path(&mut self, name: &str) -> PathBuf {
-        let resolve = || places::canonical(&self.directory.join(name));
+        let resolve = || places::canonical(&self.directory.join(to_path(name)));
         self.paths.entry(name.into()).or_insert_with(resolve).clone()
     }
 
@@ -44,7 +45,7 @@ impl<'d> Files<'d> {
         let range = self.location(&check.place)?.range;
         let related = check.related.iter().chain(&check.origin).filter_map(|note| {
             let location = self.location(&note.place)?;
-            Some(DiagnosticRelatedInformation { location, message: note.text.clone() })
+            Some(DiagnosticRelatedInformation { location, message: readable(&note.text).into() })
         });
         let mut lines = vec![check.message.clone()];
         lines.extend_from_slice(&check.reproducer);
@@ -53,7 +54,7 @@ impl<'d> Files<'d> {
             severity: Some(severity),
             code: Some(NumberOrString::String(check.rule.clone())),
             source: Some("cpa-verify".into()),
-            message: lines.join("\n"),
+            message: readable(&lines.join("\n")).into(),
             related_information: Some(related.collect()),
             ..Diagnostic::default()
         })
@@ -65,7 +66,7 @@ impl<'d> Files<'d> {
         let (number, start) = (place.line.checked_sub(1)?, place.column.checked_sub(1)? as usize);
         let lines = self.lines.entry(file.clone()).or_insert_with(|| places::lines(&file));
         let line = lines.get(number as usize)?;
-        let position = |byte| Position::new(number, places::character_of(line, byte) as u32);
+        let position = |count| Position::new(number, places::units_of(line, count));
         let range = Range::new(position(start), position(start + place.length));
         Some(Location::new(places::uri(&file)?, range))
     }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! What a process of the verifier prints for the server with `--events`: one JSON value on each
 //! line. Both ends are the same executable, so the format is not a stable interface.
+//! Paths and source code are [lossless text](plain_text).
 
 use serde::{Deserialize, Serialize};
 
@@ -72,9 +73,9 @@ pub struct Place {
     pub file: String,
     /// The line, from 1.
     pub line: u32,
-    /// The first byte in the line, from 1.
+    /// The first character in the line, from 1.
     pub column: u32,
-    /// The number of bytes.
+    /// The number of characters.
     pub length: usize,
 }
 

@@ -17,6 +17,7 @@
 //! | `server` | the reactions to messages and events |
 //! | `command`, [`events`] | the processes of the verifier, and their output |
 //! | `results` | the stored results of a program |
+//! | `document` | an open file, and its unsaved changes |
 //! | `diagnostics`, `hover` | the presentation of results |
 //! | `client` | messages to the editor, including progress |
 //! | `places` | URIs and positions |
@@ -24,17 +25,20 @@
 mod client;
 mod command;
 mod diagnostics;
+mod document;
 pub mod events;
 mod hover;
 mod places;
 mod results;
 mod server;
 
+use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, mpsc};
+use std::sync::mpsc;
 use std::thread;
 
 use lsp_server::{Connection, Message};
+use lsp_types::notification::{Exit, Notification};
 use lsp_types::{
     InitializeParams, ServerCapabilities, TextDocumentSyncKind, TextDocumentSyncOptions,
 };
@@ -52,32 +56,51 @@ enum Input {
     Event(RunId, Event),
     /// A process has closed its output. The text is what the process wrote to standard error.
     Ended(RunId, String),
-    /// The editor has left, or has broken the protocol.
-    Exit(Result<(), String>),
+    /// The editor has closed the input of the server.
+    Closed,
 }
 
 /// Serves an editor on the standard streams until the editor leaves. Each process of the `verifier`
-/// gets `arguments`.
+/// gets `arguments`, which are lossless text.
 ///
 /// # Errors
-/// A message if the editor breaks the protocol.
+/// A message if the editor breaks the protocol, as by `exit` without `shutdown`.
 pub fn serve(verifier: &Path, arguments: Vec<String>) -> Result<(), String> {
-    let (connection, _threads) = Connection::stdio();
-    let connection = Arc::new(connection);
+    let (connection, threads) = Connection::stdio();
     let params = connection.initialize(serde_json::json!(capabilities()));
     let params = initialize_params(params.map_err(|it| it.to_string())?)?;
     let (queue, inputs) = mpsc::channel();
     let directory = root(&params).or_else(|| std::env::current_dir().ok()).unwrap_or_default();
     let verifier =
         Verifier { path: verifier.into(), arguments, directory, queue: queue.clone(), runs: 0 };
-    let mut server = Server::new(verifier, Client::new(connection.clone(), &params.capabilities));
-    thread::spawn(move || _ = queue.send(Input::Exit(forward(&connection, &queue))));
+    let messages = connection.receiver.clone();
+    let server = Server::new(verifier, Client::new(connection, &params.capabilities));
+    thread::spawn(move || {
+        let mut inputs = messages.into_iter().map(Input::Message).chain([Input::Closed]);
+        _ = inputs.try_for_each(|input| queue.send(input).ok());
+    });
+    let ended = react(server, &inputs);
+    // The last responses may not have been written yet.
+    match threads.join() {
+        Err(error) if error.kind() != ErrorKind::BrokenPipe => {
+            Err(format!("cannot communicate with the editor: {error}"))
+        }
+        _ => ended,
+    }
+}
+
+/// The main loop, which runs until the editor leaves.
+fn react(mut server: Server, inputs: &mpsc::Receiver<Input>) -> Result<(), String> {
     for input in inputs {
         match input {
+            Input::Message(Message::Notification(it)) if it.method == Exit::METHOD => {
+                let message = "the editor has sent 'exit' without 'shutdown'";
+                return if server.is_shut_down() { Ok(()) } else { Err(message.into()) };
+            }
             Input::Message(message) => server.on_message(message),
             Input::Event(run, event) => server.on_event(run, event),
             Input::Ended(run, errors) => server.on_end(run, &errors),
-            Input::Exit(result) => return result,
+            Input::Closed => break,
         }
     }
     Ok(())
@@ -96,8 +119,7 @@ fn initialize_params(mut params: serde_json::Value) -> Result<InitializeParams, 
 fn capabilities() -> ServerCapabilities {
     let sync = TextDocumentSyncOptions {
         open_close: Some(true),
-        // The server only needs to learn that there is a change.
-        change: Some(TextDocumentSyncKind::INCREMENTAL),
+        change: Some(TextDocumentSyncKind::FULL),
         save: Some(true.into()),
         ..Default::default()
     };
@@ -113,19 +135,6 @@ fn capabilities() -> ServerCapabilities {
 fn root(params: &InitializeParams) -> Option<PathBuf> {
     let folder = params.workspace_folders.iter().flatten().next().map(|folder| &folder.uri);
     places::path(params.root_uri.as_ref().or(folder)?)
-}
-
-/// Puts the messages of the editor into the queue, until the editor shuts the server down.
-fn forward(connection: &Connection, queue: &mpsc::Sender<Input>) -> Result<(), String> {
-    for message in &connection.receiver {
-        if let Message::Request(request) = &message
-            && connection.handle_shutdown(request).map_err(|error| error.to_string())?
-        {
-            break;
-        }
-        queue.send(Input::Message(message)).map_err(|error| error.to_string())?;
-    }
-    Ok(())
 }
 
 /// Whether a file is a translation unit, as opposed to a header.

@@ -33,7 +33,7 @@ impl Results {
         for mut check in checks {
             // Generated code, such as the driver of a library, has no file in which to show a finding.
             if check.severity.is_some() && !files.path(&check.place.file).exists() {
-                let file = self.source.display().to_string();
+                let file = plain_text::from_os(&self.source);
                 check.place = Place { file, line: 1, column: 1, length: 0 };
             }
             let file = files.path(&check.place.file);
@@ -76,6 +76,6 @@ impl Results {
                 paragraphs.push(format!("No values of variables: {why}."));
             }
         }
-        (!paragraphs.is_empty()).then(|| paragraphs.join("\n\n"))
+        (!paragraphs.is_empty()).then(|| plain_text::readable(&paragraphs.join("\n\n")).into())
     }
 }

@@ -9,15 +9,17 @@ use lsp_types::notification::{
     DidChangeTextDocument, DidCloseTextDocument, DidOpenTextDocument, DidSaveTextDocument,
     Notification as _, PublishDiagnostics,
 };
-use lsp_types::request::{HoverRequest, Request as _};
+use lsp_types::request::{HoverRequest, Request as _, Shutdown};
 use lsp_types::{
-    Hover, HoverContents, MarkupContent, MarkupKind, PublishDiagnosticsParams,
-    TextDocumentIdentifier, TextDocumentPositionParams, Uri,
+    Diagnostic, Hover, HoverContents, MarkupContent, MarkupKind, PublishDiagnosticsParams,
+    TextDocumentIdentifier, TextDocumentPositionParams,
 };
+use plain_text::from_os;
 use serde::Deserialize;
 
 use crate::client::Client;
 use crate::command::{Run, RunId, Verifier};
+use crate::document::Document;
 use crate::events::Event;
 use crate::results::Results;
 use crate::{hover, is_source, places};
@@ -33,13 +35,7 @@ pub(crate) struct Server {
     jobs: Vec<Job>,
     /// The files for which the editor has diagnostics.
     published: BTreeSet<PathBuf>,
-}
-
-/// A file that is open in the editor.
-struct Document {
-    uri: Uri,
-    /// The lines on the disk; `None` if the editor has unsaved changes, to which no result applies.
-    lines: Option<Vec<String>>,
+    is_shut_down: bool,
 }
 
 /// What a process of the verifier computes.
@@ -60,35 +56,64 @@ struct Job {
 impl Server {
     pub(crate) fn new(verifier: Verifier, client: Client) -> Self {
         let (documents, programs, jobs, published) = Default::default();
-        Self { verifier, client, documents, programs, jobs, published }
+        Self { verifier, client, documents, programs, jobs, published, is_shut_down: false }
+    }
+
+    /// Whether the editor has requested `shutdown`.
+    pub(crate) fn is_shut_down(&self) -> bool {
+        self.is_shut_down
     }
 
     pub(crate) fn on_message(&mut self, message: Message) {
         match message {
-            Message::Request(request) => self.client.send(self.answer(request)),
+            Message::Request(request) => {
+                let response = self.answer(request);
+                self.client.send(response);
+            }
+            Message::Notification(_) | Message::Response(_) if self.is_shut_down => {}
             Message::Notification(notification) => self.on_notification(&notification),
             Message::Response(response) => self.client.on_response(&response),
         }
     }
 
     fn on_notification(&mut self, Notification { method, params }: &Notification) {
-        // Of all notifications about a document, the server needs only the URI.
         let document = TextDocumentIdentifier::deserialize(&params["textDocument"]);
         let Ok(TextDocumentIdentifier { uri }) = document else { return };
         let Some(path) = places::path(&uri) else { return };
         let file = places::canonical(&path);
         match method.as_str() {
             DidChangeTextDocument::METHOD => {
-                self.documents.insert(file, Document { uri, lines: None });
+                let change = params["contentChanges"].as_array().and_then(|all| all.last());
+                let text = change.and_then(|change| change["text"].as_str());
+                if let (Some(document), Some(text)) = (self.documents.get_mut(&file), text) {
+                    document.edit(text);
+                }
             }
-            DidCloseTextDocument::METHOD => _ = self.documents.remove(&file),
+            DidCloseTextDocument::METHOD => {
+                let was_saved = self.documents.remove(&file).is_none_or(|it| it.is_saved());
+                if !was_saved && self.published.contains(&file) {
+                    self.publish();
+                }
+            }
             DidOpenTextDocument::METHOD => {
-                self.documents.insert(file, Document { uri, lines: Some(places::lines(&path)) });
+                let mut document = Document::new(uri, places::lines(&file));
+                if let Some(text) = params["textDocument"]["text"].as_str() {
+                    document.edit(text);
+                }
+                let is_misplaced = !document.is_saved() && self.published.contains(&file);
+                self.documents.insert(file, document);
+                if is_misplaced {
+                    self.publish();
+                }
                 if is_source(&path) { self.verify(path) } else { self.start(Task::Values) }
             }
             DidSaveTextDocument::METHOD => {
                 self.invalidate(&file);
-                self.documents.insert(file, Document { uri, lines: Some(places::lines(&path)) });
+                self.reload();
+                // Saving may change the text, as by a formatter.
+                if !self.documents.get(&file).is_some_and(Document::is_saved) {
+                    self.documents.insert(file.clone(), Document::new(uri, places::lines(&file)));
+                }
                 if is_source(&path) {
                     self.verify(path);
                 } else if let Some(latest) = self.programs.last() {
@@ -111,9 +136,19 @@ impl Server {
         }
     }
 
+    /// Reads the open files again, which another program may have changed.
+    fn reload(&mut self) {
+        let documents = self.documents.iter_mut();
+        let changed = documents.filter_map(|(file, it)| it.reload(file).then(|| file.clone()));
+        for file in Vec::from_iter(changed) {
+            self.invalidate(&file);
+        }
+    }
+
     /// Starts to verify the program of a source file, in place of the verification under way.
     fn verify(&mut self, source: PathBuf) {
         self.cancel(Task::Values);
+        self.reload();
         self.programs.retain(|program| !self.verifier.has_files() && program.source != source);
         self.programs.push(Results { source, ..Results::default() });
         self.start(Task::Checks);
@@ -130,7 +165,7 @@ impl Server {
                 program.why_no_states = Some("the analysis is still running".into());
                 let paths = self.documents.values().filter_map(|it| places::path(&it.uri));
                 let option =
-                    |it: PathBuf| Some(format!("--states-of={}", it.file_name()?.display()));
+                    |it: PathBuf| Some(format!("--states-of={}", from_os(it.file_name()?)));
                 ("Computing values", paths.filter_map(option).collect())
             }
         };
@@ -199,8 +234,8 @@ impl Server {
         files.extend(self.published.iter().cloned());
         files.extend(self.programs.last().map(|program| places::canonical(&program.source)));
         for file in files {
-            let mut diagnostics =
-                Vec::from_iter(all.clone().filter_map(|it| it.get(&file)).flatten().cloned());
+            let found = all.clone().filter_map(|it| it.get(&file)).flatten().cloned();
+            let mut diagnostics = Vec::from_iter(found.filter_map(|it| self.in_buffers(&file, it)));
             // Programs that share a file may have the same finding.
             diagnostics.sort_by_cached_key(|it| (it.range.start, it.range.end, it.message.clone()));
             diagnostics.dedup();
@@ -212,7 +247,29 @@ impl Server {
         }
     }
 
-    fn answer(&self, Request { id, method, params }: Request) -> Response {
+    /// A diagnostic of `file` at its places in the editor; `None` if its line has been edited.
+    fn in_buffers(&self, file: &Path, mut diagnostic: Diagnostic) -> Option<Diagnostic> {
+        let locate = |file: &Path, range| {
+            self.documents.get(file).map_or(Some(range), |it| it.locate(range))
+        };
+        diagnostic.range = locate(file, diagnostic.range)?;
+        let related = diagnostic.related_information.into_iter().flatten().filter_map(|mut it| {
+            it.location.range = locate(&places::path(&it.location.uri)?, it.location.range)?;
+            Some(it)
+        });
+        Some(Diagnostic { related_information: Some(related.collect()), ..diagnostic })
+    }
+
+    fn answer(&mut self, Request { id, method, params }: Request) -> Response {
+        if self.is_shut_down {
+            let message = "the server has been shut down".into();
+            return Response::new_err(id, ErrorCode::InvalidRequest as i32, message);
+        }
+        if method == Shutdown::METHOD {
+            self.is_shut_down = true;
+            self.jobs.clear();
+            return Response::new_ok(id, ());
+        }
         if method != HoverRequest::METHOD {
             let message = format!("'{method}' is not supported");
             return Response::new_err(id, ErrorCode::MethodNotFound as i32, message);
@@ -227,8 +284,8 @@ impl Server {
     fn hover(&self, params: &TextDocumentPositionParams) -> Option<Hover> {
         let TextDocumentPositionParams { text_document, position } = params;
         let file = places::canonical(&places::path(&text_document.uri)?);
-        let line = self.documents.get(&file)?.lines.as_ref()?.get(position.line as usize)?;
-        let variable = hover::variable_at(line, places::byte_of(line, position.character as usize));
+        let line = self.documents.get(&file)?.saved_line(position.line)?;
+        let variable = hover::variable_at(line, places::byte_of(line, position.character));
         let program = self.programs.iter().rfind(|program| program.covers(&file))?;
         let value = program.hover(&file, position.line + 1, variable)?;
         let contents = HoverContents::Markup(MarkupContent { kind: MarkupKind::PlainText, value });
