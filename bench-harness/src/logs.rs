@@ -9,8 +9,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 use anyhow::Result;
-use file_io::{Kind, Outputs};
-use plain_text::from_os;
+use file_io::{Kind, Outputs, shown};
 
 use crate::configuration::Job;
 use crate::files::relative;
@@ -43,7 +42,7 @@ impl Logs {
         jobs: &[Job],
         inputs: &[PathBuf],
     ) -> Result<Self> {
-        let subject = format!("logs of {}", from_os(relative(results, folder)));
+        let subject = format!("logs of {}", shown(relative(results, folder)));
         let mut logs = Self { folder: folder.into(), outputs: Outputs::new(inputs).about(subject) };
         logs.outputs.plan_shared_folder(folder)?;
         for job in jobs {
