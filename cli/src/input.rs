@@ -31,6 +31,8 @@ use cfa::{
 };
 use cfa_c::link::Kept;
 use cfa_c::{LoadError, Loaded};
+use file_io::shown;
+use plain_text::{from_os, to_path};
 use report::summary::Summary;
 use report::verdict::VerdictLine;
 use verifier::Config;
@@ -168,7 +170,7 @@ impl Input {
         for (unit, read) in units.iter().zip(texts) {
             options.line_markers |=
                 read.is_preprocessed || (follows_markers && origin(&read.text).is_some());
-            sources.push(Source { name: unit.path.display().to_string(), text: read.text });
+            sources.push(Source { name: from_os(&unit.path), text: read.text });
             // Rewriting may replace the text.
             trees.push(read.tree.filter(|_| purpose != Purpose::Rewriting));
         }
@@ -198,7 +200,7 @@ impl Input {
                     let edited = driver.used_clauses.iter().map(|clause| clause.file as usize);
                     edited.chain([driver.host.unit]).for_each(|unit| trees[unit] = None);
                     options.line_markers = true;
-                    let read = library.answers.iter().map(|path| path.display());
+                    let read = library.answers.iter().map(shown);
                     remarks.assumptions.extend(read.map(|path| format!("callers keep to {path}")));
                     answers.push(library.answers_file());
                     answers.extend(library.answers.iter().skip(1).cloned());
@@ -213,7 +215,7 @@ impl Input {
             links_as_goto_cc: args.link_as_goto_cc,
         };
         remarks.assumptions.extend(args.stub.iter().map(|path| {
-            format!("the stubs in {} behave like the functions that they replace", path.display())
+            format!("the stubs in {} behave like the functions that they replace", shown(path))
         }));
         for function in &substitutions.removed {
             options.firmware.vectors.retain(|handler| handler.name != function.name);
@@ -231,9 +233,9 @@ impl Input {
             property.faults.retain(|fault| !Fault::WRAPPING.contains(fault));
         }
         if let Some(path) = &args.spec {
-            spec = Some(path.file_stem().unwrap_or_default().to_string_lossy().into_owned());
+            spec = Some(shown(path.file_stem().unwrap_or_default()));
             property =
-                Property::parse(&read(path)?).map_err(|e| format!("{}: {e}", path.display()))?;
+                Property::parse(&read(path)?).map_err(|e| format!("{}: {e}", shown(path)))?;
         }
         options.unwinding = cfa::Unwinding { default: args.unwind, loops: args.unwindset.clone() };
         property
@@ -634,13 +636,20 @@ impl From<LoadError> for Failure {
 /// The file that the first line marker of a text names.
 pub(crate) fn origin(text: &str) -> Option<PathBuf> {
     let mut directives = text.split_inclusive('\n').filter(|line| line.starts_with('#'));
-    directives
-        .find_map(|line| LineTable::new(line, true).place(line.len() as u32).0.map(Into::into))
+    directives.find_map(|line| LineTable::new(line, true).place(line.len() as u32).0.map(to_path))
 }
 
 /// The files of `--specifications`.
 fn read_specifications(paths: &[PathBuf]) -> Result<Vec<Source>, String> {
-    let file = |path: &PathBuf| Ok(Source { name: path.display().to_string(), text: read(path)? });
+    const FORMAT: file_io::Format =
+        file_io::Format { name: "file of specifications", version: c_libc::SPECIFICATIONS_VERSION };
+    let file = |path: &PathBuf| {
+        let text = read(path)?;
+        FORMAT
+            .accept(c_libc::stated_version(&text))
+            .map_err(|it| format!("{}: {it}", shown(path)))?;
+        Ok(Source { name: from_os(path), text })
+    };
     paths.iter().map(file).collect()
 }
 

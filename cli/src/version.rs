@@ -3,10 +3,10 @@
 
 use std::collections::HashMap;
 use std::hash::{DefaultHasher, Hash, Hasher};
-use std::path::Path;
 
 use cfa::location::LineTable;
 use itertools::Itertools;
+use plain_text::{from_os, to_path};
 use report::listing::Listing;
 use report::reviewed::KEYWORD;
 
@@ -27,9 +27,9 @@ impl Code {
         let mut code = Self::default();
         let here = std::env::current_dir().unwrap_or_default();
         let mut add = |spelling: &str, text: &str| {
-            let real = Path::new(spelling).canonicalize().ok();
+            let real = to_path(spelling).canonicalize().ok();
             let relative = real.and_then(|path| pathdiff::diff_paths(path, &here));
-            let name = relative.map_or(spelling.into(), |path| path.to_string_lossy().into_owned());
+            let name = relative.map_or(spelling.into(), from_os);
             code.listing.add_file(spelling, &name, text);
             code.reviewed.extend(text.contains(KEYWORD).then(|| text.to_owned()));
         };
@@ -40,8 +40,8 @@ impl Code {
         let units = input.sources.iter().map(|source| source.name.clone());
         let included = input.sources.iter().flat_map(|source| users_files(&source.text));
         for spelling in units.chain(included).unique() {
-            if Path::new(&spelling).is_file()
-                && let Ok(text) = c_build::read(spelling.as_ref())
+            if to_path(&spelling).is_file()
+                && let Ok(text) = c_build::read(&to_path(&spelling))
             {
                 add(&spelling, &text);
             }

@@ -3,7 +3,7 @@
 
 use std::cell::OnceCell;
 use std::ops::RangeInclusive;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use board::VectorTable;
 use board::image::Image;
@@ -12,15 +12,17 @@ use board::svd::Device;
 use c_build::{Compiler, Mode, Text};
 use cfa::firmware::{Firmware, MaskFunctions};
 use cfa::{Architecture, MachineModel};
+use clap::builder::{PathBufValueParser, TypedValueParser};
+use file_io::{MAX_TEXT_BYTES, read_bytes, read_text};
 
 #[derive(Clone, Debug, clap::Args)]
 pub(crate) struct FirmwareArgs {
     /// The linked ELF file. It gives the handlers in the vector table, and the symbols of the linker.
-    #[arg(long, value_name = "FILE", value_parser = image, help_heading = "Firmware")]
+    #[arg(long, value_name = "FILE", value_parser = PathBufValueParser::new().try_map(image), help_heading = "Firmware")]
     image: Option<Image>,
     /// The description of the device in CMSIS-SVD. It gives the device memory, the registers and the
     /// numbers of the interrupts.
-    #[arg(long, value_name = "FILE", value_parser = device, help_heading = "Firmware")]
+    #[arg(long, value_name = "FILE", value_parser = PathBufValueParser::new().try_map(device), help_heading = "Firmware")]
     pub(super) svd: Option<Device>,
     /// Addresses of device registers, as FIRST-LAST or BASE+SIZE; may be repeated. Accesses to them
     /// are valid, and each read is an input.
@@ -53,13 +55,12 @@ pub(crate) struct FirmwareArgs {
     interrupt_mask: Vec<MaskFunctions>,
 }
 
-fn image(path: &str) -> Result<Image, String> {
-    board::image::parse(&std::fs::read(path).map_err(|error| error.to_string())?)
+fn image(path: PathBuf) -> Result<Image, String> {
+    board::image::parse(&read_bytes(&path, MAX_TEXT_BYTES)?)
 }
 
-fn device(path: &str) -> Result<Device, String> {
-    let bytes = std::fs::read(path).map_err(|error| error.to_string())?;
-    board::svd::parse(&String::from_utf8_lossy(&bytes))
+fn device(path: PathBuf) -> Result<Device, String> {
+    board::svd::parse(&plain_text::readable(&read_text(&path)?))
         .map_err(|error| format!("{error}; name a file in CMSIS-SVD, or use --device-memory"))
 }
 

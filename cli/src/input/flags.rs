@@ -1,20 +1,23 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Compiler options in gcc's spellings, on our command line.
 
+use std::ffi::OsString;
+
 use c_build::flags::matches_any;
 use clap::{Arg, ArgAction, ArgMatches, Command};
+use plain_text::{from_os, to_os};
 
 /// Options of a compiler that our command line accepts and ignores, so that a build's flags can be passed.
 const IGNORED: &str = "-W -g* -c -pipe -nostdlib -nostartfiles -nodefaultlibs -static -rdynamic -pie -no-pie -pedantic* -w -MD -MMD -MP -xc --param=*";
 
 /// Rewrites gcc-style arguments so that clap can parse them: drops the ignored compiler flags, and
 /// gives options such as `-std=c99` a second dash.
-pub(crate) fn respell(arguments: impl Iterator<Item = String>) -> Vec<String> {
-    let (mut arguments, mut kept) = (arguments.peekable(), Vec::new());
+pub(crate) fn respell(arguments: impl Iterator<Item = OsString>) -> Vec<OsString> {
+    let (mut arguments, mut kept) = (arguments.map(from_os).peekable(), Vec::new());
     while let Some(argument) = arguments.next() {
         let has_value = |next: &String| argument == "--param" || argument == "-x" && next == "c";
         if arguments.next_if(has_value).is_none() && !matches_any(IGNORED, &argument) {
-            kept.push(with_two_dashes(argument));
+            kept.push(to_os(with_two_dashes(argument)));
         }
     }
     kept
@@ -28,7 +31,7 @@ fn with_two_dashes(argument: String) -> String {
     if argument == "-pthread" {
         return "-D_REENTRANT".into();
     }
-    for name in ["-include", "-isystem", "-std", "-specs"] {
+    for name in ["-include", "-iquote", "-isystem", "-std", "-specs"] {
         match argument.strip_prefix(name) {
             Some("") => return format!("-{name}"),
             Some(value) => return format!("-{name}={}", value.trim_start_matches('=')),
@@ -39,14 +42,16 @@ fn with_two_dashes(argument: String) -> String {
 }
 
 /// The preprocessor's options on our command line, in their order, which matters to `-D` and `-U`.
+/// They are [lossless text](plain_text).
 #[derive(Clone, Debug)]
 pub(crate) struct PreprocessorArgs(pub(crate) Vec<String>);
 
-const OPTIONS: [(&str, &str, &str); 5] = [
+const OPTIONS: [(&str, &str, &str); 6] = [
     ("I", "DIR", "Search a directory for headers"),
     ("D", "NAME[=VALUE]", "Define a macro"),
     ("U", "NAME", "Undefine a macro"),
     ("include", "FILE", "Include a file before each source file; also written -include"),
+    ("iquote", "DIR", "Search a directory for headers in quotation marks; also written -iquote"),
     ("isystem", "DIR", "Search a directory for system headers; also written -isystem"),
 ];
 

@@ -120,8 +120,9 @@ impl Untranslated {
         };
         let first = checked.location(span);
         let last = checked.location(Span { start: span.end, ..span });
-        let line =
-            place.strip_prefix(&first.file).and_then(|rest| rest.split(':').nth(1)?.parse().ok());
+        let line = place
+            .strip_prefix(&first.file.replace('\n', "\\n"))
+            .and_then(|rest| rest.split(':').nth(1)?.parse().ok());
         line.is_some_and(|line: u32| (first.line..=last.line).contains(&line))
     }
 }

@@ -4,6 +4,9 @@
 use std::path::{Path, PathBuf};
 
 use cfa::Property;
+use glob::Pattern;
+use itertools::Itertools;
+use plain_text::{from_os, one_line, to_path};
 use serde::Deserialize;
 
 use super::read;
@@ -27,7 +30,7 @@ enum Patterns {
 
 #[derive(Deserialize)]
 struct PropertyEntry {
-    property_file: PathBuf,
+    property_file: String,
 }
 
 #[derive(Default, Deserialize)]
@@ -51,7 +54,7 @@ pub(crate) fn expand(
         _ => Err("a task definition must be the only input; cpa-bench runs several".into()),
     };
     let witness;
-    (*paths, witness) = files.map_err(|error| format!("{}: {error}", path.display()))?;
+    (*paths, witness) = files.map_err(|error| format!("{}: {error}", file_io::shown(path)))?;
     Ok(witness)
 }
 
@@ -76,7 +79,7 @@ fn apply(
         None => {}
     }
     if args.spec.is_none() && args.checks.is_empty() && !properties.is_empty() {
-        let files = properties.iter().map(|entry| directory.join(&entry.property_file));
+        let files = properties.iter().map(|entry| directory.join(to_path(&entry.property_file)));
         let parsed =
             files.filter_map(|file| Some((Property::parse(&read(&file).ok()?).ok()?, file)));
         let safety_first =
@@ -89,18 +92,47 @@ fn apply(
         Patterns::One(pattern) => vec![pattern],
         Patterns::Several(patterns) => patterns,
     };
-    let witness = options.witness_input_file.map(|file| directory.join(file));
-    let directory = PathBuf::from(glob::Pattern::escape(&directory.to_string_lossy()));
+    let witness = options.witness_input_file.map(|file| directory.join(to_path(file)));
     let mut files = Vec::new();
     for pattern in patterns {
         let known = files.len();
-        files.extend(
-            glob::glob(&directory.join(&pattern).to_string_lossy()).into_iter().flatten().flatten(),
+        let start = if pattern.starts_with('/') { Path::new("/") } else { directory };
+        add_matches(
+            start,
+            &Vec::from_iter(pattern.split('/').filter(|it| !it.is_empty())),
+            &mut files,
         );
         if files.len() == known {
-            return Err(format!("no file matches '{pattern}'; correct input_files"));
+            return Err(format!("no file matches '{}'; correct input_files", one_line(&pattern)));
         }
     }
     files.retain(|file| Some(file) != witness.as_ref());
     Ok((files, witness))
+}
+
+/// Adds the paths below `start` that match the `parts` of a pattern, in alphabetical order. Unlike
+/// `glob::glob`, it accepts paths that are not UTF-8.
+fn add_matches(start: &Path, parts: &[&str], found: &mut Vec<PathBuf>) {
+    let [part, rest @ ..] = parts else {
+        return found.extend(start.exists().then(|| start.to_owned()));
+    };
+    if !part.contains(['*', '?', '[']) {
+        let is_leading_dot = *part == "." && start.as_os_str().is_empty();
+        return add_matches(
+            &start.join(to_path(if is_leading_dot { "" } else { part })),
+            rest,
+            found,
+        );
+    }
+    let entries = Path::new(".").join(start).read_dir().into_iter().flatten().flatten();
+    let names = entries.map(|entry| entry.file_name()).sorted();
+    if *part == "**" {
+        add_matches(start, rest, found);
+        let folders =
+            names.map(|name| start.join(name)).filter(|it| it.is_dir() && !it.is_symlink());
+        folders.for_each(|folder| add_matches(&folder, parts, found));
+    } else if let Ok(pattern) = Pattern::new(part) {
+        let matching = names.filter(|name| pattern.matches(&from_os(name)));
+        matching.for_each(|name| add_matches(&start.join(name), rest, found));
+    }
 }

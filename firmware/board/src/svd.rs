@@ -9,6 +9,9 @@ use std::ops::RangeInclusive;
 use cfa::firmware::{Handler, Irq, Origin, Register};
 use svd_parser::svd::{Access, ModifiedWriteValues, RegisterInfo, ValidateLevel};
 
+/// The most levels of elements, which bounds the recursion of the XML parser.
+const MAX_NESTING: usize = 128;
+
 /// The information that is read from a CMSIS-SVD file.
 #[derive(Clone, Debug, Default)]
 pub struct Device {
@@ -28,12 +31,43 @@ pub struct Device {
     pub may_have_bit_band: bool,
 }
 
+/// Whether an element of an XML `text` has [`MAX_NESTING`] others around it.
+fn is_nested_too_deeply(mut text: &str) -> bool {
+    let mut depth = 0usize;
+    while let Some((_, rest)) = text.split_once('<').filter(|_| depth <= MAX_NESTING) {
+        let skipped = [("!--", "-->"), ("![CDATA[", "]]>"), ("?", "?>"), ("!", ">")];
+        if let Some((_, end)) = skipped.iter().find(|(start, _)| rest.starts_with(start)) {
+            text = rest.split_once(end).map_or("", |(_, after)| after);
+            continue;
+        }
+        // The value of an attribute may contain `/>`.
+        let mut quote = None;
+        let ends_tag = |c: char| {
+            match quote {
+                None if matches!(c, '"' | '\'') => quote = Some(c),
+                _ => quote = quote.filter(|&open| open != c),
+            }
+            quote.is_none() && c == '>'
+        };
+        let tag;
+        (tag, text) = rest.split_once(ends_tag).unwrap_or((rest, ""));
+        depth = match tag.starts_with('/') {
+            true => depth.saturating_sub(1),
+            false => depth + usize::from(!tag.ends_with('/')),
+        };
+    }
+    depth > MAX_NESTING
+}
+
 /// Parses the XML text of a CMSIS-SVD file.
 ///
 /// # Errors
 ///
 /// Why it is not valid, with the line and column if they are known.
 pub fn parse(text: &str) -> Result<Device, String> {
+    if is_nested_too_deeply(text) {
+        return Err(format!("its elements are nested more than {MAX_NESTING} levels deep"));
+    }
     let config =
         svd_parser::Config::default().validate_level(ValidateLevel::Disabled).ignore_enums(true);
     let parsed = svd_parser::parse_with_config(&with_standard_access(text), &config)

@@ -4,6 +4,7 @@
 use std::path::Path;
 
 use board::VectorTable;
+use file_io::shown;
 use itertools::Itertools;
 
 use crate::{Remarks, Settings, Unit};
@@ -22,7 +23,7 @@ pub(crate) fn vector_table(
 ) -> VectorTable {
     let (mut files, mut objects, mut unread) = (Vec::new(), Vec::new(), None);
     for unit in units {
-        let file = unit.path.display();
+        let file = shown(&unit.path);
         match unit.compiler.assemble(&unit.path) {
             Ok(object) => {
                 files.push(file);
@@ -30,7 +31,7 @@ pub(crate) fn vector_table(
             }
             Err(error) => {
                 remarks.notes.insert(format!("{file} is not searched for a vector table: {error}"));
-                unread.get_or_insert(file.to_string());
+                unread.get_or_insert(file);
             }
         }
     }
@@ -82,7 +83,7 @@ pub(crate) fn note_named<'p>(
         crate::read(path)?;
         remarks.assumptions.insert(format!(
             "{}, whose assembly is not analysed, adds no constructor and overrides no definition",
-            path.display()
+            shown(path)
         ));
     }
     Ok(())

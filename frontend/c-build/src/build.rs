@@ -21,6 +21,7 @@ use std::path::{Path, PathBuf};
 
 use c_sema::symbols::Binding;
 use c_syntax::tokens::tokenize;
+use file_io::shown;
 use itertools::Itertools;
 
 use self::linker::{Linker, Request};
@@ -79,7 +80,7 @@ pub fn read_build(
     remarks: &mut Remarks,
 ) -> Result<Preprocessed, String> {
     let path = database_file(path);
-    let database = path.strip_prefix(".").unwrap_or(&path).display().to_string();
+    let database = shown(path.strip_prefix(".").unwrap_or(&path));
     let mut commands = database::commands(&path, settings.ignored_flags)?;
     let (in_assembly, named): (Vec<_>, Vec<_>) =
         units::with_replacements(named).into_iter().partition(|path| assembly::is_assembly(path));
@@ -88,7 +89,7 @@ pub fn read_build(
         if !commands.iter().any(|command| lies_in(command, selected)) {
             return Err(format!(
                 "{database} lists no file in {}; correct the path, or {REGENERATE}",
-                selected.display()
+                shown(selected)
             ));
         }
     }
@@ -103,6 +104,9 @@ pub fn read_build(
             && !settings.leave_out.iter().any(|excluded| lies_in(command, excluded))
     };
     commands.retain(|command| is_named(command) || is_searched(command));
+    if let Some(compiler) = &settings.cc {
+        crate::untrusted::drop_programs(&mut commands, compiler);
+    }
     for command in &mut commands {
         command.unit.apply_command_line(settings, remarks)?;
     }
@@ -143,7 +147,7 @@ pub fn read_build(
     let is_example =
         |it: &&Member| !goal.headers.is_empty() && it.command.is_c && it.starts_a_program();
     let source = |it: &Member| cfa::Source {
-        name: it.command.unit.path.display().to_string(),
+        name: plain_text::from_os(&it.command.unit.path),
         text: it.text.text.clone(),
     };
     let programs = members.iter().filter(is_example).map(source).collect();
@@ -188,7 +192,7 @@ fn name_implementation(
     }
     Err(format!(
         "no file in {database} defines a function of {}; name a file that includes it",
-        header.display()
+        shown(header)
     ))
 }
 

@@ -2,11 +2,14 @@
 //! Runs the system's C compiler as a preprocessor and syntax checker, and to measure its target.
 
 use std::fs::{self, File};
-use std::io;
+use std::io::{self, Read};
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
-use plain_text::{decode, encode};
+use cfa::location::LineTable;
+use plain_text::{c_string, decode, encode, from_os, one_line, to_os, to_path};
+
+use crate::paths::operand;
 
 /// The text of `<cpa.h>`.
 pub const HEADER: &str = include_str!("cpa.h");
@@ -41,7 +44,7 @@ pub enum Mode {
     Compile,
 }
 
-/// How one translation unit is compiled.
+/// How one translation unit is compiled. All texts are [lossless](plain_text).
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Compiler {
     /// The executable; by default the first of cc, gcc and clang that is installed.
@@ -66,7 +69,7 @@ pub struct Compiler {
 /// Whether a command is on the search path.
 pub fn is_installed(name: &str) -> bool {
     let path = std::env::var_os("PATH").unwrap_or_default();
-    std::env::split_paths(&path).any(|directory| directory.join(name).is_file())
+    std::env::split_paths(&path).any(|directory| directory.join(to_path(name)).is_file())
 }
 
 /// Whether a compiler is named like clang, as `clang-19` is, in whatever directory.
@@ -92,7 +95,9 @@ impl Compiler {
         let names = self.executable.as_deref().map_or(DEFAULTS.into(), |name| vec![name]);
         let path = std::env::var_os("PATH").unwrap_or_default();
         let directories = std::env::split_paths(&path).chain([PathBuf::new()]);
-        directories.flat_map(|directory| names.iter().map(move |it| directory.join(it))).collect()
+        directories
+            .flat_map(|directory| names.iter().map(move |it| directory.join(to_path(it))))
+            .collect()
     }
 
     /// What the compiler says with `-v` when it preprocesses an empty file.
@@ -104,6 +109,14 @@ impl Compiler {
     pub fn flags(&self) -> Vec<String> {
         let standard = self.standard.iter().map(|standard| format!("-std={standard}"));
         standard.chain(self.target.iter().cloned()).collect()
+    }
+
+    /// Whether `??/` and the like stand for other characters, as in ISO C before C23.
+    pub(crate) fn has_trigraphs(&self) -> bool {
+        let has_them =
+            |it: &str| !it.starts_with("gnu") && !["c23", "c2y", "iso9899:2024"].contains(&it);
+        self.standard.as_deref().is_some_and(has_them)
+            || self.preprocessor.iter().any(|flag| flag == "-trigraphs")
     }
 
     /// Whether tentative definitions are common symbols, which the linker merges. They were by default before gcc 10 and clang 11.
@@ -127,12 +140,12 @@ impl Compiler {
         self.target.iter().any(names_it)
     }
 
-    /// The options of the preprocessor that decide where `#include <...>` finds a header.
+    /// The options of the preprocessor that decide where `#include` finds a header.
     pub(crate) fn search_options(&self) -> Vec<String> {
         let (mut found, mut words) = (Vec::new(), self.preprocessor.iter());
         while let Some(word) = words.next() {
             match word.as_str() {
-                "-I" | "-isystem" | "-idirafter" | "-isysroot" | "--sysroot" => {
+                "-I" | "-iquote" | "-isystem" | "-idirafter" | "-isysroot" | "--sysroot" => {
                     found.push(word.clone());
                     found.extend(words.next().cloned());
                 }
@@ -169,17 +182,21 @@ impl Compiler {
         let failed = |error: io::Error| format!("cannot run {executable}: {error}");
         let scratch = tempfile::tempdir().map_err(failed)?;
         let object = scratch.path().join("assembled.o");
-        let mut command = Command::new(executable);
+        let mut command = Command::new(to_os(executable));
         command.env("LC_ALL", "C").stdin(Stdio::null());
-        command
-            .args(["-w", "-x", "assembler-with-cpp"])
-            .args(&self.target)
-            .args(&self.preprocessor);
-        let output = command.arg("-c").arg(path).arg("-o").arg(&object).output().map_err(failed)?;
+        // Otherwise clang may search `--sysroot` for an assembler.
+        command.args(is_clang(executable).then_some("-fintegrated-as"));
+        command.args(["-w", "-x", "assembler-with-cpp"]);
+        command.args(self.target.iter().chain(&self.preprocessor).map(to_os));
+        if looks_like_response_file(path) {
+            return Err("its name starts with '@'".into());
+        }
+        command.arg("-c").arg(operand(path)).arg("-o").arg(&object);
+        let output = subprocess::output(&mut command).map_err(failed)?;
         if !output.status.success() {
             return Err(first_error(&decode(&output.stderr)));
         }
-        fs::read(object).map_err(failed)
+        Ok(file_io::read_bytes(&object, file_io::MAX_TEXT_BYTES)?)
     }
 
     /// Runs the compiler in `mode` on the file `path`, or on `text` in place of the file's
@@ -190,23 +207,28 @@ impl Compiler {
             format!("cannot run {executable}: {error}; name a C compiler with --cc")
         };
         let scratch = tempfile::tempdir().map_err(failed)?;
-        let mut command = Command::new(executable);
+        let mut command = Command::new(to_os(executable));
         command.env("LC_ALL", "C").stdin(Stdio::null());
-        command.args(["-w", "-x", "c"]).args(self.flags());
-        if let Some(text) = text {
+        command.args(["-w", "-x", "c"]).args(self.flags().iter().map(to_os));
+        let is_copied = text.is_none() && looks_like_response_file(path);
+        let contents = is_copied.then(|| crate::read(path)).transpose()?;
+        if let Some(text) = text.or(contents.as_deref()) {
             let copy = scratch.path().join("<text>");
-            fs::write(&copy, encode(&format!("#line 1 {path:?}\n{text}"))).map_err(failed)?;
+            let name = c_string(&from_os(path));
+            fs::write(&copy, encode(&format!("#line 1 {name}\n{text}"))).map_err(failed)?;
             // Headers beside the file must be found first, and under the same names.
             match path.parent().filter(|directory| directory.is_dir()) {
-                Some(directory) => command.arg("-iquote").arg(directory).arg(copy),
+                Some(directory) => command.arg("-iquote").arg(operand(directory)).arg(copy),
                 None => command.arg("-").stdin(File::open(copy).map_err(failed)?),
             };
         } else {
-            command.arg(path);
+            command.arg(operand(path));
         }
         match mode {
             Mode::CheckSyntax => command.arg("-fsyntax-only"),
-            Mode::Compile => command.args(["-S", "-o", "-"]).args(self.search_options()),
+            Mode::Compile => {
+                command.args(["-S", "-o", "-"]).args(self.search_options().iter().map(to_os))
+            }
             Mode::Preprocess | Mode::Explain => {
                 command.args(matches!(mode, Mode::Explain).then_some("-v"));
                 fs::write(scratch.path().join("cpa.h"), HEADER).map_err(failed)?;
@@ -221,12 +243,12 @@ impl Compiler {
                 // `__NO_CTYPE` avoids glibc's character tables, which exist only in its binary.
                 command
                     .args(["-E", "-D__NO_CTYPE", "-D__CPA_VERIFY__", "-D__CPROVER__"])
-                    .args(&self.preprocessor);
+                    .args(self.preprocessor.iter().map(to_os));
                 command.arg("-I").arg(scratch.path())
             }
         };
-        let output = command.output().map_err(failed)?;
-        let prefix = format!("{}/", scratch.path().display());
+        let output = subprocess::output(&mut command).map_err(failed)?;
+        let prefix = format!("{}/", from_os(scratch.path()));
         let read = |bytes| match decode(bytes) {
             // `replace` searches much more slowly.
             text if text.contains(&prefix) => text.replace(&prefix, ""),
@@ -238,11 +260,48 @@ impl Compiler {
                 Mode::Explain => {
                     read(&output.stderr).replace(prefix.trim_end_matches('/'), "<scratch>")
                 }
-                _ => read(&output.stdout),
+                _ => require_no_utf_16(read(&output.stdout))?,
             });
         }
-        Err(first_error(&read(&output.stderr)))
+        // A line break in the name would end the message.
+        let name = from_os(path);
+        let messages = read(&output.stderr);
+        let error = first_error(&messages.replace(&name, &name.replace('\n', "\\n")));
+        let mut places = error.match_indices(':').map(|(end, _)| &error[..end]);
+        Err(places.find(|file| is_utf_16(file)).map_or_else(|| error.clone(), in_utf_16))
     }
+}
+
+/// Whether the name of a file starts with `@`. A driver passes that name on as a word of its own.
+fn looks_like_response_file(path: &Path) -> bool {
+    path.file_name().is_some_and(|name| name.as_encoded_bytes().starts_with(b"@"))
+}
+
+/// The byte order marks of UTF-16.
+const UTF_16_MARKS: [&[u8]; 2] = [b"\xff\xfe", b"\xfe\xff"];
+
+fn is_utf_16(file: &str) -> bool {
+    let (path, mut start) = (to_path(file), [0; 2]);
+    path.is_file()
+        && File::open(path).and_then(|mut file| file.read_exact(&mut start)).is_ok()
+        && UTF_16_MARKS.contains(&&start[..])
+}
+
+/// The error for a `file` in UTF-16.
+fn in_utf_16(file: &str) -> String {
+    format!("{} is in UTF-16, which the C compiler cannot read; save it as UTF-8", one_line(file))
+}
+
+/// Fails if gcc has copied a file in UTF-16 into its `output`, as it does without an error.
+fn require_no_utf_16(output: String) -> Result<String, String> {
+    let marks = UTF_16_MARKS.iter().filter(|_| !output.is_ascii());
+    if let Some(at) = marks.filter_map(|mark| output.find(&format!("\n{}", decode(mark)))).min()
+        && let file = LineTable::new(&output, true).location("", at as u32 + 1).file
+        && is_utf_16(&file)
+    {
+        return Err(in_utf_16(&file));
+    }
+    Ok(output)
 }
 
 /// The first line that reports an error in the messages of a compiler or linker, or else the first

@@ -4,22 +4,49 @@
 use std::collections::{BTreeSet, HashMap};
 use std::path::{Path, PathBuf};
 
-use serde::Deserialize;
+use file_io::shown;
+use plain_text::{decode, one_line, to_path};
+use serde::{Deserialize, Deserializer};
 
+use crate::command_line::{Invocation, malformed};
 use crate::paths::{canonical, resolve};
 use crate::precompiled::{self, Header};
 use crate::{Compiler, Unit, flags, read};
 
 pub(crate) const REGENERATE: &str =
     "generate the database anew (CMake: -DCMAKE_EXPORT_COMPILE_COMMANDS=ON; make: bear -- make)";
-const LAUNCHERS: [&str; 4] = ["ccache", "sccache", "distcc", "icecc"];
 
 #[derive(Deserialize)]
 struct Entry {
+    #[serde(deserialize_with = "lossless_path")]
     directory: PathBuf,
+    #[serde(deserialize_with = "lossless_path")]
     file: PathBuf,
     command: Option<String>,
     arguments: Option<Vec<String>>,
+}
+
+fn lossless_path<'de, D: Deserializer<'de>>(deserializer: D) -> Result<PathBuf, D::Error> {
+    String::deserialize(deserializer).map(to_path)
+}
+
+/// JSON `text` in which the escapes `\udc80` to `\udcff`, which Python writes for the bytes of a
+/// path that are not UTF-8, are replaced by the lossless text of those bytes.
+fn without_lone_surrogates(text: &str) -> String {
+    let (mut result, mut rest, mut follows_high) = (String::new(), text, false);
+    while let Some(at) = rest.find('\\') {
+        let digits = rest[at..].strip_prefix("\\u").and_then(|it| it.get(..4));
+        let unit = digits.and_then(|it| u16::from_str_radix(it, 16).ok());
+        let end = at + if rest[at..].starts_with("\\\\") { 2 } else { unit.map_or(1, |_| 6) };
+        match unit.map(u16::to_be_bytes) {
+            Some([0xdc, byte @ 0x80..=0xff]) if at > 0 || !follows_high => {
+                result.extend([&rest[..at], &decode(&[byte])]);
+            }
+            _ => result += &rest[..end],
+        }
+        (follows_high, rest) = (matches!(unit, Some(0xd800..0xdc00)), &rest[end..]);
+    }
+    result + rest
 }
 
 /// One entry of a compilation database, with its options interpreted.
@@ -62,8 +89,9 @@ impl Product {
 /// The commands of the database in a file, in their order and without repetitions. The flags that
 /// are `ignored` are dropped.
 pub(crate) fn commands(path: &Path, ignored: &[String]) -> Result<Vec<Command>, String> {
-    let name = path.display();
+    let name = shown(path);
     let text = read(path).map_err(|error| format!("{error}; {REGENERATE}"))?;
+    let text = without_lone_surrogates(&text);
     let mut entries: Vec<Entry> =
         serde_json::from_str(&text).map_err(|error| format!("{name}: {error}; {REGENERATE}"))?;
     for entry in &mut entries {
@@ -72,8 +100,11 @@ pub(crate) fn commands(path: &Path, ignored: &[String]) -> Result<Vec<Command>, 
     }
     let mut headers = Vec::new();
     entries.retain(|entry| {
-        let (_, arguments) = entry.command().unwrap_or_default();
-        let header = Header::built_by(&arguments, &entry.directory, &entry.file);
+        let (arguments, directory) = match entry.invocation(&[]) {
+            Ok(call) => (call.arguments, call.directory),
+            Err(_) => (Vec::new(), entry.directory.clone()),
+        };
+        let header = Header::built_by(&arguments, &directory, &entry.file);
         // Some recorders also list the call of clang's front end by its driver.
         let is_unit = header.is_none() && arguments.first().is_none_or(|first| first != "-cc1");
         headers.extend(header);
@@ -83,7 +114,7 @@ pub(crate) fn commands(path: &Path, ignored: &[String]) -> Result<Vec<Command>, 
     let mut by_file = HashMap::<PathBuf, Vec<usize>>::new();
     for entry in &entries {
         let mut command = entry.interpret(&headers, ignored);
-        let file = command.unit.path.display();
+        let file = shown(&command.unit.path);
         command.refusal = command.refusal.map(|error| format!("{name}: {file}: {error}"));
         let earlier = by_file.entry(command.unit.path.clone()).or_default();
         match earlier.iter().find(|&&index| commands[index].compiles_like(&command)) {
@@ -107,25 +138,9 @@ impl Command {
 }
 
 impl Entry {
-    /// The entry's command as (compiler, arguments), without launchers such as `ccache` and with
-    /// `@file` arguments expanded.
-    fn command(&self) -> Result<(String, Vec<String>), String> {
-        let malformed = || format!("the command is missing or malformed; {REGENERATE}");
+    fn invocation(&self, ignored: &[String]) -> Result<Invocation, String> {
         let words = self.arguments.clone().or_else(|| shlex::split(self.command.as_ref()?));
-        let is_launcher =
-            |word: &String| LAUNCHERS.iter().any(|name| Path::new(word).ends_with(name));
-        let mut words = words.into_iter().flatten().skip_while(is_launcher);
-        let executable = words.next().ok_or_else(malformed)?;
-        let mut arguments = Vec::new();
-        for word in words {
-            match word.strip_prefix('@') {
-                Some(file) => arguments.extend(
-                    shlex::split(&read(&self.directory.join(file))?).ok_or_else(malformed)?,
-                ),
-                None => arguments.push(word),
-            }
-        }
-        Ok((executable, arguments))
+        Invocation::of(words.ok_or_else(malformed)?, &self.directory, ignored)
     }
 
     fn interpret(&self, headers: &[Header], ignored: &[String]) -> Command {
@@ -137,37 +152,47 @@ impl Entry {
             assumptions: BTreeSet::new(),
             refusal: None,
         };
-        let (executable, arguments) = match self.command() {
-            Ok(words) => words,
+        let Invocation { executable, arguments, directory } = match self.invocation(ignored) {
+            Ok(call) => call,
             Err(error) => return Command { refusal: Some(error), ..command },
         };
-        let mut arguments = precompiled::with_sources(&arguments, &self.directory, headers);
+        let mut arguments = precompiled::with_sources(&arguments, &directory, headers);
         let last_value = |option| precompiled::values_of(option, &arguments).last();
         command.is_c = match last_value("-x") {
             Some("none") | None => command.is_c && !executable.ends_with("++"),
             Some(language) => language == "c",
         };
-        let output = last_value("-o").map(Path::new);
-        command.products.extend(output.and_then(|output| Product::of(output, &self.directory)));
+        let output = last_value("-o").map(to_path);
+        command.products.extend(output.and_then(|output| Product::of(&output, &directory)));
         for flag in arguments.extract_if(.., |flag| ignored.contains(flag)) {
             command.assumptions.insert(format!("the program behaves the same without {flag}"));
         }
         command.assumptions.extend(flags::about_optimisation(&arguments));
         // The other flags still tell what the file defines, and so whether it is needed.
         let compiler = &mut command.unit.compiler;
-        while let Err(flag) = flags::interpret(compiler, &arguments, &self.directory) {
+        while let Err(flag) = flags::interpret(compiler, &arguments, &directory) {
+            let shown = one_line(&flag);
             command.refusal.get_or_insert(format!(
-                "{flag} is not supported and may change the meaning of the program; if it does \
-                 not, pass --ignore-flag={flag}"
+                "{shown} is not supported and may change the meaning of the program; if it does \
+                 not, pass --ignore-flag={shown}"
             ));
             let Some(position) = arguments.iter().position(|word| *word == flag) else { break };
             arguments.remove(position);
             *compiler = Compiler::default();
         }
-        compiler.executable = Some(match executable.contains('/') {
-            true => self.directory.join(executable).display().to_string(),
-            false => executable,
-        });
+        compiler.executable = Some(executable);
         command
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_lone_surrogate_stands_for_a_byte() {
+        let text = without_lone_surrogates(r#""m\udcfc \ud83d\udca9 \\udcfc \u00fc""#);
+        let name: String = serde_json::from_str(&text).unwrap();
+        assert_eq!(plain_text::encode(&name), b"m\xfc \xf0\x9f\x92\xa9 \\udcfc \xc3\xbc");
     }
 }

@@ -4,9 +4,10 @@
 use std::path::Path;
 
 use cfa::FlexibleArrays;
+use plain_text::{from_os, to_path};
 
 use crate::Compiler;
-use crate::paths::resolve;
+use crate::paths::{operand, resolve};
 
 /// Preprocessor options with a value, which is attached or follows.
 const WITH_VALUE: &str =
@@ -28,7 +29,7 @@ const MEASURED: &str = "-m* --target=* -fsigned-char -funsigned-char -fsigned-bi
     --specs=* -specs=* -fcommon -fsingle-precision-constant";
 /// Compiler options that are rejected even if they match another list, because they change the
 /// meaning of a program in a way that is not modelled.
-const REFUSED: &str = "-mdaz-ftz -mpc32 -mpc64 -mrecip* -mlow-precision-* -mllvm -mfp16-format=* \
+const REFUSED: &str = "-mdaz-ftz -mpc32 -mpc64 -mrecip* -mlow-precision-* -mllvm* -mfp16-format=* \
     -fmerge-all-constants";
 /// Options that free floating-point operations from IEEE 754 or from `errno`. Their negations are not meant.
 const FAST_MATH: &str = "-Ofast -ffast-math -funsafe-math-optimizations -ffinite-math-only \
@@ -127,10 +128,13 @@ pub fn interpret(
                 _ if attached.starts_with(['-', '=']) => return Err(flag.into()),
                 _ => attached,
             };
+            let path = || directory.join(to_path(value));
             let value = match name {
+                // The compiler would take it for a response file or an option.
+                "-D" | "-U" if value.starts_with(['@', '-']) => return Err(flag.into()),
                 "-D" | "-U" => value.into(),
-                "-include" | "-imacros" if !directory.join(value).exists() => value.into(),
-                _ => resolve(&directory.join(value)).display().to_string(),
+                "-include" | "-imacros" if !path().exists() => from_os(operand(&to_path(value))),
+                _ => from_os(operand(&resolve(&path()))),
             };
             compiler.preprocessor.extend([name.into(), value]);
             continue;
@@ -156,7 +160,8 @@ pub fn interpret(
             _ if flag.starts_with("-B") => {
                 let attached = &flag["-B".len()..];
                 let folder = if attached.is_empty() { words.next().ok_or(flag)? } else { attached };
-                compiler.target.push(format!("-B{}/", resolve(&directory.join(folder)).display()));
+                let folder = from_os(resolve(&directory.join(to_path(folder))));
+                compiler.target.push(format!("-B{folder}/"));
             }
             "-ansi" => compiler.standard = Some("c90".into()),
             "-x" if words.next() == Some("c") => {}

@@ -20,6 +20,8 @@
 //! | `units`, `line_directives` | [`read_files`]: a program that consists of the named files |
 //! | `build` | [`read_build`]: a program whose files are chosen from a build |
 //! | `database`, `precompiled` | compilation databases |
+//! | `command_line` | the launchers, response files and long options of their commands |
+//! | `untrusted` | which of their options a compiler that the user names does not get |
 //! | `libraries` | the installed libraries that define what a program lacks |
 //! | `assembly` | the vector table in a start-up file |
 //! | `outline` | a lexical guess at what a file defines |
@@ -27,6 +29,7 @@
 
 mod assembly;
 mod build;
+mod command_line;
 mod compiler;
 mod database;
 pub mod flags;
@@ -39,9 +42,9 @@ mod probe;
 mod settings;
 mod target;
 mod units;
+mod untrusted;
 
 use std::collections::BTreeSet;
-use std::fs;
 use std::path::Path;
 
 pub use build::{Goal, compiled_files, read_build};
@@ -61,16 +64,15 @@ pub struct Remarks {
     pub notes: BTreeSet<String>,
 }
 
-/// The text of a file, [decoded](plain_text::decode) so that no byte is lost.
+/// The [text](file_io::read_text) of a file, in which each line ends with a line feed or with CRLF.
 ///
 /// # Errors
 ///
-/// If the file cannot be read or is binary.
+/// If the file cannot be read, is too large or is binary.
 pub fn read(path: &Path) -> Result<String, String> {
-    let bytes =
-        fs::read(path).map_err(|error| format!("cannot read {}: {error}", path.display()))?;
-    if bytes.contains(&0) && str::from_utf8(&bytes).is_err() {
-        return Err(format!("{} is a binary file, not a C program", path.display()));
+    let text = file_io::read_text(path)?;
+    if text.contains('\0') && plain_text::readable(&text) != text {
+        return Err(format!("{} is a binary file, not a C program", file_io::shown(path)));
     }
-    Ok(plain_text::decode(&bytes))
+    Ok(c_syntax::lines::with_line_feeds(text))
 }

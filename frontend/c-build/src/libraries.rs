@@ -15,6 +15,7 @@ use itertools::Itertools;
 use object::elf::{self, FileHeader64};
 use object::read::elf::{FileHeader, VersionTable};
 use object::{Endianness, ReadCache};
+use plain_text::{decode, from_os, to_os, to_path};
 
 /// The files in which Make, Ninja and CMake keep their commands for the linker.
 const BUILD_FILES: [&str; 4] = ["compile_commands.json", "Makefile", "build.ninja", "link.txt"];
@@ -84,13 +85,13 @@ impl LinkOptions {
 
     /// What the packages of pkg-config link.
     fn of_packages() -> Self {
-        let own = std::env::var("PKG_CONFIG_PATH").unwrap_or_default();
+        let own = from_os(std::env::var_os("PKG_CONFIG_PATH").unwrap_or_default());
         let usual = output_of("pkg-config", &["--variable=pc_path", "pkg-config"]);
         let mut options = Self::default();
         for folder in own.split(':').chain(usual.trim().split(':')).filter(|it| !it.is_empty()) {
             // The libraries lie beside the folder `pkgconfig`.
-            options.folders.extend(Path::new(folder).join("..").canonicalize());
-            entries(folder.as_ref()).iter().for_each(|file| options.read(file));
+            options.folders.extend(to_path(folder).join("..").canonicalize());
+            entries(&to_path(folder)).iter().for_each(|file| options.read(file));
         }
         options
     }
@@ -108,7 +109,7 @@ impl LinkOptions {
     /// Adds the words of a file that look like libraries, or like their absolute folders.
     fn read(&mut self, file: &Path) {
         let text = if file.is_file() {
-            fs::read_to_string(file).unwrap_or_default()
+            file_io::read_text(file).unwrap_or_default()
         } else {
             String::new()
         };
@@ -116,22 +117,22 @@ impl LinkOptions {
             if let Some(name) = word.strip_prefix("-l") {
                 self.names.push(name.into());
             } else if word.starts_with("-L/") {
-                self.folders.extend(fs::canonicalize(&word["-L".len()..]));
+                self.folders.extend(to_path(&word["-L".len()..]).canonicalize());
             } else if word.starts_with('/')
                 && let Some(name) = library_name(word.as_ref())
             {
                 self.names.push(name);
-                self.folders.extend(Path::new(word).with_file_name("").canonicalize());
+                self.folders.extend(to_path(word).with_file_name("").canonicalize());
             }
         }
     }
 }
 
 /// The standard output of a command; empty if it is not installed.
-fn output_of(program: &str, arguments: &[&str]) -> String {
-    let output =
-        Command::new(program).args(arguments).env("LC_ALL", "C").stdin(Stdio::null()).output();
-    output.map(|output| String::from_utf8_lossy(&output.stdout).into_owned()).unwrap_or_default()
+pub(crate) fn output_of(program: &str, arguments: &[&str]) -> String {
+    let mut command = Command::new(to_os(program));
+    command.args(arguments.iter().map(to_os)).env("LC_ALL", "C").stdin(Stdio::null());
+    subprocess::output(&mut command).map(|output| decode(&output.stdout)).unwrap_or_default()
 }
 
 /// The folders that the linker searches by itself.
@@ -139,7 +140,8 @@ fn system_folders(compiler: &str) -> Vec<PathBuf> {
     let output = output_of(compiler, &["-print-search-dirs"]);
     let listed =
         output.lines().find_map(|line| line.strip_prefix("libraries: =")).unwrap_or_default();
-    let folders = listed.split(':').chain(["/usr/local/lib"]).flat_map(fs::canonicalize);
+    let folders =
+        listed.split(':').chain(["/usr/local/lib"]).map(to_path).flat_map(fs::canonicalize);
     // The compiler's own folder has the sanitizers, which define the functions of many libraries.
     folders.filter(|folder| !folder.join("libgcc.a").exists()).unique().collect()
 }
@@ -167,13 +169,17 @@ fn defined_by<'s>(path: &Path, symbols: &BTreeSet<&'s str>) -> BTreeSet<&'s str>
     if metadata.len() > MAX_SCRIPT_SIZE {
         return exported_by(path, symbols).unwrap_or_default();
     }
-    let script = fs::read_to_string(path).unwrap_or_default();
-    let files =
-        script.split([' ', '\n', '(', ')']).filter_map(|word| match word.strip_prefix("-l") {
+    let script = file_io::read_text(path).unwrap_or_default();
+    let files = script.split([' ', '\r', '\n', '(', ')']).filter_map(|word| {
+        match word.strip_prefix("-l") {
             Some(name) => Some(format!("lib{name}.so")),
             None => word.contains(".so").then(|| word.to_owned()),
-        });
-    files.filter_map(|file| exported_by(&path.with_file_name(file), symbols)).flatten().collect()
+        }
+    });
+    files
+        .filter_map(|file| exported_by(&path.with_file_name(to_path(file)), symbols))
+        .flatten()
+        .collect()
 }
 
 /// Those of the `symbols` that a file exports; `None` unless it is a shared library of 64 bits.

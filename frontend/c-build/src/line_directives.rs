@@ -9,6 +9,8 @@ use std::collections::HashMap;
 use std::ops::Range;
 use std::path::{Path, PathBuf};
 
+use plain_text::{c_string, from_c_string, from_os, to_path};
+
 use crate::paths::resolve;
 use crate::read;
 
@@ -77,7 +79,8 @@ fn find(name: &str, generated: &str, directory: &Path) -> Option<String> {
     let found = places.find(|place| place.is_file()).map(|place| resolve(&place));
     match found {
         Some(found) if found != resolve(&generated_path) => {
-            Some(found.to_str()?.replace('\\', "\\\\").replace('"', "\\\""))
+            let literal = c_string(&from_os(found));
+            Some(literal[1..literal.len() - 1].into())
         }
         Some(_) => Some(generated.into()),
         None => names_itself(&generated_path, name).then(|| generated.into()),
@@ -106,5 +109,5 @@ fn names_itself(file: &Path, name: &str) -> bool {
 }
 
 fn unescaped(name: &str) -> PathBuf {
-    name.replace("\\\\", "\\").replace("\\\"", "\"").into()
+    to_path(from_c_string(name))
 }

@@ -21,3 +21,11 @@ pub(crate) fn resolve(path: &Path) -> PathBuf {
 pub(crate) fn canonical(path: &Path) -> PathBuf {
     path.canonicalize().unwrap_or_else(|_| path.into())
 }
+
+/// A path as an argument of a compiler, which takes it neither for an option nor for a response file.
+pub(crate) fn operand(path: &Path) -> PathBuf {
+    match path.as_os_str().as_encoded_bytes() {
+        [b'-' | b'@', ..] => Path::new(".").join(path),
+        _ => path.into(),
+    }
+}

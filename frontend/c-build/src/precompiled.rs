@@ -4,6 +4,8 @@
 
 use std::path::{Path, PathBuf};
 
+use plain_text::{from_os, to_path};
+
 /// A header that the build precompiles.
 pub(crate) struct Header {
     source: PathBuf,
@@ -13,10 +15,10 @@ pub(crate) struct Header {
 impl Header {
     /// The header that a command precompiles, if it does.
     pub(crate) fn built_by(arguments: &[String], directory: &Path, file: &Path) -> Option<Self> {
-        let named = values_of("-o", arguments).last().map(|output| directory.join(output));
+        let named = values_of("-o", arguments).last().map(|output| directory.join(to_path(output)));
         let is_header = file.extension().is_some_and(|ending| ending == "h")
             || values_of("-x", arguments).any(|language| language == "c-header");
-        let output = named.unwrap_or_else(|| format!("{}.gch", file.display()).into());
+        let output = named.unwrap_or_else(|| file.with_added_extension("gch"));
         is_header.then(|| Header { source: file.into(), output: normalised(&output) })
     }
 }
@@ -63,21 +65,22 @@ pub(crate) fn with_sources(arguments: &[String], directory: &Path, all: &[Header
         };
     }
     for at in 1..words.len() {
-        let named = directory.join(&words[at]);
+        let named = directory.join(to_path(&words[at]));
         let source = match words[at - 1].as_str() {
             "-include-pch" => source_of(named.clone())
                 .or_else(|| Some(named.with_extension("")).filter(|beside| beside.is_file())),
             // gcc looks for the precompiled header wherever it looks for the header.
             "-include" if !named.exists() => {
                 let searched = std::iter::once("").chain(values_of("-I", arguments));
-                let mut outputs =
-                    searched.map(|within| directory.join(within).join(words[at].clone() + ".gch"));
+                let mut outputs = searched.map(|within| {
+                    directory.join(to_path(within)).join(to_path(words[at].clone() + ".gch"))
+                });
                 outputs.find_map(source_of)
             }
             _ => None,
         };
         if let Some(source) = source {
-            (words[at - 1], words[at]) = ("-include".into(), source.display().to_string());
+            (words[at - 1], words[at]) = ("-include".into(), from_os(source));
         }
     }
     words

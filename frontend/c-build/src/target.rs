@@ -2,6 +2,7 @@
 //! Decides the target: the compiler does if it reads the program, and otherwise the command line.
 
 use cfa::{Dialect, IntTy, MachineModel, Packing};
+use file_io::shown;
 
 use crate::{Compiler, Remarks, Settings, Unit, is_clang, is_installed, probe};
 
@@ -69,7 +70,7 @@ pub(crate) fn decide(
         let (first_path, common, first_dialect) =
             first.get_or_insert((path.clone(), *machine, *dialect));
         common.fuses |= machine.fuses;
-        let (one, other) = (first_path.display(), path.display());
+        let (one, other) = (shown(first_path), shown(path));
         if (MachineModel { fuses: common.fuses, ..*machine }) != *common {
             let [ours, theirs] = [*common, *machine].map(|it| it.properties().join(", "));
             return Err(format!(

@@ -5,10 +5,13 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use c_syntax::ParseTree;
+use c_syntax::lines::{self, Phases};
+use file_io::shown;
+use plain_text::to_path;
 
 use crate::target::{self, Measurements, Target};
 use crate::{
-    Compiler, Mode, Preprocess, PreprocessorCache, Remarks, Settings, assembly, flags,
+    Compiler, Mode, Preprocess, PreprocessorCache, Remarks, Settings, assembly, flags, is_clang,
     line_directives, read,
 };
 
@@ -100,14 +103,14 @@ pub fn read_files(
 
 /// Fails if a path that should name a C file names a directory or a C++ file.
 pub(crate) fn require_c_file(path: &Path) -> Result<(), String> {
-    let name = path.display();
+    let name = shown(path);
     if path.is_dir() {
         let advice = if path.join("compile_commands.json").is_file() {
             format!("to use its compile_commands.json, write `-p {name}`")
         } else {
             format!(
                 "name the C files of one program, as in `{}`, or pass a compile_commands.json with -p",
-                path.join("*.c").display()
+                shown(path.join("*.c"))
             )
         };
         return Err(format!("{name} is a directory; {advice}"));
@@ -128,7 +131,7 @@ pub(crate) fn require_agreement(units: &[Unit]) -> Result<(), String> {
     if let Some(other) = units.iter().find(|unit| unit.compiler.wrapv != first.compiler.wrapv) {
         let [ours, theirs] =
             [first, other].map(|it| if it.compiler.wrapv { "-fwrapv" } else { "-fno-wrapv" });
-        let (one, other) = (first.path.display(), other.path.display());
+        let (one, other) = (shown(&first.path), shown(&other.path));
         return Err(format!(
             "{one} is compiled with {ours} but {other} with {theirs}; pass one of the two to \
              apply it to all files"
@@ -141,7 +144,7 @@ pub(crate) fn require_agreement(units: &[Unit]) -> Result<(), String> {
 pub(crate) fn replaced_by(harness: &Path) -> Option<PathBuf> {
     let text = read(harness).ok()?;
     let line = text.split_once(REPLACES)?.0.lines().next_back()?;
-    harness.with_file_name(line.split('"').nth(1)?).canonicalize().ok()
+    harness.with_file_name(to_path(line.split('"').nth(1)?)).canonicalize().ok()
 }
 
 /// The files, with each harness in the position of the file that it replaces.
@@ -185,10 +188,21 @@ impl Unit {
     pub(crate) fn read(&self, when: Preprocess) -> Result<Text, String> {
         let text = c_syntax::expand_embedded_data(read(&self.path)?);
         let is_source = self.path.extension().is_none_or(|ending| ending != "i");
+        // For gcc, a preprocessed file is past the phases that deal with lines.
+        let has_phases = is_source || self.compiler.executable.as_deref().is_some_and(is_clang);
+        // Whether the latest standards have trigraphs depends on the version of the compiler.
+        let asks_compiler = is_source
+            && self.compiler.standard.as_ref().is_some_and(|it| !it.starts_with("gnu"))
+            && lines::has_trigraph(&text);
+        let has_trigraphs = has_phases && self.compiler.has_trigraphs();
+        let text =
+            lines::translated(text, Phases { has_trigraphs, continues_comments: has_phases });
         let has_options = is_source && !self.compiler.preprocessor.is_empty();
         let is_built = is_source && !self.directory.as_os_str().is_empty();
         let is_preprocessed = match when {
-            Preprocess::Auto => has_options || is_built || c_syntax::needs_preprocessor(&text),
+            Preprocess::Auto => {
+                has_options || is_built || asks_compiler || c_syntax::needs_preprocessor(&text)
+            }
             Preprocess::Always => true,
             Preprocess::Never if has_options => {
                 return Err("options such as -I and -D contradict --preprocess never".into());
@@ -204,7 +218,10 @@ impl Unit {
     ///
     /// If the file cannot be read or preprocessed.
     pub fn preprocess_with(&self, appendix: &str) -> Result<String, String> {
-        let text = [read(&self.path)?.trim_start_matches('\u{feff}'), appendix].join("\n");
+        let text = read(&self.path)?;
+        // A backslash in the last line must not join the appendix to it.
+        let end = if text.trim_end().ends_with('\\') { "\n\n" } else { "\n" };
+        let text = [&text, end, appendix].concat();
         let text = self.compiler.run(Mode::Preprocess, &self.path, Some(&text))?;
         Ok(c_syntax::expand_embedded_data(line_directives::resolve_paths(text, &self.directory)))
     }

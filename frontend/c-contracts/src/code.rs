@@ -142,8 +142,8 @@ impl<'s> Writer<'s> {
 
     fn marker(&mut self, range: Range) {
         let cfa::Location { file, line, column } = self.lines.location(&self.source.name, range.0);
-        let file = file.replace('\\', "\\\\").replace('"', "\\\"");
-        self.text += &format!("\n# {line} \"{file}\"\n{}", " ".repeat(column as usize - 1));
+        let file = plain_text::c_string(&file);
+        self.text += &format!("\n# {line} {file}\n{}", " ".repeat(column as usize - 1));
         self.place = range;
     }
 

@@ -99,6 +99,7 @@ pub use aliases::{aliased_type, has_same_representation};
 pub use atomic::atomic;
 pub use behaviours::{behaviours_of, unmodelled_call};
 pub use c_spec::Fact;
+pub use c_spec::{VERSION as SPECIFICATIONS_VERSION, stated_version};
 pub use c_syntax::usage::{Usage, usages};
 pub use callbacks::call_back;
 pub use caller::{Call, Caller, over_approximate};

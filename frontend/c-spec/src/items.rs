@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Parses whole entries: those of functions, of structures, and aliases.
 
-use crate::lexer::{Parser, Source, sources};
+use crate::lexer::{Parser, Source, sources, tokens};
 use crate::{Alias, Arguments, Entry, Error, Member, Structure};
 
 /// An entry of any kind.
@@ -21,7 +21,24 @@ pub enum Item {
 ///
 /// The first mistake in the text.
 pub fn parse(file: &str, text: &str) -> Result<Vec<Item>, Error> {
-    sources(file, text).into_iter().map(parse_item).collect()
+    let skipped = usize::from(stated_version(text).is_some());
+    sources(file, text).into_iter().skip(skipped).map(parse_item).collect()
+}
+
+/// The latest version of the format, which [`parse`] reads.
+pub const VERSION: u32 = 1;
+
+/// The number in the optional first entry `version NUMBER`; 0 if it is no number. The reader of a
+/// user's file has to check it before the rest is parsed.
+pub fn stated_version(text: &str) -> Option<i64> {
+    let first = *sources("", text).first()?;
+    match Vec::from_iter(tokens(first.text).map(|(_, token)| token))[..] {
+        // A function may have that name.
+        ["version", "(" | ",", ..] => None,
+        ["version", number] => Some(number.parse().unwrap_or(0)),
+        ["version", ..] => Some(0),
+        _ => None,
+    }
 }
 
 pub(crate) fn parse_item(source: Source<'_>) -> Result<Item, Error> {

@@ -37,6 +37,6 @@ pub use entry::{Inspection, Operand, Parts};
 pub use entry::{Parameter, Place, Pointer, Resource, State, Storage, Structure, Timing, Value};
 pub use facts::Fact;
 pub use implicit::{Implicit, StandardStream};
-pub use items::{Item, parse};
+pub use items::{Item, VERSION, parse, stated_version};
 pub use lexer::{Error, Position};
 pub use specifications::Specifications;

@@ -185,6 +185,9 @@ pub(crate) fn parts(text: &str) -> Vec<&str> {
 
 /// Evaluates an expression of literals, parentheses, `*`, `+`, `-` and `<<`; `None` otherwise.
 pub(crate) fn constant(text: &str) -> Option<u64> {
+    if text.matches('(').count() > crate::parse::NESTING_LIMIT as usize {
+        return None;
+    }
     let mut at = 0;
     let value = sum(text.as_bytes(), &mut at, 0)?;
     blanks(text.as_bytes(), &mut at);

@@ -46,7 +46,7 @@ pub enum LoadError {
     #[error("{0}")]
     Specification(String),
     /// The named source file has 2 GiB or more.
-    #[error("{0}: the file has 2 GiB or more")]
+    #[error("{}: the file has 2 GiB or more", plain_text::one_line(.0))]
     TooLong(String),
 }
 

@@ -14,6 +14,7 @@
 //!
 //! | Modules | Role |
 //! |---|---|
+//! | [`lines`] | ends of lines, trigraphs and splices in a file that is not preprocessed |
 //! | `prepass`, `text` | rewriting of GNU and legacy syntax, with an offset map |
 //! | [`attribute_lists`], [`attributes`], [`annotations`] | attributes and pragmas; those that affect layout or symbols |
 //! | [`check_pragmas`] | pragmas that turn checks on and off |
@@ -44,6 +45,7 @@ pub mod error;
 mod file_scope_assembly;
 mod grammar;
 pub mod lazy_parsing;
+pub mod lines;
 mod literal_lists;
 pub mod mangling;
 pub mod parallel;

@@ -282,7 +282,10 @@ impl Scanner<'_> {
                     self.at += 1;
                     continue;
                 }
-                0 => return Self::reject(self.at, "a zero byte", "this is not a C source text"),
+                0 => {
+                    let advice = "this is not a C source text; if it is UTF-16, save it as UTF-8";
+                    return Self::reject(self.at, "a zero byte", advice);
+                }
                 b'/' if matches!(self.peek(1), b'/' | b'*') => {
                     self.comment()?;
                     continue;

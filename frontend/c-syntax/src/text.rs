@@ -160,7 +160,9 @@ pub(crate) fn without_comments(text: &[u8]) -> String {
         };
         let (end, blank) = match text[at..] {
             [b'/', b'*', ..] => (find(b"*/").map(|end| end + 2), true),
-            [b'/', b'/', ..] | [b'\n', b'#', ..] => (find(b"\n"), true),
+            [b'/', b'/', ..] | [b'\n', b'#', ..] => {
+                ((at + 2..text.len()).find(|&it| text[it] == b'\n' && text[it - 1] != b'\\'), true)
+            }
             [b'"' | b'\'', ..] => (crate::prepass::literal_end(text, at), false),
             _ => (Some(at + 1), text[at] == b'\\'),
         };

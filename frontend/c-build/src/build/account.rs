@@ -6,6 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use c_sema::symbols::Binding;
 use cfa::assertions::AssertionFunction;
+use file_io::shown;
 use itertools::Itertools;
 
 use super::linker::{Linker, Owner, Reason};
@@ -46,7 +47,7 @@ pub(super) fn give(
     // What becomes of the other files is said above.
     let left_out = Vec::from_iter(left_out.into_iter().filter(|it| !is_assembly(it.path())));
     if !left_out.is_empty() {
-        let start = linker.start.map(|start| format!(" starts in {} and", start.path().display()));
+        let start = linker.start.map(|start| format!(" starts in {} and", shown(start.path())));
         remarks.notes.insert(format!(
             "the program{} does not need these files of {database}, which are left out: {}",
             start.unwrap_or_default(),
@@ -76,7 +77,7 @@ fn about_linked(linker: &Linker<'_>, remarks: &mut Remarks) {
                 "nothing refers to it, but it has a constructor, a handler or a section".into()
             }
         };
-        let file = member.path().display();
+        let file = shown(member.path());
         remarks
             .assumptions
             .insert(format!("{file} is part of the program (else use --leave-out): {why}"));
@@ -141,8 +142,8 @@ fn about_rivals(linker: &Linker<'_>, left_out: &[&Member], remarks: &mut Remarks
             let text = format!(
                 "the program takes {} from {}, not from {}, which is left out",
                 symbols(names),
-                file.display(),
-                rival.path().display()
+                shown(file),
+                shown(rival.path())
             );
             if is_certain {
                 remarks.notes.insert(text);
@@ -170,7 +171,7 @@ fn about_undefined(
     });
     let undefined = Vec::from_iter(undefined.into_iter().map(|(symbol, _)| symbol));
     for member in left_out {
-        let file = member.path().display();
+        let file = shown(member.path());
         if matches!(member.obstacle, Some(Obstacle::Missing))
             && linker.owner(member) != Owner::Another
             && !undefined.is_empty()
@@ -216,7 +217,7 @@ fn about_obstacles(linker: &Linker<'_>, left_out: &[&Member], remarks: &mut Rema
 }
 
 fn files(members: &[&Member]) -> String {
-    listed(members.iter().map(|member| member.path().display().to_string()).unique().collect())
+    listed(members.iter().map(|member| shown(member.path())).unique().collect())
 }
 
 fn symbols<'s>(names: impl IntoIterator<Item = &'s str>) -> String {

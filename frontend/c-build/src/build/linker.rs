@@ -19,6 +19,7 @@ use std::path::Path;
 use c_harness::{FUZZ_INITIALISER, FUZZ_TARGET};
 use c_sema::symbols::Binding;
 use c_syntax::mangling::MANGLED;
+use file_io::shown;
 use itertools::Itertools;
 
 use super::members::{ENTRY_FUNCTIONS, Member};
@@ -273,7 +274,7 @@ impl<'a> Linker<'a> {
         if let Some(error) = member.error() {
             return Err(match reason {
                 Reason::Needed(symbol) | Reason::Optional(symbol) if member.obstacle.is_some() => {
-                    let file = member.path().display();
+                    let file = shown(member.path());
                     format!(
                         "{error}\n{file} seems to define '{symbol}'; if it is no part of the \
                          program, pass --leave-out {file}"
@@ -521,11 +522,11 @@ impl<'a> Linker<'a> {
 /// Suggested commands for an error message: for each file in `members`, a line with the current
 /// command line and that file appended.
 fn commands_with<'m>(members: impl Iterator<Item = &'m Member>) -> String {
-    let given = Vec::from_iter(std::env::args_os().map(|word| word.to_string_lossy().into_owned()));
+    let given = Vec::from_iter(std::env::args_os().map(shown));
     let line = |path: &Path| {
-        let file = path.to_string_lossy();
+        let file = shown(path);
         let words = given.iter().map(String::as_str).chain([&*file]);
-        format!("\n  {}", shlex::try_join(words).unwrap_or_else(|_| file.to_string()))
+        format!("\n  {}", shlex::try_join(words).unwrap_or_else(|_| file.clone()))
     };
 
     members.map(Member::path).sorted().dedup().map(line).collect()

@@ -12,6 +12,7 @@ use c_sema::symbols::{Binding, Interface, make_common};
 use c_syntax::lazy_parsing::Skipped;
 use c_syntax::{parallel, unused_declarations};
 use cfa::{MachineModel, Options, Source};
+use file_io::shown;
 
 use crate::database::{Command, REGENERATE};
 use crate::target::{self, Measurements};
@@ -62,7 +63,7 @@ impl Member {
 
     /// Why the file cannot be part of a verified program; `None` if it can.
     pub(super) fn error(&self) -> Option<String> {
-        let file = self.path().display();
+        let file = shown(self.path());
         match &self.obstacle {
             Some(Obstacle::NotC) => Some(format!("{file} is not compiled as C; name only C files")),
             Some(Obstacle::Missing) => Some(format!(
@@ -182,7 +183,7 @@ impl<'a> Reader<'a> {
     /// `options` has one element for each member.
     fn read_symbols(&self, members: &mut [Member], options: &[Options]) {
         let sources = Vec::from_iter(members.iter_mut().map(|member| Source {
-            name: member.path().display().to_string(),
+            name: plain_text::from_os(member.path()),
             text: std::mem::take(&mut member.text.text),
         }));
         let trees = parallel::map(self.cores, sources.len(), |index| {

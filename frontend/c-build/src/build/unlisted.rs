@@ -10,11 +10,14 @@ use std::path::{Path, PathBuf};
 
 use c_sema::symbols::Binding;
 use c_syntax::tokens::{Token, tokenize};
+use file_io::shown;
 use itertools::Itertools;
+use plain_text::{from_os, to_path};
 
 use super::members::{ENTRY_FUNCTIONS, Member, Reader};
 use crate::Remarks;
 use crate::database::{Command, REGENERATE};
+use crate::paths::operand;
 
 /// Reads a `file` that the compilation database does not list, such as a harness, with the compiler
 /// options of a suitable `listed` file.
@@ -29,10 +32,7 @@ pub(super) fn read(
     let text = crate::read(file)?;
     let tokens = tokenize(&text);
     let model = model(&tokens, listed).ok_or_else(|| {
-        format!(
-            "{database} lists no C file whose flags would do for {}; {REGENERATE}",
-            file.display()
-        )
+        format!("{database} lists no C file whose flags would do for {}; {REGENERATE}", shown(file))
     })?;
     let includes = Vec::from_iter(tokens.iter().filter_map(Include::parse));
     let mut command = Command { products: BTreeSet::new(), ..model.command.clone() };
@@ -41,7 +41,7 @@ pub(super) fn read(
     // `<png.h>` means the project's header, but `<string.h>` does not mean its "string.h".
     let is_own = |include: &Include<'_>| {
         let system_marker = format!("/{}\" 1 3", include.name);
-        beside.join(include.name).is_file() && !model.text.text.contains(&system_marker)
+        beside.join(to_path(include.name)).is_file() && !model.text.text.contains(&system_marker)
     };
     let has_angled = includes.iter().any(|include| include.is_angled && is_own(include));
     search(&mut command, if has_angled { "-I" } else { "-iquote" }, &beside);
@@ -49,8 +49,8 @@ pub(super) fn read(
     let mut member = reader.read(vec![command.clone()]).remove(0);
     let mut note = format!(
         "{} is not in {database}; it is compiled like {}",
-        file.display(),
-        model.path().display()
+        shown(file),
+        shown(model.path())
     );
     if member.obstacle.is_some() && !member.text.is_preprocessed {
         for directory in further_directories(&includes, listed) {
@@ -85,12 +85,13 @@ fn further_directories(includes: &[Include<'_>], listed: &[Member]) -> Vec<PathB
     for member in listed {
         for (option, value) in member.command.unit.compiler.preprocessor.iter().tuple_windows() {
             if ["-I", "-iquote", "-isystem"].contains(&option.as_str()) {
-                directories.push(value.into());
+                directories.push(to_path(value));
             }
         }
     }
-    let has_header =
-        |directory: &PathBuf| includes.iter().any(|include| directory.join(include.name).is_file());
+    let has_header = |directory: &PathBuf| {
+        includes.iter().any(|include| directory.join(to_path(include.name)).is_file())
+    };
     directories.extend(listed.iter().map(directory_of).filter(has_header));
     directories.into_iter().unique().collect()
 }
@@ -101,7 +102,7 @@ fn directory_of(member: &Member) -> PathBuf {
 }
 
 fn search(command: &mut Command, option: &str, directory: &Path) {
-    command.unit.compiler.preprocessor.extend([option.into(), directory.display().to_string()]);
+    command.unit.compiler.preprocessor.extend([option.into(), from_os(operand(directory))]);
 }
 
 /// An `#include` directive.

@@ -242,7 +242,7 @@ impl Replay<'_> {
         if remarks.is_empty() {
             String::new()
         } else {
-            format!(" // {}", remarks.iter().unique().join(", "))
+            format!(" // {}", plain_text::c_comment(&remarks.iter().unique().join(", ")))
         }
     }
 }

@@ -34,13 +34,13 @@ pub struct Selector {
 impl From<&str> for Selector {
     fn from(text: &str) -> Self {
         let (path, name) = text.rsplit_once(':').unzip();
-        Self { path: path.map(Into::into), name: name.unwrap_or(text).into() }
+        Self { path: path.map(plain_text::to_path), name: name.unwrap_or(text).into() }
     }
 }
 
 impl Selector {
     fn covers(&self, source: &Source) -> bool {
-        self.covers_file(Path::new(&source.name))
+        self.covers_file(&plain_text::to_path(&source.name))
     }
 
     /// Whether the selector's path, if it has one, selects the unit in `file`.
@@ -401,7 +401,8 @@ impl<'a> Editor<'a> {
             if name.starts_with(MANGLED) { self.statics(name) } else { self.spelled(name) };
         all.retain(|one| selector.covers(self.units[one.unit].source));
         if all.is_empty() {
-            let place = selector.path.as_deref().unwrap_or(Path::new("the program")).display();
+            let place = selector.path.as_ref().map_or("the program".into(), plain_text::from_os);
+            let place = plain_text::one_line(&place);
             return refuse(format!(
                 "there is no function '{name}' in {place}; check the name, and pass its file"
             ));
@@ -457,8 +458,9 @@ impl<'a> Editor<'a> {
         if stubs.is_empty() && !links_as_goto_cc {
             return unwanted;
         }
-        let is_stub =
-            |unit: &Unit<'_>| stubs.iter().any(|path| lies_in(Path::new(&unit.source.name), path));
+        let is_stub = |unit: &Unit<'_>| {
+            stubs.iter().any(|path| lies_in(&plain_text::to_path(&unit.source.name), path))
+        };
         let (of_stubs, others): (Vec<_>, Vec<_>) = self.units.iter().partition(|it| is_stub(it));
         let (mut stubbed, mut defined) = (BTreeSet::new(), BTreeSet::new());
         for unit in of_stubs.into_iter().chain(others) {
@@ -470,7 +472,10 @@ impl<'a> Editor<'a> {
                 if *links_as_goto_cc && (is_named || is_repeated)
                     || !is_static && !is_stub(unit) && stubbed.contains(plain)
                 {
-                    unwanted.push(Selector { path: Some(unit.source.name.clone().into()), name });
+                    unwanted.push(Selector {
+                        path: Some(plain_text::to_path(&unit.source.name)),
+                        name,
+                    });
                 } else if !is_static {
                     stubbed.extend(is_stub(unit).then_some(plain));
                     defined.extend((!is_inline).then_some(name));
