@@ -8,11 +8,12 @@ use crate::args::DumpFormat;
 
 /// Renders the CFAs of `program` in `format`, for `--dump`.
 pub(crate) fn write(program: &Program, format: DumpFormat) -> String {
-    match format {
+    let text = match format {
         DumpFormat::Text => program.dump().trim_end().to_string(),
         DumpFormat::Dot => program.dot().trim_end().to_string(),
         DumpFormat::Json => format!("{:#}", json(program)),
-    }
+    };
+    plain_text::readable(&text).into_owned()
 }
 
 fn json(program: &Program) -> Value {

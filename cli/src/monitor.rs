@@ -2,7 +2,6 @@
 //! The observer of a run: keeps the ledger, the timeline, the status line and the views of stages.
 
 use std::collections::BTreeMap;
-use std::path::PathBuf;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
@@ -25,7 +24,7 @@ const MAX_DRAWN: usize = 1500;
 
 pub(crate) struct Monitor {
     pub(crate) args: Args,
-    pub(crate) query_directory: Option<PathBuf>,
+    pub(crate) query_directory: Option<queries::Directory>,
     /// The latest observations of the stages. A stage may be suspended while it holds this lock. No
     /// stage takes the other locks of the monitor.
     pub(crate) observed: Mutex<Observed>,
@@ -202,7 +201,8 @@ fn picture(program: &Program, graph: &Arg) -> Graph {
         let edge = program.node(location).leaving.first();
         let place = edge.map(|&edge| program.location(program.edge(edge).span));
         // Full paths would not fit into a node.
-        let name = |file: &str| file.rsplit('/').next().unwrap_or(file).to_string();
+        let name =
+            |file: &str| plain_text::one_line(file.rsplit('/').next().unwrap_or(file)).into_owned();
         let place = place
             .map(|at| format!(" {}:{}:{}", name(&at.file), at.line, at.column))
             .unwrap_or_default();

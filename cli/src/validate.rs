@@ -12,6 +12,7 @@ use std::sync::Arc;
 use c_syntax::tokens::tokenize;
 use cfa::{Contract, Options, Program, Property, Source, Span};
 use cpa_core::{Check, Counterexample, Verdict};
+use file_io::{MAX_TEXT_BYTES, read_bytes, shown};
 use report::instrument::{VIOLATED, same_file, with_checks};
 use report::lint::{self, Waypoint, Witness};
 use report::observer::{Orders, Product};
@@ -56,13 +57,13 @@ pub(crate) struct Validator<'a> {
 pub(crate) fn read(text: &str, programs: &[PathBuf]) -> Result<Witness, String> {
     let mut witness = lint::read(text).map_err(|problems| problems.join("\n  "))?;
     for path in programs {
-        let name = path.display().to_string();
+        let name = plain_text::from_os(path);
         let listed = witness.hashes.iter().find(|(file, _)| same_file(file, &name));
         // A renamed program may be named only by the waypoints.
         if listed.is_none() && !witness.waypoints.iter().any(|it| same_file(&it.at.file, &name)) {
-            return Err(format!("it is not about {name}"));
+            return Err(format!("it is not about {}", shown(path)));
         }
-        let bytes = std::fs::read(path).map_err(|error| format!("cannot read {name}: {error}"))?;
+        let (name, bytes) = (shown(path), read_bytes(path, MAX_TEXT_BYTES)?);
         let warning = match listed.and_then(|(_, hash)| hash.as_ref()) {
             None => format!("the witness has no hash of {name}"),
             Some(hash) if *hash != file_hash(&bytes) => {
@@ -193,7 +194,11 @@ impl Validator<'_> {
                 Validity::Rejected(match claim {
                     Some((_, _, span)) => {
                         let line = program.location(Span { end: span.start, ..*span });
-                        format!("{}:{}: the invariant does not hold", line.file, line.line)
+                        format!(
+                            "{}:{}: the invariant does not hold",
+                            plain_text::one_line(&line.file),
+                            line.line
+                        )
                     }
                     None => "the program violates the property".to_string(),
                 })

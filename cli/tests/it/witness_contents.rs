@@ -122,7 +122,7 @@ fn a_loop_of_jumps_has_an_invariant() {
 fn the_verdict_stands_without_its_witness() {
     let folder = verified(END, "int main(void) { while (1) { } }");
     for (arguments, reason) in [
-        (["--witness", "missing/w.yml", "--witness-format", "2.2"], "cannot write the witness"),
+        (["--witness", "/dev/full", "--witness-format", "2.2"], "cannot write /dev/full"),
         (["--witness", "w.graphml", "--witness-format", "graphml"], "only in YAML"),
     ] {
         let printed = run(&folder, &arguments);

@@ -86,7 +86,8 @@ pub fn violation(
 
 fn write_data(xml: &mut Writer, data: &[(&str, impl AsRef<str>)]) -> io::Result<()> {
     for (key, value) in data {
-        let text = BytesText::new(value.as_ref());
+        let value = plain_text::xml_characters(value.as_ref());
+        let text = BytesText::new(&value);
         xml.create_element("data").with_attribute(("key", *key)).write_text_content(text)?;
     }
     Ok(())
@@ -119,13 +120,21 @@ fn document(
         ("architecture", if program.machine.pointer_bits == 64 { "64bit" } else { "32bit" }),
         ("creationtime", &humantime::format_rfc3339_seconds(metadata.created).to_string()),
     ];
+    let is_ascii = program.checked.sources.iter().all(|source| source.text.is_ascii());
     let graph = |xml: &mut Writer| {
         write_data(xml, &header)?;
         element(xml, "node", &[("id", "N0")], |xml| write_data(xml, &[("entry", "true")]))?;
         for (at, Transition { span, edge, node }) in chain.enumerate() {
             let (source, target) = (format!("N{at}"), format!("N{}", at + 1));
             let line = program.location(span).line;
-            let position = [("startline", line), ("endline", line), ("startoffset", span.start)];
+            let text = &program.checked.sources[span.file as usize].text;
+            let offset = match is_ascii {
+                true => span.start,
+                false => {
+                    text[..text.floor_char_boundary(span.start as usize)].chars().count() as u32
+                }
+            };
+            let position = [("startline", line), ("endline", line), ("startoffset", offset)];
             element(xml, "node", &[("id", &target)], |xml| write_data(xml, &node))?;
             element(xml, "edge", &[("source", &source), ("target", &target)], |xml| {
                 write_data(xml, &position.map(|(key, value)| (key, value.to_string())))?;

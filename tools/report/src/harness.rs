@@ -14,6 +14,7 @@ use cfa::cexpr::literal;
 
 use cfa::{Category, Fault, MAX_ARGC, Program, Property, VarId, floats};
 use cpa_core::Counterexample;
+use plain_text::c_comment;
 
 use crate::inputs::{Input, Origin, called, has_body, inputs, nondet_functions, type_name};
 use crate::violation::failed_guard;
@@ -197,7 +198,7 @@ fn head(
         .filter(|source| !source.name.starts_with('<'))
         .map(|source| source.name.as_str())
         .collect();
-    let files = files.join(" ");
+    let files = c_comment(&files.join(" "));
     let argument =
         if arguments == 0 { String::new() } else { format!(" with {arguments} arguments") };
     let mut text = format!(
@@ -207,7 +208,7 @@ fn head(
          -Wl,-z,muldefs lets the functions of this file replace those of the program that have the same names. */\n"
     );
     for caveat in caveats {
-        let _ = writeln!(text, "/* Note: {caveat}. */");
+        let _ = writeln!(text, "/* Note: {}. */", c_comment(caveat));
     }
     text.push_str("\nextern void _exit(int) __attribute__((noreturn));\n\n");
     text
@@ -295,7 +296,7 @@ fn input_function(program: &Program, name: &str, var: VarId, values: &[&Input], 
     let element = var.ty.c_name();
     let _ = writeln!(text, "  static const {element} values[] = {{");
     for input in values {
-        let place = program.location(program.edge(input.edge).span);
+        let place = c_comment(&program.location(program.edge(input.edge).span).to_string());
         let number = var
             .float
             .map(|ty| format!("{} ", floats::decimal(ty, input.value)))

@@ -14,6 +14,7 @@ use std::time::Duration;
 use cfa::{FuncId, NodeId, Program};
 use indexmap::IndexSet;
 use itertools::Itertools;
+use plain_text::readable;
 use quick_xml::escape::escape;
 use serde::Serialize;
 use serde_json::{Value, json};
@@ -105,7 +106,7 @@ pub fn report(
         page,
         "</main>\n<script type=\"application/json\" id=\"data\">{data}</script>\n<script>{SCRIPTS}</script>\n</body></html>\n"
     );
-    page
+    readable(&page).into_owned()
 }
 
 fn section(page: &mut String, title: &str, content: &str) {
@@ -305,10 +306,11 @@ fn data<'a>(program: &Program, summary: &'a Summary) -> String {
             Some(known) => known,
             None => texts.insert_full(text.to_owned()).0,
         };
+        let offset = |at: usize| readable(&check.source.line[..at]).len();
         [
             check.source.location.line as usize,
-            check.source.range.start,
-            check.source.range.end,
+            offset(check.source.range.start),
+            offset(check.source.range.end),
             index(check.status.label()),
             index(check.rule()),
             index(check.function_name().unwrap_or("(file scope)")),

@@ -115,7 +115,9 @@ pub(crate) fn is_at(map: &SourceMap, file: u32, offset: usize, at: &WitnessLocat
 
 /// Whether two paths have the same file name; witnesses may omit the directory.
 pub fn same_file(one: &str, other: &str) -> bool {
-    let last = |name: &str| name.rsplit(['/', '\\']).next().unwrap_or(name).to_string();
+    let last = |name: &str| {
+        plain_text::readable(name.rsplit(['/', '\\']).next().unwrap_or(name)).into_owned()
+    };
     one == other || last(one) == last(other)
 }
 

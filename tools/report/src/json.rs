@@ -1,17 +1,24 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The result of a run as JSON.
 
+use std::borrow::Cow;
+use std::rc::Rc;
+
 use baseline::Standing;
 use cfa::Location;
+use plain_text::readable;
 use serde::{Serialize, Serializer};
 use serde_json::{Map, Value, json};
 
+use crate::byte_columns::{self, ByteColumns};
 use crate::change::Difference;
 use crate::checks::{Call, CheckResult, Doubt};
 use crate::coverage::{Goal, GoalStatus};
+use crate::escaping::readable_json;
 use crate::functions::PublicFunction;
 use crate::needs::Condition;
 use crate::review::{CauseGroup, Origin, Review};
+use crate::source::Excerpt;
 use crate::summary::Summary;
 use crate::text::Style;
 use crate::verdict::VerdictLine;
@@ -48,7 +55,7 @@ pub(crate) struct CauseEntry<'a> {
 
 #[derive(Serialize)]
 struct LineEntry<'a> {
-    file: &'a str,
+    file: Cow<'a, str>,
     line: u32,
     checks: Vec<String>,
 }
@@ -56,7 +63,7 @@ struct LineEntry<'a> {
 impl<'a> CauseEntry<'a> {
     pub(crate) fn new(CauseGroup { cause, lines }: &CauseGroup<'a>) -> Self {
         let line = |checks: &Vec<&'a CheckResult>| LineEntry {
-            file: &checks[0].source.location.file,
+            file: readable(&checks[0].source.location.file),
             line: checks[0].source.location.line,
             checks: checks.iter().map(|check| check.id.to_string()).collect(),
         };
@@ -75,13 +82,13 @@ struct CheckEntry<'a> {
     status: &'a str,
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     dead: bool,
-    file: &'a str,
+    file: Cow<'a, str>,
     line: u32,
     column: u32,
-    function: Option<&'a str>,
+    function: Option<Cow<'a, str>>,
     message: String,
     #[serde(skip_serializing_if = "Option::is_none")]
-    reviewed: Option<&'a str>,
+    reviewed: Option<Cow<'a, str>>,
     #[serde(skip_serializing_if = "Option::is_none")]
     new_or_worse: Option<bool>,
     #[serde(flatten)]
@@ -93,32 +100,33 @@ struct CheckEntry<'a> {
 /// The members that only open checks have.
 #[derive(Serialize)]
 struct DoubtEntry<'a> {
-    reason: &'a str,
+    reason: Cow<'a, str>,
     cause: &'a str,
-    known: Option<&'a str>,
+    known: Option<Cow<'a, str>>,
     origin: Option<Value>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     calls: Vec<Value>,
 }
 
 impl<'a> DoubtEntry<'a> {
-    fn of(check: &'a CheckResult) -> Option<Self> {
+    fn of(check: &'a CheckResult, columns: &ByteColumns) -> Option<Self> {
         let Doubt { cause, reason, known, origin, calls, .. } = check.doubt()?;
-        let origin = origin.as_ref().map(|origin| place(&origin.location));
+        let origin = origin.as_ref().map(|origin| readable_json(start(origin)));
         let entry = |call: &Call| {
-            let mut entry = place(&call.location);
+            let mut entry = place(&call.location, columns);
             entry["status"] = if call.is_proved { "proved" } else { "unknown" }.into();
-            entry
+            readable_json(entry)
         };
         let calls = calls.iter().map(entry).collect();
-        Some(Self { reason, cause: cause.name, known: known.as_deref(), origin, calls })
+        let (reason, known) = (readable(reason), known.as_deref().map(readable));
+        Some(Self { reason, cause: cause.name, known, origin, calls })
     }
 }
 
 impl Summary {
     /// The whole result in the form that `--json` prints.
     pub fn json(&self) -> impl Serialize {
-        let review = Review::new(&self.checks);
+        let (review, columns) = (Review::new(&self.checks), ByteColumns::default());
         let verdict = match &self.verdict {
             VerdictLine::True => "true",
             VerdictLine::False { .. } => "false",
@@ -126,10 +134,14 @@ impl Summary {
         };
         let statistics =
             self.statistics.iter().map(|(label, value)| json!({"label": label, "value": value}));
-        let invariants =
-            self.invariants.iter().map(|(at, text)| json!({"location": place(at), "value": text}));
-        let rankings =
-            self.rankings.iter().map(|(at, text)| json!({"location": place(at), "value": text}));
+        let invariants = self
+            .invariants
+            .iter()
+            .map(|(at, text)| json!({"location": place(at, &columns), "value": text}));
+        let rankings = self
+            .rankings
+            .iter()
+            .map(|(at, text)| json!({"location": place(at, &columns), "value": text}));
         let shared_objects = (self.shared_objects.iter())
             .map(|(name, protections)| json!({"name": name, "protections": protections}));
         let times = (self.times.iter())
@@ -152,7 +164,7 @@ impl Summary {
             "notes": self.notes,
             "assumptions": self.assumptions,
             "assumed_contracts": self.assumed_contracts(),
-            "counterexample": self.violation().map(counterexample),
+            "counterexample": self.violation().map(|it| counterexample(it, &columns)),
             "goals": Value::from_iter(self.goals.iter().map(goal)),
             "rankings": Vec::from_iter(rankings),
             "shared_objects": Vec::from_iter(shared_objects),
@@ -170,8 +182,12 @@ impl Summary {
             "origins": Vec::from_iter(review.origins.iter().map(origin)),
         });
         let causes = review.groups.iter().map(CauseEntry::new).collect();
-        let checks = Lazy(|| self.checks.iter().map(|it| check(it, self.is_worse(it))));
-        Document { head, causes, checks }
+        let columns = Rc::new(columns);
+        let checks = Lazy(move || {
+            let columns = Rc::clone(&columns);
+            self.checks.iter().map(move |it| check(it, self.is_worse(it), &columns))
+        });
+        Document { head: readable_json(head), causes, checks }
     }
 
     /// The answer about the change, if the run is compared with an old version.
@@ -201,12 +217,20 @@ impl Summary {
     }
 }
 
-fn place(at: &Location) -> Value {
-    json!({"file": at.file, "line": at.line, "column": at.column})
+fn place(at: &Location, columns: &ByteColumns) -> Value {
+    with_column(at, columns.of(at))
+}
+
+fn start(at: &Excerpt) -> Value {
+    with_column(&at.location, byte_columns::of_excerpt(at))
+}
+
+fn with_column(at: &Location, column: u32) -> Value {
+    json!({"file": at.file, "line": at.line, "column": column})
 }
 
 fn origin(Origin { source, checks }: &Origin<'_>) -> Value {
-    let mut entry = place(&source.location);
+    let mut entry = start(source);
     entry["open_lines"] = checks.len().into();
     entry
 }
@@ -217,7 +241,7 @@ fn public_function(PublicFunction { name, status, reason, checks }: &PublicFunct
 }
 
 fn goal(goal: &Goal) -> Value {
-    let mut entry = place(&goal.source.location);
+    let mut entry = start(&goal.source);
     entry["status"] = goal.status.name().into();
     match &goal.status {
         GoalStatus::Satisfied(inputs) => entry["inputs"] = json!(inputs),
@@ -227,18 +251,22 @@ fn goal(goal: &Goal) -> Value {
     entry
 }
 
-fn check(check: &CheckResult, new_or_worse: Option<bool>) -> CheckEntry<'_> {
+fn check<'a>(
+    check: &'a CheckResult,
+    new_or_worse: Option<bool>,
+    columns: &ByteColumns,
+) -> CheckEntry<'a> {
     let at = &check.source.location;
     let violation = check.execution().map(|violation| {
         let related = (violation.related.iter())
-            .map(|(at, role)| json!({"location": place(&at.location), "message": role}));
+            .map(|(at, role)| json!({"location": start(at), "message": role}));
         let name =
             if check.violation().is_some() { "counterexample" } else { "possible_violation" };
         let mut members =
-            json!({"related": Value::from_iter(related), name: counterexample(violation)});
-        add_needs(&mut members, violation);
+            json!({"related": Value::from_iter(related), name: counterexample(violation, columns)});
+        add_needs(&mut members, violation, |at| columns.of(at));
         add_confirmation(&mut members, violation);
-        members
+        readable_json(members)
     });
     CheckEntry {
         id: check.id.to_string(),
@@ -247,22 +275,27 @@ fn check(check: &CheckResult, new_or_worse: Option<bool>) -> CheckEntry<'_> {
         cwe: check.cwe(),
         status: check.status.name(),
         dead: check.status.is_dead(),
-        file: &at.file,
+        file: readable(&at.file),
         line: at.line,
-        column: at.column,
-        function: check.function_name(),
-        message: check.message(),
-        reviewed: check.accepted_because.as_deref(),
+        column: byte_columns::of_excerpt(&check.source),
+        function: check.function_name().map(readable),
+        message: readable(&check.message()).into_owned(),
+        reviewed: check.accepted_because.as_deref().map(readable),
         new_or_worse,
-        doubt: DoubtEntry::of(check),
+        doubt: DoubtEntry::of(check, columns),
         violation,
     }
 }
 
-/// Adds to an object what an execution needs of unmodelled values, if anything.
-pub(crate) fn add_needs(object: &mut Value, violation: &Violation) {
+/// Adds to an object what an execution needs of unmodelled values, if anything. `column`
+/// counts as the format does.
+pub(crate) fn add_needs(
+    object: &mut Value,
+    violation: &Violation,
+    column: impl Fn(&Location) -> u32,
+) {
     if !violation.needs.is_empty() {
-        let need = |need: &Condition| json!({"location": place(&need.place), "message": need.text});
+        let need = |Condition { place, text, .. }: &Condition| json!({"location": with_column(place, column(place)), "message": text});
         object["needs"] = violation.needs.iter().map(need).collect();
     }
 }
@@ -285,7 +318,8 @@ pub(crate) fn add_confirmation(object: &mut Value, violation: &Violation) {
     }
 }
 
-fn counterexample(violation: &Violation) -> Value {
+fn counterexample(violation: &Violation, columns: &ByteColumns) -> Value {
+    let place = |at: &Location| place(at, columns);
     let steps = violation.steps.iter().take(MAX_STEPS).map(|step| {
         let values = step.values.iter().map(|(name, value)| (name.clone(), json!(value)));
         json!({

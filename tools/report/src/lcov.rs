@@ -10,6 +10,7 @@ use std::path::{Component, Path, PathBuf};
 
 use c_syntax::tokens::{Token, tokenize};
 use cfa::{CheckedModule, Span};
+use plain_text::one_line;
 
 /// The coverage of one source file.
 #[derive(Clone, Debug, Default)]
@@ -28,12 +29,12 @@ impl FileCoverage {
 
     /// The record of a tracefile for the source file at `path`.
     pub fn record(&self, path: &Path) -> String {
-        let mut text = format!("TN:\nSF:{}\n", absolute(path).display());
+        let mut text = format!("TN:\nSF:{}\n", file_io::shown(absolute(path)));
         for (line, name) in self.functions.keys() {
-            text += &format!("FN:{line},{name}\n");
+            text += &format!("FN:{line},{}\n", one_line(name));
         }
         for ((_, name), count) in &self.functions {
-            text += &format!("FNDA:{count},{name}\n");
+            text += &format!("FNDA:{count},{}\n", one_line(name));
         }
         let entered = self.functions.values().filter(|&&count| count > 0).count();
         text += &format!("FNF:{}\nFNH:{entered}\n", self.functions.len());

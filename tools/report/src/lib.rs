@@ -16,6 +16,7 @@
 //! - [`listing`], [`identity`], [`change`]: its lines and findings, and how they differ from a baseline.
 //! - [`reviewed`]: the comments that accept open checks.
 //! - [`text`], `json`, `sarif`, [`github`]: its renderings.
+//! - `escaping`, `byte_columns`: names, code and columns as these need them.
 //! - [`violation`], `objects`, `final_state`: the explanation of a counterexample.
 //! - [`runs`]: the commands that reproduce violations, and the lines that runs have reached.
 //! - [`root_cause`]: groups the violations that one fix is likely to remove.
@@ -32,12 +33,14 @@
 
 pub mod assertion;
 pub mod baton;
+mod byte_columns;
 pub mod change;
 pub mod checks;
 mod constraint;
 pub mod counterexample;
 pub mod coverage;
 mod environment;
+mod escaping;
 pub mod external;
 mod fault_injection;
 mod final_state;

@@ -40,7 +40,7 @@ impl WitnessLocation {
 
 impl std::fmt::Display for WitnessLocation {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        write!(f, "{}:{}", self.file, self.line)?;
+        write!(f, "{}:{}", plain_text::one_line(&self.file), self.line)?;
         self.column.map_or(Ok(()), |column| write!(f, ":{column}"))
     }
 }

@@ -35,10 +35,8 @@ impl OpenQuestion {
         } else {
             format!(" at {}", some_of(&places, MAX_PLACES))
         };
-        lines.extend([
-            format!("  If not, there is a bug{place}. To see it, add:"),
-            format!("    {no}"),
-        ]);
+        lines.push(format!("  If not, there is a bug{place}. To see it, add:"));
+        lines.extend(no.lines().map(|line| format!("    {line}")));
         lines
     }
 

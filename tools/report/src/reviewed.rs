@@ -53,6 +53,11 @@ impl Item {
         let (rule, known) = text.split_once(char::is_whitespace).unwrap_or((text, ""));
         let is_rule = ["assertion", "assumption", "unsupported"].contains(&rule)
             || Fault::ALL.iter().any(|fault| fault.name() == rule);
+        if rule == "hypothesis" {
+            return Err("the kind of check 'hypothesis' was removed; delete it from the comment, \
+                        or name the kinds that --list-open shows for the line"
+                .into());
+        }
         if !is_rule {
             return Err(format!(
                 "'{rule}' is no kind of check; --list-open shows those of the line"
@@ -239,7 +244,7 @@ fn in_file(file: &str, text: &str) -> Result<Vec<Comment>, String> {
             continue;
         }
         let line_of = |at: usize| text[..at].matches('\n').count() as u32 + 1;
-        let column = (start - line_start) as u32 + 1;
+        let column = text[line_start..start].chars().count() as u32 + 1;
         let location = Location { file: file.to_owned(), line: line_of(start), column };
         let rest = &text[start + KEYWORD.len()..];
         let closer = if opener.ends_with("//") { "\n" } else { "*/" };
@@ -307,6 +312,8 @@ mod tests {
     fn a_reason_and_known_kinds_are_required() {
         let problem = |text| in_file("a.c", text).unwrap_err();
         assert!(problem("f(); // cpa-reviewed").starts_with("a.c:1:9: a review needs a reason"));
+        assert!(problem("/* ä */ // cpa-reviewed").starts_with("a.c:1:12: "));
+        assert!(problem("// cpa-reviewed(hypothesis): safe").contains("was removed"));
         assert!(problem("/* cpa-reviewed: */").contains("needs a reason"));
         assert!(problem("// cpa-reviewed(bounds): safe").contains("'bounds' is no kind"));
     }

@@ -112,7 +112,7 @@ pub struct Runs {
 impl Runs {
     /// The coverage as a tracefile of lcov.
     pub fn lcov(&self) -> String {
-        self.files.iter().map(|(name, file)| file.record(name.as_ref())).collect()
+        self.files.iter().map(|(name, file)| file.record(&plain_text::to_path(name))).collect()
     }
 
     /// The numbers of the lines that were reached, and of all lines.

@@ -7,12 +7,13 @@ use baseline::Judgement;
 use cfa::Location;
 use cpa_core::CheckId;
 use itertools::Itertools;
-use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_decode_str, utf8_percent_encode};
+use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_decode_str, percent_encode};
 use serde::Serialize;
 use serde_json::{Value, json};
 
 use crate::change::Subject;
 use crate::checks::{CheckResult, Doubt, Status};
+use crate::escaping::readable_json;
 use crate::json::{CauseEntry, Lazy, MAX_STEPS, add_confirmation, add_needs, add_reproducer};
 use crate::review::Review;
 use crate::source::{Excerpt, tokens};
@@ -73,7 +74,7 @@ impl Summary {
                 result["properties"]["sameCause"] =
                     finding.others.iter().copied().map(result_of).collect();
             }
-            Some(result)
+            Some(readable_json(result))
         })
     }
 
@@ -87,7 +88,12 @@ impl Summary {
             let earlier =
                 occurrences.entry((location.file.clone(), identity.to_string())).or_insert(0);
             *earlier += 1;
-            (check.id, crate::witness::file_hash(format!("{identity}{earlier}").as_bytes()))
+            (
+                check.id,
+                crate::witness::file_hash(
+                    format!("{}{earlier}", readable_json(identity)).as_bytes(),
+                ),
+            )
         };
         let findings =
             self.checks.iter().filter(|it| it.doubt().is_some() || it.violation().is_some());
@@ -117,6 +123,7 @@ impl Summary {
                 "version": self.version,
                 "rules": Value::from_iter(rules),
             }},
+            "columnKind": "unicodeCodePoints",
             "invocations": [{
                 "executionSuccessful": self.reason.is_none() || !self.checks.is_empty() || self.change.is_some(),
                 "toolExecutionNotifications": Value::from_iter(notifications),
@@ -142,7 +149,7 @@ impl Summary {
         Log {
             schema: "https://json.schemastore.org/sarif-2.1.0.json",
             version: "2.1.0",
-            runs: [Run { head, results }],
+            runs: [Run { head: readable_json(head), results }],
         }
     }
 }
@@ -211,7 +218,7 @@ fn result(summary: &Summary, check: &CheckResult) -> Value {
             json!({"location": location, "importance": importance})
         });
         result["codeFlows"] = json!([{"threadFlows": [{"locations": Value::from_iter(steps)}]}]);
-        add_needs(&mut result["properties"], violation);
+        add_needs(&mut result["properties"], violation, |at| at.column);
         add_reproducer(&mut result["properties"], violation);
         add_confirmation(&mut result["properties"], violation);
     }
@@ -222,15 +229,16 @@ fn related_location(id: usize, at: &Excerpt, role: &str) -> Value {
     json!({"id": id, "physicalLocation": range(at), "message": {"text": role}})
 }
 
-/// The URI by which a log refers to a file.
+/// The URI by which a log refers to a file, whose name is [lossless text](plain_text).
 pub fn uri(file: &str) -> String {
     let scheme = if file.starts_with('/') { "file://" } else { "" };
-    format!("{scheme}{}", utf8_percent_encode(file, ESCAPED))
+    format!("{scheme}{}", percent_encode(&plain_text::encode(file), ESCAPED))
 }
 
 /// The inverse of [`uri`].
 pub fn path_of(uri: &str) -> String {
-    percent_decode_str(uri.strip_prefix("file://").unwrap_or(uri)).decode_utf8_lossy().into_owned()
+    let bytes = percent_decode_str(uri.strip_prefix("file://").unwrap_or(uri));
+    plain_text::decode(&Vec::from_iter(bytes))
 }
 
 fn point(at: &Location) -> Value {
@@ -242,6 +250,6 @@ fn point(at: &Location) -> Value {
 
 fn range(at: &Excerpt) -> Value {
     let mut location = point(&at.location);
-    location["region"]["endColumn"] = (at.location.column as usize + at.range.len()).into();
+    location["region"]["endColumn"] = at.end_column().into();
     location
 }

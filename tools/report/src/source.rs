@@ -7,7 +7,6 @@
 use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::ops::Range;
-use std::path::Path;
 use std::rc::Rc;
 use std::sync::Arc;
 
@@ -32,6 +31,11 @@ pub struct Excerpt {
 }
 
 impl Excerpt {
+    /// The column in characters after the excerpt.
+    pub(crate) fn end_column(&self) -> u32 {
+        self.location.column + self.line[self.range.clone()].chars().count() as u32
+    }
+
     /// The text of the excerpt, shortened to 80 characters.
     pub fn text(&self) -> String {
         let text = self.line[self.range.clone()].trim_end_matches([';', ' ']);
@@ -40,6 +44,12 @@ impl Excerpt {
             None => text.to_owned(),
         }
     }
+}
+
+/// The text of the regular file that a location names, with the lines that a compiler sees.
+pub(crate) fn text_on_disk(name: &str) -> Option<String> {
+    let path = Some(plain_text::to_path(name)).filter(|path| path.is_file())?;
+    file_io::read_text(&path).ok().map(c_syntax::lines::with_line_feeds)
 }
 
 type Lines = Rc<[Arc<str>]>;
@@ -83,12 +93,10 @@ impl<'a> SourceMap<'a> {
     /// The lines of a file that a location names; none if it cannot be read.
     pub(crate) fn lines(&self, name: &str) -> Lines {
         let read = || {
-            let is_on_disk = self.checked.options.line_markers && Path::new(name).is_file();
-            let text = if is_on_disk {
-                plain_text::decode(&std::fs::read(name).ok()?)
+            let text = if self.checked.options.line_markers {
+                text_on_disk(name)?
             } else {
-                let source = self.checked.sources.iter().find(|source| source.name == name);
-                source.filter(|_| !self.checked.options.line_markers)?.text.clone()
+                self.checked.sources.iter().find(|source| source.name == name)?.text.clone()
             };
             Some(text.lines().map(Arc::from).collect())
         };
@@ -162,9 +170,7 @@ impl<'a> SourceMap<'a> {
     pub(crate) fn end_of_call(&self, call: Span) -> Location {
         let excerpt = self.checked.options.line_markers.then(|| self.excerpt(call));
         match excerpt.filter(|it| it.line[it.range.clone()] == *self.checked.text(call)) {
-            Some(Excerpt { location, range, .. }) => {
-                Location { column: location.column + range.len() as u32 - 1, ..location }
-            }
+            Some(excerpt) => Location { column: excerpt.end_column() - 1, ..excerpt.location },
             None => self.location(call.file, call.end - 1),
         }
     }

@@ -13,8 +13,10 @@ use std::time::Duration;
 use annotate_snippets::{AnnotationKind, Group, Level, Renderer, Snippet};
 use cpa_core::CheckId;
 use itertools::Itertools;
+use plain_text::{for_terminal, one_line};
 
 use crate::checks::{CheckResult, Status};
+use crate::escaping::{code_line, escape_lines};
 use crate::review::Review;
 use crate::root_cause::RootCause;
 use crate::runs::Priority;
@@ -108,22 +110,29 @@ impl Style {
 }
 
 impl Summary {
-    /// The lines that are printed; the last one is the verdict, or the answer about a change.
+    /// The lines that are printed; the last one is the verdict, or the answer about a change. Their
+    /// only control sequences are our colours.
     pub fn lines(&self, style: Style) -> Vec<String> {
-        let mut lines = self.dump.clone();
+        let mut lines = Vec::from_iter(self.dump.iter().map(|it| for_terminal(it).into_owned()));
         lines.extend(self.statistics.iter().map(|(label, value)| format!("{label}: {value}")));
+        escape_lines(&mut lines[self.dump.len()..]);
         if let Some(change) = &self.change {
             lines.extend(self.answer(change, style));
             return lines;
         }
         lines.extend(self.diagnostics(style));
+        let mut rest = self.after_diagnostics(style);
+        escape_lines(&mut rest);
+        lines.append(&mut rest);
+        lines
+    }
+
+    fn after_diagnostics(&self, style: Style) -> Vec<String> {
         if style.quiet {
-            lines.extend(self.warnings_and_reason());
-            lines.push(self.verdict.to_string());
-            return lines;
+            return [self.warnings_and_reason(), vec![self.verdict.to_string()]].concat();
         }
         let review = Review::new(&self.checks);
-        lines.extend(self.decided(style));
+        let mut lines = self.decided(style);
         lines.extend(self.reasons_to_end(style));
         lines.extend(self.protections(style));
         if style.lists_open() {
@@ -258,9 +267,10 @@ impl CheckResult {
         let Some(violation) = self.execution() else { return Vec::new() };
         let confirmation = confirmation(violation).into_iter();
         if style.quiet {
-            return confirmation.collect();
+            return confirmation.map(|line| one_line(&line).into_owned()).collect();
         }
         let mut lines = Vec::from_iter(self.snippet(violation, style).lines().map(String::from));
+        let rendered = lines.len();
         let needs = Vec::from_iter(violation.needs.iter().map(|need| need.text.clone()));
         let title = match self.status {
             Status::Violated(_) => "This trace assumes the following; the real values may differ:",
@@ -293,6 +303,7 @@ impl CheckResult {
             ));
         }
         lines.extend(confirmation.chain([String::new()]));
+        escape_lines(&mut lines[rendered..]);
         lines
     }
 
@@ -305,6 +316,7 @@ impl CheckResult {
             lines.insert(0, format!("The {} at {}:", self.description(), self.source.location));
             lines.push(String::new());
         }
+        escape_lines(&mut lines);
         lines
     }
 
@@ -313,11 +325,10 @@ impl CheckResult {
         labels
             .extend(violation.related.iter().map(|(at, role)| (AnnotationKind::Context, at, role)));
         let cwe = self.cwe().map(|number| format!(" (CWE-{number})")).unwrap_or_default();
+        let title = one_line(&format!("{}{cwe}", self.description())).into_owned();
         let title = match self.status {
-            Status::Violated(_) => {
-                Level::ERROR.primary_title(format!("{}{cwe}", self.description()))
-            }
-            _ => Level::WARNING.primary_title(format!("possible {}{cwe}", self.description())),
+            Status::Violated(_) => Level::ERROR.primary_title(title),
+            _ => Level::WARNING.primary_title(format!("possible {title}")),
         };
         let mut group = Group::with_title(title.id(self.rule()));
         for file in labels.iter().map(|label| &label.1.location.file).unique() {
@@ -325,11 +336,12 @@ impl CheckResult {
             let (first, text, starts) = sparse_text(own.clone().map(|label| label.1));
             let annotations = own.map(|&(kind, at, label)| {
                 let start = starts[&at.location.line];
-                let [from, to] =
-                    [at.range.start, at.range.end].map(|at| text.floor_char_boundary(start + at));
-                kind.span(from..to).label(label)
+                let [from, to] = [at.range.start, at.range.end]
+                    .map(|end| text.floor_char_boundary(start + code_line(&at.line[..end]).len()));
+                kind.span(from..to).label(one_line(label))
             });
-            let snippet = Snippet::source(text.clone()).path(file).line_start(first as usize);
+            let snippet =
+                Snippet::source(text.clone()).path(one_line(file)).line_start(first as usize);
             group = group.element(snippet.annotations(annotations));
         }
         if style.colour { Renderer::styled() } else { Renderer::plain() }.render(&[group])
@@ -359,7 +371,7 @@ fn sparse_text<'a>(
     for (number, line) in lines {
         text.extend((current..number).map(|_| '\n'));
         starts.insert(number, text.len());
-        text += line;
+        text += &code_line(line);
         current = number;
     }
     (first, text, starts)

@@ -28,6 +28,7 @@ use uuid::Uuid;
 
 use self::positions::{LoopHead, Positions};
 use self::waypoints::{Passage, Segment, Waypoint};
+use crate::escaping::readable_json;
 use crate::source::SourceMap;
 use crate::violation::failed_guard;
 
@@ -260,6 +261,7 @@ fn entry(
             "language": "C",
         },
     });
+    let (metadata, content) = (readable_json(metadata), content.map(readable_json));
     yaml_serde::to_string(&[Entry { entry_type, metadata, content: Streamed(content) }])
         .expect("JSON values are representable in YAML")
 }

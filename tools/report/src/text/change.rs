@@ -3,11 +3,13 @@
 
 use baseline::{Judgement, Standing};
 use itertools::Itertools;
+use plain_text::one_line;
 
 use super::review::count;
 use super::{Style, some_of};
 use crate::change::{Change, ChangedLines, Difference};
 use crate::checks::CheckResult;
+use crate::escaping::escape_lines;
 use crate::questions::OpenQuestion;
 use crate::reviewed::KEYWORD;
 use crate::summary::Summary;
@@ -67,7 +69,7 @@ impl Summary {
         let groups = self.groups(change);
         let last = last_line(change, &groups);
         if style.quiet {
-            return vec![last];
+            return vec![one_line(&last).into_owned()];
         }
         let most = if style.lists_open() { usize::MAX } else { MAX_ENTRIES };
         let explained = if style.lists_open() { usize::MAX } else { 1 };
@@ -75,9 +77,10 @@ impl Summary {
         for (check, difference) in groups.violations.iter().take(explained) {
             lines.extend(check.diagnostic(style));
             if let Standing::Worse(how) = &difference.standing {
-                lines.push(format!("It is worse than before: {how}"));
+                lines.push(format!("It is worse than before: {}", one_line(how)));
             }
         }
+        let escaped = lines.len();
         lines.extend(list("Further new violation", groups.violations.get(explained..), most));
         // A violation is the better evidence, and is often the reason for the rest.
         if groups.violations.is_empty() || style.lists_open() {
@@ -103,6 +106,7 @@ impl Summary {
         lines.extend(change.lines.as_ref().map(|it| changed_lines(it, most)));
         lines.extend(next_step(change).map(|step| format!("Next: {step}")));
         lines.push(last);
+        escape_lines(&mut lines[escaped..]);
         lines
     }
 

@@ -146,7 +146,7 @@ pub(super) fn drafts(drafts: &[Draft]) -> Vec<String> {
     let mut lines = vec![title.to_owned()];
     for Draft { function, open_lines, specification } in drafts {
         lines.push(format!("# {} may follow '{function}'", count(*open_lines, "open line")));
-        lines.push(specification.clone());
+        lines.extend(specification.lines().map(String::from));
     }
     lines.push(String::new());
     lines
