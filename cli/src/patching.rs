@@ -11,7 +11,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::sync::mpsc::{self, RecvTimeoutError};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 use std::thread;
 use std::time::Duration;
 
@@ -20,11 +20,12 @@ use cfa_c::LoadError;
 use clap::Parser;
 use cli_docs::SelfDescription;
 use cpa_core::{CancelToken, Check, Cx, Stop, Verdict};
+use file_io::{Kind, MAX_TEXT_BYTES, Outputs, console, read_bytes, shown};
 use loopabs::{
-    Dialect, Emitter, Guesses, Loops, Obligations, Purpose, Report, Strategy, same_tokens,
-    unified_diff,
+    Dialect, Emitter, Guesses, Loops, Obligations, Purpose, Report, Strategy, in_form_of,
+    same_tokens, unified_diff,
 };
-use plain_text::encode;
+use plain_text::{decode, encode, from_os, one_line, readable, to_os, to_path};
 use report::verdict::VerdictLine;
 use steps::Steps;
 use verifier::engines::InductionProof;
@@ -33,9 +34,9 @@ use verifier::{Config, Task, Until, Verification, Verifier};
 
 use self::validation::{Destination, Emitted, Unit};
 use crate::args::InputArgs;
+use crate::description::users_files;
 use crate::input::{self, Input};
 use crate::limits::Limits;
-use crate::output::{create_directory, print, write};
 use crate::{Failure, limits};
 
 /// Replaces the loops of a C program by abstractions, for verifiers that cannot handle them.
@@ -163,6 +164,8 @@ struct Clock {
     is_checked: bool,
     /// The watchdog takes this lock before it ends the process.
     progress: Mutex<Progress>,
+    /// The files that are to be written, once the inputs are known.
+    outputs: OnceLock<Outputs>,
 }
 
 impl Clock {
@@ -171,12 +174,18 @@ impl Clock {
     }
 
     /// Writes a file, which the watchdog cannot leave truncated.
-    fn write(&self, path: &Path, text: &str) -> Result<(), Failure> {
+    fn write(&self, path: &Path, kind: Kind, text: &str) -> Result<(), Failure> {
         let mut progress = self.progress();
         if let Progress::Abstracting(files) = &mut *progress {
             *files += 1;
         }
-        write(path, &encode(text))
+        let outputs = self.outputs.get().expect("`Job::new` has planned the outputs");
+        Ok(outputs.write(path, kind, &encode(text)).map_err(String::from)?)
+    }
+
+    /// Removes the outputs of earlier runs that this one has not written again.
+    fn remove_stale(&self) -> Result<(), Failure> {
+        Ok(self.outputs.get().map_or(Ok(()), |it| it.remove_stale(&[])).map_err(String::from)?)
     }
 
     /// Reports how far the job has come within the time limit, and ends the process.
@@ -195,7 +204,7 @@ impl Clock {
                 (format!("{name}: Reason: {}\n{name}: {}", Stop::Timeout, VerdictLine::Unknown), 0)
             }
         };
-        exit(print(&message).map(|()| code))
+        exit(self.remove_stale().and_then(|()| message.lines().try_for_each(print)).map(|()| code))
     }
 
     /// `config` with the time that is left.
@@ -218,12 +227,12 @@ impl Clock {
     }
 }
 
-/// Runs `cpa-loopabs` with the given arguments, the first of which is the name of the program.
-/// Once the arguments are accepted, this function ends the process instead of returning.
+/// Runs `cpa-loopabs` with arguments in [lossless text](plain_text), the first of which is the name
+/// of the program. Once they are accepted, this function ends the process instead of returning.
 pub fn main(arguments: impl Iterator<Item = String>) -> ExitCode {
     limits::bound_reservations();
     crate::crash::report_fatal_signals();
-    let args = match LoopArgs::try_parse_from(input::flags::respell(arguments)) {
+    let args = match crate::args::parse::<LoopArgs>(input::flags::respell(arguments.map(to_os))) {
         Ok(args) => args,
         Err(error) => {
             let code = u8::from(error.use_stderr());
@@ -241,7 +250,7 @@ pub fn main(arguments: impl Iterator<Item = String>) -> ExitCode {
 /// Ends the process without static destructors, since a thread may still be inside the solver.
 fn exit(code: Result<i32, Failure>) -> ! {
     signal_hook::low_level::exit(code.unwrap_or_else(|failure| {
-        eprintln!("Error: {failure}");
+        console::say(&format!("Error: {failure}"));
         1
     }))
 }
@@ -253,6 +262,7 @@ fn supervise(mut args: LoopArgs) -> Result<i32, Failure> {
         limits: Limits::new(&config),
         is_checked: args.check,
         progress: Mutex::new(Progress::Loading),
+        outputs: OnceLock::new(),
     });
     input::task::expand(&mut args.programs, &mut args.input)?;
     let (sender, receiver) = mpsc::channel();
@@ -266,11 +276,15 @@ fn supervise(mut args: LoopArgs) -> Result<i32, Failure> {
     worker.spawn(work).map_err(verifier::Error::Thread)?;
     loop {
         match receiver.recv_timeout(TICK) {
-            Ok(is_complete) => return Ok(if is_complete? { 0 } else { EXIT_INCOMPLETE }),
+            Ok(is_complete) => {
+                let is_complete = is_complete?;
+                clock.remove_stale()?;
+                return Ok(if is_complete { 0 } else { EXIT_INCOMPLETE });
+            }
             Err(RecvTimeoutError::Timeout) if clock.limits.has_time(Duration::ZERO) => {}
             Err(RecvTimeoutError::Timeout) => clock.expire(),
             Err(RecvTimeoutError::Disconnected) => {
-                eprintln!("Error: internal error. Please report this bug in cpa-loopabs.");
+                console::say("Error: internal error. Please report this bug in cpa-loopabs.");
                 return Ok(3);
             }
         }
@@ -304,7 +318,7 @@ impl<'a> Job<'a> {
         if let Some(missing) =
             args.loops.iter().find(|name| !reports.iter().any(|report| is_named(report, name)))
         {
-            Err(format!("--loops {missing}: no loop statement begins there"))?;
+            Err(format!("--loops {}: no loop statement begins there", one_line(missing)))?;
         }
         print(&format!("Target: {}", self.program.machine.properties().join(", ")))?;
         print(&format!("Abstractions are valid for these checks only: {}", self.checks()))?;
@@ -346,6 +360,8 @@ impl<'a> Job<'a> {
                 .to_owned())?;
         }
         follow_line_markers(&mut input);
+        let outputs = plan_outputs(args, &input).map_err(String::from)?;
+        clock.outputs.get_or_init(|| outputs);
         let originals =
             input.units.iter().map(|unit| c_build::read(&unit.path)).collect::<Result<_, _>>()?;
         let options = cfa::Options { loop_sites: true, ..input.options.clone() };
@@ -460,15 +476,20 @@ impl<'a> Job<'a> {
         unit.emit(&emitter, to)
     }
 
+    /// The patch that gives the file with this index and `name` the `edited` text.
+    fn patch(&self, file: usize, name: &str, edited: &str) -> Result<String, String> {
+        let stored = decode(&read_bytes(&self.input.units[file].path, MAX_TEXT_BYTES)?);
+        Ok(unified_diff(name, &stored, &in_form_of(&stored, edited)))
+    }
+
     fn patches(&self, folder: &Path, reports: &[Report]) -> Result<(), Failure> {
-        create_directory(folder)?;
         let wanted = &self.wanted;
         let (root, paths) = relative_paths(&self.input)?;
         let mut names = BTreeSet::new();
         let mut notes = BTreeMap::<String, Vec<String>>::new();
         for Report { site, location, applicable, .. } in reports {
             let file = self.program.loop_sites.sites[*site].span.file as usize;
-            let base = paths[file].replace('/', "-");
+            let base = readable(&paths[file]).replace('/', "-");
             for (strategy, _) in applicable.iter().filter(|(strategy, _)| wanted.contains(strategy))
             {
                 let emitted = match self.emit(
@@ -493,18 +514,18 @@ impl<'a> Job<'a> {
                     );
                     names.insert(name.clone());
                 }
-                let patch = unified_diff(&paths[file], &self.originals[file], &emitted.text);
-                self.clock.write(&folder.join(&name), &patch)?;
+                let patch = self.patch(file, &paths[file], &emitted.text)?;
+                self.clock.write(&folder.join(&name), Kind::Listed, &patch)?;
                 for note in emitted.notes {
                     notes.entry(note).or_default().push(name.clone());
                 }
             }
         }
-        print(&format!("{} patches in {}", names.len(), folder.display()))?;
+        print(&format!("{} patches in {}", names.len(), shown(folder)))?;
         for (note, patches) in notes {
             print(&format!("{}: {note}", patches.join(", ")))?;
         }
-        print(&format!("Apply one with `patch -p1` in {}", root.display()))?;
+        print(&format!("Apply one with `patch -p1` in {}", shown(root)))?;
         print("For several loops of a file in one patch, use --loops and --emit-program FILE.patch")
     }
 
@@ -531,6 +552,25 @@ impl<'a> Job<'a> {
         };
         print(&format!("{name}: {line}"))
     }
+}
+
+/// Prints `text` as one line, whatever names it contains.
+fn print(text: &str) -> Result<(), Failure> {
+    crate::output::print(&one_line(text))
+}
+
+/// Checks the places of the files that the options ask for.
+fn plan_outputs(args: &LoopArgs, input: &Input) -> Result<Outputs, file_io::Error> {
+    let headers = input.sources.iter().flat_map(|source| users_files(&source.text)).map(to_path);
+    let units = input.units.iter().map(|unit| unit.path.clone());
+    let mut outputs = Outputs::new(args.programs.iter().cloned().chain(units).chain(headers));
+    if let Some(folder) = &args.emit_patches {
+        outputs.plan_folder(folder)?;
+    }
+    if let Some(path) = &args.emit_program {
+        outputs.plan(path, program::kind_of(path))?;
+    }
+    Ok(outputs)
 }
 
 /// Decides checks of an emitted program.
@@ -588,7 +628,7 @@ fn follow_line_markers(input: &mut Input) {
         let Some(path) = origin.filter(|path| *path != unit.path && path.is_file()) else {
             continue;
         };
-        let name = path.display().to_string();
+        let name = from_os(&path);
         match unit.compiler.preprocess(&path) {
             Ok(text) if same_tokens(&text, &source.text) => {
                 (unit.path, *source) = (path, cfa::Source { name, text });
@@ -607,12 +647,12 @@ fn follow_line_markers(input: &mut Input) {
 /// The innermost directory that contains all units, and their paths from there.
 fn relative_paths(input: &Input) -> Result<(PathBuf, Vec<String>), String> {
     let locate = |path: &Path| {
-        path.canonicalize().map_err(|error| format!("cannot find {}: {error}", path.display()))
+        path.canonicalize().map_err(|error| format!("cannot find {}: {error}", shown(path)))
     };
     let paths: Vec<_> =
         input.units.iter().map(|unit| locate(&unit.path)).collect::<Result<_, _>>()?;
     let found = paths[0].ancestors().skip(1).find_map(|root| {
-        let relative = |path: &PathBuf| Some(path.strip_prefix(root).ok()?.display().to_string());
+        let relative = |path: &PathBuf| path.strip_prefix(root).ok().map(from_os);
         Some((root.to_owned(), paths.iter().map(relative).collect::<Option<_>>()?))
     });
     Ok(found.expect("absolute paths share the root directory"))

@@ -2,5 +2,5 @@
 //! `cpa-loopabs`: writes C programs in which loops are replaced by abstractions.
 
 fn main() -> std::process::ExitCode {
-    cli::patching::main(std::env::args())
+    cli::patching::main(std::env::args_os().map(plain_text::from_os))
 }

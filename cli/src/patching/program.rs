@@ -5,21 +5,30 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 use cfa::Source;
-use loopabs::{Loops, Report, Strategy, unified_diff};
+use file_io::{Kind, shown};
+use loopabs::{Loops, Report, Strategy};
 
 use super::validation::{Destination, Emitted};
-use super::{Job, Progress, relative_paths};
+use super::{Job, Progress, print, relative_paths};
 use crate::Failure;
-use crate::output::print;
 
 /// The strategy of each loop, by its index.
 type Choice = BTreeMap<usize, Strategy>;
+
+fn is_patch(path: &Path) -> bool {
+    path.extension().is_some_and(|extension| extension == "patch")
+}
+
+/// The kind of the output at `path`. `patch` and `git apply` skip the seal after the last hunk.
+pub(super) fn kind_of(path: &Path) -> Kind {
+    if is_patch(path) { Kind::SCRIPT } else { Kind::C }
+}
 
 impl Job<'_> {
     /// Writes the abstracted program to `path`. Returns false if an abstraction that leads to a
     /// proof is required and none is found.
     pub(super) fn program(&self, path: &Path, reports: &[Report]) -> Result<bool, Failure> {
-        let is_patch = path.extension().is_some_and(|extension| extension == "patch");
+        let is_patch = is_patch(path);
         if self.input.units.len() != 1 && !is_patch {
             Err("--emit-program: several files need a patch; give it a name that ends in .patch"
                 .to_owned())?;
@@ -40,7 +49,7 @@ impl Job<'_> {
         };
         let mut chosen: Choice =
             reports.iter().map(|report| (report.site, strategies[report.site])).collect();
-        let name = path.display().to_string();
+        let name = shown(path);
         let mut sources = self.program.checked.sources[..self.input.units.len()].to_vec();
         let mut notes = Vec::new();
         let mut text = String::new();
@@ -51,17 +60,25 @@ impl Job<'_> {
                     continue;
                 }
                 let emitted = self.emit_valid(&loops, file, &mut chosen, Destination::InPlace)?;
-                text += &unified_diff(&paths[file], &self.originals[file], &emitted.text);
+                text += &self.patch(file, &paths[file], &emitted.text)?;
                 source.text = emitted.preprocessed;
                 notes.extend(emitted.notes);
             }
-            notes.push(format!("apply it with `patch -p1` in {}", root.display()));
+            notes.push(format!("apply it with `patch -p1` in {}", shown(root)));
         } else {
             let emitted = self.emit_valid(&loops, 0, &mut chosen, Destination::File(path))?;
             sources[0] = Source { name: name.clone(), text: emitted.preprocessed };
             (text, notes) = (emitted.text, emitted.notes);
         }
-        self.clock.write(path, &text)?;
+        if text.is_empty() {
+            // `patch` accepts an empty file, but none that has only a seal.
+            self.clock.remove_stale()?;
+        }
+        self.clock.write(
+            path,
+            if text.is_empty() { Kind::Editable } else { kind_of(path) },
+            &text,
+        )?;
 
         let used = |Report { site, location, .. }: &Report| {
             format!("{} at {}:{}", chosen[site], location.file, location.line)

@@ -51,7 +51,7 @@ impl Unit<'_> {
     ) -> Result<Emitted, String> {
         let preprocessed = emitter.preprocessed().map_err(|error| error.to_string())?;
         let path = match to {
-            Destination::InPlace => Path::new(&self.source.name),
+            Destination::InPlace => &plain_text::to_path(&self.source.name),
             Destination::File(path) => path,
         };
         let compiler = |mode, text: &str| {

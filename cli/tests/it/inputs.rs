@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Input handling: several files, preprocessing, and malformed input.
 
+mod untidy;
+
 use std::path::PathBuf;
 use std::process::{Command, Output};
 

@@ -34,11 +34,11 @@ pub(super) fn comment(paragraphs: &[String]) -> String {
     let mut lines = vec!["/*".to_owned()];
     for paragraph in paragraphs {
         let mut line = " *".to_owned();
-        for word in paragraph.replace("*/", "* /").split_whitespace() {
+        for word in paragraph.split_ascii_whitespace().map(plain_text::c_comment) {
             if line.len() + word.len() >= WIDTH {
                 lines.push(std::mem::replace(&mut line, " *  ".to_owned()));
             }
-            line.extend([" ", word]);
+            line.extend([" ", &word]);
         }
         lines.push(line);
     }

@@ -9,6 +9,7 @@ mod header;
 mod lines;
 pub(crate) mod memory;
 mod obligations;
+mod patch;
 mod preconditions;
 mod subtraction;
 mod template;
@@ -19,6 +20,7 @@ use std::ops::Range;
 
 use c_syntax::edit::{Edit, Wrapper, applied, wrapping};
 use cfa::{LoopSite, Program, Property, SiteKind, Span};
+use plain_text::c_string;
 use thiserror::Error;
 
 use crate::loops::Loops;
@@ -28,6 +30,7 @@ pub use memory::proposals::HeadFacts;
 pub use memory::{Dialect, GuessId, Guesses};
 use obligations::Violation;
 pub(crate) use obligations::check_function;
+pub use patch::{in_form_of, unified_diff};
 pub(crate) use preconditions::{check_preconditions, check_text};
 pub(crate) use template::{Piece, Printer, Template};
 use tokens::Clauses;
@@ -292,7 +295,11 @@ impl<'a> Emitter<'a> {
         let (mut text, mut done) =
             ([notice, &self.header(), &self.prelude()].concat(), notice.len());
         let pin = |line: usize| {
-            if pin_lines { format!("\n#line {line} {:?}\n", self.name) } else { String::new() }
+            if pin_lines {
+                format!("\n#line {line} {}\n", c_string(self.name))
+            } else {
+                String::new()
+            }
         };
         text += &pin(notice.lines().count() + 1);
         for region in regions {
@@ -427,8 +434,8 @@ impl Layout<'_> {
         if self.pins < level {
             return String::new();
         }
-        let name = self.name;
-        format!("\n#line {} {name:?}\n", self.text[..offset].matches('\n').count() + 1)
+        let name = c_string(self.name);
+        format!("\n#line {} {name}\n", self.text[..offset].matches('\n').count() + 1)
     }
 
     /// The C code that replaces a loop: `template` with the loop's own clauses filled in. `outer`
@@ -531,10 +538,4 @@ fn clauses_at(file: &File<'_>, statement: &LoopSite) -> Option<Clauses> {
         return file.goto_clauses(whole, after_label as usize);
     }
     file.clauses(file.index_at(whole.start)).filter(|clauses| clauses.whole.end == whole.end)
-}
-
-/// A unified diff of the file `name`, to be applied with `patch -p1`.
-pub fn unified_diff(name: &str, old: &str, new: &str) -> String {
-    let diff = similar::TextDiff::from_lines(old, new);
-    diff.unified_diff().header(&format!("a/{name}"), &format!("b/{name}")).to_string()
 }

@@ -215,7 +215,7 @@ impl<'a> Printer<'a> {
                 self.hole(Piece::Cond).text(") && (abort(), 0));");
             }
             Stmt::Comment(text) => {
-                self.line(&format!("/* {text} */"));
+                self.line(&format!("/* {} */", plain_text::c_comment(text)));
             }
             Stmt::Loop if self.site.statement.kind == SiteKind::DoWhile => {
                 self.line("do ").hole(Piece::Body).text(" while (").hole(Piece::Cond).text(");");
