@@ -1,15 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The command line of `cpa-verify`.
 
+use std::any::TypeId;
 use std::collections::BTreeSet;
+use std::ffi::OsString;
 use std::path::PathBuf;
 use std::time::Duration;
 
 use c_contracts::Use;
 use c_sema::substitution::Selector;
 use cfa::Category;
-use clap::{Parser, ValueEnum};
+use clap::builder::{OsStringValueParser, PathBufValueParser, TypedValueParser};
+use clap::{Arg, Parser, ValueEnum};
 use cli_docs::SelfDescription;
+use plain_text::{from_os, to_os};
 
 use crate::input::firmware::FirmwareArgs;
 use crate::input::flags::PreprocessorArgs;
@@ -148,6 +152,9 @@ pub(crate) struct Args {
     /// With --since, the command line of the old version if it differs; a changed project file gives rise to this.
     #[arg(long = "old-argument", hide = true, allow_hyphen_values = true)]
     pub(crate) old_arguments: Vec<String>,
+    /// The files that have changed since this time, in nanoseconds since 1970, are products of the build of --init.
+    #[arg(long, hide = true)]
+    pub(crate) built_since: Option<u64>,
     /// Generate no driver for a library; --since passes this if the working tree has an entry function.
     #[arg(long, hide = true)]
     pub(crate) no_driver: bool,
@@ -311,10 +318,10 @@ pub(crate) struct Args {
 }
 
 impl Args {
-    /// Parses the `arguments` that follow the name of the command.
+    /// Parses the `arguments`, in [lossless text](plain_text), that follow the name of the command.
     pub(crate) fn of_command_line(arguments: &[String]) -> Result<Self, clap::Error> {
         let all = ["cpa-verify".to_owned()].into_iter().chain(arguments.iter().cloned());
-        let args = Self::try_parse_from(crate::input::flags::respell(all.map(expand_preset)))?;
+        let args = parse::<Self>(crate::input::flags::respell(all.map(expand_preset).map(to_os)))?;
         Ok(Self { command_line: arguments.to_vec(), ..args })
     }
 
@@ -322,6 +329,19 @@ impl Args {
     pub(crate) fn is_compared(&self) -> bool {
         self.baseline.is_some() || self.write_baseline.is_some() || self.input.cache.is_some()
     }
+}
+
+/// Parses a command line. An option of the type `String` gets [lossless text](plain_text).
+pub(crate) fn parse<T: Parser>(
+    arguments: impl IntoIterator<Item = OsString>,
+) -> Result<T, clap::Error> {
+    let takes_any_bytes = |option: Arg| {
+        let is_text = option.get_value_parser().type_id() == TypeId::of::<String>();
+        if is_text { option.value_parser(OsStringValueParser::new().map(from_os)) } else { option }
+    };
+    let mut command = T::command().mut_args(takes_any_bytes);
+    let mut matches = command.try_get_matches_from_mut(arguments)?;
+    T::from_arg_matches_mut(&mut matches).map_err(|error| error.format(&mut command))
 }
 
 /// Rewrites `--NAME` to `--preset=NAME` if that is a preset.
@@ -526,19 +546,15 @@ pub(crate) struct InputArgs {
     pub(crate) lp64: bool,
     /// The entry function; by default main, or else LLVMFuzzerTestOneInput. cpa-verify builds its
     /// arguments from the signature, and takes its leading assertions as preconditions.
-    #[arg(
-        long = "function",
-        alias = "entry-function",
-        value_name = "NAME",
-        help_heading = "What to check"
-    )]
+    #[arg(long = "function", value_name = "NAME", help_heading = "What to check")]
     pub(crate) entry_function: Option<String>,
     /// When to run the system's C preprocessor (`cc -E`).
     #[arg(long, value_name = "WHEN", default_value = "auto", help_heading = "Compiling")]
     pub(crate) preprocess: Preprocess,
     /// A directory that keeps the result, the invariants and the test cases of a run, so that the run after an
     /// edit is faster. It may be shared, also with projects.
-    #[arg(long, value_name = "DIR", value_parser = crate::cache::RunCache::open, help_heading = "Compiling")]
+    #[arg(long, value_name = "DIR", help_heading = "Compiling")]
+    #[arg(value_parser = PathBufValueParser::new().try_map(|path| crate::cache::RunCache::open(&path)))]
     pub(crate) cache: Option<crate::cache::RunCache>,
     /// The semantics of calls to undefined functions. cpa-loopabs abstracts loops with such calls
     /// only with `skip`. The default is `havoc`, and with --spec the convention of SV-COMP.

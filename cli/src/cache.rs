@@ -57,8 +57,8 @@ impl fmt::Debug for RunCache {
 
 impl RunCache {
     /// Opens a directory, which is created if need be.
-    pub(crate) fn open(directory: &str) -> Result<Self, String> {
-        let cache = Cache::open(Path::new(directory), &crate::driver::own_path()?)?;
+    pub(crate) fn open(directory: &Path) -> Result<Self, String> {
+        let cache = Cache::open(directory, &crate::driver::own_path()?)?;
         Ok(Self(Arc::new(Shared {
             cache,
             digests: Digests::default(),
@@ -67,15 +67,27 @@ impl RunCache {
         })))
     }
 
-    /// The cache of a comparison for which the user has named none. With `is_temporary`, it lasts only for this run.
-    pub(crate) fn open_default(is_temporary: bool) -> Result<Self, String> {
+    /// The cache of a comparison: the `named` one, or else that in the directory of git. If that
+    /// cannot take the result of the old version, or `is_temporary`, it lasts only for this run.
+    pub(crate) fn for_comparison(named: Option<Self>, is_temporary: bool) -> Result<Self, String> {
         if !is_temporary {
-            let directory = baseline::revision::git_directory()?.join(DEFAULT_DIRECTORY);
-            return Self::open(&directory.to_string_lossy());
+            let directory = match &named {
+                Some(cache) => cache.directory().to_owned(),
+                None => baseline::repository::git_directory()?.join(DEFAULT_DIRECTORY),
+            };
+            let cache =
+                named.or_else(|| Self::open(&directory).ok().filter(|_| !directory.is_symlink()));
+            if let Some(cache) = cache.filter(|it| it.0.cache.is_writable()) {
+                return Ok(cache);
+            }
+            let name = file_io::shown(directory);
+            file_io::console::say(&format!(
+                "Warning: {name} is read-only or a link, so no result is kept"
+            ));
         }
         let directory =
             tempfile::tempdir().map_err(|error| format!("cannot create a directory: {error}"))?;
-        let cache = Self::open(&directory.path().to_string_lossy())?;
+        let cache = Self::open(directory.path())?;
         *cache.0.temporary.lock().expect("no other thread has it") = Some(directory);
         Ok(cache)
     }
@@ -191,7 +203,8 @@ impl RunCache {
     }
 
     /// Replaces the cached test cases for `input` by those of `corpus`, taken in order. A test case
-    /// that would exceed the total size limit is skipped.
+    /// that would exceed the total size limit is skipped. The files of the machine are left out, since each
+    /// run reads them again.
     pub(crate) fn keep_corpus<'c>(
         &self,
         input: &Input,
@@ -199,11 +212,9 @@ impl RunCache {
     ) {
         let (mut room, mut kept) = (MAX_CORPUS_BYTES, Vec::new());
         for case in corpus {
-            let of_system: usize =
-                case.system_files.values().map(|entry| entry.contents.len()).sum();
-            if let Some(rest) = room.checked_sub(case.size() + of_system) {
+            if let Some(rest) = room.checked_sub(case.size()) {
                 room = rest;
-                kept.push(case);
+                kept.push(TestCase { system_files: Default::default(), ..case.clone() });
             }
         }
         self.0.cache.put(&self.key_of_corpus(input), &kept);
@@ -272,7 +283,7 @@ impl PreprocessorCache for RunCache {
 /// The files, compiler programs and include directories on which the preprocessed `text` of `unit`
 /// depends; `None` if some are unknown. `messages` is the compiler's `-v` output.
 fn dependencies(unit: &Unit, messages: &str, text: &str) -> Option<Dependencies> {
-    let files = read_files(text).chain([unit.path.to_str()?.into()]).collect();
+    let files = read_files(text).chain([plain_text::from_os(&unit.path)]).collect();
     let mut found = Dependencies { files, ..Dependencies::default() };
     add_compiler(&unit.compiler, messages, &mut found)?;
     found.with_headers(Path::new(""))

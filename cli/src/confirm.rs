@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Confirms a counterexample by executing it: the program and its harness are compiled with the
 //! target's C compiler and run, for another processor under qemu-user. A run-time error counts only if a sanitizer reports its kind
-//! at its place.
+//! at its place. The program runs in a [`Sandbox`], without the user's environment.
 //!
 //! A possible violation is settled in the same way. The harness gives it its inputs, but the unmodelled
 //! values come from the real library, so the run may fail elsewhere: its place must agree too.
@@ -31,6 +31,7 @@ pub(crate) use self::place::ExpectedPlace;
 pub(crate) use self::toolchain::Toolchain;
 use crate::input::Input;
 use crate::results::Results;
+use crate::sandbox::Sandbox;
 
 /// The wall-time limit of the compiler and of the compiled program.
 pub(crate) const LIMIT: Duration = Duration::from_secs(20);
@@ -145,7 +146,7 @@ fn execute(
     substituted: &Decisions,
     counterexample: &Counterexample,
     harness: &Harness,
-    is_enough: &dyn Fn(&str) -> bool,
+    is_enough: &(dyn Fn(&str) -> bool + Sync),
 ) -> Result<NativeRun, String> {
     if let Some(obstacle) = report::external::obstacle(program, counterexample) {
         return Err(obstacle);
@@ -164,7 +165,10 @@ fn execute(
         None => build(None)?,
     };
     let mut command = Command::new(&executable);
+    let search_path = std::env::var_os("PATH").unwrap_or_default();
+    let mut tools = Vec::new();
     if let Some(emulator) = emulator {
+        tools.extend(std::env::split_paths(&search_path).map(|it| it.join(&emulator)));
         command = Command::new(&emulator);
         command.arg(&executable);
         how += &format!(", under {emulator}");
@@ -173,16 +177,15 @@ fn execute(
         let names = Vec::from_iter(harness.simulated.iter().map(|name| format!("'{name}'")));
         how += &format!("; the environment is simulated for {}", names.join(", "));
     }
-    command.current_dir(&folder.0);
+    // The sanitizers find their symbolizer by the search path.
+    command.current_dir(&folder.0).env_clear().env("PATH", search_path);
     command.args((0..harness.arguments).map(|_| "")).env("MALLOC_PERTURB_", "255");
-    command
-        .env_remove("ASAN_OPTIONS")
-        .env_remove("MSAN_OPTIONS")
-        .env("TSAN_OPTIONS", "report_thread_leaks=0:detect_deadlocks=0")
-        .env_remove("UBSAN_OPTIONS")
-        .env_remove("LSAN_OPTIONS");
+    command.env("TSAN_OPTIONS", "report_thread_leaks=0:detect_deadlocks=0");
+    let readable = tools.iter().map(PathBuf::as_path).collect();
+    let sandbox = Sandbox { writable: vec![folder.path()], readable, has_private_network: false };
     let limit = if is_hang(harness) { HANG } else { LIMIT };
-    let (status, messages) = run_until(command, Stdio::null(), &folder, limit, is_enough)?;
+    let (status, messages) =
+        sandbox.run(|| run_until(command, Stdio::null(), &folder, limit, is_enough))?;
     Ok(NativeRun { status, messages, how })
 }
 
@@ -255,15 +258,16 @@ pub(crate) fn build_notes(program: &Program, input: &Input, substituted: &Decisi
     {
         let mut flags = compiler.preprocessor.clone();
         flags.extend(compiler.flags().into_iter().filter(|flag| flag != "-m64"));
+        let name = plain_text::c_string(&read.name);
         if !flags.is_empty() {
-            notes += &format!("// Compile {:?} with {:?}.\n", read.name, flags.join(" "));
+            notes +=
+                &format!("// Compile {name} with {}.\n", plain_text::c_string(&flags.join(" ")));
         }
         if read.text.contains(crate::entry::MARKER) {
-            notes +=
-                &format!("// In place of {:?}, compile the file of --write-harness.\n", read.name);
+            notes += &format!("// In place of {name}, compile the file of --write-harness.\n");
         }
         if !changes.is_empty() {
-            notes += &format!("// Functions of {:?} were substituted; use --confirm.\n", read.name);
+            notes += &format!("// Functions of {name} were substituted; use --confirm.\n");
         }
     }
     notes
@@ -377,9 +381,9 @@ fn compile(
     let attempt = |extra: &[&str], files: &[PathBuf]| {
         let once = |zeros: Option<&str>| {
             let invoke = |inputs: &[PathBuf], output: &Path, more: &[String]| {
-                let mut command = Command::new(compiler);
+                let mut command = Command::new(plain_text::to_os(compiler));
                 command
-                    .args(&flags)
+                    .args(flags.iter().map(plain_text::to_os))
                     .args(extra)
                     .args(zeros)
                     .arg("-o")
@@ -455,8 +459,9 @@ pub(crate) fn run_until(
         .map_err(|error| format!("cannot write {}: {error}", messages.display()))?;
     command.stdin(input).stdout(Stdio::null()).stderr(file);
     let name = command.get_program().to_string_lossy().into_owned();
-    let mut child = command.spawn().map_err(|error| format!("cannot run {name}: {error}"))?;
-    // These limits also hold if this process ends first. The child may have ended already.
+    let mut child =
+        subprocess::spawn(&mut command).map_err(|error| format!("cannot run {name}: {error}"))?;
+    // The child may have ended already.
     for (resource, most) in [
         (Resource::Cpu, limit.as_secs() + 1),
         (Resource::Fsize, MAX_FILE_SIZE),
@@ -468,11 +473,7 @@ pub(crate) fn run_until(
             Rlimit { current: Some(most), maximum: Some(most) },
         );
     }
-    let read = || {
-        fs::read(&messages)
-            .map(|bytes| String::from_utf8_lossy(&bytes).into_owned())
-            .unwrap_or_default()
-    };
+    let read = || fs::read(&messages).map(|bytes| plain_text::decode(&bytes)).unwrap_or_default();
     let (start, mut next_look) = (Instant::now(), FIRST_LOOK);
     let status = loop {
         let is_look_due = start.elapsed() > next_look;
@@ -482,13 +483,12 @@ pub(crate) fn run_until(
         match child.try_wait().map_err(|error| format!("cannot wait for {name}: {error}"))? {
             Some(status) => break Some(status),
             None if start.elapsed() > limit || is_look_due && is_enough(&read()) => {
-                let _ = child.kill();
-                let _ = child.wait();
                 break None;
             }
             None => thread::sleep(Duration::from_millis(2)),
         }
     };
+    drop(child);
     Ok((status, read()))
 }
 

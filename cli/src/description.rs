@@ -19,11 +19,11 @@ use project::{Body, Dependencies, Description, Layout};
 use report::reviewed;
 use verifier::Config;
 
+use crate::VERSION;
 use crate::args::Args;
 use crate::entry::Linkable;
 use crate::input::{self, Input};
 use crate::testing::Samples;
-use crate::{VERSION, output};
 
 /// Prints the description of a task for the cache of a project. Returns whether a line then arrives
 /// on standard input, which is the request to verify the task.
@@ -34,7 +34,8 @@ pub(crate) fn announce(
     samples: &Samples,
 ) -> bool {
     let text = serde_json::to_string(&describe(linkable, args, config, samples));
-    output::print(&text.expect("it has only strings as keys")).is_ok()
+    let line = text.expect("it has only strings as keys") + "\n";
+    file_io::console::print_verbatim(|out| out.write_all(line.as_bytes())).is_ok()
         && std::io::stdin().lines().next().is_some()
 }
 
@@ -265,7 +266,10 @@ struct EnteredFile {
 fn entered_files(text: &str) -> impl Iterator<Item = EnteredFile> {
     text.lines().filter(|line| line.starts_with('#')).filter_map(|line| {
         let is_system = line.rsplit('"').next()?.starts_with(" 1 3");
-        Some(EnteredFile { name: input::origin(&format!("{line}\n"))?.to_str()?.into(), is_system })
+        Some(EnteredFile {
+            name: plain_text::from_os(input::origin(&format!("{line}\n"))?),
+            is_system,
+        })
     })
 }
 
@@ -288,8 +292,7 @@ pub(crate) fn users_files(text: &str) -> impl Iterator<Item = String> {
 /// unknown.
 fn dependencies(input: &Input, args: &Args, config: &Config) -> Option<Dependencies> {
     let named = input.named_files.clone()?.into_iter().chain(files_with_options(args, config));
-    let mut files =
-        named.map(|path| path.to_str().map(String::from)).collect::<Option<BTreeSet<_>>>()?;
+    let mut files = BTreeSet::from_iter(named.map(plain_text::from_os));
     files.extend(input.sources.iter().flat_map(|source| read_files(&source.text)));
     let mut found = Dependencies { files, ..Dependencies::default() };
     let compilers = input.units.iter().map(|unit| &unit.compiler).dedup();
@@ -325,7 +328,7 @@ pub(crate) fn add_compiler(
     let commands = before.lines().filter(|line| line.starts_with(' '));
     found.programs.extend(commands.filter_map(|line| shlex::split(line)?.into_iter().next()));
     for path in compiler.candidates() {
-        found.programs.insert(path.to_str()?.into());
+        found.programs.insert(plain_text::from_os(path));
     }
     Some(())
 }

@@ -13,11 +13,13 @@ use std::sync::{Arc, OnceLock};
 use std::time::{Duration, Instant};
 use std::{panic, thread};
 
-use baseline::{BaselineFile, Severity};
-use clap::Parser;
+use baseline::{BaselineFile, Judgement, Severity};
 use clap::error::{ContextKind, ErrorKind};
 use cpa_core::Stop;
-use project::Interruption;
+use file_io::Outputs;
+use file_io::console::{say, say_verbatim};
+use plain_text::{encode, from_os, one_line, to_os};
+use project::{Interruption, SARIF_LOG};
 use report::change::Change;
 use report::summary::Summary;
 use report::verdict::VerdictLine;
@@ -26,13 +28,15 @@ use signal_hook::consts::{SIGINT, SIGTERM};
 use verifier::resources::{memory_used, stack_size};
 use verifier::{Config, Error};
 
-use crate::args::{Args, Dump};
+use crate::args::{self, Args, Dump};
 use crate::cache::RunCache;
 use crate::limits::Deadline;
-use crate::output::{print, print_json, style, write, write_json_file};
+use crate::output::{print, print_json, print_styled, style, write_json};
 use crate::session::{Reply, Session};
 use crate::since::Since;
-use crate::{Failure, VERSION, help, init, limits, patience, since, suggestions};
+use crate::{
+    Failure, VERSION, help, init, limits, patience, places, project_file, since, suggestions,
+};
 
 /// How long a cancelled analysis may take to return before the results are written without it.
 const GRACE: Duration = Duration::from_secs(2);
@@ -42,8 +46,8 @@ const WRITING_GRACE: Duration = Duration::from_secs(15);
 /// How often the watchdog looks at limits and signals.
 const TICK: Duration = Duration::from_millis(20);
 
-/// Runs `cpa-verify`; the first argument is the program name. Once the arguments are accepted, it
-/// ends the process instead of returning.
+/// Runs `cpa-verify` with `arguments` in [lossless text](plain_text); the first is the program name.
+/// Once they are accepted, it ends the process instead of returning.
 pub fn main(arguments: impl Iterator<Item = String>) -> ExitCode {
     let mut arguments = Vec::from_iter(arguments);
     if arguments.get(1).is_some_and(|first| first == project::LITANI_OPTION) {
@@ -65,11 +69,16 @@ pub fn main(arguments: impl Iterator<Item = String>) -> ExitCode {
     crate::crash::report_fatal_signals();
     let parsed = Args::of_command_line(&arguments[1..]);
     if let Err(error) = &parsed
-        && let Some(file) = project_file()
+        && let Some(file) = project_file::nearest()
     {
-        let with_project = [&arguments[..], &[format!("--project={}", file.display())]].concat();
-        match project::Args::try_parse_from(&with_project) {
-            Ok(args) if args.names_no_proof() => return run_project(with_project).into(),
+        let with_project = [&arguments[..], &[format!("--project={}", from_os(&file))]].concat();
+        match args::parse::<project::Args>(with_project.iter().map(to_os)) {
+            Ok(args) if args.names_no_proof() => {
+                return exit_code(
+                    project_file::require_own(&file).map(|()| run_project(with_project)),
+                )
+                .into();
+            }
             Err(ref refusal)
                 if error.kind() == ErrorKind::MissingRequiredArgument
                     && refusal.kind() == ErrorKind::UnknownArgument
@@ -105,18 +114,44 @@ pub fn main(arguments: impl Iterator<Item = String>) -> ExitCode {
             return u8::from(error.use_stderr()).into();
         }
     };
-    let code = run(&args).unwrap_or_else(|failure| {
-        eprintln!("Error: {failure}");
-        if args.exit_code_verdict && matches!(failure, Failure::Input(_)) { 2 } else { 1 }
-    });
+    let code = exit_code_of_run(&args, run(&args));
     // Cancelled stages may still be inside the solver, so its static destructors must not run.
     let _ = io::stderr().flush();
     signal_hook::low_level::exit(code)
 }
 
+/// The exit code for the `result` of a run. Prints the failure, if there is one.
+pub(crate) fn exit_code_of_run(args: &Args, result: Result<i32, Failure>) -> i32 {
+    match result {
+        Ok(code) => code,
+        Err(Failure::Limit(limit)) => exit_code_of_run(args, conclude_unloaded(args, limit)),
+        Err(failure) => {
+            say(&format!("Error: {failure}"));
+            if args.exit_code_verdict && matches!(failure, Failure::Input(_)) { 2 } else { 1 }
+        }
+    }
+}
+
+/// Gives the result of a run that has reached a `limit` before it had read the program.
+fn conclude_unloaded(args: &Args, limit: Stop) -> Result<i32, Failure> {
+    let args = &places::with_default_paths(args);
+    let mut summary = Summary::unknown(VERSION, "", &limit.to_string());
+    summary.notes.push("the run ended before any check was listed; no file is written".into());
+    if args.since.is_some() || args.baseline.is_some() {
+        let (revision, judgement) = (args.since.clone(), Judgement::Incomplete);
+        let mut change =
+            Change { revision, judgement, lines: Some(Default::default()), ..Change::default() };
+        change.cut_short(Failure::Limit(limit).to_string());
+        summary.change = Some(change);
+    }
+    let outputs = places::plan(args, None, None)?;
+    write_summary(args, &outputs, &summary)?;
+    finish(args, &outputs, &summary)
+}
+
 /// Runs `cpa-verify --project` and returns the exit code.
 fn run_project(arguments: Vec<String>) -> u8 {
-    let args = match project::Args::try_parse_from(arguments) {
+    let args = match args::parse::<project::Args>(arguments.iter().map(to_os)) {
         Ok(args) => args,
         Err(error) => {
             let _ = error.print();
@@ -126,14 +161,6 @@ fn run_project(arguments: Vec<String>) -> u8 {
     exit_code(own_path().and_then(|verifier| project::run(&args, &verifier)))
 }
 
-/// The project file in the working directory, or in the nearest directory above it that has one.
-fn project_file() -> Option<PathBuf> {
-    let depth = std::env::current_dir().ok()?.ancestors().count();
-    let mut candidates =
-        (0..depth).map(|steps| PathBuf::from("../".repeat(steps) + project::FILE_NAME));
-    candidates.find(|file| file.is_file())
-}
-
 pub(crate) fn own_path() -> Result<PathBuf, String> {
     std::env::current_exe().map_err(|error| format!("cannot find itself: {error}"))
 }
@@ -141,7 +168,7 @@ pub(crate) fn own_path() -> Result<PathBuf, String> {
 /// The exit code for `result`. Prints the error, if there is one.
 fn exit_code(result: Result<u8, String>) -> u8 {
     result.unwrap_or_else(|message| {
-        eprintln!("Error: {message}");
+        say(&format!("Error: {message}"));
         1
     })
 }
@@ -166,8 +193,8 @@ fn run(args: &Args) -> Result<i32, Failure> {
             Err("--strict needs --since or --baseline; without them, use --exit-code-verdict"
                 .to_owned())?;
         }
-        if let (Some(revision), None) = (&args.since, &args.input.cache) {
-            let cache = RunCache::open_default(args.no_cache);
+        if let Some(revision) = &args.since {
+            let cache = RunCache::for_comparison(args.input.cache.take(), args.no_cache);
             args.input.cache =
                 Some(cache.map_err(|why| format!("cannot compare with {revision}: {why}"))?);
         }
@@ -209,8 +236,8 @@ fn verify(args: &Args) -> Result<i32, Failure> {
         let change = Some(Change { revision: args.since.clone(), ..Change::default() });
         let reason =
             Some("the code is the same as in the old version, and has not been analysed".into());
-        return write_summary(args, &Summary { change, reason, ..session.input.summary() })
-            .map(|()| 0);
+        let summary = Summary { change, reason, ..session.input.summary() };
+        return write_summary(&session.args, &session.outputs, &summary).map(|()| 0);
     }
     supervise(&Arc::new(session), &interruption)
 }
@@ -221,8 +248,8 @@ fn configuration(args: &Args) -> Result<Config, Failure> {
     let mut keys = Vec::new();
     if let Some(path) = &args.config {
         keys = config
-            .apply_toml(&c_build::read(path)?)
-            .map_err(|error| error.within(path.display()))?;
+            .apply_toml(&file_io::read_text(path)?)
+            .map_err(|error| error.within(file_io::shown(path)))?;
     }
     for option in &args.options {
         keys.push(config.assign(option)?);
@@ -282,16 +309,21 @@ fn supervise(session: &Arc<Session>, interruption: &Interruption) -> Result<i32,
     }
     session.compare(&mut summary);
     summary.printed = session.monitor.printed().clone();
-    write_summary(args, &summary)?;
+    write_summary(args, &session.outputs, &summary)?;
     if signal() != 0 {
         return Ok(128 + signal());
     }
     session.keep_result(&summary);
-    if let Some(path) = &args.write_baseline {
-        return write(path, &BaselineFile::of_run(&summary.baseline()).to_string()).map(|()| 0);
-    }
     // The process ends now, and freeing the results of a large program takes long.
-    Ok(exit_code_of(args, Box::leak(summary)))
+    finish(args, &session.outputs, Box::leak(summary))
+}
+
+/// Writes the baseline if that is requested, and returns the exit code.
+fn finish(args: &Args, outputs: &Outputs, summary: &Summary) -> Result<i32, Failure> {
+    let Some(path) = &args.write_baseline else { return Ok(exit_code_of(args, summary)) };
+    let text = BaselineFile::of_run(&summary.baseline()).to_string();
+    outputs.write(path, BaselineFile::OF_RUN, &encode(&text))?;
+    Ok(0)
 }
 
 /// The exit code for the findings that neither a review nor a baseline accepts.
@@ -310,19 +342,22 @@ fn exit_code_of(args: &Args, summary: &Summary) -> i32 {
     }
 }
 
-/// Prints the result, and writes it as `--github` and `--write-sarif` request.
-fn write_summary(args: &Args, summary: &Summary) -> Result<(), Failure> {
+/// Prints the result, writes it as `--github` and `--write-sarif` request, and removes stale outputs.
+fn write_summary(args: &Args, outputs: &Outputs, summary: &Summary) -> Result<(), Failure> {
     print_summary(args, summary)?;
     if args.github {
         let log = serde_json::to_value(summary.sarif()).expect("all keys are strings");
         report::github::publish(&log, &summary.lines(Default::default()).join("\n"))?;
     }
-    args.write_sarif.as_ref().map_or(Ok(()), |path| write_json_file(path, &summary.sarif()))
+    if let Some(path) = &args.write_sarif {
+        outputs.write_with(path, SARIF_LOG, &mut |out| write_json(out, &summary.sarif()))?;
+    }
+    places::remove_stale(outputs, args, summary)
 }
 
 /// Prints an internal error in place of all results. Returns the exit code.
 fn report_bug(args: &Args, message: &str) -> Result<i32, Failure> {
-    eprintln!("Error: internal error: {message}. Please report this bug in cpa-verify.");
+    say(&format!("Error: internal error: {message}. Please report this bug in cpa-verify."));
     print_summary(args, &Summary::unknown(VERSION, "", "internal error")).map(|()| 3)
 }
 
@@ -341,6 +376,11 @@ fn watch(session: &Arc<Session>, signal: impl Fn() -> i32) -> Result<Reply, Fail
         heartbeat.beat(session);
         let output = session.output_time();
         let limit = session.limits.reached(Deadline::Analysis(output));
+        if limit == Some(Stop::MemoryOut) && subprocess::usage().memory > memory_used().unwrap_or(0)
+        {
+            // A child, such as the compiled program of `--confirm`, does not notice the cancellation.
+            subprocess::kill_all();
+        }
         // A run that merely stalls has all the time that it needs for its output.
         let is_urgent = limit.is_some() || signal() != 0;
         let limit = limit.or_else(|| session.has_stalled().then(patience::stall));
@@ -387,7 +427,7 @@ fn print_summary(args: &Args, summary: &Summary) -> Result<(), Failure> {
         _ if args.events => crate::editor::send_result(summary),
         (true, _) => print_json(&summary.json()),
         (_, true) => print_json(&summary.sarif()),
-        _ => print(&summary.lines(style(args)).join("\n")),
+        _ => print_styled(&summary.lines(style(args)), style(args)),
     }
 }
 
@@ -425,11 +465,11 @@ impl Heartbeat {
             let width = rustix::termios::tcgetwinsize(io::stderr())
                 .map_or(0, |size| usize::from(size.ws_col));
             let most = if width > 1 { width - 1 } else { usize::MAX };
-            let line: String = line.chars().take(most).collect();
-            eprint!("\r\x1b[K{line}");
+            let line: String = one_line(&line).chars().take(most).collect();
+            say_verbatim(&format!("\r\x1b[K{line}"));
             self.shown = true;
         } else {
-            eprintln!("{line}");
+            say(&line);
         }
     }
 }
@@ -437,7 +477,7 @@ impl Heartbeat {
 impl Drop for Heartbeat {
     fn drop(&mut self) {
         if self.shown {
-            eprint!("\r\x1b[K");
+            say_verbatim("\r\x1b[K");
         }
     }
 }

@@ -2,9 +2,9 @@
 //! Entry functions that need a harness: fuzz targets, and functions with pointers or preconditions.
 
 use std::borrow::Cow;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
-use c_build::{REPLACES, Unit};
+use c_build::REPLACES;
 pub(crate) use c_harness::library::execution::MARKER;
 use c_harness::{Bounds, FUZZ_TARGET, Harness, Trees};
 use c_sema::substitution::Decisions;
@@ -12,12 +12,14 @@ use cfa::{Options, Program, Source};
 use cfa_c::link::{Kept, Linked};
 use cfa_c::{Executable, Loaded};
 use cpa_core::Counterexample;
+use file_io::{Kind, Outputs, shown};
+use plain_text::{c_comment, encode, from_os};
 use report::inputs::{Input as RunInput, Origin, inputs};
 use test_case::TestCase;
 
 use crate::args::Args;
 use crate::input::{Input, Parsed};
-use crate::{Failure, library, output};
+use crate::{Failure, library};
 
 /// The file name that a line marker gives to a generated harness.
 pub(crate) const HARNESS_FILE: &str = "<harness>";
@@ -161,52 +163,47 @@ impl<'a> Entry<'a> {
 
     /// Writes the generated proof harness to `path`, as a C file that includes the entry function's
     /// source file. Returns a message that tells the user how to verify that file.
-    pub(crate) fn write(&self, path: &Path) -> Result<String, Failure> {
+    pub(crate) fn write(&self, outputs: &Outputs, path: &Path) -> Result<String, Failure> {
         if let Some(driver) = &self.input.driver {
-            return library::write(driver, self.input, path);
+            return library::write(driver, self.input, outputs, path);
         }
         let harness = self.harness.as_ref().expect("`new` rejects --write-harness without one");
-        require_new_file(path, &self.input.units)?;
         let included = include_path(&self.input.units[harness.unit].path, path)?;
 
         let Harness { text, entry, assumptions, .. } = harness;
         let name = &self.parsed.options.entry;
-        let assumptions: String = assumptions
-            .iter()
-            .map(|text| format!("\n   - {}", text.replace("*/", "* /")))
-            .collect();
+        let assumptions: String =
+            assumptions.iter().map(|text| format!("\n   - {}", c_comment(text))).collect();
         let file = format!(
             "/* A harness for {name}, written by cpa-verify. Verify it together with the\n   \
              files of the program and --function {entry}. As written, it assumes:\
              {assumptions} */\n\n\
-             #include \"{}\" {REPLACES}\n#undef {name}\n\n{text}",
-            included.display()
+             #include \"{included}\" {REPLACES}\n#undef {name}\n\n{text}"
         );
-        output::write(path, &plain_text::encode(&file))?;
-        let path = path.display();
+        outputs.write(path, Kind::C, &encode(&file))?;
+        let path = shown(path);
         Ok(format!("Wrote {path}. To verify it, add it to the files and pass --function {entry}."))
     }
 }
 
-/// Fails if writing to `path` would overwrite one of the `units`.
-pub(crate) fn require_new_file(path: &Path, units: &[Unit]) -> Result<(), String> {
-    let is_input =
-        |own: PathBuf| units.iter().any(|unit| unit.path.canonicalize().is_ok_and(|it| it == own));
-    if path.canonicalize().is_ok_and(is_input) {
-        return Err(format!("{} is a file of the program; choose another name", path.display()));
-    }
-    Ok(())
-}
-
 /// The path by which the file `harness` includes `file`.
-pub(crate) fn include_path(file: &Path, harness: &Path) -> Result<PathBuf, String> {
+pub(crate) fn include_path(file: &Path, harness: &Path) -> Result<String, String> {
     let folder_of = |path: &Path| {
         let folder = Path::new(".").join(path).with_file_name("");
         folder.canonicalize().map_err(|error| format!("cannot find {}: {error}", folder.display()))
     };
     // A link to a source file finds the headers beside the link.
     let file = folder_of(file)?.join(file.file_name().unwrap_or_default());
-    Ok(pathdiff::diff_paths(&file, folder_of(harness)?).unwrap_or(file))
+    header_name(&pathdiff::diff_paths(&file, folder_of(harness)?).unwrap_or(file))
+}
+
+/// A `path` between the quotation marks of `#include`, where C has no escapes.
+pub(crate) fn header_name(path: &Path) -> Result<String, String> {
+    let name = from_os(path);
+    if name.contains(['"', '\n', '\r']) || name.ends_with('\\') {
+        return Err(format!("C cannot include {}; rename it", shown(path)));
+    }
+    Ok(name)
 }
 
 /// A program with its harness, before it is lowered.

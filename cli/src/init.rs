@@ -2,26 +2,35 @@
 //! `--init`: sets a project up, so that `cpa-verify --since main` needs no other argument.
 //!
 //! It builds the project, finds its programs, and tries each under the project's tests. It then writes the project
-//! file, the recorded runs and a workflow for GitHub. No existing file is overwritten.
+//! file, the recorded runs and a workflow for GitHub. No existing file is overwritten, and tracked files that the build
+//! changes are restored.
 
 mod build;
 mod programs;
+mod tracked;
+mod workflow;
 
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
+use std::time::SystemTime;
 
+use baseline::repository::{default_branch, work_tree};
+use file_io::console::say;
+use file_io::{Kind, Outputs, shown};
 use itertools::Itertools;
+use plain_text::{encode, from_os, one_line, to_os};
 use report::verdict::EXIT_VIOLATED;
 
 use self::build::Build;
 use self::programs::Program;
+use self::tracked::TrackedFiles;
+use crate::Failure;
 use crate::args::Args;
 use crate::driver::own_path;
-use crate::output::{create_directory, print, write};
-use crate::{Failure, VERSION};
+use crate::output::print;
+use crate::testing::privacy::CLOCK_LAG;
+use crate::testing::recording::{self, WITHHELD};
 
-const WORKFLOW_FILE: &str = ".github/workflows/cpa-verify.yml";
-const WORKFLOW: &str = include_str!("init/workflow.yml");
 /// The directory of the recorded runs.
 const RECORDINGS: &str = ".cpa";
 /// The limit of a trial, which only has to load a program and to run its tests.
@@ -33,16 +42,32 @@ const TIME_LIMIT: &str = "60s";
 
 /// Sets up the project in the working directory. `args` may name its programs and its test command.
 pub(crate) fn run(args: &Args) -> Result<(), Failure> {
-    let root = baseline::revision::work_tree()
-        .map_err(|why| format!("--init needs a git repository: {why}"))?;
+    let root = work_tree().map_err(|why| format!("--init needs a git repository: {why}"))?;
     if Path::new(".").canonicalize().ok() != root.canonicalize().ok() {
         return Err(format!("run --init in the root of the repository, {}", root.display()).into());
     }
-    if Path::new(project::FILE_NAME).exists() {
+    if Path::new(project::FILE_NAME).symlink_metadata().is_ok() {
         return Err(format!("{} exists; edit it, or remove it first", project::FILE_NAME).into());
     }
+    for folder in [RECORDINGS, workflow::FILE] {
+        Outputs::require_within(".".as_ref(), folder.as_ref())?;
+    }
+    let tracked = TrackedFiles::save()?;
+    let lines = set_up(args);
+    tracked.restore()?.iter().try_for_each(|message| print(message))?;
+    print(&lines?.join("\n"))
+}
+
+/// Builds the project and writes its files. Returns the lines for the user.
+fn set_up(args: &Args) -> Result<Vec<String>, Failure> {
     let build = Build::find(args.input.compile_commands.as_deref());
+    let start = SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default();
+    std::thread::sleep(CLOCK_LAG);
     build.run()?;
+    let mut permissions = vec![format!("--built-since={}", start.as_nanos())];
+    permissions
+        .extend(args.tests.allow_file.iter().map(|it| format!("--allow-file={}", from_os(it))));
+    permissions.extend(args.tests.allow_variable.iter().map(|it| format!("--allow-variable={it}")));
     let test_command = match &args.tests.samples_from[..] {
         [] => build.test_command(),
         commands => Some(commands.join("; ")),
@@ -50,10 +75,11 @@ pub(crate) fn run(args: &Args) -> Result<(), Failure> {
     let (mut tables, mut lines) = (Vec::new(), Vec::new());
     for candidates in programs::candidates(&build, &args.programs)? {
         for program in candidates {
-            match try_program(&program, &build, test_command.as_deref()) {
-                Ok(recording) => {
-                    lines.push(describe(&program, recording.as_deref(), test_command.as_deref()));
-                    tables.push(table(&program, recording.as_deref()));
+            match try_program(&program, &build, test_command.as_deref(), &permissions) {
+                Ok(trial) => {
+                    lines.push(describe(&program, &trial, test_command.as_deref()));
+                    lines.extend(trial.withheld);
+                    tables.push(table(&program, trial.recording.as_deref()));
                 }
                 Err(error) => lines.push(format!("Left out {}: {error}", program.name)),
             }
@@ -67,61 +93,102 @@ pub(crate) fn run(args: &Args) -> Result<(), Failure> {
             .insert(0, "no program can be verified; name the file with `main` after --init".into());
         return Err(Failure::Input(lines.join("\n")));
     }
-    write(project::FILE_NAME.as_ref(), &project_file(&build, &tables))?;
+    create(project::FILE_NAME.as_ref(), &encode(&project_file(&build, &tables)))?;
     lines.push(format!("Wrote {}", project::FILE_NAME));
     lines.push(write_workflow(&build)?);
     lines.push(format!(
         "Next: commit these files, but not those of the build. `cpa-verify --since {}` then checks your changes.",
         branch()
     ));
-    print(&lines.join("\n"))
+    Ok(lines)
 }
 
-/// Loads a `program`, and records its runs under the `test_command`. Returns the file of the runs, if there are any.
+/// Writes a new file of the repository.
+fn create(path: &Path, contents: &[u8]) -> Result<(), String> {
+    Outputs::require_within(".".as_ref(), path)?;
+    let folder = path.parent().unwrap_or(path);
+    std::fs::create_dir_all(folder)
+        .map_err(|error| format!("cannot create {}: {error}", shown(folder)))?;
+    Ok(Outputs::default().write(path, Kind::Editable, contents)?)
+}
+
+/// What has come of loading a program, and of running its tests.
+#[derive(Default)]
+struct Trial {
+    /// The file of its runs, if there are any.
+    recording: Option<PathBuf>,
+    /// Whether that file was there before.
+    is_kept: bool,
+    /// The note on the private files that the runs have asked for.
+    withheld: Option<String>,
+}
+
+/// Loads a `program`, and records its runs under the `test_command`, with the options in `permissions`.
 fn try_program(
     program: &Program,
     build: &Build,
     test_command: Option<&str>,
-) -> Result<Option<PathBuf>, String> {
-    eprintln!("==> trying {}", program.name);
+    permissions: &[String],
+) -> Result<Trial, String> {
+    say(&format!("==> trying {}", program.name));
     let verify = |options: &[String]| {
         let mut command = Command::new(own_path()?);
         command
             .args(&program.sources)
-            .args(build.database.iter().map(|it| format!("-p{}", it.display())));
-        let output = command.args(options).arg("--quiet").stdin(Stdio::null()).output();
+            .args(build.database.iter().map(|it| to_os(format!("-p{}", from_os(it)))));
+        let output =
+            subprocess::output(command.args(options.iter().map(to_os)).stdin(Stdio::null()));
         let output = output.map_err(|error| format!("cannot start the verifier: {error}"))?;
         if output.status.success() || output.status.code() == Some(EXIT_VIOLATED.into()) {
-            return Ok(());
+            return Ok(plain_text::decode(&output.stdout));
         }
         // The output of the tests precedes the verifier's own error.
         let errors = String::from_utf8_lossy(&output.stderr);
         Err(project::first_error(&errors[errors.rfind("Error: ").unwrap_or(0)..], output.status))
     };
-    if let Some(command) = test_command.filter(|_| program.has_command_line) {
-        let file = Path::new(RECORDINGS).join(format!("{}.jsonl", program.name));
-        create_directory(RECORDINGS.as_ref()).map_err(|error| error.to_string())?;
+    let names = (1..).map(|number| match number {
+        1 => format!("{}.jsonl", program.name),
+        _ => format!("{}.{number}.jsonl", program.name),
+    });
+    let has_runs = |file: &Path| recording::read(file).is_ok_and(|runs| !runs.is_empty());
+    let mut files = names.map(|name| Path::new(RECORDINGS).join(name));
+    let file = files
+        .find(|it| it.symlink_metadata().is_err() || has_runs(it))
+        .expect("there is no end of names");
+    let mut trial = Trial::default();
+    if program.has_command_line && file.exists() {
+        trial = Trial { recording: Some(file), is_kept: true, withheld: None };
+    } else if let Some(command) = test_command.filter(|_| program.has_command_line) {
+        let scratch =
+            tempfile::tempdir().map_err(|error| format!("cannot create a directory: {error}"))?;
+        let runs = scratch.path().join("runs");
         let options = [
             TRIAL_LIMIT.into(),
             format!("--samples-from={command}"),
-            format!("--write-recorded={}", file.display()),
+            format!("--write-recorded={}", from_os(&runs)),
         ];
-        if verify(&options).is_ok() && file.metadata().is_ok_and(|it| it.len() > 0) {
-            return Ok(Some(file));
+        let output = verify(&[&options, permissions].concat());
+        trial.withheld = output
+            .iter()
+            .flat_map(|it| it.lines())
+            .find(|it| it.contains(WITHHELD))
+            .map(Into::into);
+        if output.is_ok() && has_runs(&runs) {
+            create(&file, &file_io::read_bytes(&runs, file_io::MAX_TEXT_BYTES)?)?;
+            return Ok(Trial { recording: Some(file), ..trial });
         }
-        // The directory stays if another program has runs.
-        let _ = (std::fs::remove_file(file), std::fs::remove_dir(RECORDINGS));
     }
-    verify(&[LOAD_LIMIT.into()]).map(|()| None)
+    verify(&[LOAD_LIMIT.into(), "--quiet".into()]).map(|_| trial)
 }
 
-fn describe(program: &Program, recording: Option<&Path>, test_command: Option<&str>) -> String {
-    let runs = match (recording, test_command) {
+fn describe(program: &Program, trial: &Trial, test_command: Option<&str>) -> String {
+    let runs = match (&trial.recording, test_command) {
+        (Some(file), _) if trial.is_kept => format!("; kept its runs in {}", shown(file)),
         (Some(file), Some(command)) => {
-            let count = std::fs::read_to_string(file).unwrap_or_default().lines().count();
+            let count = recording::read(file).map_or(0, |runs| runs.len());
             format!(
                 "; its runs under `{command}` that reach new code are in {}: {count}",
-                file.display()
+                shown(file)
             )
         }
         _ if program.has_command_line => {
@@ -132,9 +199,9 @@ fn describe(program: &Program, recording: Option<&Path>, test_command: Option<&s
     format!("Found {}{runs}", program.name)
 }
 
-/// A string in TOML, whose notation is that of JSON.
+/// A string in TOML, whose notation is that of JSON apart from one control character.
 fn quoted(text: impl AsRef<Path>) -> String {
-    serde_json::Value::from(text.as_ref().to_string_lossy()).to_string()
+    serde_json::Value::from(from_os(text.as_ref())).to_string().replace('\x7f', "\\u007f")
 }
 
 fn table(program: &Program, recording: Option<&Path>) -> String {
@@ -161,40 +228,31 @@ fn project_file(build: &Build, tables: &[String]) -> String {
     if !build.commands.is_empty() {
         text += &format!(
             "# After adding a source file or changing a flag, run: {}\n",
-            build.commands.join(" && ")
+            one_line(&build.commands.join(" && "))
         );
     }
-    text += &format!("\n[defaults]\ntimelimit = \"{TIME_LIMIT}\"\n");
+    text += &format!(
+        "version = {}\n\n[defaults]\ntimelimit = \"{TIME_LIMIT}\"\n",
+        project::FORMAT.version
+    );
     text.extend(build.database.iter().map(|it| format!("compile-commands = {}\n", quoted(it))));
     format!("{text}\n{}", tables.join("\n"))
 }
 
 /// Writes the workflow, and returns the message for the user.
 fn write_workflow(build: &Build) -> Result<String, Failure> {
-    let path = Path::new(WORKFLOW_FILE);
-    if path.exists() {
-        return Ok(format!("Kept {WORKFLOW_FILE}"));
+    let name = workflow::FILE;
+    if Path::new(name).exists() {
+        return Ok(format!("Kept {name}"));
     }
-    let install = (!build.packages.is_empty()).then(|| {
-        format!("sudo apt-get update && sudo apt-get install -y {}", build.packages.join(" "))
-    });
-    let commands = install.iter().chain(&build.commands).join("\n          ");
-    let commands =
-        if commands.is_empty() { "echo 'Nothing needs to be built.'" } else { &commands };
-    let template = WORKFLOW.split_once('\n').expect("the first line names our licence").1;
-    let text = template
-        .replace("BRANCH", &quoted(branch()))
-        .replace("BUILD", commands)
-        .replace("VERSION", VERSION);
-    create_directory(path.parent().expect("the file is in a directory"))?;
-    write(path, &text)?;
+    create(name.as_ref(), &encode(&workflow::text(build, &branch())))?;
     Ok(format!(
-        "Wrote {WORKFLOW_FILE}; in the settings of the repository, set the variable CPA_TOOLS_WHEEL to the URL of a \
+        "Wrote {name}; in the settings of the repository, set the variable CPA_TOOLS_WHEEL to the URL of a \
          wheel of cpa-tools"
     ))
 }
 
 /// The branch against which changes are checked.
 fn branch() -> String {
-    baseline::revision::default_branch().unwrap_or_else(|| "main".into())
+    default_branch().unwrap_or_else(|| "main".into())
 }

@@ -89,8 +89,10 @@ pub(crate) struct Parsed<'a> {
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Purpose {
     Verification,
-    /// A witness is read or written, which refers to the files as they are given.
+    /// Like `Verification`, but a witness is written, which refers to the files as they are given.
     Witness,
+    /// A witness is read. Its expressions may name any declaration.
+    Validation,
     /// The source text will be edited and written out, as by `cpa-loopabs`, so unused declarations
     /// are kept.
     Rewriting,
@@ -166,7 +168,9 @@ impl Input {
         };
         let (mut sources, mut trees) = (Vec::new(), Vec::new());
         let is_reducible = texts.iter().all(|text| text.is_preprocessed);
-        let follows_markers = purpose != Purpose::Witness && args.spec.is_none();
+        let has_witness = matches!(purpose, Purpose::Witness | Purpose::Validation);
+        let follows_markers = !has_witness && args.spec.is_none();
+        let is_verified = matches!(purpose, Purpose::Verification | Purpose::Witness);
         for (unit, read) in units.iter().zip(texts) {
             options.line_markers |=
                 read.is_preprocessed || (follows_markers && origin(&read.text).is_some());
@@ -280,7 +284,7 @@ impl Input {
         }
         let checks_overflow = property.faults.contains(&Fault::SignedOverflow);
         let mut unused = vec![Vec::new(); sources.len()];
-        if is_reducible && purpose == Purpose::Verification && contracts.is_empty() {
+        if is_reducible && is_verified && contracts.is_empty() {
             unused = c_syntax::unused_declarations::find(
                 &sources,
                 &roots(args, &options),
@@ -332,7 +336,7 @@ impl Input {
             spec,
             categories,
         };
-        if purpose == Purpose::Verification {
+        if is_verified {
             input.replace_kernel();
         }
         Ok(input)

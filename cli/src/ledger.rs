@@ -112,6 +112,8 @@ pub(crate) struct Ledger {
     pub(crate) violations: usize,
     /// Whether the analysis has ended or was abandoned. Later outcomes are not recorded.
     pub(crate) is_closed: bool,
+    /// Whether the outputs need error paths, which the test cases of this program do not have.
+    pub(crate) lacks_paths: bool,
 }
 
 impl Ledger {
@@ -154,6 +156,7 @@ impl Ledger {
             steps: steps::Steps::ZERO,
             violations: 0,
             is_closed: false,
+            lacks_paths: false,
         }
     }
 

@@ -9,7 +9,7 @@
 //!
 //! | Module | Contents |
 //! |---|---|
-//! | [`driver`], `args`, `help`, `limits`, `crash` | the process of `cpa-verify` and its watchdog |
+//! | [`driver`], `args`, `help`, `limits`, `crash`, `project_file` | the process of `cpa-verify` and its watchdog |
 //! | `input` | sources, build flags, task definitions and the property |
 //! | `entry` | generated harnesses and the inputs of fuzz targets |
 //! | `library` | the generated driver of a program without an entry function |
@@ -25,8 +25,10 @@
 //! | `stated_assumptions` | the assumptions outside the harness |
 //! | `causes`, `timeline` | why checks are open and what to do next; where the time went |
 //! | `results`, `output`, `dump`, `explain` | printed results and output files |
+//! | `places` | where the output files go, and what they may replace |
+//! | `paths` | error paths for the witness and the harnesses, if test cases have shown the violations |
 //! | `suggestions` | candidate invariants that would close open lines |
-//! | `confirm`, `validate` | native execution of counterexamples; witness validation |
+//! | `confirm`, `sandbox`, `validate` | native execution of counterexamples; its confinement; witness validation |
 //! | [`patching`] | `cpa-loopabs` |
 
 mod args;
@@ -53,10 +55,14 @@ mod live;
 mod monitor;
 mod output;
 pub mod patching;
+mod paths;
 mod patience;
+mod places;
 mod progress;
+mod project_file;
 mod queries;
 mod results;
+mod sandbox;
 mod session;
 mod since;
 mod stated_assumptions;
@@ -78,6 +84,9 @@ enum Failure {
     /// An argument is invalid or a result cannot be written.
     #[error("{0}")]
     Usage(String),
+    /// A limit was reached before the program had been read.
+    #[error("{0} before the program was loaded")]
+    Limit(cpa_core::Stop),
     #[error(transparent)]
     Verifier(#[from] verifier::Error),
 }
@@ -85,5 +94,11 @@ enum Failure {
 impl From<String> for Failure {
     fn from(message: String) -> Self {
         Failure::Usage(message)
+    }
+}
+
+impl From<file_io::Error> for Failure {
+    fn from(error: file_io::Error) -> Self {
+        Failure::Usage(error.into())
     }
 }

@@ -18,17 +18,19 @@ use c_harness::library::{ANSWERS_SUFFIX, Driver, Event, Host, LeftOut, Public, R
 use c_harness::{FUZZ_TARGET, Trees};
 use cfa::{Choice, EdgeId, Options, Program, Source};
 use cpa_core::{Check, Counterexample};
+use file_io::{Format, Kind, Outputs, shown};
 use itertools::Itertools;
+use plain_text::{c_comment, encode, to_path};
 use report::inputs::{Origin, inputs};
 use report::source::SourceMap;
 use report::violation::Violation;
 use verifier::resources::stack_size;
 
 pub(crate) use self::adequacy::shortfall;
+use crate::Failure;
 use crate::args::{Args, InputArgs, Preprocess};
-use crate::entry::{HARNESS_FILE, include_path, require_new_file};
+use crate::entry::{HARNESS_FILE, header_name, include_path};
 use crate::input::Input;
-use crate::{Failure, output};
 
 /// The end of a written driver. A weak definition in `<cpa.h>` would lose against that of the sanitizer.
 const FUZZER_OPTIONS: &str = r#"
@@ -39,6 +41,10 @@ const char *__asan_default_options(void) {
 }
 #endif
 "#;
+
+const ANSWERS: Format = Format { name: "file of answers", version: 1 };
+/// The macro by which a file of answers states its version.
+const VERSION_MACRO: &str = "CPA_ANSWERS_VERSION";
 
 /// The functions at which a program may start.
 const ENTRY_FUNCTIONS: [&str; 2] = ["main", FUZZ_TARGET];
@@ -104,6 +110,7 @@ impl<'a> Request<'a> {
         {
             return Ok(None);
         }
+        self.answers.iter().try_for_each(|file| require_known_version(file))?;
         // The semantic analysis of deeply nested code needs more stack than the main thread has.
         let generated = thread::scope(|scope| {
             let builder = thread::Builder::new().stack_size(stack_size(1));
@@ -126,13 +133,8 @@ impl<'a> Request<'a> {
     /// The text of the `host` with all that the driver needs.
     fn extend_host(&self, host: &Host, units: &[Unit]) -> Result<String, String> {
         let mut includes = format!("\n#line 1 \"{HARNESS_FILE}\"\n#include <cpa.h>\n");
-        for header in host
-            .missing_headers
-            .iter()
-            .map(Path::new)
-            .chain(self.answers.iter().map(PathBuf::as_path))
-        {
-            includes += &format!("#include \"{}\"\n", locate(header)?.display());
+        for header in host.missing_headers.iter().map(to_path).chain(self.answers.iter().cloned()) {
+            includes += &format!("#include \"{}\"\n", header_name(&locate(&header)?)?);
         }
         units[host.unit].preprocess_with(&includes).map_err(|error| {
             format!("there is no function 'main', and no driver can be compiled: {error}; name the entry with --function")
@@ -273,12 +275,16 @@ fn reasons(left_out: &[LeftOut]) -> Vec<String> {
 
 /// Writes the driver to `path`. Returns a message that tells the user how to verify that file.
 /// If `path` is named like a file of answers, adds the guesses of the driver to that file instead.
-pub(crate) fn write(driver: &Driver, input: &Input, path: &Path) -> Result<String, Failure> {
+pub(crate) fn write(
+    driver: &Driver,
+    input: &Input,
+    outputs: &Outputs,
+    path: &Path,
+) -> Result<String, Failure> {
     let units = &input.units;
     if is_answers(path) {
         return write_answers(driver, path);
     }
-    require_new_file(path, units)?;
     let mut text =
         "/* A driver, written by cpa-verify. Verify it together with the files of the library.\n"
             .to_owned();
@@ -287,35 +293,51 @@ pub(crate) fn write(driver: &Driver, input: &Input, path: &Path) -> Result<Strin
     }
     text += "   With -DCPA_FUZZ -fsanitize=fuzzer, it compiles as a fuzz target, in place of the file that it includes. */\n\n";
     let host = include_path(&units[driver.host.unit].path, path)?;
-    text += &format!("#include \"{}\" {REPLACES}\n#include <cpa.h>\n", host.display());
-    let answers = input.answers.iter().map(PathBuf::as_path).filter(|it| it.is_file());
-    for header in driver.host.missing_headers.iter().map(Path::new).chain(answers) {
-        text += &format!("#include \"{}\"\n", include_path(header, path)?.display());
+    text += &format!("#include \"{host}\" {REPLACES}\n#include <cpa.h>\n");
+    let answers = input.answers.iter().filter(|it| it.is_file()).cloned();
+    for header in driver.host.missing_headers.iter().map(to_path).chain(answers) {
+        text += &format!("#include \"{}\"\n", include_path(&header, path)?);
     }
-    output::write(path, &plain_text::encode(&(text + &driver.text() + FUZZER_OPTIONS)))?;
-    Ok(format!("Wrote {}. To verify it, add it to the source files.", path.display()))
+    outputs.write(path, Kind::C, &encode(&(text + &driver.text() + FUZZER_OPTIONS)))?;
+    Ok(format!("Wrote {}. To verify it, add it to the source files.", shown(path)))
 }
 
 fn write_answers(driver: &Driver, path: &Path) -> Result<String, Failure> {
-    let mut text = if path.exists() {
-        c_build::read(path)?.trim_end().to_owned() + "\n"
+    let mut bytes = if path.exists() {
+        require_known_version(path)?;
+        file_io::read_bytes(path, file_io::MAX_TEXT_BYTES)?
     } else {
-        "/* How this library may be called. cpa-verify reads this file after the header. */\n"
-            .into()
+        let comment =
+            "/* How this library may be called. cpa-verify reads this file after the header. */";
+        format!("{comment}\n#define {VERSION_MACRO} {}\n", ANSWERS.version).into()
     };
-    text.extend(driver.proposed_answers.iter().map(|answer| format!("{answer}\n")));
-    output::write(path, &plain_text::encode(&text))?;
+    bytes.extend((!bytes.is_empty() && !bytes.ends_with(b"\n")).then_some(b'\n'));
+    bytes.extend(driver.proposed_answers.iter().flat_map(|answer| encode(&format!("{answer}\n"))));
+    // The file is an input, and all of its text stays.
+    Outputs::default().write(path, Kind::Document(|_| true), &bytes)?;
     Ok(format!(
         "Wrote {}. Compare it with the library's documentation, and correct it.",
-        path.display()
+        shown(path)
     ))
+}
+
+/// Fails if a file of answers has a later version of the format.
+fn require_known_version(path: &Path) -> Result<(), String> {
+    for (number, line) in (1..).zip(c_build::read(path)?.lines()) {
+        if let ["#define", VERSION_MACRO, version, ..] = Vec::from_iter(line.split_whitespace())[..]
+        {
+            let refusal = |why| format!("{}:{number}:1: {why}", shown(path));
+            ANSWERS.accept(Some(version.parse().unwrap_or(0))).map_err(refusal)?;
+        }
+    }
+    Ok(())
 }
 
 /// An item of a list in a C comment, broken into lines.
 fn comment(text: &str) -> String {
     const WIDTH: usize = 100;
     let (mut result, mut line) = (String::new(), "   -".to_owned());
-    for word in text.replace("*/", "* /").split(' ') {
+    for word in c_comment(text).split(' ') {
         if line.len() + word.len() >= WIDTH {
             result += &(line + "\n");
             line = "    ".into();

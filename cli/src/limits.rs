@@ -7,6 +7,7 @@
 //! A limit on virtual memory (`ulimit -v`) counts untouched reservations: thread stacks, allocator
 //! arenas and BDD tables. These get half of it; the other half bounds the resident memory.
 
+mod loading;
 mod memory;
 #[cfg(target_os = "linux")]
 mod threads;
@@ -70,8 +71,7 @@ mod cost {
     pub(super) const FAILING_CALL: Duration = Duration::from_millis(220);
 }
 
-/// The CPU time of the process, of its children that have ended, such as the preprocessor, and of
-/// those that run installed libraries.
+/// The CPU time of the process and of its children, such as the preprocessor.
 #[allow(unsafe_code)]
 pub(crate) fn cpu_time() -> Duration {
     // SAFETY: a zeroed `rusage` is valid, and the call writes only to it.
@@ -87,11 +87,12 @@ pub(crate) fn cpu_time() -> Duration {
     own + duration(children.ru_utime)
         + duration(children.ru_stime)
         + confined_libs::cpu_time_of_helpers()
+        + subprocess::usage().cpu_time
 }
 
-/// The resident memory in bytes; 0 if it is not known.
+/// The resident memory in bytes, with that of the running children; 0 if it is not known.
 fn resident() -> u64 {
-    memory_used().unwrap_or(0)
+    memory_used().unwrap_or(0) + subprocess::usage().memory
 }
 
 /// The time to keep for writing the results in `ledger` as `args` request.
@@ -116,12 +117,15 @@ pub(crate) fn output_time(args: &Args, ledger: &Ledger) -> Duration {
         + only_if(args.confirm && test_cases > 0, build + cost::TEST_CASE * test_cases as u32)
         + only_if(has_directory, cost::EDGE) * ledger.loaded.checked().flow.links().len() as u32
         + only_if(has_report, cost::GRAPHS)
+        + only_if(ledger.lacks_paths && test_cases > 0, crate::paths::RESERVED_TIME)
 }
 
 /// The estimated time for the output other than the HTML report and `--confirm`. The layout of the
 /// report's graphs must leave this much time.
 pub(crate) fn time_after_graphs(args: &Args, ledger: &Ledger) -> Duration {
     output_time(&Args { report: None, confirm: false, ..args.clone() }, ledger)
+        - crate::paths::RESERVED_TIME
+            * u32::from(ledger.lacks_paths && !ledger.campaign.findings.is_empty())
 }
 
 /// A moment shortly before a resource limit is reached, at which the run must move on.
@@ -200,7 +204,16 @@ impl Limits {
 
     /// `config` with the limits that are left for an analysis whose output takes the given time.
     pub(crate) fn remaining(&self, config: &Config, output: Duration) -> Config {
-        let [time_cpu, time_wall] = self.time_left(Deadline::Analysis(output), resident());
+        self.until(Deadline::Analysis(output), config)
+    }
+
+    /// The same for a search that is a part of the output, and so has no time to stop.
+    pub(crate) fn remaining_for_output(&self, config: &Config, rest: Duration) -> Config {
+        self.until(Deadline::Output(rest), config)
+    }
+
+    fn until(&self, deadline: Deadline, config: &Config) -> Config {
+        let [time_cpu, time_wall] = self.time_left(deadline, resident());
         Config { time_cpu, time_wall, memory: self.memory, ..config.clone() }
     }
 

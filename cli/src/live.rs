@@ -11,7 +11,7 @@ use verifier::resources::stack_size;
 
 use crate::args::Args;
 use crate::ledger::Ledger;
-use crate::output::{print, style};
+use crate::output::{print_styled, style};
 
 /// Whether violations are printed before the end of the run. A baseline tells only at the end which
 /// violations are new, and a run that stops at the first violation has nothing to wait for.
@@ -53,9 +53,9 @@ pub(crate) fn print_violations(
     // while a pipe is full.
     let _status_line = io::stdout().is_terminal().then(|| io::stderr().lock());
     if io::stderr().is_terminal() {
-        eprint!("\r\x1b[K");
+        file_io::console::say_verbatim("\r\x1b[K");
     }
-    if lines.is_empty() || print(&lines.join("\n")).is_ok() {
+    if lines.is_empty() || print_styled(&lines, style(args)).is_ok() {
         *printed = extended;
     }
 }

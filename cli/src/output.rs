@@ -1,42 +1,27 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Standard output, dumps of analysis results, and the directory of `--output-path`.
 
-use std::fs;
-use std::io::{self, BufWriter, IsTerminal, Write};
+use std::io::{self, IsTerminal, Write};
 use std::path::Path;
 
 use cfa::NodeId;
 use cpa_core::Arg;
+use file_io::{Kind, console};
+use plain_text::for_terminal;
 use report::summary::Summary;
 use report::text::Style;
 use serde::Serialize;
 use serde_json::{Value, json};
 use verifier::Config;
 
-use crate::args::{Args, Dump, DumpFormat, WitnessFormat};
+use crate::args::{Args, Dump, DumpFormat};
 use crate::monitor::Views;
+use crate::places::ARTEFACTS;
 use crate::results::Results;
 use crate::{Failure, dump};
 
 /// The maximum number of states of an ARG that is dumped.
 const MAX_STATES: usize = 100_000;
-/// The bytes of JSON that are written at once.
-const JSON_BUFFER: usize = 1 << 16;
-
-/// Fills in the paths of witness, harness and report from `--output-path`.
-pub(crate) fn with_default_paths(args: &Args) -> Args {
-    let mut args = args.clone();
-    let Some(folder) = args.output_path.clone() else { return args };
-    let witness = if args.witness_format == WitnessFormat::GraphMl {
-        "witness.graphml"
-    } else {
-        "witness.yml"
-    };
-    args.witness.get_or_insert_with(|| folder.join(witness));
-    args.harness.get_or_insert_with(|| folder.join("Counterexample.1.harness.c"));
-    args.report.get_or_insert_with(|| folder.join("Report.html"));
-    args
-}
 
 /// The explored graph in one of the formats.
 pub(crate) fn graph(graph: &Arg, format: DumpFormat) -> String {
@@ -76,37 +61,39 @@ pub(crate) fn style(args: &Args) -> Style {
     Style { quiet: args.quiet, verbose: args.verbose, list_open: args.list_open, colour }
 }
 
-/// Prints a line; a closed pipe or a full disk is an error.
+/// Prints a line of text for a reader.
 pub(crate) fn print(line: &str) -> Result<(), Failure> {
-    let mut out = io::stdout().lock();
-    let written = writeln!(out, "{line}").and_then(|()| out.flush());
-    Ok(written.map_err(|error| format!("cannot write to standard output: {error}"))?)
+    Ok(console::print(&format!("{line}\n"))?)
 }
 
-/// Prints a JSON document, with the errors of [`print`].
+/// Prints lines that `report` has rendered in a `style`.
+pub(crate) fn print_styled(lines: &[String], style: Style) -> Result<(), Failure> {
+    let text = lines.join("\n");
+    if !style.colour {
+        return print(&text);
+    }
+    // Only sequences that select a colour pass, and `report` escapes those of the user's text.
+    let write = |out: &mut dyn Write| {
+        let mut parts = text.split("\x1b[");
+        write!(out, "{}", for_terminal(parts.next().unwrap_or_default()))?;
+        for part in parts {
+            let is_colour =
+                part.trim_start_matches(|c: char| c.is_ascii_digit() || c == ';').starts_with('m');
+            write!(out, "{}[{}", if is_colour { "\x1b" } else { "\\x1b" }, for_terminal(part))?;
+        }
+        writeln!(out)
+    };
+    Ok(console::print_verbatim(write)?)
+}
+
+/// Prints a JSON document.
 pub(crate) fn print_json(document: &impl Serialize) -> Result<(), Failure> {
-    let written = write_json(io::stdout().lock(), document);
-    Ok(written.map_err(|error| format!("cannot write to standard output: {error}"))?)
+    Ok(console::print_verbatim(|out| write_json(out, document))?)
 }
 
-pub(crate) fn write_json_file(path: &Path, document: &impl Serialize) -> Result<(), Failure> {
-    let written = fs::File::create(path).and_then(|file| write_json(file, document));
-    Ok(written.map_err(|error| format!("cannot write {}: {error}", path.display()))?)
-}
-
-fn write_json(out: impl Write, document: &impl Serialize) -> io::Result<()> {
-    let mut out = BufWriter::with_capacity(JSON_BUFFER, out);
-    serde_json::to_writer_pretty(&mut out, document)?;
-    writeln!(out)?;
-    out.flush()
-}
-
-pub(crate) fn write(path: &Path, contents: &(impl AsRef<[u8]> + ?Sized)) -> Result<(), Failure> {
-    Ok(fs::write(path, contents).map_err(|e| format!("cannot write {}: {e}", path.display()))?)
-}
-
-pub(crate) fn create_directory(path: &Path) -> Result<(), Failure> {
-    Ok(fs::create_dir_all(path).map_err(|e| format!("cannot create {}: {e}", path.display()))?)
+pub(crate) fn write_json(out: &mut dyn Write, document: &impl Serialize) -> io::Result<()> {
+    serde_json::to_writer_pretty(&mut *out, document)?;
+    writeln!(out)
 }
 
 fn invariants(summary: &Summary) -> Option<String> {
@@ -163,18 +150,26 @@ impl Results<'_> {
         let options =
             config.effective_values().into_iter().map(|(key, text)| format!("{key} = {text:?}\n"));
         let Views { dot, predicates, .. } = self.views();
-        for (name, text) in [
-            ("cfa.dot", Some(dump::write(self.program(), DumpFormat::Dot))),
-            ("ARG.dot", dot),
-            ("predmap.txt", predicates),
-            ("invariants.txt", invariants(summary)),
-            ("Counterexample.1.txt", trace),
-            ("Statistics.txt", Some(statistics.collect())),
-            ("usedConfiguration.toml", Some(options.collect())),
-            ("CPALog.txt", Some(self.log().join("\n") + "\n")),
-        ] {
-            text.map_or(Ok(()), |text| write(&directory.join(name), &text))?;
+        let texts = [
+            Some(dump::write(self.program(), DumpFormat::Dot)),
+            dot,
+            predicates,
+            invariants(summary),
+            trace,
+            Some(statistics.collect()),
+            Some(options.collect()),
+            Some(self.log().join("\n") + "\n"),
+        ];
+        let [names @ .., json] = ARTEFACTS;
+        for (name, text) in names.into_iter().zip(texts) {
+            let Some(text) = text else { continue };
+            self.outputs.write(
+                &directory.join(name),
+                Kind::Listed,
+                for_terminal(&text).as_bytes(),
+            )?;
         }
-        write_json_file(&directory.join("result.json"), &summary.json())
+        let write = &mut |out: &mut dyn Write| write_json(out, &summary.json());
+        Ok(self.outputs.write_with(&directory.join(json), Kind::Listed, write)?)
     }
 }

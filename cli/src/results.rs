@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Turns the outcome of a run into a summary, a witness, a harness and a report.
 
-use std::collections::BTreeSet;
-use std::fs;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::time::{Duration, SystemTime};
 
@@ -11,8 +10,10 @@ use cfa::assertions::{self, AssertionFunction};
 use cfa::termination::Ranking;
 use cfa::{CheckedModule, Fault, Program, Property, Span};
 use cfa_analysis::CallGraph;
-use cpa_core::{Check, CheckKind, Counterexample, Stop, Verdict};
-use report::checks::Status;
+use cpa_core::{Check, CheckId, CheckKind, Counterexample, Stop, Verdict};
+use file_io::{Kind, Outputs, shown};
+use plain_text::{encode, from_os};
+use report::checks::{CheckResult, Status};
 use report::harness::Purpose;
 use report::html::{self, Extras};
 use report::summary::{Summary, UsedContract};
@@ -29,9 +30,8 @@ use crate::input::Input;
 use crate::ledger::Ledger;
 use crate::limits::Limits;
 use crate::monitor::Observed;
-use crate::output::write;
 use crate::validate::{self, Validator, Validity};
-use crate::{Failure, VERSION, library};
+use crate::{Failure, VERSION, library, places};
 
 /// The inputs and outcomes of a finished verification, from which the summary and the output files
 /// are made.
@@ -44,6 +44,9 @@ pub(crate) struct Results<'a> {
     pub observed: &'a Observed,
     pub args: &'a Args,
     pub limits: &'a Limits,
+    pub outputs: &'a Outputs,
+    /// Error paths for violations that test cases have shown.
+    pub paths: &'a BTreeMap<CheckId, Counterexample>,
     pub caller: Caller,
     pub substituted: &'a Decisions,
 }
@@ -95,7 +98,8 @@ impl Results<'_> {
                 self.write_witness(&mut summary, || self.correctness_witness());
             }
             Verdict::False(run) => {
-                self.write_witness(&mut summary, || self.violation_witness(run));
+                let path = self.paths.values().next().filter(|_| run.is_test_case);
+                self.write_witness(&mut summary, || self.violation_witness(path.unwrap_or(run)));
                 match self.caller {
                     Caller::Startup => {}
                     Caller::Harness => summary.notes.push(
@@ -229,13 +233,9 @@ impl Results<'_> {
         render: impl FnOnce() -> Result<String, String>,
     ) {
         let Some(path) = &self.args.witness else { return };
-        match render().map(|text| fs::write(path, text)) {
+        match render().map(|text| self.outputs.write(path, places::WITNESS, &encode(&text))) {
             Ok(Ok(())) => {}
-            Ok(Err(error)) => {
-                summary
-                    .warnings
-                    .push(format!("cannot write the witness {}: {error}", path.display()));
-            }
+            Ok(Err(error)) => summary.warnings.push(error.into()),
             Err(why) => summary.notes.push(format!("no witness is written: {why}")),
         }
     }
@@ -269,27 +269,32 @@ impl Results<'_> {
         if args.confirm {
             self.confirm_test_cases(summary);
         }
-        let mut violations = summary.checks.iter().filter_map(|check| check.violation());
-        if args.harness.is_some() && violations.any(|violation| violation.reproducer.is_some()) {
+        let lacks_harness = |check: &CheckResult| {
+            check.violation().is_some_and(|it| it.reproducer.is_some())
+                && !self.paths.contains_key(&check.id)
+        };
+        if args.harness.is_some() && summary.checks.iter().any(lacks_harness) {
             let note = "no harness has the arguments and files of a test case; --reproducers DIR writes them";
             summary.notes.push(note.into());
         }
         let violations = summary.checks.iter_mut().filter_map(|check| match &mut check.status {
             Status::Violated(violation) => {
                 let check = self.ledger.checks.iter().find(|it| it.id == check.id)?;
-                let path = self.ledger.counterexample(check.id).cloned();
+                let path =
+                    self.ledger.counterexample(check.id).or(self.paths.get(&check.id)).cloned();
                 Some((violation, check, path.or_else(|| self.ledger.choices_of_finding(check))?))
             }
             _ => None,
         });
         for (number, (violation, check, ref run)) in (1..).zip(violations) {
-            let is_test_case = self.ledger.finding(check.id).is_some();
+            // The test case of a violation with an additional path has been confirmed above.
+            let is_additional = self.paths.contains_key(&check.id);
+            let is_test_case = self.ledger.finding(check.id).is_some() && !is_additional;
             let program = self.program();
             let notes = build_notes(program, self.input, self.substituted);
-            let save = |text: &str| match &args.harness {
-                Some(path) if number == 1 => write(path, text),
-                Some(path) => write(&path.with_extension(format!("{number}.c")), text),
-                None => Ok(()),
+            let save = |text: &str| {
+                let path = places::harness(args, number);
+                path.map_or(Ok(()), |path| self.outputs.write(&path, Kind::C, &encode(text)))
             };
             // The commands of a reproducer supply the other inputs, and have been confirmed above.
             if is_test_case && violation.reproducer.is_some() {
@@ -301,7 +306,7 @@ impl Results<'_> {
             let mut harness = harness::harness(program, property, run, purpose);
             harness.text += &notes;
             save(&harness.text)?;
-            if args.confirm && (is_replayed || is_test_case) {
+            if args.confirm && (is_replayed || is_test_case) && !is_additional {
                 let place = ExpectedPlace::new(self.checked, harness.fault, check.span)
                     .with_allocation(self.checked, violation);
                 violation.confirmation = Some(match self.limits.has_time(Duration::ZERO) {
@@ -315,26 +320,21 @@ impl Results<'_> {
 
     /// Writes the input of each violation of a fuzz target, or says how to get it.
     fn crash_files(&self, summary: &mut Summary) -> Result<(), Failure> {
-        let in_directory = || Some(self.args.output_path.as_ref()?.join("Counterexample.input"));
-        let Some(first) = self.args.crash_file.clone().or_else(in_directory) else {
+        if places::crash_file(self.args, 1).is_none() {
             summary.notes.push("--crash-file FILE writes the input for the fuzz target".into());
             return Ok(());
-        };
+        }
         let violations = summary.checks.iter().filter(|check| check.violation().is_some());
         let input = |id| match self.ledger.finding(id) {
             Some(finding) => Some(FuzzInput::of_test_case(&finding.case)),
             None => Some(FuzzInput::of(self.program(), self.ledger.counterexample(id)?)),
         };
         let inputs = violations.filter_map(|check| Some((check, input(check.id)?)));
-        for (number, (check, FuzzInput { bytes, caveat })) in (1..).zip(inputs) {
-            let path = if number == 1 {
-                first.clone()
-            } else {
-                first.with_added_extension(number.to_string())
-            };
-            write(&path, &bytes)?;
+        let paths = (1..).map_while(|number| places::crash_file(self.args, number));
+        for (path, (check, FuzzInput { bytes, caveat })) in paths.zip(inputs) {
+            self.outputs.write(&path, Kind::Listed, &bytes)?;
             let caveat = caveat.map(|caveat| format!("; {caveat}")).unwrap_or_default();
-            let (path, place) = (path.display(), &check.source.location);
+            let (path, place) = (shown(path), &check.source.location);
             summary
                 .notes
                 .push(format!("{path} holds the input for the violation at {place}{caveat}"));
@@ -365,7 +365,8 @@ impl Results<'_> {
         };
         let kept = crate::limits::time_after_graphs(self.args, self.ledger);
         let has_time = |layout| self.limits.has_time(kept + layout);
-        write(path, &html::report(self.program(), summary, &extras, has_time))
+        let page = html::report(self.program(), summary, &extras, has_time);
+        Ok(self.outputs.write(path, places::REPORT, page.as_bytes())?)
     }
 
     /// Downgrades the verdict to UNKNOWN unless its witness is accepted.
@@ -419,9 +420,8 @@ impl Results<'_> {
 
     fn metadata(&self) -> Result<Metadata, String> {
         let file = |path: &std::path::PathBuf| {
-            let name = path.display().to_string();
-            let bytes = fs::read(path).map_err(|error| format!("cannot read {name}: {error}"))?;
-            Ok::<_, String>((name, file_hash(&bytes)))
+            let bytes = file_io::read_bytes(path, file_io::MAX_TEXT_BYTES)?;
+            Ok::<_, String>((from_os(path), file_hash(&bytes)))
         };
         Ok(Metadata {
             version: match self.args.witness_format {

@@ -2,7 +2,7 @@
 //! One invocation of `cpa-verify`, from the input to what is printed.
 
 use std::ops::ControlFlow;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, OnceLock};
 use std::time::Duration;
 
@@ -13,6 +13,7 @@ use cfa_analysis::Blocks;
 use cfa_c::link::Kept;
 use cfa_c::{Executable, Loaded};
 use cpa_core::{CancelToken, Check, Metric, Outcome, Reason, Statistics, Stop, Verdict};
+use file_io::Outputs;
 use itertools::Itertools;
 use report::summary::Summary;
 use report::verdict::VerdictLine;
@@ -38,7 +39,8 @@ use crate::timeline::{Phase, Timeline};
 use crate::validate::{self, Validator, Validity};
 use crate::version::Code;
 use crate::{
-    Failure, cache, comparison, description, dump, explain, library, limits, output, vacuity,
+    Failure, cache, comparison, description, dump, explain, library, limits, paths, places,
+    queries, vacuity,
 };
 
 /// How long cancelled stages get to report their statistics.
@@ -58,6 +60,7 @@ pub(crate) struct Session {
     pub(crate) input: Input,
     pub(crate) config: Config,
     pub(crate) limits: Limits,
+    pub(crate) outputs: Arc<Outputs>,
     pub(crate) cancel: CancelToken,
     /// The limit for which the run was cancelled, if it was not by a signal.
     pub(crate) limit_reached: OnceLock<Stop>,
@@ -96,8 +99,11 @@ pub(crate) fn read_input(args: &mut Args, config: &Config) -> Result<Input, Fail
     let witness =
         input::task::expand(&mut args.programs, &mut args.input).map_err(Failure::Input)?;
     args.validate_witness = args.validate_witness.take().or(witness);
-    let has_witness = args.witness.is_some() || args.validate_witness.is_some() || args.self_check;
-    let purpose = if has_witness { Purpose::Witness } else { Purpose::Verification };
+    let purpose = match &args.witness {
+        _ if args.validate_witness.is_some() || args.self_check => Purpose::Validation,
+        Some(_) => Purpose::Witness,
+        None => Purpose::Verification,
+    };
     let library = library::Request::new(args);
     let mut input = Input::read(&args.programs, &args.input, config, purpose, library.as_ref())
         .map_err(Failure::Input)?;
@@ -116,16 +122,22 @@ pub(crate) fn read_input(args: &mut Args, config: &Config) -> Result<Input, Fail
 impl Session {
     pub(crate) fn new(args: &Args, config: Config) -> Result<Self, Failure> {
         let mut limits = Limits::new(&config);
-        let mut query_directory =
-            config.query_folder.as_ref().filter(|path| !path.is_empty()).map(Into::into);
+        let mut query_directory: Option<PathBuf> =
+            config.query_folder.as_ref().filter(|path| !path.is_empty()).map(plain_text::to_path);
         if args.dump == Some(Dump::Queries) {
             let missing = "--dump queries requires --output-path".to_owned();
             query_directory = Some(args.output_path.clone().ok_or(missing)?);
         }
-        let mut samples = Samples::read(args)?;
-        let mut args = output::with_default_paths(args);
-        let baseline = args.baseline.as_deref().map(BaselineFile::read).transpose()?;
-        let input = read_input(&mut args, &config)?;
+        let (given, mut args) = (args, places::with_default_paths(args));
+        let read = || {
+            let samples = Samples::read(given)?;
+            let baseline = args.baseline.as_deref().map(BaselineFile::read).transpose()?;
+            Ok::<_, Failure>((samples, baseline, read_input(&mut args, &config)?))
+        };
+        let give_up = |limit| crate::driver::exit_code_of_run(given, Err(Failure::Limit(limit)));
+        let (mut samples, baseline, input) =
+            limits.enforce(read, &give_up).map_err(Failure::Limit)??;
+        let outputs = Arc::new(places::plan(&args, Some(&input), query_directory.as_deref())?);
         let code = if args.is_compared() { Code::of(&input) } else { Code::default() };
         let digest =
             || code.digest(&input, &cache::settings(&args, &input, &config), str::to_owned);
@@ -137,7 +149,7 @@ impl Session {
         }
         let monitor = Arc::new(Monitor {
             args: args.clone(),
-            query_directory,
+            query_directory: query_directory.map(|it| queries::Directory::new(it, outputs.clone())),
             observed: Mutex::default(),
             ledger: Mutex::default(),
             timeline: Mutex::new(Timeline::new(limits.inherited)),
@@ -148,6 +160,7 @@ impl Session {
             input,
             config,
             limits,
+            outputs,
             cancel: CancelToken::new(),
             limit_reached: OnceLock::new(),
             monitor,
@@ -240,7 +253,7 @@ impl Session {
             let decisions = parsed.decisions;
             let entry = Entry::new(input, parsed, args)?;
             if let Some(path) = &args.write_harness {
-                return Ok(ControlFlow::Break(entry.write(path)?));
+                return Ok(ControlFlow::Break(entry.write(&self.outputs, path)?));
             }
             let caller = entry.caller();
             let is_tested = self.samples.applies(args, config, entry.options(), caller)?;
@@ -285,8 +298,9 @@ impl Session {
     pub(crate) fn testing(&self) -> Option<Testing> {
         let Self { args, input, .. } = self;
         let executable = Arc::clone(self.executable.get()?);
-        let mut testing = self.samples.testing(executable, args, input, self.caller())?;
-        if let Some(cache) = &args.input.cache {
+        let mut testing = self.samples.testing(executable, args, input, self.caller());
+        // Beside the test cases of the cache, recorded runs would reach no new code, and be dropped.
+        if let (Some(cache), None) = (&args.input.cache, &args.tests.write_recorded) {
             // The names of the files may have changed since the old version.
             let of_old_version =
                 self.since.as_ref().and_then(Since::old_version).map(|old| old.corpus.clone());
@@ -483,7 +497,6 @@ impl Session {
 
     fn verify(&self, loaded: &Loaded) -> Result<Option<Reply>, Failure> {
         let Self { args, input, .. } = self;
-        args.output_path.as_deref().map_or(Ok(()), output::create_directory)?;
         let checked = loaded.checked();
         let mut ledger = Ledger::new(loaded, Check::all(checked, &input.property));
         ledger.caller = self.caller();
@@ -499,6 +512,8 @@ impl Session {
             self.incremental.get_or_init(|| Arc::new(incremental));
         }
         let mut testing = self.testing();
+        ledger.lacks_paths = (args.witness.is_some() || args.harness.is_some())
+            && testing.as_ref().is_some_and(|it| self.samples.hide_paths(it));
         if let (Some(testing), Some(Since::Changed(old))) = (&mut testing, &self.since) {
             self.aim_at_change(testing, &ledger, old);
         }
@@ -568,6 +583,8 @@ impl Session {
         let caller = self.caller();
         let substituted = self.substituted.get_or_init(Decisions::default);
         let mut results = Results {
+            outputs: &self.outputs,
+            paths: &paths::find(self, ledger)?,
             checked,
             property,
             input,
@@ -662,7 +679,10 @@ impl Session {
         }
         if let Some(directory) = &args.output_path {
             results.write_all(directory, &summary, config)?;
-            summary.notes.push(format!("more details are in the directory {directory:?}"));
+            summary.notes.push(format!(
+                "more details are in the directory \"{}\"",
+                file_io::shown(directory)
+            ));
         }
         summary.statistics.retain(|_| args.stats);
         let is_open =

@@ -15,19 +15,24 @@ use std::{env, fs, io};
 
 use baseline::Baseline;
 use baseline::revision::{Checkout, Revision};
+use cpa_core::Stop;
+use file_io::console::say;
+use plain_text::{to_os, to_path};
 use project::Interruption;
 use verifier::Config;
 
 pub(crate) use self::old_version::{OldProgram, OldVersion};
+use crate::Failure;
 use crate::args::Args;
 use crate::cache::{KeptResult, RunCache};
 use crate::input::{Input, defines};
+use crate::limits::Limits;
 use crate::session::{Session, read_input};
 use crate::version::Code;
 
 /// The options with a value that the run on the revision does without: its outputs would overwrite the user's files,
 /// and the checkout has no build to test.
-const OPTIONS_OF_WORK_TREE: [&str; 15] = [
+const OPTIONS_OF_WORK_TREE: [&str; 16] = [
     "--cache",
     "--crash-file",
     "--harness",
@@ -41,6 +46,7 @@ const OPTIONS_OF_WORK_TREE: [&str; 15] = [
     "--suggest-for",
     "--witness",
     "--write-dictionary",
+    "--write-harness",
     "--write-recorded",
     "--write-sarif",
 ];
@@ -122,7 +128,11 @@ impl Finder<'_> {
             if may_skip && added.is_empty() && old.as_ref().is_ok_and(is_same) {
                 return Ok(Since::Unchanged);
             }
-            match old.and_then(|old| Ok((self.result(&old, &checkout, &arguments)?, old))) {
+            let verified = match old {
+                Ok(old) => self.result(&old, &checkout, &arguments)?.map(|result| (result, old)),
+                Err(error) => Err(error),
+            };
+            match verified {
                 Ok((result, old)) => {
                     return Ok(Since::Changed(old.with_result(result, &added).into()));
                 }
@@ -204,26 +214,33 @@ impl Finder<'_> {
         // The paths of the command line are relative, and no other thread works yet.
         let here = env::current_dir()?;
         env::set_current_dir(checkout.working_directory())?;
-        let old = read();
-        env::set_current_dir(here).map(|()| old)
+        let give_up = |limit: Stop| {
+            say(&format!("Error: cannot compare with {}: {}", self.name, Failure::Limit(limit)));
+            report::verdict::EXIT_INCOMPLETE.into()
+        };
+        let old = Limits::new(&self.session.config).enforce(read, &give_up);
+        env::set_current_dir(here)
+            .map(|()| old.unwrap_or_else(|limit| Err(Failure::Limit(limit).to_string())))
     }
 
     /// The result of the `old` version from the cache, which a run in `checkout` fills if need be.
+    /// The inner error says why that version cannot be verified.
     fn result(
         &self,
         old: &OldVersion,
         checkout: &Checkout,
         arguments: &[String],
-    ) -> Result<KeptResult, String> {
+    ) -> Result<Result<KeptResult, String>, String> {
         let kept = || self.cache.result(&old.digest, &config_of_old_version(&self.session.config));
         if let Some(result) = kept() {
-            return Ok(result);
+            return Ok(Ok(result));
         }
         if !self.session.args.quiet {
             let is_kept = !self.session.args.no_cache;
             let remark = if is_kept { "; the cache keeps its result" } else { "" };
-            eprintln!("Verifying {} first{remark}.", self.name);
+            say(&format!("Verifying {} first{remark}.", self.name));
         }
+        let index = baseline::repository::index_directory()?;
         let verify = || {
             let errors = tempfile::NamedTempFile::new()?;
             let mut command = Command::new(env::current_exe()?);
@@ -232,17 +249,19 @@ impl Finder<'_> {
                 .arg(&old.digest)
                 .arg("--cache")
                 .arg(self.cache.directory());
-            command.args(arguments).current_dir(checkout.working_directory());
-            let mut child = command
-                .stdin(Stdio::null())
-                .stdout(Stdio::null())
-                .stderr(errors.reopen()?)
-                .spawn()?;
+            command.args(arguments.iter().map(to_os)).current_dir(checkout.working_directory());
+            // The copy has the same private files as the work tree, and git tells which they are.
+            command.env("GIT_DIR", &index).env("GIT_WORK_TREE", checkout.root());
+            command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(errors.reopen()?);
+            let mut child = subprocess::spawn(&mut command)?;
             let status = self.interruption.passed_on(child.id(), || child.wait())?;
-            io::Result::Ok(project::first_error(&fs::read_to_string(errors)?, status))
+            io::Result::Ok((status, file_io::read_text(errors.path()).unwrap_or_default()))
         };
-        let error = verify().map_err(|error| error.to_string())?;
-        kept().ok_or(error)
+        let (status, errors) = verify().map_err(|error| error.to_string())?;
+        if project::was_killed(status) && self.interruption.exit_code().is_none() {
+            return Err(format!("its verification was killed ({status}); run the command again"));
+        }
+        Ok(kept().ok_or_else(|| project::first_error(&errors, status)))
     }
 }
 
@@ -267,7 +286,7 @@ fn additions(checkout: &Checkout, arguments: &[String]) -> Vec<Vec<PathBuf>> {
         return vec![Vec::new()];
     }
     let all = Vec::from_iter(checkout.new_files().iter().filter(|file| file.is_file()).cloned());
-    let named = arguments.iter().filter_map(|argument| fs::canonicalize(argument).ok());
+    let named = arguments.iter().filter_map(|argument| fs::canonicalize(to_path(argument)).ok());
     let harnesses = Vec::from_iter(named.filter(|file| all.contains(file) && defines_entry(file)));
     let mut attempts = if harnesses.is_empty() {
         vec![Vec::new(), all]

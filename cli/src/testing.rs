@@ -6,11 +6,13 @@
 //! | `findings` | a test case that fails a check, as a violation in the result |
 //! | `outputs` | reproducers, corpus, dictionary and coverage; what the user is told about the runs |
 //! | `recording` | `--samples-from`: the runs of the program under its own tests |
+//! | `privacy` | which of the user's files and variables the runs may have |
 //! | `native` | `--confirm`: runs a test case on a build with sanitizers |
 
 pub(crate) mod findings;
 mod native;
 mod outputs;
+pub(crate) mod privacy;
 pub(crate) mod recording;
 
 use std::fs;
@@ -20,10 +22,12 @@ use std::sync::Arc;
 use algo_campaign::Plan;
 use cfa::{Allocation, Options};
 use cfa_c::Executable;
+use file_io::shown;
 use test_case::{Bytes, Entry, EntryKind, Part, TestCase, dictionary};
 use verifier::schedule::{Kind, Schedule};
 use verifier::{Config, Testing};
 
+use self::privacy::Privacy;
 use crate::Failure;
 use crate::args::Args;
 use crate::entry::Caller;
@@ -80,6 +84,13 @@ pub(crate) struct TestArgs {
         help_heading = "Test cases"
     )]
     pub(crate) recorded: Vec<PathBuf>,
+    /// Let the runs read this file, or the files in this folder, although they are private; may be repeated.
+    /// Their contents may then get into reproducers, recorded runs and the cache.
+    #[arg(long, value_name = "PATH", help_heading = "Test cases")]
+    pub(crate) allow_file: Vec<PathBuf>,
+    /// Let --samples-from record this variable of your environment; may be repeated.
+    #[arg(long, value_name = "NAME", help_heading = "Test cases")]
+    pub(crate) allow_variable: Vec<String>,
     /// Do not run the program on test cases. Proofs get all the time, and violations have paths in place of commands.
     #[arg(long, help_heading = "Test cases")]
     #[arg(conflicts_with_all = ["samples", "corpus", "dictionary", "write_dictionary", "reproducers", "lcov"])]
@@ -120,6 +131,9 @@ pub(crate) struct Samples {
     recordings: Vec<(String, test_recorder::Recording)>,
     /// The test cases in the files of `--recorded`.
     recorded_earlier: Vec<TestCase>,
+    privacy: Arc<Privacy>,
+    /// The number of recorded runs that are left out for their private input.
+    private_runs: usize,
 }
 
 impl Samples {
@@ -136,11 +150,11 @@ impl Samples {
             tokens: Vec::new(),
             recordings: Vec::new(),
             recorded_earlier: Vec::new(),
+            private_runs: 0,
+            privacy: Privacy::new(args).map_err(Failure::Input)?.into(),
         };
         for path in &args.tests.recorded {
-            samples
-                .recorded_earlier
-                .extend(recording::parse(&read(path)?, path).map_err(Failure::Input)?);
+            samples.recorded_earlier.extend(recording::read(path).map_err(Failure::Input)?);
         }
         for command in &args.tests.samples {
             samples.add_command(command, !args.tests.corpus.is_empty())?;
@@ -150,11 +164,12 @@ impl Samples {
         }
         for path in &args.tests.dictionary {
             let malformed = |error: dictionary::MalformedLine| {
-                format!("{}:{}:1: {error}", path.display(), error.line)
+                format!("{}:{}:1: {error}", shown(path), error.line)
             };
-            samples.tokens.extend(
-                dictionary::parse(&read(path)?).map_err(|it| Failure::Input(malformed(it)))?,
-            );
+            let text = file_io::read_text(path).map_err(|error| Failure::Input(error.into()))?;
+            samples
+                .tokens
+                .extend(dictionary::parse(&text).map_err(|it| Failure::Input(malformed(it)))?);
         }
         Ok(samples)
     }
@@ -187,7 +202,7 @@ impl Samples {
     /// Adds the files in a folder and below it. Like the fuzzers, it leaves out hidden files.
     fn add_corpus(&mut self, folder: &Path) -> Result<(), Failure> {
         let unreadable =
-            |error| Failure::Input(format!("cannot read the corpus {}: {error}", folder.display()));
+            |error| Failure::Input(format!("cannot read the corpus {}: {error}", shown(folder)));
         let entries = fs::read_dir(folder).and_then(Iterator::collect::<Result<Vec<_>, _>>);
         let mut entries = entries.map_err(unreadable)?;
         entries.retain(|entry| !entry.file_name().as_encoded_bytes().starts_with(b"."));
@@ -197,7 +212,10 @@ impl Samples {
                 self.add_corpus(&entry.path())?;
             } else if entry.path().is_file() {
                 let (template, part) = &self.template;
-                self.cases.push(template.with_part(part, &read(&entry.path())?));
+                let bytes = file_io::read_bytes(&entry.path(), test_case::MAX_BYTES);
+                self.cases.push(
+                    template.with_part(part, &bytes.map_err(|it| Failure::Input(it.into()))?),
+                );
             }
         }
         Ok(())
@@ -261,25 +279,25 @@ impl Samples {
         )))
     }
 
-    /// The plan of the search for test cases. `None` if the user asks for witnesses or harnesses, which
-    /// the test cases of this program would lack.
+    /// The plan of the search for test cases.
     pub(crate) fn testing(
         &self,
         executable: Arc<Executable>,
         args: &Args,
         input: &Input,
         caller: Caller,
-    ) -> Option<Testing> {
+    ) -> Testing {
         let entry = match caller {
             Caller::Fuzzer => concrete_libc::Entry::FuzzTarget,
             Caller::Startup | Caller::Harness => concrete_libc::Entry::Main,
         };
         let may_allocation_fail = input.options.allocation == Allocation::MayFail;
         let libraries = input.libraries.chosen().cloned();
+        let privacy = Arc::clone(&self.privacy);
         let plan = Plan {
             samples: self.cases.clone(),
             recorded: self.recorded_cases(),
-            read_entry: Some(test_case::read_entry),
+            read_entry: Some(Arc::new(move |path: &Path| privacy.entry(path))),
             dictionary: self.tokens.clone(),
             ..Plan::new(
                 executable,
@@ -291,10 +309,12 @@ impl Samples {
             [&args.tests.lcov, &args.tests.write_dictionary, &args.tests.write_recorded]
                 .iter()
                 .any(|it| it.is_some());
-        let asks_for_paths = args.witness.is_some() || args.harness.is_some();
-        let has_paths = plan.has_only_choices();
-        let is_wanted = self.requested_by.is_some() || has_paths || !asks_for_paths;
-        is_wanted.then_some(Testing { plan, max_proved_input, is_coverage_wanted })
+        Testing { plan, max_proved_input, is_coverage_wanted }
+    }
+
+    /// Whether the violations of `testing` have no error paths, although the user has not asked for test cases.
+    pub(crate) fn hide_paths(&self, testing: &Testing) -> bool {
+        self.requested_by.is_none() && !testing.plan.has_only_choices()
     }
 }
 
@@ -318,9 +338,4 @@ fn obstacle(args: &Args, options: &Options) -> Option<&'static str> {
         ),
     ];
     reasons.into_iter().find(|&(applies, _)| applies).map(|(_, why)| why)
-}
-
-fn read(path: &Path) -> Result<Vec<u8>, Failure> {
-    fs::read(path)
-        .map_err(|error| Failure::Input(format!("cannot read {}: {error}", path.display())))
 }

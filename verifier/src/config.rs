@@ -6,6 +6,7 @@ mod scope;
 mod values;
 
 use cfa_analysis::Partitioning;
+use file_io::Format;
 use toml::{Table, Value};
 
 pub use self::options::Config;
@@ -36,6 +37,16 @@ presets! {
     "octagon-widening-lh" "predicate" "predicate-abelf" "predicate-bam" "predicate-bam-inplace"
     "predicate-la" "predicate-sbe" "shape" "shape-coarse" "shape-intervals" "summaries" "symexec"
     "ufo" "value" "value-bam" "value-bam-inplace" "value-la" "value-nocegar" "value-predicate"
+}
+
+const FORMAT: Format = Format { name: "configuration", version: 1 };
+
+/// The entries of a TOML document, apart from the `version` of its `format`.
+pub(crate) fn parse_versioned(text: &str, format: Format) -> Result<Table, Error> {
+    let mut table = text.parse::<Table>()?;
+    let stated = table.remove("version").map(|version| version.as_integer().unwrap_or(0));
+    format.accept(stated).map_err(Error::Version)?;
+    Ok(table)
 }
 
 impl Config {
@@ -70,12 +81,13 @@ impl Config {
     }
 
     /// Applies the options of a TOML document, and returns their keys. Table names are key prefixes.
+    /// The key `version` is that of the format.
     ///
     /// # Errors
     /// If the text is not TOML, or as for [`Config::set`].
     pub fn apply_toml(&mut self, text: &str) -> Result<Vec<String>, Error> {
         let mut keys = Vec::new();
-        for (key, value) in &text.parse::<Table>()? {
+        for (key, value) in &parse_versioned(text, FORMAT)? {
             self.apply(key, value, &mut keys)?;
         }
         Ok(keys)

@@ -38,9 +38,12 @@ pub enum Error {
     /// A configuration or schedule is malformed.
     #[error(transparent)]
     Toml(#[from] toml::de::Error),
+    /// A configuration or schedule has a version that this release cannot read.
+    #[error("{0}")]
+    Version(String),
     /// A schedule file cannot be read.
     #[error(transparent)]
-    Io(#[from] std::io::Error),
+    Io(#[from] file_io::Error),
     /// An error in the named file, stage or option.
     #[error("{0}: {1}")]
     In(String, Box<Error>),

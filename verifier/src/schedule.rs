@@ -245,6 +245,8 @@ impl fmt::Display for Stage {
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 struct File {
+    #[serde(default, rename = "version")]
+    _version: serde::de::IgnoredAny,
     stage: Vec<Stage>,
 }
 
@@ -277,8 +279,8 @@ impl Schedule {
             (Some(presets), _) => Self::sequential(presets),
             (_, Some("default")) => Self::parse(DEFAULT),
             (_, Some(path)) if path.ends_with(".toml") => {
-                let text = std::fs::read_to_string(path).map_err(Error::Io);
-                text.and_then(|text| Self::parse(&text)).map_err(|error| error.within(path))
+                let text = file_io::read_text(&plain_text::to_path(path))?;
+                Self::parse(&text).map_err(|error| error.within(path))
             }
             (_, Some(name)) => Err(Error::unknown("schedule", name, ["default"])),
             (None, None) if memory::is_selected(config) => {
@@ -324,7 +326,8 @@ impl Schedule {
     }
 
     fn parse(text: &str) -> Result<Self, Error> {
-        let File { stage: mut stages } = toml::from_str(text)?;
+        crate::config::parse_versioned(text, file_io::Format { name: "schedule", version: 1 })?;
+        let File { stage: mut stages, .. } = toml::from_str(text)?;
         require(!stages.is_empty(), "there is no stage")?;
         for stage in &mut stages {
             stage.resolve().map_err(|error| error.within(format!("stage {}", stage.name)))?;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Source lints: file headers, and no I/O or clocks in analysis crates.
+//! Source lints: file headers, and no I/O or clocks in analysis crates, and one place for each kind of I/O.
 
 use std::path::{Path, PathBuf};
 
@@ -50,6 +50,51 @@ const IO_NAMES: &[&str] = &[
 const EXCEPTIONS: &[(&str, &str)] = &[
     // The timing decorator.
     ("solvers/smt/src/solver/timed.rs", "Instant"),
+];
+
+/// Operations that only one crate may perform, each with that crate and with the exempt files.
+const PLUMBING: &[(&[&str], &str, &[&str])] = &[
+    (&["print!", "println!", "eprint!", "eprintln!"], "file-io", &[]),
+    (
+        &["fs::read_to_string"],
+        "file-io",
+        // These read `/proc` and `/sys`.
+        &[
+            "bench-harness/src/cgroup.rs",
+            "bench-harness/src/sys.rs",
+            "cli/src/limits/memory.rs",
+            "cli/src/testing/native.rs",
+            "verifier/src/resources.rs",
+        ],
+    ),
+    (
+        &["fs::write", "File::create"],
+        "file-io",
+        // These write to control groups, or into a folder that has just been created for them.
+        &[
+            "bench-harness/src/cgroup.rs",
+            "bench-harness/src/configuration.rs",
+            "bench-harness/src/experiment/tasks.rs",
+            "bench-harness/src/tool.rs",
+            "cli/src/confirm.rs",
+            "cli/src/testing/outputs.rs",
+            "concrete/confined-libs/src/libraries.rs",
+            "concrete/test-case/src/folder.rs",
+            "frontend/c-build/src/compiler.rs",
+            "tools/baseline/src/revision.rs",
+            "tools/project/src/runner.rs",
+        ],
+    ),
+    (
+        &[".spawn()", ".output()"],
+        "subprocess",
+        // These tie their processes to the life of this one in other ways.
+        &[
+            "bench-harness/src/sweeper.rs",
+            "concrete/confined-libs/src/helper.rs",
+            "concrete/test-recorder/src/ptrace.rs",
+        ],
+    ),
 ];
 
 /// A source file.
@@ -122,7 +167,7 @@ fn header(file: &Source) -> Option<Finding> {
 
 fn forbidden_io(file: &Source) -> Vec<Finding> {
     let Some(owner) = file.owner() else { return Vec::new() };
-    if IO_CRATES.contains(&owner) || file.is_test() {
+    if owner == "xtask" || file.is_test() {
         return Vec::new();
     }
     let mut findings = Vec::new();
@@ -132,6 +177,18 @@ fn forbidden_io(file: &Source) -> Vec<Finding> {
             break;
         }
         let code = line.split("//").next().unwrap_or_default();
+        if IO_CRATES.contains(&owner) {
+            let applies = |(_, by, exempt): &&(_, &str, &[&str])| {
+                *by != owner && !exempt.contains(&&*file.path)
+            };
+            for (words, by, _) in PLUMBING.iter().filter(applies) {
+                for word in words.iter().filter(|word| contains_word(code, word)) {
+                    let message = format!("use the crate {by} in place of `{word}`");
+                    findings.push(Finding::new(format!("{}:{}", file.path, number + 1), message));
+                }
+            }
+            continue;
+        }
         for word in IO_NAMES.iter().filter(|word| contains_word(code, word)) {
             if !EXCEPTIONS.contains(&(file.path.as_str(), word)) {
                 let message = format!("`{word}` is an I/O operation and not allowed in {owner}");
@@ -146,7 +203,7 @@ fn forbidden_io(file: &Source) -> Vec<Finding> {
 fn contains_word(code: &str, word: &str) -> bool {
     let part_of_name = |c: char| c.is_alphanumeric() || c == '_';
     code.match_indices(word).any(|(start, _)| {
-        let before = code[..start].chars().next_back().is_some_and(part_of_name);
+        let before = word.starts_with(part_of_name) && code[..start].ends_with(part_of_name);
         let after =
             word.ends_with(part_of_name) && code[start + word.len()..].starts_with(part_of_name);
         !before && !after
@@ -188,7 +245,11 @@ mod tests {
             assert!(messages("solvers/smt/src/a.rs", &file(allowed)).is_empty(), "{allowed}");
         }
         assert!(messages("solvers/smt/src/solver/timed.rs", &file("Instant::now()")).is_empty());
-        assert!(messages("cli/src/a.rs", &file("println!()")).is_empty());
+        assert!(messages("cli/src/a.rs", &file("std::env::args_os()")).is_empty());
+        assert!(messages("tools/file-io/src/a.rs", &file("println!()")).is_empty());
+        for plumbing in ["println!()", "fs::write(path, text)", "command.output()"] {
+            assert_eq!(messages("cli/src/a.rs", &file(plumbing)).len(), 1, "{plumbing}");
+        }
         assert!(messages("solvers/smt/tests/a.rs", &file("println!()")).is_empty());
         assert!(messages("solvers/smt/src/term/tests.rs", &file("println!()")).is_empty());
     }

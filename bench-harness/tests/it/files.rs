@@ -75,6 +75,7 @@ fn closed_pipes_change_no_exit_code() {
         (&["--help"][..], 0),
         (&["plot", "quantile", "results.jsonl"], 0),
         (&["merge", "results.jsonl", "-o", "/dev/stdout"], 0),
+        (&["table", "results.jsonl", "-o", "/dev/stdout"], 0),
         (&["show", "missing.jsonl"], 1),
         (&["--misspelt"], 1),
     ] {

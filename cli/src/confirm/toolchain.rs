@@ -48,7 +48,7 @@ impl Toolchain {
     /// The C file that this compiler gets for the preprocessed `text` of the unit `name`.
     pub(crate) fn source(&self, name: &str, text: &str) -> String {
         let macros = if self.is_substitute { replacements(text) } else { String::new() };
-        format!("{macros}#line 1 {name:?}\n{}", text.trim_start_matches('\u{feff}'))
+        format!("{macros}#line 1 {}\n{text}", plain_text::c_string(name))
     }
 }
 

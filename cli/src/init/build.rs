@@ -4,10 +4,21 @@
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
+use baseline::repository::{modified_files, tracked_files};
+use file_io::console::say;
+use plain_text::{decode, from_os, to_os};
+
 use crate::Failure;
 
 /// The exit status with which a shell says that a command does not exist.
 const NOT_FOUND: i32 = 127;
+
+/// The database that Bear writes.
+const DATABASE: &str = "compile_commands.json";
+const CONFIGURE: &str = "./configure";
+/// The files that a script `configure` writes, or rewrites.
+const CONFIGURED: [&str; 6] =
+    ["config.status", "config.mk", "config.mak", "config.h", "Makefile", "GNUmakefile"];
 
 #[derive(Clone, Copy, PartialEq, Eq, Default)]
 enum System {
@@ -38,21 +49,42 @@ fn exists(name: &str) -> bool {
     Path::new(name).is_file()
 }
 
+/// Whether the user has run `configure`, perhaps with options.
+fn is_configured() -> bool {
+    let modified = modified_files().unwrap_or_default();
+    let is_as_committed = |name: &str| {
+        tracked_files(name).is_ok_and(|it| !it.is_empty()) && !modified.iter().any(|it| it == name)
+    };
+    CONFIGURED.into_iter().any(|name| exists(name) && !is_as_committed(name))
+}
+
+/// `build`, unless that holds something other than a build.
+fn free_directory() -> PathBuf {
+    let is_free = |path: &PathBuf| {
+        let is_empty = path.read_dir().is_ok_and(|mut entries| entries.next().is_none());
+        let is_build = path.join("CMakeCache.txt").is_file() || path.join("meson-info").is_dir();
+        !path.is_symlink() && (!path.exists() || is_empty) || is_build
+    };
+    let others = (2..).map(|number| format!("build-{number}").into());
+    std::iter::once("build".into()).chain(others).find(is_free).expect("there is no end of names")
+}
+
 impl Build {
     /// The build of the project in the working directory. `database` is the one that the user has named.
     pub(super) fn find(database: Option<&Path>) -> Self {
-        let directory =
-            database.filter(|it| it.is_dir() && *it != Path::new(".")).unwrap_or("build".as_ref());
-        let build = shlex::try_quote(&directory.to_string_lossy()).unwrap_or_default().into_owned();
+        let named = database.filter(|it| it.is_dir() && *it != Path::new("."));
+        let directory: &Path = &named.map_or_else(free_directory, Path::to_owned);
+        let build = shlex::try_quote(&from_os(directory)).unwrap_or_default().into_owned();
         let new = |system, commands: &[&str], packages: &[&'static str], own: &Path| Self {
             system,
             commands: commands.iter().map(|it| it.replace("BUILD", &build)).collect(),
             packages: packages.into(),
             database: Some(database.unwrap_or(own).into()),
-            is_done: database.is_some(),
+            // Bear would overwrite the user's database.
+            is_done: database.is_some() || system == System::Make && exists(DATABASE),
         };
         let here = Path::new(".");
-        let recorded_make = ["./configure", "make clean", "bear -- make"];
+        let recorded_make = [CONFIGURE, "make clean", "bear -- make"];
         // A project with both descriptions is built with CMake, unless the build directory is one of Meson.
         let prefers_cmake = exists("CMakeLists.txt") && !directory.join("meson-info").is_dir();
         if exists("meson.build") && !prefers_cmake {
@@ -78,23 +110,32 @@ impl Build {
 
     /// Runs the commands, unless the user has built the project.
     pub(super) fn run(&self) -> Result<(), Failure> {
+        let keeps_configuration = is_configured();
         for command in self.commands.iter().filter(|_| !self.is_done) {
-            eprintln!("==> {command}");
+            if command == CONFIGURE && keeps_configuration {
+                continue;
+            }
+            say(&format!("==> {command}"));
             let mut shell = Command::new("sh");
-            shell.args(["-c", command]).stdin(Stdio::null());
+            // Outside the terminal's process group, a prompt for a password would stop for ever.
+            shell
+                .arg("-c")
+                .arg(to_os(format!("trap '' TTIN TTOU; {command}")))
+                .stdin(Stdio::null());
             // Bear would send the messages between its own processes to a proxy.
             if command.starts_with("bear ") {
                 shell.env_remove("http_proxy").env_remove("https_proxy");
             }
-            let output = shell.output().map_err(|error| format!("cannot run a shell: {error}"))?;
+            let output = subprocess::output(&mut shell)
+                .map_err(|error| format!("cannot run a shell: {error}"))?;
             if output.status.success() {
                 continue;
             }
-            eprint!(
-                "{}{}",
-                String::from_utf8_lossy(&output.stdout),
-                String::from_utf8_lossy(&output.stderr)
-            );
+            say((decode(&output.stdout) + &decode(&output.stderr)).trim_end());
+            if command.starts_with("bear ") {
+                // It lacks files, and the next attempt would take it for the user's.
+                let _ = std::fs::remove_file(DATABASE);
+            }
             let remedy = if output.status.code() == Some(NOT_FOUND) {
                 format!(
                     "install these packages, or name a compilation database with -p: {}",
@@ -112,13 +153,12 @@ impl Build {
     pub(super) fn test_command(&self) -> Option<String> {
         let database = self.database.as_ref()?;
         let directory = if database.is_dir() { database } else { database.parent()? };
-        let directory = shlex::try_quote(directory.to_str()?).ok()?;
+        let directory = shlex::try_quote(&from_os(directory)).ok()?.into_owned();
         let has_target = |target: &&str| {
             let mut make = Command::new("make");
             make.args(["--dry-run", target]).stdin(Stdio::null());
             // A directory named `test` is a target for which nothing is done.
-            make.env("LC_ALL", "C")
-                .output()
+            subprocess::output(make.env("LC_ALL", "C"))
                 .is_ok_and(|it| it.status.success() && !it.stdout.starts_with(b"make: "))
         };
         match self.system {

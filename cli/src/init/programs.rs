@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use std::ffi::OsStr;
 use std::path::{Path, PathBuf};
 
-use baseline::revision::tracked_files;
+use baseline::repository::tracked_files;
 use c_harness::FUZZ_TARGET;
 use itertools::Itertools;
 

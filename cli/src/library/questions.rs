@@ -97,7 +97,7 @@ pub(crate) fn list(ledger: &Ledger, file: &Path) -> Vec<OpenQuestion> {
         OpenQuestion {
             text: text.clone(),
             places: places.map(|it| format!("{}:{}", it.file, it.line)).unique().collect(),
-            file: file.display().to_string(),
+            file: plain_text::from_os(file),
             yes: yes.clone(),
             no: no.clone(),
         }

@@ -2,9 +2,8 @@
 //! Runs a test case on a build of the program with AddressSanitizer and UndefinedBehaviorSanitizer,
 //! or with the other sanitizer that its fault needs.
 //!
-//! The build has no harness and uses the real C library. A test case may name any path, so Landlock confines the
-//! process: it can change only its temporary folder, and has no TCP connections. A test case with peers or with
-//! several processes is started by its [player](TestCase::player), in a private network.
+//! The build has no harness and uses the real C library. A test case may name any path, so the process runs in a
+//! [`Sandbox`]. One with peers or with several processes is started by its [player](TestCase::player), in a private network.
 
 use std::ffi::{OsStr, OsString};
 use std::fs::File;
@@ -21,10 +20,6 @@ use cfa::{CheckedModule, Fault};
 use cfa_vm::{Failure, FailureKind};
 use concrete_libc::FailureShim;
 use confined_libs::Linking;
-use landlock::{
-    ABI, Access, AccessFs, AccessNet, Ruleset, RulesetAttr, RulesetCreatedAttr, RulesetError,
-    RulesetStatus, Scope, path_beneath_rules,
-};
 use report::sanitizers;
 use report::violation::Violation;
 use test_case::{EntryKind, INPUT_FILE, PLAYER_BUILDS, TestCase, WORKING_DIRECTORY};
@@ -32,6 +27,7 @@ use test_case::{EntryKind, INPUT_FILE, PLAYER_BUILDS, TestCase, WORKING_DIRECTOR
 use crate::confirm::{ExpectedPlace, LIMIT, Toolchain, WorkDir, run, run_until};
 use crate::entry::{Caller, MARKER};
 use crate::results::Results;
+use crate::sandbox::Sandbox;
 
 /// C code that is linked into each sanitizer build. The code sets the sanitizers' options and
 /// contains the driver of a fuzz target.
@@ -62,11 +58,6 @@ const REPORT_ABORT: &[u8] = b"ASAN_OPTIONS=handle_abort=2";
 /// The wall-time limit of a native run. The interpreter has taken at most about as long for the
 /// same test case.
 const RUN_LIMIT: Duration = Duration::from_secs(5);
-/// The system paths that a sandboxed run may read besides its own folder: shared libraries and the
-/// files that the sanitizers need.
-const READABLE: [&str; 8] =
-    ["/usr", "/lib", "/lib64", "/etc/ld.so.cache", "/proc", "/sys", "/dev/zero", "/dev/urandom"];
-
 /// What a run with a player may also read: the names of hosts, services and users.
 const NAME_FILES: [&str; 6] = [
     "/etc/hosts",
@@ -153,7 +144,7 @@ impl SanitizerBuild {
     fn add(&mut self, text: &str, flags: Vec<String>) -> Result<(), String> {
         let source = self.folder.file(&format!("unit{}.c", self.objects.len()), text)?;
         let object = source.with_extension("o");
-        let mut arguments = Vec::from_iter(flags.into_iter().map(OsString::from));
+        let mut arguments = Vec::from_iter(flags.into_iter().map(plain_text::to_os));
         arguments.extend(["-c".into(), source.into()]);
         // For MemorySanitizer, a filled variable would be initialised.
         let may_fill = !self.sanitizers.contains(&sanitizers::MEMORY);
@@ -166,7 +157,7 @@ impl SanitizerBuild {
     }
 
     fn invoke(&self, arguments: &[OsString], output: &Path) -> Result<(), String> {
-        let mut command = Command::new(&self.toolchain.compiler);
+        let mut command = Command::new(plain_text::to_os(&self.toolchain.compiler));
         command.args(FLAGS.split(' ')).args(&self.sanitizers).arg("-o").arg(output).args(arguments);
         let (status, messages) = run(command, &self.folder, LIMIT)?;
         match status {
@@ -311,19 +302,12 @@ fn run_confined(
     }
     let files = case.system_files.iter().filter(|(_, entry)| entry.kind == EntryKind::File);
     let mut readable = Vec::from_iter(files.map(|(path, _)| Path::new(OsStr::from_bytes(path))));
-    readable.extend(READABLE.map(Path::new).into_iter().chain([executable]));
+    readable.push(executable);
     readable.extend(library_folders.iter().map(PathBuf::as_path));
     readable.extend(NAME_FILES.iter().filter(|_| case.acts.is_some()).map(Path::new));
-    // Landlock restricts the calling thread for good, and the processes that it starts.
-    std::thread::scope(|scope| {
-        let confined = scope.spawn(|| match confine(folder.path(), &readable, &devices, case) {
-            Ok(RulesetStatus::NotEnforced) | Err(_) => {
-                Err("the kernel lacks Landlock, which confines the run".into())
-            }
-            Ok(_) => run_until(command, input.into(), &folder, RUN_LIMIT, is_enough),
-        });
-        confined.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic))
-    })
+    let writable = devices.iter().map(PathBuf::as_path).chain([folder.path()]).collect();
+    let sandbox = Sandbox { writable, readable, has_private_network: case.acts.is_some() };
+    sandbox.run(|| run_until(command, input.into(), &folder, RUN_LIMIT, is_enough))
 }
 
 /// Opens a pseudo-terminal for a player, which may reach no other. Returns its master and the paths of its other side.
@@ -346,28 +330,4 @@ fn build_player(compiler: &str, folder: &WorkDir) -> Result<PathBuf, String> {
         }
     }
     Ok(folder.path().join(test_case::PLAYER_FILE).with_extension(""))
-}
-
-/// Sandboxes the calling thread and its future children with Landlock: they may write only to
-/// `folder`, `devices` and `/dev/null`, and additionally read `readable`. Returns how far the kernel enforces
-/// the rules.
-fn confine(
-    folder: &Path,
-    readable: &[&Path],
-    devices: &[PathBuf],
-    case: &TestCase,
-) -> Result<RulesetStatus, RulesetError> {
-    let abi = ABI::V6;
-    let mut ruleset = Ruleset::default().handle_access(AccessFs::from_all(abi))?;
-    // A player starts nothing unless it has a private network.
-    if case.acts.is_none() {
-        ruleset = ruleset.handle_access(AccessNet::from_all(abi))?;
-    }
-    let ruleset = ruleset
-        .scope(Scope::from_all(abi))?
-        .create()?
-        .add_rules(path_beneath_rules(devices, AccessFs::from_all(abi)))?
-        .add_rules(path_beneath_rules(readable, AccessFs::from_read(abi)))?
-        .add_rules(path_beneath_rules([folder, Path::new("/dev/null")], AccessFs::from_all(abi)))?;
-    Ok(ruleset.restrict_self()?.ruleset)
 }

@@ -12,6 +12,8 @@ use cfa::Span;
 use cfa_vm::Resource;
 use concrete_libc::{Ending, FailureShim};
 use cpa_core::{CheckId, Stop};
+use file_io::{Kind, shown};
+use plain_text::{encode, from_os, to_path};
 use report::checks::Status;
 use report::lcov::{FileCoverage, name_span};
 use report::runs::{Runs, SampleResult};
@@ -19,10 +21,11 @@ use report::summary::Summary;
 use test_case::dictionary;
 
 use super::native::{SanitizerBuild, special_sanitizer};
+use super::recording::RECORDED_RUNS;
 use super::{Samples, findings};
 use crate::Failure;
 use crate::entry::{Caller, HARNESS_FILE};
-use crate::output::{create_directory, write};
+use crate::places;
 use crate::results::Results;
 
 /// The wall time after which no further test case is confirmed.
@@ -50,16 +53,24 @@ impl Results<'_> {
         samples.describe_recordings(report, summary);
         let tests = &self.args.tests;
         if let Some(path) = &tests.lcov {
-            write(path, &runs.lcov())?;
+            self.outputs.write(path, places::TRACEFILE, &encode(&runs.lcov()))?;
         }
         if let Some(path) = &tests.write_recorded {
-            write(path, &samples.useful_recordings(report))?;
+            match samples.useful_recordings(report) {
+                text if text.is_empty() && path.exists() => {
+                    summary
+                        .notes
+                        .push(format!("{} stays as it is, since no run was kept", shown(path)));
+                }
+                text => self.outputs.write(path, RECORDED_RUNS, text.as_bytes())?,
+            }
         }
         if let Some(path) = &tests.write_dictionary {
-            write(path, &dictionary::print(&report.tokens))?;
+            self.outputs.write(path, Kind::SCRIPT, dictionary::print(&report.tokens).as_bytes())?;
         }
         // The check of a change leaves the work tree as it is; the cache keeps the new inputs.
-        if let Some(folder) = tests.corpus.first().filter(|_| self.args.since.is_none()) {
+        let is_for_change = self.args.since.is_some() || self.args.old_version.is_some();
+        if let Some(folder) = tests.corpus.first().filter(|_| !is_for_change) {
             match extend_corpus(folder, samples, report) {
                 Ok(0) => {}
                 Ok(count) => summary
@@ -216,10 +227,7 @@ impl Results<'_> {
 
     /// Writes the test case of each violation into a folder, which is named after the place of the violation.
     fn write_reproducers(&self, summary: &mut Summary) -> Result<(), Failure> {
-        let in_output = || Some(self.args.output_path.as_ref()?.join("reproducers"));
-        let Some(parent) = self.args.tests.reproducers.clone().or_else(in_output) else {
-            return Ok(());
-        };
+        let Some(parent) = places::reproducers(self.args) else { return Ok(()) };
         let mut violated = summary.checks.iter().filter(|check| check.violation().is_some());
         if self.args.tests.reproducers.is_some()
             && violated.any(|check| !self.ledger.campaign.findings.contains_key(&check.id))
@@ -230,23 +238,17 @@ impl Results<'_> {
         for check in &mut summary.checks {
             let Some(finding) = self.ledger.campaign.findings.get(&check.id) else { continue };
             let at = &check.source.location;
-            let file = Path::new(&at.file).file_name().unwrap_or_default().to_string_lossy();
-            let stem = format!("{file}-{}-{}", at.line, at.column);
-            // No folder is ever overwritten: a run of the program may have left files in it.
-            let names =
-                std::iter::once(stem.clone()).chain((2..).map(|number| format!("{stem}.{number}")));
-            let folder = names.map(|name| parent.join(name)).find(|folder| !folder.exists());
-            let folder = folder.expect("there is no end of names");
-            create_directory(&folder)?;
-            write_finding(&folder, finding, self.caller)
-                .map_err(|error| format!("cannot write {}: {error}", folder.display()))?;
-            if let Some(values) = self.values_of_finding(check.id) {
-                write(&folder.join("values.c"), &values)?;
-            }
+            let file = from_os(to_path(&at.file).file_name().unwrap_or_default());
+            let name = to_path(format!("{file}-{}-{}", at.line, at.column));
+            let values = self.values_of_finding(check.id);
+            let folder = self.outputs.write_tree(&parent.join(name), &|folder| {
+                write_finding(folder, finding, self.caller)?;
+                values.iter().try_for_each(|text| fs::write(folder.join("values.c"), encode(text)))
+            })?;
             if let Status::Violated(violation) = &mut check.status
                 && let Some(reproducer) = &mut violation.reproducer
             {
-                reproducer.folder = Some(folder.display().to_string());
+                reproducer.folder = Some(shown(folder));
             }
         }
         Ok(())
@@ -318,7 +320,8 @@ fn extend_corpus(folder: &Path, samples: &Samples, report: &Report) -> io::Resul
             continue;
         };
         if !input.is_empty() && known.insert(input) {
-            fs::write(folder.join(&project::digest([&**input])[..40]), &**input)?;
+            let path = folder.join(&project::digest([&**input])[..40]);
+            file_io::replace_own_file(&path, input).map_err(io::Error::other)?;
         }
     }
     Ok(known.len() - before)

@@ -6,8 +6,10 @@ use std::process::{Command, Stdio};
 
 use algo_campaign::Report;
 use cfa::Source;
+use file_io::{Format, Kind, shown};
 use itertools::Itertools;
 use report::summary::Summary;
+use serde_json::Value;
 use test_case::TestCase;
 use test_recorder::{Recording, Strings};
 
@@ -20,18 +22,46 @@ const MIN_LITERAL: usize = 3;
 /// The most bytes of the test cases in the file of `--write-recorded`, which is meant to be committed.
 const MAX_WRITTEN_BYTES: usize = 1 << 20;
 
-/// Reads the `bytes` of the file of `--recorded` at `path`, which has one test case on each line.
-pub(super) fn parse(bytes: &[u8], path: &Path) -> Result<Vec<TestCase>, String> {
+/// How the note on private files begins.
+pub(crate) const WITHHELD: &str = "the runs do not get your private files: ";
+
+const FORMAT: Format = Format { name: "recorded run", version: 1 };
+
+/// Recorded runs replace other ones.
+pub(crate) const RECORDED_RUNS: Kind = Kind::Document(|text| parse(text).is_ok());
+
+/// Reads the file of `--recorded`, which has one test case on each line.
+pub(crate) fn read(path: &Path) -> Result<Vec<TestCase>, String> {
+    parse(&file_io::read_text(path)?).map_err(|error| format!("{}:{error}", shown(path)))
+}
+
+/// The error begins with the line and the column.
+fn parse(text: &str) -> Result<Vec<TestCase>, String> {
+    for (number, line) in (1..).zip(text.lines()) {
+        FORMAT.accept_json(line).map_err(|why| format!("{number}:1: {why}"))?;
+    }
     let malformed = |error: serde_json::Error| {
-        let (name, line, column) = (path.display(), error.line(), error.column().max(1));
+        let (line, column) = (error.line(), error.column().max(1));
         format!(
-            "{name}:{line}:{column}: this is no recorded run; write the file again with --write-recorded"
+            "{line}:{column}: this is no recorded run; remove the file, and write it again with --write-recorded"
         )
     };
-    serde_json::Deserializer::from_slice(bytes)
+    // Each character stands for a byte, as it does in Latin-1.
+    let text = plain_text::readable(text);
+    serde_json::Deserializer::from_str(&text)
         .into_iter()
         .map(|case| case.map_err(malformed))
         .collect()
+}
+
+fn line_of(case: TestCase) -> String {
+    let mut record = serde_json::to_value(case).expect("all keys are strings");
+    record.as_object_mut().expect("it is a structure").shift_insert(
+        0,
+        "version".into(),
+        Value::from(FORMAT.version),
+    );
+    format!("{record}\n")
 }
 
 impl Samples {
@@ -41,8 +71,7 @@ impl Samples {
         let (all, mut room, mut text) = (self.recorded_cases(), MAX_WRITTEN_BYTES, String::new());
         for case in report.recorded.kept.iter().map(|&index| &all[index]) {
             if let Some(rest) = room.checked_sub(case.size()) {
-                let case = TestCase { system_files: Default::default(), ..case.clone() };
-                text += &(serde_json::to_string(&case).expect("all keys are strings") + "\n");
+                text += &line_of(TestCase { system_files: Default::default(), ..case.clone() });
                 room = rest;
             }
         }
@@ -55,12 +84,18 @@ impl Samples {
             |why: String| Failure::Usage(format!("cannot use --samples-from {command:?}: {why}"));
         let mut shell = Command::new("sh");
         // Standard output is for the result. LeakSanitizer fails in a process that is traced.
-        shell.args(["-c", command]).stdin(Stdio::null()).stdout(std::io::stderr());
+        shell
+            .arg("-c")
+            .arg(plain_text::to_os(command))
+            .stdin(Stdio::null())
+            .stdout(std::io::stderr());
         shell.env("LSAN_OPTIONS", "detect_leaks=0");
-        let recording = test_recorder::record(shell, &sources.iter().map(literals).collect_vec())
-            .map_err(|error| {
-            failed(format!("{error}; permit ptrace, or give each run with --sample"))
-        })?;
+        self.privacy.begin_tests();
+        let literals = sources.iter().map(literals).collect_vec();
+        let mut recording =
+            test_recorder::record(shell, &literals, &*self.privacy).map_err(|error| {
+                failed(format!("{error}; permit ptrace, or give each run with --sample"))
+            })?;
         if recording.executables.is_empty() {
             return Err(failed(format!(
                 "it has ended ({}) without running a build of these sources; name a command that \
@@ -68,11 +103,14 @@ impl Samples {
                 recording.status
             )));
         }
+        let all = recording.cases.len();
+        recording.cases.retain(|case| !self.privacy.has_private_input(case));
+        self.private_runs += all - recording.cases.len();
         self.recordings.push((command.to_owned(), recording));
         Ok(())
     }
 
-    /// Says what was recorded, and how much of it was of use.
+    /// Says what was recorded, how much of it was of use, and what was left out as private.
     pub(super) fn describe_recordings(&self, report: &Report, summary: &mut Summary) {
         let (directory, mut all) = (std::env::current_dir().unwrap_or_default(), 0);
         for (command, Recording { status, executables, cases, omitted }) in &self.recordings {
@@ -88,6 +126,20 @@ impl Samples {
                     format!("{omitted} of the runs under {command:?} read too much to be kept");
                 summary.warnings.push(text);
             }
+        }
+        if self.private_runs > 0 {
+            summary.notes.push(format!(
+                "runs that are left out, since they get the value of a variable of your environment: {}; \
+                 --allow-variable NAME permits one",
+                self.private_runs
+            ));
+        }
+        if let withheld @ [_, ..] = &self.privacy.withheld()[..] {
+            let names = Vec::from_iter(withheld.iter().map(String::as_str));
+            summary.notes.push(format!(
+                "{WITHHELD}{}; --allow-file PATH permits one",
+                report::text::some_of(&names, 3)
+            ));
         }
         let (tried, kept) = (report.recorded.tried, report.recorded.kept.len());
         if all > 0 {

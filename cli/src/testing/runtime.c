@@ -11,24 +11,6 @@ const char *__asan_default_options(void) {
          "max_allocation_size_mb=16384:handle_segv=2:handle_sigill=1";
 }
 
-/* Landlock does not restrict changes of the attributes of a file, so these functions do nothing. */
-#define WITHOUT_EFFECT(name) \
-  __attribute__((weak)) int without_effect_##name(void) __asm__(#name); \
-  int without_effect_##name(void) { return 0; }
-WITHOUT_EFFECT(chmod)
-WITHOUT_EFFECT(fchmod)
-WITHOUT_EFFECT(fchmodat)
-WITHOUT_EFFECT(chown)
-WITHOUT_EFFECT(fchown)
-WITHOUT_EFFECT(lchown)
-WITHOUT_EFFECT(fchownat)
-WITHOUT_EFFECT(utime)
-WITHOUT_EFFECT(utimes)
-WITHOUT_EFFECT(lutimes)
-WITHOUT_EFFECT(futimes)
-WITHOUT_EFFECT(futimens)
-WITHOUT_EFFECT(utimensat)
-
 /* The functions of the sanitizer and of the system, whose calls do not count as those of the program. */
 void *__interceptor_calloc(size_t count, size_t size);
 FILE *__interceptor_fopen(const char *name, const char *mode);

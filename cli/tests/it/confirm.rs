@@ -79,7 +79,7 @@ fn the_number_of_arguments_is_not_negative() {
         assert!(lines.contains("Verification result: TRUE"), "{cond}: {lines}");
     }
     let text = "void reach_error(void);\nint start(int argc, char **argv) { if (argc < 0) reach_error(); return 0; }";
-    let lines = verify(text, &["--entry-function", "start"]);
+    let lines = verify(text, &["--function", "start"]);
     assert!(lines.contains("\nConfirmed: "), "{lines}");
 }
 

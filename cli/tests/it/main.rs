@@ -2,16 +2,20 @@
 //! Tests of the two commands as processes. Verdicts on C programs are in `tests/programs`.
 
 mod checks;
+mod children;
 mod compilers;
 mod confirm;
 mod folder;
+mod formats;
 mod incremental;
 mod inputs;
+mod language_server;
 mod last_screen;
 mod layouts;
 mod output;
 mod patches;
 mod peers;
+mod privacy;
 mod project_cache;
 mod report;
 mod review;
@@ -21,6 +25,7 @@ mod slices;
 mod stages;
 mod targets;
 mod transcripts;
+mod user_files;
 mod waypoints;
 mod witness;
 mod witness_contents;

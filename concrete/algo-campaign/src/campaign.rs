@@ -14,7 +14,6 @@ mod warnings;
 
 use std::cell::RefCell;
 use std::collections::VecDeque;
-use std::path::Path;
 use std::rc::Rc;
 use std::sync::Arc;
 
@@ -156,7 +155,7 @@ pub struct Campaign {
     /// running test case.
     limits: Cx,
     options: Options,
-    read_entry: Option<fn(&Path) -> Option<test_case::Entry>>,
+    read_entry: Option<test_case::HostFiles>,
     takes_input: bool,
     /// Whether the program runs in the modelled world, where a finding is only a candidate.
     is_modelled: bool,
@@ -334,7 +333,7 @@ impl Campaign {
         Ok(Self {
             limits: cx.share(Steps::MAX),
             options: plan.options.clone(),
-            read_entry: plan.read_entry,
+            read_entry: plan.read_entry.clone(),
             takes_input: plan.takes_input(),
             is_modelled: plan.executable.world != World::Concrete,
             choosing: plan.has_choices().then(|| Choosing::new(module, plan.max_length, seed)),
@@ -931,7 +930,8 @@ impl Campaign {
     /// Runs a test case with all guards, adds it to the corpus unless it ends badly, and reports its failures.
     fn examine(&mut self, case: Rc<TestCase>, max_work: u64, origin: Origin) {
         let has_working_directory = matches!(origin, Origin::Sample(_) | Origin::SplitSample);
-        let real_files = self.read_entry.map(|read| RealFiles { read, has_working_directory });
+        let real_files =
+            self.read_entry.clone().map(|read| RealFiles { read, has_working_directory });
         let watch = Stopwatch::start();
         self.complete.limit_reads_at_end(match origin {
             Origin::Start => Some(FIRST_READS_AT_END),

@@ -55,14 +55,13 @@ mod report;
 mod restarts;
 
 use std::collections::BTreeSet;
-use std::path::Path;
 use std::sync::Arc;
 
 use cfa::{HavocOrigin, NodeId, Op, Program, Span};
 use cfa_passes::{Executable, World};
 use concrete_libc::Options;
 use rustc_hash::FxHashSet;
-use test_case::{Bytes, Entry, TestCase};
+use test_case::{Bytes, HostFiles, TestCase};
 
 pub use campaign::{Campaign, Change, Discoveries, OldVersion};
 pub use engine::{Fuzzer, FuzzerOptions, sample_runs};
@@ -86,7 +85,7 @@ pub struct Plan {
     /// A function that reads a path of the host's file system. If set, a sample gets copies of the
     /// files that it opens without naming them, and every test case gets the system files that it
     /// opens.
-    pub read_entry: Option<fn(&Path) -> Option<Entry>>,
+    pub read_entry: Option<HostFiles>,
     /// The corpus of an earlier campaign on some version of the program.
     pub earlier_corpus: Vec<TestCase>,
     /// The change at which the campaign aims, if it compares two versions.

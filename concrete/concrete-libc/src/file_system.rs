@@ -43,10 +43,10 @@ static ZEROS: LazyLock<Bytes> = LazyLock::new(|| vec![0; 1 << 22].into());
 pub(crate) type Path = Vec<u8>;
 
 /// The real files that a run may copy into its test case.
-#[derive(Clone, Copy)]
+#[derive(Clone)]
 pub struct RealFiles {
     /// Reads the entry at a path, which is absolute or relative to the directory of the samples.
-    pub read: fn(&std::path::Path) -> Option<Entry>,
+    pub read: test_case::HostFiles,
     /// Whether files in the directory of the samples may be copied, or only files with absolute
     /// paths.
     pub has_working_directory: bool,
@@ -286,14 +286,14 @@ impl Libc {
     /// Adds the real entry at a path to the test case, if the run may look at real files and lacks that one.
     fn copy_real_entry(&mut self, path: &[u8]) {
         let (Some(RealFiles { read, has_working_directory }), name) =
-            (self.real_files, relative(path))
+            (&self.real_files, relative(path))
         else {
             return;
         };
         let known = name.map_or(self.case.system_files.get(path), |name| self.case.files.get(name));
         let real = std::path::Path::new(OsStr::from_bytes(name.unwrap_or(path)));
         if known.is_none()
-            && (name.is_none() || has_working_directory)
+            && (name.is_none() || *has_working_directory)
             && let Some(entry) = read(real)
         {
             let case = Rc::make_mut(&mut self.case);

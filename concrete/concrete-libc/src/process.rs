@@ -259,7 +259,7 @@ impl Process {
             {
                 self.machine.roll_back(&snapshot.machine);
                 self.libc = Libc { case: Rc::clone(case), ..snapshot.libc.clone() };
-                self.libc.real_files = self.initial.libc.real_files;
+                self.libc.real_files.clone_from(&self.initial.libc.real_files);
                 self.begin_run(max_work);
                 let status = self.machine.resume(&mut self.libc);
                 self.finish(status)

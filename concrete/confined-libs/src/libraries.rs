@@ -65,7 +65,7 @@ impl Linking {
         // An archive gives only the members that are asked for.
         let symbols = self.symbols.iter().filter(|symbol| is_plain_name(symbol));
         command.args(symbols.flat_map(|symbol| ["-u", symbol]));
-        let output = command.args(self.flags()).arg("-lm").output()?;
+        let output = subprocess::output(command.args(self.flags()).arg("-lm"))?;
         if !output.status.success() {
             let messages = String::from_utf8_lossy(&output.stderr);
             return Err(io::Error::other(messages.lines().next().unwrap_or("no message")));

@@ -26,10 +26,11 @@ impl TestCase {
         }
         let mut words =
             Vec::from_iter(unset_variables.iter().map(|name| format!("-u {}", word(name))));
-        if !words.is_empty() {
+        let assignments = Assignments::of(&self.environment);
+        if !words.is_empty() || assignments.needs_env {
             words.insert(0, "env".into());
         }
-        words.extend(self.environment.iter().map(|variable| assignment(variable)));
+        words.extend(assignments.words);
         words.extend(self.arguments.iter().map(|argument| word(argument)));
         commands.extend(self.preconditions());
         if self.peers.has_terminal {
@@ -170,8 +171,37 @@ fn literal(bytes: &[u8]) -> String {
     }
 }
 
-/// `NAME=VALUE` before a command.
-pub(crate) fn assignment(variable: &[u8]) -> String {
-    let end = variable.iter().position(|&byte| byte == b'=').map_or(variable.len(), |at| at + 1);
-    format!("{}{}", String::from_utf8_lossy(&variable[..end]), word(&variable[end..]))
+/// Whether bash passes a variable with this `name` on as it is. Some are read-only there, and the
+/// values of others are evaluated.
+fn is_assignable(name: &[u8]) -> bool {
+    const SPECIAL: &str = "DIRSTACK EUID FUNCNAME GROUPS HISTCMD LINENO MAILCHECK OPTIND PIPESTATUS \
+        PPID RANDOM SECONDS SHELLOPTS SRANDOM UID _";
+    name.first().is_some_and(|first| !first.is_ascii_digit())
+        && name.iter().all(|&byte| byte.is_ascii_alphanumeric() || byte == b'_')
+        && ![&b"BASH"[..], b"EPOCH"].iter().any(|prefix| name.starts_with(prefix))
+        && !SPECIAL.split(' ').any(|special| special.as_bytes() == name)
+}
+
+/// The words before a command that set its variables.
+pub(crate) struct Assignments {
+    pub(crate) words: Vec<String>,
+    /// Whether the words are arguments of `env`, since the shell cannot set one of the variables.
+    pub(crate) needs_env: bool,
+}
+
+impl Assignments {
+    /// An entry of the `environment` without a name and `=` is left out.
+    pub(crate) fn of(environment: &[Bytes]) -> Self {
+        let mut result = Self { words: Vec::new(), needs_env: false };
+        for variable in environment {
+            let Some(end @ 1..) = variable.iter().position(|&byte| byte == b'=') else { continue };
+            let (name, value) = (&variable[..end], &variable[end + 1..]);
+            result.needs_env |= !is_assignable(name);
+            result.words.push(format!("{}={}", literal(name), word(value)));
+        }
+        if result.needs_env {
+            result.words.insert(0, "--".into());
+        }
+        result
+    }
 }

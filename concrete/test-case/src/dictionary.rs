@@ -4,7 +4,7 @@
 //! ```
 //! use test_case::dictionary;
 //!
-//! let tokens = dictionary::parse(b"# GIF\nmagic@1=\"GIF8\\x39a\"\n\"\\\"\"").unwrap();
+//! let tokens = dictionary::parse("# GIF\nmagic@1=\"GIF8\\x39a\"\n\"\\\"\"").unwrap();
 //! assert_eq!(dictionary::print(&tokens), "\"GIF89a\"\n\"\\\"\"\n");
 //! ```
 
@@ -18,11 +18,12 @@ pub struct MalformedLine {
     pub line: usize,
 }
 
-/// Parses a dictionary file in the format of libFuzzer and AFL++ into its tokens.
+/// Parses the [lossless text](plain_text) of a dictionary in the format of libFuzzer and AFL++ into its tokens.
 ///
 /// # Errors
 /// At the first line that is neither a token nor empty nor a comment.
-pub fn parse(text: &[u8]) -> Result<Vec<Bytes>, MalformedLine> {
+pub fn parse(text: &str) -> Result<Vec<Bytes>, MalformedLine> {
+    let text = plain_text::encode(text);
     let lines = (1..).zip(text.split(|&byte| byte == b'\n').map(<[u8]>::trim_ascii));
     let tokens = lines.filter(|(_, text)| !text.is_empty() && !text.starts_with(b"#"));
     tokens.map(|(line, text)| token(text).ok_or(MalformedLine { line })).collect()

@@ -9,7 +9,7 @@ use std::os::unix::fs::{PermissionsExt, symlink};
 use std::path::{Component, Path};
 use std::time::{Duration, SystemTime};
 
-use crate::commands::{assignment, word};
+use crate::commands::{Assignments, word};
 use crate::{EntryKind, PLAYER_BUILDS, PLAYER_FILE, TestCase};
 
 /// The name of the file with standard input, in the folder of a test case.
@@ -66,10 +66,15 @@ impl TestCase {
     }
 
     fn script(&self) -> String {
-        let variables = String::from_iter(self.environment.iter().map(|it| assignment(it) + " "));
+        let Assignments { words, needs_env } = Assignments::of(&self.environment);
+        let variables = String::from_iter(words.into_iter().map(|it| it + " "));
         let arguments = String::from_iter(self.arguments.iter().skip(1).map(|it| word(it) + " "));
         let name = self.arguments.first().map_or("program".into(), |name| word(name));
-        let (mut builds, mut start) = (String::new(), format!("-a {name} \"$program\""));
+        let launcher =
+            if needs_env { format!("exec env {variables}") } else { variables + "exec " };
+        // `env` cannot give the program another name.
+        let naming = if needs_env { String::new() } else { format!("-a {name} ") };
+        let (mut builds, mut start) = (String::new(), naming + "\"$program\"");
         if self.acts.is_some() {
             builds = format!(
                 "# {PLAYER_FILE} starts the program, and plays its clients, its user and other programs.\n"
@@ -91,7 +96,7 @@ impl TestCase {
              for name in $(compgen -e); do\n  \
              case $name in *SAN_* | LD_*) ;; *) export -n \"$name\" ;; esac\n\
              done\n\
-             ({variables}exec {start} {arguments}< ../{INPUT_FILE})\n",
+             ({launcher}{start} {arguments}< ../{INPUT_FILE})\n",
         )
     }
 }

@@ -9,13 +9,16 @@ use std::ffi::OsStr;
 use std::os::unix::ffi::OsStrExt;
 use std::os::unix::fs::MetadataExt;
 use std::path::{Component, Path, PathBuf};
+use std::sync::Arc;
 use std::{fs, io};
+
+use plain_text::{encode, to_path};
 
 use crate::{Bytes, Entry, EntryKind, TestCase};
 
-/// The maximum total size of the files that a sample command may name. `MAX_ENTRIES` limits their
-/// number.
-const MAX_BYTES: u64 = 256 << 20;
+/// The maximum size of a file in a test case, and of all files that a sample command names.
+/// `MAX_ENTRIES` limits their number.
+pub const MAX_BYTES: u64 = 256 << 20;
 const MAX_ENTRIES: usize = 50_000;
 
 /// Why a sample cannot be read.
@@ -33,13 +36,17 @@ pub enum SampleError {
     /// A file cannot be read.
     #[error("cannot read {0}: {1}")]
     File(PathBuf, io::Error),
+    /// Standard input cannot be read.
+    #[error(transparent)]
+    Input(#[from] file_io::Error),
     /// The files that the command names exceed the limit on bytes or entries.
-    #[error("{0} has more than 256 MB or 50,000 files; name a smaller folder")]
+    #[error("with {0}, it has more than 256 MiB or 50,000 files; name less")]
     TooLarge(PathBuf),
 }
 
 impl TestCase {
-    /// The test case of a sample command whose paths are relative to `directory`.
+    /// The test case of a sample command, in [lossless text](plain_text), whose paths are relative
+    /// to `directory`.
     ///
     /// # Errors
     /// If the command is malformed, or a file that it names cannot be read.
@@ -58,27 +65,33 @@ impl TestCase {
             words.iter().position(|word| !is_assignment(word)).ok_or(SampleError::NoProgram)?;
 
         let mut loader = Loader { directory, case: Self::default(), bytes: 0 };
-        loader.case.arguments = vec![words[program].as_bytes().into()];
+        loader.case.arguments = vec![encode(&words[program]).into()];
         for (position, word) in
             words.iter().enumerate().filter(|&(position, _)| position != program)
         {
-            let value = Path::new(word.split_once('=').unwrap_or_default().1);
+            let value = to_path(word.split_once('=').unwrap_or_default().1);
             // As in `PATH=/usr/bin`. The run copies only what it looks up there.
             let is_searched = position < program && value.is_absolute() && value.is_dir();
-            let word =
-                if is_searched { word.as_bytes().into() } else { loader.load_named(word)? };
+            let word = if is_searched { encode(word).into() } else { loader.load_named(word)? };
             let case = &mut loader.case;
             if position < program { &mut case.environment } else { &mut case.arguments }.push(word);
         }
         if let Some(name) = input {
-            let path = directory.join(name);
+            let path = directory.join(to_path(name));
             let failed = |error| SampleError::File(path.clone(), error);
-            loader.case.input = fs::read(&path).map_err(failed)?.into();
-            loader.case.input_modified = fs::metadata(&path).map_err(failed)?.mtime();
+            let metadata = fs::metadata(&path).map_err(failed)?;
+            if loader.bytes + metadata.len() > MAX_BYTES {
+                return Err(SampleError::TooLarge(path));
+            }
+            loader.case.input = file_io::read_bytes(&path, MAX_BYTES)?.into();
+            loader.case.input_modified = metadata.mtime();
         }
         Ok(loader.case)
     }
 }
+
+/// Gives a run a copy of the real file or directory at a path, if it may have one.
+pub type HostFiles = Arc<dyn Fn(&Path) -> Option<Entry> + Send + Sync>;
 
 /// A copy of the real file at a path, or of the directory there without its contents. Links are followed.
 ///
@@ -131,29 +144,30 @@ impl Loader<'_> {
     fn load_named(&mut self, word: &str) -> Result<Bytes, SampleError> {
         let value_start = word.find('=').map(|at| at + 1);
         let is_data = |name: &str| {
-            let metadata = fs::metadata(self.directory.join(name));
+            let metadata = fs::metadata(self.directory.join(to_path(name)));
             // "/" is more often a separator than a path, and devices are in every world.
             !name.trim_matches('/').is_empty()
                 && metadata.is_ok_and(|it| it.is_file() || it.is_dir())
         };
         let Some(start) = [0].into_iter().chain(value_start).find(|&start| is_data(&word[start..]))
         else {
-            return Ok(word.as_bytes().into());
+            return Ok(encode(word).into());
         };
-        let (name, real) = (Path::new(&word[start..]), self.directory.join(&word[start..]));
+        let name = to_path(&word[start..]);
+        let real = self.directory.join(&name);
         let is_inside =
             name.components().all(|it| matches!(it, Component::Normal(_) | Component::CurDir));
         if is_inside {
             let components = name.components().filter(|it| *it != Component::CurDir);
             self.load(&real, PathBuf::from_iter(components), true)?;
-            return Ok(word.as_bytes().into());
+            return Ok(encode(word).into());
         }
         let mut moved = PathBuf::from(name.file_name().unwrap_or(OsStr::new("folder")));
         while self.case.files.contains_key(moved.as_os_str().as_bytes()) {
             moved = Path::new("other").join(moved);
         }
         self.load(&real, moved.clone(), true)?;
-        Ok([&word.as_bytes()[..start], moved.as_os_str().as_bytes()].concat().into())
+        Ok([&encode(&word[..start]), moved.as_os_str().as_bytes()].concat().into())
     }
 
     /// Copies a real file or directory to a relative path. A link is followed only if it `is_named`.
@@ -163,7 +177,7 @@ impl Loader<'_> {
             .map_err(failed)?;
         self.bytes += metadata.len();
         if self.bytes > MAX_BYTES || self.case.files.len() > MAX_ENTRIES {
-            return Err(SampleError::TooLarge(real.parent().unwrap_or(real).to_owned()));
+            return Err(SampleError::TooLarge(real.to_owned()));
         }
         let (kind, contents) = if metadata.is_dir() {
             (EntryKind::Directory, Bytes::default())

@@ -14,7 +14,7 @@ const VECTOR_SIZE: u64 = 16;
 const VECTORS_IN_MESSAGE: u64 = 16;
 
 /// Copies the files that `call` is about to look at.
-pub(crate) fn before(run: &mut Run, pid: Pid, SystemCall { number, arguments }: SystemCall) {
+pub(crate) fn before(run: &mut Run<'_>, pid: Pid, SystemCall { number, arguments }: SystemCall) {
     let (directory, address) = match number {
         libc::SYS_openat
         | libc::SYS_openat2
@@ -36,7 +36,11 @@ pub(crate) fn before(run: &mut Run, pid: Pid, SystemCall { number, arguments }: 
         | libc::SYS_unlink => (libc::AT_FDCWD, arguments[0]),
         libc::SYS_getdents64 => {
             let entries = open_file(pid, arguments[0] as i32).and_then(|it| fs::read_dir(it).ok());
-            entries.into_iter().flatten().flatten().for_each(|entry| run.look_at(&entry.path()));
+            for path in entries.into_iter().flatten().flatten().map(|entry| entry.path()) {
+                if !run.filter.is_private(&path) {
+                    run.look_at(&path);
+                }
+            }
             return;
         }
         _ => return,
@@ -50,7 +54,7 @@ pub(crate) fn before(run: &mut Run, pid: Pid, SystemCall { number, arguments }: 
 }
 
 /// Copies the bytes that a successful `call` has read from standard input or from a client.
-pub(crate) fn after(run: &mut Run, pid: Pid, call: SystemCall, result: u64) {
+pub(crate) fn after(run: &mut Run<'_>, pid: Pid, call: SystemCall, result: u64) {
     let [descriptor, address, ..] = call.arguments;
     let peeks = |position: usize| call.arguments[position] as i32 & libc::MSG_PEEK != 0;
     let mut receive = |read: &dyn Fn() -> Vec<u8>| {

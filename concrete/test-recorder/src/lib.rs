@@ -5,10 +5,11 @@
 //! change. A file is copied when the program first asks for it, since tests remove their files afterwards.
 //!
 //! ```no_run
+//! # fn example(filter: &dyn test_recorder::Filter) -> std::io::Result<()> {
 //! let literals = [[b"usage: settings FILE".to_vec()].into()];
-//! let recording = test_recorder::record(std::process::Command::new("ctest"), &literals)?;
+//! let recording = test_recorder::record(std::process::Command::new("ctest"), &literals, filter)?;
 //! println!("{} runs of {:?}", recording.cases.len(), recording.executables);
-//! # Ok::<(), std::io::Error>(())
+//! # Ok(()) }
 //! ```
 //!
 //! | Module | Contents |
@@ -28,7 +29,7 @@ use std::process::{Command, ExitStatus};
 use std::rc::Rc;
 use std::{fs, io};
 
-use test_case::TestCase;
+use test_case::{Entry, TestCase};
 
 use crate::ptrace::{Event, Pid, SystemCall};
 use crate::run::Run;
@@ -58,6 +59,16 @@ const UNIT_SHARE: usize = 3;
 /// Texts without white space at their ends.
 pub type Strings = HashSet<Vec<u8>>;
 
+/// Decides which of the files and variables that a run reads may be recorded.
+pub trait Filter: Sync {
+    /// A copy of the file or directory at an absolute `path` that a run asks for, unless it is private.
+    fn entry(&self, path: &Path) -> Option<Entry>;
+    /// Whether even the name of the file or directory at an absolute `path` is private.
+    fn is_private(&self, path: &Path) -> bool;
+    /// Whether a `variable`, as `NAME=VALUE`, is private.
+    fn is_private_variable(&self, variable: &[u8]) -> bool;
+}
+
 /// What a command has done with the program.
 #[derive(Debug)]
 pub struct Recording {
@@ -81,20 +92,21 @@ struct Executable {
 }
 
 /// A thread whose system calls are followed.
-struct Thread {
-    run: Rc<RefCell<Run>>,
+struct Thread<'a> {
+    run: Rc<RefCell<Run<'a>>>,
     /// The system call in progress.
     call: Option<SystemCall>,
 }
 
 struct Recorder<'a> {
     literals: &'a [Strings],
+    filter: &'a dyn Filter,
     executables: HashMap<PathBuf, Rc<Executable>>,
     /// The greatest number of matches so far, and the runs of the executables that have it.
     best: usize,
-    runs: Vec<Rc<RefCell<Run>>>,
+    runs: Vec<Rc<RefCell<Run<'a>>>>,
     omitted: usize,
-    threads: HashMap<Pid, Thread>,
+    threads: HashMap<Pid, Thread<'a>>,
 }
 
 /// Runs `command` to its end, and records each run of the program. Nothing confines the command.
@@ -105,14 +117,19 @@ struct Recorder<'a> {
 ///
 /// # Errors
 /// If the command cannot be started or traced.
-pub fn record(command: Command, literals: &[Strings]) -> io::Result<Recording> {
+pub fn record(
+    command: Command,
+    literals: &[Strings],
+    filter: &dyn Filter,
+) -> io::Result<Recording> {
     let trace = || {
         let (executables, runs, omitted, threads) = Default::default();
-        let mut recorder = Recorder { literals, executables, best: 1, runs, omitted, threads };
+        let mut recorder =
+            Recorder { literals, filter, executables, best: 1, runs, omitted, threads };
         let status = ptrace::follow(command, |pid, event| recorder.handle(pid, event))?;
         Ok(recorder.finish(status))
     };
-    // The end of this thread releases the processes that the command leaves behind.
+    // The end of this thread kills the processes that the command leaves behind.
     let result = std::thread::scope(|scope| scope.spawn(trace).join());
     result.unwrap_or_else(|panic| std::panic::resume_unwind(panic))
 }
@@ -121,7 +138,7 @@ fn is_installed(path: &Path) -> bool {
     SYSTEM_FOLDERS.iter().any(|folder| path.starts_with(folder))
 }
 
-impl Recorder<'_> {
+impl<'a> Recorder<'a> {
     /// Returns whether the system calls of the thread are of interest.
     fn handle(&mut self, pid: Pid, event: Event) -> bool {
         match (event, self.threads.get_mut(&pid)) {
@@ -152,7 +169,7 @@ impl Recorder<'_> {
     }
 
     /// Starts to record a process that has just loaded an executable, if that may be the program.
-    fn start_run(&mut self, pid: Pid) -> Option<Rc<RefCell<Run>>> {
+    fn start_run(&mut self, pid: Pid) -> Option<Rc<RefCell<Run<'a>>>> {
         let path = fs::read_link(pid.entry("exe")).ok().filter(|path| !is_installed(path))?;
         let tools = std::env::var_os("PATH").unwrap_or_default();
         if std::env::split_paths(&tools).any(|folder| path.parent() == Some(&folder)) {
@@ -178,7 +195,7 @@ impl Recorder<'_> {
             self.omitted += 1;
             return None;
         }
-        let run = Rc::new(RefCell::new(Run::start(pid, Rc::clone(executable))?));
+        let run = Rc::new(RefCell::new(Run::start(pid, Rc::clone(executable), self.filter)?));
         self.runs.push(Rc::clone(&run));
         Some(run)
     }

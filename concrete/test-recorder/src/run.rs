@@ -6,7 +6,8 @@
 
 use std::collections::BTreeMap;
 use std::ffi::OsStr;
-use std::fs;
+use std::fs::{self, File};
+use std::io::Read;
 use std::os::unix::ffi::OsStrExt;
 use std::path::{Component, Path, PathBuf};
 use std::rc::Rc;
@@ -16,14 +17,15 @@ use test_case::{Bytes, Entry, Message, PeerId, TestCase};
 
 use crate::calls::open_file;
 use crate::ptrace::Pid;
-use crate::{Executable, is_installed};
+use crate::{Executable, Filter, is_installed};
 
 /// A run that reads more bytes is not kept. Its mutants would be too slow.
 const MAX_BYTES: usize = 16 << 20;
 /// The length of an option such as `-I`, which a path may follow at once.
 const SHORT_OPTION: usize = 2;
 
-pub(crate) struct Run {
+pub(crate) struct Run<'a> {
+    pub(crate) filter: &'a dyn Filter,
     pub(crate) executable: Rc<Executable>,
     arguments: Vec<Bytes>,
     environment: Vec<Bytes>,
@@ -37,9 +39,13 @@ pub(crate) struct Run {
     pub(crate) bytes: usize,
 }
 
-impl Run {
+impl<'a> Run<'a> {
     /// Starts with a process that has just loaded `executable`. `None` if it has been killed.
-    pub(crate) fn start(pid: Pid, executable: Rc<Executable>) -> Option<Self> {
+    pub(crate) fn start(
+        pid: Pid,
+        executable: Rc<Executable>,
+        filter: &'a dyn Filter,
+    ) -> Option<Self> {
         let strings = |name| {
             let bytes = fs::read(pid.entry(name)).ok()?;
             let strings = bytes.split_inclusive(|&byte| byte == 0);
@@ -48,19 +54,26 @@ impl Run {
         let (mut arguments, mut environment) = (strings("cmdline")?, strings("environ")?);
         let name = arguments.first()?.rsplit(|&byte| byte == b'/').next()?;
         arguments[0] = [b"./", name].concat().into();
-        // The other variables may hold secrets, which must not end up in a reproducer.
+        // The program is unlikely to read a variable whose name it does not contain.
         environment.retain(|variable| {
             let name = variable.split(|&byte| byte == b'=').next();
             name.is_some_and(|name| executable.strings.contains(name))
+                && !filter.is_private_variable(variable)
         });
         // The program may seek in a regular file, so that is copied as a whole.
         let input = match fs::metadata(pid.entry("fd/0")) {
             Ok(it) if it.is_file() && it.len() <= MAX_BYTES as u64 => {
-                (None, fs::read(pid.entry("fd/0")).unwrap_or_default())
+                // The file of a here-document has no name any more.
+                let contents = match open_file(pid, 0).filter(|path| path.exists()) {
+                    Some(path) => filter.entry(&path).map(|entry| entry.contents.to_vec()),
+                    None => fs::read(pid.entry("fd/0")).ok(),
+                };
+                (None, contents.unwrap_or_default())
             }
             _ => (open_file(pid, 0), Vec::new()),
         };
         Some(Self {
+            filter,
             executable,
             arguments,
             environment,
@@ -82,11 +95,15 @@ impl Run {
                 continue;
             }
             // The dynamic linker opens the project's own libraries.
-            let is_library = |entry: &Entry| {
-                entry.contents.starts_with(b"\x7fELF") && path.to_string_lossy().contains(".so")
+            let is_library = || {
+                let mut magic = [0; 4];
+                path.to_string_lossy().contains(".so")
+                    && path.is_file()
+                    && File::open(path).and_then(|mut file| file.read_exact(&mut magic)).is_ok()
+                    && magic == *b"\x7fELF"
             };
             let is_named = self.arguments.iter().any(|word| self.absolute(word) == path);
-            let entry = test_case::read_entry(path).filter(|it| is_named || !is_library(it));
+            let entry = (is_named || !is_library()).then(|| self.filter.entry(path)).flatten();
             self.bytes += entry.as_ref().map_or(0, |entry| entry.contents.len());
             self.entries.insert(path.to_owned(), entry);
         }

@@ -2,7 +2,7 @@
 //! The file of `--write-baseline`: one JSON object on each line.
 //!
 //! ```text
-//! {"proof":"","depth":3,"search_steps":0,"remarks":[]}
+//! {"version":1,"proof":"","depth":3,"search_steps":0,"remarks":[]}
 //! {"file":"a.c"}
 //! {"code":"table [ i ] = 1 ;","proof":{"depth":2},"findings":[{"tokens":[0,4],"rule":"out-of-bounds-write","severity":"open"}]}
 //! ```
@@ -14,10 +14,13 @@ use std::fmt;
 use std::path::Path;
 use std::sync::Arc;
 
+use file_io::{Format, Kind};
 use itertools::Itertools;
 use serde::{Deserialize, Serialize};
 
 use crate::{Baseline, Effort, Finding, Line};
+
+const FORMAT: Format = Format { name: "baseline", version: 1 };
 
 /// The baseline of each proof of a project. That of a single run has the empty name.
 #[derive(Clone, Default, Debug)]
@@ -28,6 +31,8 @@ pub struct BaselineFile(pub BTreeMap<String, Baseline>);
 #[serde(untagged)]
 enum Entry {
     Run {
+        #[serde(default)]
+        version: u32,
         proof: String,
         depth: usize,
         search_steps: u64,
@@ -50,7 +55,28 @@ enum Entry {
     },
 }
 
+/// The names of the proofs in the `text` of a baseline, which may be damaged, as by a merge. `None`
+/// if it is no baseline, or one in a later version of the format.
+fn proofs_in(text: &str) -> Option<Vec<String>> {
+    let mut names = Vec::new();
+    for line in text.lines() {
+        FORMAT.accept_json(line).ok()?;
+        if let Ok(Entry::Run { proof, .. }) = serde_json::from_str(line) {
+            names.push(proof);
+        }
+    }
+    Some(names).filter(|names| !names.is_empty())
+}
+
 impl BaselineFile {
+    /// The baseline of a single run replaces only another such.
+    pub const OF_RUN: Kind = Kind::Document(|text| {
+        proofs_in(text).is_some_and(|names| names.iter().all(String::is_empty))
+    });
+    /// The baseline of a project replaces only another such.
+    pub const OF_PROJECT: Kind =
+        Kind::Document(|text| proofs_in(text).is_some_and(|names| !names.contains(&String::new())));
+
     /// The file for a single run, with only its analysed functions.
     pub fn of_run(baseline: &Baseline) -> Self {
         Self([(String::new(), baseline.trimmed())].into())
@@ -66,13 +92,14 @@ impl BaselineFile {
     /// # Errors
     /// A message with the place and a remedy, if the file cannot be read or is malformed.
     pub fn read(path: &Path) -> Result<Self, String> {
-        let name = path.display();
-        let text = std::fs::read_to_string(path)
-            .map_err(|error| format!("{name}: {error}; --write-baseline writes a baseline"))?;
+        let name = file_io::shown(path);
+        let text = file_io::read_text(path)
+            .map_err(|error| format!("{error}; --write-baseline writes a baseline"))?;
         let (mut runs, mut current_file) = (Vec::<(String, Baseline)>::new(), Arc::from(""));
         for (number, line) in (1..).zip(text.lines()).filter(|(_, line)| !line.trim().is_empty()) {
+            FORMAT.accept_json(line).map_err(|why| format!("{name}:{number}:1: {why}"))?;
             match (serde_json::from_str(line), runs.last_mut()) {
-                (Ok(Entry::Run { proof, depth, search_steps, remarks, findings }), _) => {
+                (Ok(Entry::Run { proof, depth, search_steps, remarks, findings, .. }), _) => {
                     let lines = Vec::new();
                     runs.push((proof, Baseline { lines, findings, depth, search_steps, remarks }));
                 }
@@ -114,6 +141,7 @@ impl fmt::Display for BaselineFile {
             let by_row = findings.iter().map(|it| (it.row, Finding { row: None, ..it.clone() }));
             let mut by_row = by_row.into_group_map();
             write(Entry::Run {
+                version: FORMAT.version,
                 proof: name.clone(),
                 depth: *depth,
                 search_steps: *search_steps,

@@ -24,6 +24,7 @@
 //! | `diff` | where each token of a version comes from, also after renaming and moving |
 //! | `comparison` | which checks are the same, and which differences are evidence |
 //! | `file` | the format of `--write-baseline` |
+//! | [`repository`] | what git says about the repository |
 //! | [`revision`] | the files of an earlier revision, from which a baseline can be made |
 
 mod comparison;
@@ -32,6 +33,7 @@ mod file;
 mod finding;
 mod line;
 mod ranges;
+pub mod repository;
 pub mod revision;
 
 use std::collections::BTreeSet;

@@ -14,21 +14,23 @@ use std::collections::BTreeSet;
 use std::ffi::OsStr;
 use std::os::unix::ffi::OsStrExt;
 use std::os::unix::fs::symlink;
-use std::path::{Path, PathBuf};
-use std::process::Command;
+use std::path::{Component, Path, PathBuf};
 use std::{fs, io};
 
 use itertools::Itertools;
+use plain_text::{decode, encode, from_os, to_os};
 use tempfile::TempDir;
 
 use self::database::{DATABASE, with_deleted_sources};
+use crate::repository::{git, git_path, listed_files};
 
 /// The extensions of build products, which the verifier does not read.
 const PRODUCTS: [&str; 6] = ["o", "obj", "a", "so", "rlib", "rmeta"];
 /// The percentage of their words that two files share if one counts as the other under a new name.
 const MIN_SIMILARITY: usize = 50;
-/// A larger file is linked to, and not copied.
-const MAX_COPIED_BYTES: u64 = 32 << 20;
+/// A larger file is linked to, and not copied. The second limit is that for C code.
+const MAX_COPIED_BYTES: u64 = 1 << 20;
+const MAX_COPIED_CODE: u64 = 32 << 20;
 
 /// How a file of the work tree differs from a revision.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -91,11 +93,17 @@ impl Revision {
     /// A message if there is no such tree or revision.
     pub fn new(name: &str) -> Result<Self, String> {
         let (root, directory) = (git_path("--show-toplevel")?, git_path("--show-prefix")?);
-        let run =
-            |arguments: &[&str]| git(&root, &Vec::from_iter(arguments.iter().map(OsStr::new)));
+        let run = |arguments: &[&str]| {
+            let arguments = Vec::from_iter(arguments.iter().map(to_os));
+            git(&root, &Vec::from_iter(arguments.iter().map(|it| it.as_os_str())))
+        };
+        let exists = |name: &str| run(&["rev-parse", "--verify", "--end-of-options", name]).is_ok();
         // A shallow clone may have no common ancestor.
         let name = match run(&["merge-base", "--end-of-options", name, "HEAD"]) {
             Ok(base) => String::from_utf8_lossy(base.trim_ascii_end()).into_owned(),
+            Err(_) if !exists(name) && exists(&format!("origin/{name}")) => {
+                return Err(format!("this clone has no such branch; name origin/{name}"));
+            }
             Err(_) => name.to_owned(),
         };
         let listed =
@@ -103,9 +111,9 @@ impl Revision {
         let fields = Vec::from_iter(listed.split(|&byte| byte == 0));
         let mut changes =
             Vec::from_iter(fields.chunks_exact(2).map(|pair| Difference::parse(pair[0], pair[1])));
-        let untracked = run(&["ls-files", "--others", "--exclude-standard", "-z", "--", "*.c"])?;
-        let untracked = untracked.split(|&byte| byte == 0).filter(|file| !file.is_empty());
-        changes.extend(untracked.map(|file| Difference::parse(b"A", file)));
+        let untracked = listed_files(&root, &["--others", "--exclude-standard", "--", "*.c"])?;
+        changes
+            .extend(untracked.iter().map(|it| Difference::parse(b"A", it.as_os_str().as_bytes())));
         Ok(Self { name, root, directory, changes })
     }
 
@@ -118,12 +126,12 @@ impl Revision {
     pub fn old_text(&self, path: &Path) -> Option<String> {
         let path = path.canonicalize().ok()?;
         let change = self.changes.iter().find(|it| self.root.join(&it.file) == path)?;
-        String::from_utf8(self.contents(&change.file).ok()?).ok()
+        Some(file_io::text_of(&self.contents(&change.file).ok()?))
     }
 
     /// The contents of a `file` in the revision.
     fn contents(&self, file: &Path) -> Result<Vec<u8>, String> {
-        let object = [OsStr::new(&self.name), file.as_os_str()].join(OsStr::new(":"));
+        let object = [&to_os(&self.name), file.as_os_str()].join(OsStr::new(":"));
         git(&self.root, &["cat-file".as_ref(), "--filters".as_ref(), object.as_os_str()])
     }
 
@@ -159,48 +167,6 @@ impl Revision {
         }
         Ok(pairs)
     }
-}
-
-/// The directory of the repository that contains the working directory, which all its work trees share.
-///
-/// # Errors
-/// A message if there is no repository.
-pub fn git_directory() -> Result<PathBuf, String> {
-    git_path("--git-common-dir")
-}
-
-/// The root of the work tree that contains the working directory.
-///
-/// # Errors
-/// A message if there is none.
-pub fn work_tree() -> Result<PathBuf, String> {
-    git_path("--show-toplevel")
-}
-
-/// The files in the index of git that match a `pattern`, relative to the working directory.
-///
-/// # Errors
-/// A message if there is no repository.
-pub fn tracked_files(pattern: &str) -> Result<Vec<PathBuf>, String> {
-    let listed =
-        git(Path::new("."), &["ls-files", "--cached", "-z", "--", pattern].map(OsStr::new))?;
-    let files = listed.split(|&byte| byte == 0).filter(|file| !file.is_empty());
-    Ok(files.map(|file| OsStr::from_bytes(file).into()).collect())
-}
-
-/// The default branch of the remote `origin`, or else the current branch; `None` if there is neither.
-pub fn default_branch() -> Option<String> {
-    let target = |name: &str| {
-        let arguments = ["symbolic-ref", "--quiet", "--short", name].map(OsStr::new);
-        let text = String::from_utf8(git(Path::new("."), &arguments).ok()?).ok()?;
-        Some(text.trim().trim_start_matches("origin/").to_owned())
-    };
-    target("refs/remotes/origin/HEAD").or_else(|| target("HEAD"))
-}
-
-fn git_path(option: &str) -> Result<PathBuf, String> {
-    let printed = git(Path::new("."), &["rev-parse".as_ref(), OsStr::new(option)])?;
-    Ok(PathBuf::from(OsStr::from_bytes(printed.trim_ascii_end())))
 }
 
 fn is_source(file: &Path) -> bool {
@@ -252,9 +218,7 @@ impl Checkout {
                     file.display()
                 ));
             }
-            // The file may be deleted, or be a link through which the original would be overwritten.
-            let target = checkout.copy.join(file);
-            let _ = fs::remove_file(&target).or_else(|_| fs::remove_dir_all(&target));
+            checkout.vacate(file).map_err(failed)?;
         }
         let is_file_in_revision =
             |path: &Path| changes.iter().any(|it| it.file == path && it.status != Status::Added);
@@ -269,7 +233,7 @@ impl Checkout {
                 }
                 // The old file finds the headers beside it.
                 (Status::Added, Some((old, _))) => {
-                    format!("#include \"{}\"\n", checkout.copy.join(old).display()).into()
+                    encode(&format!("#include \"{}\"\n", from_os(checkout.copy.join(old))))
                 }
                 (Status::Added, None) => {
                     checkout.new_files.push(root.join(file));
@@ -279,11 +243,9 @@ impl Checkout {
                     Vec::new()
                 }
             };
-            let target = checkout.copy.join(file);
-            target.parent().map_or(Ok(()), fs::create_dir_all).map_err(failed)?;
+            let target = checkout.vacate(file).map_err(failed)?;
             if *mode == Mode::Link {
-                symlink(checkout.redirected(&String::from_utf8_lossy(&text)), target)
-                    .map_err(failed)?;
+                symlink(to_os(checkout.redirected(&decode(&text))), target).map_err(failed)?;
             } else {
                 checkout.write(&target, &text).map_err(failed)?;
             }
@@ -307,7 +269,35 @@ impl Checkout {
     /// If the file is outside the work tree or cannot be copied.
     pub fn add(&self, file: &Path) -> io::Result<()> {
         let relative = file.strip_prefix(&self.original).map_err(io::Error::other)?;
-        self.write(&self.copy.join(relative), &fs::read(file)?)
+        self.write(&self.vacate(relative)?, &fs::read(file)?)
+    }
+
+    /// The root of the copy.
+    pub fn root(&self) -> &Path {
+        &self.copy
+    }
+
+    /// Removes what the copy has at a path relative to its root, and returns the absolute path.
+    /// Each directory above it is then a real one: a link there would lead to the user's files.
+    fn vacate(&self, file: &Path) -> io::Result<PathBuf> {
+        let (mut path, mut names) = (self.copy.clone(), file.components().peekable());
+        while let Some(name) = names.next() {
+            let Component::Normal(name) = name else {
+                return Err(io::Error::other(format!("{} leaves the work tree", file.display())));
+            };
+            path.push(name);
+            let is_directory = fs::symlink_metadata(&path).map(|it| it.is_dir()).ok();
+            match (is_directory, names.peek()) {
+                (Some(true), Some(_)) => continue,
+                (Some(true), None) => fs::remove_dir_all(&path)?,
+                (Some(false), _) => fs::remove_file(&path)?,
+                (None, _) => {}
+            }
+            if names.peek().is_some() {
+                fs::create_dir(&path)?;
+            }
+        }
+        Ok(path)
     }
 
     /// The directory of the copy that corresponds to the current working directory.
@@ -321,9 +311,9 @@ impl Checkout {
         let mut aliases = BTreeSet::new();
         let words = text.split(|c: char| c.is_whitespace() || "\"'=,:".contains(c));
         // An option may precede the path, as in `-I/include`.
-        let paths =
-            words.chain([text]).filter_map(|word| Some(Path::new(&word[word.find('/')?..])));
-        for alias in BTreeSet::from_iter(paths.flat_map(Path::ancestors)) {
+        let path_in = |word: &str| Some(PathBuf::from(to_os(&word[word.find('/')?..])));
+        let paths = Vec::from_iter(words.chain([text]).filter_map(path_in));
+        for alias in BTreeSet::from_iter(paths.iter().flat_map(|path| path.ancestors())) {
             if !alias.starts_with(&self.original)
                 && !aliases.iter().any(|(known, _): &(&Path, _)| alias.starts_with(known))
                 && let Ok(real) = alias.canonicalize()
@@ -348,11 +338,8 @@ impl Checkout {
 
     fn write(&self, target: &Path, contents: &[u8]) -> io::Result<()> {
         if target.ends_with(DATABASE) {
-            let text = String::from_utf8_lossy(contents).into_owned();
-            return fs::write(
-                target,
-                self.redirected(&with_deleted_sources(text, &self.deleted_sources)),
-            );
+            let text = with_deleted_sources(file_io::text_of(contents), &self.deleted_sources);
+            return fs::write(target, encode(&self.redirected(&text)));
         }
         fs::write(target, contents)
     }
@@ -360,22 +347,31 @@ impl Checkout {
     /// Copies a directory, which is given relative to the root, but not the `cache`.
     fn copy_directory(&self, directory: &Path, cache: &Path) -> io::Result<()> {
         fs::create_dir_all(self.copy.join(directory))?;
-        for entry in fs::read_dir(self.original.join(directory))? {
+        let entries = match fs::read_dir(self.original.join(directory)) {
+            // The compiler cannot have found anything there either.
+            Err(error) if error.kind() == io::ErrorKind::PermissionDenied => return Ok(()),
+            entries => entries?,
+        };
+        for entry in entries {
             let entry = entry?;
             let (source, name) = (entry.path(), directory.join(entry.file_name()));
             let (target, metadata) = (self.copy.join(&name), entry.metadata()?);
             let is_product = name.extension().is_some_and(|it| PRODUCTS.iter().any(|&p| it == p));
+            let is_code = is_source(&name) || name.extension() == Some("h".as_ref());
+            let is_small =
+                metadata.len() <= if is_code { MAX_COPIED_CODE } else { MAX_COPIED_BYTES };
+            let is_copied = metadata.is_file() && !is_product && is_small;
             if entry.file_name() == ".git" || source == self.surroundings.path() || source == cache
             {
                 continue;
             } else if metadata.is_dir() {
                 self.copy_directory(&name, cache)?;
             } else if metadata.is_symlink() {
-                let link = self.redirected(&fs::read_link(&source)?.to_string_lossy());
-                symlink(link, target)?;
+                let link = self.redirected(&from_os(fs::read_link(&source)?));
+                symlink(to_os(link), target)?;
             } else if name.ends_with(DATABASE) {
                 self.write(&target, &fs::read(&source)?)?;
-            } else if metadata.is_file() && !is_product && metadata.len() <= MAX_COPIED_BYTES {
+            } else if is_copied && fs::File::open(&source).is_ok() {
                 fs::copy(&source, target)?;
             } else {
                 symlink(source, target)?;
@@ -405,7 +401,7 @@ fn mirror_ancestors(root: &Path, surroundings: &Path) -> io::Result<PathBuf> {
 
 /// Replaces a directory in the paths of a text, but not the start of a longer name.
 fn replace_directory(text: &str, old: &Path, new: &Path) -> String {
-    let (old, new) = (old.to_string_lossy(), new.to_string_lossy());
+    let (old, new) = (from_os(old), from_os(new));
     let mut parts = text.split(&*old);
     let mut result = parts.next().unwrap_or_default().to_owned();
     for part in parts {
@@ -414,15 +410,4 @@ fn replace_directory(text: &str, old: &Path, new: &Path) -> String {
         result += part;
     }
     result
-}
-
-/// Runs git in `directory`, and returns its standard output.
-fn git(directory: &Path, arguments: &[&OsStr]) -> Result<Vec<u8>, String> {
-    let output = Command::new("git").args(arguments).current_dir(directory).output();
-    let output = output.map_err(|error| format!("cannot run git: {error}"))?;
-    if output.status.success() {
-        return Ok(output.stdout);
-    }
-    let message = String::from_utf8_lossy(&output.stderr);
-    Err(format!("git: {}", message.lines().next().unwrap_or("it has failed")))
 }

@@ -62,7 +62,11 @@ fn a_later_version_is_refused() {
 #[test]
 fn each_kind_replaces_only_its_earlier_output() {
     let (_folder, at) = folder();
-    for (name, kind) in [("a.c", Kind::C), ("b", Kind::SCRIPT), ("c", PAGE), ("d", Kind::Listed)] {
+    let at = |name: &str| at("").join(plain_text::to_path(name));
+    let latin_1 = plain_text::decode(b"\xfc");
+    for (name, kind) in
+        [("a.c", Kind::C), ("b", Kind::SCRIPT), ("c", PAGE), (&latin_1, Kind::Listed)]
+    {
         for contents in ["<page>1\n", "<page>2"] {
             let mut outputs = Outputs::new(NO_INPUTS);
             outputs.plan(&at(name), kind).unwrap();

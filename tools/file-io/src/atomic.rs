@@ -10,6 +10,9 @@ use tempfile::{Builder, NamedTempFile};
 
 use crate::Error;
 
+/// How the name of each temporary file begins. One is left behind only by a killed process.
+pub const TEMPORARY_PREFIX: &str = ".cpa-tmp-";
+
 /// The directory that contains `path`.
 pub(crate) fn parent(path: &Path) -> &Path {
     path.parent().filter(|it| !it.as_os_str().is_empty()).unwrap_or(Path::new("."))
@@ -18,7 +21,10 @@ pub(crate) fn parent(path: &Path) -> &Path {
 /// A new file that can take the place of `path`. It has the permissions of the file there, or else
 /// those that the umask permits.
 pub(crate) fn temporary_for(path: &Path) -> io::Result<NamedTempFile> {
-    let file = Builder::new().permissions(Permissions::from_mode(0o666)).tempfile_in(parent(path));
+    let file = Builder::new()
+        .prefix(TEMPORARY_PREFIX)
+        .permissions(Permissions::from_mode(0o666))
+        .tempfile_in(parent(path));
     // The name of the temporary file would only confuse.
     let file = file.map_err(|error| io::Error::from(error.kind()))?;
     if let Some(old) = fs::symlink_metadata(path).ok().filter(fs::Metadata::is_file) {

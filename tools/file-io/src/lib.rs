@@ -36,7 +36,7 @@ mod version;
 use std::io;
 use std::path::{Path, PathBuf};
 
-pub use atomic::replace_own_file;
+pub use atomic::{TEMPORARY_PREFIX, replace_own_file};
 pub use kind::Kind;
 pub use outputs::Outputs;
 pub use read::{MAX_TEXT_BYTES, read_bytes, read_text, text_of};

@@ -10,7 +10,7 @@ use std::io::{self, Write};
 use std::os::unix::ffi::OsStrExt;
 use std::path::{Component, Path, PathBuf};
 
-use plain_text::{from_os, to_path};
+use plain_text::{encode, from_os, to_path};
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 
@@ -94,7 +94,7 @@ impl Listing {
         let _lock = self.lock();
         let mut file =
             File::options().append(true).create(true).open(self.folder.join(FILE_NAME))?;
-        file.write_all(line(&entry).as_bytes())
+        file.write_all(&encode(&line(&entry)))
     }
 
     /// Keeps only the latest line of each output that still exists.
@@ -104,7 +104,7 @@ impl Listing {
         entries.retain(|path, _| path.exists());
         let text = String::from_iter(entries.values().filter_map(|it| it.last()).map(line));
         if !text.is_empty() {
-            replace_own_file(&file, text.as_bytes()).map_err(|error| error.cause)
+            replace_own_file(&file, &encode(&text)).map_err(|error| error.cause)
         } else if file.exists() {
             fs::remove_file(file)
         } else {

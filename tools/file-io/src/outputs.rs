@@ -12,7 +12,7 @@ use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
-use crate::atomic::{parent, temporary_for};
+use crate::atomic::{TEMPORARY_PREFIX, parent, temporary_for};
 use crate::listing::{Listing, checksum_of};
 use crate::{Error, Kind, shown};
 
@@ -87,6 +87,16 @@ impl Outputs {
         Ok(())
     }
 
+    /// Checks that no link leads `path`, which need not exist, out of the directory `root`.
+    ///
+    /// # Errors
+    /// If one does.
+    pub fn require_within(root: &Path, path: &Path) -> Result<(), Error> {
+        root.canonicalize()
+            .and_then(|root| require_within(path, &root))
+            .map_err(Error::writing(path))
+    }
+
     /// Checks that a file can be written at `path`. An earlier output there becomes stale.
     ///
     /// # Errors
@@ -139,7 +149,10 @@ impl Outputs {
             write(&mut out).and_then(|()| out.flush())
         };
         let Place::File(real) = self.place(path)? else {
-            return fill(&File::options().append(true).open(path)?);
+            let written = fill(&File::options().append(true).open(path)?);
+            return written.or_else(|it| {
+                if it.kind() == io::ErrorKind::BrokenPipe { Ok(()) } else { Err(it) }
+            });
         };
         let file = temporary_for(&real)?;
         fill(file.as_file())?;
@@ -177,7 +190,7 @@ impl Outputs {
                 1 => path.into(),
                 _ => path.with_added_extension(number.to_string()),
             })?;
-            let scratch = tempfile::tempdir_in(parent(&real))?;
+            let scratch = tempfile::TempDir::with_prefix_in(TEMPORARY_PREFIX, parent(&real))?;
             let tree = scratch.path().join("new");
             fs::create_dir(&tree).and_then(|()| fill(&tree))?;
             listing.add(&real, Some(checksum_of(&tree)?), &self.subject)?;
@@ -238,10 +251,10 @@ impl Outputs {
     /// # Errors
     /// If one cannot be removed.
     pub fn remove_stale(&self, kept: &[PathBuf]) -> Result<(), Error> {
-        let kept = Vec::from_iter(kept.iter().filter_map(|path| path.canonicalize().ok()));
+        let kept = BTreeSet::from_iter(kept.iter().filter_map(|path| path.canonicalize().ok()));
         let written = self.written();
         let is_stale =
-            |real: &Path| !written.contains(real) && !kept.iter().any(|it| real.starts_with(it));
+            |real: &Path| !written.contains(real) && !real.ancestors().any(|it| kept.contains(it));
         for (real, &kind) in self.planned.iter().filter(|(real, _)| is_stale(real)) {
             let is_earlier = self.require_replaceable(real, real, kind).is_ok();
             // An empty file may be one that the caller has made for us.
@@ -377,7 +390,7 @@ fn refuse<T>(why: &str) -> io::Result<T> {
 }
 
 /// Fails if a link leads `path` out of a `folder`, whose own path has no links.
-pub(crate) fn require_within(path: &Path, folder: &Path) -> io::Result<()> {
+fn require_within(path: &Path, folder: &Path) -> io::Result<()> {
     let existing = path.ancestors().find(|it| fs::symlink_metadata(it).is_ok());
     let existing = existing.unwrap_or(Path::new("."));
     if existing.canonicalize().is_ok_and(|real| real.starts_with(folder)) {

@@ -8,10 +8,11 @@
 
 use std::collections::BTreeMap;
 use std::fs::{self, File};
-use std::io::{self, Read, Write};
+use std::io::{self, Read};
 use std::path::{Path, PathBuf};
 use std::time::{Duration, SystemTime};
 
+use file_io::{TEMPORARY_PREFIX, console, shown};
 use report::witness::file_hash;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
@@ -37,12 +38,6 @@ pub fn digest(parts: impl IntoIterator<Item = impl AsRef<[u8]>>) -> String {
     file_hash(&bytes)
 }
 
-/// A new file in a directory, which others may read as the umask permits.
-pub(crate) fn shared_temporary(directory: &Path) -> io::Result<tempfile::NamedTempFile> {
-    let permissions = std::os::unix::fs::PermissionsExt::from_mode(0o666);
-    tempfile::Builder::new().permissions(permissions).tempfile_in(directory)
-}
-
 /// A cache directory, as seen by one build of the verifier. Other builds may keep their results in
 /// the same directory.
 pub struct Cache {
@@ -57,7 +52,7 @@ impl Cache {
     /// # Errors
     /// If it cannot be created, or the executable cannot be read.
     pub fn open(directory: &Path, verifier: &Path) -> Result<Self, String> {
-        let at = |path: &Path, error| format!("{}: {error}", path.display());
+        let at = |path: &Path, error| format!("{}: {error}", shown(path));
         fs::create_dir_all(directory).map_err(|error| at(directory, error))?;
         let verifier = build_id(verifier).map_err(|error| at(verifier, error))?;
         let directory = directory.canonicalize().map_err(|error| at(directory, error))?;
@@ -101,21 +96,26 @@ impl Cache {
     /// Stores `value` atomically under `key`. An I/O error only prints a warning.
     pub fn put(&self, key: &str, value: &impl Serialize) {
         let write = || {
-            let text = serde_json::to_string(value)?;
-            let mut file = shared_temporary(&self.directory)?;
-            write!(file, "{}\n{text}", digest([key, &text]))?;
-            file.persist(self.directory.join(key))?;
-            io::Result::Ok(())
+            let text = serde_json::to_string(value).map_err(|error| error.to_string())?;
+            let entry = format!("{}\n{text}", digest([key, &text]));
+            Ok::<_, String>(file_io::replace_own_file(&self.directory.join(key), entry.as_bytes())?)
         };
         if let Err(error) = write() {
-            eprintln!("Warning: cannot write to {}: {error}", self.directory.display());
+            console::say(&format!("Warning: the cache has not kept a result: {error}"));
         }
+    }
+
+    /// Whether entries can be added.
+    pub fn is_writable(&self) -> bool {
+        tempfile::NamedTempFile::with_prefix_in(TEMPORARY_PREFIX, &self.directory).is_ok()
     }
 
     /// Waits until no other process computes the value for `key`, and keeps others waiting until the file is
     /// closed or the process ends. `None` if the file system has no locks, which costs only time.
     pub fn lock(&self, key: &str) -> Option<File> {
-        let file = File::create(self.directory.join(key).with_extension("lock")).ok()?;
+        let path =
+            Some(self.directory.join(key).with_extension("lock")).filter(|it| !it.is_symlink())?;
+        let file = File::options().append(true).create(true).open(path).ok()?;
         file.lock().ok().map(|()| file)
     }
 
@@ -129,10 +129,8 @@ impl Cache {
             else {
                 continue;
             };
-            let is_key =
-                |text: &str| text.len() == 64 && text.bytes().all(|it| it.is_ascii_hexdigit());
-            let is_transient =
-                name.starts_with(".tmp") || name.strip_suffix(".lock").is_some_and(is_key);
+            let is_transient = name.starts_with(TEMPORARY_PREFIX)
+                || name.strip_suffix(".lock").is_some_and(is_key);
             if is_key(&name) {
                 entries.push((std::cmp::Reverse(time), size, entry.path()));
             } else if is_transient && time.elapsed().is_ok_and(|age| age > ABANDONED) {
@@ -144,7 +142,7 @@ impl Cache {
         let mut total = 0;
         for (_, size, path) in entries {
             total += size;
-            if total > limit {
+            if total > limit && begins_like_entry(&path) {
                 let _ = fs::remove_file(path);
             }
         }
@@ -178,6 +176,16 @@ impl Cache {
     }
 }
 
+fn is_key(text: &str) -> bool {
+    text.len() == 64 && text.bytes().all(|it| it.is_ascii_hexdigit())
+}
+
+/// Whether the first line of a file is a digest, or what damage has left of it. Files of the user may be named after digests too.
+fn begins_like_entry(path: &Path) -> bool {
+    let start = File::open(path).and_then(|file| io::read_to_string(file.take(65)));
+    start.is_ok_and(|start| start.trim_end().bytes().all(|it| it.is_ascii_hexdigit()))
+}
+
 /// A digest of the hash that the linker has left at the start of an ELF file, or else of the whole file.
 fn build_id(executable: &Path) -> io::Result<String> {
     let mut start = Vec::new();
@@ -205,14 +213,18 @@ mod tests {
         let cache = Cache::open(directory.path(), &std::env::current_exe().unwrap()).unwrap();
         let keys = ["a", "b", "c"].map(|name| cache.key([name]));
         keys.iter().for_each(|key| cache.put(key, &123));
-        for name in keys.iter().map(String::as_str).chain([".tmpAbC", "notes"]) {
+        let others = [".cpa-tmp-AbC", ".tmplate", "notes", &cache.key(["of the user"])];
+        for name in keys.iter().map(String::as_str).chain(others) {
             let file = File::options().append(true).create(true).open(directory.path().join(name));
+            if others.contains(&name) {
+                io::Write::write_all(&mut file.as_ref().unwrap(), b"my text").unwrap();
+            }
             file.unwrap().set_modified(SystemTime::UNIX_EPOCH).unwrap();
         }
         assert_eq!(cache.get(&keys[0]), Some(123));
         cache.prune(100);
         assert_eq!(keys.map(|key| cache.contains(&key)), [true, false, false]);
-        assert_eq!([".tmpAbC", "notes"].map(|name| cache.contains(name)), [false, true]);
+        assert_eq!(others.map(|name| cache.contains(name)), [false, true, true, true]);
     }
 
     #[test]

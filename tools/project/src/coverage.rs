@@ -18,7 +18,7 @@ pub(crate) fn by_file(outcomes: &[Outcome<'_>]) -> BTreeMap<PathBuf, FileCoverag
     let mut resolved = BTreeMap::new();
     // Generated code has no file.
     let mut resolve = |directory: &Path, file: &str| {
-        let entry = resolved.entry(directory.join(file));
+        let entry = resolved.entry(directory.join(plain_text::to_path(file)));
         entry.or_insert_with_key(|path| path.canonicalize().ok()).clone()
     };
     let mut files = BTreeMap::<PathBuf, FileCoverage>::new();

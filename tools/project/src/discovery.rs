@@ -4,6 +4,7 @@
 use std::path::Path;
 use std::process::{Command, Stdio};
 
+use plain_text::{to_os, to_path};
 use serde::Deserialize;
 
 use crate::file::{Proof, to_name};
@@ -51,8 +52,11 @@ fn variant(table: &Proof, name: &str, entry: &str) -> Proof {
 
 fn contracts(table: &Proof, verifier: &Path) -> Result<Vec<Proof>, String> {
     let mut command = Command::new(verifier);
-    command.args(&table.arguments).arg("--list-contracts").current_dir(&table.directory);
-    let output = command.stdin(Stdio::null()).output();
+    command
+        .args(table.arguments.iter().map(to_os))
+        .arg("--list-contracts")
+        .current_dir(&table.directory);
+    let output = subprocess::output(command.stdin(Stdio::null()));
     let output = output.map_err(|error| format!("cannot start the verifier: {error}"))?;
     if !output.status.success() {
         return Err(first_error(&String::from_utf8_lossy(&output.stderr), output.status));
@@ -69,8 +73,9 @@ fn contracts(table: &Proof, verifier: &Path) -> Result<Vec<Proof>, String> {
 /// define no fuzz target.
 fn fuzz_targets(table: &Proof, sources: &[String]) -> Vec<Proof> {
     let is_target = |source: &&String| {
-        let bytes = std::fs::read(table.directory.join(source)).unwrap_or_default();
-        defines_target(&String::from_utf8_lossy(&bytes))
+        defines_target(
+            &file_io::read_text(&table.directory.join(to_path(source))).unwrap_or_default(),
+        )
     };
     let targets = Vec::from_iter(sources.iter().filter(is_target));
     let proof = |&target: &&String| {

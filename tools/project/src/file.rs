@@ -5,14 +5,28 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::os::unix::ffi::OsStrExt;
 use std::path::{Path, PathBuf};
 
+use file_io::{Format, shown};
+use itertools::Itertools;
+use plain_text::{from_os, to_path};
 use serde::Deserialize;
 use toml::Spanned;
 
 use crate::discovery::Discovery;
 
+/// The format of the project file.
+pub const FORMAT: Format = Format { name: "project file", version: 1 };
+
+/// What every version of the project file has.
+#[derive(Deserialize)]
+struct Versioned {
+    version: Option<Spanned<i64>>,
+}
+
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 struct File {
+    #[serde(default, rename = "version")]
+    _version: serde::de::IgnoredAny,
     #[serde(default)]
     defaults: Settings,
     #[serde(default)]
@@ -191,19 +205,24 @@ pub(crate) fn read(path: &Path, verifier: &Path) -> Result<Vec<Proof>, String> {
     if path.is_dir() {
         return discover(path);
     }
-    parse(&crate::read(path)?, path, verifier)
+    parse(&file_io::read_text(path)?, path, verifier)
 }
 
 /// The proofs of the project file at `path`, if it has this `text`.
 pub(crate) fn parse(text: &str, path: &Path, verifier: &Path) -> Result<Vec<Proof>, String> {
     let place = |offset: usize| {
         let before = &text[..offset];
-        let column = offset - before.rfind('\n').map_or(0, |at| at + 1) + 1;
-        format!("{}:{}:{column}", path.display(), before.matches('\n').count() + 1)
+        let column = before.chars().rev().take_while(|&it| it != '\n').count() + 1;
+        format!("{}:{}:{column}", shown(path), before.matches('\n').count() + 1)
     };
-    let File { defaults, proofs } = toml::from_str(text).map_err(|error| {
+    let malformed = |error: toml::de::Error| {
         format!("{}: {}", place(error.span().map_or(0, |span| span.start)), error.message())
-    })?;
+    };
+    if let Versioned { version: Some(version) } = toml::from_str(text).map_err(malformed)? {
+        let refusal = |why| format!("{}: {why}", place(version.span().start));
+        FORMAT.accept(Some(*version.get_ref())).map_err(refusal)?;
+    }
+    let File { defaults, proofs, .. } = toml::from_str(text).map_err(malformed)?;
     if proofs.is_empty() {
         return Err(format!("{}: there is no proof; add a table [proofs.NAME]", place(0)));
     }
@@ -218,8 +237,8 @@ pub(crate) fn parse(text: &str, path: &Path, verifier: &Path) -> Result<Vec<Proo
         let mut paths = defaults.paths().chain(own.paths());
         let sources = defaults.sources.iter().chain(&own.sources);
         let missing = sources.clone().find(|it| expand(directory(path), it).is_empty());
-        let missing =
-            missing.or_else(|| paths.find(|it| !directory(path).join(it.get_ref()).exists()));
+        let missing = missing
+            .or_else(|| paths.find(|it| !directory(path).join(to_path(it.get_ref())).exists()));
         // A source of an old version may be gone.
         let files = |source: &Spanned<String>| match expand(directory(path), source) {
             files if files.is_empty() => vec![source.get_ref().clone()],
@@ -266,13 +285,37 @@ pub(crate) fn parse(text: &str, path: &Path, verifier: &Path) -> Result<Vec<Proo
 /// The existing paths that a path or a pattern stands for, in alphabetical order.
 fn expand(directory: &Path, pattern: &Spanned<String>) -> Vec<String> {
     let pattern = pattern.get_ref();
-    if directory.join(pattern).exists() {
+    if directory.join(to_path(pattern)).exists() {
         return vec![pattern.clone()];
     }
-    let root = directory.canonicalize().unwrap_or_else(|_| directory.into());
-    let whole = Path::new(&glob::Pattern::escape(&root.to_string_lossy())).join(pattern);
-    let found = glob::glob(&whole.to_string_lossy()).into_iter().flatten().flatten();
-    found.map(|path| path.strip_prefix(&root).unwrap_or(&path).display().to_string()).collect()
+    // `glob::glob` passes over the names that are not UTF-8.
+    let mut found = vec![PathBuf::new()];
+    for part in Path::new(pattern).components().map(|it| it.as_os_str().to_string_lossy()) {
+        let below = |path: PathBuf| matching_entries(directory, path, &part);
+        found = found.into_iter().flat_map(below).collect();
+    }
+    found.iter().sorted().dedup().map(from_os).collect()
+}
+
+/// The paths below `path` that match one `part` of a pattern. All are relative to `directory`.
+fn matching_entries(directory: &Path, path: PathBuf, part: &str) -> Vec<PathBuf> {
+    if !part.contains(['*', '?', '[']) {
+        let named = path.join(to_path(part));
+        return Vec::from_iter(directory.join(&named).exists().then_some(named));
+    }
+    let entries = directory.join(&path).read_dir().into_iter().flatten().flatten();
+    if part == "**" {
+        // A link to a directory above would lead in a circle.
+        let here = directory.join(&path).canonicalize().unwrap_or_default();
+        let leads_on = |real: PathBuf| real.is_dir() && !here.starts_with(real);
+        let folders = entries.filter(|entry| entry.path().canonicalize().is_ok_and(leads_on));
+        let below =
+            folders.flat_map(|it| matching_entries(directory, path.join(it.file_name()), part));
+        return below.chain([path.clone()]).collect();
+    }
+    let Ok(pattern) = glob::Pattern::new(part) else { return Vec::new() };
+    let names = entries.map(|entry| entry.file_name()).filter(|it| pattern.matches(&from_os(it)));
+    names.map(|name| path.join(name)).collect()
 }
 
 impl Settings {

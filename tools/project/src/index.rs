@@ -5,12 +5,12 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 
 use itertools::Itertools;
-use quick_xml::escape::escape;
 use report::lcov::FileCoverage;
 
 use crate::acceptance::Acceptance;
+use crate::file::Proof;
 use crate::outcome::{Outcome, Verdict};
-use crate::reports::{HEADINGS, MAX_WRITTEN_FINDINGS, caveats, cells, messages, warnings};
+use crate::reports::{HEADINGS, MAX_WRITTEN_FINDINGS, caveats, cells, escape, messages, warnings};
 
 /// What precedes a report from the cache whose files have been edited since.
 const OLDER_REPORT: &str = "<p><b>This report shows the files as they were when the proof ran. \
@@ -19,8 +19,8 @@ const OLDER_REPORT: &str = "<p><b>This report shows the files as they were when 
 /// The most ranges of unreached lines that are listed for a file.
 const MAX_RANGES: usize = 12;
 
-fn file_of_proof(outcome: &Outcome<'_>) -> String {
-    format!("proof-{}.html", outcome.proof.name)
+pub(crate) fn file_of_proof(proof: &Proof) -> String {
+    format!("proof-{}.html", proof.name)
 }
 
 /// The name and the text of the page of a proof, which links to its row in the index.
@@ -30,7 +30,7 @@ pub(crate) fn page_of_proof(outcome: &Outcome<'_>) -> Option<(String, String)> {
     let page = output.report.as_ref()?.replacen("<body>", &format!("<body>{notice}"), 1);
     let link =
         format!("<h1><a href=\"index.html#{name}\">All proofs</a> \u{203a} {name} \u{203a} ");
-    Some((file_of_proof(outcome), page.replacen("<h1>", &link, 1)))
+    Some((file_of_proof(outcome.proof), page.replacen("<h1>", &link, 1)))
 }
 
 fn list<T: AsRef<str>>(items: impl IntoIterator<Item = T>) -> String {
@@ -50,7 +50,7 @@ fn table(id: &str, headings: &[&str], rows: String) -> String {
 fn row_of_proof(outcome: &Outcome<'_>, acceptance: &Acceptance) -> String {
     let (mut cells, name) = (cells(outcome), &outcome.proof.name);
     if outcome.output.as_ref().is_ok_and(|output| output.report.is_some()) {
-        cells[0] = format!("<a href=\"{}\">{name}</a>", file_of_proof(outcome));
+        cells[0] = format!("<a href=\"{}\">{name}</a>", file_of_proof(outcome.proof));
     }
     let sections = [
         ("Findings", "", messages(acceptance.new_problems(outcome), MAX_WRITTEN_FINDINGS)),
@@ -93,13 +93,13 @@ fn unreached(file: &FileCoverage) -> String {
 
 fn row_of_file((path, file): (&PathBuf, &FileCoverage)) -> String {
     let root = std::env::current_dir().unwrap_or_default();
-    let name = path.strip_prefix(root).unwrap_or(path).to_string_lossy();
+    let name = plain_text::from_os(path.strip_prefix(root).unwrap_or(path));
     let (all, reached) = (file.lines.len(), file.reached_lines());
     let share = format!(
         "{} % <meter value=\"{reached}\" max=\"{all}\"></meter>",
         100 * reached / all.max(1)
     );
-    format!("<tr><td>{}<td>{all}<td>{reached}<td>{share}<td>{}\n", escape(name), unreached(file))
+    format!("<tr><td>{}<td>{all}<td>{reached}<td>{share}<td>{}\n", escape(&name), unreached(file))
 }
 
 /// The text of `index.html`.

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! SIGINT and SIGTERM. They are passed on to the running proofs, which then report what they know.
 
+use std::os::unix::process::ExitStatusExt;
 use std::process::ExitStatus;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -63,4 +64,9 @@ impl Interruption {
 /// Whether `status` says that the verifier has written a result after SIGINT or SIGTERM.
 pub(crate) fn was_interrupted(status: ExitStatus) -> bool {
     [SIGINT, SIGTERM].iter().any(|number| status.code() == Some(128 + number))
+}
+
+/// Whether `status` says that a signal has ended the verifier, with or without a result.
+pub fn was_killed(status: ExitStatus) -> bool {
+    status.signal().is_some() || was_interrupted(status)
 }

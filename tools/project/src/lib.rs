@@ -10,7 +10,7 @@
 //! use clap::Parser;
 //!
 //! let args = project::Args::try_parse_from(["cpa-verify", "--project", "absent.toml"]).unwrap();
-//! assert!(project::run(&args, "cpa-verify".as_ref()).unwrap_err().starts_with("absent.toml"));
+//! assert!(project::run(&args, "cpa-verify".as_ref()).unwrap_err().contains("absent.toml"));
 //! ```
 //!
 //! | Module | Contents |
@@ -44,7 +44,6 @@ mod slurm;
 mod snapshot;
 mod starter_kit;
 
-use std::io::Write;
 use std::num::NonZeroUsize;
 use std::path::{Path, PathBuf};
 
@@ -52,6 +51,8 @@ use baseline::revision::Revision;
 use baseline::{BaselineFile, Strictness};
 use bytesize::ByteSize;
 use cluster::Shard;
+use file_io::Outputs;
+use file_io::console::{print, say};
 use indicatif::{ProgressBar, ProgressStyle};
 use rayon::iter::{IntoParallelIterator, ParallelBridge, ParallelIterator};
 use report::verdict::{EXIT_INCOMPLETE, EXIT_OPEN, EXIT_VIOLATED};
@@ -59,12 +60,14 @@ use report::verdict::{EXIT_INCOMPLETE, EXIT_OPEN, EXIT_VIOLATED};
 use crate::acceptance::Acceptance;
 pub use crate::cache::{Cache, DEFAULT_CACHE_LIMIT, digest};
 pub use crate::description::{Body, Dependencies, Description, Layout};
+pub use crate::file::FORMAT;
 use crate::file::Proof;
-pub use crate::interruption::Interruption;
+pub use crate::interruption::{Interruption, was_killed};
 pub use crate::litani::{LITANI_OPTION, run_litani_job};
 use crate::outcome::{Outcome, Verdict};
 pub use crate::runner::first_error;
 use crate::runner::{NOT_RUN, Runner};
+pub use crate::sarif::SARIF_LOG;
 pub use crate::snapshot::{Digests, has_hidden_input};
 
 /// The name of the project file that `cpa-verify` looks for if it is given no program.
@@ -188,6 +191,7 @@ pub fn run(args: &Args, verifier: &Path) -> Result<u8, String> {
         };
         return print(&String::from_iter(proofs.iter().map(line))).map(|()| 0);
     }
+    let outputs = plan_outputs(args, &proofs)?;
     let mut baseline = match (&args.baseline, &args.write_baseline) {
         (Some(path), _) => BaselineFile::read(path)?,
         // It is written anew if it is missing or damaged.
@@ -195,11 +199,9 @@ pub fn run(args: &Args, verifier: &Path) -> Result<u8, String> {
         (None, None) => BaselineFile::default(),
     };
     if let Some(revision) = &args.since {
-        // A closed standard error must not end the run.
-        let _ = writeln!(
-            std::io::stderr(),
+        say(&format!(
             "Comparing with {revision}, which is verified first unless it is in the cache."
-        );
+        ));
     }
     let outcomes = run_all(&proofs, &runner, args.jobs)?;
     cache.inspect(|cache| cache.prune(args.cache_limit.0));
@@ -220,14 +222,19 @@ pub fn run(args: &Args, verifier: &Path) -> Result<u8, String> {
         report::github::publish(&sarif::log(&outcomes), &text)?;
     }
     if let Some(path) = &args.write_sarif {
-        write(path, &sarif::log(&outcomes).to_string())?;
+        outputs.write(path, SARIF_LOG, sarif::log(&outcomes).to_string().as_bytes())?;
     }
     if let Some(path) = new_baseline {
-        write(path, &baseline.to_string())?;
+        outputs.write(
+            path,
+            BaselineFile::OF_PROJECT,
+            &plain_text::encode(&baseline.to_string()),
+        )?;
     }
     if let Some(directory) = &args.output_path {
-        reports::write_all(directory, &outcomes, &acceptance)?;
+        reports::write_all(&outputs, directory, &outcomes, &acceptance)?;
     }
+    outputs.remove_stale(args.write_baseline.as_slice())?;
     if let Some(code) = interruption.exit_code() {
         return Ok(code);
     }
@@ -238,6 +245,24 @@ pub fn run(args: &Args, verifier: &Path) -> Result<u8, String> {
         Some(Verdict::Violated) => EXIT_VIOLATED,
         Some(Verdict::Error) => 2,
     })
+}
+
+/// Checks the places of all outputs.
+fn plan_outputs(args: &Args, proofs: &[Proof]) -> Result<Outputs, String> {
+    let sources = proofs.iter().flat_map(|proof| {
+        proof.arguments.iter().map(|argument| proof.directory.join(plain_text::to_path(argument)))
+    });
+    let mut outputs =
+        Outputs::new(sources.chain([args.project.clone()]).chain(args.baseline.clone()));
+    if let Some(directory) = &args.output_path {
+        reports::plan(&mut outputs, directory, proofs)?;
+    }
+    for (path, kind) in
+        [(&args.write_sarif, SARIF_LOG), (&args.write_baseline, BaselineFile::OF_PROJECT)]
+    {
+        path.iter().try_for_each(|path| outputs.plan(path, kind))?;
+    }
+    Ok(outputs)
 }
 
 /// The proofs of the revision of `--since`, if it has a valid project file that differs from the current one.
@@ -299,8 +324,7 @@ fn run_all<'p>(
         {
             let (done, verdict) = (progress.position(), outcome.verdict().name());
             let line = format!("[{done}/{}] {}: {verdict}", proofs.len(), proof.name);
-            // A closed standard error must not end the run.
-            let _ = progress.suspend(|| writeln!(std::io::stderr(), "{line}"));
+            progress.suspend(|| say(&line));
         }
         outcome
     };
@@ -308,17 +332,4 @@ fn run_all<'p>(
     progress.finish_and_clear();
     outcomes.sort_by_key(|outcome| &outcome.proof.name);
     Ok(outcomes)
-}
-
-fn read(path: &Path) -> Result<String, String> {
-    std::fs::read_to_string(path).map_err(|error| format!("{}: {error}", path.display()))
-}
-
-fn write(path: &Path, text: &str) -> Result<(), String> {
-    std::fs::write(path, text).map_err(|error| format!("{}: {error}", path.display()))
-}
-
-fn print(text: &str) -> Result<(), String> {
-    let written = std::io::stdout().write_all(text.as_bytes());
-    written.map_err(|error| format!("cannot write the result: {error}"))
 }

@@ -3,9 +3,10 @@
 //!
 //! litani only queues a job. The stand-in runs it at once, so that `make` leaves the generated source.
 
-use std::io::Write;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::process::{Command, Stdio};
+
+use plain_text::{from_os, to_os, to_path};
 
 /// The first argument that makes the verifier act as a stand-in for litani, the job runner of the
 /// CBMC starter kit.
@@ -13,7 +14,7 @@ pub const LITANI_OPTION: &str = "--as-litani";
 
 /// The value of the variable `LITANI` that makes a Makefile call `verifier` in place of litani.
 pub(crate) fn command(verifier: &Path) -> Result<String, String> {
-    let path = verifier.to_string_lossy();
+    let path = from_os(verifier);
     let path = shlex::try_quote(&path).map_err(|error| format!("{path}: {error}"))?;
     Ok(format!("{} {LITANI_OPTION}", path.replace('$', "$$").replace(',', "$(firstword ,)")))
 }
@@ -30,11 +31,12 @@ pub fn run_litani_job(arguments: &[String]) -> Result<u8, String> {
     let command = value("--command").filter(|_| arguments[0] == "add-job");
     let command = command.ok_or("of litani, only `add-job --command COMMAND` is supported")?;
     let mut shell = Command::new("sh");
-    shell.arg("-c").arg(command).stderr(Stdio::inherit());
+    shell.arg("-c").arg(to_os(command)).stderr(Stdio::inherit());
     if let Some(directory) = value("--cwd") {
-        shell.current_dir(directory);
+        shell.current_dir(to_path(directory));
     }
-    let output = shell.output().map_err(|error| format!("cannot run sh: {error}"))?;
+    let output =
+        subprocess::output(&mut shell).map_err(|error| format!("cannot run sh: {error}"))?;
     let code = output.status.code().map(|code| code.to_string());
     if !output.status.success()
         && code.as_ref().is_none_or(|code| Some(code) != value("--ignore-returns"))
@@ -42,7 +44,7 @@ pub fn run_litani_job(arguments: &[String]) -> Result<u8, String> {
         return Err(format!("the job `{command}` ended with {}", output.status));
     }
     if let Some(path) = value("--stdout-file") {
-        replace(Path::new(path), &output.stdout).map_err(|error| format!("{path}: {error}"))?;
+        replace(&to_path(path), &output.stdout).map_err(|error| format!("{path}: {error}"))?;
     }
     Ok(0)
 }
@@ -53,11 +55,6 @@ fn replace(path: &Path, contents: &[u8]) -> std::io::Result<()> {
     if std::fs::read(path).is_ok_and(|old| old == contents) {
         return Ok(());
     }
-    let absolute: PathBuf = std::path::absolute(path)?;
-    let directory = absolute.parent().unwrap_or(&absolute);
-    std::fs::create_dir_all(directory)?;
-    let mut file = crate::cache::shared_temporary(directory)?;
-    file.write_all(contents)?;
-    file.persist(path)?;
-    Ok(())
+    std::fs::create_dir_all(path.parent().unwrap_or(path))?;
+    file_io::replace_own_file(path, contents).map_err(std::io::Error::other)
 }

@@ -5,6 +5,8 @@ use std::path::Path;
 use std::process::Command;
 use std::time::SystemTime;
 
+use plain_text::{decode, to_os, to_path};
+
 use crate::cache::{Cache, digest};
 use crate::description::Dependencies;
 use crate::snapshot::Digests;
@@ -12,8 +14,11 @@ use crate::snapshot::Digests;
 /// The output of `make` in a directory, or what has gone wrong.
 fn make(directory: &Path, arguments: &[&str]) -> Result<String, String> {
     let mut command = Command::new("make");
-    command.args(["-s", "--no-print-directory"]).args(arguments).current_dir(directory);
-    let output = command.env("LANGUAGE", "C").output();
+    command
+        .args(["-s", "--no-print-directory"])
+        .args(arguments.iter().map(to_os))
+        .current_dir(directory);
+    let output = subprocess::output(command.env("LANGUAGE", "C"));
     let output = output.map_err(|error| format!("cannot run make: {error}"))?;
     if !output.status.success() {
         let errors = String::from_utf8_lossy(&output.stderr);
@@ -22,7 +27,7 @@ fn make(directory: &Path, arguments: &[&str]) -> Result<String, String> {
         let last = lines[lines.len().saturating_sub(2)..].join("; ");
         return Err(if last.is_empty() { "make has failed".into() } else { last });
     }
-    Ok(String::from_utf8_lossy(&output.stdout).into_owned())
+    Ok(decode(&output.stdout))
 }
 
 /// What a run of `make` has done.
@@ -81,8 +86,8 @@ fn dependencies(directory: &Path, trace: &str) -> Option<Dependencies> {
     let trace = trace.replace("(don't care)", "");
     let mut found = Dependencies::default();
     for name in named(&trace, "Reading makefile '") {
-        match std::fs::read(directory.join(name)) {
-            Ok(text) if is_pure(&String::from_utf8_lossy(&text)) => found.files.insert(name.into()),
+        match file_io::read_text(&directory.join(to_path(name))) {
+            Ok(text) if is_pure(&text) => found.files.insert(name.into()),
             Ok(_) => return None,
             Err(_) => found.candidates.insert(name.into()),
         };

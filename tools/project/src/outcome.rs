@@ -221,6 +221,11 @@ impl Outcome<'_> {
         for result in sarif::items(&output.run["results"]).flat_map(sarif::with_same_cause) {
             problems.extend(problem(&result["properties"], message(result)));
         }
+        // An interrupted run has written no findings, and has not passed for that.
+        if output.is_interrupted {
+            let verdict = self.verdict().max(Verdict::Open);
+            problems.push(Problem { verdict, finding: None, message: reason.into() });
+        }
         // An unsupported construct tends to be the cause of the other open checks.
         let is_cause =
             |it: &Problem| it.finding.is_some_and(|it| findings[it].rule == "unsupported");
@@ -234,5 +239,9 @@ fn message(result: &Value) -> String {
     let location = &result["locations"][0]["physicalLocation"];
     let uri = location["artifactLocation"]["uri"].as_str().unwrap_or_default();
     let text = result["message"]["text"].as_str().unwrap_or_default();
-    format!("{}:{}: {text}", report::sarif::path_of(uri), location["region"]["startLine"])
+    format!(
+        "{}:{}: {text}",
+        plain_text::one_line(&report::sarif::path_of(uri)),
+        location["region"]["startLine"]
+    )
 }

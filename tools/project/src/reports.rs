@@ -6,10 +6,11 @@ use std::path::Path;
 
 use baseline::Judgement;
 use comfy_table::CellAlignment;
-use quick_xml::escape::escape;
+use file_io::{Kind, Outputs};
 use report::text::some_of;
 
 use crate::acceptance::Acceptance;
+use crate::file::Proof;
 use crate::outcome::{Lines, Outcome, Output, Problem, Verdict};
 use crate::{coverage, index, sarif};
 
@@ -194,6 +195,11 @@ pub(crate) fn table(outcomes: &[Outcome<'_>], acceptance: &Acceptance, total: us
     format!("{table}\n\n{}\n", conclusion(outcomes, acceptance, total).join("\n"))
 }
 
+/// `text` as the content of an element or an attribute in XML or HTML.
+pub(crate) fn escape(text: &str) -> String {
+    quick_xml::escape::escape(plain_text::xml_characters(text)).into_owned()
+}
+
 fn junit(outcomes: &[Outcome<'_>], acceptance: &Acceptance) -> String {
     let case = |outcome: &Outcome<'_>| {
         let findings = acceptance.new_problems(outcome);
@@ -230,19 +236,38 @@ fn junit(outcomes: &[Outcome<'_>], acceptance: &Acceptance) -> String {
     )
 }
 
+/// The files of `--output-path`, apart from the pages of the proofs.
+const FILES: [&str; 4] = ["coverage.info", "junit.xml", "results.sarif", "index.html"];
+
+/// Checks that the results of the `proofs` can be written to a `directory`.
+pub(crate) fn plan(
+    outputs: &mut Outputs,
+    directory: &Path,
+    proofs: &[Proof],
+) -> Result<(), String> {
+    outputs.plan_folder(directory)?;
+    let mut names = proofs.iter().map(index::file_of_proof).chain(FILES.map(String::from));
+    Ok(names.try_for_each(|name| outputs.plan(&directory.join(name), Kind::Listed))?)
+}
+
 pub(crate) fn write_all(
+    outputs: &Outputs,
     directory: &Path,
     outcomes: &[Outcome<'_>],
     acceptance: &Acceptance,
 ) -> Result<(), String> {
-    std::fs::create_dir_all(directory)
-        .map_err(|error| format!("{}: {error}", directory.display()))?;
+    let write = |name: &str, text: &str| {
+        outputs.write(&directory.join(name), Kind::Listed, &plain_text::encode(text))
+    };
     for (file, page) in outcomes.iter().filter_map(index::page_of_proof) {
-        crate::write(&directory.join(file), &page)?;
+        write(&file, &page)?;
     }
     let coverage = coverage::by_file(outcomes);
-    crate::write(&directory.join("coverage.info"), &coverage::lcov(&coverage))?;
-    crate::write(&directory.join("junit.xml"), &junit(outcomes, acceptance))?;
-    crate::write(&directory.join("results.sarif"), &sarif::log(outcomes).to_string())?;
-    crate::write(&directory.join("index.html"), &index::page(outcomes, acceptance, &coverage))
+    let texts = [
+        coverage::lcov(&coverage),
+        junit(outcomes, acceptance),
+        sarif::log(outcomes).to_string(),
+        index::page(outcomes, acceptance, &coverage),
+    ];
+    Ok(FILES.iter().zip(texts).try_for_each(|(name, text)| write(name, &text))?)
 }

@@ -9,18 +9,20 @@
 use std::fs::File;
 use std::io::{self, BufRead, BufReader, Read, Write};
 use std::path::Path;
-use std::process::{Child, ChildStdout, Command, Stdio};
+use std::process::{ChildStdout, Command, Stdio};
 use std::time::{Instant, SystemTime};
 
 use baseline::{Baseline, BaselineFile};
+use plain_text::{to_os, to_path};
 use report::verdict::{EXIT_INCOMPLETE, EXIT_OPEN, EXIT_VIOLATED};
 use serde::{Deserialize, Serialize};
+use subprocess::Child;
 use tempfile::TempDir;
 
 use crate::cache::{Cache, digest};
 use crate::description::{Description, Layout};
 use crate::file::Proof;
-use crate::interruption::{Interruption, was_interrupted};
+use crate::interruption::{Interruption, was_interrupted, was_killed};
 use crate::outcome::{Outcome, Output};
 use crate::relocation::Relocation;
 use crate::snapshot::{Digests, change_time};
@@ -108,7 +110,8 @@ impl Runner<'_> {
                     let entry = Entry { layout, text, output: process.verify()? };
                     // Messages quote the files, which are read again for that.
                     let is_edited = |file| {
-                        change_time(&directory.join(file)).is_some_and(|(time, _)| time > start)
+                        change_time(&directory.join(to_path(file)))
+                            .is_some_and(|(time, _)| time > start)
                     };
                     if !entry.layout.files.iter().any(is_edited) && !entry.output.is_interrupted {
                         cache.put(key_for(&keys, &entry.output), &entry);
@@ -157,7 +160,10 @@ impl Runner<'_> {
     fn spawn(&self, proof: &Proof) -> io::Result<Process<'_>> {
         let scratch = tempfile::tempdir()?;
         let mut command = Command::new(self.verifier);
-        command.args(&proof.arguments).arg("--sarif").current_dir(&proof.directory);
+        command
+            .args(proof.arguments.iter().map(to_os))
+            .arg("--sarif")
+            .current_dir(&proof.directory);
         if self.comparison.is_empty() {
             command.arg("--write-baseline").arg(scratch.path().join(BASELINE));
             // A later run may want the report of a result in the cache.
@@ -165,8 +171,9 @@ impl Runner<'_> {
                 command.arg("--report").arg(scratch.path().join(REPORT)).arg("--describe");
             }
         }
-        command.args(&self.comparison);
-        command.args(self.old_arguments(proof).iter().map(|it| format!("--old-argument={it}")));
+        command.args(self.comparison.iter().map(to_os));
+        command
+            .args(self.old_arguments(proof).iter().map(|it| to_os(format!("--old-argument={it}"))));
         if let Some(cache) = self.cache {
             command.arg("--cache").arg(cache.directory());
         }
@@ -175,7 +182,7 @@ impl Runner<'_> {
         }
         let errors = File::create(scratch.path().join(ERRORS))?;
         let mut child =
-            command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(errors).spawn()?;
+            subprocess::spawn(command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(errors))?;
         let stdout = BufReader::new(child.stdout.take().expect("it is piped"));
         Ok(Process {
             child,
@@ -233,8 +240,11 @@ impl Process<'_> {
         let read = || self.stdout.read_to_string(&mut self.printed);
         self.interruption.passed_on(self.child.id(), read).map_err(unreadable)?;
         let status = self.child.wait().map_err(unreadable)?;
-        let read = |name| crate::read(&self.scratch.path().join(name)).ok();
+        let read = |name| file_io::read_text(&self.scratch.path().join(name)).ok();
         let is_interrupted = was_interrupted(status);
+        if was_killed(status) && self.interruption.exit_code().is_none() {
+            return Err(format!("the verifier was killed ({status}); run the proof again"));
+        }
         let codes = [0, EXIT_VIOLATED, EXIT_OPEN, EXIT_INCOMPLETE].map(|code| Some(code.into()));
         if !codes.contains(&status.code()) && !is_interrupted {
             return Err(first_error(&read(ERRORS).unwrap_or_default(), status));

@@ -4,11 +4,20 @@
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
+use file_io::Kind;
 use itertools::Itertools;
+use plain_text::{from_os, to_path};
 use report::sarif::{path_of, uri};
 use serde_json::{Value, json};
 
 use crate::outcome::Outcome;
+
+/// A SARIF log replaces another one of cpa-verify.
+pub const SARIF_LOG: Kind = Kind::Document(|text| {
+    let mut start = text.chars().filter(|it| !it.is_whitespace()).take(1000).collect::<String>();
+    start.retain(|it| it != '"');
+    start.starts_with('{') && start.contains("tool:{driver:{name:cpa-verify,")
+});
 
 /// Merges the results of all proofs into one SARIF log, with paths relative to the working
 /// directory. A finding that several proofs share becomes one result, whose property `proofs` names
@@ -71,9 +80,9 @@ pub(crate) fn items(array: &Value) -> impl Iterator<Item = &Value> {
 /// Makes the URIs in a value, which are relative to a directory, relative to `root` if they lie below it.
 fn rebase(value: &mut Value, directory: &Path, root: &Path) {
     if let Some(relative) = value["uri"].as_str() {
-        let path = directory.join(path_of(relative));
+        let path = directory.join(to_path(path_of(relative)));
         let path: PathBuf = path.canonicalize().unwrap_or(path);
-        value["uri"] = uri(&path.strip_prefix(root).unwrap_or(&path).to_string_lossy()).into();
+        value["uri"] = uri(&from_os(path.strip_prefix(root).unwrap_or(&path))).into();
     }
     match value {
         Value::Array(items) => items.iter_mut().for_each(|item| rebase(item, directory, root)),

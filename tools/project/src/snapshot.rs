@@ -11,6 +11,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Mutex;
 use std::time::{Duration, SystemTime};
 
+use plain_text::to_path;
 use serde::{Deserialize, Serialize};
 
 use crate::cache::digest;
@@ -77,9 +78,9 @@ impl Snapshot {
         let is_settled = |path: PathBuf| {
             change_time(&path).is_none_or(|(time, resolution)| time + resolution < start)
         };
-        let programs = dependencies.programs.iter().map(|path| directory.join(path));
+        let programs = dependencies.programs.iter().map(|path| directory.join(to_path(path)));
         let is_valid = dependencies.paths(directory).chain(programs).all(is_settled)
-            && dependencies.files.iter().all(|file| directory.join(file).is_file());
+            && dependencies.files.iter().all(|file| directory.join(to_path(file)).is_file());
         is_valid.then_some(Self { dependencies, digest })
     }
 
@@ -99,15 +100,19 @@ pub(crate) fn change_time(path: &Path) -> Option<(SystemTime, Duration)> {
 impl Dependencies {
     fn paths(&self, directory: &Path) -> impl Iterator<Item = PathBuf> {
         let searched = self.directories.iter().flat_map(move |searched| {
-            let searched = directory.join(searched);
-            self.headers.iter().map(move |header| searched.join(header))
+            let searched = directory.join(to_path(searched));
+            self.headers.iter().map(move |header| searched.join(to_path(header)))
         });
-        self.files.iter().chain(&self.candidates).map(|path| directory.join(path)).chain(searched)
+        self.files
+            .iter()
+            .chain(&self.candidates)
+            .map(|path| directory.join(to_path(path)))
+            .chain(searched)
     }
 
     fn digest(&self, directory: &Path, digests: &Digests) -> String {
         let stamp = |path: &String| {
-            let status = fs::metadata(directory.join(path));
+            let status = fs::metadata(directory.join(to_path(path)));
             format!(
                 "{:?}",
                 status.ok().map(|status| (status.len(), status.mtime(), status.mtime_nsec()))
@@ -122,8 +127,7 @@ impl Dependencies {
     pub fn with_headers(mut self, directory: &Path) -> Option<Self> {
         let (mut has_computed_include, mut has_once) = (false, false);
         for file in &self.files {
-            let bytes = fs::read(directory.join(file)).ok()?;
-            let text = spliced(&String::from_utf8_lossy(&bytes));
+            let text = spliced(&file_io::read_text(&directory.join(to_path(file))).ok()?);
             if CLOCK_MACROS.iter().any(|name| text.contains(name)) {
                 return None;
             }
@@ -167,7 +171,7 @@ impl Dependencies {
 
 /// A text after the first two phases of translation (C17 5.1.1.2), with `#` for its other spellings.
 fn spliced(text: &str) -> String {
-    let text = text.trim_start_matches('\u{feff}').replace("\r\n", "\n").replace('\r', "\n");
+    let text = text.replace("\r\n", "\n").replace('\r', "\n");
     let text = text.replace("??=", "#").replace("??/", "\\");
     let mut result = String::new();
     for line in text.split_inclusive('\n') {

@@ -148,6 +148,7 @@ impl Summary {
             .map(|(name, time)| json!({"name": name, "cpu_seconds": time.as_secs_f64()}));
         let head = json!({
             "tool": "cpa-verify",
+            "format_version": 1,
             "version": self.version,
             "verdict": verdict,
             "property": self.property,

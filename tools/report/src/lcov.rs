@@ -29,7 +29,9 @@ impl FileCoverage {
 
     /// The record of a tracefile for the source file at `path`.
     pub fn record(&self, path: &Path) -> String {
-        let mut text = format!("TN:\nSF:{}\n", file_io::shown(absolute(path)));
+        // genhtml opens the file, so the bytes of its name stay.
+        let name = plain_text::from_os(absolute(path)).replace(char::is_control, "?");
+        let mut text = format!("TN:\nSF:{}\n", name);
         for (line, name) in self.functions.keys() {
             text += &format!("FN:{line},{}\n", one_line(name));
         }

@@ -22,6 +22,14 @@ pub(crate) fn groups() -> MutexGuard<'static, Vec<Pid>> {
     GROUPS.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
+/// Kills all running children of this process, and all that they have started.
+pub fn kill_all() {
+    for &id in groups().iter() {
+        // The group may be empty already.
+        let _ = kill_process_group(id, Signal::KILL);
+    }
+}
+
 /// A process group that is killed on drop.
 pub(crate) struct Group {
     leader: Child,

@@ -24,6 +24,7 @@ use std::ops::{Deref, DerefMut};
 use std::process::{Command, Output};
 
 use crate::group::Group;
+pub use crate::group::kill_all;
 pub use crate::usage::{Usage, usage};
 
 /// A running command. Dropping it kills the command and all that it has started.

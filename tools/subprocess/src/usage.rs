@@ -5,7 +5,7 @@ use std::fs;
 use std::time::Duration;
 
 use rustix::param::{clock_ticks_per_second, page_size};
-use rustix::process::{Pid, getpgid};
+use rustix::process::Pid;
 
 use crate::group::groups;
 
@@ -26,12 +26,20 @@ pub fn usage() -> Usage {
     }
     let entries = fs::read_dir("/proc").into_iter().flatten().flatten();
     let all = entries.filter_map(|it| Pid::from_raw(it.file_name().to_str()?.parse().ok()?));
-    let members = all.filter(|&id| getpgid(Some(id)).is_ok_and(|group| groups.contains(&group)));
+    let members = all.filter(|&id| group_of(id).is_some_and(|group| groups.contains(&group)));
     for Usage { cpu_time, memory } in members.filter_map(of_process) {
         sum.cpu_time += cpu_time;
         sum.memory += memory;
     }
     sum
+}
+
+/// `None` for a process that has ended, and for a thread of the kernel. Its group is 0, which
+/// `rustix::process::getpgid` cannot represent.
+#[allow(unsafe_code)]
+fn group_of(id: Pid) -> Option<Pid> {
+    // SAFETY: the call accesses no memory.
+    Pid::from_raw(unsafe { libc::getpgid(id.as_raw_nonzero().get()) }.max(0))
 }
 
 /// `None` if the process has ended.

@@ -1,5 +1,5 @@
 // expect: UNKNOWN
-// run: --bmc-incremental --entry-function entry
+// run: --bmc-incremental --function entry
 // output: pointer from outside the program
 #include <assert.h>
 int *__VERIFIER_nondet_pointer(void);

@@ -65,7 +65,7 @@ impl Process {
     ) -> Ending {
         self.paused = None;
         self.initial.libc.may_change_surroundings = true;
-        let first = self.run_with_real_files(sample, max_work, real_files).0;
+        let first = self.run_with_real_files(sample, max_work, real_files.clone()).0;
         self.initial.libc.may_change_surroundings = false;
         let (variants, success) = (self.other_surroundings(&first), self.success(&first));
         let requires_terminal = self.has_required_terminal();
@@ -73,7 +73,7 @@ impl Process {
             return first;
         }
         for variant in variants {
-            let ending = self.run_with_real_files(&variant.into(), max_work, real_files).0;
+            let ending = self.run_with_real_files(&variant.into(), max_work, real_files.clone()).0;
             if requires_terminal || self.success(&ending) > success {
                 return ending;
             }

@@ -97,7 +97,10 @@ impl Setting {
         let mut process = self.load(&source(name));
         process.observe(true);
         for _ in 0..2 {
-            let files = RealFiles { read: test_case::read_entry, has_working_directory: false };
+            let files = RealFiles {
+                read: std::sync::Arc::new(test_case::read_entry),
+                has_working_directory: false,
+            };
             let (ending, _) = process.run_with_real_files(&case().into(), MAX_WORK, Some(files));
             assert_eq!(process.machine().failures(), []);
             let output = String::from_utf8_lossy(&process.observations().output).into_owned();

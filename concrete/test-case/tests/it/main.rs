@@ -101,9 +101,9 @@ fn a_sample_reads_the_files_that_it_names() {
 #[test]
 fn a_printed_dictionary_is_read_again() {
     let tokens =
-        dictionary::parse(b"# keywords\n\nkw1=\"if\"\n\"\\x00\\\"\\\\\"\nlevel@1=\"a=b\"\n")
+        dictionary::parse("# keywords\n\nkw1=\"if\"\n\"\\x00\\\"\\\\\"\nlevel@1=\"a=b\"\n")
             .unwrap();
     assert_eq!(tokens, [&b"if"[..], b"\0\"\\", b"a=b"].map(bytes));
-    assert_eq!(dictionary::parse(dictionary::print(&tokens).as_bytes()).unwrap(), tokens);
-    assert_eq!(dictionary::parse(b"\"a\"\nb\n").unwrap_err().line, 2);
+    assert_eq!(dictionary::parse(&dictionary::print(&tokens)).unwrap(), tokens);
+    assert_eq!(dictionary::parse("\"a\"\nb\n").unwrap_err().line, 2);
 }

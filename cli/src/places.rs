@@ -1,0 +1,155 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Where the output files go, and what they may replace.
+
+use std::path::{Path, PathBuf};
+
+use baseline::BaselineFile;
+use file_io::{Kind, Outputs};
+use itertools::Itertools;
+use plain_text::{from_os, to_path};
+use project::SARIF_LOG;
+use report::summary::Summary;
+
+use crate::Failure;
+use crate::args::{Args, WitnessFormat};
+use crate::description::read_files;
+use crate::input::Input;
+use crate::testing::recording::RECORDED_RUNS;
+
+pub(crate) const REPORT: Kind = Kind::Document(|text| {
+    text.starts_with("<!DOCTYPE html>") && text.contains("<title>cpa-verify: ")
+});
+pub(crate) const WITNESS: Kind = Kind::Document(|text| {
+    let is_yaml = text.starts_with("- entry_type: ") && text.contains(" name: cpa-verify");
+    is_yaml || text.starts_with("<?xml") && text.contains("\"producer\">cpa-verify ")
+});
+/// lcov itself names the test, or counts how often a line has run.
+pub(crate) const TRACEFILE: Kind = Kind::Document(|text| {
+    let mut counts = text.lines().filter(|line| line.starts_with("DA:"));
+    text.starts_with("TN:\nSF:") && counts.all(|line| line.ends_with(",0") || line.ends_with(",1"))
+});
+
+/// The files of `--output-path` that have no option of their own.
+pub(crate) const ARTEFACTS: [&str; 9] = [
+    "cfa.dot",
+    "ARG.dot",
+    "predmap.txt",
+    "invariants.txt",
+    "Counterexample.1.txt",
+    "Statistics.txt",
+    "usedConfiguration.toml",
+    "CPALog.txt",
+    "result.json",
+];
+
+/// Fills in the paths of witness, harness and report from `--output-path`.
+pub(crate) fn with_default_paths(args: &Args) -> Args {
+    let mut args = args.clone();
+    let Some(folder) = args.output_path.clone() else { return args };
+    let witness = if args.witness_format == WitnessFormat::GraphMl {
+        "witness.graphml"
+    } else {
+        "witness.yml"
+    };
+    args.witness.get_or_insert_with(|| folder.join(witness));
+    args.harness.get_or_insert_with(|| folder.join("Counterexample.1.harness.c"));
+    args.report.get_or_insert_with(|| folder.join("Report.html"));
+    args
+}
+
+/// The harness of the violation with a `number`, counted from 1.
+pub(crate) fn harness(args: &Args, number: usize) -> Option<PathBuf> {
+    let first = args.harness.as_ref()?;
+    Some(if number == 1 { first.clone() } else { first.with_extension(format!("{number}.c")) })
+}
+
+/// The input of a fuzz target for the violation with a `number`, counted from 1.
+pub(crate) fn crash_file(args: &Args, number: usize) -> Option<PathBuf> {
+    let in_directory = || Some(args.output_path.as_ref()?.join("Counterexample.input"));
+    let first = args.crash_file.clone().or_else(in_directory)?;
+    Some(if number == 1 { first } else { first.with_added_extension(number.to_string()) })
+}
+
+/// The folder of the reproducers.
+pub(crate) fn reproducers(args: &Args) -> Option<PathBuf> {
+    let in_directory = || Some(args.output_path.as_ref()?.join("reproducers"));
+    args.tests.reproducers.clone().or_else(in_directory)
+}
+
+/// The first path of a `series`, and the following ones as far as they exist.
+fn existing(args: &Args, series: fn(&Args, usize) -> Option<PathBuf>) -> Vec<PathBuf> {
+    let later = (2..).map_while(|number| series(args, number).filter(|path| path.exists()));
+    series(args, 1).into_iter().chain(later).collect()
+}
+
+/// The files that a run reads, as far as one could be taken for an earlier output or is empty.
+fn inputs(args: &Args, input: Option<&Input>) -> Vec<PathBuf> {
+    let Args { programs, tests, input: options, .. } = args;
+    let lists =
+        [programs, &tests.dictionary, &tests.recorded, &options.stub, &options.specifications];
+    let single = [&args.config, &args.baseline, &args.validate_witness, &options.spec];
+    let mut files =
+        Vec::from_iter(lists.into_iter().flatten().chain(single.into_iter().flatten()).cloned());
+    let sources = input.iter().flat_map(|input| &input.sources);
+    files.extend(sources.flat_map(|source| read_files(&source.text)).unique().map(to_path));
+    let words = tests.samples.iter().flat_map(|command| shlex::split(command)).flatten();
+    files.extend(words.map(|word| to_path(word.trim_start_matches('<'))));
+    files
+}
+
+/// Checks the places of all outputs that `args` request, and of the `queries`. There is no `input`
+/// if a limit was reached before it had been read.
+pub(crate) fn plan(
+    args: &Args,
+    input: Option<&Input>,
+    queries: Option<&Path>,
+) -> Result<Outputs, Failure> {
+    let Args { tests, output_path, .. } = args;
+    let mut files = Vec::from_iter(existing(args, harness).into_iter().map(|path| (path, Kind::C)));
+    let in_directory =
+        output_path.iter().flat_map(|folder| ARTEFACTS.map(|name| folder.join(name)));
+    let listed = existing(args, crash_file).into_iter().chain(in_directory);
+    files.extend(listed.map(|path| (path, Kind::Listed)));
+    let named = [
+        (&args.witness, WITNESS),
+        (&args.report, REPORT),
+        (&args.write_sarif, SARIF_LOG),
+        (&args.write_baseline, BaselineFile::OF_RUN),
+        (&tests.lcov, TRACEFILE),
+        (&tests.write_dictionary, Kind::SCRIPT),
+        (&tests.write_recorded, RECORDED_RUNS),
+    ];
+    files.extend(named.into_iter().filter_map(|(path, kind)| Some((path.clone()?, kind))));
+    let shared = tests.reproducers.as_deref().into_iter().chain(queries);
+    let shared = Vec::from_iter(shared.filter(|&it| Some(it) != output_path.as_deref()).dedup());
+    if files.is_empty() && shared.is_empty() && args.write_harness.is_none() {
+        return Ok(Outputs::default());
+    }
+    let programs =
+        args.programs.iter().map(|path| from_os(path.canonicalize().unwrap_or(path.clone())));
+    let subject = project::digest(programs.sorted().chain(args.input.entry_function.clone()));
+    let mut outputs = Outputs::new(inputs(args, input)).about(subject);
+    output_path.iter().try_for_each(|folder| outputs.plan_folder(folder))?;
+    shared.into_iter().try_for_each(|folder| outputs.plan_shared_folder(folder))?;
+    files.into_iter().try_for_each(|(path, kind)| outputs.plan(&path, kind))?;
+    Ok(outputs)
+}
+
+/// Removes the outputs of an earlier run that this one has not replaced.
+///
+/// Files that later runs read are no results, and stay. So do the failing inputs outside
+/// `--output-path` while a check is open: they may be the only evidence of a bug.
+pub(crate) fn remove_stale(
+    outputs: &Outputs,
+    args: &Args,
+    summary: &Summary,
+) -> Result<(), Failure> {
+    let read_later =
+        [&args.write_baseline, &args.tests.write_dictionary, &args.tests.write_recorded];
+    let mut kept = Vec::from_iter(read_later.into_iter().flatten().cloned());
+    if summary.reason.is_some() || summary.checks.iter().any(|check| check.doubt().is_some()) {
+        kept.extend(args.tests.reproducers.clone());
+        kept.extend(args.crash_file.iter().flat_map(|_| existing(args, crash_file)));
+    }
+    Ok(outputs.remove_stale(&kept)?)
+}
