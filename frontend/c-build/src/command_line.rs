@@ -188,9 +188,31 @@ fn expanded(mut rest: Vec<String>, directory: &Path) -> Result<Vec<String>, Stri
             ));
         }
         let text = read(&directory.join(to_path(file)))?.replace("\r\n", "\n");
-        rest.extend(shlex::split(&text).ok_or_else(malformed)?.into_iter().rev());
+        rest.extend(response_words(&text).into_iter().rev());
     }
     Ok(words)
+}
+
+/// The words of a response file. Unlike a shell, gcc and clang know no comments there, and a
+/// backslash escapes any character, also within quotes.
+fn response_words(text: &str) -> Vec<String> {
+    let (mut words, mut word, mut quote) = (Vec::new(), None::<String>, None);
+    let mut characters = text.chars();
+    while let Some(character) = characters.next() {
+        match (character, quote) {
+            ('\\', _) => {
+                if let Some(escaped) = characters.next().filter(|&it| it != '\n') {
+                    word.get_or_insert_default().push(escaped);
+                }
+            }
+            (_, Some(open)) if character == open => quote = None,
+            ('"' | '\'', None) => (quote, word) = (Some(character), Some(word.unwrap_or_default())),
+            (_, None) if character.is_ascii_whitespace() => words.extend(word.take()),
+            _ => word.get_or_insert_default().push(character),
+        }
+    }
+    words.extend(word);
+    words
 }
 
 /// The `words` with the short spellings of all options but the `kept` ones.
@@ -219,6 +241,12 @@ fn respelled(words: Vec<String>, kept: &[String]) -> Vec<String> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn response_files_are_split_as_by_compilers() {
+        let words = response_words("-DA=\"\\1 2\" # '-DB=\\'c\\''\n'' \\\n-DC=\\ x");
+        assert_eq!(words, ["-DA=1 2", "#", "-DB='c'", "", "-DC= x"]);
+    }
 
     fn call(command: &str, directory: &Path) -> Result<String, String> {
         let call = Invocation::of(shlex::split(command).unwrap(), directory, &[])?;

@@ -12,9 +12,9 @@ use std::ops::Range;
 pub struct Phases {
     /// Whether `??/` and the like stand for other characters.
     pub has_trigraphs: bool,
-    /// Whether a splice continues a comment. It does not for gcc in a preprocessed file, where any
-    /// other splice is an error.
-    pub continues_comments: bool,
+    /// Whether a splice continues a comment or a directive. It does not for gcc in a preprocessed
+    /// file, where any other splice is an error.
+    pub continues_lines: bool,
 }
 
 /// `text` with a line feed in place of each carriage return that ends a line by itself.
@@ -35,6 +35,9 @@ pub fn with_line_feeds(text: String) -> String {
 pub fn has_trigraph(text: &str) -> bool {
     text.contains("??") && TRIGRAPHS.iter().any(|(trigraph, _)| text.contains(trigraph))
 }
+
+/// What compilers take for white space within a line.
+const BLANKS: &[u8] = b" \t\x0b\x0c\r\0";
 
 const TRIGRAPHS: [(&str, &str); 9] = [
     ("??=", "#"),
@@ -60,7 +63,8 @@ pub fn translated(text: String, phases: Phases) -> String {
     if !has_splice && !text.contains("/*") {
         return text;
     }
-    let mut translator = Translator { text: bytes, phases, at: 0, result: Vec::new() };
+    let mut translator =
+        Translator { text: bytes, phases, is_splicing: true, at: 0, result: Vec::new() };
     while translator.at < bytes.len() {
         translator.logical_line();
     }
@@ -70,7 +74,7 @@ pub fn translated(text: String, phases: Phases) -> String {
 /// The length of the splice with which `text` starts. Compilers allow blanks after the backslash.
 fn splice(text: &[u8]) -> Option<usize> {
     let rest = text.strip_prefix(b"\\")?;
-    let blanks = rest.iter().take_while(|byte| b" \t\x0b\x0c\r\0".contains(byte)).count();
+    let blanks = rest.iter().take_while(|byte| BLANKS.contains(byte)).count();
     (rest.get(blanks) == Some(&b'\n')).then_some(blanks + 2)
 }
 
@@ -81,6 +85,8 @@ fn is_word(byte: u8) -> bool {
 struct Translator<'t> {
     text: &'t [u8],
     phases: Phases,
+    /// Whether splices count at the cursor, outside comments.
+    is_splicing: bool,
     at: usize,
     result: Vec<u8>,
 }
@@ -88,7 +94,7 @@ struct Translator<'t> {
 impl Translator<'_> {
     /// The first byte from `at` on that is no part of a splice, and the offset after it.
     fn next(&self, mut at: usize) -> Option<(u8, usize)> {
-        while let Some(length) = splice(&self.text[at..]) {
+        while let Some(length) = splice(&self.text[at..]).filter(|_| self.is_splicing) {
             at += length;
         }
         Some((*self.text.get(at)?, at + 1))
@@ -96,7 +102,7 @@ impl Translator<'_> {
 
     /// Like [`Self::next`], within a comment.
     fn next_in_comment(&self, at: usize) -> Option<(u8, usize)> {
-        match self.phases.continues_comments {
+        match self.phases.continues_lines {
             true => self.next(at),
             false => Some((*self.text.get(at)?, at + 1)),
         }
@@ -111,14 +117,16 @@ impl Translator<'_> {
                 self.at += length;
                 self.write_splice(length);
             } else if first == b'#' && is_first {
+                self.is_splicing = self.phases.continues_lines;
                 self.directive();
+                self.is_splicing = true;
             } else if let Some((body, end)) = self.comment() {
                 self.at = end;
                 self.write_comment(start, body);
             } else {
                 self.at = self.token_end();
                 self.write_joined(start..self.at);
-                is_first &= first.is_ascii_whitespace();
+                is_first &= BLANKS.contains(&first);
                 if first == b'\n' {
                     return;
                 }
@@ -198,7 +206,14 @@ impl Translator<'_> {
         }
         self.at = self.next(self.at).map_or(self.text.len(), |(_, after)| after - 1);
         let written = &self.text[start..self.at];
-        if written.contains(&b'\n') || written.trim_ascii_end().ends_with(b"\\") {
+        // A backslash that is left at the end must not become a splice.
+        let kept = line.iter().rposition(|it| *it != b'\\' && !BLANKS.contains(it));
+        let rest = &mut line[kept.map_or(0, |at| at + 1)..];
+        let has_backslash = rest.contains(&b'\\');
+        if has_backslash {
+            rest.fill(b' ');
+        }
+        if has_backslash || written.contains(&b'\n') {
             self.result.extend(written.iter().filter(|&&byte| byte == b'\n'));
             self.result.extend(line);
         } else {
@@ -234,7 +249,7 @@ impl Translator<'_> {
         let mut at = body.start;
         while at < body.end {
             match splice(&self.text[at..]).filter(|_| !is_block) {
-                Some(length) if self.phases.continues_comments => {
+                Some(length) if self.phases.continues_lines => {
                     self.write_splice(length);
                     at += length;
                 }
@@ -258,7 +273,7 @@ mod tests {
     use super::*;
     use crate::tokens::tokenize;
 
-    const SOURCE: Phases = Phases { has_trigraphs: false, continues_comments: true };
+    const SOURCE: Phases = Phases { has_trigraphs: false, continues_lines: true };
 
     /// The tokens of the translated `text`, each with its line and column.
     fn tokens(text: &str, phases: Phases) -> String {
@@ -307,7 +322,7 @@ mod tests {
     fn the_compiler_decides_on_trigraphs_and_continued_comments() {
         let strict = Phases { has_trigraphs: true, ..SOURCE };
         assert_eq!(tokens("// a??/\nb\n??!??!", strict), "||@3:1");
-        let preprocessed = Phases { continues_comments: false, ..SOURCE };
+        let preprocessed = Phases { continues_lines: false, ..SOURCE };
         assert_eq!(tokens("// a\\\nb /* *\\\n/ c */ d", preprocessed), "b@2:1 d@3:8");
     }
 

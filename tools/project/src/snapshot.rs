@@ -279,7 +279,7 @@ mod tests {
             "#if __has_\\\r\ninclude(\"a.h\")",
             "char *all = \"/*\";\n/**/ %:include \"a.h\"",
         ] {
-            let text = without_comments(&spliced(text));
+            let text = without_comments(&spliced(&file_io::text_of(text.as_bytes())));
             let found = Vec::from_iter(text.lines().flat_map(references));
             assert_eq!(found, [Reference::Quoted("a.h")], "{text}");
         }

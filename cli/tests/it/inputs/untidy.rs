@@ -60,6 +60,7 @@ fn comments_and_splices_are_read_as_the_compiler_reads_them() {
         ("int i = 0; /* *\\\n/ i = 7; /* */", "gnu11", 5),
         ("int i = 3; +\\\n+i;", "gnu11", 5),
         ("int i = 7;\n#pragma other /*\n i = 0; // */", "gnu11", 6),
+        ("int i = 0;\n#pragma other \\\\\n\n i = 7;", "gnu11", 7),
         ("int i = 7; // what??/\n i = 0;", "c11", 5),
         ("int i = 0; // what??/\n i = 7;", "gnu11", 5),
     ] {
@@ -73,6 +74,13 @@ fn comments_and_splices_are_read_as_the_compiler_reads_them() {
     // gcc splices no lines of a preprocessed file.
     folder.file("p.i", "int t[4];\nint main(void) { int i = 0; // a\\\n i = 7; return t[i]; }");
     check(&folder, &["p.i"], 10, "p.i:3:16");
+    folder.file(
+        "p.i",
+        "int t[4];\nint main(void) { int i = 0;\n#pragma a \\\n i = 7;\nreturn t[i]; }",
+    );
+    check(&folder, &["p.i"], 10, "p.i:5:8");
+    folder.file("p.c", "int t[4];\nint main(void) { int i = 0 //**/ 1 + 7\n; return t[i]; }");
+    check(&folder, &["p.c", "--std", "c89"], 10, "p.c:3:10");
 }
 
 #[test]
@@ -165,7 +173,7 @@ fn commands_may_have_launchers_response_files_and_long_options() {
     let folder = Folder::with_program(SIZED);
     write(&folder, "inc/n.h", "#define N 9\n");
     write(&folder, "outer.rsp", "\u{feff}-O0\r\n@inner.rsp\r\n");
-    write(&folder, "inner.rsp", "--include=inc/n.h");
+    write(&folder, "inner.rsp", "--include=\"inc/\\n.h\"");
     for command in ["env -i A=1 cc @outer.rsp", "cmake -E env CPATH=inc cc --include n.h"] {
         write_database(&folder, "p.c", command);
         check(&folder, &["-p", "."], 10, "p.c:2:25");
