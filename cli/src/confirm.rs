@@ -184,8 +184,8 @@ fn execute(
     let readable = tools.iter().map(PathBuf::as_path).collect();
     let sandbox = Sandbox { writable: vec![folder.path()], readable, has_private_network: false };
     let limit = if is_hang(harness) { HANG } else { LIMIT };
-    let (status, messages) =
-        sandbox.run(|| run_until(command, Stdio::null(), &folder, limit, is_enough))?;
+    sandbox.confine(&mut command)?;
+    let (status, messages) = run_until(command, Stdio::null(), &folder, limit, is_enough)?;
     Ok(NativeRun { status, messages, how })
 }
 

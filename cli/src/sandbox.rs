@@ -1,17 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Confines a compiled program of `--confirm`.
 //!
-//! Landlock lets it change only its temporary folder, and read only that and the system's files. A
-//! seccomp filter keeps it from every network, and another from changing the attributes of files.
+//! Landlock lets it change only its temporary folder, and read only that and the system's files.
+//! Filters of seccomp keep it from every network, from changing the attributes of files, and from
+//! leaving its process group.
 
 mod calls;
 
-use std::error::Error;
+use std::io;
+use std::os::fd::OwnedFd;
+use std::os::unix::process::CommandExt;
 use std::path::Path;
+use std::process::Command;
 
 use landlock::{
-    ABI, Access, AccessFs, Ruleset, RulesetAttr, RulesetCreatedAttr, RulesetStatus, Scope,
-    path_beneath_rules,
+    ABI, Access, AccessFs, Ruleset, RulesetAttr, RulesetCreated, RulesetCreatedAttr, RulesetStatus,
+    Scope, path_beneath_rules,
 };
 
 /// What every run may read: programs, shared libraries and the files that the sanitizers need.
@@ -41,40 +45,39 @@ pub(crate) struct Sandbox<'a> {
 }
 
 impl Sandbox<'_> {
-    /// Calls `run` on a thread whose child processes are confined.
-    pub(crate) fn run<T: Send>(
-        &self,
-        run: impl FnOnce() -> Result<T, String> + Send,
-    ) -> Result<T, String> {
-        // The restrictions hold for the calling thread for good.
-        let confined = || {
-            self.restrict_files()
-                .map_err(|_| "the kernel lacks Landlock, which confines the run")?;
-            let filtered = calls::ignore_changes_of_attributes().and_then(|()| {
-                if self.has_private_network { Ok(()) } else { calls::deny_network() }
-            });
-            filtered.map_err(|error| format!("seccomp cannot confine the run: {error}"))?;
-            run()
+    /// Makes `command` confine itself when it starts. A confined thread of the verifier would let
+    /// it read the verifier's environment in `/proc`.
+    #[allow(unsafe_code)]
+    pub(crate) fn confine(&self, command: &mut Command) -> Result<(), String> {
+        let mut ruleset =
+            Some(self.ruleset().ok_or("the kernel lacks Landlock, which confines the run")?);
+        let filters = calls::filters(self.has_private_network)
+            .map_err(|error| format!("seccomp cannot confine the run: {error}"))?;
+        let restrict = move || {
+            let status = ruleset.take().and_then(|it| it.restrict_self().ok());
+            let is_confined = status.is_some_and(|it| it.ruleset != RulesetStatus::NotEnforced)
+                && filters.iter().all(|filter| seccompiler::apply_filter(filter).is_ok());
+            if is_confined { Ok(()) } else { Err(io::Error::from_raw_os_error(libc::ENOSYS)) }
         };
-        let result = std::thread::scope(|scope| scope.spawn(confined).join());
-        result.unwrap_or_else(|panic| std::panic::resume_unwind(panic))
+        // SAFETY: the closure only makes system calls. It takes no lock, and allocates no memory.
+        unsafe { command.pre_exec(restrict) };
+        Ok(())
     }
 
-    fn restrict_files(&self) -> Result<(), Box<dyn Error>> {
+    /// `None` if the kernel cannot enforce it.
+    fn ruleset(&self) -> Option<RulesetCreated> {
         let abi = ABI::V9;
         let readable = self.readable.iter().copied().chain(READABLE.map(Path::new));
         let writable = self.writable.iter().copied().chain([Path::new("/dev/null")]);
-        let status = Ruleset::default()
-            .handle_access(AccessFs::from_all(abi))?
-            .scope(Scope::from_all(abi))?
-            .create()?
-            .add_rules(path_beneath_rules(readable, AccessFs::from_read(abi)))?
-            .add_rules(path_beneath_rules(writable, AccessFs::from_all(abi)))?
-            .restrict_self()?;
-        if status.ruleset == RulesetStatus::NotEnforced {
-            Err("not enforced".into())
-        } else {
-            Ok(())
-        }
+        let create = || {
+            Ruleset::default()
+                .handle_access(AccessFs::from_all(abi))?
+                .scope(Scope::from_all(abi))?
+                .create()?
+                .add_rules(path_beneath_rules(readable, AccessFs::from_read(abi)))?
+                .add_rules(path_beneath_rules(writable, AccessFs::from_all(abi)))
+        };
+        let ruleset = create().ok()?;
+        Option::<OwnedFd>::from(ruleset.try_clone().ok()?).map(|_| ruleset)
     }
 }

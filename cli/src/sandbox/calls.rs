@@ -12,8 +12,10 @@ use seccompiler::{
 
 /// The architecture of 32-bit programs on x86, as seccomp names it.
 const AUDIT_ARCH_I386: u32 = 0x4000_0003;
-/// Their system calls `setsid`, `socketcall`, `sendmmsg`, `socket`, `socketpair` and `io_uring_setup`.
-const DENIED_ON_I386: [u32; 6] = [66, 102, 345, 359, 360, 425];
+/// Their system calls `socketcall`, `sendmmsg`, `socket`, `socketpair` and `io_uring_setup`.
+const DENIED_ON_I386: [u32; 5] = [102, 345, 359, 360, 425];
+/// Their system calls `setpgid` and `setsid`.
+const GROUPS_ON_I386: [u32; 2] = [57, 66];
 /// The system calls of the ABI x32 have numbers from here.
 const FIRST_OF_X32: u32 = 0x4000_0000;
 /// The bits of the second argument of `socket` that are no flags.
@@ -26,8 +28,26 @@ const ATTRIBUTES_ON_I386: [u32; 21] = [
 /// `fchmodat2`, `setxattrat`, `removexattrat` and `file_setattr`, which have these numbers on every architecture.
 const NEWER_ATTRIBUTE_CALLS: [u32; 4] = [452, 463, 466, 469];
 
+/// The filters of a run. In a private network, its processes may have groups of their own.
+pub(super) fn filters(has_private_network: bool) -> Result<Vec<BpfProgram>, Box<dyn Error>> {
+    let mut filters = vec![ignore_changes_of_attributes()?];
+    if !has_private_network {
+        filters.extend([deny_network()?, stay_in_group()?]);
+    }
+    Ok(filters)
+}
+
+/// Makes each system call succeed without effect by which a process would outlive the run.
+fn stay_in_group() -> Result<BpfProgram, Box<dyn Error>> {
+    filter(
+        [libc::SYS_setpgid, libc::SYS_setsid].map(|call| (call, Vec::new())).into(),
+        &GROUPS_ON_I386,
+        0,
+    )
+}
+
 /// Makes each system call that would change the attributes of a file succeed without effect.
-pub(super) fn ignore_changes_of_attributes() -> Result<(), Box<dyn Error>> {
+fn ignore_changes_of_attributes() -> Result<BpfProgram, Box<dyn Error>> {
     let mut calls = vec![
         libc::SYS_fchmod,
         libc::SYS_fchmodat,
@@ -52,12 +72,12 @@ pub(super) fn ignore_changes_of_attributes() -> Result<(), Box<dyn Error>> {
     ]);
     calls.extend(NEWER_ATTRIBUTE_CALLS.map(i64::from));
     let rules = calls.into_iter().map(|call| (call, Vec::new())).collect();
-    apply(rules, &[&ATTRIBUTES_ON_I386[..], &NEWER_ATTRIBUTE_CALLS].concat(), 0)
+    filter(rules, &[&ATTRIBUTES_ON_I386[..], &NEWER_ATTRIBUTE_CALLS].concat(), 0)
 }
 
-/// Makes each system call fail that could reach a network, or make a daemon that outlives the run.
+/// Makes each system call fail that could reach a network.
 /// The program can create sockets, but cannot give them addresses.
-pub(super) fn deny_network() -> Result<(), Box<dyn Error>> {
+fn deny_network() -> Result<BpfProgram, Box<dyn Error>> {
     let argument = |index, operator: SeccompCmpOp, value: u64| {
         SeccompCondition::new(index, SeccompCmpArgLen::Dword, operator, value)
     };
@@ -76,26 +96,24 @@ pub(super) fn deny_network() -> Result<(), Box<dyn Error>> {
         libc::SYS_listen,
         libc::SYS_sendmmsg,
         libc::SYS_sendmsg,
-        libc::SYS_setsid,
     ];
     let mut rules = BTreeMap::from(always.map(|call| (call, Vec::new())));
     rules.extend([
         (libc::SYS_socket, sockets),
         (libc::SYS_sendto, vec![SeccompRule::new(vec![has_address])?]),
     ]);
-    apply(rules, &DENIED_ON_I386, libc::EACCES as u32)
+    filter(rules, &DENIED_ON_I386, libc::EACCES as u32)
 }
 
 /// Makes the native system calls that match `rules`, and those `of_i386`, end with an `error` number.
-fn apply(
+fn filter(
     rules: BTreeMap<i64, Vec<SeccompRule>>,
     of_i386: &[u32],
     error: u32,
-) -> Result<(), Box<dyn Error>> {
+) -> Result<BpfProgram, Box<dyn Error>> {
     let (refusal, architecture) = (SeccompAction::Errno(error), std::env::consts::ARCH.try_into()?);
     let native = SeccompFilter::new(rules, SeccompAction::Allow, refusal.clone(), architecture)?;
-    let program = [other_abis(of_i386, refusal.into()), BpfProgram::try_from(native)?].concat();
-    Ok(seccompiler::apply_filter(&program)?)
+    Ok([other_abis(of_i386, refusal.into()), BpfProgram::try_from(native)?].concat())
 }
 
 /// The start of a filter that decides the system calls of i386 and x32. `seccompiler` knows neither.

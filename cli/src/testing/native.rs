@@ -307,7 +307,8 @@ fn run_confined(
     readable.extend(NAME_FILES.iter().filter(|_| case.acts.is_some()).map(Path::new));
     let writable = devices.iter().map(PathBuf::as_path).chain([folder.path()]).collect();
     let sandbox = Sandbox { writable, readable, has_private_network: case.acts.is_some() };
-    sandbox.run(|| run_until(command, input.into(), &folder, RUN_LIMIT, is_enough))
+    sandbox.confine(&mut command)?;
+    run_until(command, input.into(), &folder, RUN_LIMIT, is_enough)
 }
 
 /// Opens a pseudo-terminal for a player, which may reach no other. Returns its master and the paths of its other side.
