@@ -1,19 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Finds the files that a definition names.
-//!
-//! Names are compared as [readable] text, since an editor may save a definition in another encoding
-//! than the file system uses. The walk of the crate `glob` would skip names that are not UTF-8.
 
-use std::fs;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Result, ensure};
-use file_io::shown;
+use file_io::{matching_paths, shown};
 use glob::Pattern;
 use itertools::Itertools;
-use plain_text::{readable, to_path};
-
-use crate::files;
+use plain_text::to_path;
 
 /// The files matching a glob pattern relative to `folder`, sorted. Fails if there are none.
 pub(crate) fn expand(folder: &Path, pattern: &str) -> Result<Vec<PathBuf>> {
@@ -36,37 +30,13 @@ pub(crate) fn locate(folder: &Path, name: &str) -> PathBuf {
 }
 
 fn walk(folder: &Path, pattern: &str) -> Result<Vec<PathBuf>> {
-    let mut found = vec![if pattern.starts_with('/') { "/".into() } else { folder.to_owned() }];
-    for part in pattern.split('/').filter(|part| !part.is_empty()) {
-        let pattern = Pattern::new(&readable(part))?;
-        let is_literal = part.is_ascii() && !part.contains(['*', '?', '[']);
-        let step = |folder: PathBuf| match part {
-            "**" => below(folder),
-            _ if is_literal => vec![folder.join(part)],
-            _ => entries(&folder).filter(|path| pattern.matches(&files::name(path))).collect(),
-        };
-        found = found.into_iter().flat_map(step).collect();
-    }
-    Ok(found)
-}
-
-/// A folder and all folders in it. A link to a folder that contains the link is left out.
-fn below(folder: PathBuf) -> Vec<PathBuf> {
-    let real = |path: &Path| Path::new(".").join(path).canonicalize().ok();
-    let is_cycle = |path: &Path| folder.ancestors().any(|above| real(above) == real(path));
-    let inner =
-        entries(&folder).filter(|path| path.is_dir() && !(path.is_symlink() && is_cycle(path)));
-    [vec![folder.clone()], inner.flat_map(below).collect()].concat()
-}
-
-/// The sorted entries of a folder; none if it cannot be read.
-fn entries(folder: &Path) -> impl Iterator<Item = PathBuf> {
-    let entries = fs::read_dir(Path::new(".").join(folder)).into_iter().flatten().flatten();
-    entries.map(|entry| folder.join(entry.file_name())).sorted_by_cached_key(|it| files::name(it))
+    Ok(matching_paths(folder, pattern)?.iter().map(|path| folder.join(path)).collect())
 }
 
 #[cfg(test)]
 mod tests {
+    use std::fs;
+
     use super::*;
 
     #[test]

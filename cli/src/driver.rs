@@ -23,7 +23,7 @@ use project::{Interruption, SARIF_LOG};
 use report::change::Change;
 use report::summary::Summary;
 use report::verdict::VerdictLine;
-use report::verdict::{EXIT_OPEN, EXIT_VIOLATED};
+use report::verdict::{EXIT_INCOMPLETE, EXIT_OPEN, EXIT_VIOLATED};
 use signal_hook::consts::{SIGINT, SIGTERM};
 use verifier::resources::{memory_used, stack_size};
 use verifier::{Config, Error};
@@ -136,6 +136,7 @@ pub(crate) fn exit_code_of_run(args: &Args, result: Result<i32, Failure>) -> i32
 fn conclude_unloaded(args: &Args, limit: Stop) -> Result<i32, Failure> {
     let args = &places::with_default_paths(args);
     let mut summary = Summary::unknown(VERSION, "", &limit.to_string());
+    summary.lacks_checks = true;
     summary.notes.push("the run ended before any check was listed; no file is written".into());
     if args.since.is_some() || args.baseline.is_some() {
         let (revision, judgement) = (args.since.clone(), Judgement::Incomplete);
@@ -184,7 +185,7 @@ fn run(args: &Args) -> Result<i32, Failure> {
     } else if let Some(text) = args.description.text::<Args>() {
         text
     } else if args.init {
-        return init::run(args).map(|()| 0);
+        return init::run(args);
     } else if args.input.list_contracts {
         Session::new(args, configuration(args)?)?.input.enforceable()?.join("\n")
     } else {
@@ -321,6 +322,9 @@ fn supervise(session: &Arc<Session>, interruption: &Interruption) -> Result<i32,
 /// Writes the baseline if that is requested, and returns the exit code.
 fn finish(args: &Args, outputs: &Outputs, summary: &Summary) -> Result<i32, Failure> {
     let Some(path) = &args.write_baseline else { return Ok(exit_code_of(args, summary)) };
+    if summary.lacks_checks {
+        return Ok(EXIT_INCOMPLETE.into());
+    }
     let text = BaselineFile::of_run(&summary.baseline()).to_string();
     outputs.write(path, BaselineFile::OF_RUN, &encode(&text))?;
     Ok(0)

@@ -19,6 +19,7 @@ use file_io::console::say;
 use file_io::{Kind, Outputs, shown};
 use itertools::Itertools;
 use plain_text::{encode, from_os, one_line, to_os};
+use project::Interruption;
 use report::verdict::EXIT_VIOLATED;
 
 use self::build::Build;
@@ -40,8 +41,8 @@ const LOAD_LIMIT: &str = "--steplimit=1M";
 /// The time limit for each program and version.
 const TIME_LIMIT: &str = "60s";
 
-/// Sets up the project in the working directory. `args` may name its programs and its test command.
-pub(crate) fn run(args: &Args) -> Result<(), Failure> {
+/// Sets up the project in the working directory. `args` may name its programs and its test command. Returns the exit code.
+pub(crate) fn run(args: &Args) -> Result<i32, Failure> {
     let root = work_tree().map_err(|why| format!("--init needs a git repository: {why}"))?;
     if Path::new(".").canonicalize().ok() != root.canonicalize().ok() {
         return Err(format!("run --init in the root of the repository, {}", root.display()).into());
@@ -52,18 +53,22 @@ pub(crate) fn run(args: &Args) -> Result<(), Failure> {
     for folder in [RECORDINGS, workflow::FILE] {
         Outputs::require_within(".".as_ref(), folder.as_ref())?;
     }
-    let tracked = TrackedFiles::save()?;
-    let lines = set_up(args);
+    let (build, interruption) =
+        (Build::find(args.input.compile_commands.as_deref()), Interruption::watch()?);
+    let tracked = TrackedFiles::save(&build.local_settings)?;
+    let lines = interruption.stopping(subprocess::kill_all, || set_up(args, &build, &interruption));
     tracked.restore()?.iter().try_for_each(|message| print(message))?;
-    print(&lines?.join("\n"))
+    match interruption.exit_code() {
+        Some(code) if lines.is_err() => Ok(code.into()),
+        _ => print(&lines?.join("\n")).map(|()| 0),
+    }
 }
 
 /// Builds the project and writes its files. Returns the lines for the user.
-fn set_up(args: &Args) -> Result<Vec<String>, Failure> {
-    let build = Build::find(args.input.compile_commands.as_deref());
+fn set_up(args: &Args, build: &Build, interruption: &Interruption) -> Result<Vec<String>, Failure> {
     let start = SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default();
     std::thread::sleep(CLOCK_LAG);
-    build.run()?;
+    build.run(interruption)?;
     let mut permissions = vec![format!("--built-since={}", start.as_nanos())];
     permissions
         .extend(args.tests.allow_file.iter().map(|it| format!("--allow-file={}", from_os(it))));
@@ -73,9 +78,9 @@ fn set_up(args: &Args) -> Result<Vec<String>, Failure> {
         commands => Some(commands.join("; ")),
     };
     let (mut tables, mut lines) = (Vec::new(), Vec::new());
-    for candidates in programs::candidates(&build, &args.programs)? {
+    for candidates in programs::candidates(build, &args.programs)? {
         for program in candidates {
-            match try_program(&program, &build, test_command.as_deref(), &permissions) {
+            match try_program(&program, build, test_command.as_deref(), &permissions) {
                 Ok(trial) => {
                     lines.push(describe(&program, &trial, test_command.as_deref()));
                     lines.extend(trial.withheld);
@@ -88,14 +93,17 @@ fn set_up(args: &Args) -> Result<Vec<String>, Failure> {
             break;
         }
     }
+    if interruption.signal() != 0 {
+        return Err("interrupted".to_owned().into());
+    }
     if tables.is_empty() {
         lines
             .insert(0, "no program can be verified; name the file with `main` after --init".into());
         return Err(Failure::Input(lines.join("\n")));
     }
-    create(project::FILE_NAME.as_ref(), &encode(&project_file(&build, &tables)))?;
+    create(project::FILE_NAME.as_ref(), &encode(&project_file(build, &tables)))?;
     lines.push(format!("Wrote {}", project::FILE_NAME));
-    lines.push(write_workflow(&build)?);
+    lines.push(write_workflow(build)?);
     lines.push(format!(
         "Next: commit these files, but not those of the build. `cpa-verify --since {}` then checks your changes.",
         branch()
@@ -119,8 +127,8 @@ struct Trial {
     recording: Option<PathBuf>,
     /// Whether that file was there before.
     is_kept: bool,
-    /// The note on the private files that the runs have asked for.
-    withheld: Option<String>,
+    /// The notes on the private files and variables that the runs have not got.
+    withheld: Vec<String>,
 }
 
 /// Loads a `program`, and records its runs under the `test_command`, with the options in `permissions`.
@@ -157,7 +165,7 @@ fn try_program(
         .expect("there is no end of names");
     let mut trial = Trial::default();
     if program.has_command_line && file.exists() {
-        trial = Trial { recording: Some(file), is_kept: true, withheld: None };
+        trial = Trial { recording: Some(file), is_kept: true, withheld: Vec::new() };
     } else if let Some(command) = test_command.filter(|_| program.has_command_line) {
         let scratch =
             tempfile::tempdir().map_err(|error| format!("cannot create a directory: {error}"))?;
@@ -171,8 +179,9 @@ fn try_program(
         trial.withheld = output
             .iter()
             .flat_map(|it| it.lines())
-            .find(|it| it.contains(WITHHELD))
-            .map(Into::into);
+            .filter(|it| it.contains(WITHHELD))
+            .map(Into::into)
+            .collect();
         if output.is_ok() && has_runs(&runs) {
             create(&file, &file_io::read_bytes(&runs, file_io::MAX_TEXT_BYTES)?)?;
             return Ok(Trial { recording: Some(file), ..trial });
@@ -228,7 +237,7 @@ fn project_file(build: &Build, tables: &[String]) -> String {
     if !build.commands.is_empty() {
         text += &format!(
             "# After adding a source file or changing a flag, run: {}\n",
-            one_line(&build.commands.join(" && "))
+            one_line(&build.local_commands().join(" && "))
         );
     }
     text += &format!(

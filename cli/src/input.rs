@@ -58,6 +58,8 @@ pub(crate) struct Input {
     pub(crate) answers: Vec<PathBuf>,
     /// The preprocessed text of each unit.
     pub(crate) sources: Vec<Source>,
+    /// Whether all sources are files as the user has given them, with no code or line markers of ours.
+    pub(crate) is_as_given: bool,
     /// For each source, the parts that need not be parsed.
     pub(crate) unused: Vec<Skipped>,
     pub(crate) options: Options,
@@ -89,8 +91,6 @@ pub(crate) struct Parsed<'a> {
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Purpose {
     Verification,
-    /// Like `Verification`, but a witness is written, which refers to the files as they are given.
-    Witness,
     /// A witness is read. Its expressions may name any declaration.
     Validation,
     /// The source text will be edited and written out, as by `cpa-loopabs`, so unused declarations
@@ -100,7 +100,7 @@ pub(crate) enum Purpose {
 
 impl Input {
     /// Reads the program in `paths`. Source locations follow the line markers of files that are
-    /// already preprocessed, except for an SV-COMP property or a witness. With a `library`
+    /// already preprocessed, except for an SV-COMP property or a validation. With a `library`
     /// request, a program without an entry function gets a driver.
     pub(crate) fn read(
         paths: &[PathBuf],
@@ -168,9 +168,8 @@ impl Input {
         };
         let (mut sources, mut trees) = (Vec::new(), Vec::new());
         let is_reducible = texts.iter().all(|text| text.is_preprocessed);
-        let has_witness = matches!(purpose, Purpose::Witness | Purpose::Validation);
-        let follows_markers = !has_witness && args.spec.is_none();
-        let is_verified = matches!(purpose, Purpose::Verification | Purpose::Witness);
+        let is_as_given = texts.iter().all(|text| !text.is_preprocessed);
+        let follows_markers = purpose != Purpose::Validation && args.spec.is_none();
         for (unit, read) in units.iter().zip(texts) {
             options.line_markers |=
                 read.is_preprocessed || (follows_markers && origin(&read.text).is_some());
@@ -284,7 +283,7 @@ impl Input {
         }
         let checks_overflow = property.faults.contains(&Fault::SignedOverflow);
         let mut unused = vec![Vec::new(); sources.len()];
-        if is_reducible && is_verified && contracts.is_empty() {
+        if is_reducible && purpose == Purpose::Verification && contracts.is_empty() {
             unused = c_syntax::unused_declarations::find(
                 &sources,
                 &roots(args, &options),
@@ -315,6 +314,7 @@ impl Input {
         }
         let is_measured = target.dialect.is_some();
         let mut input = Self {
+            is_as_given: is_as_given && driver.is_none(),
             units,
             named_files: args.compile_commands.is_none().then_some(named_files),
             contracts,
@@ -336,7 +336,7 @@ impl Input {
             spec,
             categories,
         };
-        if is_verified {
+        if purpose == Purpose::Verification {
             input.replace_kernel();
         }
         Ok(input)

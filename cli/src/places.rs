@@ -11,18 +11,11 @@ use project::SARIF_LOG;
 use report::summary::Summary;
 
 use crate::Failure;
-use crate::args::{Args, WitnessFormat};
+use crate::args::{Args, InputArgs, WitnessFormat};
 use crate::description::read_files;
 use crate::input::Input;
 use crate::testing::recording::RECORDED_RUNS;
 
-pub(crate) const REPORT: Kind = Kind::Document(|text| {
-    text.starts_with("<!DOCTYPE html>") && text.contains("<title>cpa-verify: ")
-});
-pub(crate) const WITNESS: Kind = Kind::Document(|text| {
-    let is_yaml = text.starts_with("- entry_type: ") && text.contains(" name: cpa-verify");
-    is_yaml || text.starts_with("<?xml") && text.contains("\"producer\">cpa-verify ")
-});
 /// lcov itself names the test, or counts how often a line has run.
 pub(crate) const TRACEFILE: Kind = Kind::Document(|text| {
     let mut counts = text.lines().filter(|line| line.starts_with("DA:"));
@@ -41,6 +34,11 @@ pub(crate) const ARTEFACTS: [&str; 9] = [
     "CPALog.txt",
     "result.json",
 ];
+
+/// The kind of the file of `--witness`.
+pub(crate) fn witness_kind(args: &Args) -> Kind {
+    if args.witness_format == WitnessFormat::GraphMl { Kind::MARKUP } else { Kind::SCRIPT }
+}
 
 /// Fills in the paths of witness, harness and report from `--output-path`.
 pub(crate) fn with_default_paths(args: &Args) -> Args {
@@ -92,6 +90,10 @@ fn inputs(args: &Args, input: Option<&Input>) -> Vec<PathBuf> {
         Vec::from_iter(lists.into_iter().flatten().chain(single.into_iter().flatten()).cloned());
     let sources = input.iter().flat_map(|input| &input.sources);
     files.extend(sources.flat_map(|source| read_files(&source.text)).unique().map(to_path));
+    for folder in &tests.corpus {
+        let entries = file_io::matching_paths(folder, "**/*").unwrap_or_default();
+        files.extend(entries.iter().map(|entry| folder.join(entry)));
+    }
     let words = tests.samples.iter().flat_map(|command| shlex::split(command)).flatten();
     files.extend(words.map(|word| to_path(word.trim_start_matches('<'))));
     files
@@ -110,43 +112,51 @@ pub(crate) fn plan(
         output_path.iter().flat_map(|folder| ARTEFACTS.map(|name| folder.join(name)));
     let listed = existing(args, crash_file).into_iter().chain(in_directory);
     files.extend(listed.map(|path| (path, Kind::Listed)));
-    let named = [
-        (&args.witness, WITNESS),
-        (&args.report, REPORT),
+    let given = |(path, kind): (&Option<PathBuf>, Kind)| Some((path.clone()?, kind));
+    let results = [
+        (&args.witness, witness_kind(args)),
+        (&args.report, Kind::MARKUP),
         (&args.write_sarif, SARIF_LOG),
-        (&args.write_baseline, BaselineFile::OF_RUN),
         (&tests.lcov, TRACEFILE),
+    ];
+    files.extend(results.into_iter().filter_map(given));
+    let read_later = [
+        (&args.write_baseline, BaselineFile::OF_RUN),
         (&tests.write_dictionary, Kind::SCRIPT),
         (&tests.write_recorded, RECORDED_RUNS),
     ];
-    files.extend(named.into_iter().filter_map(|(path, kind)| Some((path.clone()?, kind))));
+    let stored = Vec::from_iter(read_later.into_iter().filter_map(given));
     let shared = tests.reproducers.as_deref().into_iter().chain(queries);
     let shared = Vec::from_iter(shared.filter(|&it| Some(it) != output_path.as_deref()).dedup());
-    if files.is_empty() && shared.is_empty() && args.write_harness.is_none() {
+    if files.is_empty() && stored.is_empty() && shared.is_empty() && args.write_harness.is_none() {
         return Ok(Outputs::default());
     }
-    let programs =
-        args.programs.iter().map(|path| from_os(path.canonicalize().unwrap_or(path.clone())));
-    let subject = project::digest(programs.sorted().chain(args.input.entry_function.clone()));
-    let mut outputs = Outputs::new(inputs(args, input)).about(subject);
+    let mut outputs = Outputs::new(inputs(args, input)).about(subject(args));
     output_path.iter().try_for_each(|folder| outputs.plan_folder(folder))?;
     shared.into_iter().try_for_each(|folder| outputs.plan_shared_folder(folder))?;
     files.into_iter().try_for_each(|(path, kind)| outputs.plan(&path, kind))?;
+    stored.into_iter().try_for_each(|(path, kind)| outputs.plan_stored(&path, kind))?;
     Ok(outputs)
+}
+
+/// A digest of what is verified. A run under other flags or checks says nothing about a failing input.
+fn subject(args: &Args) -> String {
+    let real = |path: &PathBuf| from_os(path.canonicalize().unwrap_or(path.clone()));
+    let options = InputArgs { cache: None, ..args.input.clone() };
+    let settings = format!("{options:?} {:?}", args.max_len);
+    project::digest(args.programs.iter().map(real).sorted().chain([settings]))
 }
 
 /// Removes the outputs of an earlier run that this one has not replaced.
 ///
-/// Files that later runs read are no results, and stay. So do the failing inputs outside
-/// `--output-path` while a check is open: they may be the only evidence of a bug.
+/// The failing inputs outside `--output-path` stay while a check is open: they may be the only
+/// evidence of a bug.
 pub(crate) fn remove_stale(
     outputs: &Outputs,
     args: &Args,
     summary: &Summary,
 ) -> Result<(), Failure> {
-    let read_later =
-        [&args.write_baseline, &args.tests.write_dictionary, &args.tests.write_recorded];
-    let mut kept = Vec::from_iter(read_later.into_iter().flatten().cloned());
+    let mut kept = Vec::new();
     if summary.reason.is_some() || summary.checks.iter().any(|check| check.doubt().is_some()) {
         kept.extend(args.tests.reproducers.clone());
         kept.extend(args.crash_file.iter().flat_map(|_| existing(args, crash_file)));

@@ -233,7 +233,9 @@ impl Results<'_> {
         render: impl FnOnce() -> Result<String, String>,
     ) {
         let Some(path) = &self.args.witness else { return };
-        match render().map(|text| self.outputs.write(path, places::WITNESS, &encode(&text))) {
+        match render()
+            .map(|text| self.outputs.write(path, places::witness_kind(self.args), &encode(&text)))
+        {
             Ok(Ok(())) => {}
             Ok(Err(error)) => summary.warnings.push(error.into()),
             Err(why) => summary.notes.push(format!("no witness is written: {why}")),
@@ -366,7 +368,7 @@ impl Results<'_> {
         let kept = crate::limits::time_after_graphs(self.args, self.ledger);
         let has_time = |layout| self.limits.has_time(kept + layout);
         let page = html::report(self.program(), summary, &extras, has_time);
-        Ok(self.outputs.write(path, places::REPORT, page.as_bytes())?)
+        Ok(self.outputs.write(path, Kind::MARKUP, page.as_bytes())?)
     }
 
     /// Downgrades the verdict to UNKNOWN unless its witness is accepted.
@@ -434,6 +436,7 @@ impl Results<'_> {
             created: SystemTime::now(),
             files: self.args.programs.iter().map(file).collect::<Result<_, _>>()?,
             specification: self.property.to_string(),
+            ignores_line_markers: self.input.is_as_given && self.caller == Caller::Startup,
         })
     }
 }

@@ -99,17 +99,12 @@ pub(crate) fn read_input(args: &mut Args, config: &Config) -> Result<Input, Fail
     let witness =
         input::task::expand(&mut args.programs, &mut args.input).map_err(Failure::Input)?;
     args.validate_witness = args.validate_witness.take().or(witness);
-    let purpose = match &args.witness {
-        _ if args.validate_witness.is_some() || args.self_check => Purpose::Validation,
-        Some(_) => Purpose::Witness,
-        None => Purpose::Verification,
-    };
+    let is_validated = args.validate_witness.is_some() || args.self_check;
+    let purpose = if is_validated { Purpose::Validation } else { Purpose::Verification };
     let library = library::Request::new(args);
     let mut input = Input::read(&args.programs, &args.input, config, purpose, library.as_ref())
         .map_err(Failure::Input)?;
-    if input.property.faults.contains(&cfa::Fault::NonTermination)
-        && (args.validate_witness.is_some() || args.self_check)
-    {
+    if input.property.faults.contains(&cfa::Fault::NonTermination) && is_validated {
         let text =
             "witnesses for termination cannot be validated; omit the option that asks for it";
         return Err(Failure::Usage(text.into()));
@@ -465,6 +460,7 @@ impl Session {
             (summary.verdict, summary.reason) =
                 (VerdictLine::Unknown, Some(self.stop().to_string()));
         }
+        summary.lacks_checks = ledger.is_none();
         summary.notes.push(match ledger {
             Some(_) => "the run did not end in time; requested files may be missing".into(),
             None => "the run ended before any check was listed; no file is written".into(),

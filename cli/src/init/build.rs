@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Recognises the build system of a project, and makes it write a compilation database.
 
+use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
-use baseline::repository::{modified_files, tracked_files};
+use baseline::repository::{modified_files, tracked_files, untracked_files};
 use file_io::console::say;
 use plain_text::{decode, from_os, to_os};
+use project::Interruption;
 
 use crate::Failure;
 
@@ -16,6 +18,8 @@ const NOT_FOUND: i32 = 127;
 /// The database that Bear writes.
 const DATABASE: &str = "compile_commands.json";
 const CONFIGURE: &str = "./configure";
+/// The command that records a plain Makefile, which need not have a target `clean`.
+const REMAKE: &str = "bear -- make --always-make";
 /// The files that a script `configure` writes, or rewrites.
 const CONFIGURED: [&str; 6] =
     ["config.status", "config.mk", "config.mak", "config.h", "Makefile", "GNUmakefile"];
@@ -43,6 +47,8 @@ pub(super) struct Build {
     pub(super) database: Option<PathBuf>,
     /// Whether the user has built the project, and has named its database.
     is_done: bool,
+    /// The untracked files with the user's settings, which a full build might make again from a template.
+    pub(super) local_settings: Vec<PathBuf>,
 }
 
 fn exists(name: &str) -> bool {
@@ -56,6 +62,20 @@ fn is_configured() -> bool {
         tracked_files(name).is_ok_and(|it| !it.is_empty()) && !modified.iter().any(|it| it == name)
     };
     CONFIGURED.into_iter().any(|name| exists(name) && !is_as_committed(name))
+}
+
+/// Whether the name of a `file` suggests settings, as `config.h` and `.env` do.
+fn has_settings(file: &Path) -> bool {
+    let name = from_os(file.file_name().unwrap_or_default()).to_lowercase();
+    let (stem, ending) = name.rsplit_once('.').unwrap_or((&name, ""));
+    let is_named = name.starts_with(".env")
+        || ["cfg", "conf", "config", "env", "ini", "local", "mak", "mk"].contains(&ending)
+        || !["a", "d", "o", "so"].contains(&ending)
+            && ["conf", "local", "settings"].iter().any(|it| stem.contains(it));
+    is_named
+        && file
+            .symlink_metadata()
+            .is_ok_and(|it| it.is_file() && it.permissions().mode() & 0o111 == 0)
 }
 
 /// `build`, unless that holds something other than a build.
@@ -82,6 +102,7 @@ impl Build {
             database: Some(database.unwrap_or(own).into()),
             // Bear would overwrite the user's database.
             is_done: database.is_some() || system == System::Make && exists(DATABASE),
+            local_settings: Vec::new(),
         };
         let here = Path::new(".");
         let recorded_make = [CONFIGURE, "make clean", "bear -- make"];
@@ -102,16 +123,31 @@ impl Build {
         } else if exists("configure") {
             new(System::Make, &recorded_make, &["bear"], here)
         } else if ["GNUmakefile", "makefile", "Makefile"].into_iter().any(exists) {
-            new(System::Make, &["bear -- make --always-make"], &["bear"], here)
+            let mut local_settings = untracked_files().unwrap_or_default();
+            local_settings.retain(|file| has_settings(file));
+            Self { local_settings, ..new(System::Make, &[REMAKE], &["bear"], here) }
         } else {
             Self { database: database.map(Into::into), ..Self::default() }
         }
     }
 
+    /// The commands for the user's own work tree, in which they keep the local settings.
+    pub(super) fn local_commands(&self) -> Vec<String> {
+        let option =
+            |file: &PathBuf| Some(format!(" -o {}", shlex::try_quote(&from_os(file)).ok()?));
+        let kept = String::from_iter(self.local_settings.iter().filter_map(option));
+        self.commands
+            .iter()
+            .map(|it| if it == REMAKE { format!("{it}{kept}") } else { it.clone() })
+            .collect()
+    }
+
     /// Runs the commands, unless the user has built the project.
-    pub(super) fn run(&self) -> Result<(), Failure> {
+    pub(super) fn run(&self, interruption: &Interruption) -> Result<(), Failure> {
         let keeps_configuration = is_configured();
-        for command in self.commands.iter().filter(|_| !self.is_done) {
+        for command in
+            self.local_commands().iter().filter(|_| !self.is_done && interruption.signal() == 0)
+        {
             if command == CONFIGURE && keeps_configuration {
                 continue;
             }

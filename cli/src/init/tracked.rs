@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Keeps the tracked files as they are, although a build or its tests may change or delete them.
+//! Keeps the tracked files and the local configuration as they are, although a build or its tests may change or delete them.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -7,27 +7,37 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 use baseline::repository::{index_directory, modified_files, restore};
-use file_io::shown;
+use file_io::console::say;
+use file_io::{Outputs, shown};
 use itertools::Itertools;
 use tempfile::TempDir;
 
 /// The state of the tracked files before the build.
 pub(super) struct TrackedFiles {
-    /// Those that the user has changed or deleted.
+    /// Those that git cannot restore: the user has changed or deleted them, or they are local.
     modified: BTreeSet<PathBuf>,
     /// A folder in the directory of git. `before` has copies of the changed files.
     copies: TempDir,
 }
 
 impl TrackedFiles {
-    pub(super) fn save() -> Result<Self, String> {
-        let (modified, directory) = (BTreeSet::from_iter(modified_files()?), index_directory()?);
+    /// Saves them, and the untracked files in `local`.
+    pub(super) fn save(local: &[PathBuf]) -> Result<Self, String> {
+        let modified =
+            BTreeSet::from_iter(modified_files()?.into_iter().chain(local.iter().cloned()));
+        let directory = index_directory()?;
         let failed = |error: io::Error| {
             format!("cannot save the changed files in {}: {error}", shown(&directory))
         };
         let copies = TempDir::with_prefix_in("cpa-init-", &directory).map_err(failed)?;
         for file in modified.iter().filter(|file| is_regular(file)) {
             copy(file, &copies.path().join("before").join(file)).map_err(failed)?;
+        }
+        if copies.path().join("before").exists() {
+            say(&format!(
+                "==> your uncommitted files are saved in {} meanwhile",
+                shown(copies.path())
+            ));
         }
         Ok(Self { modified, copies })
     }
@@ -55,9 +65,14 @@ impl TrackedFiles {
                 copy(&file, &after.join(&file)).map_err(failed)?;
             }
             // It also replaces the links on the way to the file.
-            restore(&file)?;
+            let checked_out = restore(&file);
             if was_modified {
-                fs::remove_file(&file).and_then(|()| copy(&saved, &file)).map_err(failed)?;
+                Outputs::require_within(".".as_ref(), file.parent().unwrap_or(&file))?;
+                // The build may have removed it.
+                let _ = fs::remove_file(&file);
+                copy(&saved, &file).map_err(failed)?;
+            } else {
+                checked_out?;
             }
             restored.push(shown(&file));
         }

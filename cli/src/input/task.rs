@@ -4,9 +4,7 @@
 use std::path::{Path, PathBuf};
 
 use cfa::Property;
-use glob::Pattern;
-use itertools::Itertools;
-use plain_text::{from_os, one_line, to_path};
+use plain_text::{one_line, to_path};
 use serde::Deserialize;
 
 use super::read;
@@ -95,44 +93,14 @@ fn apply(
     let witness = options.witness_input_file.map(|file| directory.join(to_path(file)));
     let mut files = Vec::new();
     for pattern in patterns {
-        let known = files.len();
-        let start = if pattern.starts_with('/') { Path::new("/") } else { directory };
-        add_matches(
-            start,
-            &Vec::from_iter(pattern.split('/').filter(|it| !it.is_empty())),
-            &mut files,
+        let found = file_io::matching_paths(directory, &pattern).unwrap_or_default();
+        files.extend(
+            found.iter().map(|path| directory.join(path.strip_prefix(".").unwrap_or(path))),
         );
-        if files.len() == known {
+        if found.is_empty() {
             return Err(format!("no file matches '{}'; correct input_files", one_line(&pattern)));
         }
     }
     files.retain(|file| Some(file) != witness.as_ref());
     Ok((files, witness))
-}
-
-/// Adds the paths below `start` that match the `parts` of a pattern, in alphabetical order. Unlike
-/// `glob::glob`, it accepts paths that are not UTF-8.
-fn add_matches(start: &Path, parts: &[&str], found: &mut Vec<PathBuf>) {
-    let [part, rest @ ..] = parts else {
-        return found.extend(start.exists().then(|| start.to_owned()));
-    };
-    if !part.contains(['*', '?', '[']) {
-        let is_leading_dot = *part == "." && start.as_os_str().is_empty();
-        return add_matches(
-            &start.join(to_path(if is_leading_dot { "" } else { part })),
-            rest,
-            found,
-        );
-    }
-    let entries = Path::new(".").join(start).read_dir().into_iter().flatten().flatten();
-    let names = entries.map(|entry| entry.file_name()).sorted();
-    if *part == "**" {
-        add_matches(start, rest, found);
-        let folders =
-            names.map(|name| start.join(name)).filter(|it| it.is_dir() && !it.is_symlink());
-        folders.for_each(|folder| add_matches(&folder, parts, found));
-    } else if let Ok(pattern) = Pattern::new(part) {
-        let matching = names.filter(|name| pattern.matches(&from_os(name)));
-        matching.for_each(|name| add_matches(&start.join(name), rest, found));
-    }
 }

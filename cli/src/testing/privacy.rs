@@ -6,17 +6,18 @@
 //! runs get what the repository, its build and its tests supply, the public files of the system,
 //! and what the user names.
 
-use std::collections::{BTreeSet, HashSet};
+use std::collections::{BTreeSet, HashMap, HashSet};
 use std::ffi::OsString;
 use std::fs::{self, Metadata};
 use std::os::unix::ffi::OsStrExt;
 use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
-use std::sync::{Mutex, OnceLock, PoisonError};
+use std::sync::{Mutex, MutexGuard, OnceLock, PoisonError};
 use std::time::{Duration, SystemTime};
 
 use baseline::repository::{all_tracked_files, work_tree};
 use file_io::shown;
+use memchr::memmem;
 use plain_text::{from_os, to_path};
 use test_case::{Entry, TestCase};
 
@@ -28,9 +29,9 @@ const SYSTEM_FOLDERS: [&str; 10] =
 /// The files by which a folder is known to be that of a build.
 const BUILD_FILES: [&str; 4] =
     ["CMakeCache.txt", "build.ninja", "compile_commands.json", "config.status"];
-/// How the names of the variables begin whose values are ordinary words.
-const ORDINARY_VARIABLES: [&str; 7] =
-    ["COLORTERM", "HOSTNAME", "LANG", "LC_", "LOGNAME", "TERM", "USER"];
+/// The variables whose values are ordinary words, besides those of the locale.
+const ORDINARY_VARIABLES: [&str; 8] =
+    ["COLORTERM", "HOSTNAME", "LANG", "LANGUAGE", "LOGNAME", "TERM", "TERM_PROGRAM", "USER"];
 /// A shorter value of a variable may occur in a run by chance.
 const MIN_SECRET_BYTES: usize = 8;
 /// The times of files lag behind the clock by less than this.
@@ -50,10 +51,14 @@ pub(super) struct Privacy {
     named: Vec<PathBuf>,
     /// The private variables of the environment, with their values.
     variables: Vec<(OsString, OsString)>,
-    /// Those of their values that are no paths or ordinary words.
-    secrets: Vec<OsString>,
+    /// Those of them whose values are no paths or ordinary words.
+    secrets: Vec<(OsString, OsString)>,
+    /// Whether each text that has been looked up occurs in a tracked file.
+    published: Mutex<HashMap<Vec<u8>, bool>>,
+    /// The names of the secrets that tests have passed on.
+    withheld_variables: Mutex<BTreeSet<String>>,
     repository: OnceLock<Option<Repository>>,
-    /// What has changed since then is a product of the build or the tests.
+    /// What has been created since then is a product of the build or the tests.
     made_since: OnceLock<SystemTime>,
     /// The private files that runs have asked for.
     withheld: Mutex<BTreeSet<PathBuf>>,
@@ -94,8 +99,8 @@ impl Privacy {
             std::env::vars_os().filter(|(name, _)| !allowed.contains(&*from_os(name))),
         );
         let is_secret = |(name, value): &&(OsString, OsString)| {
-            let is_ordinary =
-                ORDINARY_VARIABLES.iter().any(|it| name.as_bytes().starts_with(it.as_bytes()));
+            let is_ordinary = ORDINARY_VARIABLES.iter().any(|it| name == it)
+                || name.as_bytes().starts_with(b"LC_");
             !tests.samples_from.is_empty()
                 && value.len() >= MIN_SECRET_BYTES
                 && !is_ordinary
@@ -106,7 +111,9 @@ impl Privacy {
         Ok(Self {
             working_directory: Path::new(".").canonicalize().unwrap_or_default(),
             named,
-            secrets: variables.iter().filter(is_secret).map(|(_, value)| value.clone()).collect(),
+            secrets: variables.iter().filter(is_secret).cloned().collect(),
+            published: Mutex::default(),
+            withheld_variables: Mutex::default(),
             variables,
             repository: OnceLock::new(),
             made_since: built_since.map_or_else(OnceLock::new, OnceLock::from),
@@ -134,7 +141,7 @@ impl Privacy {
         let made = self.is_made(&real, &metadata).then(|| test_case::read_entry(&real)).flatten();
         let entry = made.filter(|entry| !self.has_secret(&entry.contents));
         if entry.is_none() {
-            self.withheld.lock().unwrap_or_else(PoisonError::into_inner).insert(real);
+            locked(&self.withheld).insert(real);
         }
         entry
     }
@@ -146,16 +153,37 @@ impl Privacy {
     }
 
     /// The names of the private files that runs have asked for.
-    pub(super) fn withheld(&self) -> Vec<String> {
-        let files = self.withheld.lock().unwrap_or_else(PoisonError::into_inner);
+    pub(super) fn withheld_files(&self) -> Vec<String> {
+        let files = locked(&self.withheld);
         files
             .iter()
             .map(|it| shown(it.strip_prefix(&self.working_directory).unwrap_or(it)))
             .collect()
     }
 
+    /// The names of the private variables whose values tests have passed on.
+    pub(super) fn withheld_variables(&self) -> Vec<String> {
+        locked(&self.withheld_variables).iter().cloned().collect()
+    }
+
     fn has_secret(&self, bytes: &[u8]) -> bool {
-        self.secrets.iter().any(|secret| memchr::memmem::find(bytes, secret.as_bytes()).is_some())
+        let is_in =
+            |value: &[u8]| memmem::find(bytes, value).is_some() && !self.is_published(value);
+        let found = self.secrets.iter().find(|(_, value)| is_in(value.as_bytes()));
+        found
+            .inspect(|(name, _)| _ = locked(&self.withheld_variables).insert(shown(name)))
+            .is_some()
+    }
+
+    /// Whether a tracked file has this `text`.
+    fn is_published(&self, text: &[u8]) -> bool {
+        let has_it = |file: &PathBuf| {
+            file.symlink_metadata().is_ok_and(|it| it.is_file())
+                && file_io::read_bytes(file, test_case::MAX_BYTES)
+                    .is_ok_and(|it| memmem::find(&it, text).is_some())
+        };
+        let search = || self.repository().is_some_and(|it| it.tracked.iter().any(has_it));
+        *locked(&self.published).entry(text.into()).or_insert_with(search)
     }
 
     /// `None` if the working directory is not in a repository.
@@ -192,9 +220,9 @@ impl Privacy {
                 && !self.is_tracked(folder)
                 && BUILD_FILES.iter().any(|name| folder.join(name).is_file())
         };
-        // Where git tracks nothing, only names and permissions tell what is private.
-        let is_unversioned = self.repository().is_none_or(|it| it.tracked.is_empty())
-            || !self.is_tracked(&self.working_directory);
+        // Without git, only names and permissions tell what is private. It may be missing, or refuse.
+        let is_unversioned = self.repository().is_none()
+            && !self.working_directory.ancestors().any(|it| it.join(".git").exists());
         metadata.mode() & 0o004 != 0
             && (is_unversioned
                 && is_visible_in(&self.working_directory)
@@ -213,18 +241,22 @@ impl Privacy {
             && real.ancestors().skip(1).all(|folder| is_open(folder) && !is_users(folder))
     }
 
-    /// Whether the build or the tests have written the file. Outside the project and the temporary
+    /// Whether the build or the tests have created the file. Outside the project and the temporary
     /// folders, any other program may have done so.
     fn is_made(&self, real: &Path, metadata: &Metadata) -> bool {
         let Some(&start) = self.made_since.get() else { return false };
         let temporary = [std::env::temp_dir(), "/tmp".into(), "/var/tmp".into()];
         let is_temporary =
             temporary.iter().flat_map(|it| it.canonicalize()).any(|it| real.starts_with(it));
-        let mut times = [metadata.modified(), metadata.created()].into_iter().flatten();
-        (is_temporary || real.starts_with(self.root()) && !is_home(self.root())) && times.any(|time| time > start)
-            // The time of modification may lie in the future.
-            && SystemTime::UNIX_EPOCH + Duration::new(metadata.ctime().max(0) as u64, metadata.ctime_nsec() as u32) > start
+        // A test may touch or extend a private file. Not every file system knows when a file was created.
+        let created = metadata.created().or_else(|_| metadata.modified());
+        (is_temporary || real.starts_with(self.root()) && !is_home(self.root()))
+            && created.is_ok_and(|time| start < time && time <= SystemTime::now())
     }
+}
+
+fn locked<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 /// Whether `folder` is the user's home, or lies above it.
@@ -250,6 +282,10 @@ impl test_recorder::Filter for Privacy {
         let is_inherited = |(name, value): &(OsString, OsString)| {
             variable == [name.as_bytes(), b"=", value.as_bytes()].concat()
         };
-        self.variables.iter().any(is_inherited) || self.has_secret(variable)
+        if self.variables.iter().any(is_inherited) {
+            // The tests may set it to the value that it has anyway.
+            return !self.is_published(variable);
+        }
+        self.has_secret(variable)
     }
 }

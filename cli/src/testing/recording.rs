@@ -22,8 +22,8 @@ const MIN_LITERAL: usize = 3;
 /// The most bytes of the test cases in the file of `--write-recorded`, which is meant to be committed.
 const MAX_WRITTEN_BYTES: usize = 1 << 20;
 
-/// How the note on private files begins.
-pub(crate) const WITHHELD: &str = "the runs do not get your private files: ";
+/// How the notes on private files and variables begin.
+pub(crate) const WITHHELD: &str = "the runs do not get your private";
 
 const FORMAT: Format = Format { name: "recorded run", version: 1 };
 
@@ -127,19 +127,23 @@ impl Samples {
                 summary.warnings.push(text);
             }
         }
-        if self.private_runs > 0 {
-            summary.notes.push(format!(
-                "runs that are left out, since they get the value of a variable of your environment: {}; \
-                 --allow-variable NAME permits one",
-                self.private_runs
-            ));
-        }
-        if let withheld @ [_, ..] = &self.privacy.withheld()[..] {
-            let names = Vec::from_iter(withheld.iter().map(String::as_str));
-            summary.notes.push(format!(
-                "{WITHHELD}{}; --allow-file PATH permits one",
-                report::text::some_of(&names, 3)
-            ));
+        let dropped = match self.private_runs {
+            0 => String::new(),
+            count => format!("; runs that are left out for that: {count}"),
+        };
+        for (kind, names, remedy) in [
+            (
+                "variables",
+                self.privacy.withheld_variables(),
+                format!("{dropped}; --allow-variable NAME"),
+            ),
+            ("files", self.privacy.withheld_files(), "; --allow-file PATH".into()),
+        ] {
+            if !names.is_empty() {
+                let names =
+                    report::text::some_of(&Vec::from_iter(names.iter().map(String::as_str)), 3);
+                summary.notes.push(format!("{WITHHELD} {kind}: {names}{remedy} permits one"));
+            }
         }
         let (tried, kept) = (report.recorded.tried, report.recorded.kept.len());
         if all > 0 {

@@ -28,6 +28,12 @@ fn the_limits_hold_in_the_preprocessor() {
     folder
         .sh("cpa-verify p.c --cc ./cc --timelimit 300ms --baseline known")
         .expect(30, "INCOMPLETE");
+    folder.file("cpa.toml", "[proofs.p]\nsources = [\"p.c\"]\narguments = [\"--cc=./cc\"]\n");
+    folder
+        .sh("cpa-verify p.c --cc ./cc --timelimit 300ms --write-baseline known")
+        .expect(30, "UNKNOWN");
+    assert_eq!(folder.read("known"), "");
+    folder.sh("cpa-verify --timelimit 300ms").expect(20, "UNKNOWN");
     folder.file("p.c", "#include \"/dev/zero\"\n");
     folder
         .sh("ulimit -v 8000000; cpa-verify p.c --memlimit 150MB")

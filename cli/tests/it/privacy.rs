@@ -43,7 +43,7 @@ fn recorded_runs_and_the_cache_have_only_what_the_project_supplies() {
     let command = "cd project; TOKEN=secret-token verify p.c --samples-from 'sh test.sh' --write-recorded ../runs --cache ../cache";
     let ran = folder.sh(command);
     ran.expect(0, "the runs do not get your private files: ");
-    ran.expect(0, "since they get the value of a variable of your environment: 2");
+    ran.expect(0, "private variables: TOKEN; runs that are left out for that: 2");
     let runs = folder.read("runs");
     assert!(["of-git", "of-test", "MODE=of-mode"].iter().all(|it| runs.contains(it)), "{runs}");
     folder.sh("grep -r secret- runs cache").expect(1, "");
@@ -51,6 +51,28 @@ fn recorded_runs_and_the_cache_have_only_what_the_project_supplies() {
     folder.sh(&format!("{command} --allow-file .env --allow-variable TOKEN")).expect(0, "");
     let runs = folder.read("runs");
     assert!(runs.contains("secret-file") && runs.contains("TOKEN=secret-token"), "{runs}");
+}
+
+#[test]
+fn a_file_stays_private_if_it_is_touched_overlooked_by_git_or_beside_a_broken_repository() {
+    let record = "verify p.c --samples-from './p; touch .env; echo >> untracked; ./p' --write-recorded ../runs";
+    for change in [
+        "git update-index --skip-worktree tracked; echo secret-local > tracked",
+        "echo > .git/HEAD",
+    ] {
+        let folder = repository();
+        folder.sh(&format!("cd project; {change}; {record}")).expect(0, "your private files");
+        assert!(folder.read("runs").contains("./p") && !folder.read("runs").contains("secret-"));
+    }
+}
+
+#[test]
+fn a_value_is_no_secret_if_the_repository_has_it() {
+    let folder = repository();
+    let script = "cd project; echo 'MODE=of-mode ./p argument $USER_KEY; ./p argument' > test.sh
+        STAGE=argument USER_KEY=secret-key verify p.c --samples-from 'sh test.sh' --write-recorded ../runs";
+    folder.sh(script).expect(0, "private variables: USER_KEY; runs that are left out for that: 1");
+    assert!(folder.read("runs").contains("argument"));
 }
 
 #[test]
@@ -86,10 +108,19 @@ fn a_confirming_run_has_no_files_variables_or_network() {
     let escape = format!(
         r#"#include <arpa/inet.h>
         #include <fcntl.h>
+        #include <stdio.h>
         #include <stdlib.h>
         #include <sys/stat.h>
+        #include <unistd.h>
         static void escape(void) {{
           if (getenv("TOKEN")) _Exit(0);
+          char name[64];
+          for (int task = getppid(); task < getpid(); task++) {{
+            sprintf(name, "/proc/%d/task/%d/environ", getppid(), task);
+            if (open(name, O_RDONLY) >= 0) _Exit(0);
+          }}
+          setpgid(0, 0);
+          if (getpgrp() == getpid()) _Exit(0);
           creat("{0}/marker", 0644);
           chmod("{0}/p.c", 0400);
           struct sockaddr_in to = {{AF_INET, htons({1}), {{htonl(INADDR_LOOPBACK)}}}};

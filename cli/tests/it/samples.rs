@@ -341,14 +341,18 @@ fn neither_a_run_nor_its_confirmation_changes_a_real_file() {
 #[test]
 fn a_sample_gets_the_files_that_it_opens() {
     let (system, folder) = (Folder::new(), hidden_fault());
-    let absolute = format!("{:?}", system.file("table", "four"));
+    let table = system.file("table", "four");
+    let (absolute, allowed) = (format!("{table:?}"), format!("--allow-file={}", table.display()));
     let text = folder.read("p.c");
     for (path, output) in [("\"p.c\"", None), (&absolute, Some("4 bytes, nobody\n"))] {
         folder.file("p.c", text.replace("argv[1]", path));
         let expected =
             output.map_or(format!("{} bytes, nobody\n", folder.read("p.c").len()), String::from);
-        assert_eq!(result(&folder, &["--sample", "p x"])["runs"]["samples"][0]["output"], expected);
+        let result = result(&folder, &["--sample", "p x", &allowed]);
+        assert_eq!(result["runs"]["samples"][0]["output"], expected);
     }
+    let notes = result(&folder, &["--sample", "p x"])["notes"].to_string();
+    assert!(notes.contains("do not get your private files") && notes.contains("table"), "{notes}");
 }
 
 #[test]

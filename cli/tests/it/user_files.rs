@@ -65,9 +65,13 @@ fn a_command_replaces_its_own_outputs() {
 fn an_edited_output_stays() {
     let folder =
         Folder::with_program("int input(void), t[4];\nint f(int i) { return t[input()]; }\n");
-    for (option, file) in
-        [("--write-harness a.c", "a.c"), ("--harness b.c", "b.c"), ("--output-path o", "o/cfa.dot")]
-    {
+    for (option, file) in [
+        ("--write-harness a.c", "a.c"),
+        ("--harness b.c", "b.c"),
+        ("--output-path o", "o/cfa.dot"),
+        ("--witness w", "w"),
+        ("--report r", "r"),
+    ] {
         let run = format!("verify p.c --function f {option}");
         folder
             .sh(&format!("{run}; echo '/* mine */' >> {file}; {run}"))
@@ -90,6 +94,27 @@ fn stale_outputs_are_removed() {
         folder.sh("find . -name h.c -o -name 'Counter*' -o -name run.sh -o -name notes").text,
         "./out/notes\n"
     );
+}
+
+#[test]
+fn a_run_removes_nothing_that_it_knows_nothing_about() {
+    let folder = Folder::with_program(FUZZ_TARGET);
+    folder.file("q.c", GOOD);
+    let script = "mkdir o; verify p.c --crash-file o/crash --reproducers r
+        verify p.c --output-path o --write-baseline o/baseline --write-dictionary o/words
+        verify q.c --output-path o; verify p.c --checks assertions --crash-file o/crash --reproducers r
+        ls o/baseline o/crash o/words r/*";
+    folder.sh(script).expect(0, "o/baseline\no/crash\no/words\n");
+    folder.sh("verify p.c --corpus o --crash-file o/crash").expect(1, "it is an input");
+}
+
+#[test]
+fn a_witness_changes_no_location() {
+    let folder = Folder::new();
+    folder.file("p.c", "\n\nvoid reach_error(void);\nint main(void) { reach_error(); }\n");
+    folder.sh("cc -E p.c -o p.i; verify p.i --witness w.yml").expect(10, "p.c:4:18");
+    assert!(!folder.read("w.yml").contains("p.c"));
+    folder.sh("verify p.i --validate-witness w.yml").expect(10, "the witness is accepted");
 }
 
 #[test]
@@ -149,6 +174,24 @@ fn init_keeps_the_configuration_the_runs_and_the_tracked_files() {
     let texts = ["config.mk", "a", "b", "c", ".cpa/p.jsonl"].map(|name| folder.read(name));
     assert_eq!(texts, ["OPTIONS = --debug\n", "mine\n", "edited\n", "mine\n", "mine\n"]);
     folder.sh("rm cpa.toml; cpa-verify --init").expect(0, "kept its runs in .cpa/p.2.jsonl");
+}
+
+#[test]
+fn init_keeps_local_settings_and_submodules_also_when_it_is_interrupted() {
+    let folder = Folder::with_program(GOOD);
+    let rules = "p: config.h\n\tcc p.c -o p; cp config.h used; echo built | tee a sub/b .env; $(LAST)\nconfig.h:\n\techo default > $@\n";
+    folder.file("Makefile", rules);
+    let script = "mkdir sub; echo old | tee a sub/b; (cd sub; commit); commit
+        git update-index --assume-unchanged a; echo mine | tee a sub/b .env config.h
+        mkfifo started; LAST='echo > started; sleep 600' cpa-verify --init &
+        cat started; kill $!; wait $!";
+    folder.sh(script).expect(143, "Restored");
+    assert!(!folder.join("cpa.toml").exists());
+    folder.sh("cpa-verify --init; cat cpa.toml").expect(0, "-o config.h");
+    assert_eq!(
+        ["a", "sub/b", ".env", "config.h", "used"].map(|name| folder.read(name)),
+        ["mine\n"; 5]
+    );
 }
 
 #[test]

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! What git says about the repository that contains the working directory.
 
+use std::collections::BTreeSet;
 use std::ffi::OsStr;
 use std::os::unix::ffi::OsStrExt;
 use std::path::{Path, PathBuf};
@@ -45,30 +46,66 @@ pub(crate) fn git_path(option: &str) -> Result<PathBuf, String> {
     Ok(PathBuf::from(OsStr::from_bytes(printed.strip_suffix(b"\n").unwrap_or(&printed))))
 }
 
-/// The files in the index of the work tree at `root` and of its submodules, relative to `root`.
+/// The files in the index of the work tree at `root` and of its submodules, relative to `root`. Those
+/// whose local changes git is told to overlook are left out.
 ///
 /// # Errors
 /// A message if there is no repository.
 pub fn all_tracked_files(root: &Path) -> Result<Vec<PathBuf>, String> {
-    listed_files(root, &["--cached", "--recurse-submodules"])
+    let files = tagged_files(root, "--recurse-submodules")?.into_iter();
+    Ok(files.filter(|&(tag, _)| matches!(tag, b'H' | b'M')).map(|(_, file)| file).collect())
 }
 
-/// The tracked files that differ from the index or are missing, relative to the working directory.
+/// The tracked files that may differ from the index or be missing, also in submodules, relative to
+/// the working directory.
 ///
 /// # Errors
 /// A message if there is no repository.
 pub fn modified_files() -> Result<Vec<PathBuf>, String> {
-    listed_files(Path::new("."), &["--modified"])
+    let (mut files, mut trees) = (BTreeSet::new(), vec![PathBuf::new()]);
+    while let Some(tree) = trees.pop() {
+        for (tag, file) in tagged_files(&Path::new(".").join(&tree), "--modified")? {
+            let file = tree.join(file);
+            if tag != b'H' {
+                files.insert(file);
+            } else if is_work_tree(&file) {
+                trees.push(file);
+            }
+        }
+    }
+    Ok(files.into_iter().collect())
 }
 
-/// Gives a tracked `file` the contents that it has in the index.
+/// The files that git does not track, also the ignored ones, relative to the working directory.
+///
+/// # Errors
+/// A message if there is no repository.
+pub fn untracked_files() -> Result<Vec<PathBuf>, String> {
+    listed_files(Path::new("."), &["--others"])
+}
+
+/// Gives a tracked `file` the contents that it has in the index, or in that of its submodule.
 ///
 /// # Errors
 /// A message if git fails.
 pub fn restore(file: &Path) -> Result<(), String> {
-    let arguments =
-        ["checkout-index".as_ref(), "--force".as_ref(), "--".as_ref(), file.as_os_str()];
-    git(Path::new("."), &arguments).map(drop)
+    let tree = file.ancestors().skip(1).find(|it| is_work_tree(it)).unwrap_or(Path::new(""));
+    let name = file.strip_prefix(tree).unwrap_or(file).as_os_str();
+    let arguments = ["checkout-index".as_ref(), "--force".as_ref(), "--".as_ref(), name];
+    git(&Path::new(".").join(tree), &arguments).map(drop)
+}
+
+fn is_work_tree(path: &Path) -> bool {
+    !path.is_symlink() && path.join(".git").exists()
+}
+
+/// The files in the index and those that an `option` adds, each with its tag from `git ls-files -v`.
+fn tagged_files(directory: &Path, option: &str) -> Result<Vec<(u8, PathBuf)>, String> {
+    let split = |entry: &PathBuf| match entry.as_os_str().as_bytes() {
+        [tag, b' ', name @ ..] => Some((*tag, OsStr::from_bytes(name).into())),
+        _ => None,
+    };
+    Ok(listed_files(directory, &["-v", "--cached", option])?.iter().filter_map(split).collect())
 }
 
 /// The absolute path of the directory with the index of the work tree.

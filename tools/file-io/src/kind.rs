@@ -37,6 +37,8 @@ impl Kind {
     pub const C: Self = Self::Sealed { comment: ["/* ", " */"] };
     /// Sealed text in which `#` begins a comment.
     pub const SCRIPT: Self = Self::Sealed { comment: ["# ", ""] };
+    /// Sealed XML or HTML.
+    pub const MARKUP: Self = Self::Sealed { comment: ["<!-- ", " -->"] };
 
     /// The line that is appended to the `contents` of a file.
     pub(crate) fn seal(self, contents: &[u8]) -> String {
@@ -56,7 +58,11 @@ impl Kind {
                 let bytes = read()?;
                 let end = bytes.trim_ascii_end().iter().rposition(|&byte| byte == b'\n');
                 let (contents, seal) = bytes.split_at(end.map_or(0, |at| at + 1));
-                self.seal(contents).as_bytes() == seal
+                // An option may write several formats, each with comments of its own.
+                let words = |line: &[u8]| {
+                    Vec::from_iter(line.iter().copied().filter(u8::is_ascii_alphanumeric))
+                };
+                words(self.seal(contents).as_bytes()) == words(seal)
             }
         })
     }

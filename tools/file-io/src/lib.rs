@@ -19,6 +19,7 @@
 //! | Module | Contents |
 //! |---|---|
 //! | `read` | text and bytes, within a limit |
+//! | `pattern` | the paths that match a glob pattern |
 //! | `version` | the versions of our formats |
 //! | `outputs` | where a command may write, and which of its earlier outputs are stale |
 //! | `kind`, `listing` | whether a file is an earlier output that nobody has edited |
@@ -30,6 +31,7 @@ pub mod console;
 mod kind;
 mod listing;
 mod outputs;
+mod pattern;
 mod read;
 mod version;
 
@@ -39,6 +41,7 @@ use std::path::{Path, PathBuf};
 pub use atomic::{TEMPORARY_PREFIX, replace_own_file};
 pub use kind::Kind;
 pub use outputs::Outputs;
+pub use pattern::matching_paths;
 pub use read::{MAX_TEXT_BYTES, read_bytes, read_text, text_of};
 pub use version::Format;
 

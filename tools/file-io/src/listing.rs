@@ -65,11 +65,15 @@ impl Listing {
         Ok(Self { folder: folder.into(), entries })
     }
 
-    /// The listed paths, or only those that are about a `subject`.
-    pub(crate) fn paths(&self, subject: Option<&str>) -> Vec<&Path> {
-        let is_wanted = |entry: &Entry| subject.is_none_or(|it| it == entry.subject);
-        let wanted = self.entries.iter().filter(|(_, versions)| versions.iter().all(is_wanted));
-        wanted.map(|(path, _)| path.as_path()).collect()
+    /// The listed paths that are about a `subject`.
+    pub(crate) fn paths(&self, subject: &str) -> Vec<&Path> {
+        let all = self.entries.keys().map(PathBuf::as_path);
+        all.filter(|path| !self.is_about_another(path, subject)).collect()
+    }
+
+    /// Whether `path` is listed under something other than `subject`.
+    pub(crate) fn is_about_another(&self, path: &Path, subject: &str) -> bool {
+        self.entries.get(path).is_some_and(|all| all.iter().any(|it| it.subject != subject))
     }
 
     /// Whether the file or tree at `path` is as it was written; `None` if it is not listed.

@@ -25,6 +25,8 @@ pub struct Outputs {
     folders: Vec<Folder>,
     /// The planned files, by their paths without links.
     planned: BTreeMap<PathBuf, Kind>,
+    /// Those of them that later commands read.
+    stored: BTreeSet<PathBuf>,
     /// The paths that this command has written, without links.
     written: Mutex<BTreeSet<PathBuf>>,
 }
@@ -34,8 +36,8 @@ struct Folder {
     /// The path as the user has named it.
     named: PathBuf,
     listing: Listing,
-    /// Whether outputs about other subjects stay there.
-    is_shared: bool,
+    /// The subject under which its outputs are listed. Outputs about others stay there.
+    subject: String,
 }
 
 /// Where a path leads.
@@ -59,12 +61,12 @@ impl Outputs {
         Self { subject, ..self }
     }
 
-    /// Creates a folder for the results of this command. All earlier outputs in it become stale.
+    /// Creates a folder for the results of this command. The earlier results in it become stale.
     ///
     /// # Errors
     /// If it cannot be created or written.
     pub fn plan_folder(&mut self, path: &Path) -> Result<(), Error> {
-        self.add_folder(path, false).map_err(Error::writing(path))
+        self.add_folder(path, String::new()).map_err(Error::writing(path))
     }
 
     /// Like [`Self::plan_folder`], but only the outputs [about](Self::about) the same program
@@ -73,17 +75,17 @@ impl Outputs {
     /// # Errors
     /// If it cannot be created or written.
     pub fn plan_shared_folder(&mut self, path: &Path) -> Result<(), Error> {
-        self.add_folder(path, true).map_err(Error::writing(path))
+        self.add_folder(path, self.subject.clone()).map_err(Error::writing(path))
     }
 
-    fn add_folder(&mut self, path: &Path, is_shared: bool) -> io::Result<()> {
+    fn add_folder(&mut self, path: &Path, subject: String) -> io::Result<()> {
         if let Some(outer) = self.folder_of(path) {
             require_within(path, &outer.listing.folder)?;
         }
         fs::create_dir_all(path)?;
         let listing = Listing::read(&path.canonicalize()?)?;
         temporary_for(&path.join("-"))?;
-        self.folders.push(Folder { named: path.into(), listing, is_shared });
+        self.folders.push(Folder { named: path.into(), listing, subject });
         Ok(())
     }
 
@@ -112,6 +114,17 @@ impl Outputs {
             }
         };
         plan().map_err(Error::writing(path))
+    }
+
+    /// Like [`Self::plan`] for a file that later commands read, such as a baseline. It is never stale.
+    ///
+    /// # Errors
+    /// As for `plan`.
+    pub fn plan_stored(&mut self, path: &Path, kind: Kind) -> Result<(), Error> {
+        if let Ok(Place::File(real)) = self.place(path) {
+            self.stored.insert(real);
+        }
+        self.plan(path, kind)
     }
 
     /// Writes a file at once. One that has these `contents` already is left as it is.
@@ -163,8 +176,8 @@ impl Outputs {
         if !is_the_same {
             self.require_replaceable(path, &real, kind)?;
         }
-        self.with_listing(path, &real, kind, |listing| {
-            listing.add(&real, Some(checksum_of(file.path())?), &self.subject)
+        self.with_listing(path, &real, kind, |listing, subject| {
+            listing.add(&real, Some(checksum_of(file.path())?), subject)
         })?
         .transpose()?;
         if !is_the_same {
@@ -186,14 +199,14 @@ impl Outputs {
         fill: &dyn Fn(&Path) -> io::Result<()>,
     ) -> Result<PathBuf, Error> {
         let write = || {
-            let (path, real, listing) = self.free_name(path, &mut |number| match number {
+            let (path, real, folder) = self.free_name(path, &mut |number| match number {
                 1 => path.into(),
                 _ => path.with_added_extension(number.to_string()),
             })?;
             let scratch = tempfile::TempDir::with_prefix_in(TEMPORARY_PREFIX, parent(&real))?;
             let tree = scratch.path().join("new");
             fs::create_dir(&tree).and_then(|()| fill(&tree))?;
-            listing.add(&real, Some(checksum_of(&tree)?), &self.subject)?;
+            folder.listing.add(&real, Some(checksum_of(&tree)?), &folder.subject)?;
             if real.exists() {
                 fs::rename(&real, scratch.path().join("old"))?;
             }
@@ -214,23 +227,23 @@ impl Outputs {
             path.with_file_name(stem).with_added_extension(path.extension().unwrap_or_default())
         };
         let create = || {
-            let (_, real, listing) = self.free_name(path, &mut { name })?;
-            listing.add(&real, None, &self.subject)?;
+            let (_, real, folder) = self.free_name(path, &mut { name })?;
+            folder.listing.add(&real, None, &folder.subject)?;
             Ok(temporary_for(&real)?.persist(&real)?)
         };
         create().map_err(Error::writing(path))
     }
 
     /// Takes the first of some names beside `path` at which there is nothing, or a stale output.
-    /// Returns it also without links, and the list of its folder.
+    /// Returns it also without links, and its folder.
     fn free_name(
         &self,
         path: &Path,
         name: &mut dyn FnMut(usize) -> PathBuf,
-    ) -> io::Result<(PathBuf, PathBuf, &Listing)> {
+    ) -> io::Result<(PathBuf, PathBuf, &Folder)> {
         let folder = self.folder_of(path).expect("the caller has planned the folder");
         let (directory, mut written) = (self.real_parent(path)?, self.written());
-        let stale = self.stale_in(folder);
+        let stale = folder.listing.paths(&folder.subject);
         for path in (1..).map(name) {
             let real = directory.join(path.file_name().unwrap_or_default());
             let is_free = || {
@@ -239,7 +252,7 @@ impl Outputs {
             };
             if !written.contains(&real) && is_free() {
                 written.insert(real.clone());
-                return Ok((path, real, &folder.listing));
+                return Ok((path, real, folder));
             }
         }
         unreachable!("there is no end of names")
@@ -253,17 +266,23 @@ impl Outputs {
     pub fn remove_stale(&self, kept: &[PathBuf]) -> Result<(), Error> {
         let kept = BTreeSet::from_iter(kept.iter().filter_map(|path| path.canonicalize().ok()));
         let written = self.written();
-        let is_stale =
-            |real: &Path| !written.contains(real) && !real.ancestors().any(|it| kept.contains(it));
+        let is_stale = |real: &Path| {
+            !written.contains(real)
+                && !self.stored.contains(real)
+                && !real.ancestors().any(|it| kept.contains(it))
+        };
         for (real, &kind) in self.planned.iter().filter(|(real, _)| is_stale(real)) {
-            let is_earlier = self.require_replaceable(real, real, kind).is_ok();
+            let is_ours = self
+                .with_listing(real, real, kind, |it, subject| !it.is_about_another(real, subject));
+            let is_earlier = self.require_replaceable(real, real, kind).is_ok()
+                && is_ours.is_ok_and(|it| it != Some(false));
             // An empty file may be one that the caller has made for us.
             if is_earlier && fs::metadata(real).is_ok_and(|it| it.len() > 0) {
                 fs::remove_file(real).map_err(Error::writing(real))?;
             }
         }
-        for folder @ Folder { listing, .. } in &self.folders {
-            for real in self.stale_in(folder) {
+        for Folder { named, listing, subject } in &self.folders {
+            for real in listing.paths(subject) {
                 if is_stale(real) && self.is_removable(real, listing) {
                     let remove = if real.is_dir() { fs::remove_dir_all } else { fs::remove_file };
                     remove(real).map_err(Error::writing(real))?;
@@ -272,7 +291,7 @@ impl Outputs {
                     _ = above.try_for_each(fs::remove_dir);
                 }
             }
-            listing.compact().map_err(Error::writing(&folder.named))?;
+            listing.compact().map_err(Error::writing(named))?;
         }
         for (real, _) in self.planned.iter().filter(|(_, kind)| matches!(kind, Kind::Listed)) {
             if parent(real).exists()
@@ -284,10 +303,6 @@ impl Outputs {
             }
         }
         Ok(())
-    }
-
-    fn stale_in<'f>(&self, folder: &'f Folder) -> Vec<&'f Path> {
-        folder.listing.paths(folder.is_shared.then_some(&self.subject))
     }
 
     fn is_removable(&self, real: &Path, listing: &Listing) -> bool {
@@ -349,17 +364,22 @@ impl Outputs {
         real.canonicalize().map(Place::File)
     }
 
-    /// Calls `action` with the list in which the output at `path` belongs, if it belongs in one.
+    /// Calls `action` with the list in which the output at `path` belongs and its subject there,
+    /// if it belongs in one.
     fn with_listing<T>(
         &self,
         path: &Path,
         real: &Path,
         kind: Kind,
-        action: impl FnOnce(&Listing) -> T,
+        action: impl FnOnce(&Listing, &str) -> T,
     ) -> io::Result<Option<T>> {
         Ok(match (self.folder_of(path), kind) {
-            (Some(folder), _) => Some(action(&folder.listing)),
-            (None, Kind::Listed) => Some(action(&Listing::read(parent(real))?)),
+            _ if self.stored.contains(real) => None,
+            (Some(folder), _) => Some(action(&folder.listing, &folder.subject)),
+            // A command that plans the folder later must leave the file alone.
+            (None, Kind::Listed) => {
+                Some(action(&Listing::read(parent(real))?, &format!("file of {}", self.subject)))
+            }
             (None, _) => None,
         })
     }
@@ -372,7 +392,7 @@ impl Outputs {
         if metadata.permissions().readonly() {
             return refuse("it is read-only; name another file");
         }
-        let is_intact = self.with_listing(path, real, kind, |it| it.is_intact(real))?.flatten();
+        let is_intact = self.with_listing(path, real, kind, |it, _| it.is_intact(real))?.flatten();
         if metadata.len() == 0 || is_intact.map_or_else(|| kind.recognises(real), Ok)? {
             return Ok(());
         }

@@ -25,7 +25,9 @@ pub(crate) fn updated(
 ) -> BaselineFile {
     old.0.retain(|name, _| all.iter().any(|proof| proof.name == *name));
     for outcome in outcomes {
-        if let Ok(output) = &outcome.output {
+        if let Ok(output) = &outcome.output
+            && !output.is_cut_short
+        {
             old.0.insert(outcome.proof.name.clone(), output.baseline.clone());
         }
     }

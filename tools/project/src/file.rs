@@ -288,34 +288,8 @@ fn expand(directory: &Path, pattern: &Spanned<String>) -> Vec<String> {
     if directory.join(to_path(pattern)).exists() {
         return vec![pattern.clone()];
     }
-    // `glob::glob` passes over the names that are not UTF-8.
-    let mut found = vec![PathBuf::new()];
-    for part in Path::new(pattern).components().map(|it| it.as_os_str().to_string_lossy()) {
-        let below = |path: PathBuf| matching_entries(directory, path, &part);
-        found = found.into_iter().flat_map(below).collect();
-    }
+    let found = file_io::matching_paths(directory, pattern).unwrap_or_default();
     found.iter().sorted().dedup().map(from_os).collect()
-}
-
-/// The paths below `path` that match one `part` of a pattern. All are relative to `directory`.
-fn matching_entries(directory: &Path, path: PathBuf, part: &str) -> Vec<PathBuf> {
-    if !part.contains(['*', '?', '[']) {
-        let named = path.join(to_path(part));
-        return Vec::from_iter(directory.join(&named).exists().then_some(named));
-    }
-    let entries = directory.join(&path).read_dir().into_iter().flatten().flatten();
-    if part == "**" {
-        // A link to a directory above would lead in a circle.
-        let here = directory.join(&path).canonicalize().unwrap_or_default();
-        let leads_on = |real: PathBuf| real.is_dir() && !here.starts_with(real);
-        let folders = entries.filter(|entry| entry.path().canonicalize().is_ok_and(leads_on));
-        let below =
-            folders.flat_map(|it| matching_entries(directory, path.join(it.file_name()), part));
-        return below.chain([path.clone()]).collect();
-    }
-    let Ok(pattern) = glob::Pattern::new(part) else { return Vec::new() };
-    let names = entries.map(|entry| entry.file_name()).filter(|it| pattern.matches(&from_os(it)));
-    names.map(|name| path.join(name)).collect()
 }
 
 impl Settings {

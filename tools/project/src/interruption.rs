@@ -44,18 +44,25 @@ impl Interruption {
     /// Runs `read`, which waits for the process with the ID `child`. If SIGINT or SIGTERM arrives
     /// meanwhile, sends SIGTERM to that process.
     pub fn passed_on<T>(&self, child: u32, read: impl FnOnce() -> T) -> T {
-        let (pid, (is_reading, has_read)) = (Pid::from_raw(child as i32), mpsc::channel::<()>());
+        // It may have ended already.
+        let terminate =
+            || _ = Pid::from_raw(child as i32).map(|pid| kill_process(pid, Signal::TERM));
+        self.stopping(terminate, read)
+    }
+
+    /// Runs `work`. Once SIGINT or SIGTERM has arrived, calls `stop` again and again until it ends.
+    pub fn stopping<T>(&self, stop: impl Fn() + Send, work: impl FnOnce() -> T) -> T {
+        let (is_working, has_ended) = mpsc::channel::<()>();
         std::thread::scope(|scope| {
             scope.spawn(move || {
-                while has_read.recv_timeout(POLL_INTERVAL) == Err(RecvTimeoutError::Timeout) {
-                    if let Some(pid) = pid.filter(|_| self.signal() != 0) {
-                        // It may have ended already.
-                        let _ = kill_process(pid, Signal::TERM);
+                while has_ended.recv_timeout(POLL_INTERVAL) == Err(RecvTimeoutError::Timeout) {
+                    if self.signal() != 0 {
+                        stop();
                     }
                 }
             });
-            let result = read();
-            drop(is_reading);
+            let result = work();
+            drop(is_working);
             result
         })
     }

@@ -234,7 +234,7 @@ pub fn run(args: &Args, verifier: &Path) -> Result<u8, String> {
     if let Some(directory) = &args.output_path {
         reports::write_all(&outputs, directory, &outcomes, &acceptance)?;
     }
-    outputs.remove_stale(args.write_baseline.as_slice())?;
+    outputs.remove_stale(&[])?;
     if let Some(code) = interruption.exit_code() {
         return Ok(code);
     }
@@ -257,11 +257,10 @@ fn plan_outputs(args: &Args, proofs: &[Proof]) -> Result<Outputs, String> {
     if let Some(directory) = &args.output_path {
         reports::plan(&mut outputs, directory, proofs)?;
     }
-    for (path, kind) in
-        [(&args.write_sarif, SARIF_LOG), (&args.write_baseline, BaselineFile::OF_PROJECT)]
-    {
-        path.iter().try_for_each(|path| outputs.plan(path, kind))?;
-    }
+    args.write_sarif.iter().try_for_each(|path| outputs.plan(path, SARIF_LOG))?;
+    args.write_baseline
+        .iter()
+        .try_for_each(|path| outputs.plan_stored(path, BaselineFile::OF_PROJECT))?;
     Ok(outputs)
 }
 

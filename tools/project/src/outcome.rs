@@ -27,8 +27,8 @@ pub(crate) struct Output {
     pub(crate) is_report_older: bool,
     pub(crate) coverage: Vec<CoveredLine>,
     pub(crate) unreached: Vec<Body>,
-    /// Whether a signal has ended the run.
-    pub(crate) is_interrupted: bool,
+    /// Whether a signal has ended the run, or a limit before it had listed its checks.
+    pub(crate) is_cut_short: bool,
 }
 
 /// The members of the `properties` object in the verifier's SARIF run that a project reads, such as
@@ -69,8 +69,13 @@ impl Output {
             is_report_older: false,
             coverage,
             unreached: Vec::new(),
-            is_interrupted: false,
+            is_cut_short: false,
         })
+    }
+
+    /// The answer about the change, with `--since`.
+    pub(crate) fn answer(&self) -> Option<&Answer> {
+        self.properties.change.as_ref()
     }
 
     /// Whether a run with other limits would tell no more, since no check is open.
@@ -167,7 +172,7 @@ impl Outcome<'_> {
 
     /// The answer about the change, with `--since`.
     pub(crate) fn answer(&self) -> Option<&Answer> {
-        self.output.as_ref().ok()?.properties.change.as_ref()
+        self.output.as_ref().ok()?.answer()
     }
 
     pub(crate) fn lines(&self) -> Lines {
@@ -221,8 +226,8 @@ impl Outcome<'_> {
         for result in sarif::items(&output.run["results"]).flat_map(sarif::with_same_cause) {
             problems.extend(problem(&result["properties"], message(result)));
         }
-        // An interrupted run has written no findings, and has not passed for that.
-        if output.is_interrupted {
+        // Such a run has written no findings, and has not passed for that.
+        if output.is_cut_short {
             let verdict = self.verdict().max(Verdict::Open);
             problems.push(Problem { verdict, finding: None, message: reason.into() });
         }

@@ -113,7 +113,7 @@ impl Runner<'_> {
                         change_time(&directory.join(to_path(file)))
                             .is_some_and(|(time, _)| time > start)
                     };
-                    if !entry.layout.files.iter().any(is_edited) && !entry.output.is_interrupted {
+                    if !entry.layout.files.iter().any(is_edited) && !entry.output.is_cut_short {
                         cache.put(key_for(&keys, &entry.output), &entry);
                     }
                     entry.output
@@ -122,7 +122,7 @@ impl Runner<'_> {
         };
         output.coverage.retain(|line| !description.system_headers.contains(&line.file));
         output.unreached = description.unreached;
-        if let Some((cache, key)) = first_level.filter(|_| !output.is_interrupted)
+        if let Some((cache, key)) = first_level.filter(|_| !output.is_cut_short)
             && let Some(dependencies) =
                 description.dependencies.and_then(|it| it.with_headers(directory))
         {
@@ -254,7 +254,7 @@ impl Process<'_> {
             if file.exists() { BaselineFile::read(&file)?.into_run() } else { Baseline::default() };
         let mut output = Output::new(&self.printed, read(REPORT), baseline)
             .map_err(|error| unreadable(error.into()))?;
-        output.is_interrupted = is_interrupted;
+        output.is_cut_short = is_interrupted || output.answer().is_none() && !file.exists();
         Ok(output)
     }
 }

@@ -120,13 +120,14 @@ fn document(
         ("architecture", if program.machine.pointer_bits == 64 { "64bit" } else { "32bit" }),
         ("creationtime", &humantime::format_rfc3339_seconds(metadata.created).to_string()),
     ];
+    let map = metadata.source_map(program);
     let is_ascii = program.checked.sources.iter().all(|source| source.text.is_ascii());
     let graph = |xml: &mut Writer| {
         write_data(xml, &header)?;
         element(xml, "node", &[("id", "N0")], |xml| write_data(xml, &[("entry", "true")]))?;
         for (at, Transition { span, edge, node }) in chain.enumerate() {
             let (source, target) = (format!("N{at}"), format!("N{}", at + 1));
-            let line = program.location(span).line;
+            let line = map.start(span).line;
             let text = &program.checked.sources[span.file as usize].text;
             let offset = match is_ascii {
                 true => span.start,

@@ -62,6 +62,8 @@ pub struct SourceMap<'a> {
     /// The cached alignments of original and preprocessed lines, keyed by source and first byte.
     alignments: RefCell<BTreeMap<(u32, usize), Rc<Alignment>>>,
     definitions: cfa::Definitions,
+    /// The lines of the sources themselves, if locations ignore the line markers.
+    own_lines: Option<Vec<LineTable>>,
 }
 
 /// A line, and the text that the preprocessor has made of it.
@@ -77,7 +79,32 @@ impl<'a> SourceMap<'a> {
     /// Creates the source map for `checked`, without reading any file yet.
     pub fn new(checked: &'a CheckedModule) -> Self {
         let definitions = cfa::Definitions::of(checked);
-        Self { checked, files: RefCell::default(), alignments: RefCell::default(), definitions }
+        Self {
+            checked,
+            files: RefCell::default(),
+            alignments: RefCell::default(),
+            definitions,
+            own_lines: None,
+        }
+    }
+
+    /// Makes [`Self::location`] count the lines of the sources themselves.
+    pub(crate) fn without_line_markers(self) -> Self {
+        let lines = self.checked.sources.iter().map(|source| LineTable::new(&source.text, false));
+        Self { own_lines: Some(lines.collect()), ..self }
+    }
+
+    fn follows_markers(&self) -> bool {
+        self.checked.options.line_markers && self.own_lines.is_none()
+    }
+
+    /// Where a span starts, with its column in the preprocessed text.
+    pub(crate) fn start(&self, span: Span) -> Location {
+        let file = span.file as usize;
+        match &self.own_lines {
+            Some(lines) => lines[file].location(&self.checked.sources[file].name, span.start),
+            None => self.checked.location(span),
+        }
     }
 
     /// Whether the user's code consists of several translation units.
@@ -160,15 +187,12 @@ impl<'a> SourceMap<'a> {
     /// Where a byte was written; for the expansion of a macro, where the invocation starts.
     pub(crate) fn location(&self, file: u32, offset: u32) -> Location {
         let span = Span { file, start: offset, end: offset };
-        match self.checked.options.line_markers {
-            true => self.excerpt(span).location,
-            false => self.checked.location(span),
-        }
+        if self.follows_markers() { self.excerpt(span).location } else { self.start(span) }
     }
 
     /// Where the closing parenthesis of a call was written, also in an argument of a macro.
     pub(crate) fn end_of_call(&self, call: Span) -> Location {
-        let excerpt = self.checked.options.line_markers.then(|| self.excerpt(call));
+        let excerpt = self.follows_markers().then(|| self.excerpt(call));
         match excerpt.filter(|it| it.line[it.range.clone()] == *self.checked.text(call)) {
             Some(excerpt) => Location { column: excerpt.end_column() - 1, ..excerpt.location },
             None => self.location(call.file, call.end - 1),

@@ -31,6 +31,8 @@ pub struct Summary {
     pub questions: Vec<crate::questions::OpenQuestion>,
     /// The reason for UNKNOWN.
     pub reason: Option<String>,
+    /// Whether the run has ended before it could list the checks.
+    pub lacks_checks: bool,
     /// Which analysis did not end, as a sentence, if many lines are open for that reason.
     pub unfinished: Option<String>,
     /// Another way to run the verifier that is likely to decide more, as an instruction.

@@ -71,6 +71,17 @@ pub struct Metadata {
     pub files: Vec<(String, String)>,
     /// The property, as in a property file.
     pub specification: String,
+    /// Whether locations count the lines of the input files, although the program follows their line
+    /// markers.
+    pub ignores_line_markers: bool,
+}
+
+impl Metadata {
+    /// The map that gives the locations of a witness.
+    pub(crate) fn source_map<'p>(&self, program: &'p Program) -> SourceMap<'p> {
+        let map = SourceMap::new(&program.checked);
+        if self.ignores_line_markers { map.without_line_markers() } else { map }
+    }
 }
 
 /// The SHA-256 digest of a file's contents in lower-case hexadecimal.
@@ -85,7 +96,7 @@ pub fn correctness(
     rankings: &[Ranking],
     metadata: &Metadata,
 ) -> String {
-    let (positions, map) = (Positions::new(program), SourceMap::new(&program.checked));
+    let (positions, map) = (Positions::new(program), metadata.source_map(program));
     let item = |known: &LoopInvariant, kind: &str, format: &str| {
         let at = map.location(known.place.file, known.place.start);
         json!({"invariant": {
@@ -165,7 +176,7 @@ pub fn violation(
     counterexample: &Counterexample,
     metadata: &Metadata,
 ) -> Result<String, &'static str> {
-    let (positions, map) = (Positions::new(program), SourceMap::new(&program.checked));
+    let (positions, map) = (Positions::new(program), metadata.source_map(program));
     let (segments, needed) = match (&counterexample.interleaving, is_lasso(program, counterexample))
     {
         (Some(_), true) => return Err("the format cannot describe threads that do not end"),

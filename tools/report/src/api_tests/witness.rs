@@ -33,6 +33,7 @@ fn witnesses_round_trip() {
         created: UNIX_EPOCH,
         files: vec![(name.into(), file_hash(b"abc"))],
         specification: "G ! call(reach_error())".into(),
+        ignores_line_markers: false,
     };
 
     let yaml = witness::violation(&program, &property, &run, &metadata).unwrap();
