@@ -6,11 +6,11 @@ use std::sync::Arc;
 
 use cfa::Program;
 use cfa_analysis::Blocks;
-use cfa_interp::replay;
 use cpa_core::{
     Arg, Composite, Cx, Engine, Outcome, Progress, Reducers, Refinement, Refiner, Remerge,
     StallDetector, Statistics, Stop, Verdict, Waitlist,
 };
+use program_interp::replay;
 
 use crate::block_graph::GraphId;
 use crate::cache::Cache;

@@ -14,12 +14,12 @@ use std::time::Duration;
 
 use cfa::Program;
 use cfa::ids::NodeId;
-use cfa_interp::replay;
 use cpa_core::{
     Arg, ArgId, Assurance, Convergence, Counting, Cx, Engine, Outcome, Progress, Reason,
     Statistics, Stop, Target, Verdict,
 };
 use cpa_predicate::Manager;
+use program_interp::replay;
 use smt::Value;
 use smt::solver::Model;
 use steps::Steps;

@@ -4,12 +4,12 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use cfa_interp::replay;
 use cpa_core::cpa_algorithm::{at_target, never};
 use cpa_core::{
     Arg, ArgId, Composite, Cx, Engine, Exploration, ForcedCovering, Outcome, Progress, Reason,
     Refinement, Refiner, StallDetector, Statistics, Status, Stop, Verdict, run,
 };
+use program_interp::replay;
 
 /// Event counters and timers.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]

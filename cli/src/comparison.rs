@@ -112,7 +112,7 @@ impl Session {
             lowered: Default::default(),
         });
         let operations = spans.filter(is_affected).collect();
-        testing.plan.change = Some(algo_campaign::Change { operations, old_version });
+        testing.plan.change = Some(algo_fuzz::Change { operations, old_version });
     }
 
     /// Makes an intermediate `summary` one about the change, if the run is compared with an old version.

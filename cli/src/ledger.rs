@@ -5,7 +5,7 @@ use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use algo_campaign::Finding;
+use algo_fuzz::Finding;
 use baseline::Severity;
 use cfa_c::Loaded;
 use cfa_vm::FailureKind;

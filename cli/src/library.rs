@@ -372,7 +372,7 @@ pub(crate) fn violation(
     check: &Check,
     run: &Counterexample,
 ) -> Violation {
-    let shrunk = algo_campaign::minimise_iterations(program, run, loop_test(program, sources, run));
+    let shrunk = algo_fuzz::minimise_iterations(program, run, loop_test(program, sources, run));
     let run = shrunk.as_ref().unwrap_or(run);
     let mut violation = Violation::new(program, sources, check, run);
     show_calls(driver, program, run, &mut violation);

@@ -19,7 +19,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use algo_campaign::Plan;
+use algo_fuzz::Plan;
 use cfa::{Allocation, Options};
 use cfa_c::Executable;
 use file_io::shown;

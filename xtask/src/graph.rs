@@ -1,340 +1,40 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The permitted crate graph: it is acyclic, domains do not depend on algorithms, and each
-//! replaceable third-party library is confined to one crate.
+//! The permitted crate graph: the order of the layers holds, domains do not depend on algorithms,
+//! and each replaceable third-party library is confined to one crate.
 
-use std::collections::BTreeSet;
+use crate::Finding;
+use crate::manifests::{Crate, Workspace};
 
-use crate::{Finding, manifests::Workspace};
+/// The folders in `crates`. A crate may depend on its own layer and on earlier ones; its tests may
+/// use any crate.
+const LAYERS: [&str; 9] =
+    ["base", "solvers", "ir", "frontend", "absint", "fuzz", "provers", "app", "dev"];
 
-/// Any crate may depend on these.
-const FOUNDATIONS: [&str; 2] = ["steps", "plain-text"];
-
-/// Each crate with its permitted dependencies, in topological order. Tests may use any crate.
-const ALLOWED: &[(&str, &[&str])] = &[
-    ("steps", &[]),
-    ("plain-text", &[]),
-    ("file-io", &[]),
-    ("subprocess", &[]),
-    ("numeric", &["steps"]),
-    ("houdini", &[]),
-    ("candidates", &["numeric"]),
-    ("smt", &["numeric", "steps"]),
-    ("smt-candidates", &["numeric", "candidates", "smt"]),
-    ("sat-circuit", &["numeric", "steps"]),
-    ("smt-z3", &["smt", "steps"]),
-    ("smt-algebra", &["numeric", "smt"]),
-    ("smt-bv", &["smt", "sat-circuit", "smt-z3", "smt-algebra", "steps"]),
+/// The crates at the top level, by their layers.
+const TOP_LEVEL: [(&str, &[&str]); 4] = [
+    ("ir", &["cfa", "cpa-core"]),
     (
-        "smt-itp",
+        "provers",
         &[
-            "numeric",
-            "houdini",
-            "candidates",
-            "smt-candidates",
-            "smt",
-            "smt-z3",
-            "smt-algebra",
-            "smt-bv",
-            "steps",
-        ],
-    ),
-    ("cfa", &["numeric"]),
-    ("cfa-analysis", &["numeric", "cfa"]),
-    ("board", &["cfa"]),
-    ("cfa-termination", &["cfa", "cfa-analysis", "numeric"]),
-    ("cfa-firmware", &["cfa", "cfa-analysis"]),
-    ("cfa-flatten", &["cfa", "cfa-analysis"]),
-    ("cfa-passes", &["cfa", "cfa-analysis", "cfa-termination", "cfa-firmware", "cfa-flatten"]),
-    ("cpa-core", &["numeric", "cfa", "cfa-analysis", "steps"]),
-    ("c-syntax", &["cfa"]),
-    ("c-spec", &[]),
-    ("c-sema", &["cfa", "c-syntax", "c-spec"]),
-    ("c-bounds", &["cfa", "c-syntax", "c-sema", "c-spec"]),
-    ("c-candidates", &["candidates", "cfa", "c-syntax", "c-sema"]),
-    ("c-contracts", &["cfa", "c-syntax", "c-sema"]),
-    ("c-harness", &["cfa", "c-syntax", "c-sema", "c-spec"]),
-    ("c-expand", &["cfa", "c-syntax", "c-sema"]),
-    ("c-assembly", &["cfa", "c-syntax", "c-sema", "c-expand"]),
-    ("c-libc", &["cfa", "c-syntax", "c-sema", "c-spec", "c-bounds", "c-expand"]),
-    (
-        "cfa-c",
-        &[
-            "numeric",
-            "cfa",
-            "cfa-analysis",
-            "cfa-passes",
-            "c-syntax",
-            "c-sema",
-            "c-spec",
-            "c-bounds",
-            "c-expand",
-            "c-assembly",
-            "c-libc",
-            "cfa-firmware",
-        ],
-    ),
-    ("c-rtos", &["cfa", "cfa-c"]),
-    (
-        "c-build",
-        &[
-            "file-io",
-            "subprocess",
-            "cfa",
-            "cfa-c",
-            "board",
-            "c-harness",
-            "c-libc",
-            "c-sema",
-            "c-syntax",
-        ],
-    ),
-    ("cfa-replay", &["cfa", "cpa-core", "numeric", "steps"]),
-    ("cfa-interp", &["cfa", "cpa-core", "cfa-replay", "steps"]),
-    ("test-case", &["file-io"]),
-    ("test-recorder", &["test-case"]),
-    ("cfa-vm", &["cfa", "cfa-passes", "steps"]),
-    ("confined-libs", &["subprocess", "steps"]),
-    ("concrete-libc", &["c-spec", "cfa", "cfa-passes", "cfa-vm", "confined-libs", "test-case"]),
-    ("cfa-smt", &["numeric", "smt", "smt-z3", "cfa", "cpa-core", "steps"]),
-    (
-        "cpa-predicate",
-        &[
-            "smt",
-            "smt-algebra",
-            "smt-z3",
-            "smt-bv",
-            "smt-itp",
-            "cfa",
-            "cfa-analysis",
-            "cpa-core",
-            "cfa-smt",
-            "steps",
-        ],
-    ),
-    ("cpa-value", &["numeric", "cfa", "cfa-analysis", "cpa-core", "steps"]),
-    ("cpa-interval", &["numeric", "cfa", "cfa-analysis", "cpa-core", "cfa-interp", "steps"]),
-    ("mem-numbers", &["numeric", "cfa", "steps"]),
-    ("mem-values", &["numeric", "cfa", "mem-numbers"]),
-    ("mem-checks", &["cfa", "cpa-core"]),
-    ("mem-tables", &["cfa", "cfa-analysis", "mem-values", "numeric"]),
-    (
-        "mem-unknowns",
-        &["cfa", "cfa-analysis", "cpa-core", "mem-tables", "mem-values", "numeric", "steps"],
-    ),
-    (
-        "cpa-memory",
-        &[
-            "numeric",
-            "cfa",
-            "cfa-analysis",
-            "cpa-core",
-            "mem-numbers",
-            "mem-values",
-            "mem-checks",
-            "mem-tables",
-            "mem-unknowns",
-            "cfa-replay",
-            "steps",
-        ],
-    ),
-    ("cpa-octagon", &["numeric", "cfa", "cfa-analysis", "cpa-core", "steps"]),
-    ("cpa-shape", &["numeric", "cfa", "cpa-core", "steps"]),
-    ("algo-absint", &["numeric", "cfa", "cfa-analysis", "cpa-core", "cfa-replay", "steps"]),
-    (
-        "algo-pointsto",
-        &[
-            "numeric",
-            "cfa",
-            "cfa-analysis",
-            "cpa-core",
-            "mem-values",
-            "mem-checks",
-            "mem-tables",
-            "steps",
-        ],
-    ),
-    ("algo-intervals", &["cfa", "cpa-core", "cpa-interval", "algo-absint"]),
-    ("algo-cegar", &["cfa", "cpa-core", "cfa-interp"]),
-    ("algo-bam", &["cfa", "cfa-analysis", "cpa-core", "cfa-interp"]),
-    (
-        "algo-bmc",
-        &[
-            "smt",
-            "smt-algebra",
-            "cfa",
-            "cpa-core",
-            "cfa-interp",
-            "cfa-smt",
-            "cpa-predicate",
-            "steps",
-        ],
-    ),
-    (
-        "invgen",
-        &[
-            "numeric",
-            "houdini",
-            "candidates",
-            "smt-candidates",
-            "smt",
-            "smt-algebra",
-            "cfa",
-            "cpa-core",
-            "cfa-interp",
-            "cfa-smt",
-            "cpa-predicate",
-            "cpa-interval",
-            "algo-absint",
-            "algo-bmc",
-            "steps",
-        ],
-    ),
-    (
-        "algo-kind",
-        &[
-            "smt",
-            "smt-algebra",
-            "cfa",
-            "cpa-core",
-            "cfa-smt",
-            "cpa-predicate",
-            "algo-bmc",
-            "invgen",
-            "steps",
-        ],
-    ),
-    ("algo-schedules", &["cfa", "cpa-core", "cfa-replay", "steps"]),
-    ("driver-runs", &["c-harness", "cfa", "cfa-passes", "cfa-vm", "concrete-libc", "test-case"]),
-    ("algo-concolic", &["sat-circuit", "cfa", "cfa-vm", "concrete-libc", "test-case", "steps"]),
-    (
-        "algo-campaign",
-        &[
-            "cfa",
-            "cfa-passes",
-            "cpa-core",
-            "cfa-interp",
-            "cfa-replay",
-            "cfa-vm",
-            "concrete-libc",
-            "test-case",
-            "algo-concolic",
-            "steps",
-        ],
-    ),
-    ("algo-recurrences", &["numeric", "smt", "smt-z3", "cfa", "cfa-analysis", "cpa-core", "steps"]),
-    (
-        "algo-bmc-sat",
-        &[
-            "numeric",
-            "houdini",
-            "candidates",
-            "sat-circuit",
-            "cfa",
-            "cpa-core",
-            "cfa-interp",
-            "steps",
-        ],
-    ),
-    (
-        "loopabs",
-        &[
-            "numeric",
-            "candidates",
-            "c-candidates",
-            "cfa",
-            "cfa-analysis",
-            "cfa-passes",
-            "cpa-core",
-            "c-syntax",
-            "c-sema",
-            "c-libc",
-        ],
-    ),
-    (
-        "verifier",
-        &[
-            "file-io",
-            "numeric",
-            "smt",
-            "smt-z3",
-            "smt-itp",
-            "cfa",
-            "cfa-analysis",
-            "cfa-passes",
-            "cpa-core",
-            "cfa-interp",
-            "cfa-smt",
             "cpa-predicate",
             "cpa-value",
-            "cpa-interval",
-            "cpa-memory",
             "cpa-octagon",
-            "cpa-shape",
-            "algo-absint",
-            "algo-intervals",
-            "algo-pointsto",
             "algo-cegar",
-            "algo-bam",
             "algo-bmc",
-            "invgen",
             "algo-kind",
-            "algo-campaign",
-            "cfa-vm",
-            "algo-schedules",
-            "algo-recurrences",
-            "algo-bmc-sat",
+            "algo-bam",
             "loopabs",
-            "steps",
         ],
     ),
-    ("baseline", &["file-io", "subprocess", "test-case"]),
-    ("lsp", &["file-io", "subprocess"]),
-    ("report", &["file-io", "baseline", "cfa", "cpa-core", "c-syntax", "c-libc", "cfa-interp"]),
-    ("cli-docs", &[]),
-    ("cluster", &["file-io", "subprocess"]),
-    ("project", &["file-io", "subprocess", "baseline", "cluster", "report"]),
-    (
-        "cli",
-        &[
-            "file-io",
-            "subprocess",
-            "baseline",
-            "board",
-            "lsp",
-            "cli-docs",
-            "smt-z3",
-            "cfa",
-            "cfa-analysis",
-            "cpa-core",
-            "c-syntax",
-            "c-sema",
-            "c-harness",
-            "driver-runs",
-            "houdini",
-            "c-candidates",
-            "c-contracts",
-            "project",
-            "c-libc",
-            "c-rtos",
-            "c-build",
-            "cfa-c",
-            "test-case",
-            "test-recorder",
-            "cfa-vm",
-            "confined-libs",
-            "concrete-libc",
-            "algo-campaign",
-            "loopabs",
-            "verifier",
-            "report",
-            "steps",
-        ],
-    ),
-    ("bench-harness", &["file-io", "subprocess", "cli-docs", "cluster", "report"]),
-    ("random-tests", &[]),
-    ("workspace-features", &["smt"]),
-    ("xtask", &[]),
+    ("app", &["cli", "bench-harness"]),
+    ("dev", &["xtask"]),
 ];
+
+/// The algorithms that work with any domain.
+const GENERIC_ALGORITHMS: [&str; 3] = ["algo-absint", "algo-cegar", "algo-bam"];
+/// The interpreters check the results of the SMT encoding, so neither side may use the other.
+const INTERPRETERS: [&str; 2] = ["program-interp", "module-interp"];
+const ENCODING: &str = "cfa-smt";
 
 /// Foreign crates that only one crate may name, so that they can be replaced.
 const OWNED: &[(&str, &str)] = &[
@@ -348,35 +48,49 @@ const OWNED: &[(&str, &str)] = &[
     ("cudd-sys", "cpa-predicate"),
 ];
 
+/// The position of the crate's layer in [`LAYERS`].
+fn layer(member: &Crate) -> Option<usize> {
+    let name = match member.folder.split('/').collect::<Vec<_>>()[..] {
+        ["crates", layer, _] => layer,
+        [folder] => TOP_LEVEL.iter().find(|(_, crates)| crates.contains(&folder))?.0,
+        _ => return None,
+    };
+    LAYERS.iter().position(|&layer| layer == name)
+}
+
+/// Why the crate `user` must not depend on the crate `used`, if there is a reason.
+fn objection(user: &Crate, used: &Crate) -> Option<&'static str> {
+    let is_domain = |name: &str| name.starts_with("cpa-") && name != "cpa-core";
+    let checks = |one: &str, other: &str| INTERPRETERS.contains(&one) && other == ENCODING;
+    let (from, to) = (user.name.as_str(), used.name.as_str());
+    let rules = [
+        (layer(user).is_some() && layer(user) < layer(used), "it is in a later layer"),
+        (from.starts_with("cpa-") && to.starts_with("algo-"), "domains know no algorithm"),
+        (GENERIC_ALGORITHMS.contains(&from) && is_domain(to), "that algorithm knows no domain"),
+        (checks(from, to) || checks(to, from), "each checks the other"),
+    ];
+    rules.into_iter().find_map(|(is_broken, reason)| is_broken.then_some(reason))
+}
+
 pub(crate) fn check(workspace: &Workspace) -> Vec<Finding> {
-    let members: BTreeSet<&str> = workspace.crates.iter().map(|c| c.name.as_str()).collect();
     let mut findings = Vec::new();
     for member in &workspace.crates {
-        let place = format!("{}/Cargo.toml", member.folder);
-        let Some((_, allowed)) = ALLOWED.iter().find(|(name, _)| *name == member.name) else {
-            findings.push(Finding::new(
-                place,
-                "the crate has no place in the crate graph, see ALLOWED in xtask/src/graph.rs",
-            ));
-            continue;
+        let mut report = |message: String| {
+            findings.push(Finding::new(format!("{}/Cargo.toml", member.folder), message))
         };
+        if layer(member).is_none() {
+            report(format!("move the crate into one of crates/{{{}}}", LAYERS.join(",")));
+        }
         for dependency in &member.dependencies {
-            let known = dependency.name.as_str();
-            if !dependency.dev
-                && members.contains(known)
-                && known != member.name
-                && !FOUNDATIONS.contains(&known)
-                && !allowed.contains(&known)
-            {
-                findings.push(Finding::new(
-                    &place,
-                    format!("{} must not depend on {known}", member.name),
-                ));
+            let name = &dependency.name;
+            let used = workspace.crates.iter().find(|it| it.name == *name && !dependency.dev);
+            if let Some(reason) = used.and_then(|used| objection(member, used)) {
+                report(format!("{} must not depend on {name}: {reason}", member.name));
             }
             if let Some((_, owner)) =
-                OWNED.iter().find(|(name, owner)| *name == known && *owner != member.name)
+                OWNED.iter().find(|(owned, owner)| owned == name && *owner != member.name)
             {
-                findings.push(Finding::new(&place, format!("only {owner} may depend on {known}")));
+                report(format!("only {owner} may depend on {name}"));
             }
         }
     }
@@ -386,64 +100,41 @@ pub(crate) fn check(workspace: &Workspace) -> Vec<Finding> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::manifests::{Crate, Dependency};
+    use crate::manifests::Dependency;
 
-    fn workspace(crates: &[(&str, &[&str])]) -> Workspace {
-        let dependency =
-            |name: &&str| Dependency { name: name.to_string(), local: false, dev: false };
-        let crates = crates.iter().map(|(name, dependencies)| Crate {
-            name: name.to_string(),
-            folder: name.to_string(),
-            dependencies: dependencies.iter().map(dependency).collect(),
+    /// The findings if the crate in the folder `user` depends on that in `used`.
+    fn messages(user: &str, used: &str) -> String {
+        let member = |folder: &str, dependencies| Crate {
+            name: folder.rsplit('/').next().unwrap().into(),
+            folder: folder.into(),
+            dependencies,
             build_script: None,
-        });
-        Workspace { crates: crates.collect() }
-    }
-
-    fn messages(crates: &[(&str, &[&str])]) -> Vec<String> {
-        check(&workspace(crates)).iter().map(Finding::to_string).collect()
-    }
-
-    #[test]
-    fn the_allowed_graph_has_no_cycle() {
-        let known: Vec<&str> = ALLOWED.iter().map(|(name, _)| *name).collect();
-        for (position, (name, allowed)) in ALLOWED.iter().enumerate() {
-            for dependency in *allowed {
-                assert!(known[..position].contains(dependency), "{name} -> {dependency}");
-            }
-        }
+        };
+        let used = member(used, Vec::new());
+        let dependency = Dependency { name: used.name.clone(), local: true, dev: false };
+        let workspace = Workspace { crates: vec![member(user, vec![dependency]), used] };
+        check(&workspace).iter().map(|finding| finding.message.clone()).collect()
     }
 
     #[test]
-    fn domains_and_algorithms_do_not_know_each_other() {
-        for (name, allowed) in ALLOWED {
-            if name.starts_with("cpa-") {
-                assert!(!allowed.iter().any(|other| other.starts_with("algo-")), "{name}");
-            }
-            if ["algo-absint", "algo-cegar", "algo-bam"].contains(name) {
-                assert!(
-                    !allowed.iter().any(|other| other.starts_with("cpa-") && *other != "cpa-core"),
-                    "{name}"
-                );
-            }
-        }
-    }
-
-    #[test]
-    fn findings() {
-        assert!(
-            messages(&[("cfa", &["thiserror"]), ("cpa-core", &["cfa", "cpa-core"])]).is_empty()
-        );
+    fn a_crate_uses_its_own_layer_and_earlier_ones() {
+        assert_eq!(messages("cpa-core", "cfa"), "");
+        assert_eq!(messages("crates/fuzz/a", "crates/base/b"), "");
         assert_eq!(
-            messages(&[
-                ("cfa", &[]),
-                ("cpa-core", &["cfa"]),
-                ("algo-cegar", &["cpa-core", "cpa-predicate"]),
-                ("cpa-predicate", &[])
-            ]),
-            ["algo-cegar/Cargo.toml: algo-cegar must not depend on cpa-predicate"]
+            messages("cfa", "crates/frontend/a"),
+            "cfa must not depend on a: it is in a later layer"
         );
-        assert_eq!(messages(&[("cli", &["z3"])]), ["cli/Cargo.toml: only smt-z3 may depend on z3"]);
-        assert_eq!(messages(&[("new", &[])]).len(), 1);
+        assert!(messages("new", "cfa").starts_with("move the crate into one of crates/{base,"));
+    }
+
+    #[test]
+    fn some_crates_of_a_layer_stay_apart() {
+        assert!(messages("cpa-value", "algo-cegar").ends_with("domains know no algorithm"));
+        assert!(messages("algo-cegar", "cpa-predicate").ends_with("knows no domain"));
+        assert_eq!(messages("algo-cegar", "cpa-core"), "");
+        assert!(
+            messages("crates/ir/cfa-smt", "crates/ir/program-interp").ends_with("checks the other")
+        );
+        assert_eq!(messages("cli", "crates/base/z3"), "only smt-z3 may depend on z3");
     }
 }

@@ -12,17 +12,17 @@ use crate::sources::Source;
 use crate::{Finding, system};
 
 /// The file that names each function with an entry.
-const FAMILIES: &str = "frontend/c-spec/entries/families.txt";
+const FAMILIES: &str = "crates/frontend/c-spec/entries/families.txt";
 
 /// The fewest different functions that make a list.
 const SHORTEST_LIST: usize = 3;
 
 /// The beginnings of the paths whose lists state no facts about the library, or are the table.
 const EXEMPT: &[&str] = &[
-    "frontend/c-spec/",
+    "crates/frontend/c-spec/",
     // The identifiers that generated C uses, and that its variables must therefore avoid.
-    "frontend/c-harness/src/call.rs",
-    "frontend/c-harness/src/library/writer.rs",
+    "crates/frontend/c-harness/src/call.rs",
+    "crates/frontend/c-harness/src/library/writer.rs",
     // Generators of test programs.
     "xtask/",
 ];

@@ -49,7 +49,7 @@ const IO_NAMES: &[&str] = &[
 /// the reason for each.
 const EXCEPTIONS: &[(&str, &str)] = &[
     // The timing decorator.
-    ("solvers/smt/src/solver/timed.rs", "Instant"),
+    ("crates/solvers/smt/src/solver/timed.rs", "Instant"),
 ];
 
 /// Operations that only one crate may perform, each with that crate and with the exempt files.
@@ -64,7 +64,7 @@ const PLUMBING: &[(&[&str], &str, &[&str])] = &[
             "bench-harness/src/sys.rs",
             "cli/src/limits/memory.rs",
             "cli/src/testing/native.rs",
-            "verifier/src/resources.rs",
+            "crates/app/verifier/src/resources.rs",
         ],
     ),
     (
@@ -78,11 +78,11 @@ const PLUMBING: &[(&[&str], &str, &[&str])] = &[
             "bench-harness/src/tool.rs",
             "cli/src/confirm.rs",
             "cli/src/testing/outputs.rs",
-            "concrete/confined-libs/src/libraries.rs",
-            "concrete/test-case/src/folder.rs",
-            "frontend/c-build/src/compiler.rs",
-            "tools/baseline/src/revision.rs",
-            "tools/project/src/runner.rs",
+            "crates/fuzz/confined-libs/src/libraries.rs",
+            "crates/fuzz/test-case/src/folder.rs",
+            "crates/frontend/c-build/src/compiler.rs",
+            "crates/app/baseline/src/revision.rs",
+            "crates/app/project/src/runner.rs",
         ],
     ),
     (
@@ -91,8 +91,8 @@ const PLUMBING: &[(&[&str], &str, &[&str])] = &[
         // These tie their processes to the life of this one in other ways.
         &[
             "bench-harness/src/sweeper.rs",
-            "concrete/confined-libs/src/helper.rs",
-            "concrete/test-recorder/src/ptrace.rs",
+            "crates/fuzz/confined-libs/src/helper.rs",
+            "crates/fuzz/test-recorder/src/ptrace.rs",
         ],
     ),
 ];
@@ -235,22 +235,27 @@ mod tests {
     fn io_is_confined() {
         let file = |body: &str| format!("{LICENCE}\n//! Does it.\n{body}\n");
         assert_eq!(
-            messages("solvers/smt/src/a.rs", &file("let now = Instant::now();")),
-            ["solvers/smt/src/a.rs:3: `Instant` is an I/O operation and not allowed in smt"]
+            messages("crates/solvers/smt/src/a.rs", &file("let now = Instant::now();")),
+            ["crates/solvers/smt/src/a.rs:3: `Instant` is an I/O operation and not allowed in smt"]
         );
-        assert_eq!(messages("solvers/smt/src/a.rs", &file("println!(\"x\");")).len(), 1);
+        assert_eq!(messages("crates/solvers/smt/src/a.rs", &file("println!(\"x\");")).len(), 1);
         for allowed in
             ["// println!(x)", "let instantiate = Instantiate;", "#[cfg(test)]\nprintln!()"]
         {
-            assert!(messages("solvers/smt/src/a.rs", &file(allowed)).is_empty(), "{allowed}");
+            assert!(
+                messages("crates/solvers/smt/src/a.rs", &file(allowed)).is_empty(),
+                "{allowed}"
+            );
         }
-        assert!(messages("solvers/smt/src/solver/timed.rs", &file("Instant::now()")).is_empty());
+        assert!(
+            messages("crates/solvers/smt/src/solver/timed.rs", &file("Instant::now()")).is_empty()
+        );
         assert!(messages("cli/src/a.rs", &file("std::env::args_os()")).is_empty());
-        assert!(messages("tools/file-io/src/a.rs", &file("println!()")).is_empty());
+        assert!(messages("crates/base/file-io/src/a.rs", &file("println!()")).is_empty());
         for plumbing in ["println!()", "fs::write(path, text)", "command.output()"] {
             assert_eq!(messages("cli/src/a.rs", &file(plumbing)).len(), 1, "{plumbing}");
         }
-        assert!(messages("solvers/smt/tests/a.rs", &file("println!()")).is_empty());
-        assert!(messages("solvers/smt/src/term/tests.rs", &file("println!()")).is_empty());
+        assert!(messages("crates/solvers/smt/tests/a.rs", &file("println!()")).is_empty());
+        assert!(messages("crates/solvers/smt/src/term/tests.rs", &file("println!()")).is_empty());
     }
 }

@@ -10,7 +10,7 @@ use crate::manifests::{array, text};
 use crate::sources::Source;
 use crate::{Finding, system};
 
-const FEATURES_MANIFEST: &str = "tools/workspace-features/Cargo.toml";
+const FEATURES_MANIFEST: &str = "crates/dev/workspace-features/Cargo.toml";
 
 pub(crate) fn check(root: &Path, files: &[Source]) -> Result<Vec<Finding>, String> {
     let metadata = crate::manifests::metadata(root)?;

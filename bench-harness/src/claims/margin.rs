@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Decides whether a sample supports a comparison, by the rule in `experiments/README.md`.
+//! Decides whether a sample supports a comparison, by the rule in `bench-harness/experiments/README.md`.
 //!
 //! Each task casts a vote, and the sum of the votes must exceed twice its standard error. For
 //! counts this is the test of McNemar (1947), and for measurements the sign test, both in their

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The status of a claim and its cause, by the rule in `experiments/README.md`.
+//! The status of a claim and its cause, by the rule in `bench-harness/experiments/README.md`.
 
 use itertools::Itertools;
 use serde::Deserialize;

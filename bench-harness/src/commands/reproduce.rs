@@ -27,7 +27,7 @@ use crate::units::{parse_duration, show_rough};
 use crate::{arguments, html, outputs, reproduction, sys};
 
 /// The experiments of the publications, with their programs and published tables.
-static EXPERIMENTS: Dir = include_dir!("$CARGO_MANIFEST_DIR/../experiments");
+static EXPERIMENTS: Dir = include_dir!("$CARGO_MANIFEST_DIR/experiments");
 
 /// The most CPU time of a long run. The `[long]` tables of the experiments are planned for three
 /// hours, which leaves room for more timeouts than expected.

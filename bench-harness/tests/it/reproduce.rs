@@ -12,7 +12,7 @@ use expect_test::expect;
 use crate::{Bench, SAFE, UNSAFE, stderr, stdout};
 
 fn experiments() -> Vec<PathBuf> {
-    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../experiments");
+    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("experiments");
     let files = fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().path());
     files.filter(|path| path.extension().is_some_and(|suffix| suffix == "toml")).collect()
 }
@@ -315,7 +315,7 @@ fn a_violation_in_an_abstracted_program_is_no_verdict() {
 
 /// CBMC's failure for a call without a body counts as unknown, unless the callee is `reach_error`.
 /// The fake tool prints the lines that CBMC 6.6 prints with `--stop-on-fail`; see
-/// `findings/cbmc-bodyless-functions.sh`.
+/// `contrib/upstream-bugs/cbmc-bodyless-functions.sh`.
 #[test]
 fn for_cbmc_a_bodyless_function_is_no_violation() {
     let bench = Bench::new("reproduce_cbmc");

@@ -5,8 +5,8 @@ use std::collections::{BTreeMap, VecDeque};
 use std::fmt::Write;
 
 use cfa::{EdgeId, IntTy, MachineModel, Program, Property, Slice};
-use cfa_interp::{End, InputRequest, Inputs, Interpreter, Setup, Storage};
 use expect_test::{Expect, expect};
+use program_interp::{End, InputRequest, Inputs, Interpreter, Setup, Storage};
 use rand::prelude::*;
 use rand_pcg::Pcg64Mcg;
 

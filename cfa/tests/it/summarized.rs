@@ -99,7 +99,7 @@ fn sequences_of_branches_do_not_grow_in_print() {
 #[test]
 fn only_abstraction_locations_and_joins_remain() {
     let (mut seen, mut lost) = (0, 0);
-    for folder in ["../examples", "../ir/cfa-interp/tests/programs"] {
+    for folder in ["../examples", "../crates/ir/program-interp/tests/programs"] {
         let folder = format!("{}/{folder}", env!("CARGO_MANIFEST_DIR"));
         for file in std::fs::read_dir(folder).expect("the folder is there") {
             let path = file.expect("a file").path();

@@ -125,7 +125,7 @@ impl OldProgram {
     }
 }
 
-impl algo_campaign::OldVersion for OldProgram {
+impl algo_fuzz::OldVersion for OldProgram {
     fn program(&self) -> Option<(Arc<Executable>, concrete_libc::Options)> {
         Some((Arc::clone(&self.lowered()?.0), self.options.clone()))
     }

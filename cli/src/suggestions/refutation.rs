@@ -62,7 +62,7 @@ impl Trials<'_> {
         }
         let probes = probes(candidates, |index| !seen.refuted.contains(&index));
         let variant = Variant::load(self.session, &probes, false)?;
-        let (plan, _) = algo_campaign::Plan::modelled(variant.loaded.program(), &BTreeSet::new());
+        let (plan, _) = algo_fuzz::Plan::modelled(variant.loaded.program(), &BTreeSet::new());
         seen.record(&variant, &covered_by_test_cases(self.cx, &plan));
         Ok(seen)
     }

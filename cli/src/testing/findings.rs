@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! A test case that fails a check, as a violation in the result.
 
-use algo_campaign::{Finding, ScheduleNeed, Severity};
+use algo_fuzz::{Finding, ScheduleNeed, Severity};
 use cfa::CheckedModule;
 use cfa_vm::{Failure, FailureKind, Turn, TurnEnd};
 use cpa_core::interleaving::ThreadId;

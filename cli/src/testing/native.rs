@@ -14,7 +14,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, ExitStatus};
 use std::time::Duration;
 
-use algo_campaign::{Finding, ScheduleNeed};
+use algo_fuzz::{Finding, ScheduleNeed};
 use c_build::first_error;
 use cfa::{CheckedModule, Fault};
 use cfa_vm::{Failure, FailureKind};

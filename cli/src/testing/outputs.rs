@@ -7,7 +7,7 @@ use std::io;
 use std::path::Path;
 use std::time::{Duration, Instant};
 
-use algo_campaign::{Finding, Report};
+use algo_fuzz::{Finding, Report};
 use cfa::Span;
 use cfa_vm::Resource;
 use concrete_libc::{Ending, FailureShim};

@@ -4,7 +4,7 @@
 use std::path::Path;
 use std::process::{Command, Stdio};
 
-use algo_campaign::Report;
+use algo_fuzz::Report;
 use cfa::Source;
 use file_io::{Format, Kind, shown};
 use itertools::Itertools;

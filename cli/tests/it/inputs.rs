@@ -157,7 +157,8 @@ fn configurations(experiment: &toml::Table) -> Vec<Vec<String>> {
 
 #[test]
 fn experiments_use_options_that_exist() {
-    let folder = PathBuf::from(concat!(env!("CARGO_MANIFEST_DIR"), "/../experiments"));
+    let folder =
+        PathBuf::from(concat!(env!("CARGO_MANIFEST_DIR"), "/../bench-harness/experiments"));
     let program = Folder::new();
     let file = program.file("p.c", "int main(void) { return 0; }");
     let mut checked = std::collections::BTreeSet::new();

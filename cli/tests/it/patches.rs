@@ -267,7 +267,7 @@ fn with_memory_abstraction(source: &str) -> [String; 2] {
 
 /// Tests that emitted code calls `__CPROVER_havoc_slice` only with a constant size. With any other
 /// size, CBMC 6.6.0 leaves the last array element unchanged
-/// (findings/cbmc-havoc-slice-variable-size.sh).
+/// (contrib/upstream-bugs/cbmc-havoc-slice-variable-size.sh).
 #[test]
 fn only_slices_of_constant_size_are_havocked_for_cbmc() {
     let source = "void reach_error(void); struct { int n, a[1000]; } s;
@@ -312,7 +312,7 @@ fn emitted_with(source: &str, options: &[&str]) -> String {
 }
 
 /// The compiler stands for a verifier that knows no function which havocs memory
-/// (findings/cbmc-skips-nondet-memory.sh).
+/// (contrib/upstream-bugs/cbmc-skips-nondet-memory.sh).
 #[test]
 fn a_havoc_of_memory_is_plain_c_or_does_not_compile() {
     let folder = Folder::new("havoc");
@@ -752,7 +752,7 @@ fn a_loop_may_jump_to_its_own_labels() {
 }
 
 /// CBMC 6.6.0 can lose a write through a havocked pointer
-/// (findings/cbmc-write-through-havocked-pointer.sh).
+/// (contrib/upstream-bugs/cbmc-write-through-havocked-pointer.sh).
 #[test]
 fn an_array_that_gets_pointers_is_not_havocked() {
     let source = "void fill(int **slots, int *p, int n) { while (n--) slots[n] = p; }";
@@ -760,7 +760,7 @@ fn an_array_that_gets_pointers_is_not_havocked() {
 }
 
 /// CBMC 6.6.0 rejects `__CPROVER_OBJECT_SIZE` of a pointer that may be out of bounds
-/// (findings/cbmc-object-size-checks-its-pointer.sh), so the invariant names the first value.
+/// (contrib/upstream-bugs/cbmc-object-size-checks-its-pointer.sh), so the invariant names the first value.
 #[test]
 fn the_search_writes_one_patch_for_a_harness_and_a_library() {
     let folder = Folder::new("one-patch");
@@ -794,7 +794,7 @@ fn the_search_writes_one_patch_for_a_harness_and_a_library() {
     assert_eq!(patch.matches("Skip any number").count(), 1, "{patch}");
 }
 
-/// CBMC 6.6.0 rejects `s ? s->a : 0` for an array `a` (findings/cbmc-array-in-conditional.sh).
+/// CBMC 6.6.0 rejects `s ? s->a : 0` for an array `a` (contrib/upstream-bugs/cbmc-array-in-conditional.sh).
 #[test]
 fn the_address_of_an_array_is_cast_and_the_licence_stays_first() {
     let source = "/* Licence */\n\nstruct S { int n; short a[3]; } g;

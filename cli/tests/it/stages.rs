@@ -126,7 +126,7 @@ fn checks_and_steps(folder: &Folder, arguments: &[&str]) -> (Value, BTreeMap<Str
 #[test]
 fn a_copy_of_the_default_schedule_gives_the_same_run_on_several_cores() {
     let folder = Folder::with_program(MIXED);
-    folder.file("copy.toml", include_str!("../../../verifier/schedules/default.toml"));
+    folder.file("copy.toml", include_str!("../../../crates/app/verifier/schedules/default.toml"));
     folder.file("input", "hello\n");
     let common = ["--cores", "3", "--steplimit", "1G", "--sample", "p < input"];
     let (checks, steps) = checks_and_steps(&folder, &common);

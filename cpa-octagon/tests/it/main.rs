@@ -9,12 +9,12 @@ use std::rc::Rc;
 use std::sync::Arc;
 
 use cfa::{ExprKind, IntTy, Options, Program, Property, Source, VarId};
-use cfa_interp::{End, InputRequest, Inputs, Interpreter, Setup, Storage};
 use cpa_core::cpa_algorithm::at_target;
 use cpa_core::{
     CallstackCpa, Composite, Cx, Exploration, LocationCpa, Remerge, ReversePostOrder, Status, run,
 };
 use cpa_octagon::{MergeKind, OctagonCpa, OctagonOptions, Transfer};
+use program_interp::{End, InputRequest, Inputs, Interpreter, Setup, Storage};
 use rand::prelude::*;
 use rand_pcg::Pcg64Mcg;
 

@@ -5,8 +5,8 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use cfa::IntTy;
-use cfa_interp::{End, InputRequest, Inputs, Interpreter as Concrete, Setup, Storage};
 use cpa_core::Step;
+use program_interp::{End, InputRequest, Inputs, Interpreter as Concrete, Setup, Storage};
 use rand::prelude::*;
 use rand_pcg::Pcg64Mcg;
 

@@ -5,8 +5,8 @@
 use std::collections::BTreeSet;
 
 use cfa::{IntTy, Options, Program, Property, Source};
-use cfa_interp::{End, InputRequest, Inputs, Interpreter, NoInputs, Setup, Storage};
 use loopabs::{Augmented, Emitter, Loops, Purpose, Strategy};
+use program_interp::{End, InputRequest, Inputs, Interpreter, NoInputs, Setup, Storage};
 
 fn emit(program: &Program, loops: &Loops, strategy: impl Fn(usize) -> Strategy) -> String {
     Emitter::new(program, loops, 0, strategy).preprocessed().unwrap()

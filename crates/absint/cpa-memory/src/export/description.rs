@@ -1,0 +1,141 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Abstract states as conditions in C, one on a line. What C cannot say is a comment.
+//!
+//! ```text
+//! // r points to object `ring` (size 24) at offset 0
+//! 1 <= r->size && r->size <= 256
+//! r->size <= cpa_bytes_left(r->bytes)
+//! r->next < r->size
+//! ```
+
+use std::borrow::Cow;
+
+use cfa::Span;
+use cfa::types::{Kind, Type};
+use itertools::Itertools;
+use mem_invariants::Heap;
+use mem_values::flags::Flags;
+use numeric::Interval;
+
+use super::quantities::{Cases, Column};
+use super::snapshot::Snapshot;
+use crate::facts::{Fact, Facts};
+use crate::state::State;
+
+/// The maximum number of objects that a description names as targets of a pointer.
+const MAX_TARGETS: usize = 4;
+/// The maximum number of quantities whose pairwise relations are described.
+const MAX_RELATED: usize = 48;
+
+/// The flags for a pointer that may not point to a live object, each with the phrase that describes
+/// it.
+const DEFECTS: [(Flags, &str); 5] = [
+    (Flags::FOREIGN, "points to an unknown object"),
+    (Flags::ZERO, "is null"),
+    (Flags::UNDEFINED, "is uninitialised"),
+    (Flags::NUMBER, "is a number"),
+    (Flags::DANGLING, "is freed or out of scope"),
+];
+
+/// What holds in all `states` for the variables in scope at `place`, and for what they point to.
+pub(crate) fn describe(states: &[&State], heap: &Heap, place: Span) -> Vec<String> {
+    let (variables, mut scratch) =
+        (heap.ir.declarations_at(place.file, place.start), Cow::Borrowed(heap));
+    let snapshots =
+        states.iter().map(|it| Snapshot::new(it, heap, &mut scratch, &heap.ir, &variables));
+    let cases = Cases { snapshots: snapshots.collect(), machine: heap.module().machine };
+    let columns = cases.columns();
+
+    let (mut lines, mut quantities) = (Vec::new(), Vec::new());
+    for (position, column) in columns.iter().enumerate() {
+        let mut own = Vec::new();
+        if let Some(ty) = column[0].ty.integer() {
+            own.extend(cases.integer(column, ty));
+        } else if let Some(target) = column[0].ty.target() {
+            lines.extend(describe_pointer(&cases, &scratch, column));
+            own.extend(cases.bytes_left(column, target));
+        }
+        own.extend(columns[..position].iter().filter_map(|other| cases.distance(other, column)));
+        // That a structure fits into its object goes without saying.
+        let is_structure =
+            |ty: &Type| matches!(ty.kind, Kind::Record(_) | Kind::Incomplete | Kind::Stream);
+        if !column[0].ty.inner().is_some_and(is_structure) {
+            lines.extend(own.iter().filter_map(|quantity| quantity.bounds()));
+        }
+        quantities.extend(own.into_iter().filter(|quantity| !quantity.is_constant()));
+    }
+    for (one, other) in quantities.iter().take(MAX_RELATED).tuple_combinations() {
+        lines.extend(cases.relations(one, other));
+    }
+    lines
+}
+
+/// A comment on where a pointer points, and a condition on whether it is null.
+fn describe_pointer(cases: &Cases<'_>, heap: &Heap, pointer: &Column<'_>) -> Vec<String> {
+    let text = &pointer[0].text;
+    if pointer.iter().all(|it| it.value.object.is_none()) {
+        let forms = Vec::from_iter(pointer.iter().map(|it| Some(it.value.form)));
+        let addresses = cases.range(&forms).unwrap_or(Interval::TOP).wrap(heap.word);
+        return vec![match addresses.as_constant() {
+            Some(0) => format!("{text} == 0"),
+            Some(address) => format!("{text} == (void *){address:#x}"),
+            None if addresses == Interval::of_type(heap.word) => {
+                format!("// {text} may point anywhere")
+            }
+            None => {
+                format!("// {text} is an address in {:#x}..{:#x}", addresses.low, addresses.high)
+            }
+        }];
+    }
+    let flags = cases.flags(pointer);
+    let defects = DEFECTS.iter().filter(|(flag, _)| flags.contains(*flag));
+    let mut phrases = Vec::from_iter(describe_targets(cases, heap, pointer));
+    if phrases.is_empty() && flags.contains(Flags::FOREIGN | Flags::ZERO) {
+        return Vec::new();
+    }
+    phrases.extend(defects.map(|&(_, phrase)| phrase.to_owned()));
+    let mut lines = vec![format!("// {text} {}", phrases.join(", or "))];
+    if flags.is_empty() && pointer.iter().all(|it| it.is_in_bounds) {
+        lines.push(format!("{text} != 0"));
+    }
+    lines
+}
+
+/// A phrase on the objects that a pointer may point to; `None` if none is known.
+fn describe_targets(cases: &Cases<'_>, heap: &Heap, pointer: &Column<'_>) -> Option<String> {
+    let (mut origins, mut sizes, mut offsets) = (Vec::new(), Vec::new(), Vec::new());
+    let mut is_string = heap.tables.interference.at_worst() == cfa_analysis::Damage::None;
+    for (Snapshot { state, .. }, lvalue) in cases.snapshots.iter().zip(pointer) {
+        let Some(object) = lvalue.value.object.map(|index| state.object(index)) else { continue };
+        let classes = heap.sets.get(object.targets).iter().map(|it| heap.class(it.class));
+        let Some(limits) = classes.clone().map(|it| it.known_size()).reduce(Interval::join) else {
+            continue;
+        };
+        let from_start = |distance| {
+            object.before.plus(1, distance).map_or(Interval::TOP, |it| state.numbers.bounds(&it))
+        };
+        origins.extend(classes.map(|class| class.origin.filter(|_| !class.is_merged)));
+        sizes.push(from_start(&object.room).meet(limits).non_empty().unwrap_or(limits));
+        offsets.push(from_start(&lvalue.value.form));
+        is_string &= lvalue
+            .value
+            .object
+            .is_some_and(|index| Facts::is_known_terminated(state, index, &lvalue.value.form));
+    }
+    let names =
+        origins.iter().map(|it| it.map_or("an unknown object".into(), |it| it.describe(&heap.ir)));
+    let mut names = Vec::from_iter(names.unique());
+    if names.len() > MAX_TARGETS {
+        let more = names.drain(MAX_TARGETS..).count();
+        names.push(format!("{more} others"));
+    }
+    let (names, size, offset) =
+        (names.join(" or "), describe_hull(sizes)?, describe_hull(offsets)?);
+    let contents = if is_string { "a string in " } else { "" };
+    Some(format!("points to {contents}{names} (size {size}) at offset {offset}"))
+}
+
+fn describe_hull(ranges: Vec<Interval>) -> Option<String> {
+    let hull = ranges.into_iter().reduce(Interval::join)?;
+    Some(hull.as_constant().map_or_else(|| format!("in {hull}"), |it| it.to_string()))
+}

@@ -1,0 +1,116 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Looks into abstract interpretation: tests its passes, and shows its states.
+
+use std::ops::RangeInclusive;
+use std::sync::Arc;
+
+use algo_absint::{LineStates, Lines, PassResult, SelfCheck};
+use algo_fuzz::FuzzerOptions;
+use cfa::Program;
+use cfa_passes::Loaded;
+use cpa_core::{CancelToken, Cx, Facts, Stop};
+use steps::Steps;
+
+use crate::resources::Meter;
+use crate::run::Run;
+use crate::{Error, Verifier};
+
+/// The number of fuzzer runs for the self-check. Each pass is tested against `KEPT_RUNS` of these
+/// runs.
+const FUZZED_RUNS: u64 = 2_000;
+const KEPT_RUNS: usize = 64;
+/// The maximum length of a fuzzer run for the self-check, in back edges and calls.
+const RUN_LENGTH: u64 = 1 << 12;
+/// The step budget for finding the fuzzer runs of the self-check.
+const FUZZING_STEPS: Steps = Steps::giga(1);
+/// The work for the executions with several threads against which the self-check tests a pass.
+const SCHEDULING_STEPS: Steps = Steps::mega(100);
+/// The numbers of the passes whose states `--state-at` shows, each with its budget: the coarse pass,
+/// the precise one and, in a small program, "modes".
+const DESCRIBING_PASSES: [(usize, Steps); 3] =
+    [(2, Steps::MAX), (3, Steps::MAX), (7, Steps::mega(500))];
+
+impl Verifier {
+    /// Creates the value for [`Verifier::self_check`], by fuzzing `program` briefly to collect
+    /// concrete runs whose states each pass must include.
+    pub fn prepare_self_check(
+        &self,
+        program: &Arc<Program>,
+        cancel: &CancelToken,
+    ) -> Arc<SelfCheck> {
+        let (cx, _) = self.start(cancel);
+        let options = FuzzerOptions {
+            max_runs: FUZZED_RUNS,
+            max_length: RUN_LENGTH,
+            ..FuzzerOptions::default()
+        };
+        let runs = algo_fuzz::sample_runs(
+            // Under a small step limit, the runs must leave steps for their own preparation.
+            &cx.share(FUZZING_STEPS.min(cx.allowance() / 2)),
+            Arc::clone(program),
+            options,
+            KEPT_RUNS,
+        );
+        let mut check = SelfCheck::new(&cx, program, runs);
+        if cpa_memory::analyses_threads(&program.checked) {
+            check = check.with_schedules(algo_interleavings::reached_locations(
+                &cx.share(SCHEDULING_STEPS),
+                program,
+            ));
+        }
+        Arc::new(check)
+    }
+
+    /// Computes the abstract states at some lines. Calls `report` with the states of each pass that
+    /// ends in time, in the order of increasing precision.
+    ///
+    /// # Errors
+    /// If a limit is reached before anything is known.
+    pub fn states_at(
+        &self,
+        loaded: &Loaded,
+        lines: Lines,
+        cancel: &CancelToken,
+        report: &mut dyn FnMut(&LineStates),
+    ) -> Result<(), Stop> {
+        let ((cx, meter), silent) = (self.start(cancel), self.silent());
+        let internal = |error: Error| Stop::Internal(error.to_string());
+        let mut run =
+            Run::new(&silent, &meter, loaded, &[], &Facts::default()).map_err(internal)?;
+        run.wanted.lines = Some(lines);
+        let mut ended = Ok(());
+        for (pass, budget) in DESCRIBING_PASSES {
+            ended = run.await_passes(&cx.share(budget), pass..=pass);
+            let latest = run.facts.results::<PassResult>().last();
+            let Some(result) = latest.filter(|result| result.passes >= pass) else { break };
+            report(&result.states);
+            if ended.is_err() || result.states.is_empty() || cx.check().is_err() {
+                break;
+            }
+        }
+        ended.and(run.shut_down(&cx)).map_err(internal)?;
+        if run.completed_passes() == 0 {
+            return cx.check().and(Err(Stop::GaveUp("no pass has ended".into())));
+        }
+        Ok(())
+    }
+
+    /// A copy for auxiliary runs, without an observer, a self-check or exported invariants.
+    pub(crate) fn silent(&self) -> Self {
+        Self { invariants: false, self_check: None, observer: Arc::new(()), ..self.clone() }
+    }
+
+    /// A run of only abstract interpretation. Returns the result of the last of `passes` that ends in time.
+    pub(crate) fn interpret(
+        &self,
+        cx: &Cx,
+        meter: &Arc<Meter>,
+        loaded: &Loaded,
+        passes: RangeInclusive<usize>,
+    ) -> Result<Option<Arc<PassResult>>, Error> {
+        let silent = self.silent();
+        let mut run = Run::new(&silent, meter, loaded, &[], &Facts::default())?;
+        let ended = run.await_passes(cx, passes);
+        ended.and(run.shut_down(cx)).map(|()| run.facts.results().last())
+    }
+}
