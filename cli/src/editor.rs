@@ -7,20 +7,16 @@ use std::time::{Duration, Instant};
 
 use baseline::{Judgement, Standing};
 use c_harness::library::PROTOCOL;
+use c_load::HARNESS_FILE;
 use cfa::Location;
-use cfa_c::Loaded;
 use file_io::console;
 use lsp::events::{Check, Event, LineStates, Note, Place, Severity};
 use report::checks::{CheckResult, Status};
 use report::source::Excerpt;
 use report::summary::Summary;
 use report::violation::Violation;
+use session::{Failure, Session, Tally};
 use verifier::resources::stack_size;
-
-use crate::Failure;
-use crate::entry::HARNESS_FILE;
-use crate::ledger::{Ledger, is_cancelled};
-use crate::session::Session;
 
 /// The least time between two updates.
 const PAUSE: Duration = Duration::from_millis(250);
@@ -68,23 +64,16 @@ fn protocol(summary: &Summary) -> Option<Check> {
     })
 }
 
-/// Sends the states in the files of `--states-of` after each pass of abstract interpretation.
-pub(crate) fn send_states(session: &Session, loaded: &Loaded) -> Result<(), Failure> {
-    let lines = verifier::Lines {
-        files: session.args.states_of.clone(),
-        selection: verifier::Selection::All,
+/// Sends the states in the files of `--states-of`, or why there are none.
+pub(crate) fn send_states(states: Result<&verifier::LineStates, String>) -> Result<(), Failure> {
+    let lines = |found: &verifier::LineStates| {
+        found
+            .clone()
+            .into_iter()
+            .map(|((file, line), states)| LineStates { file, line, states })
+            .collect()
     };
-    let mut sent = Ok(());
-    let ended = session.verifier().states_at(loaded, lines, &session.cancel, &mut |found| {
-        let found = found.clone().into_iter();
-        let lines = found.map(|((file, line), states)| LineStates { file, line, states });
-        sent = send(&Event::States(lines.collect()));
-    });
-    match ended {
-        Ok(()) => sent,
-        // The analysis knows only that it was cancelled, and the session knows for which limit.
-        Err(stop) => send(&Event::Failed(session.limit_reached.get().unwrap_or(&stop).to_string())),
-    }
+    send(&states.map(lines).map_or_else(Event::Failed, Event::States))
 }
 
 /// Starts a thread that sends progress and intermediate results until the process ends.
@@ -93,7 +82,7 @@ pub(crate) fn send_updates(session: &Arc<Session>) -> Result<(), Failure> {
     let run = move || {
         // Nobody gets the results if they cannot be sent.
         if follow(&session).is_err() {
-            session.cancel.cancel();
+            session.cancel();
         }
     };
     let thread = thread::Builder::new().name("editor".into()).stack_size(stack_size(1));
@@ -103,62 +92,25 @@ pub(crate) fn send_updates(session: &Arc<Session>) -> Result<(), Failure> {
 fn follow(session: &Session) -> Result<(), Failure> {
     let (mut sent, mut sent_at, mut cost) = (Tally::default(), Instant::now(), Duration::ZERO);
     loop {
-        let counts = session.monitor.ledger().as_ref().map(Ledger::progress);
+        let counts = session.progress();
         send(&Event::Progress(counts.unwrap_or_else(|| "reading the program".into())))?;
         let start = Instant::now();
-        let is_due = |ledger: &&Ledger| {
-            let is_urgent = ledger.violations > sent.violated;
+        let is_due = |tally: Tally| {
+            let is_urgent = tally.violated > sent.violated;
             let pause = cost * if is_urgent { URGENT_PAUSE_FACTOR } else { PAUSE_FACTOR };
-            sent_at.elapsed() >= pause && tally(ledger) != sent && can_send(ledger)
+            sent_at.elapsed() >= pause && tally != sent
         };
-        // Working on a copy keeps the ledger free for the analysis.
-        let ledger = session.monitor.ledger().as_ref().filter(is_due).cloned();
-        if let Some(ledger) = ledger {
-            send(&intermediate_results(session, &ledger))?;
-            (sent, sent_at, cost) = (tally(&ledger), Instant::now(), start.elapsed());
+        if let Some((tally, summary)) = session.interim_results(is_due) {
+            send(&intermediate_results(&summary))?;
+            (sent, sent_at, cost) = (tally, Instant::now(), start.elapsed());
         }
         thread::sleep(PAUSE);
     }
 }
 
-/// The counts whose change calls for an update.
-#[derive(Default, PartialEq)]
-struct Tally {
-    decided: usize,
-    violated: usize,
-    possibly_violated: usize,
-    alarms: usize,
-}
-
-fn tally(ledger: &Ledger) -> Tally {
-    Tally {
-        decided: ledger.decided().count(),
-        violated: ledger.violations,
-        possibly_violated: ledger.possible.len(),
-        alarms: ledger.alarms.len(),
-    }
-}
-
-/// Whether the analysis is still running, and has recorded the path or test case of each violation.
-fn can_send(ledger: &Ledger) -> bool {
-    let mut violated = ledger.outcomes.iter().filter(|(_, outcome)| outcome.is_violation());
-    !ledger.is_closed
-        && violated
-            .all(|(&id, _)| ledger.finding(id).is_some() || ledger.counterexample(id).is_some())
-}
-
-fn intermediate_results(session: &Session, ledger: &Ledger) -> Event {
-    let mut summary = ledger.summary(&session.input, true);
-    session.compare_so_far(&mut summary);
-    for result in &mut summary.checks {
-        if let Status::Unknown(doubt) = &mut result.status
-            && is_cancelled(&ledger.outcomes[&result.id])
-        {
-            doubt.reason = "not decided yet".into();
-        }
-    }
+fn intermediate_results(summary: &Summary) -> Event {
     let provisional = |result: &CheckResult| {
-        let mut check = check(&summary, result);
+        let mut check = check(summary, result);
         // Most checks that are open now will be proved, so a diagnostic needs a failing execution.
         if result.execution().is_none() {
             check.severity = None;

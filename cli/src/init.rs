@@ -21,16 +21,15 @@ use itertools::Itertools;
 use plain_text::{encode, from_os, one_line, to_os};
 use project::Interruption;
 use report::verdict::EXIT_VIOLATED;
+use session::Failure;
+use session::{CLOCK_LAG, WITHHELD, read_recorded};
 
 use self::build::Build;
 use self::programs::Program;
 use self::tracked::TrackedFiles;
-use crate::Failure;
 use crate::args::Args;
 use crate::driver::own_path;
 use crate::output::print;
-use crate::testing::privacy::CLOCK_LAG;
-use crate::testing::recording::{self, WITHHELD};
 
 /// The directory of the recorded runs.
 const RECORDINGS: &str = ".cpa";
@@ -54,7 +53,7 @@ pub(crate) fn run(args: &Args) -> Result<i32, Failure> {
         Outputs::require_within(".".as_ref(), folder.as_ref())?;
     }
     let (build, interruption) =
-        (Build::find(args.input.compile_commands.as_deref()), Interruption::watch()?);
+        (Build::find(args.request.input.compile_commands.as_deref()), Interruption::watch()?);
     let tracked = TrackedFiles::save(&build.local_settings)?;
     let lines = interruption.stopping(subprocess::kill_all, || set_up(args, &build, &interruption));
     tracked.restore()?.iter().try_for_each(|message| print(message))?;
@@ -70,15 +69,18 @@ fn set_up(args: &Args, build: &Build, interruption: &Interruption) -> Result<Vec
     std::thread::sleep(CLOCK_LAG);
     build.run(interruption)?;
     let mut permissions = vec![format!("--built-since={}", start.as_nanos())];
-    permissions
-        .extend(args.tests.allow_file.iter().map(|it| format!("--allow-file={}", from_os(it))));
-    permissions.extend(args.tests.allow_variable.iter().map(|it| format!("--allow-variable={it}")));
-    let test_command = match &args.tests.samples_from[..] {
+    permissions.extend(
+        args.request.tests.allow_file.iter().map(|it| format!("--allow-file={}", from_os(it))),
+    );
+    permissions.extend(
+        args.request.tests.allow_variable.iter().map(|it| format!("--allow-variable={it}")),
+    );
+    let test_command = match &args.request.tests.samples_from[..] {
         [] => build.test_command(),
         commands => Some(commands.join("; ")),
     };
     let (mut tables, mut lines) = (Vec::new(), Vec::new());
-    for candidates in programs::candidates(build, &args.programs)? {
+    for candidates in programs::candidates(build, &args.request.programs)? {
         for program in candidates {
             match try_program(&program, build, test_command.as_deref(), &permissions) {
                 Ok(trial) => {
@@ -158,7 +160,7 @@ fn try_program(
         1 => format!("{}.jsonl", program.name),
         _ => format!("{}.{number}.jsonl", program.name),
     });
-    let has_runs = |file: &Path| recording::read(file).is_ok_and(|runs| !runs.is_empty());
+    let has_runs = |file: &Path| read_recorded(file).is_ok_and(|runs| !runs.is_empty());
     let mut files = names.map(|name| Path::new(RECORDINGS).join(name));
     let file = files
         .find(|it| it.symlink_metadata().is_err() || has_runs(it))
@@ -194,7 +196,7 @@ fn describe(program: &Program, trial: &Trial, test_command: Option<&str>) -> Str
     let runs = match (&trial.recording, test_command) {
         (Some(file), _) if trial.is_kept => format!("; kept its runs in {}", shown(file)),
         (Some(file), Some(command)) => {
-            let count = recording::read(file).map_or(0, |runs| runs.len());
+            let count = read_recorded(file).map_or(0, |runs| runs.len());
             format!(
                 "; its runs under `{command}` that reach new code are in {}: {count}",
                 shown(file)

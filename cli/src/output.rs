@@ -1,64 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Standard output, dumps of analysis results, and the directory of `--output-path`.
+//! Standard output.
 
 use std::io::{self, IsTerminal, Write};
-use std::path::Path;
 
-use cfa::NodeId;
-use cpa_core::Arg;
-use file_io::{Kind, console};
+use file_io::{console, write_json};
 use plain_text::for_terminal;
-use report::summary::Summary;
 use report::text::Style;
 use serde::Serialize;
-use serde_json::{Value, json};
-use verifier::Config;
+use session::Failure;
 
-use crate::args::{Args, Dump, DumpFormat};
-use crate::monitor::Views;
-use crate::places::ARTEFACTS;
-use crate::results::Results;
-use crate::{Failure, dump};
-
-/// The maximum number of states of an ARG that is dumped.
-const MAX_STATES: usize = 100_000;
-
-/// The explored graph in one of the formats.
-pub(crate) fn graph(graph: &Arg, format: DumpFormat) -> String {
-    if graph.len() > MAX_STATES {
-        return format!("The graph has {} states, too many to be written.", graph.len());
-    }
-    match format {
-        DumpFormat::Text => graph.dump(),
-        DumpFormat::Dot => graph.dot(),
-        DumpFormat::Json => format!("{:#}", graph_as_json(graph)),
-    }
-}
-
-fn graph_as_json(graph: &Arg) -> Value {
-    let states = graph.ids().map(|id| {
-        let children = graph
-            .children(id)
-            .iter()
-            .map(|(child, step)| json!({ "state": child.to_string(), "step": step.to_string() }));
-        json!({
-            "id": id.to_string(),
-            "location": NodeId::index(graph.location(id)),
-            "state": graph.state(id).to_string(),
-            "children": children.collect::<Vec<_>>(),
-            "covered_by": graph.covered_by(id).map(|by| by.to_string()),
-            "target": graph.target(id).is_some(),
-        })
-    });
-    json!({ "states": states.collect::<Vec<_>>() })
-}
+use crate::args::Args;
 
 /// How text is printed on standard output.
 pub(crate) fn style(args: &Args) -> Style {
     let variable = |name| std::env::var_os(name).unwrap_or_default();
     let colour =
         io::stdout().is_terminal() && variable("NO_COLOR").is_empty() && variable("TERM") != "dumb";
-    Style { quiet: args.quiet, verbose: args.verbose, list_open: args.list_open, colour }
+    Style { quiet: args.quiet, verbose: args.verbose, list_open: args.request.list_open, colour }
 }
 
 /// Prints a line of text for a reader.
@@ -89,87 +47,4 @@ pub(crate) fn print_styled(lines: &[String], style: Style) -> Result<(), Failure
 /// Prints a JSON document.
 pub(crate) fn print_json(document: &impl Serialize) -> Result<(), Failure> {
     Ok(console::print_verbatim(|out| write_json(out, document))?)
-}
-
-pub(crate) fn write_json(out: &mut dyn Write, document: &impl Serialize) -> io::Result<()> {
-    serde_json::to_writer_pretty(&mut *out, document)?;
-    writeln!(out)
-}
-
-fn invariants(summary: &Summary) -> Option<String> {
-    let lines = summary.invariants.iter().map(|(location, text)| format!("{location}: {text}\n"));
-    (!summary.invariants.is_empty()).then(|| lines.collect())
-}
-
-impl Results<'_> {
-    /// The ARG renderings of the stage that found the verdict or, without a verdict, of the last
-    /// stage that has any.
-    pub(crate) fn views(&self) -> Views {
-        let views = |stage: &String| self.observed.views.get(stage).cloned();
-        let last = || self.search.stages.iter().rev().find_map(|stage| views(&stage.name));
-        self.search.found_by.as_ref().map_or_else(last, views).unwrap_or_default()
-    }
-
-    pub(crate) fn log(&self) -> Vec<String> {
-        let events = self.search.log.iter();
-        events
-            .map(|(time, text)| {
-                format!("{:9.3} s  {text} (Portfolio.run, INFO)", time.as_secs_f64())
-            })
-            .collect()
-    }
-
-    /// The text that `--dump` prints before the result.
-    pub(crate) fn dump(&self, summary: &Summary) -> String {
-        let (text, name) = match self.args.dump {
-            None | Some(Dump::Module | Dump::Cfa | Dump::Blocks | Dump::Queries) => {
-                return String::new();
-            }
-            Some(Dump::Arg) => (self.views().dump, "abstract states"),
-            Some(Dump::Predicates) => (self.views().predicates, "predicates"),
-            Some(Dump::Invariants) => {
-                let none = || "No invariants were found in the time of this run.".to_owned();
-                return invariants(summary).unwrap_or_else(none);
-            }
-        };
-        text.unwrap_or_else(|| format!("There are no {name}."))
-    }
-
-    /// Writes the files of `--output-path` that have no option of their own.
-    pub(crate) fn write_all(
-        &self,
-        directory: &Path,
-        summary: &Summary,
-        config: &Config,
-    ) -> Result<(), Failure> {
-        let brief =
-            || Summary { dump: vec![], statistics: vec![], times: vec![], ..summary.clone() };
-        let style = Style { verbose: true, ..Style::default() };
-        let trace = summary.violation().map(|_| brief().lines(style).join("\n") + "\n");
-        let statistics = summary.statistics.iter().map(|(key, value)| format!("{key}: {value}\n"));
-        let options =
-            config.effective_values().into_iter().map(|(key, text)| format!("{key} = {text:?}\n"));
-        let Views { dot, predicates, .. } = self.views();
-        let texts = [
-            Some(dump::write(self.program(), DumpFormat::Dot)),
-            dot,
-            predicates,
-            invariants(summary),
-            trace,
-            Some(statistics.collect()),
-            Some(options.collect()),
-            Some(self.log().join("\n") + "\n"),
-        ];
-        let [names @ .., json] = ARTEFACTS;
-        for (name, text) in names.into_iter().zip(texts) {
-            let Some(text) = text else { continue };
-            self.outputs.write(
-                &directory.join(name),
-                Kind::Listed,
-                for_terminal(&text).as_bytes(),
-            )?;
-        }
-        let write = &mut |out: &mut dyn Write| write_json(out, &summary.json());
-        Ok(self.outputs.write_with(&directory.join(json), Kind::Listed, write)?)
-    }
 }

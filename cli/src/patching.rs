@@ -15,9 +15,11 @@ use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 use std::thread;
 use std::time::Duration;
 
+use c_load::{Failure, Input, InputOptions, users_files};
 use cfa::{Program, Source};
 use cfa_c::LoadError;
 use clap::Parser;
+use clap::builder::{PathBufValueParser, TypedValueParser};
 use cli_docs::SelfDescription;
 use cpa_core::{CancelToken, Check, Cx, Stop, Verdict};
 use file_io::{Kind, MAX_TEXT_BYTES, Outputs, console, read_bytes, shown};
@@ -27,17 +29,14 @@ use loopabs::{
 };
 use plain_text::{decode, encode, from_os, one_line, readable, to_os, to_path};
 use report::verdict::VerdictLine;
+use session::{Limits, RunCache};
 use steps::Steps;
 use verifier::engines::InductionProof;
 use verifier::resources::{context, stack_size};
 use verifier::{Config, Task, Until, Verification, Verifier};
 
 use self::validation::{Destination, Emitted, Unit};
-use crate::args::InputArgs;
-use crate::description::users_files;
-use crate::input::{self, Input};
-use crate::limits::Limits;
-use crate::{Failure, limits};
+use crate::{gcc_spellings, process};
 
 /// Replaces the loops of a C program by abstractions, for verifiers that cannot handle them.
 ///
@@ -57,7 +56,11 @@ struct LoopArgs {
     programs: Vec<PathBuf>,
 
     #[command(flatten)]
-    input: InputArgs,
+    input: InputOptions,
+    /// A directory that keeps the preprocessed files.
+    #[arg(long, value_name = "DIR", help_heading = "Compiling")]
+    #[arg(value_parser = PathBufValueParser::new().try_map(|path| RunCache::open(&path)))]
+    cache: Option<RunCache>,
     /// Write a patch for each loop and strategy into this directory; apply it with `patch -p1` in
     /// the directory that is printed, the innermost one that contains the program.
     #[arg(long, value_name = "DIR")]
@@ -230,9 +233,9 @@ impl Clock {
 /// Runs `cpa-loopabs` with arguments in [lossless text](plain_text), the first of which is the name
 /// of the program. Once they are accepted, this function ends the process instead of returning.
 pub fn main(arguments: impl Iterator<Item = String>) -> ExitCode {
-    limits::bound_reservations();
+    process::bound_reservations();
     crate::crash::report_fatal_signals();
-    let args = match crate::args::parse::<LoopArgs>(input::flags::respell(arguments.map(to_os))) {
+    let args = match crate::args::parse::<LoopArgs>(gcc_spellings::respell(arguments.map(to_os))) {
         Ok(args) => args,
         Err(error) => {
             let code = u8::from(error.use_stderr());
@@ -264,7 +267,7 @@ fn supervise(mut args: LoopArgs) -> Result<i32, Failure> {
         progress: Mutex::new(Progress::Loading),
         outputs: OnceLock::new(),
     });
-    input::task::expand(&mut args.programs, &mut args.input)?;
+    c_load::expand_task(&mut args.programs, &mut args.input)?;
     let (sender, receiver) = mpsc::channel();
     let shared = Arc::clone(&clock);
     // The result is sent before the job is dropped, which takes time for a large program.
@@ -349,8 +352,14 @@ impl<'a> Job<'a> {
         if args.annotate.is_some() && wanted != [Strategy::Memory] {
             Err("--annotate: only strategy m has contracts".to_owned())?;
         }
-        let mut input =
-            Input::read(&args.programs, &args.input, &config, input::Purpose::Rewriting, None)?;
+        let mut input = Input::read(
+            &args.programs,
+            &args.input,
+            &config,
+            c_load::Purpose::Rewriting,
+            None,
+            args.cache.as_ref().map(|it| it as _),
+        )?;
         if input.options.firmware != Default::default() {
             Err("loops that devices or handlers affect cannot be abstracted; use cpa-verify"
                 .to_owned())?;
@@ -531,7 +540,7 @@ impl<'a> Job<'a> {
 
     fn load_emitted(&self, sources: &[Source]) -> Result<Arc<Program>, Failure> {
         let options = cfa::Options { loop_sites: false, ..self.program.options.clone() };
-        input::load(sources, &options)
+        c_load::load(sources, &options)
     }
 
     /// The verdict on the selected checks of an emitted program.
@@ -624,7 +633,7 @@ fn is_named(report: &Report, name: &str) -> bool {
 /// preprocesses to the same tokens.
 fn follow_line_markers(input: &mut Input) {
     for (unit, source) in input.units.iter_mut().zip(&mut input.sources) {
-        let origin = input::origin(&source.text).filter(|_| input.options.line_markers);
+        let origin = c_load::origin(&source.text).filter(|_| input.options.line_markers);
         let Some(path) = origin.filter(|path| *path != unit.path && path.is_file()) else {
             continue;
         };

@@ -7,28 +7,21 @@
 //! If the change adds the harness, the old version is the old code with the new harness. If the revision cannot be
 //! verified at all, there is no old version, so that every finding counts as new.
 
-mod old_version;
-
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::{env, fs, io};
 
-use baseline::Baseline;
 use baseline::revision::{Checkout, Revision};
-use cpa_core::Stop;
+use c_load::defines;
 use file_io::console::say;
 use plain_text::{to_os, to_path};
 use project::Interruption;
-use verifier::Config;
+use session::{KeptResult, OldVersion, RunCache, Session, Since};
 
-pub(crate) use self::old_version::{OldProgram, OldVersion};
-use crate::Failure;
 use crate::args::Args;
-use crate::cache::{KeptResult, RunCache};
-use crate::input::{Input, defines};
-use crate::limits::Limits;
-use crate::session::{Session, read_input};
-use crate::version::Code;
+
+/// The cache of `--since` within the directory of git, unless the user names another.
+const DEFAULT_DIRECTORY: &str = "cpa-verify";
 
 /// The options with a value that the run on the revision does without: its outputs would overwrite the user's files,
 /// and the checkout has no build to test.
@@ -62,38 +55,43 @@ const FLAGS_OF_WORK_TREE: [&str; 8] = [
     "--strict",
 ];
 
-/// What the work tree is compared with.
-pub(crate) enum Since {
-    /// The program is the same, so there is nothing to analyse.
-    Unchanged,
-    Changed(std::sync::Arc<OldVersion>),
-    /// The revision cannot be verified, for this reason.
-    Unverifiable(String),
+/// The cache of a comparison: the `named` one, or else that in the directory of git. If that
+/// cannot take the result of the old version, or `is_temporary`, it lasts only for this run.
+pub(crate) fn cache(named: Option<RunCache>, is_temporary: bool) -> Result<RunCache, String> {
+    if !is_temporary {
+        let directory = match &named {
+            Some(cache) => cache.directory().to_owned(),
+            None => baseline::repository::git_directory()?.join(DEFAULT_DIRECTORY),
+        };
+        let cache =
+            named.or_else(|| RunCache::open(&directory).ok().filter(|_| !directory.is_symlink()));
+        if let Some(cache) = cache.filter(RunCache::is_writable) {
+            return Ok(cache);
+        }
+        let name = file_io::shown(directory);
+        say(&format!("Warning: {name} is read-only or a link, so no result is kept"));
+    }
+    RunCache::temporary()
 }
 
 /// Finds the version of the program of `session` in the `revision` with this name.
 pub(crate) fn find(
+    args: &Args,
     session: &Session,
     revision: &str,
     interruption: &Interruption,
 ) -> Result<Since, String> {
     let cache = session
-        .args
-        .input
+        .request()
         .cache
         .as_ref()
         .expect("a comparison has a cache, if only a temporary one");
-    let finder = Finder { session, cache, interruption, name: revision };
+    let finder = Finder { args, session, cache, interruption, name: revision };
     finder.find().map_err(|why| format!("cannot compare with {revision}: {why}"))
 }
 
-/// The configuration of the old version's run. It has half of the time, since the new version may have to repeat its
-/// passes twice: from the cached fixpoints, and from nothing.
-pub(crate) fn config_of_old_version(config: &Config) -> Config {
-    Config { time_cpu: config.time_cpu.map(|limit| limit / 2), ..config.clone() }
-}
-
 struct Finder<'a> {
+    args: &'a Args,
     session: &'a Session,
     cache: &'a RunCache,
     interruption: &'a Interruption,
@@ -105,13 +103,13 @@ impl Finder<'_> {
     fn find(&self) -> Result<Since, String> {
         let revision = Revision::new(self.name)?;
         // An editor shows the checks of unchanged code too.
-        let may_skip = !self.session.args.events;
+        let may_skip = !self.args.events;
         if may_skip && revision.is_unchanged() {
             return Ok(Since::Unchanged);
         }
         let check_out = || Checkout::new(&revision, self.cache.directory());
         let first = check_out()?;
-        let attempts = additions(&first, &self.session.args.command_line);
+        let attempts = additions(&first, &self.args.command_line);
         let (mut unused, mut reason) = (Some(first), None);
         for added in attempts.into_iter().take_while(|_| self.interruption.exit_code().is_none()) {
             let checkout = unused.take().map_or_else(check_out, Ok)?;
@@ -122,10 +120,12 @@ impl Finder<'_> {
             let arguments = self.arguments(&checkout);
             let old = self.read(&checkout, &arguments).map_err(|error| error.to_string())?;
             if let Ok(old) = &old {
-                self.require_moved_definitions(old, checkout.new_files())?;
+                self.session.require_moved_definitions(old, checkout.new_files())?;
             }
-            let is_same = |old: &OldVersion| Some(&old.digest) == self.session.digest.as_ref();
-            if may_skip && added.is_empty() && old.as_ref().is_ok_and(is_same) {
+            if may_skip
+                && added.is_empty()
+                && old.as_ref().is_ok_and(|old| self.session.is_same_as(old))
+            {
                 return Ok(Since::Unchanged);
             }
             let verified = match old {
@@ -142,53 +142,16 @@ impl Finder<'_> {
         Ok(Since::Unverifiable(reason.unwrap_or_else(|| "the run was interrupted".into())))
     }
 
-    /// Fails if a definition of the `old` program has moved to one of the `new_files`, and the current program lacks
-    /// that file. Every proof that depends on the definition would seem to be lost.
-    fn require_moved_definitions(
-        &self,
-        old: &OldVersion,
-        new_files: &[PathBuf],
-    ) -> Result<(), String> {
-        let has_definition = |input: &Input, name: &str| {
-            let mut sources = input.sources.iter().filter(|source| source.text.contains(name));
-            sources.any(|source| c_build::defined_names(&source.text).contains(&name))
-        };
-        // A name that occurs once is only declared.
-        let is_used = |name: &str| {
-            let tokens = self.session.code.listing.lines.iter().flat_map(|line| line.tokens());
-            tokens.filter(|&token| token == name).count() > 1
-        };
-        let input = &self.session.input;
-        let is_unit = |file: &PathBuf| {
-            input.units.iter().any(|unit| unit.path.file_name() == file.file_name())
-        };
-        let is_source = |file: &&PathBuf| file.extension() == Some("c".as_ref());
-        for file in new_files.iter().filter(is_source).filter(|file| !is_unit(file)) {
-            let text = c_build::read(file).unwrap_or_default();
-            let is_missing = |name: &&str| {
-                is_used(name) && has_definition(&old.input, name) && !has_definition(input, name)
-            };
-            if let Some(name) = c_build::defined_names(&text).into_iter().find(is_missing) {
-                return Err(format!(
-                    "'{name}' has moved to {}, which is not a part of the program; build again to renew the \
-                     compilation database, or add the file to the sources",
-                    file.display()
-                ));
-            }
-        }
-        Ok(())
-    }
-
     /// The command line for the program in `checkout`.
     fn arguments(&self, checkout: &Checkout) -> Vec<String> {
-        let Args { command_line, old_arguments, .. } = &self.session.args;
+        let Args { command_line, old_arguments, .. } = self.args;
         let mut arguments =
             if old_arguments.is_empty() { command_line } else { old_arguments }.clone();
         for option in OPTIONS_OF_WORK_TREE {
             while remove_option(option, &mut arguments) {}
         }
         arguments.retain(|argument| !FLAGS_OF_WORK_TREE.contains(&argument.as_str()));
-        if self.session.input.driver.is_none() {
+        if self.session.input().driver.is_none() {
             // Under a driver, the old code would have faults that the old program did not have.
             arguments.insert(0, "--no-driver".into());
         }
@@ -202,25 +165,15 @@ impl Finder<'_> {
         arguments: &[String],
     ) -> io::Result<Result<OldVersion, String>> {
         let read = || {
-            let mut args = Args::of_command_line(arguments).map_err(|error| error.to_string())?;
-            let input =
-                read_input(&mut args, &self.session.config).map_err(|error| error.to_string())?;
-            let (code, corpus) = (Code::of(&input), self.cache.key_of_corpus(&input));
-            let settings = crate::cache::settings(&args, &input, &self.session.config);
-            let digest = code.digest(&input, &settings, |text| checkout.restored(text));
-            let expansions = code.expansions(&input, |text| checkout.restored(text));
-            Ok(OldVersion::new(args, input, code, digest, expansions, corpus))
+            let args = Args::of_command_line(arguments).map_err(|error| error.to_string())?;
+            OldVersion::read(args.request, self.session, |text| checkout.restored(text))
+                .map_err(|error| error.to_string())
         };
         // The paths of the command line are relative, and no other thread works yet.
         let here = env::current_dir()?;
         env::set_current_dir(checkout.working_directory())?;
-        let give_up = |limit: Stop| {
-            say(&format!("Error: cannot compare with {}: {}", self.name, Failure::Limit(limit)));
-            report::verdict::EXIT_INCOMPLETE.into()
-        };
-        let old = Limits::new(&self.session.config).enforce(read, &give_up);
-        env::set_current_dir(here)
-            .map(|()| old.unwrap_or_else(|limit| Err(Failure::Limit(limit).to_string())))
+        let old = read();
+        env::set_current_dir(here).map(|()| old)
     }
 
     /// The result of the `old` version from the cache, which a run in `checkout` fills if need be.
@@ -231,12 +184,12 @@ impl Finder<'_> {
         checkout: &Checkout,
         arguments: &[String],
     ) -> Result<Result<KeptResult, String>, String> {
-        let kept = || self.cache.result(&old.digest, &config_of_old_version(&self.session.config));
+        let kept = || self.session.kept_result(old);
         if let Some(result) = kept() {
             return Ok(Ok(result));
         }
-        if !self.session.args.quiet {
-            let is_kept = !self.session.args.no_cache;
+        if !self.args.quiet {
+            let is_kept = !self.args.no_cache;
             let remark = if is_kept { "; the cache keeps its result" } else { "" };
             say(&format!("Verifying {} first{remark}.", self.name));
         }
@@ -246,7 +199,7 @@ impl Finder<'_> {
             let mut command = Command::new(env::current_exe()?);
             command
                 .arg("--old-version")
-                .arg(&old.digest)
+                .arg(old.digest())
                 .arg("--cache")
                 .arg(self.cache.directory());
             command.args(arguments.iter().map(to_os)).current_dir(checkout.working_directory());
@@ -302,18 +255,4 @@ fn additions(checkout: &Checkout, arguments: &[String]) -> Vec<Vec<PathBuf>> {
 /// Whether a file seems to define `main` or a fuzz target.
 fn defines_entry(file: &Path) -> bool {
     defines(file, "main") || defines(file, c_harness::FUZZ_TARGET)
-}
-
-impl Since {
-    /// The baseline against which the work tree is judged.
-    pub(crate) fn baseline(&self) -> Option<&Baseline> {
-        self.old_version().map(|old| &old.result.baseline)
-    }
-
-    pub(crate) fn old_version(&self) -> Option<&OldVersion> {
-        match self {
-            Self::Changed(old) => Some(old),
-            Self::Unchanged | Self::Unverifiable(_) => None,
-        }
-    }
 }

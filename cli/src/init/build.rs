@@ -9,8 +9,7 @@ use baseline::repository::{modified_files, tracked_files, untracked_files};
 use file_io::console::say;
 use plain_text::{decode, from_os, to_os};
 use project::Interruption;
-
-use crate::Failure;
+use session::Failure;
 
 /// The exit status with which a shell says that a command does not exist.
 const NOT_FOUND: i32 = 127;

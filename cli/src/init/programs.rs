@@ -7,10 +7,10 @@ use std::path::{Path, PathBuf};
 
 use baseline::repository::tracked_files;
 use c_harness::FUZZ_TARGET;
+use c_load::defines;
 use itertools::Itertools;
 
 use super::build::Build;
-use crate::input::defines;
 
 /// The most programs of one kind.
 const MAX_PROGRAMS: usize = 8;

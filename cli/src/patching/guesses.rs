@@ -10,11 +10,11 @@ use cfa::{Program, Property, Span};
 use cpa_core::{CancelToken, Check, CheckKind, Reason, Verdict};
 use houdini::Refuted;
 use loopabs::{Dialect, Emitter, GuessId, Guesses, HeadFacts, Loops, Strategy};
+use session::Failure;
 use steps::Steps;
 use verifier::{Config, Lines, Selection, Until, Verifier};
 
 use super::{Job, decide};
-use crate::Failure;
 use crate::output::print;
 
 /// The steps for each verification of an emitted program.

@@ -7,10 +7,10 @@ use std::path::Path;
 use cfa::Source;
 use file_io::{Kind, shown};
 use loopabs::{Loops, Report, Strategy};
+use session::Failure;
 
 use super::validation::{Destination, Emitted};
 use super::{Job, Progress, print, relative_paths};
-use crate::Failure;
 
 /// The strategy of each loop, by its index.
 type Choice = BTreeMap<usize, Strategy>;

@@ -3,6 +3,7 @@
 
 use cpa_core::{Cx, Engine};
 use loopabs::{Loops, Purpose, Report, Strategy};
+use session::Failure;
 use steps::Steps;
 use verifier::engines::LoopAbstraction;
 use verifier::resources::context;
@@ -10,7 +11,6 @@ use verifier::{Config, Task};
 
 use super::Job;
 use super::guesses::GuessSearch;
-use crate::Failure;
 
 /// The step budget for the loop strategies that are tried before memory abstraction.
 const SHARE_BEFORE_MEMORY: Steps = Steps::giga(2);

@@ -8,9 +8,8 @@
 use std::path::Path;
 
 use c_build::Mode;
+use c_load::Input;
 use loopabs::{Emitter, same_tokens};
-
-use crate::input::Input;
 
 /// Where an emitted text will be compiled.
 #[derive(Clone, Copy)]

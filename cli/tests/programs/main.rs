@@ -15,6 +15,7 @@
 //! `output` directive with the reason, so that a timeout cannot pass a test.
 //! The portfolio gives `UNKNOWN` only when all its engines have ended. If that is slow, a test of a model names one engine:
 //! `--preset bmc-sat` would prove or refute a bounded program if the model were wrong. A test of the soundness of an engine must run that engine.
+//! Every fourth program without a `run` directive is also verified through the library, as the test `library/FOLDER/NAME`.
 //! A program whose compiler is not installed is skipped, except on a build server.
 
 use std::fs;
@@ -22,30 +23,40 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, ExitCode};
 
 use libtest_mimic::{Arguments, Failed, Trial};
+use session::{Failure, Request, VerdictLine};
 
 fn main() -> ExitCode {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/programs");
     let folders = entries(&root).into_iter().filter(|path| path.is_dir());
-    let trials = folders.flat_map(|folder| entries(&folder)).filter_map(|path| {
-        let name = path.strip_prefix(&root).ok()?.to_str()?.strip_suffix(".c")?.to_owned();
+    let (mut trials, mut plain) = (Vec::new(), Vec::new());
+    for path in folders.flat_map(|folder| entries(&folder)) {
+        let name = path.strip_prefix(&root).unwrap().to_string_lossy().into_owned();
+        let Some(name) = name.strip_suffix(".c").filter(|it| !it.ends_with(".part")) else {
+            continue;
+        };
         let is_skipped = std::env::var_os("CI").is_none() && lacks_compiler(&path);
-        (!name.ends_with(".part"))
-            .then(|| Trial::test(name, move || check(&path)).with_ignored_flag(is_skipped))
-    });
-    libtest_mimic::run(&Arguments::from_args(), trials.collect()).exit_code()
+        if directives(&path, "run").is_empty() {
+            let path = path.clone();
+            plain.push(Trial::test(format!("library/{name}"), move || check_library(&path)));
+        }
+        trials.push(Trial::test(name, move || check(&path)).with_ignored_flag(is_skipped));
+    }
+    trials.extend(plain.into_iter().step_by(4));
+    libtest_mimic::run(&Arguments::from_args(), trials).exit_code()
 }
 
 /// Whether a program is verified with `--cc NAME` or for a bare-metal `--target`, and the compiler is not
 /// installed.
 fn lacks_compiler(path: &Path) -> bool {
-    let text = fs::read_to_string(path).unwrap_or_default();
     let compiler = |run: &str| {
         let value = |option| run.split_once(option)?.1.split(' ').next();
         let target = value("--target ").filter(|target| ["arm-none-eabi", "avr"].contains(target));
         value("--cc ").map(String::from).or(target.map(|target| format!("{target}-gcc")))
     };
-    let mut names = text.lines().filter(|line| line.starts_with("// run:")).filter_map(compiler);
-    names.any(|name| Command::new(name).arg("--version").output().is_err())
+    directives(path, "run")
+        .iter()
+        .filter_map(|run| compiler(run))
+        .any(|name| Command::new(name).arg("--version").output().is_err())
 }
 
 fn entries(folder: &Path) -> Vec<PathBuf> {
@@ -55,34 +66,60 @@ fn entries(folder: &Path) -> Vec<PathBuf> {
     paths
 }
 
-fn check(path: &Path) -> Result<(), Failed> {
-    let text = String::from_utf8_lossy(&fs::read(path)?).into_owned();
-    let directives = |name: &str| -> Vec<&str> {
-        let header = text.lines().map_while(|line| line.strip_prefix("//"));
-        header
-            .filter_map(|line| Some(line.trim().strip_prefix(name)?.strip_prefix(':')?.trim()))
-            .collect()
+/// The values of the directives with a `name` in the header of a program.
+fn directives(path: &Path, name: &str) -> Vec<String> {
+    let text = String::from_utf8_lossy(&fs::read(path).unwrap()).into_owned();
+    let header = text.lines().map_while(|line| line.strip_prefix("//"));
+    header
+        .filter_map(|line| Some(line.trim().strip_prefix(name)?.strip_prefix(':')?.trim().into()))
+        .collect()
+}
+
+/// The translation units of a program.
+fn units(path: &Path) -> Vec<PathBuf> {
+    [path.to_owned(), path.with_extension("part.c")]
+        .into_iter()
+        .filter(|file| file.exists())
+        .collect()
+}
+
+fn check_library(path: &Path) -> Result<(), Failed> {
+    let mut request = Request { programs: units(path), ..Request::default() };
+    request.analysis.config.cores = 1;
+    request.analysis.config.set("limits.steps", "60G")?;
+    let verdict = match session::verify(request).map(|summary| summary.verdict) {
+        Ok(VerdictLine::True) => "TRUE",
+        Ok(VerdictLine::False { .. }) => "FALSE",
+        Ok(VerdictLine::Unknown) => "UNKNOWN",
+        Err(Failure::Input(_) | Failure::Usage(_)) => "ERROR",
+        Err(failure) => return Err(failure.into()),
     };
-    let [expected] = directives("expect")[..] else {
+    assert_eq!([verdict], directives(path, "expect")[..]);
+    Ok(())
+}
+
+fn check(path: &Path) -> Result<(), Failed> {
+    let directives = |name: &str| directives(path, name);
+    let [expected] = &directives("expect")[..] else {
         return Err("the header needs exactly one `expect` directive".into());
     };
-    if matches!(expected, "UNKNOWN" | "ERROR") && directives("output").is_empty() {
+    if matches!(expected.as_str(), "UNKNOWN" | "ERROR") && directives("output").is_empty() {
         return Err(format!("{expected} needs an `output` directive with the reason").into());
     }
     let mut runs = directives("run");
     if runs.is_empty() {
-        runs.push("");
+        runs.push(String::new());
     }
-    for arguments in runs {
+    for arguments in &runs {
         let (verdict, output) = verify(path, arguments)?;
         let fail = |problem: String| Err(format!("run `{arguments}`: {problem}\n{output}").into());
-        if verdict != expected {
+        if verdict != *expected {
             return fail(format!("expected {expected}, got {verdict}"));
         }
-        if let Some(missing) = directives("output").iter().find(|part| !output.contains(**part)) {
+        if let Some(missing) = directives("output").iter().find(|part| !output.contains(*part)) {
             return fail(format!("the output lacks `{missing}`"));
         }
-        if let Some(present) = directives("no-output").iter().find(|part| output.contains(**part)) {
+        if let Some(present) = directives("no-output").iter().find(|part| output.contains(*part)) {
             return fail(format!("the output contains `{present}`"));
         }
     }
@@ -91,7 +128,6 @@ fn check(path: &Path) -> Result<(), Failed> {
 
 /// Runs `cpa-verify` in the folder of the program; returns the verdict and all output.
 fn verify(path: &Path, arguments: &str) -> Result<(String, String), Failed> {
-    let files = [path.to_owned(), path.with_extension("part.c")];
     let outputs = ["--json", "--sarif", "--quiet", "-q", "--list-open"];
     let chooses_output = arguments.split_whitespace().any(|word| outputs.contains(&word));
     let run = Command::new(env!("CARGO_BIN_EXE_cpa-verify"))
@@ -100,7 +136,7 @@ fn verify(path: &Path, arguments: &str) -> Result<(String, String), Failed> {
         .args(if arguments.contains("--steplimit") { None } else { Some("--steplimit=60G") })
         .args((!chooses_output).then_some("--list-open"))
         .args(arguments.split_whitespace())
-        .args(files.iter().filter(|file| file.exists()).filter_map(|file| file.file_name()))
+        .args(units(path).iter().filter_map(|file| file.file_name()))
         .output()?;
     let output = String::from_utf8_lossy(&[run.stdout, run.stderr].concat()).into_owned();
     let verdict = match output.split_once("Verification result: ") {

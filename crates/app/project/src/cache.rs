@@ -115,7 +115,7 @@ impl Cache {
     pub fn lock(&self, key: &str) -> Option<File> {
         let path =
             Some(self.directory.join(key).with_extension("lock")).filter(|it| !it.is_symlink())?;
-        let file = File::create(path).ok()?;
+        let file = File::options().write(true).create(true).truncate(true).open(path).ok()?;
         file.lock().ok().map(|()| file)
     }
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Decides the checks of a program with the engines that a configuration selects.
 //!
-//! This is the verifier as a library.
+//! The crate `session` adds the reading of files and builds, and the report.
 //!
 //! ```
 //! use cpa_core::{CancelToken, Check, Verdict};

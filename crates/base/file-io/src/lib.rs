@@ -75,6 +75,15 @@ impl From<Error> for String {
     }
 }
 
+/// Writes an indented JSON `document` and a line break.
+///
+/// # Errors
+/// Those of `out`.
+pub fn write_json(out: &mut dyn io::Write, document: &impl serde::Serialize) -> io::Result<()> {
+    serde_json::to_writer_pretty(&mut *out, document)?;
+    writeln!(out)
+}
+
 /// A path for a message: on one line, without control characters.
 pub fn shown(path: impl AsRef<Path>) -> String {
     plain_text::one_line(&plain_text::from_os(path.as_ref())).into_owned()

@@ -33,7 +33,7 @@ pub use error::LoadError;
 ///
 /// # Errors
 ///
-/// Fails on syntax errors, false static assertions, invalid types, conflicting symbols, a missing entry function,
+/// Fails on pragmas and attributes that are not modelled, syntax errors, false static assertions, invalid types, conflicting symbols, a missing entry function,
 /// and files of 2 GiB or more. A construct that is not modelled is not an error, nor is a body
 /// that cannot be parsed, other than that of the entry function: it
 /// becomes an [`Unsupported`](cfa::ir::Op::Unsupported) edge.
@@ -43,10 +43,17 @@ pub fn load(sources: &[Source], options: &Options) -> Result<Program, LoadError>
 
 /// Like [`load`], but stops at the module, and flattens it to a `Program` only on demand.
 ///
+/// ```
+/// let text = "#pragma GCC optimize(\"fast-math\")\nint main(void) { return 0; }".into();
+/// let refusal = cfa_c::load_module(&[cfa::Source { name: "p.c".into(), text }], &Default::default());
+/// assert!(refusal.is_err_and(|error| error.to_string().contains("fast-math")));
+/// ```
+///
 /// # Errors
 ///
 /// Those of [`load`].
 pub fn load_module(sources: &[Source], options: &Options) -> Result<Loaded, LoadError> {
+    let options = &reviewed(sources, options)?;
     lower(link(sources, options, parse(sources, options, &[])?, Kept::All)?)
 }
 
@@ -73,12 +80,24 @@ pub fn load_library(sources: &[Source], options: &Options) -> Result<Loaded, Loa
 ///
 /// Those of [`load`], except in the bodies of unreachable functions.
 pub fn load_reachable(sources: &[Source], options: &Options) -> Result<Program, LoadError> {
+    let options = &reviewed(sources, options)?;
     let load = |skipped| {
         lower(link(sources, options, parse(sources, options, skipped)?, Kept::Reachable)?)
     };
     load(&with_unused_bodies(sources, options, &[], &[])?)
         .or_else(|_| load(&[]))
         .map(Loaded::into_program)
+}
+
+/// The `options` as the pragmas and attributes of the `sources` change them.
+fn reviewed(sources: &[Source], options: &Options) -> Result<Options, LoadError> {
+    let mut options = options.clone();
+    for source in sources.iter().filter(|it| it.text.len() < 1 << 31) {
+        let tokens = c_syntax::tokens::tokenize(&source.text);
+        let notes = c_options::review(&source.text, &tokens, false, &mut options);
+        notes.map_err(|error| error.locate(source, options.line_markers))?;
+    }
+    Ok(options)
 }
 
 /// Analyses the units, adds the models of the C library that they need, and lowers all of them.

@@ -1,0 +1,280 @@
+// SPDX-License-Identifier: Apache-2.0
+//! What `--cache` keeps of a single run: the preprocessed units, its result, the record of its analysis, the refuted
+//! queries of its induction, and its corpus. The directory is the same in which a project keeps its results.
+
+use std::fmt;
+use std::path::Path;
+use std::sync::{Arc, Mutex};
+use std::time::SystemTime;
+
+use baseline::Baseline;
+use c_build::{Compiler, PreprocessorCache, Unit};
+use c_load::{Input, read_files};
+use project::{Cache, Dependencies, Digests};
+use serde::{Deserialize, Serialize};
+use tempfile::TempDir;
+use test_case::TestCase;
+use verifier::{Config, Limits, Record, Refutations};
+
+use crate::description::add_compiler;
+use crate::request::Request;
+
+/// The most bytes of all test cases that are kept for one program.
+const MAX_CORPUS_BYTES: usize = 16 << 20;
+
+/// What is kept of the run on one version, for `--since`.
+#[derive(Default, Serialize, Deserialize)]
+pub struct KeptResult {
+    pub(crate) baseline: Baseline,
+    limits: Limits,
+}
+
+/// A handle to the directory of `--cache`, which keeps preprocessed files, analysis records and
+/// test cases between runs. Clones share the memoised file digests and compiler output.
+#[derive(Clone)]
+pub struct RunCache(Arc<Shared>);
+
+struct Shared {
+    cache: Cache,
+    digests: Digests,
+    /// The `-v` output of each compiler queried so far. The output also shows the options that a
+    /// compiler wrapper adds.
+    messages: Mutex<Vec<(Compiler, String)>>,
+    /// The directory, if it lasts only for this run.
+    temporary: Mutex<Option<TempDir>>,
+}
+
+/// Omits the directory of the cache: the directory has no effect on a result, so it must not enter
+/// the description of a task.
+impl fmt::Debug for RunCache {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("RunCache")
+    }
+}
+
+impl RunCache {
+    /// Opens a directory, which is created if need be.
+    pub fn open(directory: &Path) -> Result<Self, String> {
+        let cache = Cache::open(
+            directory,
+            &std::env::current_exe().map_err(|error| format!("cannot find itself: {error}"))?,
+        )?;
+        Ok(Self(Arc::new(Shared {
+            cache,
+            digests: Digests::default(),
+            messages: Mutex::default(),
+            temporary: Mutex::default(),
+        })))
+    }
+
+    /// A cache that lasts only until it is [closed](Self::close).
+    pub fn temporary() -> Result<Self, String> {
+        let directory =
+            tempfile::tempdir().map_err(|error| format!("cannot create a directory: {error}"))?;
+        let cache = Self::open(directory.path())?;
+        *cache.0.temporary.lock().expect("no other thread has it") = Some(directory);
+        Ok(cache)
+    }
+
+    /// Whether entries can be added.
+    pub fn is_writable(&self) -> bool {
+        self.0.cache.is_writable()
+    }
+
+    /// The absolute path of the directory.
+    pub fn directory(&self) -> &Path {
+        self.0.cache.directory()
+    }
+
+    /// Prunes the cache to `limit` bytes, or removes it if it is temporary.
+    pub fn close(&self, limit: u64) {
+        self.0.cache.prune(limit);
+        drop(self.0.temporary.lock().map(|mut directory| directory.take()));
+    }
+
+    fn key_of_result(&self, version: &str) -> String {
+        self.0.cache.key(["result", version])
+    }
+
+    /// Waits until no other process analyses the code with the digest `version`, and keeps others waiting.
+    pub(crate) fn lock(&self, version: &str) -> Option<std::fs::File> {
+        self.0.cache.lock(&self.key_of_result(version))
+    }
+
+    /// The result for the code with the digest `version`, unless a run within the limits of `config` may get further.
+    pub(crate) fn result(&self, version: &str, config: &Config) -> Option<KeptResult> {
+        let result: KeptResult = self.0.cache.get(&self.key_of_result(version))?;
+        (result.baseline.is_clean() || !Limits::of(config).exceed(result.limits)).then_some(result)
+    }
+
+    /// Stores the `baseline` of a run within the limits of `config`, unless an earlier result is as good.
+    pub(crate) fn keep_result(&self, version: &str, config: &Config, baseline: Baseline) {
+        if self.result(version, config).is_none_or(|kept| kept.baseline.depth < baseline.depth) {
+            let limits = Limits::of(config);
+            self.0.cache.put(&self.key_of_result(version), &KeptResult { baseline, limits });
+        }
+    }
+
+    /// The `-v` output of `compiler`. Each compiler is queried only once.
+    pub(crate) fn messages(&self, compiler: &Compiler) -> Option<String> {
+        let mut all = self.0.messages.lock().ok()?;
+        if let Some((_, known)) = all.iter().find(|(known, _)| known == compiler) {
+            return Some(known.clone());
+        }
+        let messages = compiler.verbose_messages().ok()?;
+        all.push((compiler.clone(), messages.clone()));
+        Some(messages)
+    }
+
+    fn key_of_record(&self, version: &str) -> String {
+        self.0.cache.key(["record", version])
+    }
+
+    /// The record for the code with the digest `version`, or else that of the last run that started from scratch on
+    /// the `program`, with the result of that run. Fails with a reason if there is a record that cannot be used.
+    pub(crate) fn record(
+        &self,
+        program: &ProgramKey,
+        version: &str,
+    ) -> Result<Option<(Baseline, Record)>, &'static str> {
+        const DAMAGED: &str = "the cache is damaged";
+        let cache = &self.0.cache;
+        let mut key = self.key_of_record(version);
+        if !cache.contains(&key) {
+            if !cache.contains(&program.0) {
+                return Ok(None);
+            }
+            let (build, record): (String, String) = cache.get(&program.0).ok_or(DAMAGED)?;
+            if build != cache.key([]) {
+                return Err("another version of cpa-verify has written the cache");
+            }
+            key = record;
+        }
+        if cache.contains(&key) { cache.get(&key).map(Some).ok_or(DAMAGED) } else { Ok(None) }
+    }
+
+    /// Stores the `record` and the `baseline` of one `version`, which becomes the latest one of the `program`.
+    pub(crate) fn keep_record(
+        &self,
+        program: &ProgramKey,
+        version: &str,
+        baseline: &Baseline,
+        record: &Record,
+    ) {
+        let (cache, key) = (&self.0.cache, self.key_of_record(version));
+        cache.put(&key, &(baseline, record));
+        cache.put(&program.0, &(cache.key([]), key));
+    }
+
+    fn key_of_refutations(&self, program: &ProgramKey) -> String {
+        self.0.cache.key(["refutations", &program.0])
+    }
+
+    /// The queries that proofs by induction have refuted for any version of the `program`.
+    pub(crate) fn refutations(&self, program: &ProgramKey) -> Refutations {
+        self.0.cache.get(&self.key_of_refutations(program)).unwrap_or_default()
+    }
+
+    /// Replaces the cached refutations for the `program`.
+    pub(crate) fn keep_refutations(&self, program: &ProgramKey, all: &Refutations) {
+        self.0.cache.put(&self.key_of_refutations(program), all);
+    }
+
+    /// The cache key of the fuzzing corpus for `input`. The key depends only on the names of its
+    /// files, since test cases stay useful when the options, the code or the verifier change.
+    pub(crate) fn key_of_corpus(&self, input: &Input) -> String {
+        let paths = Vec::from_iter(input.units.iter().map(|unit| &unit.path));
+        project::digest(["corpus", &relocatable(&paths)])
+    }
+
+    /// The test cases that the last campaign has kept under this [`key`](Self::key_of_corpus).
+    pub(crate) fn corpus(&self, key: &str) -> Vec<TestCase> {
+        self.0.cache.get(key).unwrap_or_default()
+    }
+
+    /// Replaces the cached test cases for `input` by those of `corpus`, taken in order. A test case
+    /// that would exceed the total size limit is skipped. The files of the machine are left out, since each
+    /// run reads them again.
+    pub(crate) fn keep_corpus<'c>(
+        &self,
+        input: &Input,
+        corpus: impl Iterator<Item = &'c TestCase>,
+    ) {
+        let (mut room, mut kept) = (MAX_CORPUS_BYTES, Vec::new());
+        for case in corpus {
+            if let Some(rest) = room.checked_sub(case.size()) {
+                room = rest;
+                kept.push(TestCase { system_files: Default::default(), ..case.clone() });
+            }
+        }
+        self.0.cache.put(&self.key_of_corpus(input), &kept);
+    }
+}
+
+/// The text of `value` without the working directory, so that it is the same in another copy of a project.
+fn relocatable(value: &impl fmt::Debug) -> String {
+    let directory = std::env::current_dir().unwrap_or_default();
+    format!("{value:?}").replace(&*directory.to_string_lossy(), ".")
+}
+
+/// The options of an analysis, without its files and its limits.
+pub(crate) fn settings(request: &Request, input: &Input, config: &Config) -> String {
+    let Input { options, property, contracts, substitutions, .. } = input;
+    let options = cfa::Options { cores: 0, ..options.clone() };
+    let (memory, time_cpu, steps, change_steps) = Default::default();
+    let config = Config { memory, time_cpu, steps, change_steps, cores: 0, ..config.clone() };
+    relocatable(&(
+        options,
+        property,
+        contracts,
+        substitutions,
+        config.values(),
+        request.max_len,
+        request.max_depth,
+    ))
+}
+
+/// Names all versions of a program by its files and its settings. Any build of the verifier keeps the key of its
+/// latest record under this key.
+pub(crate) struct ProgramKey(String);
+
+impl ProgramKey {
+    pub(crate) fn of(request: &Request, input: &Input, config: &Config) -> Self {
+        Self(project::digest([
+            "latest",
+            &relocatable(&input.units),
+            &settings(request, input, config),
+        ]))
+    }
+}
+
+impl PreprocessorCache for RunCache {
+    fn preprocessed(
+        &self,
+        unit: &Unit,
+        preprocess: &dyn Fn() -> Result<String, String>,
+    ) -> Result<String, String> {
+        let Some(messages) = self.messages(&unit.compiler) else { return preprocess() };
+        let (Shared { cache, digests, .. }, here) = (&*self.0, Path::new(""));
+        let key = cache
+            .key_in_environment(&format!("unit {:?} {unit:?} {messages}", std::env::current_dir()));
+        if let Some(text) = cache.get_current(&key, here, digests) {
+            return Ok(text);
+        }
+        let start = SystemTime::now();
+        let text = preprocess()?;
+        if let Some(dependencies) = dependencies(unit, &messages, &text) {
+            cache.put_current(&key, here, dependencies, start, &text);
+        }
+        Ok(text)
+    }
+}
+
+/// The files, compiler programs and include directories on which the preprocessed `text` of `unit`
+/// depends; `None` if some are unknown. `messages` is the compiler's `-v` output.
+fn dependencies(unit: &Unit, messages: &str, text: &str) -> Option<Dependencies> {
+    let files = read_files(text).chain([plain_text::from_os(&unit.path)]).collect();
+    let mut found = Dependencies { files, ..Dependencies::default() };
+    add_compiler(&unit.compiler, messages, &mut found)?;
+    found.with_headers(Path::new(""))
+}

@@ -1,0 +1,163 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The text of `--explain-unknown`, and the advice on how to get more from the next run.
+
+use c_load::Caller;
+use cpa_core::{Reason, Stop, Verdict};
+use report::summary::Summary;
+use verifier::Outlook;
+
+use crate::patience::stall;
+use crate::progress::loop_location;
+use crate::results::Results;
+
+/// Lines that say why each stage of the last search failed, followed by advice. If
+/// `is_from_checks`, the causes of the open checks explain the verdict and give the advice instead.
+pub(crate) fn explain(results: &Results<'_>, reason: &Reason, is_from_checks: bool) -> Vec<String> {
+    let (Results { search, observed, .. }, mut lines) = (results, Vec::new());
+    for verifier::StageReport { name, outcome, .. } in &search.stages {
+        lines.push(match outcome.as_ref().map(|outcome| outcome.verdict()) {
+            Some(Verdict::Unknown(why)) => format!("Stage {name}: {why}"),
+            _ => format!("Stage {name}: did not return before the run ended"),
+        });
+        let active = observed
+            .progress
+            .get(name)
+            .map(|p| p.loops.show(results.program(), |at| at.to_string()));
+        let busiest = observed.views.get(name).into_iter().flat_map(|views| &views.busiest);
+        let describe = |&(head, n): &_| {
+            Some(format!("{} ({n} states)", loop_location(results.program(), head)?))
+        };
+        let busiest: Vec<_> = busiest.filter_map(describe).collect();
+        if let Some(active) = active.filter(|active| !active.is_empty()) {
+            lines.push(format!("  loops still iterating: {}", active.join(", ")));
+        } else if !busiest.is_empty() {
+            lines.push(format!("  most explored loops: {}", busiest.join(", ")));
+        }
+    }
+    if let Outlook { passes: (ended, wanted @ 1..), search_time, .. } = results.ledger.outlook {
+        let percent = 100.0 * search_time.div_duration_f64(results.limits.cpu_time());
+        lines.push(format!("Abstract interpretation: {ended} of {wanted} passes"));
+        lines.push(format!(
+            "Search for bugs: {:.2} s, {percent:.0} % of the CPU time",
+            search_time.as_secs_f64()
+        ));
+    }
+    if is_from_checks {
+        lines.push("Try: the next steps under the open lines".into());
+    } else {
+        lines.extend(advice(reason).iter().map(|text| format!("Try: {text}")));
+    }
+    lines
+}
+
+/// Adds to a result with open checks what has not ended, and what another run could do better.
+/// `limit` is the reason for which the run was cancelled, if any.
+pub(crate) fn advise(results: &Results<'_>, limit: Option<&Stop>, summary: &mut Summary) {
+    if summary.checks.iter().all(|check| check.doubt().is_none()) {
+        return;
+    }
+    let Results { ledger, request, caller, .. } = results;
+    if limit == Some(&stall()) {
+        let note =
+            "the run ended since nothing has improved for a while; --timelimit 10min asks for more";
+        summary.notes.push(note.into());
+    } else {
+        summary.notes.extend(more_time(&ledger.outlook, limit));
+    }
+    let has_stopped_on_purpose = request.stop_on_fail && ledger.violations > 0;
+    let failure = ledger.outlook.failure_of_passes.as_ref();
+    if let Some(failure) = failure {
+        summary.unfinished = Some(format!("abstract interpretation has ended early: {failure}"));
+    } else if let Some(pass) = ledger.efforts.unfinished_pass()
+        // The first pass analyses each function apart, and the second is over the whole program.
+        && ledger.outlook.passes.0 <= 1
+        && !has_stopped_on_purpose
+    {
+        summary.unfinished = Some(format!(
+            "abstract interpretation did not end (pass '{pass}'), so open lines may be unexamined"
+        ));
+    } else if matches!(ledger.outlook.passes, (0, 1..)) && !has_stopped_on_purpose {
+        summary.unfinished =
+            Some("the run ended before abstract interpretation began; raise the limit".into());
+    }
+    let (reached, all) = summary.runs.as_ref().map_or((0, 0), |runs| runs.reached_and_all());
+    let lacks_samples =
+        2 * reached < all && request.tests.samples.is_empty() && request.tests.corpus.is_empty();
+    let suggestion = if lacks_samples && *caller == Caller::Fuzzer {
+        "give the search for bugs some valid inputs to start from, with --corpus DIR."
+    } else if lacks_samples {
+        "give the search for bugs an ordinary command to start from: --sample 'program ARGUMENTS'."
+    } else if summary.unfinished.is_none() || failure.is_some() {
+        return;
+    } else if limit == Some(&Stop::StepLimit) {
+        "give it more steps with --steplimit, or verify a part with --function NAME."
+    } else {
+        "give it more time with --timelimit, or verify a part with --function NAME."
+    };
+    summary.suggestion = Some(suggestion.into());
+}
+
+/// The note on a longer time limit, where the open checks do not name the limit themselves. There is one
+/// only if something was cut short that was making progress.
+fn more_time(outlook: &Outlook, limit: Option<&Stop>) -> Option<String> {
+    let more = if limit == Some(&Stop::StepLimit) {
+        "a larger --steplimit"
+    } else {
+        "a longer --timelimit"
+    };
+    let (ended, wanted) = outlook.passes;
+    let mut gains = Vec::new();
+    if outlook.are_passes_gaining {
+        gains.push(format!("abstract interpretation has completed {ended} of its {wanted} passes"));
+    }
+    if outlook.is_coverage_growing {
+        gains.push("the fuzzer was still reaching new code".into());
+    }
+    (outlook.is_beyond_search && !gains.is_empty())
+        .then(|| format!("{more} may decide more: {}", gains.join(", and ")))
+}
+
+fn advice(reason: &Reason) -> &'static [&'static str] {
+    match reason {
+        Reason::Stopped(Stop::Timeout | Stop::StepLimit | Stop::ShareUsed) => &[
+            "a larger --timelimit or --steplimit",
+            "a single analysis, see --print-presets; --explain-schedule shows which ones ran",
+            "smaller bounds for the loops (--unwind), or asserting their invariants",
+        ],
+        Reason::Stopped(Stop::MemoryOut) => &["a larger --memlimit", "--preset predicate"],
+        Reason::Bounded(_) | Reason::BoundExceeded(_) => {
+            &["a larger bound, or omitting --unwind and --unwindset"]
+        }
+        Reason::Blocked(_) => &["settling the check that blocks it"],
+        Reason::Stopped(Stop::Cancelled) => &["running it to completion"],
+        Reason::Stopped(stop) if *stop == stall() => &["a longer search, with --timelimit"],
+        Reason::Stopped(Stop::GaveUp(_)) => &["another analysis, see --print-presets"],
+        Reason::Stopped(Stop::Internal(_)) => &["reporting this bug in cpa-verify"],
+        Reason::Unsupported { construct, .. } if lacks_definition(construct) => &[
+            "a definition of the function",
+            "--undefined-functions skip: assumes that such calls have no side effects",
+        ],
+        Reason::Unsupported { .. } => &["rewriting or removing the construct"],
+        Reason::Imprecise(_) => &[
+            "the default portfolio instead of a single analysis",
+            "--preset predicate, --preset kinduction",
+        ],
+        Reason::Unconfirmed(_) | Reason::NotPrecise(_) | Reason::Skipped => &[
+            "the default portfolio instead of a single analysis",
+            "giving uninitialised variables and memory a value",
+        ],
+        Reason::NotSound(_) => {
+            &["a larger cpa.loopbound.maxLoopIterationsUpperBound, or --preset kinduction"]
+        }
+    }
+}
+
+/// Whether `construct` is a call of a user's function that has neither a body nor a specification.
+fn lacks_definition(construct: &cfa::Construct) -> bool {
+    match construct {
+        cfa::Construct::Interfering(call) => lacks_definition(call),
+        _ => {
+            matches!(construct, cfa::Construct::UndefinedCall(_) | cfa::Construct::Callback { .. })
+        }
+    }
+}

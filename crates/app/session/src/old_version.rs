@@ -1,0 +1,267 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The program of the revision. It is lowered only when a failing input or a lost proof calls for it.
+
+use std::collections::{BTreeSet, HashMap};
+use std::path::{Path, PathBuf};
+use std::sync::{Arc, OnceLock};
+
+use baseline::Baseline;
+use c_load::{Entry, Input, Linkable};
+use cfa::location::LineTable;
+use cfa::{CheckedModule, Span};
+use cfa_c::link::Kept;
+use cfa_c::{Executable, InstalledAddresses, Loaded};
+use report::listing::Listing;
+use verifier::Config;
+
+use crate::cache::{self, KeptResult, RunCache};
+use crate::request::Request;
+use crate::session::read_input;
+use crate::version::Code;
+use crate::{Failure, Limits, Session};
+
+/// What the work tree is compared with.
+pub enum Since {
+    /// The program is the same, so there is nothing to analyse.
+    Unchanged,
+    /// The program differs from this version.
+    Changed(Arc<OldVersion>),
+    /// The revision cannot be verified, for this reason.
+    Unverifiable(String),
+}
+
+impl Since {
+    /// The baseline against which the work tree is judged.
+    pub(crate) fn baseline(&self) -> Option<&Baseline> {
+        self.old_version().map(|old| &old.result.baseline)
+    }
+
+    pub(crate) fn old_version(&self) -> Option<&OldVersion> {
+        match self {
+            Self::Changed(old) => Some(old),
+            Self::Unchanged | Self::Unverifiable(_) => None,
+        }
+    }
+}
+
+/// The configuration of the old version's run. It has half of the time, since the new version may have to repeat its
+/// passes twice: from the cached fixpoints, and from nothing.
+pub(crate) fn config_of(config: &Config) -> Config {
+    Config { time_cpu: config.time_cpu.map(|limit| limit / 2), ..config.clone() }
+}
+
+/// The old version of the program, with its result.
+pub struct OldVersion {
+    request: Request,
+    pub(crate) input: Input,
+    /// Its rows are the first rows of the baseline.
+    pub(crate) code: Code,
+    pub(crate) digest: String,
+    /// The [expansions](Code::expansions) of the lines.
+    pub(crate) expansions: HashMap<usize, u64>,
+    /// The key of its corpus in the cache.
+    pub(crate) corpus: String,
+    pub(crate) result: KeptResult,
+    /// The names of the files that the revision lacks, and without which it cannot be verified.
+    pub(crate) borrowed_files: BTreeSet<Arc<str>>,
+    loaded: OnceLock<Option<Loaded>>,
+}
+
+impl OldVersion {
+    /// Reads the version that `request` name, which has no result yet. `restore` makes the paths in a
+    /// text those of the work tree.
+    ///
+    /// # Errors
+    /// If that is no valid program, or a limit of the `current` session is reached.
+    pub fn read(
+        mut request: Request,
+        current: &Session,
+        restore: impl Fn(&str) -> String,
+    ) -> Result<Self, Failure> {
+        let config = &current.config;
+        request.analysis.config = config.clone();
+        let give_up = |limit| {
+            let name = current.request.since.as_deref().unwrap_or_default();
+            current.host.give_up(Err(format!(
+                "cannot compare with {name}: {}",
+                Failure::Limit(limit)
+            )
+            .into()));
+        };
+        let input = Limits::new(config)
+            .enforce(|| read_input(&mut request), &give_up)
+            .map_err(Failure::Limit)??;
+        let (code, corpus) = (Code::of(&input), current.cache().key_of_corpus(&input));
+        let digest = code.digest(&input, &cache::settings(&request, &input, config), &restore);
+        let expansions = code.expansions(&input, &restore);
+        let (result, borrowed_files, loaded) = Default::default();
+        Ok(Self {
+            request,
+            input,
+            code,
+            digest,
+            expansions,
+            corpus,
+            result,
+            borrowed_files,
+            loaded,
+        })
+    }
+
+    /// The name of this version in the cache.
+    pub fn digest(&self) -> &str {
+        &self.digest
+    }
+
+    /// The version with its `result`. The lines of the `added` files, which have absolute paths, match no new line.
+    #[must_use]
+    pub fn with_result(self, mut result: KeptResult, added: &[PathBuf]) -> Self {
+        let added = BTreeSet::from_iter(added.iter().filter_map(|file| file.canonicalize().ok()));
+        let baseline = &mut result.baseline;
+        // The cached run may have been made under other names and line numbers.
+        for (line, current) in baseline.lines.iter_mut().zip(&self.code.listing.lines) {
+            (line.file, line.number) = (Arc::clone(&current.file), current.number);
+        }
+        let mut borrowed_files =
+            BTreeSet::from_iter(baseline.lines.iter().map(|line| Arc::clone(&line.file)));
+        borrowed_files
+            .retain(|name| Path::new(&**name).canonicalize().is_ok_and(|it| added.contains(&it)));
+        for line in baseline.lines.iter_mut().filter(|line| borrowed_files.contains(&line.file)) {
+            line.text.clear();
+        }
+        let lines = &baseline.lines;
+        baseline.findings.retain(|it| it.row.is_none_or(|row| !lines[row].text.is_empty()));
+        Self { result, borrowed_files, ..self }
+    }
+
+    /// Links the program, and lowers it for verification if `proceed` returns true.
+    fn link(&self, mut proceed: impl FnMut(&Linkable<'_>) -> bool) -> Option<Loaded> {
+        let Self { request, input, .. } = self;
+        let options = cfa::Options {
+            marks_restrictions: request.input.spec.is_none(),
+            ..input.options.clone()
+        };
+        let load = |parsed: c_load::Parsed<'_>| {
+            Entry::new(input, parsed, request.entry_options())?.load(
+                Kept::Reachable,
+                false,
+                &mut proceed,
+            )
+        };
+        let lowered =
+            input.with_trees(&input.sources, &input.unused, &options, Kept::Reachable, load);
+        lowered.ok()?.map(|(loaded, _)| loaded)
+    }
+
+    /// The module for proofs.
+    pub(crate) fn loaded(&self) -> Option<&Loaded> {
+        self.loaded.get_or_init(|| self.link(|_| true)).as_ref()
+    }
+}
+
+impl Session {
+    fn cache(&self) -> &RunCache {
+        self.request.cache.as_ref().expect("a comparison has a cache, if only a temporary one")
+    }
+
+    /// Whether the program is the same as in the `old` version.
+    pub fn is_same_as(&self, old: &OldVersion) -> bool {
+        self.digest.as_ref() == Some(&old.digest)
+    }
+
+    /// The result of the `old` version, if the cache has one for the limits of this session.
+    pub fn kept_result(&self, old: &OldVersion) -> Option<KeptResult> {
+        self.cache().result(&old.digest, &config_of(&self.config))
+    }
+
+    /// Fails if a definition of the `old` program has moved to one of the `new_files`, and the current program lacks
+    /// that file. Every proof that depends on the definition would seem to be lost.
+    pub fn require_moved_definitions(
+        &self,
+        old: &OldVersion,
+        new_files: &[PathBuf],
+    ) -> Result<(), String> {
+        let has_definition = |input: &Input, name: &str| {
+            let mut sources = input.sources.iter().filter(|source| source.text.contains(name));
+            sources.any(|source| c_build::defined_names(&source.text).contains(&name))
+        };
+        // A name that occurs once is only declared.
+        let is_used = |name: &str| {
+            let tokens = self.code.listing.lines.iter().flat_map(|line| line.tokens());
+            tokens.filter(|&token| token == name).count() > 1
+        };
+        let input = &self.input;
+        let is_unit = |file: &PathBuf| {
+            input.units.iter().any(|unit| unit.path.file_name() == file.file_name())
+        };
+        let is_source = |file: &&PathBuf| file.extension() == Some("c".as_ref());
+        for file in new_files.iter().filter(is_source).filter(|file| !is_unit(file)) {
+            let text = c_build::read(file).unwrap_or_default();
+            let is_missing = |name: &&str| {
+                is_used(name) && has_definition(&old.input, name) && !has_definition(input, name)
+            };
+            if let Some(name) = c_build::defined_names(&text).into_iter().find(is_missing) {
+                return Err(format!(
+                    "'{name}' has moved to {}, which is not a part of the program; build again to renew the \
+                     compilation database, or add the file to the sources",
+                    file.display()
+                ));
+            }
+        }
+        Ok(())
+    }
+}
+
+/// The old version as the campaign on the new one sees it.
+pub(crate) struct OldProgram {
+    pub(crate) version: Arc<OldVersion>,
+    /// The new version, its lines, and for each of its rows the old one from which it descends.
+    pub(crate) checked: Arc<CheckedModule>,
+    pub(crate) listing: Arc<Listing>,
+    pub(crate) old_rows: Vec<Option<usize>>,
+    /// How the new version is run, and what its installed libraries define.
+    pub(crate) options: concrete_libc::Options,
+    pub(crate) installed: InstalledAddresses,
+    /// The executable, and the line table of each of its sources.
+    pub(crate) lowered: OnceLock<Option<(Arc<Executable>, Vec<LineTable>)>>,
+}
+
+impl OldProgram {
+    fn lowered(&self) -> Option<&(Arc<Executable>, Vec<LineTable>)> {
+        let lower = || {
+            let mut lowered = None;
+            self.version.link(|Linkable { linked, sources, options, .. }| {
+                let tables =
+                    sources.iter().map(|it| LineTable::new(&it.text, options.line_markers));
+                let executable =
+                    cfa_c::lower_executable(linked, concrete_libc::provides, &self.installed);
+                lowered = executable.ok().map(|executable| (executable.into(), tables.collect()));
+                false
+            });
+            lowered
+        };
+        // The steps of a worker must not depend on whether another one has asked first.
+        let on_own_thread = || {
+            let builder =
+                std::thread::Builder::new().stack_size(verifier::resources::stack_size(1));
+            std::thread::scope(|scope| builder.spawn_scoped(scope, lower).ok()?.join().ok()?)
+        };
+        self.lowered.get_or_init(on_own_thread).as_ref()
+    }
+}
+
+impl algo_fuzz::OldVersion for OldProgram {
+    fn program(&self) -> Option<(Arc<Executable>, concrete_libc::Options)> {
+        Some((Arc::clone(&self.lowered()?.0), self.options.clone()))
+    }
+
+    fn is_same_line(&self, old: Span, new: Span) -> Option<bool> {
+        let new = Some(new).filter(|&span| self.checked.is_users(span))?;
+        let ancestor = self.old_rows[self.listing.row(&self.checked.location(new))?];
+        let source = self.version.input.sources.get(old.file as usize)?;
+        let location = self.lowered()?.1[old.file as usize].location(&source.name, old.start);
+        let old_row = Some(self.version.code.listing.row(&location)?);
+        let may_be_rewritten = ancestor.is_none() && !self.old_rows.contains(&old_row);
+        (!may_be_rewritten).then_some(ancestor == old_row)
+    }
+}

@@ -1,0 +1,175 @@
+// SPDX-License-Identifier: Apache-2.0
+//! `--samples-from`: the runs of the program under the project's own tests.
+
+use std::path::Path;
+use std::process::{Command, Stdio};
+
+use algo_fuzz::Report;
+use cfa::Source;
+use file_io::{Format, Kind, shown};
+use itertools::Itertools;
+use report::summary::Summary;
+use serde_json::Value;
+use test_case::TestCase;
+use test_recorder::{Recording, Strings};
+
+use super::Samples;
+use crate::Failure;
+
+/// A shorter string occurs in too many executables to tell them apart.
+const MIN_LITERAL: usize = 3;
+
+/// The most bytes of the test cases in the file of `--write-recorded`, which is meant to be committed.
+const MAX_WRITTEN_BYTES: usize = 1 << 20;
+
+/// How the notes on private files and variables begin.
+pub const WITHHELD: &str = "the runs do not get your private";
+
+const FORMAT: Format = Format { name: "recorded run", version: 1 };
+
+/// Recorded runs replace other ones.
+pub(crate) const RECORDED_RUNS: Kind = Kind::Document(|text| parse(text).is_ok());
+
+/// Reads the file of `--recorded`, which has one test case on each line.
+pub fn read_recorded(path: &Path) -> Result<Vec<TestCase>, String> {
+    parse(&file_io::read_text(path)?).map_err(|error| format!("{}:{error}", shown(path)))
+}
+
+/// The error begins with the line and the column.
+fn parse(text: &str) -> Result<Vec<TestCase>, String> {
+    for (number, line) in (1..).zip(text.lines()) {
+        FORMAT.accept_json(line).map_err(|why| format!("{number}:1: {why}"))?;
+    }
+    let malformed = |error: serde_json::Error| {
+        let (line, column) = (error.line(), error.column().max(1));
+        format!(
+            "{line}:{column}: this is no recorded run; remove the file, and write it again with --write-recorded"
+        )
+    };
+    // Each character stands for a byte, as it does in Latin-1.
+    let text = plain_text::readable(text);
+    serde_json::Deserializer::from_str(&text)
+        .into_iter()
+        .map(|case| case.map_err(malformed))
+        .collect()
+}
+
+fn line_of(case: TestCase) -> String {
+    let mut record = serde_json::to_value(case).expect("all keys are strings");
+    record.as_object_mut().expect("it is a structure").shift_insert(
+        0,
+        "version".into(),
+        Value::from(FORMAT.version),
+    );
+    format!("{record}\n")
+}
+
+impl Samples {
+    /// The text for `--write-recorded`: the recorded runs that have reached new code, as far as they fit. The files
+    /// of the machine, outside the working directory, are left out.
+    pub(super) fn useful_recordings(&self, report: &Report) -> String {
+        let (all, mut room, mut text) = (self.recorded_cases(), MAX_WRITTEN_BYTES, String::new());
+        for case in report.recorded.kept.iter().map(|&index| &all[index]) {
+            if let Some(rest) = room.checked_sub(case.size()) {
+                text += &line_of(TestCase { system_files: Default::default(), ..case.clone() });
+                room = rest;
+            }
+        }
+        text
+    }
+
+    /// Runs a shell `command`, and adds its runs of the program that has these `sources`.
+    pub(crate) fn record(&mut self, command: &str, sources: &[Source]) -> Result<(), Failure> {
+        let failed =
+            |why: String| Failure::Usage(format!("cannot use --samples-from {command:?}: {why}"));
+        let mut shell = Command::new("sh");
+        // Standard output is for the result. LeakSanitizer fails in a process that is traced.
+        shell
+            .arg("-c")
+            .arg(plain_text::to_os(command))
+            .stdin(Stdio::null())
+            .stdout(std::io::stderr());
+        shell.env("LSAN_OPTIONS", "detect_leaks=0");
+        self.privacy.begin_tests();
+        let literals = sources.iter().map(literals).collect_vec();
+        let mut recording =
+            test_recorder::record(shell, &literals, &*self.privacy).map_err(|error| {
+                failed(format!("{error}; permit ptrace, or give each run with --sample"))
+            })?;
+        if recording.executables.is_empty() {
+            return Err(failed(format!(
+                "it has ended ({}) without running a build of these sources; name a command that \
+                 runs the program in its build folder",
+                recording.status
+            )));
+        }
+        let all = recording.cases.len();
+        recording.cases.retain(|case| !self.privacy.has_private_input(case));
+        self.private_runs += all - recording.cases.len();
+        self.recordings.push((command.to_owned(), recording));
+        Ok(())
+    }
+
+    /// Says what was recorded, how much of it was of use, and what was left out as private.
+    pub(super) fn describe_recordings(&self, report: &Report, summary: &mut Summary) {
+        let (directory, mut all) = (std::env::current_dir().unwrap_or_default(), 0);
+        for (command, Recording { status, executables, cases, omitted }) in &self.recordings {
+            let files = executables.iter().map(|it| it.strip_prefix(&directory).unwrap_or(it));
+            let (files, count) = (files.map(|file| file.display()).join(", "), cases.len());
+            summary.notes.push(format!("distinct runs of {files} under {command:?}: {count}"));
+            all += count;
+            if !status.success() {
+                summary.warnings.push(format!("{command:?} has failed ({status})"));
+            }
+            if *omitted > 0 {
+                let text =
+                    format!("{omitted} of the runs under {command:?} read too much to be kept");
+                summary.warnings.push(text);
+            }
+        }
+        let dropped = match self.private_runs {
+            0 => String::new(),
+            count => format!("; runs that are left out for that: {count}"),
+        };
+        for (kind, names, remedy) in [
+            (
+                "variables",
+                self.privacy.withheld_variables(),
+                format!("{dropped}; --allow-variable NAME"),
+            ),
+            ("files", self.privacy.withheld_files(), "; --allow-file PATH".into()),
+        ] {
+            if !names.is_empty() {
+                let names =
+                    report::text::some_of(&Vec::from_iter(names.iter().map(String::as_str)), 3);
+                summary.notes.push(format!("{WITHHELD} {kind}: {names}{remedy} permits one"));
+            }
+        }
+        let (tried, kept) = (report.recorded.tried, report.recorded.kept.len());
+        if all > 0 {
+            summary
+                .notes
+                .push(format!("recorded runs that reach new code, and are samples: {kept}"));
+        }
+        if tried < all {
+            summary.warnings.push(format!("{} of the recorded runs were not tried", all - tried));
+        }
+    }
+}
+
+/// The strings by which a build of `source` can be recognised: the plain literals in its functions and
+/// tables, and its name, which a symbol table has.
+fn literals(source: &Source) -> Strings {
+    let mut literals = Strings::from_iter(source.name.rsplit('/').next().map(Vec::from));
+    let mut depth = 0;
+    for token in c_syntax::tokens::tokenize(&source.text) {
+        depth += i32::from(token.text == "{") - i32::from(token.text == "}");
+        if depth > 0
+            && let Some(text) = token.text.strip_prefix('"').and_then(|it| it.strip_suffix('"'))
+        {
+            literals.insert(text.replace("\\n", "\n").replace("\\t", "\t").trim().into());
+        }
+    }
+    literals.retain(|literal| literal.len() >= MIN_LITERAL && !literal.contains(&b'\\'));
+    literals
+}
