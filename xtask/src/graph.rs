@@ -52,6 +52,8 @@ const OWNED: &[(&str, &str)] = &[
 fn layer(member: &Crate) -> Option<usize> {
     let name = match member.folder.split('/').collect::<Vec<_>>()[..] {
         ["crates", layer, _] => layer,
+        // An example may use any crate, as one outside the repository does.
+        ["examples", _] => return Some(LAYERS.len()),
         [folder] => TOP_LEVEL.iter().find(|(_, crates)| crates.contains(&folder))?.0,
         _ => return None,
     };

@@ -170,7 +170,7 @@ fn header(file: &Source) -> Option<Finding> {
 
 fn forbidden_io(file: &Source) -> Vec<Finding> {
     let Some(owner) = file.owner() else { return Vec::new() };
-    if owner == "xtask" || file.is_test() {
+    if owner == "xtask" || file.is_test() || file.path.starts_with("examples/") {
         return Vec::new();
     }
     let mut findings = Vec::new();

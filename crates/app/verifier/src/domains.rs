@@ -62,13 +62,13 @@ pub type Interpret = fn(&Task) -> Option<Box<dyn Engine>>;
 
 impl Domain {
     /// A domain for all algorithms: abstract interpretation, CPA, CEGAR and BAM.
-    pub(crate) const fn of<D: Simple + Passes + 'static>() -> Self {
+    pub const fn of<D: Simple + Passes + 'static>() -> Self {
         Self { name: D::NAME, install: install::<D>, interpret: Some(interpret::<D>) }
     }
 
     /// Registers a domain that implements [`cpa_core::Cpa`] directly, as a domain with a precision
     /// must. Such a domain cannot run in the abstract interpreter.
-    pub(crate) const fn of_cpa(name: &'static str, install: Install) -> Self {
+    pub const fn of_cpa(name: &'static str, install: Install) -> Self {
         Self { name, install, interpret: None }
     }
 }
