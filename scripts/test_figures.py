@@ -12,7 +12,7 @@ from pathlib import Path
 import corpus
 
 REPOSITORY = Path(__file__).resolve().parent.parent
-FILES = ["README.md", "docs/proof-suites.md", "scripts/figures", "scripts/corpus.py"]
+FILES = ["README.md", "scripts/figures", "scripts/corpus.py"]
 CHECKS = [{"file": "main.c", "line": 1, "status": "proved"},
           {"file": "main.c", "line": 2, "status": "unknown"},
           {"file": "/usr/include/stdio.h", "line": 3, "status": "unknown"}]

@@ -4,7 +4,7 @@
 # from the real state, so what that iteration shows about unchanged data stays known. Below, the invariant
 # `i <= 100` does not imply the assertion, yet it is proved. The same assertion fails if only the second
 # iteration would show it. So a proof that passes with CBMC may need a stronger invariant in a tool that
-# applies the rule of Hoare logic; docs/contracts.md lists this. Seen: "SUCCESSFUL FAILED". Needs a Debian
+# applies the rule of Hoare logic; docs/guides/contracts.md lists this. Seen: "SUCCESSFUL FAILED". Needs a Debian
 # host with gcc.
 set -euo pipefail
 work=$(mktemp -d)

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The generated pages: docs/options.md and docs/results.md.
+//! The generated pages: docs/reference/options.md and docs/results/README.md.
 
 use std::path::Path;
 
@@ -26,7 +26,10 @@ pub(crate) fn check(root: &Path) -> Result<String, String> {
 }
 
 fn pages(root: &Path) -> Result<[(&'static str, String); 2], String> {
-    Ok([("docs/options.md", options(root)?), ("docs/results.md", results::page(root)?)])
+    Ok([
+        ("docs/reference/options.md", options(root)?),
+        ("docs/results/README.md", results::page(root)?),
+    ])
 }
 
 fn options(root: &Path) -> Result<String, String> {

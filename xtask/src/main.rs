@@ -41,7 +41,7 @@ const USAGE: &str = "usage: cargo xtask tidy           check the rules of docs/A
        cargo xtask sv-comp [--bin-dir DIR]
                                   build the archive for SV-COMP in target/dist and run its
                                   smoke test; DIR has a cpa-verify that is already built
-       cargo xtask docs           write docs/options.md and docs/results.md
+       cargo xtask docs           write the pages of options and results
        cargo xtask docs --check   say whether they are up to date
        cargo xtask bench-report [--quick] [CRATE...]
                                   run the benchmarks, of all crates if none is named,

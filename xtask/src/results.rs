@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Generates docs/results.md from the result files that `scripts/measure` writes.
+//! Generates docs/results/README.md from the result files that `scripts/measure` writes.
 
 use std::path::Path;
 

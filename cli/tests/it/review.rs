@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Baselines, reviewed lines and the language server. `docs/review.md` has the ordinary cases.
+//! Baselines, reviewed lines and the language server. `docs/guides/check-a-change.md` has the
+//! ordinary cases.
 
 use std::process::Command;
 

@@ -6,8 +6,19 @@
 use std::path::Path;
 use std::process::Command;
 
+// The sections of these pages run in different projects.
+const CHECK_A_CHANGE: &str = include_str!("../../../docs/guides/check-a-change.md");
+const CHECKS: &str = include_str!("../../../docs/reference/checks.md");
+const PROVE_A_LIBRARY: &str = include_str!("../../../docs/guides/prove-a-library.md");
+
 fn check(markdown: &str) {
     check_in("cmake", markdown);
+}
+
+/// The part of `page` from the heading `## TITLE` to the next heading of that level.
+fn section<'a>(page: &'a str, title: &str) -> &'a str {
+    let (_, rest) = page.split_once(&format!("\n## {title}\n")).expect("the page has this section");
+    rest.split_once("\n## ").map_or(rest, |(text, _)| text)
 }
 
 fn check_in(project: &str, markdown: &str) {
@@ -59,7 +70,7 @@ $ git -c user.name=A -c user.email=a@example.org commit --quiet -m First
 
 #[test]
 fn the_guide_for_cmake() {
-    let guide = include_str!("../../../docs/guide-cmake.md");
+    let guide = section(PROVE_A_LIBRARY, "From a harness of your own");
     let harness = include_str!("../../../examples/cmake/proofs/parse.c");
     assert!(guide.contains(harness.split_once('\n').unwrap().1));
     check(guide);
@@ -67,7 +78,7 @@ fn the_guide_for_cmake() {
 
 #[test]
 fn the_guide_without_a_harness() {
-    let guide = include_str!("../../../docs/guide-no-harness.md");
+    let guide = section(PROVE_A_LIBRARY, "From a fuzz target or a function");
     let target = include_str!("../../../examples/cmake/proofs/fuzz.c");
     assert!(guide.contains(target.split_once('\n').unwrap().1));
     check(guide);
@@ -75,7 +86,7 @@ fn the_guide_without_a_harness() {
 
 #[test]
 fn the_guide_for_libraries() {
-    check_in("library", include_str!("../../../docs/guide-library.md"));
+    check_in("library", section(PROVE_A_LIBRARY, "From a header"));
 }
 
 #[test]
@@ -85,13 +96,13 @@ fn libraries_and_their_headers() {
 
 #[test]
 fn the_guide_for_finding_bugs() {
-    check_in("settings", include_str!("../../../docs/finding-bugs.md"));
+    check_in("settings", include_str!("../../../docs/guides/find-bugs.md"));
 }
 
 #[test]
 fn the_guide_for_firmware() {
     if crate::targets::compiler("arm-none-eabi-gcc").is_some() {
-        check_in("firmware", include_str!("../../../docs/guide-firmware.md"));
+        check_in("firmware", include_str!("../../../docs/guides/firmware.md"));
     }
 }
 
@@ -104,12 +115,12 @@ fn start_up_code_in_an_image() {
 
 #[test]
 fn the_guide_for_contracts() {
-    check_in(".", &include_str!("../../../docs/contracts.md").replace(" examples/", " "));
+    check_in(".", &include_str!("../../../docs/guides/contracts.md").replace(" examples/", " "));
 }
 
 #[test]
 fn the_guide_for_projects() {
-    let guide = include_str!("../../../docs/projects.md");
+    let guide = section(CHECK_A_CHANGE, "Projects");
     assert!(guide.contains(include_str!("../../../examples/project/proofs.toml")));
     check_in(".", &guide.replace(" examples/", " "));
     check_in(".", include_str!("project-files.md"));
@@ -127,7 +138,7 @@ fn suites_of_cbmc_proofs() {
 
 #[test]
 fn the_guide_for_daily_use() {
-    check(include_str!("../../../docs/review.md"));
+    check(&CHECK_A_CHANGE.replace(section(CHECK_A_CHANGE, "Projects"), ""));
 }
 
 #[test]
@@ -148,7 +159,7 @@ fn input_that_is_not_c() {
 
 #[test]
 fn the_guide_for_cbmc() {
-    check(include_str!("../../../docs/coming-from-cbmc.md"));
+    check(include_str!("../../../docs/guides/from-cbmc.md"));
 }
 
 #[test]
@@ -160,12 +171,12 @@ fn the_program_of_the_architecture() {
 
 #[test]
 fn termination() {
-    check_in(".", include_str!("../../../docs/termination.md"));
+    check_in(".", section(CHECKS, "Termination"));
 }
 
 #[test]
 fn threads() {
-    check_in(".", include_str!("../../../docs/threads.md"));
+    check_in(".", section(CHECKS, "Threads"));
 }
 
 #[test]

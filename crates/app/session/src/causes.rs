@@ -232,7 +232,7 @@ mod tests {
         let command = <Request as clap::Args>::augment_args(clap::Command::new("c"));
         for Cause { name, next_step, .. } in ALL {
             assert!(
-                include_str!("../../../../docs/output.md").contains(&format!("`{name}`")),
+                include_str!("../../../../docs/reference/output.md").contains(&format!("`{name}`")),
                 "{name}"
             );
             for word in next_step.split([' ', ',', '.', ';', ')']) {

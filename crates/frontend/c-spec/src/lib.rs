@@ -6,8 +6,9 @@
 //!
 //! [`library`] is the built-in table of the C library, and [`Specifications`] adds a user's entries
 //! to it. [`installed`] has the entries of other libraries.
-//! `docs/specifications.md` explains the form. This crate knows nothing of C's types: they
-//! come from a program's declarations when `c-libc` expands an entry at a call.
+//! `docs/reference/specifications.md` explains the form.
+//! This crate knows nothing of C's types: they come from a program's declarations when `c-libc`
+//! expands an entry at a call.
 //! A [`Fact`] is a further property of some functions, such as that they return twice.
 //!
 //! ```
