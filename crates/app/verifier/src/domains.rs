@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The registry of abstract domains; see `docs/adding-a-domain.md`.
+//! The registry of abstract domains; see `docs/dev/extending.md`.
 //!
 //! A domain installs its CPA, and optionally a reducer, refiners and an invariant exporter, into an
 //! [`Assembly`]. The CPA algorithm, CEGAR and BAM all run on what was assembled. A domain may also

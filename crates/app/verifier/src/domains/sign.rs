@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Sign analysis (Cousot, Cousot, 1977): the worked example of `docs/adding-a-domain.md`.
+//! Sign analysis (Cousot, Cousot, 1977): the worked example of `docs/dev/extending.md`.
 
 use std::cmp::Ordering;
 use std::collections::BTreeMap;

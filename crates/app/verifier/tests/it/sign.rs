@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The example domain of `docs/adding-a-domain.md` under each algorithm.
+//! The example domain of `docs/dev/extending.md` under each algorithm.
 
 use cpa_core::Cx;
 
