@@ -79,8 +79,10 @@ fn comments_and_splices_are_read_as_the_compiler_reads_them() {
         "int t[4];\nint main(void) { int i = 0;\n#pragma a \\\n i = 7;\nreturn t[i]; }",
     );
     check(&folder, &["p.i"], 10, "p.i:5:8");
-    folder.file("p.c", "int t[4];\nint main(void) { int i = 0 //**/ 1 + 7\n; return t[i]; }");
-    check(&folder, &["p.c", "--std", "c89"], 10, "p.c:3:10");
+    for name in ["p.c", "p.i"] {
+        folder.file(name, "int t[4];\nint main(void) { int i = 0 //**/ 1 + 7\n; return t[i]; }");
+        check(&folder, &[name, "--std", "c89"], 10, &format!("{name}:3:10"));
+    }
 }
 
 #[test]

@@ -119,6 +119,13 @@ impl Compiler {
             || self.preprocessor.iter().any(|flag| flag == "-trigraphs")
     }
 
+    /// Whether the standard is C90 or its amendment, without the extensions of GNU.
+    pub(crate) fn is_iso_c90(&self) -> bool {
+        self.standard
+            .as_deref()
+            .is_some_and(|it| ["c89", "c90", "iso9899:1990", "iso9899:199409"].contains(&it))
+    }
+
     /// Whether tentative definitions are common symbols, which the linker merges. They were by default before gcc 10 and clang 11.
     pub fn has_common_symbols(&self, dialect: cfa::Dialect) -> bool {
         let last = self.target.iter().rfind(|&flag| flag == "-fcommon" || flag == "-fno-common");

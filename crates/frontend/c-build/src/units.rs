@@ -191,12 +191,18 @@ impl Unit {
         // For gcc, a preprocessed file is past the phases that deal with lines.
         let has_phases = is_source || self.compiler.executable.as_deref().is_some_and(is_clang);
         // Whether the latest standards have trigraphs depends on the version of the compiler.
-        // In C90, `//*` is a division and the start of a comment.
         let asks_compiler = is_source
             && self.compiler.standard.as_ref().is_some_and(|it| !it.starts_with("gnu"))
-            && (lines::has_trigraph(&text) || text.contains("//*"));
+            && lines::has_trigraph(&text);
         let has_trigraphs = has_phases && self.compiler.has_trigraphs();
-        let text = lines::translated(text, Phases { has_trigraphs, continues_lines: has_phases });
+        let text = lines::translated(
+            text,
+            Phases {
+                has_trigraphs,
+                continues_lines: has_phases,
+                has_line_comments: !self.compiler.is_iso_c90(),
+            },
+        );
         let has_options = is_source && !self.compiler.preprocessor.is_empty();
         let is_built = is_source && !self.directory.as_os_str().is_empty();
         let is_preprocessed = match when {

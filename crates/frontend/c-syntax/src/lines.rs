@@ -15,6 +15,8 @@ pub struct Phases {
     /// Whether a splice continues a comment or a directive. It does not for gcc in a preprocessed
     /// file, where any other splice is an error.
     pub continues_lines: bool,
+    /// Whether `//*` begins a line comment. In ISO C90, it is a division and a block comment.
+    pub has_line_comments: bool,
 }
 
 /// `text` with a line feed in place of each carriage return that ends a line by itself.
@@ -122,6 +124,9 @@ impl Translator<'_> {
                 self.is_splicing = true;
             } else if let Some((body, end)) = self.comment() {
                 self.at = end;
+                if !self.phases.has_line_comments && self.result.ends_with(b"/") {
+                    self.result.push(b' ');
+                }
                 self.write_comment(start, body);
             } else {
                 self.at = self.token_end();
@@ -140,6 +145,12 @@ impl Translator<'_> {
             return None;
         }
         let (kind @ (b'/' | b'*'), start) = self.next(self.at + 1)? else { return None };
+        if kind == b'/'
+            && !self.phases.has_line_comments
+            && matches!(self.next(start), Some((b'*', _)))
+        {
+            return None;
+        }
         let mut at = start;
         while let Some((byte, after)) = self.next_in_comment(at) {
             match (kind, byte, self.next_in_comment(after)) {
@@ -273,7 +284,8 @@ mod tests {
     use super::*;
     use crate::tokens::tokenize;
 
-    const SOURCE: Phases = Phases { has_trigraphs: false, continues_lines: true };
+    const SOURCE: Phases =
+        Phases { has_trigraphs: false, continues_lines: true, has_line_comments: true };
 
     /// The tokens of the translated `text`, each with its line and column.
     fn tokens(text: &str, phases: Phases) -> String {
@@ -324,6 +336,8 @@ mod tests {
         assert_eq!(tokens("// a??/\nb\n??!??!", strict), "||@3:1");
         let preprocessed = Phases { continues_lines: false, ..SOURCE };
         assert_eq!(tokens("// a\\\nb /* *\\\n/ c */ d", preprocessed), "b@2:1 d@3:8");
+        let c90 = Phases { has_line_comments: false, ..SOURCE };
+        assert_eq!(tokens("a /\\\n/* */ b // c", c90), "a@1:1 /@1:3 b@2:7");
     }
 
     proptest::proptest! {
