@@ -56,7 +56,7 @@ fn exists(name: &str) -> bool {
 
 /// Whether the user has run `configure`, perhaps with options.
 fn is_configured() -> bool {
-    let modified = modified_files().unwrap_or_default();
+    let modified = modified_files(Path::new(".")).unwrap_or_default();
     let is_as_committed = |name: &str| {
         tracked_files(name).is_ok_and(|it| !it.is_empty()) && !modified.iter().any(|it| it == name)
     };

@@ -23,8 +23,9 @@ pub(super) struct TrackedFiles {
 impl TrackedFiles {
     /// Saves them, and the untracked files in `local`.
     pub(super) fn save(local: &[PathBuf]) -> Result<Self, String> {
-        let modified =
-            BTreeSet::from_iter(modified_files()?.into_iter().chain(local.iter().cloned()));
+        let modified = BTreeSet::from_iter(
+            modified_files(Path::new("."))?.into_iter().chain(local.iter().cloned()),
+        );
         let directory = index_directory()?;
         let failed = |error: io::Error| {
             format!("cannot save the changed files in {}: {error}", shown(&directory))
@@ -48,7 +49,7 @@ impl TrackedFiles {
         self.copies.disable_cleanup(true);
         let [before, after] = ["before", "after"].map(|name| self.copies.path().join(name));
         let mut restored = Vec::new();
-        for file in self.modified.iter().cloned().chain(modified_files()?).unique() {
+        for file in self.modified.iter().cloned().chain(modified_files(Path::new("."))?).unique() {
             let (saved, was_modified) = (before.join(&file), self.modified.contains(&file));
             let is_unchanged = !saved.exists() || fs::read(&saved).ok() == fs::read(&file).ok();
             if file.is_dir() || was_modified && is_unchanged {

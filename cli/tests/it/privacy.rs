@@ -55,7 +55,8 @@ fn recorded_runs_and_the_cache_have_only_what_the_project_supplies() {
 
 #[test]
 fn a_file_stays_private_if_it_is_touched_overlooked_by_git_or_beside_a_broken_repository() {
-    let record = "verify p.c --samples-from './p; touch .env; echo >> untracked; ./p' --write-recorded ../runs";
+    let record =
+        "verify p.c --samples-from 'touch .env; echo >> untracked; ./p x' --write-recorded ../runs";
     for change in [
         "git update-index --skip-worktree tracked; echo secret-local > tracked",
         "echo > .git/HEAD",
@@ -69,7 +70,7 @@ fn a_file_stays_private_if_it_is_touched_overlooked_by_git_or_beside_a_broken_re
 #[test]
 fn a_value_is_no_secret_if_the_repository_has_it() {
     let folder = repository();
-    let script = "cd project; echo 'MODE=of-mode ./p argument $USER_KEY; ./p argument' > test.sh
+    let script = "cd project; echo 'MODE=of-mode ./p argument $USER_KEY; ./p argument' > test.sh; echo secret-key > tracked
         STAGE=argument USER_KEY=secret-key verify p.c --samples-from 'sh test.sh' --write-recorded ../runs";
     folder.sh(script).expect(0, "private variables: USER_KEY; runs that are left out for that: 1");
     assert!(folder.read("runs").contains("argument"));

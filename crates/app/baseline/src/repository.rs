@@ -57,18 +57,18 @@ pub fn all_tracked_files(root: &Path) -> Result<Vec<PathBuf>, String> {
 }
 
 /// The tracked files that may differ from the index or be missing, also in submodules, relative to
-/// the working directory.
+/// the `root` of the work tree.
 ///
 /// # Errors
 /// A message if there is no repository.
-pub fn modified_files() -> Result<Vec<PathBuf>, String> {
+pub fn modified_files(root: &Path) -> Result<Vec<PathBuf>, String> {
     let (mut files, mut trees) = (BTreeSet::new(), vec![PathBuf::new()]);
     while let Some(tree) = trees.pop() {
-        for (tag, file) in tagged_files(&Path::new(".").join(&tree), "--modified")? {
+        for (tag, file) in tagged_files(&root.join(&tree), "--modified")? {
             let file = tree.join(file);
             if tag != b'H' {
                 files.insert(file);
-            } else if is_work_tree(&file) {
+            } else if is_work_tree(&root.join(&file)) {
                 trees.push(file);
             }
         }

@@ -17,6 +17,7 @@ use landlock::{
     ABI, Access, AccessFs, Ruleset, RulesetAttr, RulesetCreated, RulesetCreatedAttr, RulesetStatus,
     Scope, path_beneath_rules,
 };
+use rustix::thread::{CapabilitySet, CapabilitySets, capabilities, set_capabilities};
 
 /// What every run may read: programs, shared libraries and the files that the sanitizers need.
 const READABLE: [&str; 12] = [
@@ -54,6 +55,7 @@ impl Sandbox<'_> {
         let filters = calls::filters(self.has_private_network)
             .map_err(|error| format!("seccomp cannot confine the run: {error}"))?;
         let restrict = move || {
+            drop_capabilities()?;
             let status = ruleset.take().and_then(|it| it.restrict_self().ok());
             let is_confined = status.is_some_and(|it| it.ruleset != RulesetStatus::NotEnforced)
                 && filters.iter().all(|filter| seccompiler::apply_filter(filter).is_ok());
@@ -80,4 +82,15 @@ impl Sandbox<'_> {
         let ruleset = create().ok()?;
         Option::<OwnedFd>::from(ruleset.try_clone().ok()?).map(|_| ruleset)
     }
+}
+
+/// Gives up the rights of root, with which Landlock would not keep a run from reading other processes.
+/// It keeps the access to files, and what it needs to make a private network.
+fn drop_capabilities() -> io::Result<()> {
+    let kept =
+        CapabilitySet::DAC_OVERRIDE | CapabilitySet::DAC_READ_SEARCH | CapabilitySet::SETFCAP;
+    let permitted = capabilities(None)?.permitted & kept;
+    let sets =
+        CapabilitySets { effective: permitted, permitted, inheritable: CapabilitySet::empty() };
+    Ok(set_capabilities(None, sets)?)
 }

@@ -15,7 +15,7 @@ use std::path::{Path, PathBuf};
 use std::sync::{Mutex, MutexGuard, OnceLock, PoisonError};
 use std::time::{Duration, SystemTime};
 
-use baseline::repository::{all_tracked_files, work_tree};
+use baseline::repository::{all_tracked_files, modified_files, work_tree};
 use file_io::shown;
 use memchr::memmem;
 use plain_text::{from_os, to_path};
@@ -42,6 +42,8 @@ struct Repository {
     root: PathBuf,
     /// The absolute paths of the files, and of the folders above them.
     tracked: HashSet<PathBuf>,
+    /// The absolute paths of the files that the user has edited, perhaps to fill in a secret.
+    modified: HashSet<PathBuf>,
 }
 
 /// Decides what is private for one command. All paths are absolute, and have no links.
@@ -175,14 +177,15 @@ impl Privacy {
             .is_some()
     }
 
-    /// Whether a tracked file has this `text`.
+    /// Whether an unedited tracked file has this `text`.
     fn is_published(&self, text: &[u8]) -> bool {
         let has_it = |file: &PathBuf| {
             file.symlink_metadata().is_ok_and(|it| it.is_file())
                 && file_io::read_bytes(file, test_case::MAX_BYTES)
                     .is_ok_and(|it| memmem::find(&it, text).is_some())
         };
-        let search = || self.repository().is_some_and(|it| it.tracked.iter().any(has_it));
+        let search =
+            || self.repository().is_some_and(|it| it.tracked.difference(&it.modified).any(has_it));
         *locked(&self.published).entry(text.into()).or_insert_with(search)
     }
 
@@ -192,7 +195,8 @@ impl Privacy {
             let root = work_tree().ok()?.canonicalize().ok()?;
             let files = all_tracked_files(&root).ok()?;
             let tracked = files.iter().flat_map(|file| file.ancestors()).map(|it| root.join(it));
-            Some(Repository { tracked: tracked.collect(), root })
+            let modified = modified_files(&root).ok()?.iter().map(|it| root.join(it)).collect();
+            Some(Repository { tracked: tracked.collect(), modified, root })
         };
         self.repository.get_or_init(find).as_ref()
     }
