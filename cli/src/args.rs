@@ -26,6 +26,7 @@ use verifier::Config;
 #[command(mut_arg("programs", |it| it.required_unless_present_any([
     "compile_commands", "print_options", "print_presets", "print_header", "completions", "man", "lsp", "init"
 ])))]
+#[command(mut_arg("states_of", |it| it.requires("events")))]
 pub(crate) struct Args {
     /// Run the proofs of a project file, or of a directory of the CBMC starter kit. `--project FILE --help` lists the options for that.
     #[arg(long, value_name = "FILE.toml")]

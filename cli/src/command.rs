@@ -11,7 +11,7 @@ use project::{Description, Interruption};
 use report::checks::CheckResult;
 use report::text::Printed;
 use report::verdict::{EXIT_INCOMPLETE, EXIT_OPEN, EXIT_VIOLATED, VerdictLine};
-use session::{Failure, Host, Milestone, Reply, Session, Since, Summary};
+use session::{Failure, Host, Milestone, Reply, Request, Session, Since, Summary};
 use signal_hook::consts::SIGINT;
 use verifier::Error;
 
@@ -27,6 +27,9 @@ struct Command {
     interruption: OnceLock<Result<Interruption, String>>,
     heartbeat: Mutex<Heartbeat>,
     printed: Mutex<Printed>,
+    /// Whether violations are printed as they are found.
+    is_live: OnceLock<bool>,
+    exit_code: OnceLock<i32>,
     panic_message: OnceLock<String>,
 }
 
@@ -41,10 +44,17 @@ pub(crate) fn verify(args: &Args) -> Result<i32, Failure> {
     // A project prunes its cache once, and the old version is needed right after its run.
     let pruned =
         request.cache.clone().filter(|_| !request.describe && request.old_version.is_none());
-    let (interruption, printed, panic_message) = Default::default();
+    let (interruption, printed, is_live, exit_code, panic_message) = Default::default();
     let heartbeat = Heartbeat::new(args).into();
-    let command =
-        Arc::new(Command { args: args.clone(), interruption, heartbeat, printed, panic_message });
+    let command = Arc::new(Command {
+        args: args.clone(),
+        interruption,
+        heartbeat,
+        printed,
+        is_live,
+        exit_code,
+        panic_message,
+    });
     let witness = Arc::clone(&command);
     panic::set_hook(Box::new(move |info| {
         drop(witness.panic_message.set(info.to_string().replace('\n', " ")))
@@ -83,18 +93,12 @@ impl Command {
             Ok(Reply::Text(text)) => print(text.trim_end()).map(|()| 0)?,
             Ok(Reply::Result(summary)) => {
                 // The process ends now, and freeing the results of a large program takes long.
-                let summary = Box::leak(summary);
-                summary.printed = locked(&self.printed).clone();
-                print_summary(args, summary)?;
-                if args.github {
-                    let log = serde_json::to_value(summary.sarif()).expect("all keys are strings");
-                    report::github::publish(&log, &summary.lines(Default::default()).join("\n"))?;
-                }
-                match args.request.write_baseline {
-                    Some(_) if summary.lacks_checks => EXIT_INCOMPLETE.into(),
-                    Some(_) => 0,
-                    None => exit_code_of(args, summary),
-                }
+                std::mem::forget(summary);
+                *self.exit_code.get().expect("the result has been shown")
+            }
+            Err(limit @ Failure::Limit(_)) if let Some(revision) = &args.request.since => {
+                say(&format!("Error: cannot compare with {revision}: {limit}"));
+                EXIT_INCOMPLETE.into()
             }
             Err(Failure::Verifier(Error::Panic)) => {
                 return report_bug(args, self.panic_message.get().map_or("", String::as_str));
@@ -119,6 +123,7 @@ impl Host for Command {
 
     fn begin(&self, session: &Arc<Session>) -> Result<(), Failure> {
         self.signals()?;
+        self.is_live.get_or_init(|| live::is_wanted(&self.args, session.request()));
         let sends_updates = self.args.events && self.args.request.states_of.is_empty();
         if sends_updates { editor::send_updates(session) } else { Ok(()) }
     }
@@ -138,7 +143,7 @@ impl Host for Command {
     }
 
     fn violated(&self, results: &dyn Fn() -> Vec<CheckResult>) {
-        if live::is_wanted(&self.args) {
+        if self.is_live.get() == Some(&true) {
             let printed = &mut locked(&self.printed);
             live::print_violations(&self.args, &results(), printed);
         }
@@ -160,20 +165,34 @@ impl Host for Command {
         since::find(&self.args, session, revision, self.signals()?)
     }
 
+    fn show(&self, request: &Request, summary: &mut Summary) -> Result<(), Failure> {
+        summary.printed = locked(&self.printed).clone();
+        print_summary(&self.args, summary)?;
+        if self.args.github {
+            let log = serde_json::to_value(summary.sarif()).expect("all keys are strings");
+            report::github::publish(&log, &summary.lines(Default::default()).join("\n"))?;
+        }
+        self.exit_code.get_or_init(|| exit_code_of(&self.args, request, summary));
+        Ok(())
+    }
+
     fn give_up(&self, result: Result<Reply, Failure>) {
         exit(&self.args, self.conclude(result))
     }
 }
 
 /// The exit code for the findings that neither a review nor a baseline accepts.
-fn exit_code_of(args: &Args, summary: &Summary) -> i32 {
+fn exit_code_of(args: &Args, request: &Request, summary: &Summary) -> i32 {
+    if request.write_baseline.is_some() {
+        return if summary.lacks_checks { EXIT_INCOMPLETE.into() } else { 0 };
+    }
     if let Some(change) = &summary.change {
         return change.exit_code().into();
     }
     let is_strict = args.exit_code_verdict && summary.verdict != VerdictLine::True;
     match summary.unreviewed_severity() {
         // The rules of the competition count any other code as a failure of the tool.
-        Some(Severity::Violated) if is_strict || args.request.input.spec.is_none() => {
+        Some(Severity::Violated) if is_strict || request.input.spec.is_none() => {
             EXIT_VIOLATED.into()
         }
         Some(Severity::Blocked | Severity::Open | Severity::Suspect) if is_strict => {

@@ -5,20 +5,21 @@ use std::io::{self, IsTerminal};
 
 use report::checks::CheckResult;
 use report::text::Printed;
+use session::Request;
 
 use crate::args::Args;
 use crate::output::{print_styled, style};
 
 /// Whether violations are printed before the end of the run. A baseline tells only at the end which
 /// violations are new, and a run that stops at the first violation has nothing to wait for.
-pub(crate) fn is_wanted(args: &Args) -> bool {
+pub(crate) fn is_wanted(args: &Args, request: &Request) -> bool {
     let is_text =
-        !args.json && !args.sarif && !args.events && !args.quiet && args.request.dump.is_none();
+        !args.json && !args.sarif && !args.events && !args.quiet && request.dump.is_none();
     is_text
-        && args.request.baseline.is_none()
-        && args.request.since.is_none()
-        && !args.request.stop_on_fail
-        && args.request.input.spec.is_none()
+        && request.baseline.is_none()
+        && request.since.is_none()
+        && !request.stop_on_fail
+        && request.input.spec.is_none()
 }
 
 /// Prints the diagnostics of some violated checks, and adds them to `printed`. After a failure,

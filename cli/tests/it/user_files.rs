@@ -103,6 +103,7 @@ fn a_run_removes_nothing_that_it_knows_nothing_about() {
     let script = "mkdir o; verify p.c --crash-file o/crash --reproducers r
         verify p.c --output-path o --write-baseline o/baseline --write-dictionary o/words
         verify q.c --output-path o; verify p.c --checks assertions --crash-file o/crash --reproducers r
+        echo 'void other(void) {}' >> p.c; verify p.c --option analysis.entryFunction=other --reproducers r
         ls o/baseline o/crash o/words r/*";
     folder.sh(script).expect(0, "o/baseline\no/crash\no/words\n");
     folder.sh("verify p.c --corpus o --crash-file o/crash").expect(1, "it is an input");
@@ -136,6 +137,13 @@ fn a_violation_of_a_test_case_gets_its_witness_and_its_harness() {
     folder.sh("verify p.c --witness w.yml --harness h.c").expect(10, "./program");
     folder.sh("verify p.c --validate-witness w.yml").expect(10, "the witness is accepted");
     folder.sh("cc -w -c h.c").expect(0, "");
+}
+
+#[test]
+fn the_verdict_is_printed_even_if_a_file_cannot_be_written() {
+    let ran = Folder::with_program(&bad()).sh("verify p.c --write-sarif /dev/full");
+    ran.expect(1, "Verification result: FALSE");
+    ran.expect(1, "cannot write /dev/full");
 }
 
 #[test]

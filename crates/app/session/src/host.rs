@@ -6,7 +6,7 @@ use std::sync::Arc;
 use project::Description;
 use report::checks::CheckResult;
 
-use crate::{Failure, Reply, Session, Since};
+use crate::{Failure, Reply, Request, Session, Since, Summary};
 
 /// A point of a verification at which a process that does nothing else may want to act.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -61,7 +61,13 @@ pub trait Host: Send + Sync {
         ))
     }
 
+    /// Called with the result before the last files are written, so that it can be shown even if that
+    /// fails. The `request` includes what a task definition says.
+    fn show(&self, _request: &Request, _summary: &mut Summary) -> Result<(), Failure> {
+        Ok(())
+    }
+
     /// Called if the calling thread is still reading the program after a limit, as from a pipe.
-    /// The host may show the `result` and end the process.
+    /// The host may end the process. The `result` is a [`Failure::Limit`] if the old version was being read.
     fn give_up(&self, _result: Result<Reply, Failure>) {}
 }

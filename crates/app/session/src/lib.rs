@@ -2,7 +2,8 @@
 //! Verifies a C program: one function from a request to a report.
 //!
 //! This is the library behind `cpa-verify`, and gives the same verdicts. It reads files, a build or
-//! a header, and prints nothing.
+//! a header, and prints no result. Only the output of [`TestOptions::samples_from`], and a warning
+//! about a cache that cannot be written, go to standard error.
 //!
 //! ```
 //! use session::{Request, TestOptions};
@@ -24,8 +25,9 @@
 //! # Ok::<(), session::Failure>(())
 //! ```
 //!
-//! The limits on time and memory count the whole process and its children. To verify several
-//! programs at once in one process, give them step limits instead.
+//! The limits on time and memory count the whole process, and end the children of all its
+//! verifications. To verify several programs at once in one process, give them step limits instead.
+//! Unlike the command, a request has no memory limit by default.
 //!
 //! | Module | Contents |
 //! |---|---|

@@ -80,14 +80,7 @@ impl OldVersion {
     ) -> Result<Self, Failure> {
         let config = &current.config;
         request.analysis.config = config.clone();
-        let give_up = |limit| {
-            let name = current.request.since.as_deref().unwrap_or_default();
-            current.host.give_up(Err(format!(
-                "cannot compare with {name}: {}",
-                Failure::Limit(limit)
-            )
-            .into()));
-        };
+        let give_up = |limit| current.host.give_up(Err(Failure::Limit(limit)));
         let input = Limits::new(config)
             .enforce(|| read_input(&mut request), &give_up)
             .map_err(Failure::Limit)??;

@@ -145,7 +145,15 @@ pub(crate) fn plan(
 fn subject(request: &Request) -> String {
     let real = |path: &PathBuf| from_os(path.canonicalize().unwrap_or(path.clone()));
 
-    let settings = format!("{:?} {:?}", request.input, request.max_len);
+    let settings = format!(
+        "{:?}",
+        (
+            &request.input,
+            &request.analysis.config.entry_function,
+            request.max_len,
+            request.max_depth
+        )
+    );
     project::digest(request.programs.iter().map(real).sorted().chain([settings]))
 }
 

@@ -431,6 +431,17 @@ impl Results<'_> {
         Ok(())
     }
 
+    /// Whether the line markers of the program are all the user's. A harness and contracts add their own.
+    fn follows_only_given_markers(&self) -> bool {
+        let Input { is_as_given, options, sources, .. } = self.input;
+        *is_as_given
+            && options.line_markers
+            && sources
+                .iter()
+                .zip(&self.checked.sources)
+                .all(|(given, used)| given.text == used.text)
+    }
+
     fn metadata(&self) -> Result<Metadata, String> {
         let file = |path: &std::path::PathBuf| {
             let bytes = file_io::read_bytes(path, file_io::MAX_TEXT_BYTES)?;
@@ -447,7 +458,7 @@ impl Results<'_> {
             created: SystemTime::now(),
             files: self.request.programs.iter().map(file).collect::<Result<_, _>>()?,
             specification: self.property.to_string(),
-            ignores_line_markers: self.input.is_as_given && self.caller == Caller::Startup,
+            ignores_line_markers: self.follows_only_given_markers(),
         })
     }
 }

@@ -158,7 +158,8 @@ impl Session {
             let baseline = request.baseline.as_deref().map(BaselineFile::read).transpose()?;
             Ok::<_, Failure>((samples, baseline, read_input(&mut request)?))
         };
-        let give_up = |limit| host.give_up(crate::watchdog::conclude_unloaded(given, limit));
+        let give_up =
+            |limit| host.give_up(crate::watchdog::conclude_unloaded(&*host, given, limit));
         let (mut samples, baseline, input) =
             limits.enforce(read, &give_up).map_err(Failure::Limit)??;
         let outputs = Arc::new(places::plan(&request, Some(&input), query_directory.as_deref())?);

@@ -49,8 +49,10 @@ pub fn verify_in(host: Arc<dyn Host>, mut request: Request) -> Result<Reply, Fai
     if old_version.is_some_and(|(cache, version)| cache.result(version, config).is_some()) {
         return Ok(Reply::Text(String::new()));
     }
-    match panic::catch_unwind(AssertUnwindSafe(|| start(Session::new(&request, host)?))) {
-        Ok(Err(Failure::Limit(limit))) => conclude_unloaded(&request, limit),
+    match panic::catch_unwind(AssertUnwindSafe(|| {
+        start(Session::new(&request, Arc::clone(&host))?)
+    })) {
+        Ok(Err(Failure::Limit(limit))) => conclude_unloaded(&*host, &request, limit),
         Ok(result) => result,
         Err(_) => Err(Error::Panic.into()),
     }
@@ -75,7 +77,8 @@ fn start(mut session: Session) -> Result<Reply, Failure> {
         let change = Some(Change { revision: session.request.since.clone(), ..Change::default() });
         let reason =
             Some("the code is the same as in the old version, and has not been analysed".into());
-        let summary = Summary { change, reason, ..session.input.summary() };
+        let mut summary = Summary { change, reason, ..session.input.summary() };
+        session.host.show(&session.request, &mut summary)?;
         places::finish(&session.outputs, &session.request, &summary, true)?;
         return Ok(Reply::Result(summary.into()));
     }
@@ -83,7 +86,11 @@ fn start(mut session: Session) -> Result<Reply, Failure> {
 }
 
 /// The result of a run that has reached a `limit` before it had read the program.
-pub(crate) fn conclude_unloaded(request: &Request, limit: Stop) -> Result<Reply, Failure> {
+pub(crate) fn conclude_unloaded(
+    host: &dyn Host,
+    request: &Request,
+    limit: Stop,
+) -> Result<Reply, Failure> {
     let request = &places::with_default_paths(request);
     let mut summary = Summary::unknown(VERSION, "", &limit.to_string());
     summary.lacks_checks = true;
@@ -95,7 +102,9 @@ pub(crate) fn conclude_unloaded(request: &Request, limit: Stop) -> Result<Reply,
         change.cut_short(Failure::Limit(limit).to_string());
         summary.change = Some(change);
     }
-    places::finish(&places::plan(request, None, None)?, request, &summary, true)?;
+    let outputs = places::plan(request, None, None)?;
+    host.show(request, &mut summary)?;
+    places::finish(&outputs, request, &summary, true)?;
     Ok(Reply::Result(summary.into()))
 }
 
@@ -127,6 +136,7 @@ fn supervise(session: &Arc<Session>) -> Result<Reply, Failure> {
         suggestions::add(session, &mut summary, is_interrupted);
     }
     session.compare(&mut summary);
+    host.show(request, &mut summary)?;
     let is_complete = !is_interrupted();
     if is_complete {
         session.keep_result(&summary);

@@ -45,7 +45,7 @@ pub(crate) const DOMAINS: &[Domain] = &[
 
 /// A registry entry for an abstract domain: its name in options and the functions that build
 /// analyses with it. Other crates can put their own directly into [`Config::domains`].
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy)]
 pub struct Domain {
     /// The unique name of the domain.
     pub name: &'static str,
@@ -98,6 +98,13 @@ const ONLY_ABSINT: Error =
     Error::Incompatible("a domain for modules requires the technique ABSINT");
 const RUNS_ALONE: Error =
     Error::Incompatible("the memory domain runs alone, under the technique CPA, BAM or ABSINT");
+
+/// Omits the addresses of the functions, which differ between runs and must enter no key of a cache.
+impl std::fmt::Debug for Domain {
+    fn fmt(&self, out: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        out.write_str(self.name)
+    }
+}
 
 impl PartialEq for Domain {
     fn eq(&self, other: &Self) -> bool {
