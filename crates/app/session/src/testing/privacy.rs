@@ -42,8 +42,6 @@ struct Repository {
     root: PathBuf,
     /// The absolute paths of the files, and of the folders above them.
     tracked: HashSet<PathBuf>,
-    /// The absolute paths of the files that the user has edited, perhaps to fill in a secret.
-    modified: HashSet<PathBuf>,
 }
 
 /// Decides what is private for one command. All paths are absolute, and have no links.
@@ -60,6 +58,8 @@ pub(super) struct Privacy {
     /// The names of the secrets that tests have passed on.
     withheld_variables: Mutex<BTreeSet<String>>,
     repository: OnceLock<Option<Repository>>,
+    /// The tracked files that the user had not edited when the tests began, as to fill in a secret.
+    unedited: OnceLock<Vec<PathBuf>>,
     /// What has been created since then is a product of the build or the tests.
     made_since: OnceLock<SystemTime>,
     /// The private files that runs have asked for.
@@ -118,6 +118,7 @@ impl Privacy {
             withheld_variables: Mutex::default(),
             variables,
             repository: OnceLock::new(),
+            unedited: OnceLock::new(),
             made_since: built_since.map_or_else(OnceLock::new, OnceLock::from),
             withheld: Mutex::default(),
         })
@@ -126,7 +127,11 @@ impl Privacy {
     /// Notes that the user's tests begin to run.
     pub(super) fn begin_tests(&self) {
         // Git must not be started by the thread that waits for the traced processes.
-        self.repository();
+        let unedited = |Repository { root, tracked }: &Repository| {
+            let edited = modified_files(root).ok()?.iter().map(|it| root.join(it)).collect();
+            Some(tracked.difference(&edited).cloned().collect())
+        };
+        self.unedited.get_or_init(|| self.repository().and_then(unedited).unwrap_or_default());
         self.made_since.get_or_init(SystemTime::now);
         std::thread::sleep(CLOCK_LAG);
     }
@@ -184,8 +189,7 @@ impl Privacy {
                 && file_io::read_bytes(file, test_case::MAX_BYTES)
                     .is_ok_and(|it| memmem::find(&it, text).is_some())
         };
-        let search =
-            || self.repository().is_some_and(|it| it.tracked.difference(&it.modified).any(has_it));
+        let search = || self.unedited.get().is_some_and(|files| files.iter().any(has_it));
         *locked(&self.published).entry(text.into()).or_insert_with(search)
     }
 
@@ -195,8 +199,7 @@ impl Privacy {
             let root = work_tree().ok()?.canonicalize().ok()?;
             let files = all_tracked_files(&root).ok()?;
             let tracked = files.iter().flat_map(|file| file.ancestors()).map(|it| root.join(it));
-            let modified = modified_files(&root).ok()?.iter().map(|it| root.join(it)).collect();
-            Some(Repository { tracked: tracked.collect(), modified, root })
+            Some(Repository { tracked: tracked.collect(), root })
         };
         self.repository.get_or_init(find).as_ref()
     }
