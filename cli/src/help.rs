@@ -168,6 +168,18 @@ mod tests {
     use super::*;
 
     #[test]
+    fn each_next_step_exists() {
+        let command = Args::command();
+        for word in session::next_steps().flat_map(|text| text.split([' ', ',', '.', ';', ')'])) {
+            if let Some(option) = word.strip_prefix("--") {
+                assert!(command.get_arguments().any(|it| it.get_long() == Some(option)), "{word}");
+            } else if word.starts_with("cpa_") {
+                assert!(c_build::HEADER.contains(&format!("{word}(")), "{word}");
+            }
+        }
+    }
+
+    #[test]
     fn the_common_options_and_presets_exist_and_only_they_are_listed() {
         let names = Vec::from_iter(Args::command().get_arguments().filter_map(name_of));
         for name in COMMON_OPTIONS {

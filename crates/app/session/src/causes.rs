@@ -21,7 +21,6 @@ macro_rules! causes {
             is_evidence: Rank::$constant as u8 <= Rank::SMALL_EXCESS as u8,
         };)*
 
-        #[cfg(test)]
         static ALL: &[&Cause] = &[$(&$constant),*];
     };
 }
@@ -221,34 +220,22 @@ pub(crate) fn of_question() -> &'static Cause {
     &QUESTION
 }
 
+/// What a result may advise for open checks, one text for each cause. The texts name options of the command.
+pub fn next_steps() -> impl Iterator<Item = &'static str> {
+    ALL.iter().map(|cause| cause.next_step)
+}
+
 #[cfg(test)]
 mod tests {
-
     use super::*;
-    use crate::request::Request;
 
     #[test]
-    fn each_cause_is_documented_and_its_next_step_exists() {
-        let command = <Request as clap::Args>::augment_args(clap::Command::new("c"));
-        for Cause { name, next_step, .. } in ALL {
+    fn each_cause_is_documented() {
+        for Cause { name, .. } in ALL {
             assert!(
                 include_str!("../../../../docs/reference/output.md").contains(&format!("`{name}`")),
                 "{name}"
             );
-            for word in next_step.split([' ', ',', '.', ';', ')']) {
-                if let Some(option) = word.strip_prefix("--") {
-                    let mut options = command.get_arguments();
-                    // The command line has the options of the analysis.
-                    let is_of_analysis = ["timelimit", "steplimit", "memlimit", "preset", "option"]
-                        .contains(&option);
-                    assert!(
-                        is_of_analysis || options.any(|it| it.get_long() == Some(option)),
-                        "{word}"
-                    );
-                } else if word.starts_with("cpa_") {
-                    assert!(c_build::HEADER.contains(&format!("{word}(")), "{word}");
-                }
-            }
         }
     }
 }

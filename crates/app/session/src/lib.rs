@@ -81,6 +81,7 @@ pub use c_load::{
     Failure, FirmwareOptions, InputOptions, Preprocess, PreprocessorOptions, Undefined,
 };
 pub use cache::{KeptResult, RunCache};
+pub use causes::next_steps;
 pub use host::{Host, Milestone};
 pub use interim::Tally;
 pub use limits::Limits;
