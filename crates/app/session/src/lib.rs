@@ -21,7 +21,7 @@
 //! let check = summary.checks.iter().find(|check| check.violation().is_some()).unwrap();
 //! assert_eq!((check.rule(), check.source.location.line), ("out-of-bounds-write", 13));
 //! let commands = check.violation().unwrap().how_to_reproduce();
-//! assert!(commands.iter().any(|line| line.contains("settings screen.conf")));
+//! assert!(commands.iter().any(|line| line.contains("settings ") && line.contains(" -u")));
 //! # Ok::<(), session::Failure>(())
 //! ```
 //!
