@@ -2,5 +2,5 @@
 //! Rebuilds the crate when the set of embedded experiment files changes.
 
 fn main() {
-    println!("cargo::rerun-if-changed=../experiments");
+    println!("cargo::rerun-if-changed=experiments");
 }
