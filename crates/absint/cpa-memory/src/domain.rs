@@ -20,7 +20,7 @@ use mem_values::flags::Flags;
 use mem_values::layers::Layers;
 use rustc_hash::FxHasher;
 
-use crate::facts::{Fact, Facts};
+use crate::facts::{Fact, Facts, Leaks, Shapes};
 use crate::state::{Cell, Frame, State, Value};
 use crate::transfer::Transfer;
 use crate::unanalysed::background;
@@ -34,7 +34,7 @@ const LATE_WIDENING: u32 = 6;
 
 /// Whether the module `checked` starts threads, and the domain can allow for all that they do.
 pub fn analyses_threads(checked: &CheckedModule) -> bool {
-    Facts::analyses_threads() && mem_tables::analyses_threads(checked)
+    mem_tables::analyses_threads(checked)
 }
 
 /// The abstract domain that describes the heap of one module by invariants of fields. A state is
@@ -172,7 +172,7 @@ impl Domain for MemoryDomain {
 
     fn initial(&mut self) -> State {
         let mut state = State::empty(2);
-        Facts::on_start(&mut state, &mut self.heap);
+        state.initialise_kernel(&mut self.heap);
         state
     }
 
@@ -218,7 +218,7 @@ impl Domain for MemoryDomain {
             if state.is_concurrent(&self.heap)
                 && (uses_memory(&self.heap, edge) || state.footprint() != before)
             {
-                Facts::after_step(state, &mut self.heap);
+                state.let_threads_run(&mut self.heap);
             }
         }
     }
@@ -251,7 +251,7 @@ impl Domain for MemoryDomain {
             for mut state in std::iter::once(state).chain(other_case) {
                 if state.assume(heap, cond, truth).is_ok() {
                     if state.footprint() != before {
-                        Facts::after_step(&mut state, heap);
+                        state.let_threads_run(heap);
                     }
                     next[usize::from(truth)].push(state);
                 }
@@ -342,7 +342,7 @@ impl Domain for MemoryDomain {
     }
 
     fn forget_dead(&self, state: &mut State, _: FuncId, live: &[VarId]) {
-        if !Facts::forget_dead(state, &self.heap, live) {
+        if !Leaks::forget_dead(state, &self.heap, live) {
             state.frame_mut().retain(|entry| live.binary_search(&entry.0).is_ok());
         }
     }
@@ -355,7 +355,7 @@ impl Passes for MemoryDomain {
 
     fn collect_garbage(&mut self, state: &mut State, is_forced: bool) {
         if is_forced {
-            Facts::abstract_at_loop(state, &mut self.heap);
+            Shapes::abstract_at_loop(state, &mut self.heap);
             state.evict_library_cells(&mut self.heap);
             state.remove_vacuous_cells();
             // Otherwise what a widening adds to such a cell would count as written.
@@ -366,7 +366,7 @@ impl Passes for MemoryDomain {
             });
             // A cursor can only stay terminated in a loop if the state says so before the loop.
             for (object, offset) in state.pointers_in_frame() {
-                Facts::is_terminated(state, &mut self.heap, object, &offset);
+                state.is_terminated(&mut self.heap, object, &offset);
             }
         }
         if is_forced || state.numbers.ranges.len().max(state.objects.len()) > MAX_GARBAGE {
@@ -431,7 +431,7 @@ impl Passes for MemoryDomain {
     fn benefits_from(&self, detail: Detail) -> bool {
         detail < Detail::Shapes
             || self.layers.contains(Layers::FIELDS | Layers::OWNERSHIP)
-                && Facts::wants_shapes(&self.heap)
+                && Shapes::wants_shapes(&self.heap)
     }
 
     fn unknowns(&mut self) -> Option<&mut dyn Unknowns> {

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The facts: all that the domain knows beyond scalars, cells and fields.
 //!
-//! Each fact has a folder, whose items are private to it, and implements [`Fact`]. Neither the core
-//! nor another fact names it: they send their events and questions to [`Facts`]. So the domain
-//! compiles and is sound without any fact's folder and its two lines in this file.
+//! Each fact has a folder, whose data is private to it, and implements [`Fact`]. An event or question
+//! that concerns several facts goes to [`Facts`]. What only one fact does or knows is an ordinary
+//! function in its folder, which the core and the other facts call directly. Strings,
+//! initialisation, concurrency and shapes are mostly used in that way.
 
 mod arenas;
 mod concurrency;
@@ -22,7 +23,19 @@ mod variants;
 
 use serde::{Deserialize, Serialize};
 
-pub(crate) use self::events::{Birth, Fact, Folded, Outcome, Overwrite, Written};
+pub(crate) use self::arenas::Arenas;
+pub(crate) use self::concurrency::Concurrency;
+pub(crate) use self::events::{Birth, Fact, Lifetime, Outcome, Overwrite, SideEffect, Written};
+pub(crate) use self::frames::Frames;
+pub(crate) use self::initialisation::Initialisation;
+pub(crate) use self::leaks::Leaks;
+pub(crate) use self::ownership::Ownership;
+pub(crate) use self::relations::Relations;
+pub(crate) use self::segments::Segments;
+pub(crate) use self::shapes::{Folded, Shapes};
+pub(crate) use self::strings::{Strings, summary_of};
+pub(crate) use self::unions::Unions;
+pub(crate) use self::variants::Variants;
 
 /// The nested pair `(A, (B, (C, ())))` of some types.
 macro_rules! pairs {

@@ -22,7 +22,7 @@ use numeric::Interval;
 use smallvec::SmallVec;
 
 use self::index::CellIndex;
-use crate::facts::{Fact, Facts, StateFacts};
+use crate::facts::{Concurrency, Fact, Facts, Shapes, StateFacts, Variants};
 use crate::state::{
     Cell, Frame, Object, ObjectIndex, Operation, SPARE_ITEMS, Sharing, State, Value,
 };
@@ -120,7 +120,7 @@ impl State {
             indices: &indices,
         };
         let frames: Vec<Frame> = (0..a.frames.len()).map(|depth| join.frame(depth)).collect();
-        Facts::join_values(&mut join);
+        Concurrency::join_values(&mut join);
         join.cells();
         Facts::join_forms(&mut join, &frames);
         let operations = join.operations();
@@ -243,9 +243,9 @@ impl State {
     /// Makes all numbers exact, and replaces what has only one value by a constant.
     fn normalise(&mut self) {
         let mut held = Vec::new();
-        Facts::visit_values(&mut self.facts, &mut |value| held.push(*value));
+        Concurrency::visit_values(&mut self.facts, &mut |value| held.push(*value));
         held.iter_mut().for_each(|value| *value = self.normalised(*value));
-        Facts::visit_values(&mut self.facts, &mut |value| *value = held.remove(0));
+        Concurrency::visit_values(&mut self.facts, &mut |value| *value = held.remove(0));
         for depth in 0..self.frames.len() {
             for at in 0..self.frames[depth].len() {
                 if !self.is_normal(&self.frames[depth][at].1) {
@@ -369,7 +369,7 @@ fn reconcile(heap: &mut Heap, sides: &mut [&mut State; 2], pairs: &[[Side; 2]], 
                 && sides[0].cells[one].is_dirty != sides[1].cells[other].is_dirty
             {
                 let (side, at) = if sides[0].cells[one].is_dirty { (0, one) } else { (1, other) };
-                if Facts::commits_if_mixed(sides[side], heap, &sides[side].cells[at])
+                if Variants::commits_if_mixed(sides[side], heap, &sides[side].cells[at])
                     && !committed_tags.contains(&(side, at))
                 {
                     // The commit of a joined tag would mix the variants of both sides.
@@ -514,7 +514,7 @@ impl Join<'_> {
         };
         let is_displaced = values.iter().flatten().any(|value| value.is_displaced);
         let pointer = Value { is_displaced, is_initialised, ..Value::pointer(index, form, ty) };
-        Facts::join_pointer(self, values, &pointer);
+        self.join_terminated(values, &pointer);
         pointer
     }
 
@@ -747,7 +747,7 @@ impl Join<'_> {
             let done = if is_constant { &mut constant } else { &mut variable };
             self.match_cells(ObjectIndex(*done as u32), is_constant);
             if is_constant {
-                Facts::join_contents(self, ObjectIndex(*done as u32));
+                self.match_shapes(ObjectIndex(*done as u32));
             }
             *done += 1;
         }
@@ -846,7 +846,7 @@ impl Join<'_> {
             };
             if is_constant && offset.as_constant().is_none()
                 || !is_constant && is_matched()
-                || Facts::is_element(state, self.heap, cell)
+                || Shapes::is_element(state, self.heap, cell)
             {
                 continue;
             }
@@ -869,7 +869,7 @@ impl Join<'_> {
                     Some(found)
                 });
                 let is_element = |&at: &usize| {
-                    Facts::is_element(self.sides[1], self.heap, &self.sides[1].cells[at])
+                    Shapes::is_element(self.sides[1], self.heap, &self.sides[1].cells[at])
                 };
                 let Some(found) = found.filter(|at| !is_element(at)) else { continue };
                 (positions[1], values[1]) = (Some(found), Some(&self.sides[1].cells[found].value));

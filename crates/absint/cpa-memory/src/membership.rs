@@ -18,7 +18,7 @@ use module_interp::{
 use numeric::Interval;
 
 use crate::MemoryDomain;
-use crate::facts::{Fact, Facts, Folded};
+use crate::facts::{Fact, Facts, Folded, Shapes, Variants};
 use crate::state::{Cell, Frame, Object, ObjectIndex, State, Value};
 
 /// The maximum number of elements of a concrete array that the self-check compares with the
@@ -316,7 +316,7 @@ impl Membership<'_> {
     /// invariants of their fields.
     fn fields(&self) -> Result<(), Mismatch> {
         for &field in &self.heap.class(Class::GLOBALS).fields {
-            Facts::admits_field(self, None, field)?;
+            self.relations_of(None, field)?;
             let var = Heap::variable_at(self.heap.field(field).place.first);
             if let Some(values) = self.values_of(field) {
                 self.among(&values, self.execution.variable(var), self.heap.field(field).place)
@@ -373,13 +373,13 @@ impl Membership<'_> {
                 if let Some(concrete) = self.execution.load(instance, offset.into(), place.bytes) {
                     self.among(&values, concrete, place)
                         .and_then(|()| {
-                            Facts::admits_element(self, instance, field, offset, concrete)
+                            Variants::admits_element(self, instance, field, offset, concrete)
                         })
                         .map_err(|why| format!("the field at offset {offset} {why}"))?;
                 }
             }
             if members.is_empty() {
-                Facts::admits_field(self, Some(instance), field)?;
+                self.relations_of(Some(instance), field)?;
             }
         }
         let (status, unit) =
@@ -425,7 +425,7 @@ impl Membership<'_> {
             heap.sets.has_class(holder.targets, place.class)
                 && own.is_none_or(|own| own.overlaps(place))
         };
-        if self.state.cells.iter().any(may_cover) || Facts::has_folded(self.state, &mut may_hide) {
+        if self.state.cells.iter().any(may_cover) || Shapes::has_folded(self.state, &mut may_hide) {
             return None;
         }
         Some(Values { flags: self.flags_of(field)?, hull: heap.field(field).hull })

@@ -14,7 +14,7 @@ use mem_values::targets::{Class, Offsets, TargetSet};
 use numeric::Interval;
 use serde::{Deserialize, Serialize};
 
-use crate::facts::{Fact, Facts, Folded, ObjectFacts, StateFacts};
+use crate::facts::{Concurrency, Fact, Facts, Folded, ObjectFacts, Shapes, StateFacts, Strings};
 
 /// An index into the objects of one state.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
@@ -179,12 +179,6 @@ impl Object {
         }
         self.flags |= flags;
     }
-
-    /// The distance from the anchor to a zero byte within the object, if a fact has one at hand.
-    #[inline]
-    pub(crate) fn terminator(&self) -> Option<Form> {
-        Facts::terminator(self)
-    }
 }
 
 /// The flag among `flags` that loses the most information about a pointer.
@@ -337,7 +331,7 @@ impl State {
         for frame in &mut self.frames {
             frame.iter_mut().for_each(|entry| visit(&mut entry.1));
         }
-        Facts::visit_values(&mut self.facts, &mut visit);
+        Concurrency::visit_values(&mut self.facts, &mut visit);
         self.cells.iter_mut().for_each(|cell| visit(&mut cell.value));
     }
 
@@ -348,10 +342,10 @@ impl State {
         count
     }
 
-    /// The pointers that only a fact describes.
+    /// The pointers that only an owning range describes.
     pub(crate) fn folded(&self) -> Vec<Folded> {
         let mut all = Vec::new();
-        Facts::has_folded(self, &mut |folded| {
+        Shapes::has_folded(self, &mut |folded| {
             all.push(folded);
             false
         });
@@ -360,7 +354,7 @@ impl State {
 
     /// Whether `holder` has such pointers.
     pub(crate) fn holds_folded(&self, holder: ObjectIndex) -> bool {
-        Facts::has_folded(self, &mut |folded| folded.holder == holder)
+        Shapes::has_folded(self, &mut |folded| folded.holder == holder)
     }
 
     /// The number of variables, cells and folded objects that point into `object`.
@@ -439,7 +433,7 @@ impl State {
             ..Object::without_targets(flags, None)
         };
         if heap.is_fixed_string(class) {
-            Facts::assume_terminator(
+            Strings::assume_terminator(
                 heap,
                 &mut object,
                 Form::constant(size - 1),
@@ -565,7 +559,7 @@ impl State {
             return Values::only(flags - Flags::DANGLING - Flags::SUPERSEDED);
         }
         flags |= Flags::VALUE;
-        if !Facts::is_terminated(self, heap, index, &value.form) {
+        if !self.is_terminated(heap, index, &value.form) {
             flags |= Flags::UNTERMINATED;
         }
         let room = self.object(index).room.minus(&value.form);
@@ -670,7 +664,7 @@ impl State {
         object.room = self.numbers.any_in(Interval::new(hull.room.min(most - 1), most));
         let index = self.add_object(object);
         if is_string {
-            Facts::assume_terminated(self, index, Form::ZERO);
+            self.add_terminated(index, Form::ZERO);
         }
         Value::pointer(index, Form::ZERO, ty)
     }

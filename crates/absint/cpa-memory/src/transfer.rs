@@ -19,7 +19,7 @@ use numeric::Interval;
 
 use crate::HEAP_STATE_COST;
 use crate::cells::{Block, Location};
-use crate::facts::{Birth, Fact, Facts};
+use crate::facts::{Arenas, Birth, Concurrency, Fact, Facts, Lifetime, Unions};
 use crate::state::{State, Value, uninitialised};
 
 /// The number of cases at which conditions within an expression stop splitting the state.
@@ -92,20 +92,11 @@ impl State {
 
     fn block(&mut self, heap: &mut Heap, start: ExprId, length: Form) -> Result<Block, Infeasible> {
         let pointer = self.evaluate(heap, start)?;
-        Facts::before_block(self, heap, &pointer);
+        Unions::before_block(self, heap, &pointer);
         let (object, pointer) = self.as_pointer(heap, pointer);
         self.note_access(heap, object);
-        Facts::on_block_access(self, heap, Block { object, offset: pointer.form, length });
+        Arenas::on_block_access(self, heap, Block { object, offset: pointer.form, length });
         Ok(Block { object, offset: pointer.form, length })
-    }
-
-    /// Whether all variables of the expression `id` are known to be initialised.
-    pub(crate) fn is_initialised(
-        &mut self,
-        heap: &mut Heap,
-        id: ExprId,
-    ) -> Result<bool, Infeasible> {
-        Facts::is_initialised(self, heap, id).unwrap_or(Ok(false))
     }
 }
 
@@ -217,7 +208,7 @@ impl Transfer<'_, '_> {
                     value = state.as_copied(heap, location, value);
                 }
                 if is_pointer
-                    && !Facts::is_atomic_access(&state, heap)
+                    && !Concurrency::is_atomic_access(&state, heap)
                     && let Some((address, mut null)) = state.split_by_device(heap, location)
                 {
                     value = address;
@@ -243,7 +234,7 @@ impl Transfer<'_, '_> {
                 let pointer = state.evaluate(heap, addr)?;
                 if let Some(object) = state.check_free(heap, pointer, self.env.alarms)? {
                     state.release(heap, object, Release::Heap);
-                    Facts::on_disposal(&mut state, object);
+                    Facts::on_lifetime(&mut state, heap, Lifetime::Disposal(object));
                 }
             }
             Op::Unsupported { construct: Construct::Spawn } if heap.threads.are_analysed => {}
@@ -271,12 +262,15 @@ impl Transfer<'_, '_> {
                 let alarms: &mut dyn Alarms = self.env.alarms;
                 let (object, offset) = state.check_access(heap, pointer, bytes, write, alarms)?;
                 let location = Location { object, offset, bytes: value.bytes() };
-                Facts::store(state, heap, location, value, self.next)
-                    .unwrap_or_else(|| state.store(heap, object, offset, value))?;
+                if heap.threads.are_analysed {
+                    state.store_in_thread(heap, location, value, self.next)?;
+                } else {
+                    state.store(heap, object, offset, value)?;
+                }
             }
             _ => unreachable!("only these have a value"),
         }
-        Facts::after_assignment(state, heap, self.env.calls);
+        Arenas::after_assignment(state, heap, self.env.calls);
         Ok(())
     }
 
@@ -462,7 +456,7 @@ impl Transfer<'_, '_> {
                 let (object, _) = state.as_pointer(heap, pointer);
                 state.release(heap, object, Release::Allocated);
                 if !state.has_class(heap, object, |class| class.kind == Kind::Heap) {
-                    Facts::on_disposal(&mut state, object);
+                    Facts::on_lifetime(&mut state, heap, Lifetime::Disposal(object));
                 }
             }
             ObjectOp::When(cond, ref inner) => {

@@ -13,7 +13,7 @@ use mem_tables::Effect;
 use mem_values::flags::{FieldId, Flags};
 use mem_values::targets::Class;
 
-use crate::facts::{Fact, Facts};
+use crate::facts::{Fact, Facts, SideEffect};
 use crate::state::{ObjectIndex, State, Value, uninitialised};
 
 /// What code in the background may change around `edge`, within the active `calls` of a unit.
@@ -113,7 +113,7 @@ impl State {
                 _ => state.is_changed_by(heap, effect.objects, cell.object),
             }
         });
-        Facts::on_damage(self, heap, effect.objects);
+        Facts::on_side_effect(self, heap, SideEffect::Damage(effect.objects));
         for index in self.indices() {
             if self.is_changed_by(heap, effect.objects, index) {
                 self.forget_contents(index);

@@ -16,7 +16,9 @@ use numeric::Interval;
 use serde::{Deserialize, Serialize};
 
 use crate::MemoryDomain;
-use crate::facts::{Fact, Facts, StateFacts};
+use crate::facts::{
+    Fact, Facts, Initialisation, Ownership, Segments, SideEffect, StateFacts, Strings,
+};
 use crate::keys::{Context, Passed, needs_inlining, starts_thread};
 use crate::state::{Cell, Frame, Object, ObjectIndex, Sharing, State, Value};
 
@@ -84,14 +86,14 @@ impl State {
     /// that is passed across a call, which is `few` in a coarse pass. Dirty cells stay.
     fn keep_latest_cells(&mut self, heap: &Heap, few: usize) {
         let mut cells = std::mem::take(&mut self.cells);
-        cells.sort_by_key(|cell| self.is_remembered(cell) || Facts::pins(self, heap, cell));
+        cells.sort_by_key(|cell| self.is_remembered(cell) || self.identifies_thread(heap, cell));
         self.cells = cells;
         self.cells.retain(|cell| cell.is_dirty || cell.offset.as_constant().is_some());
         let most = if heap.is_coarse() { few } else { MAX_PASSED_CELLS };
         let clean = self
             .cells
             .iter()
-            .filter(|cell| !cell.is_dirty && !Facts::pins(self, heap, cell))
+            .filter(|cell| !cell.is_dirty && !self.identifies_thread(heap, cell))
             .count();
         let mut surplus = clean.saturating_sub(most);
         self.cells.retain(|cell| {
@@ -116,12 +118,12 @@ impl State {
     fn export(&mut self, heap: &mut Heap, uses: Option<&FlagVector>) -> Vec<Cell> {
         for (object, offset) in self.pointers_in_frame() {
             self.publish(heap, object);
-            Facts::is_terminated(self, heap, object, &offset);
+            self.is_terminated(heap, object, &offset);
         }
         for (param, value) in self.frame().clone() {
             if let Some(object) = value.object.filter(|_| heap.tables.is_released.contains(&param))
             {
-                Facts::acquire(self, heap, object);
+                self.acquire(heap, object);
             }
         }
         if !heap.has_fields() {
@@ -135,7 +137,8 @@ impl State {
             .find(|&at| is_used[at].is_none() && !hidden.contains(&self.cells[at].object))
         {
             let cell = self.cells[at];
-            let is_unowned = cell.value.object.is_some_and(|it| Facts::is_unowned(self.object(it)));
+            let is_unowned =
+                cell.value.object.is_some_and(|it| Ownership::is_unowned(self.object(it)));
             // After the first analysis of the callee, this call is analysed again. Until then, a cell
             // need not be committed that is about to be freed, or whose relations are broken for a moment.
             let used = match uses {
@@ -201,7 +204,7 @@ impl State {
             self.write_back(heap, at);
         }
         Facts::promote(self, heap);
-        Facts::on_exit(self);
+        Segments::on_exit(self);
         self.evict_library_cells(heap);
         self.keep_latest_cells(
             heap,
@@ -217,7 +220,7 @@ impl State {
             return;
         }
         self.suffer_foreign_accesses(heap, changes, hidden);
-        Facts::on_flags(self, heap, &changes.set);
+        Facts::on_side_effect(self, heap, SideEffect::Flags(&changes.set));
         let mut at = 0;
         while let Some(cell) = self.cells.get(at) {
             if !hidden.contains(&cell.object)
@@ -252,7 +255,9 @@ impl State {
     /// The objects that a callee cannot reach, given its arguments in the last frame.
     fn out_of_reach(&self, heap: &mut Heap) -> Vec<ObjectIndex> {
         self.indices()
-            .filter(|&it| self.object(it).is_private() || Facts::is_out_of_reach(self, heap, it))
+            .filter(|&it| {
+                self.object(it).is_private() || Ownership::is_out_of_reach(self, heap, it)
+            })
             .collect()
     }
 
@@ -265,7 +270,7 @@ impl State {
     ) -> bool {
         object != unowned
             && (!self.may_alias(heap, object, unowned)
-                || Facts::is_accounted_for(self, heap, object))
+                || Ownership::is_accounted_for(self, heap, object))
     }
 }
 
@@ -389,7 +394,7 @@ impl Import<'_> {
             None => {
                 let (before, room) = (self.form(&data.before), self.form(&data.room));
                 let mut object = Object { before, room, ..data };
-                Facts::import_object(self, &mut object);
+                Strings::import_object(self, &mut object);
                 self.caller.add_object(object)
             }
         };
@@ -451,7 +456,7 @@ impl Import<'_> {
                 self.caller.numbers.assume(&relation)?;
             }
         }
-        Facts::after_import(&mut self);
+        Initialisation::after_import(&mut self);
         Ok(())
     }
 }
@@ -479,9 +484,8 @@ impl Calls for MemoryDomain {
     type Summary = Summary;
 
     fn context(&mut self, _: FuncId, caller: &State) -> Context {
-        let actor =
-            Facts::calling_actor(caller, &mut self.heap).filter(|&actor| actor != ActorId::START);
-        actor.map(Passed::Actor).into_iter().collect()
+        let actor = caller.calling_actor(&mut self.heap);
+        (actor != ActorId::START).then_some(Passed::Actor(actor)).into_iter().collect()
     }
 
     fn finer_context(&mut self, func: FuncId, caller: &State) -> Option<(Context, usize)> {
@@ -499,7 +503,7 @@ impl Calls for MemoryDomain {
             heap.threads.note_first_call(call.unit, call.edge);
         }
         if self.cfg.func(call.func).role == FunctionRole::Dispatcher && heap.has_fields() {
-            Facts::before_call(caller, heap, call.func);
+            caller.prepare_call_in_thread(heap, call.func);
             let entry = caller.admit_handlers(heap, summary);
             heap.note_call(call.unit, &caller.changes);
             return entry;
@@ -508,7 +512,7 @@ impl Calls for MemoryDomain {
             caller.remember_saved_globals(heap, call.func);
         }
         let cells = caller.export(heap, summary.map(|summary| &summary.uses));
-        Facts::before_call(caller, heap, call.func);
+        caller.prepare_call_in_thread(heap, call.func);
         let (mut entry, mut changes) = (caller.exported(heap, cells), caller.changes.clone());
         Facts::export(caller, heap, &mut entry, &mut changes);
         heap.note_call(call.unit, &changes);
@@ -581,7 +585,7 @@ impl Calls for MemoryDomain {
             let mut key = self.outcome(&exit, self.cfg.func(func).ret.is_none());
             let is_jump = self.heap.statuses_among(&exit.changes.set) != 0;
             if !(is_jump && self.heap.is_coarse()) {
-                key ^= Facts::exit_key(&exit, &self.heap).unwrap_or(0);
+                key ^= exit.hash_of_locks(&self.heap);
             }
             if let Some(mut known) = joined.remove(&key) {
                 exit = State::join(&mut self.heap, [&mut known, &mut exit], Purpose::Merge);
@@ -628,7 +632,7 @@ impl Calls for MemoryDomain {
             let objects = vec![None; exit.objects.len()];
             if (Import { heap, caller: &mut caller, exit, symbols, objects }).run(call.func).is_ok()
             {
-                Facts::after_step(&mut caller, heap);
+                caller.let_threads_run(heap);
                 states.push(caller);
             }
         }
@@ -647,7 +651,7 @@ impl Calls for MemoryDomain {
         alarms: &mut dyn Alarms,
     ) -> Option<Vec<State>> {
         let mut exits = self.exits_of_model(func, caller, alarms)?;
-        exits.iter_mut().for_each(|exit| Facts::after_step(exit, &mut self.heap));
+        exits.iter_mut().for_each(|exit| exit.let_threads_run(&mut self.heap));
         Some(exits)
     }
 

@@ -12,7 +12,9 @@ use numeric::Interval;
 
 use crate::cells::Places;
 use crate::cells::plain_data::{invalid_pointer, is_inner_cursor, writes_text};
-use crate::facts::{Fact, Facts, Overwrite, Written};
+use crate::facts::{
+    Fact, Facts, Initialisation, Overwrite, Ownership, Relations, Strings, Written,
+};
 use crate::fields::Write;
 use crate::state::{ObjectIndex, Pending, State};
 
@@ -248,7 +250,7 @@ impl State {
         let is_initialised = !byte.flags.contains(Flags::UNINITIALISED);
         // The flags say it if all of a declared object is initialised.
         if !is_initialised || is_complete && (object.declared.is_none() || !is_whole) {
-            Facts::on_fill(self, heap, block, is_initialised);
+            Initialisation::on_fill(self, heap, block, is_initialised);
         }
         if let Some(pending) =
             self.object_mut(block.object).pending.as_mut().filter(|_| is_zero && is_whole)
@@ -283,7 +285,7 @@ impl State {
                     invalid.as_ref().filter(|_| i128::from(place.bytes) == heap.word_bytes());
                 let values = if is_exact { &byte } else { invalid.unwrap_or(&garbage) };
                 self.update(heap, field, values, how);
-                Facts::on_field_write(
+                Relations::on_field_write(
                     self,
                     heap,
                     field,
@@ -372,7 +374,7 @@ impl State {
                     let elements = Some(place).filter(|_| is_elementwise);
                     let (own, source) =
                         self.copied_values(heap, elements, start.offsets, *origin, *read);
-                    Facts::on_field_copy(heap, field, &own, source.filter(|_| is_prefix));
+                    Ownership::on_field_copy(heap, field, &own, source.filter(|_| is_prefix));
                     values = values.join(&own, &mut heap.sets);
                 }
                 let texts = heap.class(start.class).known_texts();
@@ -417,7 +419,7 @@ impl State {
                 }
             }
             self.update(heap, field, &values, Write { is_strong, ..Write::WEAK });
-            Facts::on_field_write(
+            Relations::on_field_write(
                 self,
                 heap,
                 field,
@@ -435,15 +437,14 @@ impl State {
             source.set(Flags::UNINITIALISED, may_be_uninitialised);
             self.clobber_beyond_targets(heap, to.object, source);
         } else if let Some(end) = terminator.and_then(|end| end.plus(1, &to.offset)) {
-            Facts::on_copied_terminator(self, heap, to.object, end);
+            Strings::on_copied_terminator(self, heap, to.object, end);
         }
     }
 
     /// The distance from the start of the block `from` to a zero byte, if one is known to lie
     /// within the block.
     fn copied_terminator(&mut self, heap: &mut Heap, from: &Block) -> Option<Form> {
-        let end =
-            Facts::find_terminator(self, heap, from.object, &from.offset)?.minus(&from.offset)?;
+        let end = self.terminator_from(heap, from.object, &from.offset)?.minus(&from.offset)?;
         let is_inside = self.numbers.entails(&end.negated())
             && self.numbers.is_at_most(&end.shifted(1), &from.length);
         (is_inside && !self.object(from.object).flags.intersects(Flags::WILD)).then_some(end)
@@ -502,7 +503,7 @@ impl State {
         }
     }
 
-    /// Whether a cell or a fact may have a pointer that lies in `object`.
+    /// Whether a cell or an owning range may have a pointer that lies in `object`.
     pub(crate) fn may_hold_pointer(&self, heap: &Heap, object: ObjectIndex) -> bool {
         let cells =
             self.cells.iter().filter(|cell| cell.value.object.is_some()).map(|cell| cell.object);
@@ -511,16 +512,17 @@ impl State {
             || holders.any(|holder| self.may_alias(heap, holder, object))
     }
 
-    /// Whether a fact says that all of `object` is initialised.
+    /// Whether a prefix says that all of `object` is initialised.
     pub(crate) fn is_fully_initialised(&self, object: ObjectIndex) -> bool {
         let data = self.object(object);
         let offset = data.before.negated();
         let size = data.before.plus(1, &data.room);
-        size.is_some_and(|length| Facts::is_written(self, &Block { object, offset, length }))
+        size.is_some_and(|length| self.is_in_prefix(&Block { object, offset, length }))
     }
 
     /// Whether initialisation is checked, and a byte of `block` may be uninitialised.
     pub(crate) fn may_be_uninitialised(&mut self, heap: &mut Heap, block: Block) -> bool {
-        heap.tables.checks_initialisation && !Facts::is_block_initialised(self, heap, block)
+        heap.tables.checks_initialisation
+            && !Initialisation::is_block_initialised(self, heap, block)
     }
 }

@@ -19,7 +19,7 @@ use numeric::Interval;
 use smallvec::SmallVec;
 
 use crate::cells::{Block, array_at};
-use crate::facts::{Fact, Facts, Overwrite, Written};
+use crate::facts::{Fact, Facts, Overwrite, Ownership, Relations, Segments, Shapes, Written};
 use crate::state::{
     Cell, Object, ObjectIndex, Provenance, Sharing, State, Value, uninitialised, worst,
 };
@@ -178,7 +178,7 @@ impl State {
         let is_younger =
             |young: &Object, old| young.sharing == Sharing::Young && self.is_argument(old);
         heap.sets.intersect(a.targets, b.targets)
-            && !Facts::are_distinct(heap, a, b)
+            && !Ownership::are_distinct(heap, a, b)
             && !is_younger(a, other)
             && !is_younger(b, one)
     }
@@ -270,7 +270,7 @@ impl State {
             };
             let value = cell.value;
             is_librarys
-                && !Facts::pins(state, heap, cell)
+                && !state.identifies_thread(heap, cell)
                 && match value.object {
                     Some(object) => state.object(object).declared.is_some(),
                     None => {
@@ -324,10 +324,7 @@ impl State {
         let excluded = match value.object {
             Some(object) => {
                 let mut flags = self.pointer_flags(&value);
-                flags.set(
-                    Flags::UNTERMINATED,
-                    !Facts::is_known_terminated(self, object, &value.form),
-                );
+                flags.set(Flags::UNTERMINATED, !self.is_known_terminated(object, &value.form));
                 if flags.intersects(Flags::UNDEFINED | Flags::WILD) {
                     return;
                 }
@@ -421,7 +418,7 @@ impl State {
         bytes: i64,
     ) -> Option<usize> {
         // Unfolding a range may reveal that the offset of its new cell is constant.
-        let has_ranges = Facts::has_folded(self, &mut |_| true);
+        let has_ranges = Shapes::has_folded(self, &mut |_| true);
         let is_same = |cell: &Cell| {
             cell.object == object
                 && cell.value.bytes() == bytes
@@ -446,7 +443,7 @@ impl State {
         let location = Location { object, offset, bytes };
         self.announce_use(heap, location);
         self.forget_if_shared(heap, object);
-        Facts::before_access(self, heap, location, false)?;
+        Relations::before_access(self, heap, location, false)?;
         if is_pointer
             && let Some(at) = self.cell_at(location)
             && !self.cells[at].is_dirty
@@ -457,8 +454,7 @@ impl State {
         }
         if let Some(at) = self.find_cell(object, &offset, bytes) {
             let mut value = self.cells[at].value;
-            value.is_initialised =
-                value.is_initialised || Facts::is_written(self, &location.block());
+            value.is_initialised = value.is_initialised || self.is_in_prefix(&location.block());
             if let Some(loaded) = value.object {
                 self.object_mut(loaded).is_conditional = false;
             }
@@ -485,7 +481,7 @@ impl State {
                 let may_be_string = data.terminator().is_some()
                     || data.declared.is_none() && data.room.as_constant().is_none();
                 data.flags.contains(Flags::DANGLING)
-                    || may_be_string && !Facts::is_known_terminated(self, object, &value.form)
+                    || may_be_string && !self.is_known_terminated(object, &value.form)
             }
             None => {
                 value.ty.bits >= 32
@@ -512,12 +508,12 @@ impl State {
         if let Some(object) = value.object.filter(|_| !values.flags.contains(Flags::DANGLING)) {
             self.object_mut(object).flags -= Flags::DANGLING;
         }
-        let is_terminated = |object| Facts::is_known_terminated(self, object, &value.form);
+        let is_terminated = |object| self.is_known_terminated(object, &value.form);
         match (value.object, values.hull.numbers) {
             (Some(object), None)
                 if !values.flags.contains(Flags::UNTERMINATED) && !is_terminated(object) =>
             {
-                Facts::assume_terminated(self, object, value.form);
+                self.add_terminated(object, value.form);
             }
             (None, Some(range))
                 if values.hull.targets.is_empty()
@@ -550,7 +546,7 @@ impl State {
         }
         let places = self.places(heap, object, &offset, bytes);
         let extent = Form::constant(bytes.into());
-        Facts::before_fetch(self, heap, location.block());
+        Shapes::before_fetch(self, heap, location.block());
         self.commit_cells(heap, |state, heap, cell| {
             !wild.is_empty() || state.overlaps(heap, cell, object, (&offset, &extent), &places)
         });
@@ -574,11 +570,11 @@ impl State {
                 provenance.cause = field.and_then(|field| heap.cause(field, worst(values.flags)));
             }
         }
-        Facts::narrow(self, heap, location, &mut values);
+        Segments::narrow(self, heap, location, &mut values);
         let is_initialised = heap.tables.checks_initialisation
             && wild.is_empty()
             && (!values.flags.contains(Flags::UNINITIALISED)
-                || Facts::is_written(self, &location.block()));
+                || self.is_in_prefix(&location.block()));
         if let Some(value) = self.part_of_cell(location, ty) {
             let value = Value { is_initialised, ..value };
             return Ok(Cell { provenance, ..Cell::clean(object, offset, value) });
@@ -616,7 +612,7 @@ impl State {
             if !cell.is_dirty && cell.value.bytes() == 1 && cell.value.as_constant().is_none()
                 || self.cells.len() >= MAX_DETAILED_CELLS
                 || heap.class(place.class).is_fixed
-                || Facts::is_element(other, heap, cell)
+                || Shapes::is_element(other, heap, cell)
             {
                 continue;
             }
@@ -625,7 +621,7 @@ impl State {
             };
             let Location { object, offset, bytes } = location;
             if self.cell_at(location).is_some()
-                || Facts::hides(self, heap, location)
+                || self.has_range_at(heap, location)
                 || !self.is_inside(heap, object, &offset, &Form::constant(bytes.into()))
             {
                 continue;
@@ -667,7 +663,7 @@ impl State {
             let is_dispensable = |cell: &Cell| {
                 (!cell.is_dirty || self.object(cell.object).pending.is_none())
                     && !self.is_remembered(cell)
-                    && !Facts::pins(self, heap, cell)
+                    && !self.identifies_thread(heap, cell)
             };
             if let Some(oldest) = self.cells.iter().position(is_dispensable) {
                 self.write_back(heap, oldest);
@@ -689,14 +685,14 @@ impl State {
         let (offset, bytes) = (self.numbers.folded(&offset), value.bytes());
         let location = Location { object, offset, bytes };
         self.announce_use(heap, location);
-        Facts::before_access(self, heap, location, true)?;
+        Relations::before_access(self, heap, location, true)?;
         let places = self.places(heap, object, &offset, bytes);
         let extent = Form::constant(bytes.into());
         let write =
             Overwrite { block: location.block(), places: &places, written: Written::Scalar(value) };
         Facts::before_write(self, heap, &write);
         let old = self.find_cell(object, &offset, bytes);
-        let origin = Facts::move_pointer(self, heap, &value, old, &places);
+        let origin = Ownership::move_pointer(self, heap, &value, old, &places);
         old.into_iter().for_each(|at| self.make_dirty(heap, at));
         let old = old.map(|at| self.cells.remove(at));
         self.evict_cells(heap, |state, heap, cell| {
@@ -747,12 +743,12 @@ impl State {
             // As a flag it is forgotten after the next store, whereas a join would make it any number.
             self.commit(heap, last);
             self.cells.remove(last);
-        } else if !is_fixed && Facts::is_element(self, heap, &self.cells[last]) {
+        } else if !is_fixed && Shapes::is_element(self, heap, &self.cells[last]) {
             // It stays dirty, so that its object stays private.
         } else if offset.as_constant().is_none()
             || !wild.is_empty()
             || is_fixed
-            || Facts::commits_at_once(self, heap, location)
+            || Segments::commits_at_once(self, heap, location)
             || !heap.has_fields()
         {
             self.commit(heap, last);
@@ -787,7 +783,7 @@ impl State {
     /// Makes the cell at index `at` dirty.
     pub(crate) fn make_dirty(&mut self, heap: &mut Heap, at: usize) {
         let cell = self.cells[at];
-        Facts::before_dirtying(self, heap, &cell);
+        Ownership::before_dirtying(self, heap, &cell);
         self.cells[at].is_dirty = true;
     }
 }

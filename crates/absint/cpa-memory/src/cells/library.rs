@@ -18,7 +18,7 @@ use mem_values::hull::Values;
 
 use crate::MemoryDomain;
 use crate::cells::Block;
-use crate::facts::{Fact, Facts};
+use crate::facts::{Arenas, Shapes, Unions, summary_of};
 use crate::state::{State, Value};
 use crate::unanalysed::background;
 
@@ -97,7 +97,7 @@ impl State {
             // Their bodies are loops over bytes only if a handler may interrupt them.
             "memcpy" if heap.tables.interrupts.contains_key(&func) => Self::memmove,
             "memset" if heap.tables.interrupts.contains_key(&func) => Self::memset,
-            name => Facts::summary_of(name)?,
+            name => summary_of(name)?,
         };
         let arguments: Option<Vec<Value>> =
             function.params.iter().map(|&param| self.local(param)).collect();
@@ -133,7 +133,7 @@ impl State {
         }
         let mut reader = self.clone();
         for &pointer in arguments.iter().filter(|it| it.object.is_some()) {
-            let text = Facts::read_string(&mut reader, heap, pointer);
+            let text = reader.read_string(heap, pointer);
             if text.is_none_or(|text| {
                 reader.may_be_uninitialised(heap, Block { length: text.length.shifted(1), ..text })
             }) {
@@ -144,7 +144,7 @@ impl State {
 
     /// The state after a loop that looks for the end of a string, if there certainly is one.
     fn after_scan(mut self, heap: &mut Heap, scan: Scan, start: Value) -> Option<Self> {
-        let text = Facts::read_string(&mut self, heap, start)?;
+        let text = self.read_string(heap, start)?;
         let index = self.local(scan.index).filter(|index| index.object.is_none())?;
         let end = self.displaced(index, text.length);
         self.assign(heap, scan.index, end.initialised(heap)).ok()?;
@@ -166,7 +166,7 @@ impl State {
         length: Form,
     ) -> Option<Block> {
         let object = self.live_object(heap, pointer)?;
-        Facts::on_block_access(self, heap, Block { object, offset: pointer.form, length });
+        Arenas::on_block_access(self, heap, Block { object, offset: pointer.form, length });
         let is_valid = !self.has_class(heap, object, |class| class.is_read_only)
             && self.is_inside(heap, object, &pointer.form, &length);
         is_valid.then_some(Block { object, offset: pointer.form, length })
@@ -178,12 +178,12 @@ impl State {
         let &[to, from, count] = arguments else { return None };
         let length = self.unsigned(heap, count);
         let blocks = [to, from].map(|pointer| {
-            Facts::before_block(&mut self, heap, &pointer);
+            Unions::before_block(&mut self, heap, &pointer);
             let (object, pointer) = self.as_pointer(heap, pointer);
             self.note_access(heap, object);
             Block { object, offset: pointer.form, length }
         });
-        let mut cases = Facts::cases_before_copy(&mut self, heap, &[blocks[1], blocks[0]])
+        let mut cases = Shapes::cases_before_copy(&mut self, heap, &[blocks[1], blocks[0]])
             .unwrap_or_else(|| vec![self]);
         cases.iter_mut().for_each(|case| case.copy(heap, blocks, 1, false));
         Some(cases.into_iter().map(|case| (case, to)).collect())

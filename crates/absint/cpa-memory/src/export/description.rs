@@ -19,7 +19,6 @@ use numeric::Interval;
 
 use super::quantities::{Cases, Column};
 use super::snapshot::Snapshot;
-use crate::facts::{Fact, Facts};
 use crate::state::State;
 
 /// The maximum number of objects that a description names as targets of a pointer.
@@ -120,7 +119,7 @@ fn describe_targets(cases: &Cases<'_>, heap: &Heap, pointer: &Column<'_>) -> Opt
         is_string &= lvalue
             .value
             .object
-            .is_some_and(|index| Facts::is_known_terminated(state, index, &lvalue.value.form));
+            .is_some_and(|index| state.is_known_terminated(index, &lvalue.value.form));
     }
     let names =
         origins.iter().map(|it| it.map_or("an unknown object".into(), |it| it.describe(&heap.ir)));

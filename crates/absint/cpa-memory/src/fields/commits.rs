@@ -9,7 +9,7 @@ use mem_values::targets::{Offsets, Place};
 use numeric::Interval;
 
 use crate::cells::plain_data::invalid_pointer;
-use crate::facts::{Fact, Facts};
+use crate::facts::{Fact, Facts, Lifetime, Relations, Variants};
 use crate::state::{Cell, ObjectIndex, Sharing, State, Value, worst};
 
 /// The maximum number of places that a cell may lie in for relations to be guessed or used for it.
@@ -104,7 +104,7 @@ impl State {
         let how = Write { is_strong, source, store: cell.provenance.cause, cause, tags: None };
         Facts::before_commit(self, heap, &cell, &places, &values);
         for &place in &places {
-            let tags = Facts::tags_at_commit(self, heap, &cell, place);
+            let tags = Variants::tags_at_commit(self, heap, &cell, place);
             self.write(heap, &cell, place, &values, Write { tags, ..how });
         }
         Facts::after_commit(self, heap, &cell, &places, &values);
@@ -127,7 +127,7 @@ impl State {
                     values,
                     Write { is_strong: how.is_strong && own.is_scalar(), ..how },
                 );
-                Facts::on_field_commit(self, heap, field, cell);
+                Relations::on_field_commit(self, heap, field, cell);
                 continue;
             }
             let is_covered =
@@ -151,7 +151,7 @@ impl State {
                 &parts,
                 Write { is_strong: how.is_strong && is_covered, ..how },
             );
-            Facts::on_field_write(
+            Relations::on_field_write(
                 self,
                 heap,
                 field,
@@ -183,7 +183,7 @@ impl State {
     pub(crate) fn publish(&mut self, heap: &mut Heap, object: ObjectIndex) {
         if self.object(object).is_private() {
             self.settle(heap, object);
-            Facts::before_publication(self, heap, object);
+            Facts::on_lifetime(self, heap, Lifetime::Publication(object));
             self.object_mut(object).sharing = Sharing::Young;
         }
     }
@@ -211,7 +211,7 @@ impl State {
             Some((data.before.as_constant()? + it.member?, heap.word_bytes() as i64))
         }));
         for class in self.classes_of(heap, object) {
-            Facts::before_settling(self, heap, object, class);
+            Facts::on_lifetime(self, heap, Lifetime::Settling(object, class));
             let is_single = heap.is_single(class);
             if is_single {
                 self.supersede(heap, class, object);
@@ -219,7 +219,7 @@ impl State {
             let how = Write {
                 is_strong: is_single && !pending.has_spilled,
                 cause: data.provenance.cause,
-                tags: Facts::pending_tags(self, heap, object, class, pending),
+                tags: Variants::pending_tags(self, heap, object, class, pending),
                 ..Write::WEAK
             };
             for field in heap.fields_with_extents(class) {
@@ -235,7 +235,7 @@ impl State {
                 };
                 self.update(heap, field, &values, how);
                 // The other fields are checked when they are committed.
-                Facts::on_field_write(self, heap, field, &values, None, &|_| true);
+                Relations::on_field_write(self, heap, field, &values, None, &|_| true);
             }
         }
     }

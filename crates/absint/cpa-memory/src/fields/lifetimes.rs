@@ -16,7 +16,7 @@ use mem_values::hull::Values;
 use mem_values::targets::{Class, TargetSet};
 use numeric::Interval;
 
-use crate::facts::{Birth, Fact, Facts};
+use crate::facts::{Arenas, Birth, Fact, Facts, Leaks, Lifetime, Relations, SideEffect};
 use crate::fields::Write;
 use crate::state::{Object, ObjectIndex, Pending, Sharing, State, Value, uninitialised};
 
@@ -56,7 +56,7 @@ impl State {
             let data = self.object_mut(object);
             (data.sharing, data.pending) = (Sharing::Young, None);
         }
-        Facts::on_birth(self, heap, object, birth);
+        Facts::on_lifetime(self, heap, Lifetime::Birth(object, birth));
         Value::pointer(object, Form::ZERO, heap.word)
     }
 
@@ -96,7 +96,7 @@ impl State {
     /// Notes an access to the contents of an object. If the object may not be the latest of its
     /// class, the class no longer counts as single.
     pub(crate) fn note_access(&mut self, heap: &mut Heap, index: ObjectIndex) {
-        Facts::on_object_access(self, heap, index);
+        self.announce_access(heap, index);
         let object = self.object_mut(index);
         if object.flags.contains(Flags::SUPERSEDED) {
             object.flags -= Flags::SUPERSEDED;
@@ -118,18 +118,18 @@ impl State {
                 &Values::only(flags),
                 Write { is_strong: true, tags: Some(Interval::TOP), ..Write::WEAK },
             );
-            Facts::on_field_write(self, heap, field, &Values::only(flags), None, &|_| true);
+            Relations::on_field_write(self, heap, field, &Values::only(flags), None, &|_| true);
         }
     }
 
     /// Makes the contents of a declared object indeterminate.
     pub(crate) fn declare(&mut self, heap: &mut Heap, object: ObjectId) {
         let class = Class::declared(object);
-        Facts::before_declaration(self, heap, class);
+        Facts::on_lifetime(self, heap, Lifetime::Declaration(class));
         for index in self.indices() {
             if self.object(index).declared == Some(class) {
                 self.cells.retain(|cell| cell.object != index);
-                Facts::on_discard(self, heap, index);
+                Facts::on_lifetime(self, heap, Lifetime::Discard(index));
             } else if heap.sets.has_class(self.object(index).targets, class) {
                 heap.has_given_up |= self.holds_folded(index);
                 self.evict_cells(heap, |_, _, cell| cell.object == index);
@@ -187,7 +187,7 @@ impl State {
         sharing: Sharing,
         others: Option<&[ObjectIndex]>,
     ) {
-        Facts::on_release(self, heap, class);
+        Facts::on_lifetime(self, heap, Lifetime::Release(class));
         let others = others.filter(|_| heap.is_ownable(class));
         if sharing == Sharing::Shared {
             let status = heap.status(class);
@@ -220,14 +220,14 @@ impl State {
         if !heap.has_fields() {
             return self.release_aliases(heap, index, release);
         }
-        Facts::on_use_of_bounds(self, heap, index);
-        Facts::on_object_access(self, heap, index);
+        Arenas::on_use_of_bounds(self, heap, index);
+        self.announce_access(heap, index);
         let object = *self.object(index);
         let wild = object.flags & Flags::WILD;
         let mut classes = self.classes_of(heap, index);
         let is_certain = !object.flags.intersects(Flags::WILD | Flags::DANGLING)
             && classes.iter().all(|&class| heap.is_released_by(release, class));
-        let others = Facts::acquire(self, heap, index).then(|| {
+        let others = self.acquire(heap, index).then(|| {
             Vec::from_iter(self.indices().filter(|&other| self.is_apart_from(heap, other, index)))
         });
         if is_certain {
@@ -242,10 +242,10 @@ impl State {
                 self.changes.remove(status, Flags::SETTLED);
                 // No object is left that the flags would have to describe.
                 self.reset(heap, classes[0], Flags::empty());
-                Facts::on_last_release(self, heap, classes[0]);
+                Facts::on_lifetime(self, heap, Lifetime::LastRelease(classes[0]));
             }
             self.cells.retain(|cell| cell.object != index);
-            Facts::on_discard(self, heap, index);
+            Facts::on_lifetime(self, heap, Lifetime::Discard(index));
             // Only an execution that survives a use after `free` can read the contents.
             let is_unread =
                 heap.tracks_shapes() && heap.ir.options.faults.contains(&Fault::UseAfterFree);
@@ -404,14 +404,14 @@ impl State {
     /// `damage` may change, and treats allocated objects as possibly freed. `closes_streams` says
     /// whether the call may close streams.
     pub(crate) fn pass_call(&mut self, heap: &mut Heap, damage: Damage, closes_streams: bool) {
-        Facts::before_unknown_code(self, heap);
+        self.announce_unknown_code(heap);
         if !heap.has_fields() {
             return self
                 .forget(heap, Effect { variables: damage, objects: damage, releases: true });
         }
         self.indices().for_each(|index| self.publish(heap, index));
         heap.expose_all();
-        Facts::on_loss(self, heap, TargetSet::EMPTY);
+        Leaks::on_loss(self, heap, TargetSet::EMPTY);
         self.clobber(heap, Reach::Damaged(damage), Flags::WILD | uninitialised(heap));
         let release =
             if closes_streams { Release::Allocated } else { Release::AllocatedButStandardStreams };
@@ -435,8 +435,8 @@ impl State {
         }
         // The commits of those cells may have added fields.
         let footprint = heap.access_wildly(reach, access);
-        Facts::on_wild_write(self, heap, &footprint);
-        Facts::on_flags(self, heap, &footprint.flags);
+        Facts::on_side_effect(self, heap, SideEffect::WildWrite(&footprint));
+        Facts::on_side_effect(self, heap, SideEffect::Flags(&footprint.flags));
         self.add_footprint(heap, &footprint);
     }
 
@@ -446,7 +446,9 @@ impl State {
         heap.has_given_up |= heap.tracks_shapes();
         let footprint = heap.access_wildly(reach, WildAccess::Release(release));
         if heap.threads.are_analysed {
-            footprint.classes().for_each(|class| Facts::on_release(self, heap, class));
+            footprint
+                .classes()
+                .for_each(|class| Facts::on_lifetime(self, heap, Lifetime::Release(class)));
         }
         for object in &mut self.objects {
             if !object.is_private() && footprint.reaches(heap, object.targets) {

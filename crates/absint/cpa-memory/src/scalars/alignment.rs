@@ -10,7 +10,7 @@ use mem_invariants::Heap;
 use mem_numbers::numbers::Infeasible;
 use mem_values::flags::Flags;
 
-use crate::facts::{Fact, Facts};
+use crate::facts::Arenas;
 use crate::state::{State, Value};
 
 /// The pointer and the alignment in the condition `(uintptr_t)pointer & (alignment - 1)`.
@@ -94,6 +94,6 @@ impl State {
             let rounded = self.rounded_down(offset, alignment)?;
             return Some(self.displaced(pointer, rounded.minus(&offset)?));
         }
-        Facts::aligned_part(self, heap, pointer, alignment)
+        Arenas::aligned_part(self, heap, pointer, alignment)
     }
 }

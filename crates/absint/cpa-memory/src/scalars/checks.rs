@@ -17,7 +17,7 @@ use numeric::Interval;
 use super::alignment::tested_alignment;
 use super::anonymous::OfUnknownObject;
 use crate::cells::Block;
-use crate::facts::{Fact, Facts};
+use crate::facts::{Arenas, Fact, Facts, Frames, Relations, Strings, Unions};
 use crate::state::{Object, ObjectIndex, State, Value, worst};
 
 /// The maximum number of bytes by which an access may exceed its object for the alarm to be
@@ -65,8 +65,7 @@ impl State {
 
     /// Whether the position `end` bytes from the anchor lies at or before the end of `object`.
     fn ends_within(&self, object: ObjectIndex, end: &Form) -> bool {
-        self.bounds_of(object).admit_end(end)
-            || Facts::is_known_terminated(self, object, &end.shifted(-1))
+        self.bounds_of(object).admit_end(end) || self.is_known_terminated(object, &end.shifted(-1))
     }
 
     /// Whether `pointer` provably lies within its object or just past its end, supposing that its
@@ -103,7 +102,7 @@ impl State {
         if !self.starts_within(object, offset) {
             return false;
         }
-        if self.ends_within(object, &end) || Facts::ends_within_vector(self, heap, object, &end) {
+        if self.ends_within(object, &end) || Strings::ends_within_vector(self, heap, object, &end) {
             return true;
         }
         if heap.detail >= Detail::Modes
@@ -203,9 +202,9 @@ impl State {
             if self.is_anonymous(heap, object) { &mut OfUnknownObject(alarms) } else { alarms };
         let bounds_fault = out_of_bounds(write);
         self.raise_without_object(object, flags, &NO_OBJECT, alarms);
-        Facts::on_block_access(self, heap, Block { object, offset, length: bytes });
+        Arenas::on_block_access(self, heap, Block { object, offset, length: bytes });
         if flags.intersects(Flags::WILD) {
-            Facts::on_use_of_bounds(self, heap, object);
+            Arenas::on_use_of_bounds(self, heap, object);
             for fault in
                 [bounds_fault, Fault::UseAfterFree, Fault::UseAfterScope, Fault::WriteToConstant]
             {
@@ -242,8 +241,8 @@ impl State {
         }
         let is_inside = self.is_inside(heap, object, &offset, &bytes);
         if !is_inside {
-            Facts::on_use_of_bounds(self, heap, object);
-            Facts::on_excess(self, heap, Block { object, offset, length: bytes });
+            Arenas::on_use_of_bounds(self, heap, object);
+            Relations::on_excess(self, heap, Block { object, offset, length: bytes });
             let known = self.position(heap, object, &offset, &bytes);
             let is_scan = !write && bytes.as_constant() == Some(1);
             let cause =
@@ -370,7 +369,7 @@ impl State {
         let (object, pointer) = self.as_pointer(heap, pointer);
         let alarms: &mut dyn Alarms =
             if self.is_anonymous(heap, object) { &mut OfUnknownObject(alarms) } else { alarms };
-        Facts::on_use_of_bounds(self, heap, object);
+        Arenas::on_use_of_bounds(self, heap, object);
         self.raise_without_object(object, flags, &NO_OBJECT_TO_FREE, alarms);
         if flags.intersects(Flags::DANGLING | Flags::WILD) {
             alarms.raise(Fault::DoubleFree, Cause::Lifetime, self.loss(object));
@@ -427,7 +426,7 @@ impl State {
             Check::Access { pointer, bytes, write } => {
                 let (pointer, bytes) =
                     (self.evaluate(heap, pointer)?, self.exact_value(heap, bytes)?);
-                Facts::before_block(&mut self, heap, &pointer);
+                Unions::before_block(&mut self, heap, &pointer);
                 self.check_access(heap, pointer, bytes, write, alarms)?;
             }
             Check::Disjoint { pointers, bytes } => {
@@ -626,7 +625,7 @@ impl State {
             objects
                 .into_iter()
                 .flatten()
-                .for_each(|object| Facts::on_use_of_bounds(self, heap, object));
+                .for_each(|object| Arenas::on_use_of_bounds(self, heap, object));
         }
         let Some([one, other]) = objects.filter(|_| !is_stray) else { return Ok(()) };
         if !is_same && !alarms.is_guarded(Fault::UnrelatedPointers) {
@@ -661,7 +660,7 @@ impl State {
         {
             let known = self.position(heap, object, &pointer.form, &Form::ZERO);
             alarms.raise(Fault::PointerWraparound, Cause::Range, known);
-            Facts::on_use_of_bounds(self, heap, object);
+            Arenas::on_use_of_bounds(self, heap, object);
             if heap.word.bits == 64
                 && !data.flags.intersects(Flags::NO_OBJECT)
                 && alarms.is_guarded(Fault::PointerWraparound)
@@ -738,7 +737,7 @@ impl State {
             query,
             Query::Offset | Query::Size | Query::DynamicSize | Query::SameObject { .. }
         ) {
-            Facts::on_use_of_bounds(self, heap, object);
+            Arenas::on_use_of_bounds(self, heap, object);
         }
         if is_known {
             self.limit_room(heap, object);
@@ -779,7 +778,7 @@ impl State {
             Query::Object => {
                 // That number is its address, which is thereby exposed.
                 let number = self.as_number(heap, pointer);
-                if let Some(start) = Facts::address_of(self, heap, object) {
+                if let Some(start) = Frames::address_of(self, heap, object) {
                     return Ok(start);
                 }
                 Some(number)

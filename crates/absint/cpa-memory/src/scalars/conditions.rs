@@ -13,7 +13,7 @@ use mem_values::targets::{Class, Offsets, Place, Target};
 use numeric::Interval;
 
 use super::floats::compares_floats;
-use crate::facts::{Fact, Facts};
+use crate::facts::{Arenas, Fact, Facts, Frames, Relations, Strings};
 use crate::state::{Cell, Object, ObjectIndex, State, Value};
 
 /// The size of a condition beyond which its disjuncts are not analysed one by one.
@@ -106,7 +106,7 @@ impl State {
         operands: [ExprId; 2],
     ) -> Result<[Value; 2], Infeasible> {
         let values = [self.evaluate(heap, operands[0])?, self.evaluate(heap, operands[1])?];
-        if Facts::refutes(self, heap, op, operands[0], values) {
+        if Frames::refutes(self, heap, op, operands[0], values) {
             // Any two numbers in the same order will do.
             return Ok([1, 0].map(|number| Value::constant(number, heap.word)));
         }
@@ -278,8 +278,8 @@ impl State {
                 let are_apart = !heap.sets.intersect(a.targets, b.targets)
                     || one != other && (a.is_private() || b.is_private());
                 are_apart
-                    && !(Facts::may_share_address(self, heap, one)
-                        && Facts::may_share_address(self, heap, other))
+                    && !(Arenas::may_share_address(self, heap, one)
+                        && Arenas::may_share_address(self, heap, other))
                     && (ours & theirs).is_empty()
                     && Flags::ZERO.contains(ours | theirs)
                     && self.is_within_object(&left)
@@ -361,7 +361,7 @@ impl State {
             (*self.object(index), Target { class, offsets: Offsets::constant(offset - delta) });
         if object.declared.is_some()
             || object.flags.contains(Flags::DANGLING)
-            || Facts::may_share_address(self, heap, index)
+            || Arenas::may_share_address(self, heap, index)
             || self.is_anonymous(heap, index)
         {
             return Ok(());
@@ -481,7 +481,7 @@ impl State {
         };
         *self.object_mut(index) = Object::without_targets(flags, object.provenance.cause);
         self.cells.retain(|cell| cell.object != index);
-        Facts::on_null(self, index);
+        Strings::on_null(self, index);
         Ok(())
     }
 
@@ -505,7 +505,7 @@ impl State {
         }
         match op {
             CmpOp::Ne => {
-                Facts::before_disequality(self, heap, difference);
+                Relations::before_disequality(self, heap, difference);
                 self.numbers.assume_nonzero(difference)?;
             }
             CmpOp::Le => self.numbers.assume(difference)?,
@@ -568,7 +568,7 @@ impl State {
                 && !self.object(cell.object).flags.intersects(Flags::NO_OBJECT)
             {
                 let cell = *cell;
-                Facts::on_cell_tested(self, heap, &cell)?;
+                Strings::on_cell_tested(self, heap, &cell)?;
                 Facts::on_cell_known(self, heap, &cell)?;
             }
         }

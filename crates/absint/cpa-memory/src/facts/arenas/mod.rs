@@ -14,7 +14,7 @@ use std::sync::Arc;
 
 use cfa::{EdgeId, FuncId, IntTy};
 use itertools::Itertools;
-use mem_invariants::{Arena, Division, Footprint, Heap};
+use mem_invariants::{Arena, Division, Heap};
 use mem_numbers::form::Form;
 use mem_values::flags::Flags;
 use mem_values::hull::{Hull, Values};
@@ -23,7 +23,7 @@ use numeric::Interval;
 use serde::{Deserialize, Serialize};
 
 use crate::cells::{Block, Location};
-use crate::facts::{Birth, Fact, Outcome, Overwrite};
+use crate::facts::{Birth, Fact, Lifetime, Outcome, Overwrite, SideEffect};
 use crate::state::{ObjectIndex, State, Value};
 
 /// The divisions themselves are unknowns of the heap.
@@ -197,10 +197,10 @@ impl State {
     }
 }
 
-impl Fact for Arenas {
-    /// Turns the bytes that an arena's cursor has just claimed into a block, if a result of the
-    /// allocator points into these bytes. `calls` are the active calls.
-    fn after_assignment(state: &mut State, heap: &mut Heap, calls: &[EdgeId]) {
+impl Arenas {
+    /// Follows an assignment or store. Turns the bytes that an arena's cursor has just claimed into a
+    /// block, if a result of the allocator points into these bytes. `calls` are the active calls.
+    pub(crate) fn after_assignment(state: &mut State, heap: &mut Heap, calls: &[EdgeId]) {
         let Some(&claim) = state.facts.arenas.claim.as_deref() else { return };
         for (var, pointer) in state.frame().clone() {
             if heap.tables.bump_allocators.results.contains(&var)
@@ -216,7 +216,8 @@ impl Fact for Arenas {
         }
     }
 
-    fn aligned_part(
+    /// `pointer` rounded down to a multiple of `alignment`, which exceeds that of its object.
+    pub(crate) fn aligned_part(
         state: &mut State,
         heap: &mut Heap,
         pointer: Value,
@@ -234,17 +235,9 @@ impl Fact for Arenas {
         state.instance(heap, values, pointer.ty, true).ok()
     }
 
-    fn before_declaration(state: &mut State, heap: &mut Heap, class: Class) {
-        state.reset_cursors(heap, None, class);
-    }
-
-    fn before_settling(state: &mut State, heap: &mut Heap, object: ObjectIndex, class: Class) {
-        state.reset_cursors(heap, Some(object), class);
-    }
-
-    /// If `object` is a part of a pool or arena, abandons the division, since the program may rely
-    /// on the whole.
-    fn on_use_of_bounds(state: &State, heap: &mut Heap, object: ObjectIndex) {
+    /// What the program does may depend on the bounds of `object`, or on the bytes beyond them. If it
+    /// is a part of a pool or arena, abandons the division, since the program may rely on the whole.
+    pub(crate) fn on_use_of_bounds(state: &State, heap: &mut Heap, object: ObjectIndex) {
         if state.is_divided(heap, object) {
             for target in Arc::clone(heap.sets.get(state.object(object).targets)).iter() {
                 for whole in heap.class(target.class).wholes.clone() {
@@ -254,25 +247,14 @@ impl Fact for Arenas {
         }
     }
 
-    /// Notes that the only object of a class is released, and its blocks with it.
-    fn on_last_release(state: &mut State, heap: &mut Heap, whole: Class) {
-        if let Some(&Division::Carved(arena)) = heap.divisions.of.get(&whole) {
-            heap.note_use(arena.status);
-            state.changes.remove(arena.status, Flags::ALLOCATED);
-        }
-    }
-
-    fn mentions(state: &State, _: ObjectIndex) -> bool {
-        state.facts.arenas.claim.is_some()
-    }
-
-    fn may_share_address(state: &State, heap: &Heap, object: ObjectIndex) -> bool {
+    /// Whether another object may have the same address as `object`.
+    pub(crate) fn may_share_address(state: &State, heap: &Heap, object: ObjectIndex) -> bool {
         state.is_divided(heap, object)
     }
 
-    /// Handles an access of `bytes` bytes at `offset` in `object`, if that is a pool or arena:
-    /// abandons its division if the access may touch a part.
-    fn on_block_access(
+    /// The program reads or writes a block through a pointer. If its object is a pool or arena,
+    /// abandons the division if the access may touch a part.
+    pub(crate) fn on_block_access(
         state: &State,
         heap: &mut Heap,
         Block { object, offset, length: bytes }: Block,
@@ -296,12 +278,37 @@ impl Fact for Arenas {
             }
         }
     }
+}
 
-    fn on_wild_write(state: &mut State, heap: &mut Heap, footprint: &Footprint) {
-        if !heap.divisions.of.is_empty() {
-            footprint.classes().for_each(|class| state.reset_cursors(heap, None, class));
+impl Fact for Arenas {
+    #[inline(always)]
+    fn on_lifetime(state: &mut State, heap: &mut Heap, event: Lifetime) {
+        match event {
+            Lifetime::Declaration(class) => state.reset_cursors(heap, None, class),
+            Lifetime::Settling(object, class) => state.reset_cursors(heap, Some(object), class),
+            // The blocks of an arena are released with it.
+            Lifetime::LastRelease(whole) => {
+                if let Some(&Division::Carved(arena)) = heap.divisions.of.get(&whole) {
+                    heap.note_use(arena.status);
+                    state.changes.remove(arena.status, Flags::ALLOCATED);
+                }
+            }
+            _ => {}
         }
-        state.facts.arenas.claim = None;
+    }
+
+    fn mentions(state: &State, _: ObjectIndex) -> bool {
+        state.facts.arenas.claim.is_some()
+    }
+
+    #[inline(always)]
+    fn on_side_effect(state: &mut State, heap: &mut Heap, effect: SideEffect<'_>) {
+        if let SideEffect::WildWrite(footprint) = effect {
+            if !heap.divisions.of.is_empty() {
+                footprint.classes().for_each(|class| state.reset_cursors(heap, None, class));
+            }
+            state.facts.arenas.claim = None;
+        }
     }
 
     fn after_enter(

@@ -36,7 +36,7 @@ fn scales(heap: &Heap, mut address: ExprId) -> Vec<i128> {
 
 impl State {
     /// Tells other threads that this one accesses `object`.
-    pub(super) fn announce_access(&self, heap: &mut Heap, object: ObjectIndex) {
+    pub(crate) fn announce_access(&self, heap: &mut Heap, object: ObjectIndex) {
         let data = self.object(object);
         if !self.is_concurrent(heap) || data.is_private() {
             return;
@@ -77,7 +77,7 @@ impl State {
     }
 
     /// Tells other threads that this one runs code that is not analysed.
-    pub(super) fn announce_unknown_code(&self, heap: &mut Heap) {
+    pub(crate) fn announce_unknown_code(&self, heap: &mut Heap) {
         if heap.threads.are_analysed {
             heap.threads.note_wild_step(self.actor);
             heap.log_access(Access::anywhere(self.actor, AccessKind::Write));

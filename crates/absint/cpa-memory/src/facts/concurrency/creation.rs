@@ -104,7 +104,7 @@ impl State {
     }
 
     /// Gives the counters of a kernel their values at the start of the program.
-    pub(super) fn initialise_kernel(&mut self, heap: &mut Heap) {
+    pub(crate) fn initialise_kernel(&mut self, heap: &mut Heap) {
         if heap.threads.are_analysed && heap.module().has_kernel {
             for object in (0..heap.module().objects.len()).map(ObjectId::new) {
                 self.add_initial_cell(heap, object);

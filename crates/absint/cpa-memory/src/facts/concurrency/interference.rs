@@ -12,7 +12,7 @@ use crate::state::{Cell, ObjectIndex, State};
 impl State {
     /// Whether `cell` says which task is running, or how many have been created. The invariant of its
     /// field would mix all threads, so such a cell is passed to callees and back.
-    pub(super) fn identifies_thread(&self, heap: &Heap, cell: &Cell) -> bool {
+    pub(crate) fn identifies_thread(&self, heap: &Heap, cell: &Cell) -> bool {
         let Some(class) = self.object(cell.object).declared.filter(|_| heap.threads.are_analysed)
         else {
             return false;
@@ -43,7 +43,7 @@ impl State {
     }
 
     /// Makes the state hold whatever other threads do before the next step of this one.
-    pub(super) fn let_threads_run(&mut self, heap: &mut Heap) {
+    pub(crate) fn let_threads_run(&mut self, heap: &mut Heap) {
         if !self.is_concurrent(heap) {
             return;
         }
@@ -64,7 +64,7 @@ impl State {
 
     /// Prepares the call of a unit of `func`, once its arguments have ceased to be private. The
     /// callee cannot commit the cells of this state when it lets another thread see them.
-    pub(super) fn prepare_call_in_thread(&mut self, heap: &mut Heap, func: FuncId) {
+    pub(crate) fn prepare_call_in_thread(&mut self, heap: &mut Heap, func: FuncId) {
         if !heap.threads.are_analysed {
             return;
         }

@@ -28,18 +28,18 @@ use cfa::objects::Check;
 use cfa::{EdgeId, Fault, FuncId, Op};
 use cpa_core::domain::{Env, Level};
 use mem_invariants::threads::{Actor, ActorId, ThreadId};
-use mem_invariants::{Footprint, Heap, Kind};
+use mem_invariants::{Heap, Kind};
 use mem_numbers::form::Form;
 use mem_numbers::numbers::Infeasible;
 use mem_values::flags::Changes;
-use mem_values::targets::{Class, TargetSet};
+use mem_values::targets::TargetSet;
 use rustc_hash::{FxBuildHasher, FxHasher};
 use serde::{Deserialize, Serialize};
 
 use crate::cells::Location;
-use crate::facts::{Birth, Fact, Outcome, Overwrite, StateFacts, Written};
+use crate::facts::{Fact, Lifetime, Outcome, Overwrite, SideEffect, StateFacts, Written};
 use crate::join::{Join, Joined};
-use crate::state::{Cell, ObjectIndex, State, Value};
+use crate::state::{State, Value};
 use crate::units::Import;
 
 /// The most families of threads by which the states at one location are kept apart.
@@ -81,7 +81,7 @@ pub(crate) struct Concurrency {
 impl State {
     /// The actor by which calls are told apart. A coarse pass only asks which thread calls, with
     /// which locks, and whether it has started any other.
-    fn calling_actor(&self, heap: &mut Heap) -> ActorId {
+    pub(crate) fn calling_actor(&self, heap: &mut Heap) -> ActorId {
         if !heap.is_coarse() || self.actor == ActorId::START {
             return self.actor;
         }
@@ -99,7 +99,7 @@ impl State {
     /// A hash of the locks by which states are kept apart; 0 if there are none.
     ///
     /// A coarse pass ignores how often a lock is held, and the locks that are held for reading.
-    fn hash_of_locks(&self, heap: &Heap) -> u64 {
+    pub(crate) fn hash_of_locks(&self, heap: &Heap) -> u64 {
         let locks = heap.threads.actor(self.actor).locks.iter();
         if !heap.is_coarse() {
             return locks.fold(0, |all, hold| all ^ FxBuildHasher.hash_one(hold));
@@ -167,19 +167,34 @@ impl State {
     }
 }
 
+impl Concurrency {
+    /// Whether the load or store of the current edge is atomic.
+    pub(crate) fn is_atomic_access(state: &State, heap: &Heap) -> bool {
+        heap.threads.are_analysed && state.orders_of_access(heap).is_some()
+    }
+
+    /// Visits the values of the ghosts, which the core may replace by equal ones.
+    pub(crate) fn visit_values(facts: &mut StateFacts, visit: &mut impl FnMut(&mut Value)) {
+        facts.concurrency.ghosts.iter_mut().for_each(|entry| visit(&mut entry.1));
+    }
+
+    /// Joins the values of the ghosts.
+    pub(crate) fn join_values(join: &mut Join<'_>) {
+        let [a, b] = join.sides;
+        for &(ghost, ours) in &a.facts.concurrency.ghosts {
+            if let Some(theirs) = b.ghost(ghost) {
+                let value = join.common_value(&ours, &theirs);
+                join.facts.concurrency.ghosts.push((ghost, value));
+            }
+        }
+    }
+}
+
 impl Fact for Concurrency {
     fn decides(heap: &Heap, fault: Fault) -> bool {
         matches!(fault, Fault::DataRace | Fault::Deadlock)
             && heap.threads.are_analysed
             && !heap.has_unanalysed_start
-    }
-
-    fn analyses_threads() -> bool {
-        true
-    }
-
-    fn on_start(state: &mut State, heap: &mut Heap) {
-        state.initialise_kernel(heap);
     }
 
     fn cases_before(state: &mut State, heap: &mut Heap, op: &Op) -> Option<Vec<State>> {
@@ -200,16 +215,6 @@ impl Fact for Concurrency {
         }
     }
 
-    fn store(
-        state: &mut State,
-        heap: &mut Heap,
-        location: Location,
-        value: Value,
-        cases: &mut Vec<State>,
-    ) -> Option<Outcome> {
-        heap.threads.are_analysed.then(|| state.store_in_thread(heap, location, value, cases))
-    }
-
     fn after_load(
         state: &mut State,
         heap: &mut Heap,
@@ -220,76 +225,43 @@ impl Fact for Concurrency {
         state.loaded_in_thread(heap, location, value, cases)
     }
 
-    fn after_step(state: &mut State, heap: &mut Heap) {
-        state.let_threads_run(heap);
-    }
-
-    fn is_atomic_access(state: &State, heap: &Heap) -> bool {
-        heap.threads.are_analysed && state.orders_of_access(heap).is_some()
-    }
-
-    fn visit_values(facts: &mut StateFacts, visit: &mut impl FnMut(&mut Value)) {
-        facts.concurrency.ghosts.iter_mut().for_each(|entry| visit(&mut entry.1));
-    }
-
-    fn on_birth(state: &mut State, heap: &mut Heap, object: ObjectIndex, _: Birth) {
-        if heap.threads.are_analysed
-            && let Some(class) = heap.sets.only_class(state.object(object).targets)
-            && heap.class(class).kind == Kind::Stack
-        {
-            heap.note_stack_class(state.actor(heap).thread, class);
+    #[inline(always)]
+    fn on_lifetime(state: &mut State, heap: &mut Heap, event: Lifetime) {
+        match event {
+            Lifetime::Birth(object, _) => {
+                if heap.threads.are_analysed
+                    && let Some(class) = heap.sets.only_class(state.object(object).targets)
+                    && heap.class(class).kind == Kind::Stack
+                {
+                    heap.note_stack_class(state.actor(heap).thread, class);
+                }
+            }
+            Lifetime::Declaration(class) => {
+                state.announce_class_write(heap, class, Written::Nothing)
+            }
+            Lifetime::Release(class) => state.announce_release(heap, class),
+            _ => {}
         }
-    }
-
-    fn before_declaration(state: &mut State, heap: &mut Heap, class: Class) {
-        state.announce_class_write(heap, class, Written::Nothing);
-    }
-
-    fn on_release(state: &mut State, heap: &mut Heap, class: Class) {
-        state.announce_release(heap, class);
-    }
-
-    fn on_object_access(state: &State, heap: &mut Heap, object: ObjectIndex) {
-        state.announce_access(heap, object);
     }
 
     fn before_write(state: &mut State, heap: &mut Heap, write: &Overwrite<'_>) {
         state.announce_write(heap, Some(write.block), write.places, write.written);
     }
 
-    fn on_wild_write(state: &mut State, heap: &mut Heap, footprint: &Footprint) {
-        if heap.threads.are_analysed {
+    #[inline(always)]
+    fn on_side_effect(state: &mut State, heap: &mut Heap, effect: SideEffect<'_>) {
+        if let SideEffect::WildWrite(footprint) = effect
+            && heap.threads.are_analysed
+        {
             for class in footprint.classes() {
                 state.announce_class_write(heap, class, Written::Anything);
             }
         }
     }
 
-    fn before_unknown_code(state: &mut State, heap: &mut Heap) {
-        state.announce_unknown_code(heap);
-    }
-
-    fn pins(state: &State, heap: &Heap, cell: &Cell) -> bool {
-        state.identifies_thread(heap, cell)
-    }
-
     fn partition(state: &State, heap: &Heap, level: Level, hasher: &mut FxHasher) {
         if heap.threads.are_analysed {
             state.key_of_thread(heap, level).hash(hasher);
-        }
-    }
-
-    fn exit_key(state: &State, heap: &Heap) -> Option<u64> {
-        Some(state.hash_of_locks(heap))
-    }
-
-    fn join_values(join: &mut Join<'_>) {
-        let [a, b] = join.sides;
-        for &(ghost, ours) in &a.facts.concurrency.ghosts {
-            if let Some(theirs) = b.ghost(ghost) {
-                let value = join.common_value(&ours, &theirs);
-                join.facts.concurrency.ghosts.push((ghost, value));
-            }
         }
     }
 
@@ -317,14 +289,6 @@ impl Fact for Concurrency {
         result: Option<Value>,
     ) -> Outcome {
         state.leave_in_thread(heap, func, result)
-    }
-
-    fn calling_actor(state: &State, heap: &mut Heap) -> Option<ActorId> {
-        Some(state.calling_actor(heap))
-    }
-
-    fn before_call(state: &mut State, heap: &mut Heap, func: FuncId) {
-        state.prepare_call_in_thread(heap, func);
     }
 
     fn export(state: &State, _: &mut Heap, entry: &mut State, _: &mut Changes) {

@@ -104,7 +104,7 @@ impl State {
 
     /// Stores `value` at `location`, which may be a spin lock or a latch. If the store takes a spin
     /// lock only in some executions, the state for the others is appended to `next`.
-    pub(super) fn store_in_thread(
+    pub(crate) fn store_in_thread(
         &mut self,
         heap: &mut Heap,
         location: Location,

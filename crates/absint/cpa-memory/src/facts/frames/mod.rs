@@ -12,7 +12,7 @@ use mem_numbers::form::Form;
 use mem_values::flags::Flags;
 use serde::{Deserialize, Serialize};
 
-use crate::facts::{Birth, Fact, Facts};
+use crate::facts::{Arenas, Birth, Fact, Lifetime};
 use crate::join::{Join, Side};
 use crate::state::{Object, ObjectIndex, State, Value};
 
@@ -33,9 +33,9 @@ impl State {
     }
 }
 
-impl Fact for Frames {
+impl Frames {
     /// Whether a comparison is `object(p) < marker`, and is false. `left` is its first operand.
-    fn refutes(
+    pub(crate) fn refutes(
         state: &State,
         heap: &Heap,
         op: CmpOp,
@@ -64,16 +64,27 @@ impl Fact for Frames {
     }
 
     /// The pointer to the start of `object`, if frames are tracked and the object is live.
-    fn address_of(state: &mut State, heap: &mut Heap, object: ObjectIndex) -> Option<Value> {
+    pub(crate) fn address_of(
+        state: &mut State,
+        heap: &mut Heap,
+        object: ObjectIndex,
+    ) -> Option<Value> {
         heap.tables.frames.as_ref()?;
-        Facts::on_use_of_bounds(state, heap, object);
+        Arenas::on_use_of_bounds(state, heap, object);
         let data = state.object(object);
         let is_known = data.flags.is_empty() && !state.is_anonymous(heap, object);
         is_known.then(|| Value::pointer(object, data.before.negated(), heap.word))
     }
+}
 
-    fn on_birth(state: &mut State, heap: &mut Heap, object: ObjectIndex, birth: Birth) {
-        let (Some(frames), Birth::Allocated(_)) = (&heap.tables.frames, birth) else { return };
+impl Fact for Frames {
+    #[inline(always)]
+    fn on_lifetime(state: &mut State, heap: &mut Heap, event: Lifetime) {
+        let (Some(frames), Lifetime::Birth(object, Birth::Allocated(_))) =
+            (&heap.tables.frames, event)
+        else {
+            return;
+        };
         if frames.markers.contains(heap.edge.index()) {
             state.begin_frame();
         } else {

@@ -28,7 +28,7 @@ use serde::{Deserialize, Serialize};
 
 use self::prefixes::Prefix;
 use crate::cells::{Block, Location, raise_uninitialised};
-use crate::facts::{Fact, Outcome, Overwrite};
+use crate::facts::{Fact, Lifetime, Outcome, Overwrite};
 use crate::join::Join;
 use crate::membership::Membership;
 use crate::state::{Frame, ObjectIndex, State, Value};
@@ -45,6 +45,15 @@ pub(crate) struct Initialisation {
 }
 
 impl State {
+    /// Whether all variables of the expression `id` are known to be initialised.
+    pub(crate) fn is_initialised(
+        &mut self,
+        heap: &mut Heap,
+        id: ExprId,
+    ) -> Result<bool, Infeasible> {
+        Ok(heap.tables.checks_initialisation && self.has_initialised_variables(heap, id)?)
+    }
+
     /// Whether all variables of the expression `id` are initialised.
     fn has_initialised_variables(
         &mut self,
@@ -131,6 +140,34 @@ impl Import<'_> {
     }
 }
 
+impl Initialisation {
+    /// Whether all of `block` is initialised, by a prefix or by its cells and fields.
+    pub(crate) fn is_block_initialised(state: &mut State, heap: &mut Heap, block: Block) -> bool {
+        state.is_in_prefix(&block) || !state.has_uninitialised_contents(heap, block)
+    }
+
+    /// The end of the last initialised part of `object` that starts at or before `offset`.
+    pub(crate) fn end_of_written(state: &State, object: ObjectIndex, offset: Form) -> Option<Form> {
+        Some(state.prefixes_before(object, offset).max_by_key(|prefix| prefix.start)?.end)
+    }
+
+    /// `block` has been filled with bytes that are all initialised, or may not be.
+    pub(crate) fn on_fill(state: &mut State, heap: &mut Heap, block: Block, is_initialised: bool) {
+        if is_initialised {
+            state.note_initialised(heap, block);
+        } else {
+            state.note_uninitialised(heap, block);
+        }
+    }
+
+    /// Gives the caller the prefixes of the exit state, once it has got their inequalities.
+    pub(crate) fn after_import(import: &mut Import<'_>) {
+        for block in import.initialised_blocks() {
+            import.caller.note_initialised(import.heap, block);
+        }
+    }
+}
+
 impl Fact for Initialisation {
     fn decides(heap: &Heap, fault: Fault) -> bool {
         fault == Fault::UninitializedRead && heap.tables.checks_initialisation
@@ -163,12 +200,15 @@ impl Fact for Initialisation {
         Ok(())
     }
 
-    fn before_publication(state: &mut State, heap: &mut Heap, _: ObjectIndex) {
-        state.promote_prefixes(heap);
-    }
-
-    fn on_discard(state: &mut State, _: &mut Heap, object: ObjectIndex) {
-        state.facts.initialisation.prefixes.retain(|prefix| prefix.object != object);
+    #[inline(always)]
+    fn on_lifetime(state: &mut State, heap: &mut Heap, event: Lifetime) {
+        match event {
+            Lifetime::Publication(_) => state.promote_prefixes(heap),
+            Lifetime::Discard(object) => {
+                state.facts.initialisation.prefixes.retain(|prefix| prefix.object != object);
+            }
+            _ => {}
+        }
     }
 
     fn mentions(state: &State, object: ObjectIndex) -> bool {
@@ -189,34 +229,6 @@ impl Fact for Initialisation {
 
     fn promote(state: &mut State, heap: &mut Heap) {
         state.promote_prefixes(heap);
-    }
-
-    fn is_initialised(
-        state: &mut State,
-        heap: &mut Heap,
-        id: ExprId,
-    ) -> Option<Result<bool, Infeasible>> {
-        heap.tables.checks_initialisation.then(|| state.has_initialised_variables(heap, id))
-    }
-
-    fn is_written(state: &State, block: &Block) -> bool {
-        state.is_in_prefix(block)
-    }
-
-    fn is_block_initialised(state: &mut State, heap: &mut Heap, block: Block) -> bool {
-        state.is_in_prefix(&block) || !state.has_uninitialised_contents(heap, block)
-    }
-
-    fn end_of_written(state: &State, object: ObjectIndex, offset: Form) -> Option<Form> {
-        Some(state.prefixes_before(object, offset).max_by_key(|prefix| prefix.start)?.end)
-    }
-
-    fn on_fill(state: &mut State, heap: &mut Heap, block: Block, is_initialised: bool) {
-        if is_initialised {
-            state.note_initialised(heap, block);
-        } else {
-            state.note_uninitialised(heap, block);
-        }
     }
 
     fn before_join(heap: &mut Heap, first: &mut State, second: &mut State, purpose: Purpose) {
@@ -252,12 +264,6 @@ impl Fact for Initialisation {
     /// Gives the caller the symbols of the prefixes, so that it gets their inequalities.
     fn import_rest(import: &mut Import<'_>, _: FuncId) {
         import.initialised_blocks();
-    }
-
-    fn after_import(import: &mut Import<'_>) {
-        for block in import.initialised_blocks() {
-            import.caller.note_initialised(import.heap, block);
-        }
     }
 
     /// Tests that the bytes at both ends of each prefix are initialised.

@@ -51,7 +51,7 @@ impl State {
     }
 
     /// Whether `block` certainly lies within a prefix.
-    pub(super) fn is_in_prefix(&self, block: &Block) -> bool {
+    pub(crate) fn is_in_prefix(&self, block: &Block) -> bool {
         self.facts
             .initialisation
             .prefixes

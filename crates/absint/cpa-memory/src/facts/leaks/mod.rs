@@ -15,7 +15,7 @@ use mem_values::targets::{Class, TargetSet};
 use module_interp::{Instance, Mismatch, require};
 use serde::{Deserialize, Serialize};
 
-use crate::facts::{Birth, Fact, Facts, Outcome};
+use crate::facts::{Birth, Fact, Lifetime, Outcome, Shapes};
 use crate::join::{Join, Joined, Side};
 use crate::membership::Membership;
 use crate::state::{Cell, Object, ObjectIndex, State, Value};
@@ -110,7 +110,7 @@ impl State {
             .indices()
             .find(|it| self.object(*it).facts.leaks.must_be_freed && !reachable.contains(it));
         let is_lost = |holder| !(reachable.contains(&holder) && self.is_live(holder));
-        object.map(|it| self.object(it).targets).or_else(|| Facts::folded_targets(self, &is_lost))
+        object.map(|it| self.object(it).targets).or_else(|| Shapes::folded_targets(self, &is_lost))
     }
 
     /// The object that `value` keeps reachable, if its anchor has one.
@@ -161,6 +161,44 @@ impl State {
     }
 }
 
+impl Leaks {
+    /// If shapes are tracked, removes variables that are not `live`, in place of the core. Returns
+    /// whether it has.
+    pub(crate) fn forget_dead(state: &mut State, heap: &Heap, live: &[VarId]) -> bool {
+        if heap.tracks_shapes() {
+            state.forget_dead_but_roots(heap, live);
+        }
+        heap.tracks_shapes()
+    }
+
+    /// The state has lost track of a live object with one of the `targets`.
+    pub(crate) fn on_loss(state: &mut State, heap: &mut Heap, targets: TargetSet) {
+        add_leak(heap, &mut state.changes, targets);
+    }
+
+    /// Tests that each live object on the heap is `folded` or has an obligation, unless the state
+    /// admits a leak.
+    pub(crate) fn admits_folded(
+        test: &Membership<'_>,
+        folded: &[Instance],
+    ) -> Result<(), Mismatch> {
+        let status = test.heap.known_status(Class::GLOBALS);
+        let flags = status.and_then(|status| test.flags_of(status)).unwrap_or(Flags::LEAKED);
+        if !test.heap.tables.checks_leaks || flags.contains(Flags::LEAKED) {
+            return Ok(());
+        }
+        let anchors =
+            test.state.indices().filter(|&it| test.state.object(it).facts.leaks.must_be_freed);
+        let obliged = Vec::from_iter(anchors.map(|anchor| test.instances[anchor.index()]));
+        let is_lost = |it: &Instance| !folded.contains(it) && !obliged.contains(&Some(*it));
+        // An anchor whose object is not known may stand for any one.
+        let unknown = obliged.iter().filter(|instance| instance.is_none()).count();
+        require(test.execution.allocated().filter(is_lost).count() <= unknown, || {
+            "nothing accounts for a live object on the heap".into()
+        })
+    }
+}
+
 impl Fact for Leaks {
     fn decides(heap: &Heap, fault: Fault) -> bool {
         fault.is_leak() && heap.tables.checks_leaks && heap.has_fields()
@@ -177,24 +215,18 @@ impl Fact for Leaks {
         Some(Ok(()))
     }
 
-    fn forget_dead(state: &mut State, heap: &Heap, live: &[VarId]) -> bool {
-        if heap.tracks_shapes() {
-            state.forget_dead_but_roots(heap, live);
+    #[inline(always)]
+    fn on_lifetime(state: &mut State, heap: &mut Heap, event: Lifetime) {
+        match event {
+            Lifetime::Birth(object, birth) => {
+                state.object_mut(object).facts.leaks.must_be_freed = heap.tables.checks_leaks
+                    && matches!(birth, Birth::Allocated(AllocKind::Heap) | Birth::Unfolded);
+            }
+            Lifetime::Disposal(object) => {
+                state.object_mut(object).facts.leaks.must_be_freed = false;
+            }
+            _ => {}
         }
-        heap.tracks_shapes()
-    }
-
-    fn on_birth(state: &mut State, heap: &mut Heap, object: ObjectIndex, birth: Birth) {
-        state.object_mut(object).facts.leaks.must_be_freed = heap.tables.checks_leaks
-            && matches!(birth, Birth::Allocated(AllocKind::Heap) | Birth::Unfolded);
-    }
-
-    fn on_disposal(state: &mut State, object: ObjectIndex) {
-        state.object_mut(object).facts.leaks.must_be_freed = false;
-    }
-
-    fn on_loss(state: &mut State, heap: &mut Heap, targets: TargetSet) {
-        add_leak(heap, &mut state.changes, targets);
     }
 
     fn join_object(join: &mut Join<'_>, pair: &[Side; 2], result: &mut Object) {
@@ -222,30 +254,11 @@ impl Fact for Leaks {
     }
 
     fn admits(test: &Membership<'_>) -> Result<(), Mismatch> {
-        // Otherwise the fact that has folded objects asks, once it has found them.
+        // Otherwise `Shapes` asks, once it has found the folded objects.
         if test.heap.has_fields() && test.state.folded().is_empty() {
             Self::admits_folded(test, &[])?;
         }
         Ok(())
-    }
-
-    /// Tests that each live object on the heap is `folded` or has an obligation, unless the state
-    /// admits a leak.
-    fn admits_folded(test: &Membership<'_>, folded: &[Instance]) -> Result<(), Mismatch> {
-        let status = test.heap.known_status(Class::GLOBALS);
-        let flags = status.and_then(|status| test.flags_of(status)).unwrap_or(Flags::LEAKED);
-        if !test.heap.tables.checks_leaks || flags.contains(Flags::LEAKED) {
-            return Ok(());
-        }
-        let anchors =
-            test.state.indices().filter(|&it| test.state.object(it).facts.leaks.must_be_freed);
-        let obliged = Vec::from_iter(anchors.map(|anchor| test.instances[anchor.index()]));
-        let is_lost = |it: &Instance| !folded.contains(it) && !obliged.contains(&Some(*it));
-        // An anchor whose object is not known may stand for any one.
-        let unknown = obliged.iter().filter(|instance| instance.is_none()).count();
-        require(test.execution.allocated().filter(is_lost).count() <= unknown, || {
-            "nothing accounts for a live object on the heap".into()
-        })
     }
 
     fn around_commits(

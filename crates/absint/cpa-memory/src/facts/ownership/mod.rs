@@ -24,7 +24,7 @@ use mem_values::hull::Values;
 use serde::{Deserialize, Serialize};
 
 use crate::cells::{Location, Places};
-use crate::facts::{Birth, Fact, Outcome};
+use crate::facts::{Fact, Lifetime, Outcome};
 use crate::join::{Joined, Side};
 use crate::state::{Cell, Object, ObjectIndex, Sharing, State, Value};
 use crate::units::Import;
@@ -69,7 +69,7 @@ impl State {
 
     /// Takes `object` from its owning field, if the state has a cell for that field. Returns
     /// whether the object is now unowned.
-    fn acquire(&mut self, heap: &mut Heap, object: ObjectIndex) -> bool {
+    pub(crate) fn acquire(&mut self, heap: &mut Heap, object: ObjectIndex) -> bool {
         if !self.object(object).facts.ownership.is_unowned
             && let Some(at) = self.owner(heap, object)
         {
@@ -186,40 +186,30 @@ fn keep_unowned(
     }
 }
 
-impl Fact for Ownership {
-    /// The creator keeps its permissions.
-    fn on_new_thread(state: &mut State, _: &Heap) {
-        state.objects.iter_mut().for_each(|object| object.facts.ownership.is_unowned = false);
-    }
-
-    fn on_birth(state: &mut State, heap: &mut Heap, object: ObjectIndex, _: Birth) {
-        state.object_mut(object).facts.ownership.is_unowned = heap.has_fields();
-    }
-
-    fn on_unification(state: &mut State, kept: ObjectIndex, other: ObjectIndex, _: &Form) {
-        state.object_mut(kept).facts.ownership.is_unowned |=
-            std::mem::take(&mut state.object_mut(other).facts.ownership.is_unowned);
-    }
-
-    fn are_distinct(heap: &Heap, one: &Object, other: &Object) -> bool {
+impl Ownership {
+    /// Whether the objects of two anchors certainly differ.
+    pub(crate) fn are_distinct(heap: &Heap, one: &Object, other: &Object) -> bool {
         one.facts.ownership.is_unowned
             && other.facts.ownership.is_unowned
             && !(one.flags | other.flags).intersects(Flags::WILD)
             && heap.sets.get(one.targets).iter().all(|target| heap.is_ownable(target.class))
     }
 
-    fn before_dirtying(state: &mut State, heap: &mut Heap, cell: &Cell) {
+    /// `cell` is about to become dirty, and so gives up the object that it owns.
+    pub(crate) fn before_dirtying(state: &mut State, heap: &mut Heap, cell: &Cell) {
         if let Some(owned) = cell.value.object.filter(|_| state.is_owner(heap, cell)) {
             state.announce_use(heap, cell.location());
             state.object_mut(owned).facts.ownership.is_unowned = true;
         }
     }
 
-    fn before_commit(state: &mut State, heap: &mut Heap, cell: &Cell, places: &Places, _: &Values) {
-        state.hand_over(heap, &cell.value, places);
-    }
-
-    fn on_field_copy(heap: &mut Heap, field: FieldId, values: &Values, source: Option<FieldId>) {
+    /// A copy brings `values` to `field`. If they are moved, `source` is the field that they leave.
+    pub(crate) fn on_field_copy(
+        heap: &mut Heap,
+        field: FieldId,
+        values: &Values,
+        source: Option<FieldId>,
+    ) {
         if heap.has_ownable(values.hull.targets)
             && values.flags.contains(Flags::VALUE)
             && !source.is_some_and(|source| heap.is_owning(source))
@@ -228,24 +218,22 @@ impl Fact for Ownership {
         }
     }
 
-    fn is_unowned(object: &Object) -> bool {
+    /// Whether no owning field points to `object`.
+    pub(crate) fn is_unowned(object: &Object) -> bool {
         object.facts.ownership.is_unowned
-    }
-
-    fn acquire(state: &mut State, heap: &mut Heap, object: ObjectIndex) -> bool {
-        state.acquire(heap, object)
     }
 
     /// Whether `object` certainly differs from all other unowned heap objects, because it is
     /// unowned itself or a cell of the state owns it.
-    fn is_accounted_for(state: &State, heap: &mut Heap, object: ObjectIndex) -> bool {
+    pub(crate) fn is_accounted_for(state: &State, heap: &mut Heap, object: ObjectIndex) -> bool {
         let data = state.object(object);
         data.facts.ownership.is_unowned && !data.flags.intersects(Flags::WILD)
             || state.owner(heap, object).is_some()
     }
 
-    /// Such an object is unowned, and of classes that no field borrows.
-    fn is_out_of_reach(state: &State, heap: &mut Heap, object: ObjectIndex) -> bool {
+    /// Whether a callee, whose arguments are in the last frame, cannot reach `object`. Such an
+    /// object is unowned, and of classes that no field borrows.
+    pub(crate) fn is_out_of_reach(state: &State, heap: &mut Heap, object: ObjectIndex) -> bool {
         let data = state.object(object);
         if !data.facts.ownership.is_unowned
             || data.flags.intersects(Flags::WILD)
@@ -264,7 +252,9 @@ impl Fact for Ownership {
             && arguments.all(|argument| state.is_apart_from(heap, argument, object))
     }
 
-    fn move_pointer(
+    /// Treats the store of `value` to `places` as a move, and returns where it moves from. That
+    /// cell survives the store. `old` is the index of the overwritten cell.
+    pub(crate) fn move_pointer(
         state: &mut State,
         heap: &mut Heap,
         value: &Value,
@@ -278,6 +268,29 @@ impl Fact for Ownership {
         state.cells[origin].is_dirty = true;
         state.object_mut(value.object?).facts.ownership.is_unowned = true;
         Some(state.cells[origin].location())
+    }
+}
+
+impl Fact for Ownership {
+    /// The creator keeps its permissions.
+    fn on_new_thread(state: &mut State, _: &Heap) {
+        state.objects.iter_mut().for_each(|object| object.facts.ownership.is_unowned = false);
+    }
+
+    #[inline(always)]
+    fn on_lifetime(state: &mut State, heap: &mut Heap, event: Lifetime) {
+        if let Lifetime::Birth(object, _) = event {
+            state.object_mut(object).facts.ownership.is_unowned = heap.has_fields();
+        }
+    }
+
+    fn on_unification(state: &mut State, kept: ObjectIndex, other: ObjectIndex, _: &Form) {
+        state.object_mut(kept).facts.ownership.is_unowned |=
+            std::mem::take(&mut state.object_mut(other).facts.ownership.is_unowned);
+    }
+
+    fn before_commit(state: &mut State, heap: &mut Heap, cell: &Cell, places: &Places, _: &Values) {
+        state.hand_over(heap, &cell.value, places);
     }
 
     fn export(state: &State, _: &mut Heap, entry: &mut State, _: &mut Changes) {

@@ -12,7 +12,7 @@ use crate::membership::Membership;
 impl Membership<'_> {
     /// Tests that the concrete memory satisfies the relations in which `field` of `instance` is the
     /// lesser field. `instance` is `None` for a global variable.
-    pub(super) fn relations_of(
+    pub(crate) fn relations_of(
         &self,
         instance: Option<Instance>,
         field: FieldId,

@@ -16,7 +16,6 @@ use mem_values::hull::Values;
 use mem_values::layers::Layers;
 use mem_values::targets::Place;
 use mem_values::templates::{Bound, Bounds, Compared, MAX_EXCESS, Quantity, Template};
-use module_interp::{Instance, Mismatch};
 use serde::{Deserialize, Serialize};
 use smallvec::SmallVec;
 
@@ -24,7 +23,6 @@ use crate::cells::Block;
 use crate::cells::{Location, Places};
 use crate::facts::{Fact, Outcome};
 use crate::fields::MAX_GUESSED_PLACES;
-use crate::membership::Membership;
 use crate::state::{Cell, ObjectIndex, Pending, State, Value};
 
 /// The relations themselves are unknowns of the heap.
@@ -385,9 +383,10 @@ impl State {
     }
 }
 
-impl Fact for Relations {
-    /// Guesses from a use such as `if (i < list->count) list->items[i]` that `items` is counted by `count`.
-    fn on_excess(state: &mut State, heap: &mut Heap, block: Block) {
+impl Relations {
+    /// An access to `block` may leave its object. Guesses from a use such as
+    /// `if (i < list->count) list->items[i]` that `items` is counted by `count`.
+    pub(crate) fn on_excess(state: &mut State, heap: &mut Heap, block: Block) {
         let element = block.offset.content();
         if element == 0
             || !heap.has_fields()
@@ -431,7 +430,7 @@ impl Fact for Relations {
 
     /// Guesses from a test such as `ring->next == ring->size`, whose operands have a `difference`, that
     /// a member stays below a capacity of the same object.
-    fn before_disequality(state: &State, heap: &mut Heap, difference: &Form) {
+    pub(crate) fn before_disequality(state: &State, heap: &mut Heap, difference: &Form) {
         let &[(one, _), (other, _)] = difference.terms() else { return };
         if !heap.has_fields() || heap.is_coarse() || heap.tracks_shapes() {
             return;
@@ -457,26 +456,8 @@ impl Fact for Relations {
         }
     }
 
-    /// If `pointer` may be null and is still in its field, assumes the relations of that field again. A
-    /// test since its load may have shown that the count of its elements is positive.
-    fn before_check(state: &mut State, heap: &mut Heap, pointer: ObjectIndex) -> Outcome {
-        if state.object(pointer).flags != Flags::ZERO
-            || heap.is_coarse()
-            || heap.threads.are_analysed
-        {
-            return Ok(());
-        }
-        let holds_it = |cell: &&Cell| {
-            cell.value.object == Some(pointer)
-                && !cell.is_dirty
-                && state.is_live(cell.object)
-                && state.object(cell.object).pending.is_none()
-        };
-        let holder = state.cells.iter().find(holds_it).map(Cell::location);
-        holder.map_or(Ok(()), |location| state.unpack(heap, location))
-    }
-
-    fn before_access(
+    /// Unpacks the fields that are related to the valid `location`, before its load or store.
+    pub(crate) fn before_access(
         state: &mut State,
         heap: &mut Heap,
         location: Location,
@@ -495,6 +476,90 @@ impl Fact for Relations {
                 .for_each(|it| heap.note_name(it));
         }
         state.unpack(heap, location)
+    }
+
+    /// Weakens the relations of `field` so that they hold for the committed value of `cell`. Dirty
+    /// cells of the related fields are committed too.
+    pub(crate) fn on_field_commit(state: &mut State, heap: &mut Heap, field: FieldId, cell: &Cell) {
+        for id in State::checked_relations(heap, field) {
+            let relation = heap.relation(id);
+            let (side, template) = (relation.side_of(field), relation.template);
+            let [own, other] = [side, 1 - side].map(|side| heap.field(relation.fields[side]).place);
+            let location = state.partner(heap, cell.location(), own, other);
+            let (partner, pending) =
+                (state.cell_at(location), state.object(location.object).pending);
+            let bounds = match (template.kind, partner.map(|at| state.cells[at].value)) {
+                (Compared::Cursors, Some(value)) => {
+                    let mut pointers = [cell.value, value];
+                    pointers.rotate_left(side);
+                    state.bounds_of_cursors(heap, pointers)
+                }
+                (Compared::Cursors, None) => {
+                    let own = state.abstracted(heap, &cell.value);
+                    Bounds::of_cursors([&own, &state.partner_values(heap, other, pending)])
+                }
+                (_, value) => {
+                    let mut quantities = [state.stored_quantity(template, side, cell.value); 2];
+                    quantities[1 - side] = match value {
+                        Some(value) => state.stored_quantity(template, 1 - side, value),
+                        None => Quantity::of(
+                            template,
+                            1 - side,
+                            &state.partner_values(heap, other, pending),
+                        ),
+                    };
+                    Bounds::between(&state.numbers, template, quantities)
+                }
+            };
+            heap.weaken(id, bounds);
+            if let Some(at) = partner.filter(|&at| state.cells[at].is_dirty) {
+                state.commit(heap, at);
+            }
+        }
+    }
+
+    /// Weakens the relations of `field` so that they still hold after it receives `values`, in an
+    /// object with the given `pending` contents. The fields for which `is_alike` holds receive the
+    /// same values at the same time.
+    pub(crate) fn on_field_write(
+        state: &mut State,
+        heap: &mut Heap,
+        field: FieldId,
+        values: &Values,
+        pending: Option<Pending>,
+        is_alike: &dyn Fn(FieldId) -> bool,
+    ) {
+        for id in State::checked_relations(heap, field) {
+            let relation = heap.relation(id);
+            let side = relation.side_of(field);
+            let other = relation.fields[1 - side];
+            let mut both = [*values; 2];
+            if !is_alike(other) {
+                both[1 - side] = state.partner_values(heap, heap.field(other).place, pending);
+            }
+            heap.weaken(id, Bounds::of_values(relation.template, &both[0], &both[1]));
+        }
+    }
+}
+
+impl Fact for Relations {
+    /// If `pointer` may be null and is still in its field, assumes the relations of that field again. A
+    /// test since its load may have shown that the count of its elements is positive.
+    fn before_check(state: &mut State, heap: &mut Heap, pointer: ObjectIndex) -> Outcome {
+        if state.object(pointer).flags != Flags::ZERO
+            || heap.is_coarse()
+            || heap.threads.are_analysed
+        {
+            return Ok(());
+        }
+        let holds_it = |cell: &&Cell| {
+            cell.value.object == Some(pointer)
+                && !cell.is_dirty
+                && state.is_live(cell.object)
+                && state.object(cell.object).pending.is_none()
+        };
+        let holder = state.cells.iter().find(holds_it).map(Cell::location);
+        holder.map_or(Ok(()), |location| state.unpack(heap, location))
     }
 
     /// A join would lose that a number is small wherever the related pointer is null.
@@ -547,76 +612,5 @@ impl Fact for Relations {
                 }
             }
         }
-    }
-
-    /// Weakens the relations of `field` so that they hold for the committed value of `cell`. Dirty
-    /// cells of the related fields are committed too.
-    fn on_field_commit(state: &mut State, heap: &mut Heap, field: FieldId, cell: &Cell) {
-        for id in State::checked_relations(heap, field) {
-            let relation = heap.relation(id);
-            let (side, template) = (relation.side_of(field), relation.template);
-            let [own, other] = [side, 1 - side].map(|side| heap.field(relation.fields[side]).place);
-            let location = state.partner(heap, cell.location(), own, other);
-            let (partner, pending) =
-                (state.cell_at(location), state.object(location.object).pending);
-            let bounds = match (template.kind, partner.map(|at| state.cells[at].value)) {
-                (Compared::Cursors, Some(value)) => {
-                    let mut pointers = [cell.value, value];
-                    pointers.rotate_left(side);
-                    state.bounds_of_cursors(heap, pointers)
-                }
-                (Compared::Cursors, None) => {
-                    let own = state.abstracted(heap, &cell.value);
-                    Bounds::of_cursors([&own, &state.partner_values(heap, other, pending)])
-                }
-                (_, value) => {
-                    let mut quantities = [state.stored_quantity(template, side, cell.value); 2];
-                    quantities[1 - side] = match value {
-                        Some(value) => state.stored_quantity(template, 1 - side, value),
-                        None => Quantity::of(
-                            template,
-                            1 - side,
-                            &state.partner_values(heap, other, pending),
-                        ),
-                    };
-                    Bounds::between(&state.numbers, template, quantities)
-                }
-            };
-            heap.weaken(id, bounds);
-            if let Some(at) = partner.filter(|&at| state.cells[at].is_dirty) {
-                state.commit(heap, at);
-            }
-        }
-    }
-
-    /// Weakens the relations of `field` so that they still hold after it receives `values`, in an
-    /// object with the given `pending` contents. The fields for which `is_alike` holds receive the
-    /// same values at the same time.
-    fn on_field_write(
-        state: &mut State,
-        heap: &mut Heap,
-        field: FieldId,
-        values: &Values,
-        pending: Option<Pending>,
-        is_alike: &dyn Fn(FieldId) -> bool,
-    ) {
-        for id in State::checked_relations(heap, field) {
-            let relation = heap.relation(id);
-            let side = relation.side_of(field);
-            let other = relation.fields[1 - side];
-            let mut both = [*values; 2];
-            if !is_alike(other) {
-                both[1 - side] = state.partner_values(heap, heap.field(other).place, pending);
-            }
-            heap.weaken(id, Bounds::of_values(relation.template, &both[0], &both[1]));
-        }
-    }
-
-    fn admits_field(
-        test: &Membership<'_>,
-        instance: Option<Instance>,
-        field: FieldId,
-    ) -> Result<(), Mismatch> {
-        test.relations_of(instance, field)
     }
 }

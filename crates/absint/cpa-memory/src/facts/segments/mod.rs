@@ -10,12 +10,11 @@
 //! The invariant of the array's field says which values are stored. A *segment* adds that the elements
 //! up to a symbolic end hold one of those values, and no longer what they held before.
 
-use cfa_analysis::Damage;
 use mem_invariants::Heap;
 use mem_numbers::form::Form;
 use mem_numbers::generalisation::{Generalisation, Purpose};
 use mem_numbers::numbers::Range;
-use mem_values::flags::{FieldId, FlagVector, Flags};
+use mem_values::flags::{FieldId, Flags};
 use mem_values::hull::Values;
 use mem_values::layers::Layers;
 use mem_values::targets::{Offsets, Place};
@@ -24,7 +23,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::cells::Location;
 use crate::cells::{Places, array_at};
-use crate::facts::Fact;
+use crate::facts::{Fact, SideEffect};
 use crate::fields::Write;
 use crate::join::{Join, Joined};
 use crate::membership::{MAX_ELEMENTS, Membership};
@@ -225,13 +224,9 @@ impl State {
     }
 }
 
-impl Fact for Segments {
-    fn on_new_thread(state: &mut State, heap: &Heap) {
-        state.facts.segments.all.retain(|it| !heap.is_always_confined(it.elements.class));
-    }
-
+impl Segments {
     /// Narrows the `values` that the fields allow at `location`, if that lies in a segment.
-    fn narrow(state: &State, heap: &mut Heap, location: Location, values: &mut Values) {
+    pub(crate) fn narrow(state: &State, heap: &mut Heap, location: Location, values: &mut Values) {
         for segment in &state.facts.segments.all {
             if let Some(offset) = state.offset_in(heap, segment, location)
                 && state.numbers.is_at_most(&offset.shifted(1), &segment.end)
@@ -241,12 +236,41 @@ impl Fact for Segments {
         }
     }
 
-    fn on_damage(state: &mut State, heap: &Heap, damage: Damage) {
-        state.facts.segments.all.retain(|it| !heap.is_changed_by(damage, it.elements.class));
+    /// Whether a store to `location` should be committed at once.
+    pub(crate) fn commits_at_once(state: &State, heap: &Heap, location: Location) -> bool {
+        state.may_extend_segment(heap, location)
     }
 
-    fn commits_at_once(state: &State, heap: &Heap, location: Location) -> bool {
-        state.may_extend_segment(heap, location)
+    /// `state` becomes an exit state of its unit, which has no segments.
+    pub(crate) fn on_exit(state: &mut State) {
+        state.facts.segments.all.clear();
+    }
+}
+
+impl Fact for Segments {
+    fn on_new_thread(state: &mut State, heap: &Heap) {
+        state.facts.segments.all.retain(|it| !heap.is_always_confined(it.elements.class));
+    }
+
+    #[inline(always)]
+    fn on_side_effect(state: &mut State, heap: &mut Heap, effect: SideEffect<'_>) {
+        match effect {
+            SideEffect::Flags(written) => {
+                for segment in state.facts.segments.all.clone() {
+                    for field in heap.fields_with_extents(segment.elements.class) {
+                        state.weaken_segments(heap, field, written.get(field));
+                    }
+                }
+            }
+            SideEffect::Damage(damage) => {
+                state
+                    .facts
+                    .segments
+                    .all
+                    .retain(|it| !heap.is_changed_by(damage, it.elements.class));
+            }
+            SideEffect::WildWrite(_) => {}
+        }
     }
 
     fn after_commit(state: &mut State, heap: &mut Heap, cell: &Cell, _: &Places, values: &Values) {
@@ -255,15 +279,6 @@ impl Fact for Segments {
 
     fn on_update(state: &mut State, heap: &mut Heap, field: FieldId, values: &Values, _: Write) {
         state.weaken_segments(heap, field, values.flags);
-    }
-
-    /// Weakens the segments after other code has set the flags `written`.
-    fn on_flags(state: &mut State, heap: &mut Heap, written: &FlagVector) {
-        for segment in state.facts.segments.all.clone() {
-            for field in heap.fields_with_extents(segment.elements.class) {
-                state.weaken_segments(heap, field, written.get(field));
-            }
-        }
     }
 
     /// Moves what each segment says into the flags of the fields that it covers entirely, where callers
@@ -299,10 +314,6 @@ impl Fact for Segments {
 
     fn list_indices(join: &Join<'_>, indices: &mut Vec<Form>) {
         indices.extend(join.facts.segments.all.iter().filter_map(Segment::length));
-    }
-
-    fn on_exit(state: &mut State) {
-        state.facts.segments.all.clear();
     }
 
     /// Tests the first elements of each segment against the invariants of their fields.

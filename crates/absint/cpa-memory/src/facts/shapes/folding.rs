@@ -7,7 +7,7 @@ use mem_values::flags::Flags;
 
 use super::{Member, Node, OwningPointers, OwningRange};
 use crate::HEAP_JOIN_COST;
-use crate::facts::{Fact, Facts};
+use crate::facts::{Fact, Facts, Lifetime};
 use crate::state::{Cell, ObjectIndex, State};
 
 /// The number of objects of one class that may stay unfolded. More are a sign of a structure with
@@ -213,13 +213,13 @@ impl State {
             }
             members.sort_by_key(|member| member.offset);
             self.evict_cells(heap, |_, _, cell| cell.object == object);
-            let is_string = Facts::is_known_terminated(self, object, &Form::ZERO);
+            let is_string = self.is_known_terminated(object, &Form::ZERO);
             for class in self.classes_of(heap, object) {
                 self.facts
                     .shapes
                     .add_node(heap, &Node { class, members: members.clone(), is_string });
             }
-            Facts::on_disposal(self, object);
+            Facts::on_lifetime(self, heap, Lifetime::Disposal(object));
         }
     }
 }

@@ -34,7 +34,7 @@ impl Join<'_> {
     }
 
     /// Matches the elements and the ranges of `object`, whatever their offsets are.
-    pub(super) fn match_shapes(&mut self, object: ObjectIndex) {
+    pub(crate) fn match_shapes(&mut self, object: ObjectIndex) {
         if self.heap.tracks_shapes()
             && let Some(holders) = self.holders(object)
         {

@@ -11,7 +11,7 @@ use mem_values::targets::Place;
 use module_interp::{Instance, Mismatch, Pointing, require};
 
 use super::{Length, Node, OwningPointers, OwningRange};
-use crate::facts::{Fact, Facts};
+use crate::facts::Leaks;
 use crate::membership::Membership;
 
 /// The most pointers that are followed in one state. A larger heap is accepted.
@@ -93,7 +93,7 @@ impl Membership<'_> {
             }
         }
         require(matching.open_holes.is_empty(), || "a segment does not lead to its hole".into())?;
-        if matching.is_partial { Ok(()) } else { Facts::admits_folded(self, &matching.folded) }
+        if matching.is_partial { Ok(()) } else { Leaks::admits_folded(self, &matching.folded) }
     }
 
     /// Completes `matching` with `target`, the object of `link`, as an instance of some node.

@@ -40,7 +40,7 @@ use serde::{Deserialize, Serialize};
 
 use self::lengths::Length;
 use crate::cells::{Block, Location};
-use crate::facts::{Fact, Facts, Folded, Overwrite, Written};
+use crate::facts::{Fact, Leaks, Lifetime, Overwrite, Written};
 use crate::fields::Write;
 use crate::join::{Join, Joined, LAST_NEW_CELL};
 use crate::membership::Membership;
@@ -154,6 +154,16 @@ pub(crate) struct Shapes {
     origins: Vec<[usize; 2]>,
 }
 
+/// Pointers in `holder` that a range describes in place of cells. The fields under them are stale.
+#[derive(Clone, Copy)]
+pub(crate) struct Folded {
+    pub(crate) holder: ObjectIndex,
+    /// The offset of the pointer, if there is exactly one and its offset is constant.
+    pub(crate) member: Option<i128>,
+    /// An object of the state to which they certainly lead.
+    pub(crate) hole: Option<ObjectIndex>,
+}
+
 impl Shapes {
     fn add_node(&mut self, heap: &mut Heap, new: &Node) {
         let key =
@@ -214,7 +224,7 @@ impl State {
     }
 
     /// Whether a range may overlap `location`.
-    fn has_range_at(&self, heap: &Heap, location: Location) -> bool {
+    pub(crate) fn has_range_at(&self, heap: &Heap, location: Location) -> bool {
         self.facts.shapes.ranges.iter().any(|range| self.may_touch(heap, range, &location.block()))
     }
 
@@ -258,7 +268,7 @@ impl State {
 
     fn lose_objects(&mut self, heap: &mut Heap, range: &OwningRange) {
         if self.may_own(range) {
-            Facts::on_loss(self, heap, range.pointers.targets);
+            Leaks::on_loss(self, heap, range.pointers.targets);
         }
     }
 
@@ -293,9 +303,9 @@ impl State {
     }
 }
 
-impl Fact for Shapes {
+impl Shapes {
     /// Whether shapes are worth tracking: the program uses the heap, and all its calls can be inlined.
-    fn wants_shapes(heap: &Heap) -> bool {
+    pub(crate) fn wants_shapes(heap: &Heap) -> bool {
         let (tables, module) = (&heap.tables, heap.module());
         let functions = tables.calls.reachable([module.main]);
         tables.manages_objects.contains(module.main.index())
@@ -305,11 +315,9 @@ impl Fact for Shapes {
             && tables.sizes.iter().sum::<usize>() <= MAX_EDGES
     }
 
-    fn cases_before(state: &mut State, heap: &mut Heap, op: &Op) -> Option<Vec<State>> {
-        heap.tracks_shapes().then(|| state.take().cases_for(heap, op))
-    }
-
-    fn cases_before_copy(
+    /// The cases that replace `state` before a copy that is no edge. `blocks` are its source and its
+    /// destination. Takes the state if there is an answer.
+    pub(crate) fn cases_before_copy(
         state: &mut State,
         heap: &mut Heap,
         blocks: &[Block],
@@ -317,16 +325,54 @@ impl Fact for Shapes {
         heap.tracks_shapes().then(|| state.take().cases_for_blocks(heap, blocks))
     }
 
-    /// Removes the ranges of `holder`, whose contents cease to exist.
-    fn on_discard(state: &mut State, heap: &mut Heap, holder: ObjectIndex) {
-        for range in state.take_ranges(|_, range| range.holder == holder) {
-            state.lose_objects(heap, &range);
+    /// Evicts the ranges in `block`, which is about to be read from its fields.
+    pub(crate) fn before_fetch(state: &mut State, heap: &mut Heap, block: Block) {
+        if heap.tracks_shapes() {
+            state.evict_ranges(heap, block);
         }
     }
 
-    fn before_fetch(state: &mut State, heap: &mut Heap, block: Block) {
+    /// Whether `cell` should stay dirty, and is matched by [`Join::match_shapes`].
+    pub(crate) fn is_element(state: &State, heap: &Heap, cell: &Cell) -> bool {
+        heap.tracks_shapes() && state.element_stride(heap, cell).is_some()
+    }
+
+    /// Whether `is_wanted` accepts the pointers of some range.
+    pub(crate) fn has_folded(state: &State, is_wanted: &mut impl FnMut(Folded) -> bool) -> bool {
+        state.facts.shapes.ranges.iter().any(|it| {
+            is_wanted(Folded { holder: it.holder, member: it.as_member(), hole: it.hole })
+        })
+    }
+
+    /// The targets of some range whose pointers may not be null, in a holder that `is_wanted` accepts.
+    pub(crate) fn folded_targets(
+        state: &State,
+        is_wanted: &dyn Fn(ObjectIndex) -> bool,
+    ) -> Option<TargetSet> {
+        let mut ranges = state.facts.shapes.ranges.iter();
+        Some(ranges.find(|it| is_wanted(it.holder) && state.may_own(it))?.pointers.targets)
+    }
+
+    /// Folds the objects of a state at the head of a loop.
+    pub(crate) fn abstract_at_loop(state: &mut State, heap: &mut Heap) {
         if heap.tracks_shapes() {
-            state.evict_ranges(heap, block);
+            state.fold(heap);
+        }
+    }
+}
+
+impl Fact for Shapes {
+    fn cases_before(state: &mut State, heap: &mut Heap, op: &Op) -> Option<Vec<State>> {
+        heap.tracks_shapes().then(|| state.take().cases_for(heap, op))
+    }
+
+    /// Removes the ranges of an object whose contents cease to exist.
+    #[inline(always)]
+    fn on_lifetime(state: &mut State, heap: &mut Heap, event: Lifetime) {
+        if let Lifetime::Discard(holder) = event {
+            for range in state.take_ranges(|_, range| range.holder == holder) {
+                state.lose_objects(heap, &range);
+            }
         }
     }
 
@@ -339,34 +385,9 @@ impl Fact for Shapes {
         }
     }
 
-    fn is_element(state: &State, heap: &Heap, cell: &Cell) -> bool {
-        heap.tracks_shapes() && state.element_stride(heap, cell).is_some()
-    }
-
-    fn has_folded(state: &State, is_wanted: &mut impl FnMut(Folded) -> bool) -> bool {
-        state.facts.shapes.ranges.iter().any(|it| {
-            is_wanted(Folded { holder: it.holder, member: it.as_member(), hole: it.hole })
-        })
-    }
-
-    fn hides(state: &State, heap: &Heap, location: Location) -> bool {
-        state.has_range_at(heap, location)
-    }
-
-    fn folded_targets(state: &State, is_wanted: &dyn Fn(ObjectIndex) -> bool) -> Option<TargetSet> {
-        let mut ranges = state.facts.shapes.ranges.iter();
-        Some(ranges.find(|it| is_wanted(it.holder) && state.may_own(it))?.pointers.targets)
-    }
-
     fn partition(state: &State, heap: &Heap, _: Level, hasher: &mut FxHasher) {
         if heap.tracks_shapes() {
             state.shape(heap).hash(hasher);
-        }
-    }
-
-    fn abstract_at_loop(state: &mut State, heap: &mut Heap) {
-        if heap.tracks_shapes() {
-            state.fold(heap);
         }
     }
 
@@ -385,10 +406,6 @@ impl Fact for Shapes {
             |cell: &Cell| cell.object == object && Self::is_element(state, join.heap, cell);
         join.heap.tracks_shapes()
             && (state.holds_folded(object) || state.cells.iter().any(has_element))
-    }
-
-    fn join_contents(join: &mut Join<'_>, object: ObjectIndex) {
-        join.match_shapes(object);
     }
 
     fn guess_thresholds(

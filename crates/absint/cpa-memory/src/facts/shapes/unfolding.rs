@@ -13,7 +13,7 @@ use numeric::Interval;
 
 use super::{Member, Node, OwningRange};
 use crate::cells::{Block, Location};
-use crate::facts::{Birth, Fact, Facts};
+use crate::facts::{Birth, Fact, Facts, Initialisation, Lifetime};
 use crate::state::{Cell, Object, ObjectIndex, Provenance, Sharing, State, Value};
 
 impl State {
@@ -136,7 +136,7 @@ impl State {
 
     /// The cases in which the last prefix of `object` ends before `bound`, or does not.
     fn order_prefix(self, object: ObjectIndex, bound: Form) -> Vec<Self> {
-        match Facts::end_of_written(&self, object, bound)
+        match Initialisation::end_of_written(&self, object, bound)
             .filter(|end| !self.numbers.is_at_most(end, &bound))
         {
             Some(end) => {
@@ -249,9 +249,9 @@ impl State {
             sharing: Sharing::Private,
             ..Object::without_targets(Flags::empty(), None)
         });
-        Facts::on_birth(self, heap, object, Birth::Unfolded);
+        Facts::on_lifetime(self, heap, Lifetime::Birth(object, Birth::Unfolded));
         if node.is_string {
-            Facts::assume_terminated(self, object, Form::ZERO);
+            self.add_terminated(object, Form::ZERO);
             heap.note_terminator(node.class, 0);
         }
         for &Member { offset, pointers } in &node.members {

@@ -18,7 +18,7 @@ use mem_values::targets::{Offsets, Place};
 use numeric::Interval;
 
 use crate::cells::{Block, Location};
-use crate::facts::{Fact, Facts};
+use crate::facts::Arenas;
 use crate::state::{Cell, ObjectIndex, State, Value};
 
 /// The most bytes of a constant object that are searched for a character.
@@ -26,7 +26,7 @@ const MAX_SCAN: i64 = 256;
 
 impl State {
     /// The distance from the anchor of `object` to a terminator at or after `offset`, if there certainly is one.
-    pub(super) fn terminator_from(
+    pub(crate) fn terminator_from(
         &mut self,
         heap: &mut Heap,
         object: ObjectIndex,
@@ -166,13 +166,13 @@ impl State {
 
     /// The block of the characters of the string at `pointer`, without the terminator. `None`
     /// unless `pointer` provably points to a terminated string in a live object.
-    pub(super) fn read_string(&mut self, heap: &mut Heap, pointer: Value) -> Option<Block> {
+    pub(crate) fn read_string(&mut self, heap: &mut Heap, pointer: Value) -> Option<Block> {
         let (object, start) = (self.live_object(heap, pointer)?, pointer.form);
         if self.may_be_vector(heap, object) {
             return None;
         }
         let most = self.terminator_from(heap, object, &start)?.minus(&start)?;
-        Facts::on_block_access(
+        Arenas::on_block_access(
             self,
             heap,
             Block { object, offset: start, length: most.shifted(1) },

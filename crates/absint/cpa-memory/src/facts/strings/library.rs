@@ -9,11 +9,11 @@ use mem_values::hull::Values;
 use numeric::Interval;
 
 use crate::cells::{Block, Exit, ModelSummary};
-use crate::facts::{Fact, Facts};
+use crate::facts::Initialisation;
 use crate::state::{Cell, State, Value};
 
 /// The summary of the model `name`.
-pub(super) fn summary_of(name: &str) -> Option<ModelSummary> {
+pub(crate) fn summary_of(name: &str) -> Option<ModelSummary> {
     Some(match name {
         "strlen" => State::strlen,
         "strcpy" => State::strcpy,
@@ -109,7 +109,7 @@ impl State {
         self.fill(heap, last, Values::only(Flags::ZERO));
         self.set_terminator(heap, block.object, offset);
         self.fill(heap, Block { length, ..block }, Values::only(Flags::NUMBER));
-        Facts::on_fill(self, heap, block, true);
+        Initialisation::on_fill(self, heap, block, true);
     }
 
     fn strstr(mut self, heap: &mut Heap, arguments: &[Value]) -> Option<Vec<Exit>> {
@@ -214,7 +214,12 @@ impl State {
             if self.numbers.is_at_most(&end.shifted(1), &size)
                 && let Some(offset) = block.offset.plus(1, &at)
             {
-                Facts::on_fill(&mut self, heap, Block { offset, length: count, ..block }, true);
+                Initialisation::on_fill(
+                    &mut self,
+                    heap,
+                    Block { offset, length: count, ..block },
+                    true,
+                );
             }
         }
         let end = self.simplified(end, heap.word);

@@ -16,20 +16,20 @@ mod pointer_join;
 mod terminated;
 mod writes;
 
+pub(crate) use self::library::summary_of;
 use self::members::TextSet;
 use self::terminated::{Terminated, terminator_size};
 use mem_invariants::Heap;
 use mem_numbers::form::Form;
 use mem_numbers::generalisation::Purpose;
+use mem_values::flags::Changes;
 use mem_values::flags::Flags;
-use mem_values::flags::{Changes, FlagVector};
-use mem_values::targets::Class;
 use module_interp::{Mismatch, require};
 use numeric::Interval;
 use serde::{Deserialize, Serialize};
 
-use crate::cells::{Block, ModelSummary};
-use crate::facts::{Fact, Outcome, Overwrite, Written};
+use crate::cells::Block;
+use crate::facts::{Fact, Lifetime, Outcome, Overwrite, SideEffect, Written};
 use crate::join::{Join, Side};
 use crate::membership::{MAX_STRING, Membership};
 use crate::state::{Cell, Frame, Object, ObjectIndex, State, Value};
@@ -79,17 +79,91 @@ impl State {
     }
 }
 
+impl Strings {
+    /// A condition has narrowed the number in `cell`.
+    pub(crate) fn on_cell_tested(state: &mut State, heap: &mut Heap, cell: &Cell) -> Outcome {
+        if cell.value.ty.bits == 8 {
+            state.locate_in_table(heap, cell)?;
+            if state.numbers.interval(&cell.value.form) == Interval::constant(0)
+                && !state.may_be_vector(heap, cell.object)
+            {
+                state.locate_zero(heap, cell)?;
+            }
+        }
+        Ok(())
+    }
+
+    /// A test has shown that the anchor of `object` points into no object.
+    pub(crate) fn on_null(state: &mut State, object: ObjectIndex) {
+        state.facts.strings.terminated.retain(|it| it.object != object);
+    }
+
+    /// Whether `object` has a null pointer that does not end before the offset `end`.
+    pub(crate) fn ends_within_vector(
+        state: &State,
+        heap: &Heap,
+        object: ObjectIndex,
+        end: &Form,
+    ) -> bool {
+        let size = terminator_size(heap, state.object(object).targets);
+        size > 1 && state.is_known_terminated(object, &end.shifted(-size))
+    }
+
+    /// `object` is known to have a zero byte at `end`, which may be the first one from the anchor on.
+    pub(crate) fn assume_terminator(heap: &Heap, object: &mut Object, end: Form, is_first: bool) {
+        let is_string =
+            !heap.sets.get(object.targets).iter().any(|it| heap.class(it.class).ends_with_null);
+        object.facts.strings = End {
+            terminator: Some(end),
+            is_first_zero: is_first && is_string,
+            ..object.facts.strings
+        };
+    }
+
+    /// A copy has written a zero byte at `end`.
+    pub(crate) fn on_copied_terminator(
+        state: &mut State,
+        heap: &mut Heap,
+        object: ObjectIndex,
+        end: Form,
+    ) {
+        if !state.may_be_vector(heap, object) {
+            state.set_terminator(heap, object, end);
+        }
+    }
+
+    /// Translates the terminator of an `object` that the caller gets from the exit state.
+    pub(crate) fn import_object(import: &mut Import<'_>, object: &mut Object) {
+        object.facts.strings.terminator =
+            object.facts.strings.terminator.map(|end| import.form(&end));
+    }
+}
+
+impl Object {
+    /// The distance from the anchor to a zero byte within the object, as far as it is at hand.
+    #[inline]
+    pub(crate) fn terminator(&self) -> Option<Form> {
+        self.facts.strings.terminator
+    }
+}
+
 impl Fact for Strings {
-    fn before_declaration(state: &mut State, heap: &mut Heap, class: Class) {
-        state.unterminate_members(heap, class, TextSet::default());
+    #[inline(always)]
+    fn on_lifetime(state: &mut State, heap: &mut Heap, event: Lifetime) {
+        match event {
+            Lifetime::Declaration(class) => {
+                state.unterminate_members(heap, class, TextSet::default())
+            }
+            Lifetime::Publication(object) => state.publish_texts(heap, object),
+            _ => {}
+        }
     }
 
-    fn before_publication(state: &mut State, heap: &mut Heap, object: ObjectIndex) {
-        state.publish_texts(heap, object);
-    }
-
-    fn on_flags(state: &mut State, heap: &mut Heap, written: &FlagVector) {
-        state.forget_members(heap, written);
+    #[inline(always)]
+    fn on_side_effect(state: &mut State, heap: &mut Heap, effect: SideEffect<'_>) {
+        if let SideEffect::Flags(written) = effect {
+            state.forget_members(heap, written);
+        }
     }
 
     fn mentions(state: &State, object: ObjectIndex) -> bool {
@@ -119,18 +193,6 @@ impl Fact for Strings {
         }
     }
 
-    fn on_cell_tested(state: &mut State, heap: &mut Heap, cell: &Cell) -> Outcome {
-        if cell.value.ty.bits == 8 {
-            state.locate_in_table(heap, cell)?;
-            if state.numbers.interval(&cell.value.form) == Interval::constant(0)
-                && !state.may_be_vector(heap, cell.object)
-            {
-                state.locate_zero(heap, cell)?;
-            }
-        }
-        Ok(())
-    }
-
     fn on_cell_known(state: &mut State, heap: &mut Heap, cell: &Cell) -> Outcome {
         state.pass_element(heap, cell)
     }
@@ -147,65 +209,6 @@ impl Fact for Strings {
                 pointer.limit = None;
             }
         }
-    }
-
-    fn on_null(state: &mut State, object: ObjectIndex) {
-        state.facts.strings.terminated.retain(|it| it.object != object);
-    }
-
-    fn terminator(object: &Object) -> Option<Form> {
-        object.facts.strings.terminator
-    }
-
-    fn find_terminator(
-        state: &mut State,
-        heap: &mut Heap,
-        object: ObjectIndex,
-        offset: &Form,
-    ) -> Option<Form> {
-        state.terminator_from(heap, object, offset)
-    }
-
-    fn is_terminated(
-        state: &mut State,
-        heap: &mut Heap,
-        object: ObjectIndex,
-        offset: &Form,
-    ) -> bool {
-        state.is_terminated(heap, object, offset)
-    }
-
-    fn is_known_terminated(state: &State, object: ObjectIndex, offset: &Form) -> bool {
-        state.is_known_terminated(object, offset)
-    }
-
-    fn ends_within_vector(state: &State, heap: &Heap, object: ObjectIndex, end: &Form) -> bool {
-        let size = terminator_size(heap, state.object(object).targets);
-        size > 1 && state.is_known_terminated(object, &end.shifted(-size))
-    }
-
-    fn assume_terminated(state: &mut State, object: ObjectIndex, offset: Form) {
-        state.add_terminated(object, offset);
-    }
-
-    fn assume_terminator(heap: &Heap, object: &mut Object, end: Form, is_first: bool) {
-        let is_string =
-            !heap.sets.get(object.targets).iter().any(|it| heap.class(it.class).ends_with_null);
-        object.facts.strings = End {
-            terminator: Some(end),
-            is_first_zero: is_first && is_string,
-            ..object.facts.strings
-        };
-    }
-
-    fn on_copied_terminator(state: &mut State, heap: &mut Heap, object: ObjectIndex, end: Form) {
-        if !state.may_be_vector(heap, object) {
-            state.set_terminator(heap, object, end);
-        }
-    }
-
-    fn read_string(state: &mut State, heap: &mut Heap, pointer: Value) -> Option<Block> {
-        state.read_string(heap, pointer)
     }
 
     fn before_join(heap: &mut Heap, first: &mut State, second: &mut State, purpose: Purpose) {
@@ -240,10 +243,6 @@ impl Fact for Strings {
             .unwrap_or_default();
     }
 
-    fn join_pointer(join: &mut Join<'_>, values: [Option<&Value>; 2], result: &Value) {
-        join.join_terminated(values, result);
-    }
-
     fn join_forms(join: &mut Join<'_>, frames: &[Frame]) {
         join.join_subscripts(frames);
         if matches!(join.purpose, Purpose::Merge | Purpose::Widen(0)) {
@@ -260,10 +259,6 @@ impl Fact for Strings {
     ) {
         let pointers = join.facts.strings.terminated.iter();
         thresholds.extend(pointers.filter_map(|pointer| pointer.offset.minus(&pointer.limit?)));
-    }
-
-    fn summary_of(name: &str) -> Option<ModelSummary> {
-        library::summary_of(name)
     }
 
     fn import_arguments(import: &mut Import<'_>) -> Outcome {
@@ -292,11 +287,6 @@ impl Fact for Strings {
                 import.caller.list_pointer(pointer);
             }
         }
-    }
-
-    fn import_object(import: &mut Import<'_>, object: &mut Object) {
-        object.facts.strings.terminator =
-            object.facts.strings.terminator.map(|end| import.form(&end));
     }
 
     fn admits(test: &Membership<'_>) -> Result<(), Mismatch> {

@@ -75,7 +75,7 @@ impl Join<'_> {
     }
 
     /// Lists the farthest pointer near the joined `pointer` that is terminated in both operands, where it has `values`.
-    pub(super) fn join_terminated(
+    pub(crate) fn join_terminated(
         &mut self,
         values: [Option<&Value>; 2],
         pointer: &Value,

@@ -95,7 +95,7 @@ pub(super) fn terminator_size(heap: &Heap, targets: TargetSet) -> i128 {
 
 impl State {
     /// Whether the state shows that the pointer at `offset` in `object` is terminated.
-    pub(super) fn is_known_terminated(&self, object: ObjectIndex, offset: &Form) -> bool {
+    pub(crate) fn is_known_terminated(&self, object: ObjectIndex, offset: &Form) -> bool {
         let listed = self.facts.strings.pointers_into(object).map(|it| it.offset);
         let mut bounds = self.object(object).terminator().into_iter().chain(listed);
         self.facts.strings.lists(&Terminated::without_limit(object, *offset))
@@ -123,7 +123,7 @@ impl State {
     }
 
     /// Whether the state or the fields show that the pointer is terminated. If so, it is known from now on.
-    pub(super) fn is_terminated(
+    pub(crate) fn is_terminated(
         &mut self,
         heap: &mut Heap,
         object: ObjectIndex,
@@ -156,7 +156,8 @@ impl State {
         self.facts.strings.knows_string(object, self.object(object))
     }
 
-    pub(super) fn add_terminated(&mut self, object: ObjectIndex, offset: Form) {
+    /// Notes that the pointer at `offset` in `object` is terminated.
+    pub(crate) fn add_terminated(&mut self, object: ObjectIndex, offset: Form) {
         self.list_pointer(Terminated::without_limit(object, offset));
     }
 

@@ -12,7 +12,6 @@ use rustc_hash::FxHashSet;
 use super::End;
 use super::terminated::Terminated;
 use crate::cells::Block;
-use crate::facts::{Fact, Facts};
 use crate::state::{ObjectIndex, State};
 
 impl State {
@@ -70,7 +69,7 @@ impl State {
                 let is_spared = holds_strings
                     && heap.is_ownable(place.class)
                     && heap.is_owning(holder)
-                    && *is_acquired.get_or_insert_with(|| Facts::acquire(self, heap, index));
+                    && *is_acquired.get_or_insert_with(|| self.acquire(heap, index));
                 if !is_spared {
                     self.taint_holder(
                         heap,

@@ -16,7 +16,7 @@ use mem_values::targets::{Offsets, TargetSet};
 use serde::{Deserialize, Serialize};
 
 use crate::cells::Location;
-use crate::facts::{Fact, Facts, ObjectFacts, Outcome, Overwrite};
+use crate::facts::{Fact, ObjectFacts, Outcome, Overwrite};
 use crate::join::{Join, Side};
 use crate::state::{Object, ObjectIndex, State, Value};
 
@@ -95,10 +95,20 @@ fn select(
             ..ObjectFacts::default()
         };
         let own = state.add_object(Object { facts, ..object });
-        if Facts::is_known_terminated(state, index, &Form::ZERO) {
-            Facts::assume_terminated(state, own, Form::ZERO);
+        if state.is_known_terminated(index, &Form::ZERO) {
+            state.add_terminated(own, Form::ZERO);
         }
         state.set_local(var, Value { object: Some(own), ..value });
+    }
+}
+
+impl Unions {
+    /// A function of the library is about to access a block at `pointer`. A block at the start of
+    /// the object may be meant for any variant, but a later one is a member.
+    pub(crate) fn before_block(state: &mut State, heap: &mut Heap, pointer: &Value) {
+        if let Some(object) = pointer.object.filter(|_| pointer.form.constant > 0) {
+            exclude_other_variants(heap, state.object_mut(object));
+        }
     }
 }
 
@@ -159,13 +169,6 @@ impl Fact for Unions {
             exclude_other_variants(heap, object);
         }
         Ok(())
-    }
-
-    /// A block at the start of the object may be meant for any variant, but a later one is a member.
-    fn before_block(state: &mut State, heap: &mut Heap, pointer: &Value) {
-        if let Some(object) = pointer.object.filter(|_| pointer.form.constant > 0) {
-            exclude_other_variants(heap, state.object_mut(object));
-        }
     }
 
     fn on_unification(state: &mut State, kept: ObjectIndex, _: ObjectIndex, _: &Form) {

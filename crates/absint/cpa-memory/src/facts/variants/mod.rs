@@ -95,6 +95,92 @@ impl State {
     }
 }
 
+impl Variants {
+    /// Whether the dirty `cell` should be committed if a join matches it with a clean one, since it
+    /// may be the tag of its object.
+    pub(crate) fn commits_if_mixed(state: &State, heap: &mut Heap, cell: &Cell) -> bool {
+        state.may_have_tag(heap, cell.object)
+            && state
+                .places_of(heap, cell)
+                .into_iter()
+                .any(|place| heap.class(place.class).tag.is_some_and(|tag| tag.includes(place)))
+    }
+
+    /// Prepares the variants for the commit of `cell` to `place`. Returns the values of the
+    /// associated tag; `None` if the cell has no known tag or is only a part of a tag.
+    pub(crate) fn tags_at_commit(
+        state: &mut State,
+        heap: &mut Heap,
+        cell: &Cell,
+        place: Place,
+    ) -> Option<Interval> {
+        let tag = heap.class(place.class).tag?;
+        if tag.includes(place) {
+            return Some(state.retag(heap, tag, cell, place));
+        }
+        let at = state.tag_cell(heap, cell.location(), place)?;
+        Some(state.range_of_tag(&state.cells[at]))
+    }
+
+    /// The range of the tags in the new `object`, from its cells and its `pending` contents. `None`
+    /// if `class` has no tag.
+    pub(crate) fn pending_tags(
+        state: &State,
+        heap: &mut Heap,
+        object: ObjectIndex,
+        class: Class,
+        pending: Pending,
+    ) -> Option<Interval> {
+        let tag = heap.class(class).tag?;
+        let own = state.cells.iter().filter(|cell| cell.object == object);
+        let (mut tags, mut is_covered) = (Vec::new(), false);
+        for cell in own {
+            let places = state.places_of(heap, cell);
+            for place in places.iter().filter(|place| place.overlaps(tag.place)) {
+                let is_whole = place.is_aligned_with(tag.place);
+                tags.push(if is_whole { state.range_of_tag(cell) } else { Interval::TOP });
+                is_covered |=
+                    is_whole && tag.place.is_scalar() && places.len() == 1 && place.is_scalar();
+            }
+        }
+        let flags = if pending.has_spilled { Flags::NUMBER } else { pending.flags };
+        tags.extend(tag.range_of(&Values::only(flags)).filter(|_| !is_covered));
+        tags.into_iter().reduce(Interval::join).or(Some(Interval::TOP))
+    }
+
+    /// Tests the value of a field, at an offset of an object, against the variants for its tag.
+    pub(crate) fn admits_element(
+        test: &Membership<'_>,
+        instance: Instance,
+        field: FieldId,
+        offset: i64,
+        concrete: Concrete,
+    ) -> Result<(), Mismatch> {
+        let place = test.heap.field(field).place;
+        let Some(tag) = test.heap.class(place.class).tag else { return Ok(()) };
+        let is_in_tag = |&field: &FieldId| test.heap.field(field).place.overlaps(tag.place);
+        let mut parts = test.heap.class(place.class).fields.iter().copied().filter(is_in_tag);
+        let at = tag.distance(place).filter(|_| parts.all(|part| test.values_of(part).is_some()));
+        let Some(value) =
+            at.and_then(|at| test.execution.load(instance, (offset + at).into(), tag.place.bytes))
+        else {
+            return Ok(());
+        };
+        let value = tag.ty().wrap(value.number);
+        let Some(mut variants) = test.heap.variant(field, Interval::constant(value)) else {
+            return Ok(());
+        };
+        let admits = |variant: &Variant| match concrete.pointing {
+            _ if variant.flags.intersects(Flags::UNDEFINED | Flags::WILD) => true,
+            Pointing::Into(target, _) => !test.classes_of(target, variant.classes).is_empty(),
+            Pointing::ByAddress => true,
+            Pointing::Nowhere if concrete.number == 0 => variant.flags.contains(Flags::ZERO),
+            Pointing::Nowhere => variant.has_numbers,
+        };
+        require(variants.any(admits), || format!("does not fit its tag {value}"))
+    }
+}
+
 impl Fact for Variants {
     /// Narrows `values`, which are read from `field` at `location`, to the variants for the current
     /// value of the tag. Does nothing unless the tag has a clean cell.
@@ -121,15 +207,6 @@ impl Fact for Variants {
     /// A join would lose which member a tag selects.
     fn commits_before_join(state: &mut State, heap: &mut Heap, cell: &Cell) -> bool {
         state.may_have_tag(heap, cell.object) && !state.is_dangling(cell)
-    }
-
-    /// Whether `cell` may be the tag of its object.
-    fn commits_if_mixed(state: &State, heap: &mut Heap, cell: &Cell) -> bool {
-        state.may_have_tag(heap, cell.object)
-            && state
-                .places_of(heap, cell)
-                .into_iter()
-                .any(|place| heap.class(place.class).tag.is_some_and(|tag| tag.includes(place)))
     }
 
     /// Gives a class a tag if the commit of a cell mixes pointers and numbers in a field, and a small
@@ -195,48 +272,6 @@ impl Fact for Variants {
         heap.note_variant(field, values, how.tags);
     }
 
-    /// Prepares the variants for the commit of `cell` to `place`. Returns the values of the
-    /// associated tag; `None` if the cell has no known tag or is only a part of a tag.
-    fn tags_at_commit(
-        state: &mut State,
-        heap: &mut Heap,
-        cell: &Cell,
-        place: Place,
-    ) -> Option<Interval> {
-        let tag = heap.class(place.class).tag?;
-        if tag.includes(place) {
-            return Some(state.retag(heap, tag, cell, place));
-        }
-        let at = state.tag_cell(heap, cell.location(), place)?;
-        Some(state.range_of_tag(&state.cells[at]))
-    }
-
-    /// The range of the tags in the new `object`, from its cells and its `pending` contents. `None`
-    /// if `class` has no tag.
-    fn pending_tags(
-        state: &State,
-        heap: &mut Heap,
-        object: ObjectIndex,
-        class: Class,
-        pending: Pending,
-    ) -> Option<Interval> {
-        let tag = heap.class(class).tag?;
-        let own = state.cells.iter().filter(|cell| cell.object == object);
-        let (mut tags, mut is_covered) = (Vec::new(), false);
-        for cell in own {
-            let places = state.places_of(heap, cell);
-            for place in places.iter().filter(|place| place.overlaps(tag.place)) {
-                let is_whole = place.is_aligned_with(tag.place);
-                tags.push(if is_whole { state.range_of_tag(cell) } else { Interval::TOP });
-                is_covered |=
-                    is_whole && tag.place.is_scalar() && places.len() == 1 && place.is_scalar();
-            }
-        }
-        let flags = if pending.has_spilled { Flags::NUMBER } else { pending.flags };
-        tags.extend(tag.range_of(&Values::only(flags)).filter(|_| !is_covered));
-        tags.into_iter().reduce(Interval::join).or(Some(Interval::TOP))
-    }
-
     fn partition(state: &State, heap: &Heap, level: Level, hasher: &mut FxHasher) {
         // In `if (slot->is_text) free(slot->text); slot->is_text = 0;` the join must wait for the store.
         let is_freed_member = |cell: &Cell| {
@@ -244,37 +279,5 @@ impl Fact for Variants {
         };
         let has_freed_member = level == Level::Flags && state.cells.iter().any(is_freed_member);
         has_freed_member.hash(hasher);
-    }
-
-    /// Tests the value of a field, at an offset of an object, against the variants for its tag.
-    fn admits_element(
-        test: &Membership<'_>,
-        instance: Instance,
-        field: FieldId,
-        offset: i64,
-        concrete: Concrete,
-    ) -> Result<(), Mismatch> {
-        let place = test.heap.field(field).place;
-        let Some(tag) = test.heap.class(place.class).tag else { return Ok(()) };
-        let is_in_tag = |&field: &FieldId| test.heap.field(field).place.overlaps(tag.place);
-        let mut parts = test.heap.class(place.class).fields.iter().copied().filter(is_in_tag);
-        let at = tag.distance(place).filter(|_| parts.all(|part| test.values_of(part).is_some()));
-        let Some(value) =
-            at.and_then(|at| test.execution.load(instance, (offset + at).into(), tag.place.bytes))
-        else {
-            return Ok(());
-        };
-        let value = tag.ty().wrap(value.number);
-        let Some(mut variants) = test.heap.variant(field, Interval::constant(value)) else {
-            return Ok(());
-        };
-        let admits = |variant: &Variant| match concrete.pointing {
-            _ if variant.flags.intersects(Flags::UNDEFINED | Flags::WILD) => true,
-            Pointing::Into(target, _) => !test.classes_of(target, variant.classes).is_empty(),
-            Pointing::ByAddress => true,
-            Pointing::Nowhere if concrete.number == 0 => variant.flags.contains(Flags::ZERO),
-            Pointing::Nowhere => variant.has_numbers,
-        };
-        require(variants.any(admits), || format!("does not fit its tag {value}"))
     }
 }
