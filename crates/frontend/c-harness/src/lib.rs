@@ -40,6 +40,7 @@ mod purity;
 mod record_names;
 mod roles;
 mod unit;
+mod words;
 
 use c_sema::SemanticModel;
 use c_syntax::annotations::Annotation;

@@ -49,7 +49,6 @@ mod records;
 mod replay;
 mod status;
 mod trials;
-mod words;
 mod writer;
 
 use std::collections::{BTreeMap, BTreeSet};

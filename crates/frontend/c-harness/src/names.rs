@@ -1,45 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! What the name of a parameter or member suggests, where its type permits several roles.
 
-const LENGTHS: &[&str] = &[
-    "argc",
-    "avail",
-    "bytes",
-    "cb",
-    "cnt",
-    "count",
-    "left",
-    "len",
-    "length",
-    "max",
-    "n",
-    "nbytes",
-    "nmemb",
-    "num",
-    "number",
-    "remaining",
-    "size",
-    "sz",
-];
-const SIZES: &[&str] = &["bytes", "len", "length", "size", "sz"];
-const CAPACITIES: &[&str] = &["alloc", "allocated", "cap", "capacity"];
-const POSITIONS: &[&str] =
-    &["i", "idx", "index", "off", "offset", "pos", "position", "skip", "start", "used"];
-const ENDS: &[&str] = &["end", "limit", "stop"];
-const CURSORS: &[&str] = &["cur", "current", "cursor", "next", "pos", "position", "ptr"];
-const HANDLES: &[&str] = &[
-    "arg", "closure", "context", "cookie", "ctx", "handle", "opaque", "priv", "private", "self",
-    "state", "stream", "ud", "user", "userdata",
-];
-const TEXTS: &[&str] = &["filename", "fmt", "format", "mode", "name", "path"];
-const SOURCES: &[&str] =
-    &["fetch", "fill", "get", "in", "input", "load", "read", "reader", "receive", "recv", "rx"];
-const SINKS: &[&str] = &["emit", "log", "out", "output", "print", "put", "tx", "write", "writer"];
-const CONSUMERS: &[&str] =
-    &["complete", "done", "handle", "handler", "notify", "on", "process", "set"];
-const SENTINELS: &[&str] = &["count", "last", "max", "num"];
-/// The words that are often appended without a separator, as in `buflen`.
-const SUFFIXES: [&str; 5] = ["length", "len", "size", "count", "end"];
+use crate::words;
 
 /// An identifier as words in lower case: `dstLen2` is `dst`, `len`, `2`.
 pub(crate) struct Name(Vec<String>);
@@ -53,7 +15,7 @@ impl Name {
         let mut words = Vec::new();
         for word in identifier.split('_').flat_map(|part| part.as_bytes().chunk_by(continues)) {
             let word = String::from_utf8_lossy(word).to_lowercase();
-            let suffix = SUFFIXES.iter().find(|suffix| word.ends_with(**suffix));
+            let suffix = words::SUFFIXES.iter().find(|suffix| word.ends_with(**suffix));
             let (head, tail) = word.split_at(word.len() - suffix.map_or(0, |suffix| suffix.len()));
             words
                 .extend([head, tail].into_iter().filter(|part| !part.is_empty()).map(String::from));
@@ -73,71 +35,74 @@ impl Name {
 
     pub(crate) fn is_length(&self) -> bool {
         // A `skip_count` is a position.
-        self.has(LENGTHS) && !self.has(&["skip"]) || self.is_capacity()
+        self.has(words::LENGTHS) && !self.has(&["skip"]) || self.is_capacity()
     }
 
     pub(crate) fn is_capacity(&self) -> bool {
-        self.has(CAPACITIES)
+        self.has(words::CAPACITIES)
     }
 
     pub(crate) fn is_position(&self) -> bool {
-        self.has(POSITIONS) && !self.is_length()
+        self.has(words::POSITIONS) && !self.is_length()
     }
 
     /// Whether the name suggests that a last enumerator counts the others, and is no valid value.
     pub(crate) fn is_sentinel(&self) -> bool {
-        self.has(SENTINELS)
+        self.has(words::SENTINELS)
     }
 
     /// Whether the name suggests a callback that delivers data.
     pub(crate) fn is_source(&self) -> bool {
-        self.has(SOURCES)
+        self.has(words::SOURCES)
     }
 
     /// Whether the name suggests a [source](Self::is_source), and not a handler or a setter such as `on_receive`.
     pub(crate) fn is_plain_source(&self) -> bool {
-        self.is_source() && !self.has(CONSUMERS)
+        self.is_source() && !self.has(words::CONSUMERS)
     }
 
     /// Whether the name suggests a callback that only takes data.
     pub(crate) fn is_sink(&self) -> bool {
         // The word `send` is split like `s_end`.
         let sends = self.0.windows(2).any(|pair| pair == ["s", "end"]);
-        (sends || self.has(SINKS)) && !self.is_source()
+        (sends || self.has(words::SINKS)) && !self.is_source()
     }
 
     pub(crate) fn is_end(&self) -> bool {
-        self.has(ENDS)
+        self.has(words::ARRAY_ENDS)
     }
 
     /// Whether the name suggests a pointer that moves through an array.
     pub(crate) fn is_cursor(&self) -> bool {
-        self.has(CURSORS)
+        self.has(words::CURSORS)
     }
 
     /// Whether the name suggests that a `void *` is an opaque handle, which is passed on rather
     /// than accessed.
     pub(crate) fn is_handle(&self) -> bool {
-        self.has(HANDLES)
+        self.has(words::HANDLES)
     }
 
     /// Whether the name suggests that a `const char *` is a null-terminated string, even if a
     /// length follows.
     pub(crate) fn is_text(&self) -> bool {
-        self.has(TEXTS)
+        self.has(words::TEXTS)
     }
 
     /// Whether this names the size of the array itself, as `dst_len` does, and not a count of
     /// things that may each have several elements, as `num_pixels` does.
     pub(crate) fn is_size_of(&self, array: &Name) -> bool {
-        (self.has(SIZES) || self.is_capacity()) && self.refers_to(array)
+        (self.has(words::ARRAY_SIZES) || self.is_capacity()) && self.refers_to(array)
     }
 
     /// Whether this names a length of, or a position in, the array: `num_items` or `nitems` for
     /// `items`, `len_a` for `array_a`.
     pub(crate) fn refers_to(&self, array: &Name) -> bool {
-        let is_generic =
-            |word: &&str| [LENGTHS, CAPACITIES, POSITIONS].iter().any(|all| all.contains(word));
+        let is_generic = |word: &&str| {
+            [words::LENGTHS, words::CAPACITIES, words::POSITIONS]
+                .iter()
+                .any(|all| all.contains(word))
+        };
         let stem: String =
             self.0.iter().map(String::as_str).filter(|word| !is_generic(word)).collect();
         let whole = array.0.concat();
@@ -161,11 +126,11 @@ impl HeapFunction {
     pub(crate) fn named(name: &str) -> Option<Self> {
         let name = name.to_lowercase();
         let has = |parts: &[&str]| parts.iter().any(|part| name.contains(part));
-        if has(&["realloc"]) {
+        if has(words::REALLOCATOR_PARTS) {
             Some(Self::Reallocate)
-        } else if has(&["free", "dealloc", "destroy", "destruct", "dtor", "release", "fclose"]) {
+        } else if has(words::DEALLOCATOR_PARTS) {
             Some(Self::Free)
-        } else if has(&["alloc", "strdup", "strndup"]) && !name.ends_with("alloca") {
+        } else if has(words::ALLOCATOR_PARTS) && !name.ends_with("alloca") {
             Some(Self::Allocate)
         } else {
             None

@@ -17,11 +17,12 @@ use super::handles::{Creation, Handle, Memory};
 use super::interface::{Function, Parameter};
 use super::knowledge::Facts;
 use super::protocol::Library;
+use super::records;
 use super::status::Failure;
-use super::{records, words};
 use crate::builder::can_stub;
 use crate::names::{HeapFunction, Name};
 use crate::roles::Role;
+use crate::words;
 
 const TOO_MANY_OBJECTS: &str = "it takes more than two objects";
 

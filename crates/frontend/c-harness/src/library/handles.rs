@@ -8,8 +8,8 @@ use super::effects::{Origin, RELEASES, Use};
 use super::interface::Function;
 use super::knowledge::Knowledge;
 use super::records;
-use super::words;
 use crate::names::Name;
+use crate::words;
 
 /// How a constructor delivers its object. A number is the position of a parameter.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -263,7 +263,7 @@ impl<'a> Handle<'a> {
     /// Whether the name and the parameters of `function` suggest that it ends the life of the object.
     pub(super) fn is_named_like_end(&self, function: &Function<'a>) -> bool {
         let is_destroying = Name::new(function.name).ends_with(words::DESTROYING)
-            && !function.is_named(words::ENDS)
+            && !function.is_named(words::CONTAINER_ENDS)
             && self.takes_only_object(function);
         is_destroying || function.is_named(words::FINISHING)
     }
@@ -275,7 +275,7 @@ impl<'a> Handle<'a> {
         let frees_parts = function.effects.frees(Origin::Inside(at));
         let destroys = frees_parts
             && function.is_named(words::DESTROYING)
-            && !function.is_named(words::ENDS)
+            && !function.is_named(words::CONTAINER_ENDS)
             && self.takes_only_object(function);
         let leaves_dangling_pointers = frees_parts && !function.changes(at);
         let releases = function.effects.releases(Origin::Inside(at))

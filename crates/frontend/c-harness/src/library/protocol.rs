@@ -6,6 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use cfa::types::Type;
 use itertools::Itertools;
 
+use super::LeftOut;
 use super::arguments::Context;
 use super::calls::{Call, Outcome};
 use super::effects::{Origin, Use};
@@ -14,7 +15,7 @@ use super::interface::{Function, Interface};
 use super::knowledge::{Knowledge, Order, Step};
 use super::records::CallerMembers;
 use super::status::Failure;
-use super::{LeftOut, words};
+use crate::words;
 
 /// One of the reasons why a function is left out.
 pub(super) const MAY_END_LIFE: &str =

@@ -33,10 +33,10 @@ use super::handles::Creation;
 use super::knowledge::{Facts, Order};
 use super::protocol::{Library, MAY_END_LIFE, Phases, Protocol};
 use super::replay::Event;
-use super::words;
 use crate::listing::{Input, Line, LineId, LineKind, Purpose, Scalar};
 use crate::place::root;
 use crate::roles::Role;
+use crate::words;
 
 /// The clause which says that a contract has no further precondition.
 const COMPLETE: &str = "cpa_requires(1)";

@@ -4,12 +4,13 @@
 use itertools::Itertools;
 
 use super::Planner;
+use crate::library::DEFAULT_MAX_LENGTH;
 use crate::library::conditions::Condition;
 use crate::library::effects::Use;
 use crate::library::knowledge::Basis;
-use crate::library::{DEFAULT_MAX_LENGTH, words};
 use crate::names::Name;
 use crate::roles::Role;
+use crate::words;
 
 /// The size in bytes of the elements of a generic container.
 pub(super) const ELEMENT_SIZE: u32 = 4;
@@ -27,7 +28,7 @@ impl Planner<'_, '_> {
         } else if self.has(at, &[Use::ReleaseFlag]) && !self.has(at, &other_uses) {
             Some(1)
         } else {
-            (name.has(words::ELEMENTS) && name.has(words::SIZES)).then_some(ELEMENT_SIZE)
+            (name.has(words::ELEMENTS) && name.has(words::ELEMENT_SIZES)).then_some(ELEMENT_SIZE)
         }
     }
 
