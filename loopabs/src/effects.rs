@@ -174,8 +174,10 @@ impl<'p> Facts<'p> {
         let program = self.program;
         self.find_overridable();
         let bodiless = program.funcs.iter().filter(|func| func.body.is_none());
-        let undefined =
-            bodiless.map(|func| &*func.name).filter(|name| !c_libc::names::is_function(name));
+        let is_missing = |name: &&std::sync::Arc<str>| {
+            !c_libc::names::is_function(name) || program.checked.undefined.contains(name)
+        };
+        let undefined = bodiless.map(|func| &func.name).filter(is_missing).map(|name| &**name);
         self.missing_functions = undefined.chain(self.overridable.keys().copied()).collect();
         if program.options.undefined_functions != UndefinedFunctions::Skip {
             for (name, node, _) in

@@ -639,6 +639,18 @@ fn no_iteration_with_an_opaque_call_is_skipped() {
 }
 
 #[test]
+fn a_missing_function_is_not_taken_for_its_namesake_in_the_library_or_the_compiler() {
+    for name in ["expect", "trap", "index"] {
+        let source = format!(
+            "int a[100]; void {name}(int);
+             int main(void) {{ for (int i = 0; i < 100; i++) {{ a[i] = i; {name}(i); }} }}"
+        );
+        let listed = strategies_of(&source, &[]);
+        assert!(listed.starts_with("none;"), "{listed}");
+    }
+}
+
+#[test]
 fn what_never_returns_is_no_part_of_an_iteration() {
     let source = "#include <setjmp.h>
         jmp_buf out; void report(void); static void die(void) { report(); longjmp(out, 1); }

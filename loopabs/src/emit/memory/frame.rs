@@ -10,12 +10,11 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use cfa::objects::PointerExpr;
 use cfa::{
-    AllocKind, ExprId, ExprKind, FuncId, HavocOrigin, IntTy, Module, ObjectId, ObjectOp, Op, Scope,
-    VarId,
+    AllocKind, ExprId, ExprKind, FuncId, HavocOrigin, IntTy, Module, ObjectId, ObjectOp, Op, Role,
+    Scope, VarId,
 };
 
 use super::code::Code;
-use super::obstacles::ERRNO;
 use super::stores::Stores;
 
 /// The most pointers that are followed from a variable to an object.
@@ -334,7 +333,7 @@ impl Analysis<'_> {
         // Callees, even recursive ones, write the locals of other activations.
         if (at.context == LOOP || self.is_global(var))
             && self.code.site.outlives_iteration(var)
-            && &*self.module.vars[var.index()].name != ERRNO
+            && self.module.vars[var.index()].role != Role::Errno
         {
             self.has_changed |= !self.frame.variables.contains_key(&var);
             let target = self.frame.variables.entry(var).or_default();

@@ -6,7 +6,7 @@
 use std::collections::{BTreeSet, VecDeque};
 
 use c_libc::Fact;
-use cfa::{Construct, FuncId, NodeId, Op, UndefinedFunctions, plain_name};
+use cfa::{Construct, FuncId, NodeId, Op, Role, UndefinedFunctions, plain_name};
 
 use super::code::Code;
 use super::functions::Functions;
@@ -19,9 +19,6 @@ const CALLEES_ASSUMPTION: &str =
 
 const SKIPPED_CALLEES_ASSUMPTION: &str = "a call through a pointer has no effect, unless it reaches \
     a function whose address the given files take";
-
-/// The name of the module's variable for `errno`.
-pub(super) const ERRNO: &str = "(errno)";
 
 /// The search for effects that no frame can describe, and what it has seen on the way.
 pub(super) struct Obstacles<'a> {
@@ -87,7 +84,7 @@ impl<'a> Obstacles<'a> {
     fn check_operation(&mut self, op: &Op) -> Result<(), String> {
         let program = self.site.program;
         let vars = &program.checked.module.vars;
-        self.sets_errno |= op.written().is_some_and(|var| &*vars[var.index()].name == ERRNO);
+        self.sets_errno |= op.written().is_some_and(|var| vars[var.index()].role == Role::Errno);
         let Op::Unsupported { construct } = op else { return Ok(()) };
         if *construct != Construct::InvalidCallee {
             return Err(format!("the loop contains an unsupported construct: {construct}"));
@@ -119,13 +116,17 @@ impl<'a> Obstacles<'a> {
                 "the loop calls the {kind} '{name}', which another file may override"
             ));
         }
-        if defined.contains(name) || is_skipped || is_input || holds(Fact::WritesOnlyArguments) {
+        if defined.contains(name) || is_skipped || is_input {
             return Ok(());
         }
-        if !c_libc::names::is_function(name) && is_undefined {
+        // Such a function is the user's, even if the library or the compiler has one of its name.
+        if is_undefined {
             return Err(format!(
                 "the loop calls '{name}', which has no body; add its file, or see --undefined-functions"
             ));
+        }
+        if holds(Fact::WritesOnlyArguments) {
+            return Ok(());
         }
         if [Fact::Allocates, Fact::ReleasesBlock, Fact::DuplicatesString].into_iter().any(holds) {
             return Err(format!("the loop allocates or frees memory with '{name}'"));
