@@ -32,6 +32,12 @@ pub enum Behaviour {
     WritesText,
     /// It sorts an array whose elements may have any type.
     Sorts,
+    /// It exchanges two elements of an array for a function that sorts.
+    ExchangesElements,
+    /// It goes on for as long as a callback supplies input.
+    LoopsOnCallback,
+    /// It only rejects some counterexamples. It writes nothing, and reads only the library's own tables.
+    FiltersCounterexamples,
     /// It only assumes what holds anyway, for the sake of proofs.
     StatesInvariant,
     /// Its model installs a signal handler.
@@ -80,13 +86,19 @@ impl FromIterator<Behaviour> for Behaviours {
 
 impl Module {
     /// Whether the module has or calls a function of this name, and the library's function of that
-    /// name has `behaviour`.
+    /// name has `behaviour`. The function may be the user's own, so a proof must hold in both cases.
     pub fn has_behaviour(&self, function: &str, behaviour: Behaviour) -> bool {
         self.behaviours.get(function).is_some_and(|known| known.contains(behaviour))
     }
 
     /// Whether `func` is the model of a library function that has `behaviour`.
     pub fn is_model_with(&self, func: crate::FuncId, behaviour: Behaviour) -> bool {
-        self.is_model(func) && self.has_behaviour(&self.funcs[func.index()].name, behaviour)
+        self.model_name(func).is_some_and(|name| self.has_behaviour(name, behaviour))
+    }
+
+    /// The name of `func` if it is a model or a model's helper. Only such a name tells what a
+    /// function does: the user's functions may have any name, also that of a helper.
+    pub fn model_name(&self, func: crate::FuncId) -> Option<&str> {
+        self.is_model(func).then(|| &*self.funcs[func.index()].name)
     }
 }

@@ -497,9 +497,7 @@ impl Transfer<'_, '_> {
 fn creates_vector(heap: &Heap) -> bool {
     let module = heap.module();
     let func = module.func_of(heap.edge.index());
-    heap.has_fields()
-        && module.is_model(func)
-        && *module.funcs[func.index()].name == *"__new_vector"
+    heap.has_fields() && module.model_name(func) == Some("__new_vector")
 }
 
 /// Whether a havoc with `origin` at the current edge stands for a value that was never written.

@@ -250,8 +250,8 @@ impl Transfer<'_> {
         if function.meets_devices {
             return None;
         }
-        let name = cfa::plain_name(&function.name);
-        let pointers: &[Slot] = match name {
+        let model = cfa::plain_name(self.checked.module.model_name(callee)?);
+        let pointers: &[Slot] = match model {
             "memset" => &[to],
             "memcpy" => &[to, source],
             "memmove" if !self.has_threads() => &[to, source],
@@ -266,7 +266,7 @@ impl Transfer<'_> {
                 return None;
             }
         }
-        let outcome = if name == "memset" {
+        let outcome = if model == "memset" {
             let byte = path.state[source];
             self.fill_with_byte(&mut path, to, byte, length)
         } else {

@@ -20,7 +20,7 @@ pub struct Device {
     /// The registers of the peripherals. Registers that share an address are represented by one, of
     /// whose value nothing is expected.
     pub registers: Vec<Register>,
-    /// The addresses of the registers in which analog-to-digital converters deliver their results.
+    /// The addresses of the registers in which analog-to-digital converters seem to deliver their results.
     pub analog_results: Vec<RangeInclusive<u64>>,
     /// The handlers, under the names that CMSIS, Atmel's packs and libopencm3 give them.
     pub handlers: Vec<Handler>,
@@ -92,12 +92,14 @@ pub fn parse(text: &str) -> Result<Device, String> {
             .iter()
             .flatten()
             .for_each(|block| add_range(block.offset, block.size));
-        let is_converter = peripheral.name.contains("ADC");
+        // The format does not state the kind of a peripheral. A wrong guess only withholds a
+        // counterexample: proofs take any value for the result of a converter, as for other inputs.
+        let may_be_converter = peripheral.name.contains("ADC");
         for info in peripheral.all_registers() {
             let register = register(&peripheral.name, peripheral.base_address, info);
             // A register may lie outside of all blocks.
             add_range(info.address_offset, register.bytes);
-            if is_converter && has_wide_input(info) {
+            if may_be_converter && has_wide_input(info) {
                 let last = register.address.saturating_add(u64::from(register.bytes) - 1);
                 device.analog_results.push(register.address..=last);
             }

@@ -7,12 +7,14 @@ use c_spec::{Clause, Fact, Implicit, library};
 use cfa::{Behaviour, Behaviours, Construct};
 
 use crate::aliases::target_of;
+use crate::streams::{EXPECT_ACCESS, EXPECT_ACCESS_THROUGH, EXPECT_MODE};
 
 /// Each fact with the behaviour that it implies.
 const IMPLIED: &[(Fact, Behaviour)] = &[
     (Fact::ReturnsTwice, Behaviour::ReturnsTwice),
     (Fact::LongJump, Behaviour::Jumps),
     (Fact::SwitchesContext, Behaviour::Jumps),
+    (Fact::LoopsOnCallback, Behaviour::LoopsOnCallback),
     (Fact::LinksCode, Behaviour::LinksCode),
     (Fact::MapsCode, Behaviour::MapsCode),
     (Fact::SharesMemory, Behaviour::SharesMemory),
@@ -42,6 +44,10 @@ pub fn behaviours_of(name: &str) -> Behaviours {
 fn behaviour_of_model(name: &str) -> Option<Behaviour> {
     match name {
         crate::getopt::OPTION_INVARIANT => Some(Behaviour::StatesInvariant),
+        "__qsort_exchange" | "__qsort_exchange_bytes" => Some(Behaviour::ExchangesElements),
+        EXPECT_ACCESS | EXPECT_ACCESS_THROUGH | EXPECT_MODE | "__expect_open" => {
+            Some(Behaviour::FiltersCounterexamples)
+        }
         _ if name.starts_with("__print_") || Fact::WritesText.holds_for(name) => {
             Some(Behaviour::WritesText)
         }

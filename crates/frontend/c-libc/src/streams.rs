@@ -17,9 +17,9 @@ use crate::{Call, Caller, Usage, heap, names};
 
 const NOTE_STREAM: &str = "__note_stream";
 const HOLD_DESCRIPTOR: &str = "__hold_descriptor";
-const EXPECT_MODE: &str = "__expect_mode";
-const EXPECT_ACCESS: &str = "__expect_access";
-const EXPECT_ACCESS_THROUGH: &str = "__expect_access_through";
+pub(crate) const EXPECT_MODE: &str = "__expect_mode";
+pub(crate) const EXPECT_ACCESS: &str = "__expect_access";
+pub(crate) const EXPECT_ACCESS_THROUGH: &str = "__expect_access_through";
 pub(crate) const RETURN_BUFFER: &str = "__return_buffer";
 /// The model that overwrites the buffers which the program has given to streams.
 pub const USE_BUFFERS: &str = "__use_buffers";

@@ -51,6 +51,8 @@ facts! {
     MayNotReturn,
     /// Ends the process in a way that every verifier knows.
     EndsProcess,
+    /// Goes on for as long as a callback supplies input, so the program decides whether it ends.
+    LoopsOnCallback,
 
     // Processes and signals
     /// May raise a signal, unblock one or wait for one.

@@ -70,8 +70,7 @@ fn calls_of_munmap(module: &Module) -> Vec<(usize, ExprId)> {
     let mut found = Vec::new();
     for (at, edge) in module.graph.edges.iter().enumerate() {
         if let Op::Call { callee, args, .. } = &edge.op
-            && module.is_model(*callee)
-            && *module.funcs[callee.index()].name == *"munmap"
+            && module.model_name(*callee) == Some("munmap")
         {
             found.push((at, args[0]));
         }

@@ -175,7 +175,7 @@ impl Counters {
         let zeros = depths.values().chain([&effects]).map(|&var| Op::Assign { var, value });
         Builder::at_nodes(module, [(module.start, zeros.collect())].into());
         let mut reached = overview.bodies.all().map(|at| module.func_of(at)).dedup();
-        let has_timer = reached.any(|func| &*module.funcs[func.index()].name == START_TIMER);
+        let has_timer = reached.any(|func| module.model_name(func) == Some(START_TIMER));
         Self { effects, depths, has_timer }
     }
 }

@@ -167,10 +167,9 @@ impl Overview {
 
     /// Whether the user's code may keep a loop of the library going, as an exit handler does that
     /// registers itself again. That is so if the loop calls the user's code, and that code calls a
-    /// model that has some effect. The loop of `inflateBack` goes on while a callback supplies input.
+    /// model that has some effect, or if the loop goes on while a callback supplies input.
     fn is_kept_going(&self, module: &Module, edges: &[usize]) -> bool {
-        let function = &module.funcs[module.func_of(edges[0]).index()];
-        if cfa::plain_name(&function.name) == "inflateBack" {
+        if module.is_model_with(module.func_of(edges[0]), cfa::Behaviour::LoopsOnCallback) {
             return true;
         }
         let is_called = |func: FuncId| module.funcs[func.index()].role != FunctionRole::Dispatcher;

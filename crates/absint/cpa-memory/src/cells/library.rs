@@ -8,7 +8,7 @@
 
 use std::sync::Arc;
 
-use cfa::{Fault, FuncId, IntTy};
+use cfa::{Behaviour, Fault, FuncId, IntTy};
 use cpa_core::domain::{Alarms, Cause, Known};
 use mem_invariants::Heap;
 use mem_numbers::form::Form;
@@ -21,11 +21,6 @@ use crate::cells::Block;
 use crate::facts::{Arenas, Shapes, Unions, summary_of};
 use crate::state::{State, Value};
 use crate::unanalysed::background;
-
-/// The models that only reject some counterexamples. They write nothing, and access only the
-/// library's own tables.
-const FILTERS_OF_COUNTEREXAMPLES: [&str; 4] =
-    ["__expect_access", "__expect_access_through", "__expect_mode", "__expect_open"];
 
 /// A state in which a model returns, with its result.
 pub(crate) type Exit = (State, Value);
@@ -46,8 +41,7 @@ impl MemoryDomain {
         entry: &State,
         alarms: &mut dyn Alarms,
     ) -> Option<Vec<State>> {
-        let name = cfa::plain_name(&self.cfg.func(func).name);
-        if FILTERS_OF_COUNTEREXAMPLES.contains(&name) {
+        if self.heap.module().is_model_with(func, Behaviour::FiltersCounterexamples) {
             return Some(vec![entry.clone()]);
         }
         if self.cfg.func(func).meets_devices || self.heap.background != Effect::default() {
@@ -91,7 +85,7 @@ impl State {
     ) -> Option<Vec<Self>> {
         let ir = Arc::clone(&heap.ir);
         let function = &ir.module.funcs[func.index()];
-        let summary: ModelSummary = match cfa::plain_name(&function.name) {
+        let summary: ModelSummary = match cfa::plain_name(ir.module.model_name(func)?) {
             "memmove" => Self::memmove,
             "__qsort_exchange_bytes" => Self::exchange,
             // Their bodies are loops over bytes only if a handler may interrupt them.
@@ -101,10 +95,11 @@ impl State {
         };
         let arguments: Option<Vec<Value>> =
             function.params.iter().map(|&param| self.local(param)).collect();
-        let (arguments, name) = (arguments?, cfa::plain_name(&function.name));
-        let written = arguments.first().copied().filter(|_| {
-            ir.module.is_model_with(func, cfa::Behaviour::WritesText) || !name.starts_with("str")
-        });
+        let (arguments, has) = (arguments?, |behaviour| ir.module.is_model_with(func, behaviour));
+        // The other models with a summary read strings, and write at most text at their first argument.
+        let writes_bytes = has(Behaviour::WritesBlock) || has(Behaviour::ExchangesElements);
+        let written =
+            arguments.first().copied().filter(|_| writes_bytes || has(Behaviour::WritesText));
         let dispatcher = heap.tables.interrupts.get(&func).map(|it| it.dispatcher);
         let calls_other_code =
             dispatcher.is_none() && heap.tables.calls_user.contains(func.index());
@@ -112,7 +107,7 @@ impl State {
             return None;
         }
         let exits = summary(self.clone(), heap, &arguments)?;
-        if !name.starts_with("mem") && !name.starts_with("__qsort") {
+        if !writes_bytes {
             self.check_characters(heap, &arguments[usize::from(written.is_some())..], alarms);
         }
         let with_result = |(mut state, value): Exit| {

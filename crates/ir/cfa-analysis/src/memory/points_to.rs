@@ -93,11 +93,7 @@ impl<'p> PointsTo<'p> {
     /// none of those functions.
     pub(super) fn by_copy(input: &'p Input<'p>) -> Option<Self> {
         let module = input.module;
-        let is_copier = |func: &FuncId| {
-            module.is_model(*func)
-                && module
-                    .has_behaviour(&module.funcs[func.index()].name, cfa::Behaviour::WritesBlock)
-        };
+        let is_copier = |&func: &FuncId| module.is_model_with(func, cfa::Behaviour::WritesBlock);
         let copiers = Vec::from_iter((0..module.funcs.len()).map(FuncId::new).filter(is_copier));
         (!copiers.is_empty()).then(|| Self::unsolved(input, copiers).solved())
     }

@@ -55,8 +55,7 @@ pub(super) fn exact_comparison(
 ) -> Option<FuncId> {
     let module = input.module;
     let mut funcs = (0..module.funcs.len()).map(FuncId::new);
-    let memcmp =
-        funcs.find(|&id| module.is_model(id) && &*module.funcs[id.index()].name == "memcmp")?;
+    let memcmp = funcs.find(|&id| module.model_name(id) == Some("memcmp"))?;
     let words = Congruence::new((input.pointer_bits / 8).into(), 0);
     for (_, edge) in &input.edges {
         let Op::Call { callee, ref args, .. } = edge.op else { continue };

@@ -118,7 +118,7 @@ impl Masks {
             processor = Some(mask);
         }
         let mut updates = BTreeMap::new();
-        let mut brackets = Brackets::of_calls(sites, LIBRARY_OPERATION);
+        let mut brackets = Brackets::of_helpers(module, sites, LIBRARY_OPERATION);
         for &[begin, end] in &interrupts.atomic {
             brackets.begins.push(begin);
             brackets.ends.push(end);
@@ -133,8 +133,13 @@ impl Masks {
             "(atomic sections)",
             &mut updates,
         ));
-        let of_signals =
-            interrupts.signals.map(|_| switched_by(module, sites, SIGNAL_MASK, &mut updates));
+        let of_signals = interrupts.signals.map(|_| {
+            Brackets::of_helpers(module, sites, SIGNAL_MASK).switch(
+                module,
+                SIGNAL_MASK[0],
+                &mut updates,
+            )
+        });
         let mut masks = Self {
             processor,
             operations,
@@ -178,7 +183,8 @@ impl Masks {
             }
         }
         for pair in &firmware.mask_functions {
-            let var = switched_by(module, sites, [&pair.mask, &pair.unmask], &mut updates);
+            let calls = Brackets::of_calls(sites, [&pair.mask, &pair.unmask]);
+            let var = calls.switch(module, &pair.mask, &mut updates);
             masks.add_named(module, interrupts, registers, pair, var);
         }
         Builder::at_nodes(module, updates);
@@ -466,24 +472,6 @@ fn systick_mask(module: &mut Module, registers: &mut Registers) -> VarId {
     mask
 }
 
-/// Creates a mask variable, and adds to `updates` the assignments that set it to 1 at each call of
-/// the function `mask` and to 0 at each call of `unmask`.
-fn switched_by(
-    module: &mut Module,
-    sites: &Sites,
-    [mask, unmask]: [&str; 2],
-    updates: &mut BTreeMap<NodeId, Vec<Op>>,
-) -> VarId {
-    let var = module.ghost(&format!("(masked by {mask})"), FLAG, Scope::Global);
-    for (name, value) in [(mask, 1), (unmask, 0)] {
-        let value = module.exprs.constant(FLAG, value);
-        for node in calls_of(sites, name) {
-            updates.entry(node).or_default().push(Op::Assign { var, value });
-        }
-    }
-    var
-}
-
 fn sreg_address(module: &Module) -> u64 {
     if module.machine.has_low_ports { 0x3f } else { 0x5f }
 }
@@ -507,7 +495,7 @@ fn calls_of<'s>(sites: &'s Sites, function: &'s str) -> impl Iterator<Item = Nod
     sites.calls.iter().filter(move |(name, ..)| **name == *function).map(|&(_, node, _)| node)
 }
 
-/// The nodes at which nestable sections of code, such as critical sections, begin and end.
+/// The nodes at which sections of code, such as critical sections, begin and end.
 #[derive(Default)]
 struct Brackets {
     begins: Vec<NodeId>,
@@ -518,6 +506,39 @@ impl Brackets {
     /// The sections that the calls of the functions `begin` and `end` delimit.
     fn of_calls(sites: &Sites, [begin, end]: [&str; 2]) -> Self {
         Self { begins: calls_of(sites, begin).collect(), ends: calls_of(sites, end).collect() }
+    }
+
+    /// The sections that the calls of two `helpers` of the models delimit. A site only has a name,
+    /// which the user's functions may share, so the callee on its edge decides.
+    fn of_helpers(module: &Module, sites: &Sites, helpers: [&str; 2]) -> Self {
+        let [begins, ends] = helpers.map(|helper| {
+            let calls_helper = |op: &Op| {
+                matches!(*op, Op::Call { callee, .. } if module.model_name(callee) == Some(helper))
+            };
+            let edges = module.graph.edges.iter().filter(|edge| calls_helper(&edge.op));
+            let spans = Vec::from_iter(edges.map(|edge| edge.span));
+            let calls = sites.calls.iter().filter(|(name, _, span)| **name == *helper && spans.contains(span));
+            calls.map(|&(_, node, _)| node).collect()
+        });
+        Self { begins, ends }
+    }
+
+    /// Creates a mask variable for sections that do not nest and begin with the function `mask`, and
+    /// adds to `updates` the assignments that set it to 1 at each beginning and to 0 at each end.
+    fn switch(
+        self,
+        module: &mut Module,
+        mask: &str,
+        updates: &mut BTreeMap<NodeId, Vec<Op>>,
+    ) -> VarId {
+        let var = module.ghost(&format!("(masked by {mask})"), FLAG, Scope::Global);
+        for (nodes, value) in [(self.begins, 1), (self.ends, 0)] {
+            let value = module.exprs.constant(FLAG, value);
+            for node in nodes {
+                updates.entry(node).or_default().push(Op::Assign { var, value });
+            }
+        }
+        var
     }
 
     /// Creates a ghost variable `name` for the nesting depth of these sections, and adds its

@@ -142,8 +142,7 @@ impl<'s> Pointers<'s> {
                 _ => false,
             };
             let func = self.module.func_of(at);
-            let is_set = self.module.is_model(func)
-                && *self.module.funcs[func.index()].name == *WRITE_SIGNALS;
+            let is_set = self.module.model_name(func) == Some(WRITE_SIGNALS);
             (!is_apart && !is_set).then_some(Origin::Operand(value))
         });
         Some(overlapping.collect())

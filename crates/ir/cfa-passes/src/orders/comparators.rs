@@ -3,14 +3,11 @@
 //! terminate or reach an error, a model that compares in any order replaces the exact one.
 
 use cfa::builder::Adjacency;
-use cfa::{Construct, NodeId, Op, Scope};
+use cfa::{Behaviour, Construct, NodeId, Op, Scope};
 use cfa_analysis::memory::{Provenance, nodes_called_by};
 use rustc_hash::FxHashSet;
 
 use super::Orders;
-
-/// The start of the names of the helpers by which the model of `qsort` moves elements.
-const EXCHANGE: &str = "__qsort_exchange";
 
 impl Orders<'_> {
     /// Chooses the model for each call of `qsort` or `bsearch`: the exact one if the comparator has
@@ -34,8 +31,10 @@ impl Orders<'_> {
                 let comparator = *args.last().expect("each model takes it last");
                 let mut nodes =
                     nodes_called_by(self.module, &leaving, provenance, exact, comparator);
-                let name_at = |node| &self.module.funcs[self.module.graph.func(node).index()].name;
-                nodes.retain(|&node| !name_at(node).starts_with(EXCHANGE));
+                nodes.retain(|&node| {
+                    let func = self.module.graph.func(node);
+                    !self.module.is_model_with(func, Behaviour::ExchangesElements)
+                });
                 if !self.only_compares(&nodes, &leaving) {
                     self.module.graph.edges[at].op = Op::Call { callee: any_order, args, result };
                 }
