@@ -21,6 +21,7 @@ mod library_names;
 mod licences;
 mod linking;
 mod manifests;
+mod name_comparisons;
 mod random_tests;
 mod readers;
 mod results;
@@ -197,6 +198,7 @@ fn tidy(root: &Path) -> Result<String, String> {
     findings.extend(test_targets::check(root, &files)?);
     findings.extend(exports::check(&files));
     findings.extend(library_names::check(root, &files)?);
+    findings.extend(name_comparisons::check(&files));
     findings.extend(licences::check(&licences::packages(root)?));
     if findings.is_empty() {
         return Ok(format!(
