@@ -70,7 +70,7 @@ impl<'a> Run<'a> {
             None => Vec::new(),
         };
         let interpreted =
-            BTreeSet::<CheckId>::from_iter(self.passes.proved.iter().map(|check| check.id));
+            BTreeSet::<CheckId>::from_iter(self.interpreted.proved.iter().map(|check| check.id));
         let hiding = self.hiding(&proved, &open, &interpreted);
         let cut_off = paths.following_within(continuations, |point| !self.may_reach(point));
         let after_access = self.after_unknown_accesses(&paths, &open);
@@ -89,7 +89,7 @@ impl<'a> Run<'a> {
             let earlier = check.tests.iter().filter_map(|&test| after_blocker.of(test));
             let earlier = earlier.min_by_key(|blocker| blocker.cause);
             let searched = Vec::from_iter(check.targets.iter().filter(is_left));
-            let blocked_at = if self.passes.dead.contains(&check.id) {
+            let blocked_at = if self.interpreted.dead.contains(&check.id) {
                 let direct = check.tests.iter().find_map(|&test| cut_off.of(test));
                 match (direct, earlier) {
                     (Some(failing), _) => Some(failing.span),
@@ -145,7 +145,7 @@ impl<'a> Run<'a> {
                 self.decisions.report(&[check], &proof);
             }
         }
-        self.verifier.observer.interpreted(&self.dead, &self.passes.alarms, &self.facts);
+        self.verifier.observer.interpreted(&self.dead, &self.interpreted.alarms, &self.facts);
         doubtful
     }
 
@@ -203,7 +203,7 @@ impl<'a> Run<'a> {
         if !self.verifier.finds_dead_code || cx.check().is_err() {
             return Ok(());
         }
-        let interpreted = BTreeSet::from_iter(self.passes.proved.iter().map(|check| check.id));
+        let interpreted = BTreeSet::from_iter(self.interpreted.proved.iter().map(|check| check.id));
         let searched = self.decisions.checks.iter().filter(|check| {
             self.decisions.outcomes[&check.id].is_proof()
                 && !interpreted.contains(&check.id)
@@ -338,7 +338,7 @@ impl<'a> Run<'a> {
         let of_accesses = guards.filter(|guard| guard.subject == Subject::Access);
         let targets: BTreeSet<PointId> = of_accesses.filter_map(|guard| guard.target).collect();
         let is_unknown = |check: &Check| {
-            let cause = self.passes.alarms.get(&check.id).map(|alarm| alarm.cause);
+            let cause = self.interpreted.alarms.get(&check.id).map(|alarm| alarm.cause);
             match (&check.kind, self.decisions.outcomes[&check.id].verdict()) {
                 (CheckKind::Fault(Fault::UnknownPointer), _) => {
                     self.decisions.is_settled(check) || !matches!(cause, Some(AlarmCause::Null))

@@ -11,7 +11,11 @@ use toml::{Table, Value};
 
 pub use self::options::Config;
 use self::scope::Scope;
-pub use self::values::*;
+pub use self::values::{
+    BddChoice, BlockHeuristic, ForcedCoverings, InitialPrecision, PredicateMerge, Technique,
+    Traversal,
+};
+pub(crate) use self::values::{OptionValue, choice, parse, value};
 use crate::error::{Error, require};
 use crate::schedule::Schedule;
 

@@ -219,6 +219,10 @@ pub(crate) fn limitation_reached(checked: &CheckedModule, check: &Check) -> Opti
     })
 }
 
+pub(crate) fn is_limitation(check: &Check) -> bool {
+    check.kind.limitation().is_some()
+}
+
 pub(crate) fn is_bound(check: &Check) -> bool {
     check.kind == CheckKind::Fault(Fault::UnwindingBound)
 }

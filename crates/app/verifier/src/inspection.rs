@@ -13,6 +13,8 @@ use steps::Steps;
 
 use crate::resources::Meter;
 use crate::run::Run;
+use crate::scheduler::Scheduler;
+use crate::stages::passes;
 use crate::{Error, Verifier};
 
 /// The number of fuzzer runs for the self-check. Each pass is tested against `KEPT_RUNS` of these
@@ -75,21 +77,20 @@ impl Verifier {
     ) -> Result<(), Stop> {
         let ((cx, meter), silent) = (self.start(cancel), self.silent());
         let internal = |error: Error| Stop::Internal(error.to_string());
-        let mut run =
-            Run::new(&silent, &meter, loaded, &[], &Facts::default()).map_err(internal)?;
-        run.wanted.lines = Some(lines);
+        let run = Run::new(&silent, &meter, loaded, &[], &Facts::default()).map_err(internal)?;
+        let mut scheduler = Scheduler::new(run);
         let mut ended = Ok(());
         for (pass, budget) in DESCRIBING_PASSES {
-            ended = run.await_passes(&cx.share(budget), pass..=pass);
-            let latest = run.facts.results::<PassResult>().last();
+            ended = passes::run_alone(&mut scheduler, &cx.share(budget), pass..=pass, Some(&lines));
+            let latest = scheduler.run.facts.results::<PassResult>().last();
             let Some(result) = latest.filter(|result| result.passes >= pass) else { break };
             report(&result.states);
             if ended.is_err() || result.states.is_empty() || cx.check().is_err() {
                 break;
             }
         }
-        ended.and(run.shut_down(&cx)).map_err(internal)?;
-        if run.completed_passes() == 0 {
+        ended.and(scheduler.shut_down(&cx)).map_err(internal)?;
+        if passes::completed(&scheduler.run) == 0 {
             return cx.check().and(Err(Stop::GaveUp("no pass has ended".into())));
         }
         Ok(())
@@ -109,8 +110,9 @@ impl Verifier {
         passes: RangeInclusive<usize>,
     ) -> Result<Option<Arc<PassResult>>, Error> {
         let silent = self.silent();
-        let mut run = Run::new(&silent, meter, loaded, &[], &Facts::default())?;
-        let ended = run.await_passes(cx, passes);
-        ended.and(run.shut_down(cx)).map(|()| run.facts.results().last())
+        let mut scheduler =
+            Scheduler::new(Run::new(&silent, meter, loaded, &[], &Facts::default())?);
+        let ended = passes::run_alone(&mut scheduler, cx, passes, None);
+        ended.and(scheduler.shut_down(cx)).map(|()| scheduler.run.facts.results().last())
     }
 }

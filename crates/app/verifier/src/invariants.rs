@@ -12,6 +12,8 @@ use cpa_core::{Cx, Invariants, Outcome, Verdict};
 use steps::Steps;
 
 use crate::run::Run;
+use crate::scheduler::Scheduler;
+use crate::stages::passes;
 use crate::{Config, Error, Task};
 
 /// The most work for finding invariants after a proof.
@@ -19,65 +21,66 @@ const INVARIANT_STEPS: Steps = Steps::giga(2);
 /// The depth up to which conjuncts are copied, which takes exponential time if they share operands.
 const MAX_DEPTH: u32 = 12;
 
-impl Run<'_> {
-    /// Gives the invariants of the whole run to the last search of a proof, if they are wanted.
-    pub(crate) fn complete_invariants(&mut self, cx: &Cx) {
-        let is_proof = |outcome: &Outcome| *outcome.verdict() == Verdict::True;
-        let is_wanted = self.verifier.invariants
-            && !self.has_threads()
-            && is_proof(&self.outcome())
-            && self.decisions.checked.flow.loop_heads().next().is_some();
-        let last = self.searches.iter().rposition(|search| is_proof(&search.outcome));
-        let Some(last) = last.filter(|_| is_wanted) else { return };
-        let (program, own) = (self.program(), &self.searches[last].invariants);
-        let mut all = own.relocated(|head| says_something(program, own, head).then_some(head));
-        for search in self.searches[..last].iter().rev() {
-            fill_gaps(program, &mut all, &search.invariants);
-        }
-        if self.verifier.inductive_invariants && has_gaps(program, &all) {
-            match self.inductive_invariants(cx) {
-                Ok(inductive) => {
-                    let partial = std::mem::replace(&mut all, Invariants::new());
-                    fill_gaps(program, &mut all, &inductive);
-                    fill_gaps(program, &mut all, &partial);
-                }
-                Err(error) => self.log(format!("The program is not proved again: {error}")),
-            }
-        }
-        if has_gaps(program, &all) {
-            let share = cx.share(INVARIANT_STEPS);
-            // The verdict does not depend on this pass.
-            if let Err(error) = self.await_passes(&share, INVARIANT_PASS..=INVARIANT_PASS) {
-                self.log(format!("Abstract interpretation exports no invariants: {error}"));
-            }
-            let mut results = self.facts.results::<PassResult>();
-            if let Some(result) = results.find(|result| result.passes == INVARIANT_PASS) {
-                fill_gaps(program, &mut all, &result.invariants(program));
-            }
-        }
-        self.searches[last].invariants = all;
+/// Gives the invariants of the whole run to the last search of a proof, if they are wanted.
+pub(crate) fn complete(scheduler: &mut Scheduler<'_>, cx: &Cx) {
+    let run = &mut scheduler.run;
+    let is_proof = |outcome: &Outcome| *outcome.verdict() == Verdict::True;
+    let is_wanted = run.verifier.invariants
+        && !run.has_threads()
+        && is_proof(&run.outcome())
+        && run.decisions.checked.flow.loop_heads().next().is_some();
+    let last = run.searches.iter().rposition(|search| is_proof(&search.outcome));
+    let Some(last) = last.filter(|_| is_wanted) else { return };
+    let (program, own) = (run.program(), &run.searches[last].invariants);
+    let mut all = own.relocated(|head| says_something(program, own, head).then_some(head));
+    for search in run.searches[..last].iter().rev() {
+        fill_gaps(program, &mut all, &search.invariants);
     }
+    if run.verifier.inductive_invariants && has_gaps(program, &all) {
+        match inductive_invariants(run, cx) {
+            Ok(inductive) => {
+                let partial = std::mem::replace(&mut all, Invariants::new());
+                fill_gaps(program, &mut all, &inductive);
+                fill_gaps(program, &mut all, &partial);
+            }
+            Err(error) => run.log(format!("The program is not proved again: {error}")),
+        }
+    }
+    if has_gaps(program, &all) {
+        let share = cx.share(INVARIANT_STEPS);
+        // The verdict does not depend on this pass.
+        if let Err(error) =
+            passes::run_alone(scheduler, &share, INVARIANT_PASS..=INVARIANT_PASS, None)
+        {
+            scheduler.run.log(format!("Abstract interpretation exports no invariants: {error}"));
+        }
+        let mut results = scheduler.run.facts.results::<PassResult>();
+        if let Some(result) = results.find(|result| result.passes == INVARIANT_PASS) {
+            fill_gaps(program, &mut all, &result.invariants(program));
+        }
+    }
+    scheduler.run.searches[last].invariants = all;
+}
 
-    /// The invariants of a proof by 1-induction or by predicate analysis; none if neither has one soon.
-    fn inductive_invariants(&self, cx: &Cx) -> Result<Invariants, Error> {
-        let program = self.program();
-        let targets = crate::run::targets(program, &Vec::from_iter(self.decisions.checks));
-        let induction = Config {
-            max_iterations_upper: 1,
-            bounding_assertions: false,
-            ..Config::single_analysis("kinduction")?
-        };
-        let predicates =
-            Config { ignores_memory_with_bam: false, ..Config::single_analysis("predicate")? };
-        for config in [induction, predicates] {
-            let mut engine =
-                crate::engines::build(&Task::new(program.clone(), targets.clone(), config))?;
-            if *engine.run(&mut cx.share(INVARIANT_STEPS / 2)).verdict() == Verdict::True {
-                return Ok(engine.invariants());
-            }
+/// The invariants of a proof by 1-induction or by predicate analysis; none if neither has one soon.
+fn inductive_invariants(run: &Run<'_>, cx: &Cx) -> Result<Invariants, Error> {
+    let program = run.program();
+    let targets = crate::run::targets(program, &Vec::from_iter(run.decisions.checks));
+    let induction = Config {
+        max_iterations_upper: 1,
+        bounding_assertions: false,
+        ..Config::single_analysis("kinduction")?
+    };
+    let predicates =
+        Config { ignores_memory_with_bam: false, ..Config::single_analysis("predicate")? };
+    for config in [induction, predicates] {
+        let mut engine =
+            crate::engines::build(&Task::new(program.clone(), targets.clone(), config))?;
+        if *engine.run(&mut cx.share(INVARIANT_STEPS / 2)).verdict() == Verdict::True {
+            return Ok(engine.invariants());
         }
-        Ok(Invariants::new())
     }
+    Ok(Invariants::new())
 }
 
 /// Whether a loop of the user's code has no invariant.

@@ -31,43 +31,37 @@
 //! |---|---|
 //! | [`config`] | typed options, presets, TOML files |
 //! | [`schedule`], [`features`] | schedules; the program features that select stages |
-//! | `verifier`, `run` | [`Verifier`]; the state and the course of one run |
-//! | `scheduler`, `queue` | the loop that gives turns to stages; their jobs, shares and cores |
+//! | `verifier`, `run`, `course` | [`Verifier`]; the state that the stages of a run share; the course of a run |
+//! | `scheduler`, `queue` | the trait of a stage, and the loop that gives turns to stages; their jobs, shares and cores |
+//! | `stages` | the passes of abstract interpretation, the campaign, the induction, the search and the suggestions |
 //! | `decisions` | the outcome of each check; proofs that hold only up to an unwinding bound |
 //! | `blocked`, `paths`, `undefined` | dead code that only a failing check cuts off; what may follow a location, or a call of a function without a body |
 //! | `unsequenced` | checks that an open one in another operand of their expression may hide |
-//! | `passes` | the stage in which abstract interpretation proves most checks at once |
-//! | `campaign`, `attribution` | the stage that searches for test cases; the check that a failure of a test case belongs to |
-//! | `incremental`, `comparison`, `depth` | a run that resumes from an earlier one; a run that looks for what a change has broken; how their efforts are compared |
-//! | `induction` | the stage that proves a sequence of calls by induction |
-//! | `search` | the stage that searches groups of checks, each by a portfolio of engines on a slice |
+//! | `incremental`, `effort`, `depth` | what a run takes over from an earlier one; how much work it then spends, also in a comparison; how the efforts of two runs are compared |
 //! | `threads` | what is different for a program that starts threads |
 //! | `inspection` | the self-check of abstract interpretation, and its states at a line |
 //! | `invariants` | the loop invariants that a proof exports |
-//! | [`trials`] | the stage that tries out candidate invariants |
+//! | [`trials`] | quick analyses that try out candidate invariants |
 //! | [`engines`] | builds the engine that a configuration describes |
 //! | [`domains`] | the registry of abstract domains for the CPA algorithm, CEGAR and BAM |
 //! | `concretise` | reproduces counterexamples of slices and loop abstractions |
 //! | [`resources`] | per-run accounting of CPU time; memory |
 
-mod attribution;
 mod blocked;
-mod campaign;
-mod comparison;
 mod concretise;
 pub mod config;
+mod course;
 mod decisions;
 mod depth;
 pub mod domains;
+mod effort;
 pub mod engines;
 mod error;
 pub mod features;
 mod incremental;
-mod induction;
 mod inspection;
 mod invariants;
 mod observer;
-mod passes;
 mod paths;
 mod queue;
 pub mod resources;
@@ -75,7 +69,7 @@ mod results;
 mod run;
 pub mod schedule;
 mod scheduler;
-mod search;
+mod stages;
 mod task;
 mod threads;
 pub mod trials;
@@ -89,18 +83,18 @@ pub use algo_absint::{
     Tested,
 };
 pub use algo_bmc_sat::induction::Refutations;
-pub use campaign::{CampaignResults, Testing};
 pub use config::Config;
 pub use depth::depths_of_proofs;
 pub use error::Error;
 pub use incremental::{Earlier, IncrementalRun, Limits, Precedent, Purpose, Record};
-pub use induction::InductionReport;
 pub use observer::{Activity, Observer, QueryLog, Work};
 pub use program_interp::{Need, PossibleViolation};
 pub use results::{
     DeadCode, Outlook, SearchReport, StageReport, Verification, may_reach, missing_facts,
     object_invariants, rankings, reached_spans,
 };
+pub use stages::campaign::{CampaignResults, Testing};
+pub use stages::induction::InductionReport;
 pub use task::Task;
 pub use threads::shared_objects;
 pub use undefined::checks_after_calls;

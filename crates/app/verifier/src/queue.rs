@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The queue of a run: its stages, their jobs, and the cores on which the jobs run.
 //!
-//! A *job* is one resumable computation, such as the passes of abstract interpretation, a worker of
-//! the campaign or an engine of a search. It runs as a [coroutine], one quantum of steps at a time, and
-//! [policy] decides whose turn it is. The queue does not know what a job computes.
+//! A *job* is one resumable computation, such as a worker or an engine. It runs as a [coroutine], one
+//! quantum of steps at a time, and [policy] decides whose turn it is. The queue does not know what a job
+//! computes, and knows a stage only by its entry in the schedule and its [`Profile`].
 //!
 //! A job exchanges results with the run only between two of its quanta. Its next quantum thus depends on
 //! nothing that happens later, and a spare core can run that quantum *ahead* of its turn. The result is
@@ -108,9 +108,31 @@ impl Job {
     }
 }
 
+/// What a stage declares about itself, besides what the schedule says.
+#[derive(Clone, Copy, Default)]
+pub(crate) struct Profile {
+    /// Whether the stage proves checks without a pass. Its steps are reported [as such](Work::is_search),
+    /// and a comparison limits them.
+    pub(crate) is_search: bool,
+    pub(crate) job_order: JobOrder,
+}
+
+/// Which job of a stage gets the next quantum.
+#[derive(Clone, Copy, Default)]
+pub(crate) enum JobOrder {
+    /// The running job that has waited longest.
+    #[default]
+    RoundRobin,
+    /// The running job with the fewest steps.
+    FewestSteps,
+    /// The job that [policy] picks by the time slices of the jobs. The stage starts it if necessary.
+    TimeSlices,
+}
+
 /// A stage in the queue. Its jobs divide its share of the steps among themselves.
 pub(crate) struct Entry {
     pub(crate) stage: Stage,
+    pub(crate) profile: Profile,
     pub(crate) account: Account,
     pub(crate) jobs: Vec<Job>,
 }
@@ -145,11 +167,10 @@ impl<'a> Queue<'a> {
         Self { verifier, meter: Arc::clone(meter), cores, entries, turns, retired, memory }
     }
 
-    /// Appends `stage`, unless the queue has a stage of that kind.
-    pub(crate) fn add_stage(&mut self, stage: Stage) {
-        if self.get(stage.kind).is_none() {
-            self.entries.push(Entry { account: Account::new(&stage), stage, jobs: Vec::new() });
-        }
+    /// Appends `stage`. The queue must have no stage of that kind.
+    pub(crate) fn add_stage(&mut self, stage: Stage, profile: Profile) {
+        let account = Account::new(&stage);
+        self.entries.push(Entry { stage, profile, account, jobs: Vec::new() });
     }
 
     /// Gives a stage a further job with the name and the configuration of the stage.
@@ -180,18 +201,25 @@ impl<'a> Queue<'a> {
         self.entries.iter().flat_map(|entry| self.jobs(entry.stage.kind))
     }
 
-    /// The job that gets the next quantum of a stage; `None` if all have ended. The engines of a search
-    /// have time slices, the jobs of the induction get equal steps, and other jobs simply take turns.
+    /// The job that gets the next quantum of a stage; `None` if all have ended, or the queue lacks the stage.
     pub(crate) fn next_job(&self, stage: Kind) -> Option<JobId> {
+        let entry = self.get(stage)?;
         let ready = self.jobs(stage).filter(|&job| self[job].is_alive() && !self[job].is_idle);
-        if stage == Kind::Induction {
-            return ready.min_by_key(|&job| self[job].account.steps);
+        match entry.profile.job_order {
+            JobOrder::RoundRobin => ready.min_by_key(|&job| self[job].latest_turn),
+            JobOrder::FewestSteps => ready.min_by_key(|&job| self[job].account.steps),
+            JobOrder::TimeSlices => {
+                let accounts = Vec::from_iter(entry.jobs.iter().map(|job| job.account.clone()));
+                policy::next(&accounts).map(|index| JobId { stage, index })
+            }
         }
-        if stage != Kind::Search {
-            return ready.min_by_key(|&job| self[job].latest_turn);
-        }
-        let accounts = Vec::from_iter(self[stage].jobs.iter().map(|job| job.account.clone()));
-        policy::next(&accounts).map(|index| JobId { stage, index })
+    }
+
+    /// The [next job](Self::next_job) of a stage. Ends the stage if there is none.
+    pub(crate) fn next_job_or_end(&mut self, stage: Kind) -> Option<JobId> {
+        let job = self.next_job(stage);
+        self[stage].account.has_ended = job.is_none();
+        job
     }
 
     /// Starts the thread of a job, which calls `work` in its first quantum. A solver that cannot pause
@@ -260,7 +288,7 @@ impl<'a> Queue<'a> {
         let &Quantum { steps, billed, status, ref event } = quantum;
         steps::advance(steps);
         self.verifier.observer.worked(&Work {
-            is_search: matches!(id.stage, Kind::Search | Kind::Induction),
+            is_search: self[id.stage].profile.is_search,
             stage: &self[id].stage.name,
             pass: status.pass,
             steps,
@@ -272,7 +300,7 @@ impl<'a> Queue<'a> {
         job.account.charge(steps, billed);
         (job.status, job.allowance) = (status, cx.allowance());
         if let Event::Ended(result) = event {
-            if let Ok((report, _)) = result {
+            if let Ok((report, _)) = &**result {
                 job.keep_report(report.clone());
             }
             self.retire(id);
@@ -350,7 +378,7 @@ impl<'a> Queue<'a> {
             {
                 self.observe(id);
                 if let Event::Ended(result) = &quantum.event {
-                    if let Ok((last, _)) = result {
+                    if let Ok((last, _)) = &**result {
                         report = StageReport { outcome: None, ..last.clone() };
                     }
                     self.retire(id);

@@ -1,30 +1,29 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The state of a run, its course, and how its results are collected.
+//! The state of a run that its stages share: the checks, what is known about them, and the queue.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
-use algo_absint::{PassResult, Reachable, Wanted, spot_check};
+use algo_absint::Reachable;
 use cfa::{NodeId, Program};
 use cfa_passes::Loaded;
-use cpa_core::{Check, CheckId, Cx, Facts, Outcome, Reason, Stop, Verdict};
+use cpa_core::{Check, CheckId, Facts, Outcome, Verdict};
 
-use crate::campaign::Tests;
-use crate::comparison::Comparison;
-use crate::decisions::{Decisions, under_assumptions};
+use crate::decisions::Decisions;
+use crate::effort::{self, Effort};
 use crate::features::{Feature, run_features};
-use crate::incremental::Expectations;
-use crate::induction::Induction;
-use crate::passes::Passes;
 use crate::queue::Queue;
 use crate::resources::Meter;
-use crate::schedule::{Kind, Schedule};
-use crate::search::Search;
+use crate::schedule::Schedule;
+use crate::stages::passes::{self, PassResults};
 use crate::{
-    DeadCode, Error, Outlook, PossibleViolation, SearchReport, StageReport, Until, Verification,
-    Verifier, threads,
+    CampaignResults, DeadCode, Error, Outlook, PossibleViolation, SearchReport, Until, Verifier,
+    threads,
 };
+
+/// A search of a large program is expected to prove no more checks than this.
+const FEW_CHECKS: usize = 16;
 
 /// The state of one call of [`Verifier::verify`].
 pub(crate) struct Run<'a> {
@@ -38,24 +37,16 @@ pub(crate) struct Run<'a> {
     pub(crate) searches: Vec<SearchReport>,
     /// What is known about the whole program: the results of passes.
     pub(crate) facts: Facts,
-    /// The results that the passes are to publish in `facts`.
-    pub(crate) wanted: Wanted,
-    pub(crate) passes: Passes<'a>,
-    pub(crate) campaign: Tests,
-    pub(crate) induction: Induction<'a>,
-    pub(crate) search: Search<'a>,
-    pub(crate) comparison: Comparison,
+    pub(crate) interpreted: PassResults<'a>,
+    pub(crate) tested: CampaignResults,
+    pub(crate) effort: Effort<'a>,
     /// The events of the run, each with the wall time since its start.
-    log: Vec<(Duration, String)>,
+    pub(crate) log: Vec<(Duration, String)>,
     /// The proved checks that no execution gets to.
     pub(crate) dead: BTreeMap<CheckId, DeadCode>,
-    /// The checks that cannot fail before an unsupported construct, once one is known to be reachable.
-    pub(crate) obstructed: Option<BTreeSet<CheckId>>,
     /// The first possible violation of each check that has one.
     pub(crate) possible: BTreeMap<CheckId, Arc<PossibleViolation>>,
     pub(crate) outlook: Outlook,
-    /// The checks that get only a short search at the end, since the run from which this one resumes has left them open.
-    pub(crate) set_aside: BTreeSet<CheckId>,
 }
 
 impl<'a> Run<'a> {
@@ -83,45 +74,40 @@ impl<'a> Run<'a> {
             ),
             searches: Vec::new(),
             facts: known.with_targets([]),
-            wanted: Wanted {
-                all_passes: true,
-                invariants: verifier.invariants,
-                ..Wanted::default()
+            interpreted: PassResults::default(),
+            tested: CampaignResults {
+                takes_input: features.contains(&Feature::TestInput),
+                ..Default::default()
             },
-            passes: Passes::default(),
-            campaign: Tests::new(
-                features.contains(&Feature::TestInput),
-                features.contains(&Feature::TestChoices),
-                queue.cores,
-            ),
-            induction: Induction::default(),
-            search: Search::default(),
-            comparison: Comparison::default(),
+            effort: Effort::of(verifier),
             features,
             queue,
             log: Vec::new(),
             dead: BTreeMap::new(),
-            obstructed: None,
             possible: BTreeMap::new(),
             outlook: Outlook::default(),
-            set_aside: BTreeSet::new(),
         })
-    }
-
-    /// What is known about the checks, if the run resumes from an earlier one.
-    pub(crate) fn expectations(&self) -> Option<&'a Expectations> {
-        self.verifier.incremental.as_ref()?.expectations.as_ref()
     }
 
     /// The open checks that the run still works on.
     pub(crate) fn pending(&self) -> impl Iterator<Item = &'a Check> {
-        self.decisions.open().filter(|check| !self.set_aside.contains(&check.id))
+        self.decisions.open().filter(|check| !self.effort.set_aside.contains(&check.id))
+    }
+
+    /// The pending checks that are given to a search. While the passes run, the reservations that they may
+    /// prove are left out: their guards fail whenever they are reached, so a search would settle
+    /// these checks before the passes can prove them.
+    pub(crate) fn searchable(&self) -> Vec<&'a Check> {
+        let are_passes_over = passes::are_over(self);
+        self.pending().filter(|it| are_passes_over || !it.kind.is_for_memory_domain()).collect()
     }
 
     /// Whether a pass or a search has had a result, no check is pending, and no pass is expected to
     /// prove one that is set aside.
     pub(crate) fn is_finished(&self) -> bool {
-        !self.searches.is_empty() && self.pending().next().is_none() && !self.may_pass_mend_checks()
+        !self.searches.is_empty()
+            && self.pending().next().is_none()
+            && !effort::may_pass_mend_checks(self)
     }
 
     pub(crate) fn log(&mut self, event: impl Into<String>) {
@@ -136,7 +122,7 @@ impl<'a> Run<'a> {
     /// The points and edges of the module that may be reachable according to the latest pass;
     /// `None` before the first pass.
     pub(crate) fn reachable(&self) -> Option<&Reachable> {
-        self.passes.latest.as_ref().map(|result| &result.reachable)
+        self.interpreted.latest.as_ref().map(|result| &result.reachable)
     }
 
     /// Whether the run is to stop at the first violation, and has one.
@@ -146,122 +132,14 @@ impl<'a> Run<'a> {
             && self.decisions.outcomes.values().any(is_violated)
     }
 
-    /// Follows the schedule of the configuration.
-    pub(crate) fn verify(mut self, cx: &Cx) -> Result<Verification, Error> {
-        for stage in self.schedule.stages.iter().filter(|stage| stage.applies(&self.features)) {
-            self.queue.add_stage(self.limited(stage));
-        }
-        if self.queue.get(Kind::Passes).is_some() {
-            if let Some(expectations) =
-                self.expectations().filter(|_| self.schedule.has(Kind::Search))
-            {
-                self.set_aside = expectations.open.clone();
-            }
-            self.expect_passes();
-        }
-        let followed = self.follow_schedule(cx).and_then(|()| self.pursue_lost_proofs(cx));
-        if followed.is_ok() && !self.is_comparing() {
-            self.complete_invariants(cx);
-        }
-        followed.and(self.shut_down(cx))?;
-        self.end_induction();
-        self.explain_open_checks(cx);
-        self.conclude(cx)
-    }
-
-    /// Finishes the run: ends the campaign, determines the blocked and dead checks, tests a TRUE
-    /// verdict by concrete runs, and assembles the result.
-    fn conclude(mut self, cx: &Cx) -> Result<Verification, Error> {
-        let campaign = self.end_campaign()?;
-        self.block_at_the_end(cx)?;
-        self.search_dead_code(cx)?;
-        let outcome = self.outcome();
-        if *outcome.verdict() == Verdict::True {
-            self.test_interpreted_proofs()?;
-        }
-        let Run { decisions, searches, dead, facts, passes, possible, outlook, log, .. } = self;
-        let is_proved = *outcome.verdict() == Verdict::True && decisions.blocked.is_empty();
-        let reachable = passes.latest.filter(|_| is_proved).map(|result| result.reachable.clone());
-        Ok(Verification {
-            checks: decisions.outcomes,
-            dead,
-            reachable,
-            alarms: passes.alarms,
-            possible,
-            campaign,
-            outlook,
-            outcome,
-            searches,
-            facts,
-            log,
-            steps: cx.steps(),
-            cpu_time: cx.elapsed(),
-        })
-    }
-
-    /// Tests by a few concrete runs the checks that abstract interpretation has proved.
-    fn test_interpreted_proofs(&self) -> Result<(), Error> {
-        let (checked, checks) = (self.decisions.checked, self.decisions.checks);
-        let passes = Vec::from_iter(self.facts.results::<PassResult>());
-        let targets = checks.iter().flat_map(|check| &check.targets).copied();
-        // Under CPA++ and BAM, the memory domain is the only analysis, and publishes no passes.
-        let proves_all = self.verifier.config.explores_module();
-        let proved = targets.filter(|&target| {
-            proves_all || passes.iter().any(|pass| !pass.reachable.reaches(target))
-        });
-        let Some(reached) = spot_check(checked, &proved.collect()) else { return Ok(()) };
-        let check = checks.iter().find(|check| check.targets.contains(&reached));
-        let span = check.expect("the target is that of a check").span;
-        Err(Error::Contradiction(checked.location(span).to_string()))
-    }
-
-    /// Gives a reason to the open checks that no search has dealt with, or that were waiting for
-    /// their next search. A run without any result gets an unknown one, even if it has no check.
-    fn explain_open_checks(&mut self, cx: &Cx) {
-        if self.is_refuted() {
-            return;
-        }
-        // The passes might have proved a check on which all engines have given up.
-        let were_passes_cut_off = cx.check().is_err() && !self.are_passes_over();
-        let is_waiting = |check: &&Check| match self.decisions.outcomes[&check.id].verdict() {
-            Verdict::Unknown(Reason::Skipped | Reason::Stopped(Stop::ShareUsed)) => true,
-            Verdict::Unknown(Reason::Stopped(Stop::GaveUp(_))) => were_passes_cut_off,
-            Verdict::Unknown(_) | Verdict::True | Verdict::False(_) => false,
-        };
-        let waiting = Vec::from_iter(self.decisions.open().filter(is_waiting));
-        if waiting.is_empty() && !self.searches.is_empty() {
-            return;
-        }
-        let passes = self.queue.jobs(Kind::Passes).next().map(|job| self.queue[job].report.clone());
-        let has_search = self.queue.get(Kind::Search).is_some();
-        let gave_up = |why: &str| Reason::Stopped(Stop::GaveUp(why.into()));
-        let reason = if let Err(limit) = cx.check() {
-            Reason::Stopped(limit)
-        } else if self.is_comparing() {
-            gave_up("a comparison with an old version makes only a short search")
-        } else if has_search && !self.set_aside.is_empty() {
-            gave_up("a run that resumes from the cache makes only a short search")
-        } else if has_search {
-            if !self.queue[Kind::Search].account.is_spent() {
-                // The search has skipped the limitations that follow the first one.
-                return;
-            }
-            Reason::Stopped(Stop::ShareUsed)
-        } else if self.completed_passes() == algo_absint::PRECISIONS.len() {
-            gave_up("the invariants do not exclude a failure")
-        } else {
-            let reason = passes.as_ref().and_then(|report| report.reason());
-            reason.unwrap_or(gave_up("no stage of the schedule can prove a check"))
-        };
-        let outcome = under_assumptions(self.decisions.checked, Outcome::unknown(reason));
-        self.decisions.report(&waiting, &outcome);
-        if !has_search || self.searches.is_empty() {
-            let stages = Vec::from_iter(
-                passes.map(|report| StageReport { outcome: Some(outcome.clone()), ..report }),
-            );
-            self.searches
-                .push(SearchReport { stages, ..SearchReport::new(BTreeSet::new(), outcome) });
-        }
+    /// Tells the observer what more time would do.
+    pub(crate) fn update_outlook(&mut self) {
+        let options = &self.decisions.checked.options;
+        self.outlook.is_beyond_search = self.interpreted.is_large
+            && self.interpreted.latest.is_some()
+            && options.unwinding.default.is_none()
+            && self.decisions.open().nth(FEW_CHECKS).is_some();
+        self.verifier.observer.expects(&self.outlook);
     }
 
     /// The outcome of the whole run.

@@ -14,6 +14,7 @@ use crate::config::{OptionValue, Technique, parse};
 use crate::domains::memory;
 use crate::error::require;
 use crate::features::{Feature, RUN_FEATURES};
+pub use crate::stages::Kind;
 use crate::{Config, Error};
 
 const DEFAULT: &str = include_str!("../schedules/default.toml");
@@ -26,23 +27,6 @@ const FIRST_RESTART: Steps = Steps::giga(2);
 const FIRST_INCREMENTAL_RESTART: Steps = Steps::giga(40);
 /// The default of [`Stage::patience`].
 const PATIENCE: Steps = Steps::giga(2);
-
-/// What a stage does.
-#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Default, Deserialize)]
-#[serde(rename_all = "lowercase")]
-pub enum Kind {
-    /// The passes of abstract interpretation with the memory domain, on the whole module.
-    Passes,
-    /// The fuzzing campaign, which runs the program on test cases.
-    Campaign,
-    /// The proof by induction over a sequence of calls.
-    Induction,
-    /// Searches groups of checks with the engines of the schedule, each group on its own slice.
-    #[default]
-    Search,
-    /// Tries out candidate invariants, once the result is complete.
-    Suggestions,
-}
 
 /// One stage of a schedule, or one engine of its search stage.
 #[derive(Clone, Debug, Default, Deserialize)]

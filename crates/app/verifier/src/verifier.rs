@@ -16,7 +16,7 @@ use crate::features::{features, run_features};
 use crate::resources::Meter;
 use crate::run::{Run, targets};
 use crate::schedule::{Kind, Schedule};
-use crate::{Activity, Config, Error, IncrementalRun, Observer, Testing, Verification};
+use crate::{Activity, Config, Error, IncrementalRun, Observer, Testing, Verification, course};
 
 /// Slicing, for each edge of the program.
 pub(crate) const SLICED_EDGE_COST: Cost = Cost::new(1_500);
@@ -114,7 +114,7 @@ impl Verifier {
         checks: &[Check],
         known: &Facts,
     ) -> Result<Verification, Error> {
-        Run::new(self, meter, loaded, checks, known)?.verify(cx)
+        course::verify(Run::new(self, meter, loaded, checks, known)?, cx)
     }
 
     /// Executes the program `to` on the inputs of a counterexample of `from`, which has about the same source

@@ -9,8 +9,8 @@
 //! the job first *saves* the steps: it passes its turns, which the scheduler bills as if they were used.
 //! So a solver never takes steps that are due to other jobs.
 
+use std::any::Any;
 use std::cell::Cell;
-use std::collections::BTreeSet;
 use std::io;
 use std::panic::{self, AssertUnwindSafe};
 use std::rc::Rc;
@@ -20,17 +20,11 @@ use std::sync::{Arc, OnceLock};
 use std::thread::{Builder, JoinHandle};
 use std::time::Duration;
 
-use algo_bmc_sat::induction::{Conditions, Replies};
-use cfa::NodeId;
-use cpa_core::{
-    Budget, CancelToken, Convergence, Counterexample, Cx, Engine, Invariants, Outcome, Progress,
-    Stop, Verdict, Workers,
-};
+use cpa_core::{Budget, CancelToken, Convergence, Cx, Engine, Invariants, Progress, Stop, Workers};
 use smt::solver::ThreadClock;
 use steps::{Cost, Deadline, Steps, Stopwatch};
 
 use super::policy::MAX_QUANTUM;
-use crate::campaign::Batch;
 use crate::resources::{Meter, RunBudget, stack_size, thread_time};
 use crate::{Error, StageReport};
 
@@ -55,55 +49,28 @@ pub(crate) type JobResult = Result<(StageReport, Invariants), Error>;
 pub(crate) enum Event {
     /// The job has nothing to report but its steps and its facts.
     Progress,
-    /// A confirmed violation, after which the job goes on.
-    Violation {
-        outcome: Outcome,
-        /// The targets that are no longer of interest.
-        dropped: BTreeSet<NodeId>,
-    },
-    /// A counterexample of the slice could not be reproduced on the original program.
-    Spurious,
     /// The job has published the result of a pass of abstract interpretation.
     PassResult {
         /// Whether the pass was not cut off.
         is_complete: bool,
     },
-    /// A worker of the campaign has run a batch of test cases.
-    Tested(Box<Batch>),
-    /// The conditions for a proof by induction are built, or cannot be.
-    Encoded(Result<Arc<Conditions>, Stop>),
-    /// A worker of the induction has answered some queries, and needs a new agenda.
-    Replied(Replies),
+    /// What the job has to tell its stage, in a type that only the two know.
+    Message(Box<dyn Any + Send>),
     /// The last event: the report, and the invariants of a proof. A violation in it is confirmed
     /// and leaves no target of interest.
-    Ended(JobResult),
+    Ended(Box<JobResult>),
 }
 
 impl Event {
     /// Fails if the event is the end of a job by an error.
     pub(crate) fn into_result(self) -> Result<(), Error> {
-        if let Event::Ended(Err(error)) = self { Err(error) } else { Ok(()) }
+        if let Event::Ended(result) = self { result.map(drop) } else { Ok(()) }
     }
 
-    /// The confirmed counterexample that the event reports, if any.
-    pub(crate) fn violation(&self) -> Option<&Counterexample> {
-        let outcome = match self {
-            Event::Violation { outcome, .. } => outcome,
-            Event::Ended(Ok((report, _))) => report.outcome.as_ref()?,
-            Event::Progress
-            | Event::Spurious
-            | Event::PassResult { .. }
-            | Event::Tested(_)
-            | Event::Encoded(_)
-            | Event::Replied(_)
-            | Event::Ended(Err(_)) => {
-                return None;
-            }
-        };
-        match outcome.verdict() {
-            Verdict::False(run) => Some(run),
-            Verdict::True | Verdict::Unknown(_) => None,
-        }
+    /// The message that the event carries, if that is a `T`; otherwise the event itself.
+    pub(crate) fn into_message<T: Any>(self) -> Result<T, Self> {
+        let Self::Message(message) = self else { return Err(self) };
+        message.downcast().map(|message| *message).map_err(Self::Message)
     }
 }
 
@@ -205,7 +172,7 @@ fn run(yielder: Rc<Yielder>, limits: JobLimits, work: impl FnOnce(&mut JobContex
         Err(_) => Err(Error::Panic),
     };
     steps::clear_alarm();
-    job.yielder.send(Event::Ended(result), Steps::ZERO);
+    job.yielder.send(Event::Ended(result.into()), Steps::ZERO);
     // An engine that has panicked may do so again.
     let _ = panic::catch_unwind(AssertUnwindSafe(|| drop(job)));
 }
@@ -281,7 +248,7 @@ impl Coroutine {
                 steps: Steps::ZERO,
                 billed: Steps::ZERO,
                 status: JobStatus::default(),
-                event: Event::Ended(Err(Error::Panic)),
+                event: Event::Ended(Box::new(Err(Error::Panic))),
             },
         };
         self.has_grant = false;
@@ -356,8 +323,13 @@ impl Yielder {
         }
     }
 
+    /// Ends the quantum with a [message](Event::into_message) for the stage, and waits for the next quantum.
+    pub(crate) fn tell(self: &Rc<Self>, message: impl Any + Send) {
+        self.pause(Event::Message(Box::new(message)));
+    }
+
     /// Ends the quantum with an event, and waits for the next quantum.
-    pub(crate) fn pause(self: &Rc<Self>, event: Event) {
+    fn pause(self: &Rc<Self>, event: Event) {
         self.send(event, Steps::ZERO);
         self.await_grant();
     }

@@ -3,8 +3,8 @@
 //!
 //! After the probes, steps are distributed by stride scheduling (Waldspurger and Weihl, 1995): the
 //! stage that has completed the fewest rounds runs next. Its steps in a round are the time slice of
-//! the schedule, scaled by the [`Convergence`] that the stage reports. The engines of a search divide
-//! the steps of the search stage by the same rule.
+//! the schedule, scaled by the [`Convergence`] that the stage reports. Jobs with time slices divide
+//! the steps of their stage by the same rule.
 //!
 //! A stage that earns nothing loses its share. Say that it has a patience of 1G steps, and last decided a
 //! check after 2G. It keeps its share for 3G more steps, has half of it after 6G, and a third after 9G.
@@ -67,7 +67,7 @@ impl Account {
         }
     }
 
-    /// The accounts of the engines of a search.
+    /// The accounts of `engines` that divide the steps of one stage.
     pub(crate) fn of_engines(engines: &[Stage]) -> Vec<Self> {
         let mut accounts = Vec::from_iter(engines.iter().map(Self::new));
         // An engine that runs to completion usually ends the run, so later ones are not probed.

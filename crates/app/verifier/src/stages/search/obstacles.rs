@@ -14,9 +14,10 @@ use cfa_passes::Loaded;
 use cpa_core::{Check, CheckId, Cx, Outcome};
 use steps::Steps;
 
+use super::Search;
 use crate::Error;
+use crate::decisions::is_limitation;
 use crate::run::Run;
-use crate::search::is_limitation;
 
 /// The step budget of the analysis that finds the checks which may fail before any unsupported
 /// construct.
@@ -25,46 +26,47 @@ const MAX_STEPS: Steps = Steps::giga(1);
 /// construct.
 const PASSES: usize = 5;
 
-impl Run<'_> {
-    /// The checks that no execution fails without first passing an unsupported construct, according
-    /// to the passes that finish in time.
-    fn find_obstructed(&self, cx: &Cx) -> Result<BTreeSet<CheckId>, Error> {
-        let mut program = Program::clone(self.program());
-        let module = &mut Arc::make_mut(&mut program.checked).module;
-        let never = Op::Assume { cond: module.exprs.truth_const(false), truth: true };
-        for edge in &mut module.graph.edges {
-            if let Op::Unsupported { construct } = &edge.op
-                && !self.decisions.covers(construct)
-            {
-                edge.op = never.clone();
-            }
-        }
-        let loaded = Loaded::from(&Arc::new(program));
-        let cx = cx.share(cx.left_of_share().map_or(MAX_STEPS, |left| MAX_STEPS.min(left / 4)));
-        let result = self.verifier.interpret(&cx, &self.meter, &loaded, 1..=PASSES)?;
-        let Some(result) = result else { return Ok(BTreeSet::new()) };
-        let is_obstructed =
-            |check: &&Check| check.targets.iter().all(|&target| !result.reachable.reaches(target));
-        Ok(self.decisions.open().filter(is_obstructed).map(|check| check.id).collect())
-    }
-
+impl Search<'_> {
     /// If an unsupported construct is known to be reachable, removes from `checks` the limitations
     /// and the checks that can fail only after such a construct, since no search could show them
     /// violated. Reports them as unknown.
-    pub(crate) fn drop_obstructed(
+    pub(super) fn drop_obstructed(
         &mut self,
+        run: &mut Run<'_>,
         cx: &Cx,
         checks: &mut Vec<&Check>,
     ) -> Result<(), Error> {
-        let Some(obstacle) = self.decisions.obstacle.clone() else { return Ok(()) };
+        let Some(obstacle) = run.decisions.obstacle.clone() else { return Ok(()) };
         let mut dropped = Vec::from_iter(checks.extract_if(.., |check| is_limitation(check)));
         if !checks.is_empty() && self.obstructed.is_none() {
-            self.obstructed = Some(self.find_obstructed(cx)?);
+            self.obstructed = Some(find_obstructed(run, cx)?);
         }
         if let Some(obstructed) = &self.obstructed {
             dropped.extend(checks.extract_if(.., |check| obstructed.contains(&check.id)));
         }
-        self.decisions.report(&dropped, &Outcome::unknown(obstacle));
+        run.decisions.report(&dropped, &Outcome::unknown(obstacle));
         Ok(())
     }
+}
+
+/// The checks that no execution fails without first passing an unsupported construct, according
+/// to the passes that finish in time.
+fn find_obstructed(run: &Run<'_>, cx: &Cx) -> Result<BTreeSet<CheckId>, Error> {
+    let mut program = Program::clone(run.program());
+    let module = &mut Arc::make_mut(&mut program.checked).module;
+    let never = Op::Assume { cond: module.exprs.truth_const(false), truth: true };
+    for edge in &mut module.graph.edges {
+        if let Op::Unsupported { construct } = &edge.op
+            && !run.decisions.covers(construct)
+        {
+            edge.op = never.clone();
+        }
+    }
+    let loaded = Loaded::from(&Arc::new(program));
+    let cx = cx.share(cx.left_of_share().map_or(MAX_STEPS, |left| MAX_STEPS.min(left / 4)));
+    let result = run.verifier.interpret(&cx, &run.meter, &loaded, 1..=PASSES)?;
+    let Some(result) = result else { return Ok(BTreeSet::new()) };
+    let is_obstructed =
+        |check: &&Check| check.targets.iter().all(|&target| !result.reachable.reaches(target));
+    Ok(run.decisions.open().filter(is_obstructed).map(|check| check.id).collect())
 }

@@ -14,7 +14,7 @@ use cpa_core::{Check, CheckKind, Reason, Stop};
 use itertools::Itertools;
 use steps::Steps;
 
-use super::is_limitation;
+use crate::decisions::is_limitation;
 
 /// The fewest steps for the search of one of several groups.
 const MIN_SHARE: Steps = Steps::mega(250);

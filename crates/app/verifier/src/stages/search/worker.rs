@@ -2,11 +2,12 @@
 //! The job of an engine: builds the engine, runs it, and reports each violation. The engine does
 //! not notice that it is suspended between quanta.
 
+use std::collections::BTreeSet;
 use std::ops::ControlFlow;
 use std::rc::Rc;
 use std::sync::Arc;
 
-use cfa::Program;
+use cfa::{NodeId, Program};
 use cpa_core::{Assurance, Cx, Engine, Invariants, Outcome, Reason, Verdict};
 use invgen::SpareCore;
 
@@ -14,9 +15,21 @@ use super::Problem;
 use crate::concretise::SavedRun;
 use crate::config::Technique;
 use crate::engines::ENGINE_EDGE_COST;
-use crate::queue::{Event, JobContext, JobResult, Yielder};
+use crate::queue::{JobContext, JobResult, Yielder};
 use crate::schedule::Stage;
 use crate::{Error, StageReport, Task, Verifier};
+
+/// What the job of an engine tells its portfolio.
+pub(super) enum Message {
+    /// A confirmed violation, after which the job goes on.
+    Violation {
+        outcome: Outcome,
+        /// The targets that are no longer of interest.
+        dropped: BTreeSet<NodeId>,
+    },
+    /// A counterexample of the slice could not be reproduced on the original program.
+    Spurious,
+}
 
 pub(super) struct Worker {
     /// How many threads the engine may run at the same time.
@@ -147,7 +160,7 @@ impl Worker {
             yielder.confirming(|| (problem.confirm(cx, self.program(), run), cx.check().err()));
         let Some(run) = confirmed else {
             let reason = stopped.map(Reason::Stopped).unwrap_or_else(|| {
-                yielder.pause(Event::Spurious);
+                yielder.tell(Message::Spurious);
                 Reason::NotPrecise("it is one of a slice of the program".into())
             });
             return ControlFlow::Break(Outcome::unknown(reason));
@@ -159,7 +172,7 @@ impl Worker {
         if wanted.is_empty() {
             return ControlFlow::Break(outcome);
         }
-        yielder.pause(Event::Violation { outcome, dropped });
+        yielder.tell(Message::Violation { outcome, dropped });
         ControlFlow::Continue(())
     }
 }

@@ -9,7 +9,7 @@ use algo_fuzz::{Campaign, Discoveries, Finding, Plan, Report};
 use cfa::{Fault, Span};
 use steps::Steps;
 
-use crate::queue::{Event, JobContext};
+use crate::queue::JobContext;
 
 /// A batch takes the worker's steps so far divided by this number, within the two bounds. So a small
 /// program, on which the campaign soon stalls, does not wait for a long batch.
@@ -19,7 +19,7 @@ const LONGEST_BATCH: Steps = Steps::mega(80);
 
 /// What a worker has found since its last batch.
 #[derive(Default)]
-pub(crate) struct Batch {
+pub(super) struct Batch {
     pub(super) findings: Vec<Finding>,
     pub(super) discoveries: Discoveries,
     /// The state of the whole campaign, which only the first worker reports.
@@ -53,7 +53,7 @@ pub(super) fn fuzz(job: &JobContext, plan: &Plan, index: usize, messages: &Recei
         Ok(campaign) => campaign,
         Err(ending) => {
             let report = Some(Report { obstacle: Some((ending, 0)), ..Report::default() });
-            return yielder.pause(Event::Tested(Batch { report, ..Batch::default() }.into()));
+            return yielder.tell(Batch { report, ..Batch::default() });
         }
     };
     let mut has_work = true;
@@ -65,7 +65,7 @@ pub(super) fn fuzz(job: &JobContext, plan: &Plan, index: usize, messages: &Recei
         };
         // A finding may be followed by others, even if the round that found it was the last.
         has_work |= !batch.findings.is_empty();
-        yielder.pause(Event::Tested(batch.into()));
+        yielder.tell(batch);
         if !has_work || cx.check().is_err() {
             return;
         }

@@ -35,18 +35,18 @@ fn fit(check: &Check, failure: FailureKind) -> Option<Fit> {
 }
 
 /// Whether `check` forbids exactly the kind of `failure`, so that no proof of the check can hold.
-pub(crate) fn is_exact(check: &Check, failure: &Failure) -> bool {
+pub(super) fn is_exact(check: &Check, failure: &Failure) -> bool {
     check.span == failure.span && fit(check, failure.kind) == Some(Fit::SameKind)
 }
 
 /// Whether a check forbids that kind of failure in the operation or in one of its operands.
-pub(crate) fn is_within(check: &Check, failure: &Failure) -> bool {
+pub(super) fn is_within(check: &Check, failure: &Failure) -> bool {
     contains(failure.span, check.span) && fit(check, failure.kind) == Some(Fit::SameKind)
 }
 
 /// Whether a failure is a broken requirement on an argument of the library, such as a buffer that is
 /// smaller than its stated size, and not an invalid access that has taken place.
-pub(crate) fn is_about_argument(failure: &Failure) -> bool {
+pub(super) fn is_about_argument(failure: &Failure) -> bool {
     failure.is_survived && !failure.kind.is_survivable()
 }
 
@@ -57,7 +57,7 @@ fn contains(outer: Span, inner: Span) -> bool {
 /// Finds the check to which the `failure` of a concrete run is attributed: one at the failing
 /// operation, or else at the innermost call that leads to it. Among checks with the same span, one
 /// that `is_proved` is taken only if no other fits.
-pub(crate) fn check_of<'c>(
+pub(super) fn check_of<'c>(
     checks: &'c [Check],
     failure: &Failure,
     is_proved: impl Fn(&Check) -> bool,

@@ -10,10 +10,9 @@ use cpa_core::{Check, Counterexample, Cx, Facts};
 use steps::Steps;
 
 use crate::concretise::Concretisation;
-use crate::decisions::Decisions;
+use crate::decisions::{Decisions, is_limitation};
 use crate::engines::unsupported_accesses;
 use crate::run::targets;
-use crate::search::is_limitation;
 use crate::{Error, Until};
 
 /// Reproducing the counterexample of a slice on the original program may take these steps, and twice

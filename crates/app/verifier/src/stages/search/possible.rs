@@ -8,10 +8,10 @@ use cpa_core::Cx;
 use program_interp::PossibleViolation;
 use steps::Steps;
 
-use super::{Portfolio, Problem};
+use super::{Portfolio, Problem, portfolio_steps};
 use crate::concretise::Concretisation;
+use crate::decisions::is_limitation;
 use crate::run::Run;
-use crate::search::is_limitation;
 
 /// The fixed step budget for reproducing the possible violations of a slice on the whole program. A
 /// fraction of the steps of the engines is added.
@@ -33,7 +33,7 @@ impl Portfolio {
         let problem = self.problem.clone();
         let Problem { checks, facts, .. } = &problem;
         for found in facts.results::<PossibleViolation>().skip(self.collected.count) {
-            if self.collected.steps > FREE_STEPS + run.portfolio_steps() / SHARE_DIVISOR {
+            if self.collected.steps > FREE_STEPS + portfolio_steps(run) / SHARE_DIVISOR {
                 return;
             }
             self.collected.count += 1;

@@ -11,12 +11,12 @@ use std::collections::{BTreeSet, VecDeque};
 
 use algo_interleavings::MemoryModel;
 use cfa::{Program, Slice};
-use cpa_core::{Assurance, Cx, Outcome, Reason, Stop, Verdict};
+use cpa_core::{Assurance, Counterexample, Cx, Outcome, Reason, Stop, Verdict};
 use steps::Steps;
 
-use super::Problem;
 use super::possible::Collected;
-use super::worker::Worker;
+use super::worker::{Message, Worker};
+use super::{Problem, portfolio_steps};
 use crate::config::Technique;
 use crate::decisions::under_assumptions;
 use crate::queue::{Account, Event, Job, JobId, JobResult};
@@ -33,7 +33,7 @@ const SMALLER_SLICE: usize = 75;
 
 /// Why a portfolio has ended.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) enum Ending {
+pub(super) enum Ending {
     /// No target is open, all engines have given up, or a limit is reached.
     Finished,
     /// A counterexample of the slice is not a counterexample of the whole program.
@@ -130,14 +130,15 @@ impl Portfolio {
     /// Takes over the `event` of an engine, and tells the engine what the others have found.
     pub(super) fn commit(&mut self, run: &mut Run<'_>, id: JobId, event: Event) {
         let awaits_obstacle = run.decisions.obstacle.is_none() && !self.is_single;
+        let event = event.into_message::<Message>();
         // The engine may not know yet that the target is closed.
-        let reached = event.violation().map(|found| found.end(self.problem.original()));
+        let reached = violation(&event).map(|found| found.end(self.problem.original()));
         let is_new = reached.is_some_and(|target| self.problem.facts.is_open(target));
         if let Some(error) = reached.and_then(|target| self.problem.contradiction_at(target)) {
             self.errors.push(error);
             self.ending = Some(Ending::Finished);
         }
-        if let Event::Violation { dropped, .. } = &event {
+        if let Ok(Message::Violation { dropped, .. }) = &event {
             self.problem.facts.drop_targets(dropped.iter().copied());
         }
         let job = &mut run.queue[id];
@@ -150,19 +151,17 @@ impl Portfolio {
             job.account.reward();
         }
         match event {
-            Event::Violation { outcome, .. } if is_new && self.ending != Some(Ending::Finished) => {
+            Ok(Message::Violation { outcome, .. })
+                if is_new && self.ending != Some(Ending::Finished) =>
+            {
                 job.account.prolong_slice();
                 self.record_violation(run, id, outcome);
                 self.restart_engines(run, Some(id));
             }
-            Event::Spurious => _ = self.ending.get_or_insert(Ending::Spurious),
-            Event::Ended(result) => self.end_engine(run, id, result),
-            Event::Progress
-            | Event::Violation { .. }
-            | Event::PassResult { .. }
-            | Event::Tested(_)
-            | Event::Encoded(_)
-            | Event::Replied(_) => {}
+            Ok(Message::Spurious) => _ = self.ending.get_or_insert(Ending::Spurious),
+            Err(Event::Ended(result)) => self.end_engine(run, id, *result),
+            Ok(Message::Violation { .. })
+            | Err(Event::Progress | Event::PassResult { .. } | Event::Message(_)) => {}
         }
         // An engine that has proved all targets is about to end, with its report and its invariants.
         if run.queue[id].account.is_in_slice() && self.is_proved() {
@@ -280,13 +279,13 @@ impl Portfolio {
                 run.queue[id].account.has_ended = false;
             }
         }
-        let steps = run.portfolio_steps();
+        let steps = portfolio_steps(run);
         self.slice_at = Some(steps + steps.max(SLICING_DELAY));
     }
 
     /// Ends a search that makes no progress if the open checks have a much smaller slice.
     pub(super) fn consider_slicing(&mut self, run: &Run<'_>) {
-        if self.slice_at.take_if(|at| *at <= run.portfolio_steps()).is_none()
+        if self.slice_at.take_if(|at| *at <= portfolio_steps(run)).is_none()
             || self.ending.is_some()
         {
             return;
@@ -434,6 +433,22 @@ impl Portfolio {
         let outcomes = jobs.iter().filter_map(|job| job.report.outcome.as_ref());
         let assumptions = outcomes.flat_map(|outcome| outcome.assumptions().to_vec()).collect();
         Outcome::conclude(Verdict::Unknown(reason), Assurance::full(), assumptions)
+    }
+}
+
+/// The confirmed counterexample that a message or another `event` of an engine reports, if any.
+fn violation(event: &Result<Message, Event>) -> Option<&Counterexample> {
+    let outcome = match event {
+        Ok(Message::Violation { outcome, .. }) => outcome,
+        Err(Event::Ended(result)) => match &**result {
+            Ok((report, _)) => report.outcome.as_ref()?,
+            Err(_) => return None,
+        },
+        Ok(Message::Spurious) | Err(_) => return None,
+    };
+    match outcome.verdict() {
+        Verdict::False(run) => Some(run),
+        Verdict::True | Verdict::Unknown(_) => None,
     }
 }
 
