@@ -22,8 +22,8 @@ use rustc_hash::FxHashMap;
 use steps::{Steps, Stopwatch};
 use test_case::TestCase;
 
-use crate::campaign::{Symptom, symptom};
 use crate::enumeration::{Enumeration, reason};
+use crate::findings::{Symptom, symptom};
 use crate::replay::{self, Transcript};
 use crate::{Campaign, Finding, Plan};
 
@@ -265,7 +265,7 @@ impl Search {
         if self.replay_steps * REPLAY_SHARE > self.steps {
             return Ok(None);
         }
-        if let Some((case, work)) = self.campaign.to_replay.pop() {
+        if let Some((case, work)) = self.campaign.replay_queue().pop() {
             self.blocked = 0;
             let transcript = self.campaign.transcript(&case, work);
             if let (Some(End::Target(target)), inputs) =
@@ -273,7 +273,7 @@ impl Search {
                 && self.is_worth_confirming(problem, target, &inputs)
                 && let verdict @ Verdict::False(_) = problem.confirm(cx, target, inputs)?
             {
-                self.campaign.to_replay.push((case, work));
+                self.campaign.replay_queue().push((case, work));
                 return Ok(Some(verdict));
             }
             // The machine sees neither a deadlock of only some threads, nor all races.
@@ -281,7 +281,7 @@ impl Search {
                 && work <= MAX_FOLLOWED_WORK
                 && let Some(run) = self.follow(cx, problem, runner, &case, work)
             {
-                self.campaign.to_replay.push((case, work));
+                self.campaign.replay_queue().push((case, work));
                 return Ok(Some(Verdict::False(run)));
             }
         } else if runner.is_none() && self.campaign.runs() >= self.sampled_at + SAMPLED_RUNS {
@@ -419,7 +419,7 @@ pub fn sample_runs(
             others.splice(0..0, failing);
             others.extend(Some(campaign.latest_case()).filter(|case| !others.contains(case)));
         }
-        let novel = std::mem::take(&mut campaign.to_replay).into_iter().rev();
+        let novel = std::mem::take(campaign.replay_queue()).into_iter().rev();
         for (case, work) in novel.chain(others.into_iter().map(|case| (case, 0))).take(count - 1) {
             let transcript = search.campaign.transcript(&case, work);
             let Ok((_, inputs)) = search.replay(cx, &problem, &transcript, &case) else { break };

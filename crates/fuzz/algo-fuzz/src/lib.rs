@@ -24,7 +24,10 @@
 //!
 //! | Modules | Contents |
 //! |---|---|
-//! | `campaign` | the main loop, and what it does with each run; other schedules; runs of an old version; how workers share their results |
+//! | `campaign` | the main loop; how workers share their results |
+//! | `scheduler`, `share`, `strategies` | the trait of a strategy and the order of turns; a part of the steps; one file for each strategy |
+//! | `context` | what the strategies share, and what is done with each run |
+//! | `executor`, `findings` | the processes and the cost of a run; the known failures, and runs of an old version |
 //! | `corpus`, `guidance` | the test cases that are kept and their schedule; the distance to open checks and to a change |
 //! | `comparisons`, `probes`, `fields` | changes that the comparisons and the requests of a run suggest, and the fields of a sample |
 //! | `checksums` | repairs the checksums that a mutation has broken |
@@ -37,11 +40,14 @@
 mod campaign;
 mod checksums;
 mod comparisons;
+mod context;
 mod corpus;
 mod dictionary;
 mod engine;
 mod enumeration;
+mod executor;
 mod fields;
+mod findings;
 mod generation;
 mod guidance;
 mod havoc;
@@ -53,6 +59,9 @@ mod probes;
 mod replay;
 mod report;
 mod restarts;
+mod scheduler;
+mod share;
+mod strategies;
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -63,8 +72,9 @@ use concrete_libc::Options;
 use rustc_hash::FxHashSet;
 use test_case::{Bytes, HostFiles, TestCase};
 
-pub use campaign::{Campaign, Change, Discoveries, OldVersion};
+pub use campaign::{Campaign, Discoveries};
 pub use engine::{Fuzzer, FuzzerOptions, sample_runs};
+pub use findings::{Change, OldVersion};
 pub use minimisation::minimise_iterations;
 pub use replay::Transcript;
 pub use report::{

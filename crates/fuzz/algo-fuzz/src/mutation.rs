@@ -3,6 +3,8 @@
 //! environment and its tree of files.
 
 pub(crate) mod peers;
+pub(crate) mod switches;
+pub(crate) mod values;
 
 use rand::prelude::*;
 use rand_pcg::Pcg64Mcg;

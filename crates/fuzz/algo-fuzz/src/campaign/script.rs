@@ -13,7 +13,8 @@ use module_interp::threads::{Position, Script, ScriptedTurn};
 use rustc_hash::FxHashMap;
 use test_case::TestCase;
 
-use super::{Campaign, RUN_WORK, run_traced};
+use super::Campaign;
+use crate::executor::{RUN_WORK, run_traced};
 
 /// The edges that a replay may take for each instruction of the run. It has all checks.
 const EDGES_PER_INSTRUCTION: u64 = 4;
@@ -64,7 +65,8 @@ impl Observer for TurnRecorder {
 impl Campaign {
     /// The script of a test case of the modelled world whose run takes about so much `work`.
     pub(crate) fn script(&mut self, case: &Rc<TestCase>, work: u64) -> Script {
-        let graph = &self.complete.machine().code().executable().module.graph;
+        let process = &mut self.context.executor.complete;
+        let graph = &process.machine().code().executable().module.graph;
         // A replay also executes the static initialisers.
         let max_steps = EDGES_PER_INSTRUCTION * work + graph.edges.len() as u64;
         let recorder = Rc::new(RefCell::new(TurnRecorder {
@@ -74,9 +76,9 @@ impl Campaign {
             sections: 0,
             arrivals: FxHashMap::default(),
         }));
-        run_traced(&mut self.complete, case, recorder.clone(), work + RUN_WORK);
+        run_traced(process, case, recorder.clone(), work + RUN_WORK);
         let mut values = FxHashMap::<_, VecDeque<_>>::default();
-        for &(edge, value) in &self.complete.observations().choices {
+        for &(edge, value) in &process.observations().choices {
             values.entry(edge).or_default().push_back(value);
         }
         let turns = std::mem::take(&mut recorder.borrow_mut().turns);

@@ -19,8 +19,10 @@ use test_case::OldBehaviour;
 use test_case::TestCase;
 
 use super::chosen_values::ChosenValues;
-use super::{MUTANT_FACTOR, MUTANT_WORK, Symptom, new_process, symptom};
+use super::{Symptom, symptom};
+use crate::executor::{MUTANT_FACTOR, MUTANT_WORK, new_process};
 use crate::replay::Transcript;
+use crate::share::Share;
 
 /// Further inputs for the failures of both versions get one in this many steps of the campaign.
 const INHERITED_SHARE: u32 = 8;
@@ -46,36 +48,37 @@ pub trait OldVersion: Send + Sync {
 
 /// A failure of the new version, with what is needed to look for it in the old one.
 #[derive(Clone, Copy)]
-pub(super) struct FailedRun<'r> {
-    pub(super) case: &'r Rc<TestCase>,
-    pub(super) failure: &'r Failure,
+pub(crate) struct FailedRun<'r> {
+    pub(crate) case: &'r Rc<TestCase>,
+    pub(crate) failure: &'r Failure,
     /// The call that the test case has disturbed.
-    pub(super) failed_call: Option<Span>,
+    pub(crate) failed_call: Option<Span>,
     /// The instructions of the run.
-    pub(super) work: u64,
+    pub(crate) work: u64,
     /// The nondeterministic values of the run, if they were recorded.
-    pub(super) choices: Option<&'r Transcript>,
+    pub(crate) choices: Option<&'r Transcript>,
 }
 
 /// Runs failing test cases on the old version.
-pub(super) struct Regressions {
+pub(crate) struct Regressions {
     old_version: Arc<dyn OldVersion>,
     /// `None` before the first failure, and `Some(None)` if the old version cannot be run.
     process: Option<Option<Process>>,
     /// The failures that are known only with inputs on which the old version fails too.
     inherited: FxHashSet<Symptom>,
-    /// The steps that have gone to further inputs for those failures.
-    steps: Steps,
+    /// The share of further inputs for those failures.
+    share: Share,
 }
 
 impl Regressions {
-    pub(super) fn new(change: &Change) -> Self {
+    pub(crate) fn new(change: &Change) -> Self {
         let old_version = Arc::clone(&change.old_version);
-        Self { old_version, process: None, inherited: FxHashSet::default(), steps: Steps::ZERO }
+        let share = Share::one_in(INHERITED_SHARE);
+        Self { old_version, process: None, inherited: FxHashSet::default(), share }
     }
 
     /// Records what the old version does on the best test case for `failure` so far.
-    pub(super) fn note(&mut self, failure: &Failure, behaviour: OldBehaviour) {
+    pub(crate) fn note(&mut self, failure: &Failure, behaviour: OldBehaviour) {
         if behaviour == OldBehaviour::Passes {
             self.inherited.remove(&symptom(failure));
         } else {
@@ -83,22 +86,22 @@ impl Regressions {
         }
     }
 
-    pub(super) fn is_inherited(&self, failure: &Failure) -> bool {
+    pub(crate) fn is_inherited(&self, failure: &Failure) -> bool {
         self.inherited.contains(&symptom(failure))
     }
 
     /// Whether a further input for an inherited failure may be tried, in a campaign of so many `steps`.
-    pub(super) fn is_due(&self, steps: Steps) -> bool {
-        self.steps * INHERITED_SHARE <= steps
+    pub(crate) fn is_due(&self, steps: Steps) -> bool {
+        !self.share.is_exceeded(steps)
     }
 
     /// Charges the steps since `watch` was started to the inherited failures.
-    pub(super) fn charge(&mut self, watch: Stopwatch) {
-        self.steps += watch.elapsed();
+    pub(crate) fn charge(&mut self, watch: Stopwatch) {
+        self.share.charge(watch.elapsed());
     }
 
     /// Runs the old version on the test case of a failed run.
-    pub(super) fn replay(&mut self, cx: &Cx, failed: FailedRun<'_>) -> OldBehaviour {
+    pub(crate) fn replay(&mut self, cx: &Cx, failed: FailedRun<'_>) -> OldBehaviour {
         let FailedRun { case, failure, failed_call, work, choices } = failed;
         let Some(values) = ChosenValues::of(case, choices) else { return OldBehaviour::Unknown };
         let old_version = &*self.old_version;

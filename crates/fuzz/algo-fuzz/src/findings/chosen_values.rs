@@ -15,6 +15,7 @@ use concrete_libc::{Ending, Generator, Process};
 use rustc_hash::FxHashSet;
 use test_case::{Source, Stream, TestCase};
 
+use crate::executor::run;
 use crate::replay::Transcript;
 
 /// What an edge that chooses values has in common with its counterpart in another version.
@@ -63,7 +64,7 @@ impl ChosenValues {
         max_work: u64,
     ) -> (Ending, bool) {
         if case.streams.is_empty() {
-            return (super::run(process, case, max_work), true);
+            return (run(process, case, max_work), true);
         }
         let executable = Arc::clone(process.machine().code().executable());
         let generator =
@@ -71,7 +72,7 @@ impl ChosenValues {
         process.set_generator(Some(Rc::clone(&generator) as _));
         let without_streams =
             Rc::new(TestCase { streams: Arc::default(), ..TestCase::clone(case) });
-        let ending = super::run(process, &without_streams, max_work);
+        let ending = run(process, &without_streams, max_work);
         process.set_generator(None);
         let generator = generator.borrow();
         (ending, generator.fits && generator.values.0.is_empty())

@@ -1,0 +1,50 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The failures that a campaign knows, and those that it has yet to hand out.
+
+mod chosen_values;
+mod regressions;
+
+use cfa::{Fault, Span};
+use cfa_vm::{Failure, FailureKind};
+use rustc_hash::FxHashMap;
+use test_case::TestCase;
+
+pub use self::regressions::{Change, OldVersion};
+pub(crate) use self::regressions::{FailedRun, Regressions};
+use crate::report::Finding;
+
+/// The key by which failures are deduplicated: the span of the operation, the kind of failure, and
+/// whether the run continued after it.
+pub(crate) type Symptom = (Span, FailureKind, bool);
+
+pub(crate) fn symptom(failure: &Failure) -> Symptom {
+    (failure.span, failure.kind, failure.is_survived)
+}
+
+/// What the runs so far have failed.
+pub(crate) struct Findings {
+    /// The findings that the user of the campaign has not taken yet.
+    pub(crate) pending: Vec<Finding>,
+    /// The failures seen so far, each with whether it needed an injected failure of a library call.
+    pub(crate) failed: FxHashMap<Symptom, bool>,
+    /// `None` unless the campaign aims at a change.
+    pub(crate) regressions: Option<Regressions>,
+}
+
+impl Findings {
+    pub(crate) fn new(change: Option<&Change>) -> Self {
+        let regressions = change.map(Regressions::new);
+        Self { pending: Vec::new(), failed: FxHashMap::default(), regressions }
+    }
+
+    /// Whether a `failure` in the run of `case` is worth a finding.
+    pub(crate) fn is_new(&self, failure: &Failure, case: &TestCase) -> bool {
+        // The detector of races knows neither `sig_atomic_t` nor the order that installs a handler.
+        if failure.kind == FailureKind::Fault(Fault::DataRace) && case.schedule.arrival.is_some() {
+            return false;
+        }
+        self.failed
+            .get(&symptom(failure))
+            .is_none_or(|&has_needed_call| has_needed_call && !case.is_disturbed())
+    }
+}
