@@ -127,9 +127,10 @@ impl Args {
 
     /// The request with the configuration, and with the detail that the output needs.
     pub(crate) fn request(&self) -> Result<Request, Failure> {
+        let preset = Analysis::of_preset(&self.preset)?;
         let analysis = Analysis {
-            config: self.configuration()?,
-            preset: self.preset.clone(),
+            config: self.configured(preset.config)?,
+            preset: preset.preset,
             file: self.config.clone(),
             // A limit of 0 is given as an argument, but is absent from the configuration.
             ends_if_stalled: self.timelimit.is_none() && self.steplimit.is_none(),
@@ -143,9 +144,8 @@ impl Args {
         Ok(Request { analysis, detail, needs_sarif: self.sarif, ..self.request.clone() })
     }
 
-    fn configuration(&self) -> Result<Config, Failure> {
-        let mut config = Config::preset(&self.preset)?;
-        config.memory = config.memory.or_else(crate::process::default_memory_limit);
+    /// The `config` of the preset, with the file, the options and the limits.
+    fn configured(&self, mut config: Config) -> Result<Config, Failure> {
         let mut keys = Vec::new();
         if let Some(path) = &self.config {
             keys = config

@@ -3,15 +3,16 @@
 
 use std::io::{self, Write};
 use std::panic;
+use std::process::Stdio;
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 
 use baseline::Severity;
-use file_io::console::{print_verbatim, say};
+use file_io::console::{print_verbatim, say, warn};
 use project::{Description, Interruption};
 use report::checks::CheckResult;
 use report::text::Printed;
 use report::verdict::{EXIT_INCOMPLETE, EXIT_OPEN, EXIT_VIOLATED, VerdictLine};
-use session::{Failure, Host, Milestone, Reply, Request, Session, Since, Summary};
+use session::{Failure, Host, Milestone, Reply, RevisionRunner, Session, Summary};
 use signal_hook::consts::SIGINT;
 use verifier::Error;
 
@@ -29,7 +30,6 @@ struct Command {
     printed: Mutex<Printed>,
     /// Whether violations are printed as they are found.
     is_live: OnceLock<bool>,
-    exit_code: OnceLock<i32>,
     panic_message: OnceLock<String>,
 }
 
@@ -44,7 +44,7 @@ pub(crate) fn verify(args: &Args) -> Result<i32, Failure> {
     // A project prunes its cache once, and the old version is needed right after its run.
     let pruned =
         request.cache.clone().filter(|_| !request.describe && request.old_version.is_none());
-    let (interruption, printed, is_live, exit_code, panic_message) = Default::default();
+    let (interruption, printed, is_live, panic_message) = Default::default();
     let heartbeat = Heartbeat::new(args).into();
     let command = Arc::new(Command {
         args: args.clone(),
@@ -52,7 +52,6 @@ pub(crate) fn verify(args: &Args) -> Result<i32, Failure> {
         heartbeat,
         printed,
         is_live,
-        exit_code,
         panic_message,
     });
     let witness = Arc::clone(&command);
@@ -93,8 +92,7 @@ impl Command {
             Ok(Reply::Text(text)) => print(text.trim_end()).map(|()| 0)?,
             Ok(Reply::Result(summary)) => {
                 // The process ends now, and freeing the results of a large program takes long.
-                std::mem::forget(summary);
-                *self.exit_code.get().expect("the result has been shown")
+                exit_code_of(args, Box::leak(summary))
             }
             Err(limit @ Failure::Limit(_)) if let Some(revision) = &args.request.since => {
                 say(&format!("Error: cannot compare with {revision}: {limit}"));
@@ -161,18 +159,39 @@ impl Host for Command {
         let _ = editor::send_states(states);
     }
 
-    fn old_version(&self, session: &Session, revision: &str) -> Result<Since, String> {
-        since::find(&self.args, session, revision, self.signals()?)
+    fn revision_runner(
+        &self,
+        session: &Session,
+        revision: &str,
+    ) -> Result<Box<dyn RevisionRunner + '_>, String> {
+        Ok(Box::new(since::Repetition {
+            args: &self.args,
+            interruption: self.signals()?,
+            name: revision.into(),
+            has_driver: session.input().driver.is_some(),
+        }))
     }
 
-    fn show(&self, request: &Request, summary: &mut Summary) -> Result<(), Failure> {
+    fn warn(&self, message: &str) {
+        warn(message);
+    }
+
+    /// Standard output is for the result.
+    fn output_of_tests(&self) -> Stdio {
+        io::stderr().into()
+    }
+
+    fn ends_process(&self) -> bool {
+        true
+    }
+
+    fn show(&self, summary: &mut Summary) -> Result<(), Failure> {
         summary.printed = locked(&self.printed).clone();
         print_summary(&self.args, summary)?;
         if self.args.github {
             let log = serde_json::to_value(summary.sarif()).expect("all keys are strings");
             report::github::publish(&log, &summary.lines(Default::default()).join("\n"))?;
         }
-        self.exit_code.get_or_init(|| exit_code_of(&self.args, request, summary));
         Ok(())
     }
 
@@ -182,8 +201,8 @@ impl Host for Command {
 }
 
 /// The exit code for the findings that neither a review nor a baseline accepts.
-fn exit_code_of(args: &Args, request: &Request, summary: &Summary) -> i32 {
-    if request.write_baseline.is_some() {
+fn exit_code_of(args: &Args, summary: &Summary) -> i32 {
+    if args.request.write_baseline.is_some() {
         return if summary.lacks_checks { EXIT_INCOMPLETE.into() } else { 0 };
     }
     if let Some(change) = &summary.change {
@@ -192,9 +211,7 @@ fn exit_code_of(args: &Args, request: &Request, summary: &Summary) -> i32 {
     let is_strict = args.exit_code_verdict && summary.verdict != VerdictLine::True;
     match summary.unreviewed_severity() {
         // The rules of the competition count any other code as a failure of the tool.
-        Some(Severity::Violated) if is_strict || request.input.spec.is_none() => {
-            EXIT_VIOLATED.into()
-        }
+        Some(Severity::Violated) if is_strict || !summary.has_property_file => EXIT_VIOLATED.into(),
         Some(Severity::Blocked | Severity::Open | Severity::Suspect) if is_strict => {
             EXIT_OPEN.into()
         }

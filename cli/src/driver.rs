@@ -1,17 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 //! `cpa-verify`: chooses what its arguments ask for.
 
-use std::path::PathBuf;
 use std::process::ExitCode;
 
 use clap::error::{ContextKind, ErrorKind};
 use file_io::console::say;
 use plain_text::{from_os, to_os};
-use session::Failure;
+use session::{Failure, Request};
 use verifier::Config;
 
 use crate::args::{self, Args};
 use crate::output::print;
+use crate::process::own_path;
 use crate::{VERSION, command, help, init, process, project_file};
 
 /// Runs `cpa-verify` with `arguments` in [lossless text](plain_text); the first is the program name.
@@ -85,6 +85,14 @@ pub fn main(arguments: impl Iterator<Item = String>) -> ExitCode {
     command::exit(&args, run(&args))
 }
 
+/// The request that `cpa-verify` makes of the library for the `arguments` that follow its name.
+///
+/// # Errors
+/// If the command refuses them.
+pub fn request(arguments: &[String]) -> Result<Request, Failure> {
+    Args::of_command_line(arguments).map_err(|error| error.to_string())?.request()
+}
+
 /// Runs `cpa-verify --project` and returns the exit code.
 fn run_project(arguments: Vec<String>) -> u8 {
     let args = match args::parse::<project::Args>(arguments.iter().map(to_os)) {
@@ -95,10 +103,6 @@ fn run_project(arguments: Vec<String>) -> u8 {
         }
     };
     exit_code(own_path().and_then(|verifier| project::run(&args, &verifier)))
-}
-
-pub(crate) fn own_path() -> Result<PathBuf, String> {
-    std::env::current_exe().map_err(|error| format!("cannot find itself: {error}"))
 }
 
 /// The exit code for `result`. Prints the error, if there is one.

@@ -28,8 +28,8 @@ use self::build::Build;
 use self::programs::Program;
 use self::tracked::TrackedFiles;
 use crate::args::Args;
-use crate::driver::own_path;
 use crate::output::print;
+use crate::process::own_path;
 
 /// The directory of the recorded runs.
 const RECORDINGS: &str = ".cpa";
@@ -55,7 +55,9 @@ pub(crate) fn run(args: &Args) -> Result<i32, Failure> {
     let (build, interruption) =
         (Build::find(args.request.input.compile_commands.as_deref()), Interruption::watch()?);
     let tracked = TrackedFiles::save(&build.local_settings)?;
-    let lines = interruption.stopping(subprocess::kill_all, || set_up(args, &build, &interruption));
+    let owner = subprocess::Owner::current();
+    let lines =
+        interruption.stopping(|| owner.kill_children(), || set_up(args, &build, &interruption));
     tracked.restore()?.iter().try_for_each(|message| print(message))?;
     match interruption.exit_code() {
         Some(code) if lines.is_err() => Ok(code.into()),

@@ -12,7 +12,7 @@
 //! | [`driver`], `args`, `gcc_spellings`, `help`, `project_file` | the command line of `cpa-verify` |
 //! | `command`, `process`, `crash` | one verification, with its signals and its exit code; the settings of the process |
 //! | `output`, `live`, `heartbeat`, `editor` | the result; violations as they are found; the progress line; the events for the language server |
-//! | `since` | finds the old version in git, and has another process verify it |
+//! | `since` | repeats the command in a checkout of the old version |
 //! | `init` | sets a project up for `--since` |
 //! | [`patching`] | `cpa-loopabs` |
 

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-//! What the commands do to their own process: its memory, its allocator and its threads.
+//! What the commands do to their own process: its address space, its allocator and its threads.
 
-mod memory;
 #[cfg(target_os = "linux")]
 mod threads;
 #[cfg(not(target_os = "linux"))]
@@ -10,11 +9,17 @@ mod threads {
     pub(crate) fn take_precedence() {}
 }
 
+use std::path::PathBuf;
+
 use bytesize::MIB;
 use verifier::resources::address_space_limit;
 
-pub(crate) use self::memory::default_memory_limit;
 pub(crate) use self::threads::{take_precedence, use_one_processor};
+
+/// The path of this executable.
+pub(crate) fn own_path() -> Result<PathBuf, String> {
+    std::env::current_exe().map_err(|error| format!("cannot find itself: {error}"))
+}
 
 /// Limits the address space that the BDD library and `malloc` reserve, and the free memory that
 /// `malloc` keeps. Must be called before the process starts a thread.

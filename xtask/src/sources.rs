@@ -65,7 +65,7 @@ const PLUMBING: &[(&[&str], &str, &[&str])] = &[
         &[
             "bench-harness/src/cgroup.rs",
             "bench-harness/src/sys.rs",
-            "cli/src/process/memory.rs",
+            "crates/app/session/src/memory.rs",
             "crates/app/native-run/src/sanitizer_build.rs",
             "crates/app/verifier/src/resources.rs",
         ],

@@ -14,7 +14,7 @@ use session::Failure;
 use steps::Steps;
 use verifier::{Config, Lines, Selection, Until, Verifier};
 
-use super::{Job, decide};
+use super::job::{Job, decide};
 use crate::output::print;
 
 /// The steps for each verification of an emitted program.

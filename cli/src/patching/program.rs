@@ -9,20 +9,12 @@ use file_io::{Kind, shown};
 use loopabs::{Loops, Report, Strategy};
 use session::Failure;
 
+use super::clock::{Progress, print};
+use super::job::{Job, is_patch, kind_of, relative_paths};
 use super::validation::{Destination, Emitted};
-use super::{Job, Progress, print, relative_paths};
 
 /// The strategy of each loop, by its index.
 type Choice = BTreeMap<usize, Strategy>;
-
-fn is_patch(path: &Path) -> bool {
-    path.extension().is_some_and(|extension| extension == "patch")
-}
-
-/// The kind of the output at `path`. `patch` and `git apply` skip the seal after the last hunk.
-pub(super) fn kind_of(path: &Path) -> Kind {
-    if is_patch(path) { Kind::SCRIPT } else { Kind::C }
-}
 
 impl Job<'_> {
     /// Writes the abstracted program to `path`. Returns false if an abstraction that leads to a

@@ -9,8 +9,8 @@ use verifier::engines::LoopAbstraction;
 use verifier::resources::context;
 use verifier::{Config, Task};
 
-use super::Job;
 use super::guesses::GuessSearch;
+use super::job::Job;
 
 /// The step budget for the loop strategies that are tried before memory abstraction.
 const SHARE_BEFORE_MEMORY: Steps = Steps::giga(2);

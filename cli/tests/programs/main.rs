@@ -15,33 +15,39 @@
 //! `output` directive with the reason, so that a timeout cannot pass a test.
 //! The portfolio gives `UNKNOWN` only when all its engines have ended. If that is slow, a test of a model names one engine:
 //! `--preset bmc-sat` would prove or refute a bounded program if the model were wrong. A test of the soundness of an engine must run that engine.
-//! Every fourth program without a `run` directive is also verified through the library, as the test `library/FOLDER/NAME`.
+//! The test `library/FOLDER/NAME` expects the same verdict of each run from the library. By default only a few programs have
+//! that test; in the [long run](random_tests), all have.
 //! A program whose compiler is not installed is skipped, except on a build server.
 
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::{Command, ExitCode};
+use std::sync::{RwLock, RwLockReadGuard};
 
 use libtest_mimic::{Arguments, Failed, Trial};
-use session::{Failure, Request, VerdictLine};
+use session::{Failure, VerdictLine};
+use verifier::Error;
+
+/// One in so many programs is also verified through the library in the short run.
+const LIBRARY_SHARE: usize = 40;
 
 fn main() -> ExitCode {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/programs");
     let folders = entries(&root).into_iter().filter(|path| path.is_dir());
-    let (mut trials, mut plain) = (Vec::new(), Vec::new());
+    let (mut trials, mut of_library) = (Vec::new(), Vec::new());
     for path in folders.flat_map(|folder| entries(&folder)) {
         let name = path.strip_prefix(&root).unwrap().to_string_lossy().into_owned();
         let Some(name) = name.strip_suffix(".c").filter(|it| !it.ends_with(".part")) else {
             continue;
         };
         let is_skipped = std::env::var_os("CI").is_none() && lacks_compiler(&path);
-        if directives(&path, "run").is_empty() {
-            let path = path.clone();
-            plain.push(Trial::test(format!("library/{name}"), move || check_library(&path)));
-        }
+        let same = path.clone();
+        let trial = Trial::test(format!("library/{name}"), move || check_library(&same));
+        of_library.push(trial.with_ignored_flag(is_skipped));
         trials.push(Trial::test(name, move || check(&path)).with_ignored_flag(is_skipped));
     }
-    trials.extend(plain.into_iter().step_by(4));
+    let step = if random_tests::is_long_run() { 1 } else { LIBRARY_SHARE };
+    trials.extend(of_library.into_iter().step_by(step));
     libtest_mimic::run(&Arguments::from_args(), trials).exit_code()
 }
 
@@ -75,26 +81,56 @@ fn directives(path: &Path, name: &str) -> Vec<String> {
         .collect()
 }
 
-/// The translation units of a program.
-fn units(path: &Path) -> Vec<PathBuf> {
-    [path.to_owned(), path.with_extension("part.c")]
-        .into_iter()
-        .filter(|file| file.exists())
-        .collect()
+/// The arguments of each run in the header of a program.
+fn runs(path: &Path) -> Vec<String> {
+    let runs = directives(path, "run");
+    if runs.is_empty() { vec![String::new()] } else { runs }
+}
+
+/// All arguments of `cpa-verify` for a run with these `arguments`, in the folder of the program.
+fn command_line(path: &Path, arguments: &str) -> Vec<String> {
+    let outputs = ["--json", "--sarif", "--quiet", "-q", "--list-open"];
+    let chooses_output = arguments.split_whitespace().any(|word| outputs.contains(&word));
+    let units = [path.to_owned(), path.with_extension("part.c")];
+    let units = units.iter().filter(|file| file.exists());
+    let mut all = vec!["--cores", "1"];
+    all.extend((!arguments.contains("--steplimit")).then_some("--steplimit=60G"));
+    all.extend((!chooses_output).then_some("--list-open"));
+    all.extend(arguments.split_whitespace());
+    all.extend(units.filter_map(|file| file.file_name()?.to_str()));
+    all.into_iter().map(String::from).collect()
+}
+
+/// Keeps `folder` the working directory until the guard is dropped. The tests of one folder run in parallel.
+fn enter(folder: &Path) -> RwLockReadGuard<'static, Option<PathBuf>> {
+    static CURRENT: RwLock<Option<PathBuf>> = RwLock::new(None);
+    loop {
+        let current = CURRENT.read().unwrap();
+        if current.as_deref() == Some(folder) {
+            return current;
+        }
+        drop(current);
+        let mut current = CURRENT.write().unwrap();
+        std::env::set_current_dir(folder).unwrap();
+        *current = Some(folder.into());
+    }
 }
 
 fn check_library(path: &Path) -> Result<(), Failed> {
-    let mut request = Request { programs: units(path), ..Request::default() };
-    request.analysis.config.cores = 1;
-    request.analysis.config.set("limits.steps", "60G")?;
-    let verdict = match session::verify(request).map(|summary| summary.verdict) {
-        Ok(VerdictLine::True) => "TRUE",
-        Ok(VerdictLine::False { .. }) => "FALSE",
-        Ok(VerdictLine::Unknown) => "UNKNOWN",
-        Err(Failure::Input(_) | Failure::Usage(_)) => "ERROR",
-        Err(failure) => return Err(failure.into()),
-    };
-    assert_eq!([verdict], directives(path, "expect")[..]);
+    let _folder = enter(path.parent().expect("a program is in a folder"));
+    for arguments in runs(path) {
+        let request = cli::driver::request(&command_line(path, &arguments));
+        let verdict = match request.and_then(session::verify).map(|summary| summary.verdict) {
+            Ok(VerdictLine::True) => "TRUE",
+            Ok(VerdictLine::False { .. }) => "FALSE",
+            Ok(VerdictLine::Unknown) => "UNKNOWN",
+            Err(Failure::Verifier(
+                bug @ (Error::Panic | Error::Contradiction(_) | Error::SelfCheck(_)),
+            )) => return Err(bug.into()),
+            Err(_) => "ERROR",
+        };
+        assert_eq!([verdict], directives(path, "expect")[..], "run `{arguments}`");
+    }
     Ok(())
 }
 
@@ -106,11 +142,7 @@ fn check(path: &Path) -> Result<(), Failed> {
     if matches!(expected.as_str(), "UNKNOWN" | "ERROR") && directives("output").is_empty() {
         return Err(format!("{expected} needs an `output` directive with the reason").into());
     }
-    let mut runs = directives("run");
-    if runs.is_empty() {
-        runs.push(String::new());
-    }
-    for arguments in &runs {
+    for arguments in &runs(path) {
         let (verdict, output) = verify(path, arguments)?;
         let fail = |problem: String| Err(format!("run `{arguments}`: {problem}\n{output}").into());
         if verdict != *expected {
@@ -128,15 +160,9 @@ fn check(path: &Path) -> Result<(), Failed> {
 
 /// Runs `cpa-verify` in the folder of the program; returns the verdict and all output.
 fn verify(path: &Path, arguments: &str) -> Result<(String, String), Failed> {
-    let outputs = ["--json", "--sarif", "--quiet", "-q", "--list-open"];
-    let chooses_output = arguments.split_whitespace().any(|word| outputs.contains(&word));
     let run = Command::new(env!("CARGO_BIN_EXE_cpa-verify"))
         .current_dir(path.parent().expect("a program is in a folder"))
-        .args(["--cores", "1"])
-        .args(if arguments.contains("--steplimit") { None } else { Some("--steplimit=60G") })
-        .args((!chooses_output).then_some("--list-open"))
-        .args(arguments.split_whitespace())
-        .args(units(path).iter().filter_map(|file| file.file_name()))
+        .args(command_line(path, arguments))
         .output()?;
     let output = String::from_utf8_lossy(&[run.stdout, run.stderr].concat()).into_owned();
     let verdict = match output.split_once("Verification result: ") {

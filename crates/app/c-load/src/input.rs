@@ -12,7 +12,7 @@ use c_syntax::ast::Ast;
 use c_syntax::check_pragmas::CheckPragmas;
 use c_syntax::error::ParseError;
 use c_syntax::lazy_parsing::Skipped;
-use c_syntax::tokens::{Token, tokenize_without};
+use c_syntax::tokens::tokenize_without;
 use cfa::location::LineTable;
 use cfa::{
     Allocation, Category, Fault, NodeId, Options, Program, Property, Source, UndefinedFunctions,
@@ -128,11 +128,6 @@ impl Input {
         }
         let dialect =
             target.dialect.unwrap_or_else(|| c_build::default_dialect(given.std.as_deref()));
-        if dialect.standard < 199_901 {
-            remarks
-                .assumptions
-                .insert("'inline' and integer constants mean the same in C90 as in C11".into());
-        }
         let mut levels = units.iter().map(|unit| unit.compiler.flexible_arrays);
         let flexible_arrays = levels.clone().min().unwrap_or_default();
         if levels.any(|level| level != flexible_arrays) {
@@ -297,13 +292,10 @@ impl Input {
                 format!("Parsing failed: {}", error.locate(source, has_markers))
             };
             let tokens = tokenize_without(&source.text, unused);
-            if uses_program_memory(&tokens) {
-                let text = "objects in program memory are read only by the functions for that";
-                remarks.assumptions.insert(text.into());
-            }
-            remarks.notes.extend(
-                c_options::review(&source.text, &tokens, wrapv, &mut options).map_err(located)?,
-            );
+            let review =
+                c_options::review(&source.text, &tokens, wrapv, &mut options).map_err(located)?;
+            remarks.assumptions.extend(review.assumptions);
+            remarks.notes.extend(review.notes);
             let pragmas = CheckPragmas::of(&source.text).map_err(located)?;
             property.faults.extend(pragmas.enabled());
             remarks.notes.extend(pragmas.ignored.iter().map(|setting| {
@@ -468,7 +460,11 @@ impl Input {
     pub fn with_assumptions(&self, loaded: Loaded) -> Loaded {
         let stated = crate::stated_assumptions(loaded.checked()).into_iter().map(|it| it.clause);
         let protocol = self.driver.iter().flat_map(|driver| &driver.assumptions);
-        loaded.assuming(protocol.chain(&self.remarks.assumptions).cloned().chain(stated))
+        // The loader may have reviewed the sources itself.
+        let read =
+            self.remarks.assumptions.iter().filter(|it| !loaded.checked().assumptions.contains(it));
+        let all = Vec::from_iter(protocol.chain(read).cloned().chain(stated));
+        loaded.assuming(all)
     }
 
     /// What the user is told about how the input was read.
@@ -494,6 +490,7 @@ impl Input {
             version: env!("CARGO_PKG_VERSION").into(),
             property: checked.join(","),
             checked,
+            has_property_file: self.spec.is_some(),
             notes: self.notes().into_iter().cloned().collect(),
             warnings: self.driver.iter().filter_map(|it| library::shortage(it)).collect(),
             data_model: Some(self.options.machine),
@@ -577,14 +574,6 @@ fn build_goal<'a>(
         accepts_library: library.is_some(),
         headers: library.map_or(&[], |it| &it.headers),
     }
-}
-
-/// Whether some tokens have AVR's attribute `progmem`.
-fn uses_program_memory(tokens: &[Token<'_>]) -> bool {
-    let is_attribute = |pair: &[Token<'_>]| {
-        matches!(pair[0].text, "(" | "," | ":") && matches!(pair[1].text, "progmem" | "__progmem__")
-    };
-    tokens.windows(2).any(is_attribute)
 }
 
 /// The names whose declarations must be kept even if the program does not use them: the entry

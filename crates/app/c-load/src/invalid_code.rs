@@ -52,12 +52,13 @@ impl Input {
             return Ok(());
         }
         let size: usize = self.sources.iter().map(|source| source.text.len()).sum();
+        let owner = subprocess::Owner::current();
         let errors = c_syntax::parallel::map(self.options.cores, self.units.len(), |index| {
             let untranslated = Untranslated::in_unit(checked, index);
             if size > SMALL_PROGRAM_BYTES && untranslated.is_empty() {
                 return None;
             }
-            let error = self.first_compiler_error(index)?;
+            let error = owner.act(|| self.first_compiler_error(index))?;
             let (place, message) = error.split_once(": error: ")?;
             let is_invalid = contains_any(message, &CONSTRAINTS)
                 || untranslated.iter().any(|code| code.is_explained_by(checked, place, message));

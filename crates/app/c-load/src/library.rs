@@ -105,11 +105,12 @@ impl<'a> Library<'a> {
             return Ok(None);
         }
         self.answers.iter().try_for_each(|file| require_known_version(file))?;
+        let owner = subprocess::Owner::current();
+        let generate = || owner.act(|| self.generate(&headers, units, sources, programs, options));
         // The semantic analysis of deeply nested code needs more stack than the main thread has.
         let generated = thread::scope(|scope| {
             let builder = thread::Builder::new().stack_size(stack_size(1));
-            let worker = builder
-                .spawn_scoped(scope, || self.generate(&headers, units, sources, programs, options));
+            let worker = builder.spawn_scoped(scope, generate);
             let worker = worker.map_err(|error| verifier::Error::Thread(error).to_string())?;
             worker.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic))
         });

@@ -12,7 +12,7 @@ use std::io::{self, Read};
 use std::path::{Path, PathBuf};
 use std::time::{Duration, SystemTime};
 
-use file_io::{TEMPORARY_PREFIX, console, shown};
+use file_io::{TEMPORARY_PREFIX, shown};
 use report::witness::file_hash;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
@@ -93,16 +93,17 @@ impl Cache {
         serde_json::from_str((checksum == digest([key, text])).then_some(text)?).ok()
     }
 
-    /// Stores `value` atomically under `key`. An I/O error only prints a warning.
-    pub fn put(&self, key: &str, value: &impl Serialize) {
+    /// Stores `value` atomically under `key`.
+    ///
+    /// # Errors
+    /// A warning for the user, if the entry cannot be written.
+    pub fn put(&self, key: &str, value: &impl Serialize) -> Result<(), String> {
         let write = || {
             let text = serde_json::to_string(value).map_err(|error| error.to_string())?;
             let entry = format!("{}\n{text}", digest([key, &text]));
             Ok::<_, String>(file_io::replace_own_file(&self.directory.join(key), entry.as_bytes())?)
         };
-        if let Err(error) = write() {
-            console::say(&format!("Warning: the cache has not kept a result: {error}"));
-        }
+        write().map_err(|error| format!("the cache has not kept a result: {error}"))
     }
 
     /// Whether entries can be added.
@@ -162,6 +163,9 @@ impl Cache {
     /// Caches `value`, the result of a command that began at `start` in the working `directory`,
     /// together with a snapshot of its `dependencies`. Stores nothing if a dependency has changed
     /// since `start`.
+    ///
+    /// # Errors
+    /// Those of [`Cache::put`].
     pub fn put_current(
         &self,
         key: &str,
@@ -169,10 +173,9 @@ impl Cache {
         dependencies: Dependencies,
         start: SystemTime,
         value: &impl Serialize,
-    ) {
-        if let Some(snapshot) = Snapshot::take(dependencies, directory, start) {
-            self.put(key, &(snapshot, value));
-        }
+    ) -> Result<(), String> {
+        let snapshot = Snapshot::take(dependencies, directory, start);
+        snapshot.map_or(Ok(()), |snapshot| self.put(key, &(snapshot, value)))
     }
 }
 
@@ -212,7 +215,7 @@ mod tests {
         let directory = tempfile::tempdir().unwrap();
         let cache = Cache::open(directory.path(), &std::env::current_exe().unwrap()).unwrap();
         let keys = ["a", "b", "c"].map(|name| cache.key([name]));
-        keys.iter().for_each(|key| cache.put(key, &123));
+        keys.iter().for_each(|key| cache.put(key, &123).unwrap());
         let others = [".cpa-tmp-AbC", ".tmplate", "notes", &cache.key(["of the user"])];
         for name in keys.iter().map(String::as_str).chain(others) {
             let file = File::options().append(true).create(true).open(directory.path().join(name));
@@ -231,7 +234,7 @@ mod tests {
     fn damaged_and_misplaced_entries_are_misses() {
         let directory = tempfile::tempdir().unwrap();
         let cache = Cache::open(directory.path(), &std::env::current_exe().unwrap()).unwrap();
-        cache.put("a", &123);
+        cache.put("a", &123).unwrap();
         assert_eq!(cache.get("a"), Some(123));
         let entry = fs::read(directory.path().join("a")).unwrap();
         fs::write(directory.path().join("b"), &entry).unwrap();

@@ -5,6 +5,7 @@ use std::path::Path;
 use std::process::Command;
 use std::time::SystemTime;
 
+use file_io::console::warn;
 use plain_text::{decode, to_os, to_path};
 
 use crate::cache::{Cache, digest};
@@ -70,7 +71,9 @@ pub(crate) fn query(
         && let Some(mut dependencies) = dependencies(directory, &output)
     {
         dependencies.candidates.retain(|name| !is_ignored(name));
-        cache.put_current(&key, directory, dependencies, start, &(environment(), &output));
+        cache
+            .put_current(&key, directory, dependencies, start, &(environment(), &output))
+            .unwrap_or_else(warn);
     }
     Ok(Answer { output, generated })
 }

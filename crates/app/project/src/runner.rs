@@ -13,6 +13,7 @@ use std::process::{ChildStdout, Command, Stdio};
 use std::time::{Instant, SystemTime};
 
 use baseline::{Baseline, BaselineFile};
+use file_io::console::warn;
 use plain_text::{to_os, to_path};
 use report::verdict::{EXIT_INCOMPLETE, EXIT_OPEN, EXIT_VIOLATED};
 use serde::{Deserialize, Serialize};
@@ -114,7 +115,7 @@ impl Runner<'_> {
                             .is_some_and(|(time, _)| time > start)
                     };
                     if !entry.layout.files.iter().any(is_edited) && !entry.output.is_cut_short {
-                        cache.put(key_for(&keys, &entry.output), &entry);
+                        cache.put(key_for(&keys, &entry.output), &entry).unwrap_or_else(warn);
                     }
                     entry.output
                 }
@@ -127,7 +128,9 @@ impl Runner<'_> {
                 description.dependencies.and_then(|it| it.with_headers(directory))
         {
             let keys = keys(&key, &limits);
-            cache.put_current(key_for(&keys, &output), directory, dependencies, start, &output);
+            cache
+                .put_current(key_for(&keys, &output), directory, dependencies, start, &output)
+                .unwrap_or_else(warn);
         }
         Ok(output)
     }

@@ -65,6 +65,8 @@ pub struct Summary {
     pub statistics: Vec<(String, String)>,
     /// The names of the checked categories, or of the property.
     pub checked: Vec<String>,
+    /// Whether a property file says what is checked.
+    pub has_property_file: bool,
     /// Whether signed overflow wraps around instead of being checked.
     pub wraps: bool,
     /// The results of the checks, in source order. Checks that only mark a limitation of the

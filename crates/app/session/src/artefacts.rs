@@ -1,56 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Dumps of analysis results, and the directory of `--output-path`.
+//! Dumps of analysis results, the HTML report, and the directory of `--output-path`.
 
 use std::io::Write;
 use std::path::Path;
 
-use cfa::NodeId;
-use cpa_core::Arg;
 use file_io::{Kind, write_json};
 use plain_text::for_terminal;
+use report::html::{self, Extras};
 use report::summary::Summary;
 use report::text::Style;
-use serde_json::{Value, json};
 use verifier::Config;
 
 use crate::monitor::Views;
+use crate::output_time::time_after_graphs;
 use crate::places::ARTEFACTS;
 use crate::request::{Dump, DumpFormat};
 use crate::results::Results;
 use crate::{Failure, dump};
-
-/// The maximum number of states of an ARG that is dumped.
-const MAX_STATES: usize = 100_000;
-
-/// The explored graph in one of the formats.
-pub(crate) fn graph(graph: &Arg, format: DumpFormat) -> String {
-    if graph.len() > MAX_STATES {
-        return format!("The graph has {} states, too many to be written.", graph.len());
-    }
-    match format {
-        DumpFormat::Text => graph.dump(),
-        DumpFormat::Dot => graph.dot(),
-        DumpFormat::Json => format!("{:#}", graph_as_json(graph)),
-    }
-}
-
-fn graph_as_json(graph: &Arg) -> Value {
-    let states = graph.ids().map(|id| {
-        let children = graph
-            .children(id)
-            .iter()
-            .map(|(child, step)| json!({ "state": child.to_string(), "step": step.to_string() }));
-        json!({
-            "id": id.to_string(),
-            "location": NodeId::index(graph.location(id)),
-            "state": graph.state(id).to_string(),
-            "children": children.collect::<Vec<_>>(),
-            "covered_by": graph.covered_by(id).map(|by| by.to_string()),
-            "target": graph.target(id).is_some(),
-        })
-    });
-    json!({ "states": states.collect::<Vec<_>>() })
-}
 
 fn invariants(summary: &Summary) -> Option<String> {
     let lines = summary.invariants.iter().map(|(location, text)| format!("{location}: {text}\n"));
@@ -89,6 +55,24 @@ impl Results<'_> {
             }
         };
         text.unwrap_or_else(|| format!("There are no {name}."))
+    }
+
+    /// Writes the HTML report to `path`.
+    pub(crate) fn report(
+        &self,
+        path: &Path,
+        summary: &Summary,
+        config: &Config,
+    ) -> Result<(), Failure> {
+        let extras = Extras {
+            options: config.effective_values(),
+            explored: self.views().picture,
+            log: self.log(),
+        };
+        let kept = time_after_graphs(self.request, self.ledger);
+        let has_time = |layout| self.limits.has_time(kept + layout);
+        let page = html::report(self.program(), summary, &extras, has_time);
+        Ok(self.outputs.write(path, Kind::MARKUP, page.as_bytes())?)
     }
 
     /// Writes the files of `--output-path` that have no option of their own.

@@ -16,15 +16,12 @@ use tempfile::TempDir;
 use test_case::TestCase;
 use verifier::{Config, Limits, Record, Refutations};
 
-use crate::description::add_compiler;
-use crate::request::Request;
-
 /// The most bytes of all test cases that are kept for one program.
 const MAX_CORPUS_BYTES: usize = 16 << 20;
 
 /// What is kept of the run on one version, for `--since`.
 #[derive(Default, Serialize, Deserialize)]
-pub struct KeptResult {
+pub(crate) struct KeptResult {
     pub(crate) baseline: Baseline,
     limits: Limits,
 }
@@ -32,7 +29,11 @@ pub struct KeptResult {
 /// A handle to the directory of `--cache`, which keeps preprocessed files, analysis records and
 /// test cases between runs. Clones share the memoised file digests and compiler output.
 #[derive(Clone)]
-pub struct RunCache(Arc<Shared>);
+pub struct RunCache {
+    shared: Arc<Shared>,
+    /// Is told why an entry cannot be written.
+    warn: Arc<dyn Fn(&str) + Send + Sync>,
+}
 
 struct Shared {
     cache: Cache,
@@ -59,12 +60,23 @@ impl RunCache {
             directory,
             &std::env::current_exe().map_err(|error| format!("cannot find itself: {error}"))?,
         )?;
-        Ok(Self(Arc::new(Shared {
+        let shared = Arc::new(Shared {
             cache,
             digests: Digests::default(),
             messages: Mutex::default(),
             temporary: Mutex::default(),
-        })))
+        });
+        Ok(Self { shared, warn: Arc::new(|_| {}) })
+    }
+
+    /// A handle that tells `warn` why an entry cannot be written. A verification tells its host.
+    #[must_use]
+    pub fn warning(self, warn: impl Fn(&str) + Send + Sync + 'static) -> Self {
+        Self { warn: Arc::new(warn), ..self }
+    }
+
+    fn put(&self, key: &str, value: &impl Serialize) {
+        self.shared.cache.put(key, value).unwrap_or_else(|why| (self.warn)(&why));
     }
 
     /// A cache that lasts only until it is [closed](Self::close).
@@ -72,38 +84,38 @@ impl RunCache {
         let directory =
             tempfile::tempdir().map_err(|error| format!("cannot create a directory: {error}"))?;
         let cache = Self::open(directory.path())?;
-        *cache.0.temporary.lock().expect("no other thread has it") = Some(directory);
+        *cache.shared.temporary.lock().expect("no other thread has it") = Some(directory);
         Ok(cache)
     }
 
     /// Whether entries can be added.
     pub fn is_writable(&self) -> bool {
-        self.0.cache.is_writable()
+        self.shared.cache.is_writable()
     }
 
     /// The absolute path of the directory.
     pub fn directory(&self) -> &Path {
-        self.0.cache.directory()
+        self.shared.cache.directory()
     }
 
     /// Prunes the cache to `limit` bytes, or removes it if it is temporary.
     pub fn close(&self, limit: u64) {
-        self.0.cache.prune(limit);
-        drop(self.0.temporary.lock().map(|mut directory| directory.take()));
+        self.shared.cache.prune(limit);
+        drop(self.shared.temporary.lock().map(|mut directory| directory.take()));
     }
 
     fn key_of_result(&self, version: &str) -> String {
-        self.0.cache.key(["result", version])
+        self.shared.cache.key(["result", version])
     }
 
     /// Waits until no other process analyses the code with the digest `version`, and keeps others waiting.
     pub(crate) fn lock(&self, version: &str) -> Option<std::fs::File> {
-        self.0.cache.lock(&self.key_of_result(version))
+        self.shared.cache.lock(&self.key_of_result(version))
     }
 
     /// The result for the code with the digest `version`, unless a run within the limits of `config` may get further.
     pub(crate) fn result(&self, version: &str, config: &Config) -> Option<KeptResult> {
-        let result: KeptResult = self.0.cache.get(&self.key_of_result(version))?;
+        let result: KeptResult = self.shared.cache.get(&self.key_of_result(version))?;
         (result.baseline.is_clean() || !Limits::of(config).exceed(result.limits)).then_some(result)
     }
 
@@ -111,13 +123,13 @@ impl RunCache {
     pub(crate) fn keep_result(&self, version: &str, config: &Config, baseline: Baseline) {
         if self.result(version, config).is_none_or(|kept| kept.baseline.depth < baseline.depth) {
             let limits = Limits::of(config);
-            self.0.cache.put(&self.key_of_result(version), &KeptResult { baseline, limits });
+            self.put(&self.key_of_result(version), &KeptResult { baseline, limits });
         }
     }
 
     /// The `-v` output of `compiler`. Each compiler is queried only once.
     pub(crate) fn messages(&self, compiler: &Compiler) -> Option<String> {
-        let mut all = self.0.messages.lock().ok()?;
+        let mut all = self.shared.messages.lock().ok()?;
         if let Some((_, known)) = all.iter().find(|(known, _)| known == compiler) {
             return Some(known.clone());
         }
@@ -127,7 +139,7 @@ impl RunCache {
     }
 
     fn key_of_record(&self, version: &str) -> String {
-        self.0.cache.key(["record", version])
+        self.shared.cache.key(["record", version])
     }
 
     /// The record for the code with the digest `version`, or else that of the last run that started from scratch on
@@ -138,7 +150,7 @@ impl RunCache {
         version: &str,
     ) -> Result<Option<(Baseline, Record)>, &'static str> {
         const DAMAGED: &str = "the cache is damaged";
-        let cache = &self.0.cache;
+        let cache = &self.shared.cache;
         let mut key = self.key_of_record(version);
         if !cache.contains(&key) {
             if !cache.contains(&program.0) {
@@ -161,23 +173,23 @@ impl RunCache {
         baseline: &Baseline,
         record: &Record,
     ) {
-        let (cache, key) = (&self.0.cache, self.key_of_record(version));
-        cache.put(&key, &(baseline, record));
-        cache.put(&program.0, &(cache.key([]), key));
+        let (cache, key) = (&self.shared.cache, self.key_of_record(version));
+        self.put(&key, &(baseline, record));
+        self.put(&program.0, &(cache.key([]), key));
     }
 
     fn key_of_refutations(&self, program: &ProgramKey) -> String {
-        self.0.cache.key(["refutations", &program.0])
+        self.shared.cache.key(["refutations", &program.0])
     }
 
     /// The queries that proofs by induction have refuted for any version of the `program`.
     pub(crate) fn refutations(&self, program: &ProgramKey) -> Refutations {
-        self.0.cache.get(&self.key_of_refutations(program)).unwrap_or_default()
+        self.shared.cache.get(&self.key_of_refutations(program)).unwrap_or_default()
     }
 
     /// Replaces the cached refutations for the `program`.
     pub(crate) fn keep_refutations(&self, program: &ProgramKey, all: &Refutations) {
-        self.0.cache.put(&self.key_of_refutations(program), all);
+        self.put(&self.key_of_refutations(program), all);
     }
 
     /// The cache key of the fuzzing corpus for `input`. The key depends only on the names of its
@@ -189,7 +201,7 @@ impl RunCache {
 
     /// The test cases that the last campaign has kept under this [`key`](Self::key_of_corpus).
     pub(crate) fn corpus(&self, key: &str) -> Vec<TestCase> {
-        self.0.cache.get(key).unwrap_or_default()
+        self.shared.cache.get(key).unwrap_or_default()
     }
 
     /// Replaces the cached test cases for `input` by those of `corpus`, taken in order. A test case
@@ -207,31 +219,14 @@ impl RunCache {
                 kept.push(TestCase { system_files: Default::default(), ..case.clone() });
             }
         }
-        self.0.cache.put(&self.key_of_corpus(input), &kept);
+        self.put(&self.key_of_corpus(input), &kept);
     }
 }
 
 /// The text of `value` without the working directory, so that it is the same in another copy of a project.
-fn relocatable(value: &impl fmt::Debug) -> String {
+pub(crate) fn relocatable(value: &impl fmt::Debug) -> String {
     let directory = std::env::current_dir().unwrap_or_default();
     format!("{value:?}").replace(&*directory.to_string_lossy(), ".")
-}
-
-/// The options of an analysis, without its files and its limits.
-pub(crate) fn settings(request: &Request, input: &Input, config: &Config) -> String {
-    let Input { options, property, contracts, substitutions, .. } = input;
-    let options = cfa::Options { cores: 0, ..options.clone() };
-    let (memory, time_cpu, steps, change_steps) = Default::default();
-    let config = Config { memory, time_cpu, steps, change_steps, cores: 0, ..config.clone() };
-    relocatable(&(
-        options,
-        property,
-        contracts,
-        substitutions,
-        config.values(),
-        request.max_len,
-        request.max_depth,
-    ))
 }
 
 /// Names all versions of a program by its files and its settings. Any build of the verifier keeps the key of its
@@ -239,12 +234,8 @@ pub(crate) fn settings(request: &Request, input: &Input, config: &Config) -> Str
 pub(crate) struct ProgramKey(String);
 
 impl ProgramKey {
-    pub(crate) fn of(request: &Request, input: &Input, config: &Config) -> Self {
-        Self(project::digest([
-            "latest",
-            &relocatable(&input.units),
-            &settings(request, input, config),
-        ]))
+    pub(crate) fn of(input: &Input, settings: &str) -> Self {
+        Self(project::digest(["latest", &relocatable(&input.units), settings]))
     }
 }
 
@@ -255,7 +246,7 @@ impl PreprocessorCache for RunCache {
         preprocess: &dyn Fn() -> Result<String, String>,
     ) -> Result<String, String> {
         let Some(messages) = self.messages(&unit.compiler) else { return preprocess() };
-        let (Shared { cache, digests, .. }, here) = (&*self.0, Path::new(""));
+        let (Shared { cache, digests, .. }, here) = (&*self.shared, Path::new(""));
         let key = cache
             .key_in_environment(&format!("unit {:?} {unit:?} {messages}", std::env::current_dir()));
         if let Some(text) = cache.get_current(&key, here, digests) {
@@ -264,7 +255,8 @@ impl PreprocessorCache for RunCache {
         let start = SystemTime::now();
         let text = preprocess()?;
         if let Some(dependencies) = dependencies(unit, &messages, &text) {
-            cache.put_current(&key, here, dependencies, start, &text);
+            let kept = cache.put_current(&key, here, dependencies, start, &text);
+            kept.unwrap_or_else(|why| (self.warn)(&why));
         }
         Ok(text)
     }
@@ -277,4 +269,31 @@ fn dependencies(unit: &Unit, messages: &str, text: &str) -> Option<Dependencies>
     let mut found = Dependencies { files, ..Dependencies::default() };
     add_compiler(&unit.compiler, messages, &mut found)?;
     found.with_headers(Path::new(""))
+}
+
+/// Adds the executables and include directories of `compiler` to `found`, parsed from its `-v`
+/// output `messages`. Returns `None` if they cannot be determined, or if an option has inputs that
+/// cannot be tracked.
+pub(crate) fn add_compiler(
+    compiler: &Compiler,
+    messages: &str,
+    found: &mut Dependencies,
+) -> Option<()> {
+    if compiler.preprocessor.iter().any(|option| project::has_hidden_input(option)) {
+        return None;
+    }
+    let (before, list) = messages.split_once("#include \"...\" search starts here:")?;
+    let list = list.split_once("End of search list.")?.0;
+    let ignored = before.lines().filter(|line| line.starts_with("ignoring "));
+    let ignored = ignored.filter_map(|line| line.split('"').nth(1));
+    // `-include` searches the working directory first.
+    let searched =
+        list.lines().filter_map(|line| line.strip_prefix(' ')).chain(ignored).chain(["."]);
+    found.directories.extend(searched.map(String::from));
+    let commands = before.lines().filter(|line| line.starts_with(' '));
+    found.programs.extend(commands.filter_map(|line| shlex::split(line)?.into_iter().next()));
+    for path in compiler.candidates() {
+        found.programs.insert(plain_text::from_os(path));
+    }
+    Some(())
 }

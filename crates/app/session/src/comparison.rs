@@ -10,7 +10,6 @@ use cfa::Span;
 use cpa_core::{Check, CheckId};
 use itertools::Itertools;
 use report::checks::CheckResult;
-use report::listing::Listing;
 use report::summary::Summary;
 use test_case::OldBehaviour;
 use verifier::{Earlier, Precedent, Purpose, Record, Testing};
@@ -304,35 +303,4 @@ fn facts_about(operation: &str, cases: &[Vec<String>]) -> Option<String> {
     }
     let more = if conditions.len() > MAX_CASES { " || ..." } else { "" };
     Some(conditions.iter().take(MAX_CASES).join(" || ") + more)
-}
-
-/// The lines of `listing` with what it took to prove them, given the results of the checks of `ledger`.
-pub(crate) fn proved_lines(ledger: &Ledger, results: &[CheckResult]) -> Listing {
-    let (mut listing, checked) = (Listing::clone(&ledger.listing), ledger.loaded.checked());
-    // A line has no guard that the lowering finds unnecessary, and a later version may need a pass to exclude it.
-    let least = Effort::Depth(ledger.outlook.depth).min(Effort::FIRST_FIXPOINT);
-    for span in verifier::reached_spans(&ledger.facts, checked)
-        .into_iter()
-        .filter(|&it| checked.is_users(it))
-    {
-        if let Some(row) = listing.row(&checked.location(span)) {
-            listing.lines[row].proof = Some(least);
-        }
-    }
-    let depths = verifier::depths_of_proofs(&ledger.facts, &ledger.checks);
-    for (result, depth) in results.iter().zip(depths).filter(|(result, _)| result.finding.is_none())
-    {
-        let effort = match (depth, ledger.efforts.search_steps_until(result.id)) {
-            (Some(depth), _) => Effort::Depth(depth),
-            // The search of another version may take longer for the same proof.
-            (None, Some(steps)) => {
-                Effort::Search(steps.count().saturating_mul(2).next_power_of_two())
-            }
-            (None, None) => Effort::Depth(ledger.outlook.depth),
-        };
-        if let Some(row) = listing.row(&result.source.location) {
-            listing.lines[row].proof = listing.lines[row].proof.max(Some(effort.max(least)));
-        }
-    }
-    listing
 }

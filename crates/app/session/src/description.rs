@@ -8,7 +8,6 @@
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::path::{Path, PathBuf};
 
-use c_build::Compiler;
 use c_load::{Input, Linkable, read_files};
 use c_syntax::ast::Range;
 use c_syntax::tokens::{Token, tokenize_without};
@@ -21,6 +20,7 @@ use report::reviewed;
 use verifier::Config;
 
 use crate::VERSION;
+use crate::cache::add_compiler;
 use crate::request::{Analysis, Request};
 use crate::testing::Samples;
 
@@ -257,31 +257,4 @@ fn dependencies(input: &Input, request: &Request, config: &Config) -> Option<Dep
         add_compiler(compiler, &messages?, &mut found)?;
     }
     Some(found)
-}
-
-/// Adds the executables and include directories of `compiler` to `found`, parsed from its `-v`
-/// output `messages`. Returns `None` if they cannot be determined, or if an option has inputs that
-/// cannot be tracked.
-pub(crate) fn add_compiler(
-    compiler: &Compiler,
-    messages: &str,
-    found: &mut Dependencies,
-) -> Option<()> {
-    if compiler.preprocessor.iter().any(|option| project::has_hidden_input(option)) {
-        return None;
-    }
-    let (before, list) = messages.split_once("#include \"...\" search starts here:")?;
-    let list = list.split_once("End of search list.")?.0;
-    let ignored = before.lines().filter(|line| line.starts_with("ignoring "));
-    let ignored = ignored.filter_map(|line| line.split('"').nth(1));
-    // `-include` searches the working directory first.
-    let searched =
-        list.lines().filter_map(|line| line.strip_prefix(' ')).chain(ignored).chain(["."]);
-    found.directories.extend(searched.map(String::from));
-    let commands = before.lines().filter(|line| line.starts_with(' '));
-    found.programs.extend(commands.filter_map(|line| shlex::split(line)?.into_iter().next()));
-    for path in compiler.candidates() {
-        found.programs.insert(plain_text::from_os(path));
-    }
-    Some(())
 }

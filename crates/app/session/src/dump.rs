@@ -1,10 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The CFA as text, DOT or JSON. In JSON, entities refer to each other by index.
+//! The CFA and the ARG as text, DOT or JSON. In JSON, entities refer to each other by index.
 
-use cfa::{Op, Program, Scope, Span};
+use cfa::{NodeId, Op, Program, Scope, Span};
+use cpa_core::Arg;
 use serde_json::{Value, json};
 
 use crate::request::DumpFormat;
+
+/// The maximum number of states of an ARG that is dumped.
+const MAX_STATES: usize = 100_000;
 
 /// Renders the CFAs of `program` in `format`, for `--dump`.
 pub(crate) fn write(program: &Program, format: DumpFormat) -> String {
@@ -103,4 +107,34 @@ fn kind(op: &Op) -> &'static str {
         Op::Unsupported { .. } => "unsupported",
         Op::Object(_) => cfa::removed_by_passes(),
     }
+}
+
+/// The explored graph in one of the formats.
+pub(crate) fn graph(graph: &Arg, format: DumpFormat) -> String {
+    if graph.len() > MAX_STATES {
+        return format!("The graph has {} states, too many to be written.", graph.len());
+    }
+    match format {
+        DumpFormat::Text => graph.dump(),
+        DumpFormat::Dot => graph.dot(),
+        DumpFormat::Json => format!("{:#}", graph_as_json(graph)),
+    }
+}
+
+fn graph_as_json(graph: &Arg) -> Value {
+    let states = graph.ids().map(|id| {
+        let children = graph
+            .children(id)
+            .iter()
+            .map(|(child, step)| json!({ "state": child.to_string(), "step": step.to_string() }));
+        json!({
+            "id": id.to_string(),
+            "location": NodeId::index(graph.location(id)),
+            "state": graph.state(id).to_string(),
+            "children": children.collect::<Vec<_>>(),
+            "covered_by": graph.covered_by(id).map(|by| by.to_string()),
+            "target": graph.target(id).is_some(),
+        })
+    });
+    json!({ "states": states.collect::<Vec<_>>() })
 }

@@ -1,12 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The program that a verification runs in.
 
+use std::io;
+use std::path::PathBuf;
+use std::process::Stdio;
 use std::sync::Arc;
 
+use baseline::revision::Checkout;
 use project::Description;
 use report::checks::CheckResult;
 
-use crate::{Failure, Reply, Request, Session, Since, Summary};
+use crate::{Failure, Reply, Request, RunCache, Session, Summary};
 
 /// A point of a verification at which a process that does nothing else may want to act.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -54,20 +58,68 @@ pub trait Host: Send + Sync {
     /// abstract interpretation, or why there are none.
     fn states(&self, _states: Result<&verifier::LineStates, String>) {}
 
-    /// With [`Request::since`](crate::Request::since), finds the program in that `revision`.
-    fn old_version(&self, _session: &Session, revision: &str) -> Result<Since, String> {
-        Err(format!(
-            "only the command cpa-verify can check out {revision}; compare with a baseline"
-        ))
+    /// With [`Request::since`], the means to repeat the request of `session` in that `revision`.
+    fn revision_runner(
+        &self,
+        _session: &Session,
+        revision: &str,
+    ) -> Result<Box<dyn RevisionRunner + '_>, String> {
+        Err(format!("only the command cpa-verify can verify {revision}; compare with a baseline"))
+    }
+
+    /// Called with something that has gone wrong but does not affect the result, such as a cache that
+    /// cannot be written.
+    fn warn(&self, _message: &str) {}
+
+    /// Where an output stream of the commands of [`TestOptions::samples_from`](crate::TestOptions::samples_from) goes.
+    fn output_of_tests(&self) -> Stdio {
+        Stdio::null()
+    }
+
+    /// Whether the process ends after this verification, without running static destructors. The
+    /// result then does not wait for cancelled stages.
+    fn ends_process(&self) -> bool {
+        false
     }
 
     /// Called with the result before the last files are written, so that it can be shown even if that
-    /// fails. The `request` includes what a task definition says.
-    fn show(&self, _request: &Request, _summary: &mut Summary) -> Result<(), Failure> {
+    /// fails.
+    fn show(&self, _summary: &mut Summary) -> Result<(), Failure> {
         Ok(())
     }
 
     /// Called if the calling thread is still reading the program after a limit, as from a pipe.
     /// The host may end the process. The `result` is a [`Failure::Limit`] if the old version was being read.
     fn give_up(&self, _result: Result<Reply, Failure>) {}
+}
+
+/// A host with all the defaults.
+pub(crate) struct Silent;
+
+impl Host for Silent {}
+
+/// Repeats a request in a checkout of another revision. That takes a process of one's own, since
+/// the paths of a request are relative to the working directory.
+pub trait RevisionRunner {
+    /// Whether nothing is analysed if the code is the same as in the revision.
+    fn may_skip_unchanged(&self) -> bool;
+
+    /// The paths that the user has named, among which may be a new harness.
+    fn named_files(&self) -> Vec<PathBuf>;
+
+    /// Calls `read` in the working directory of `checkout`, with the request for the program there.
+    fn enter(
+        &self,
+        checkout: &Checkout,
+        read: &mut dyn FnMut(Result<Request, String>),
+    ) -> io::Result<()>;
+
+    /// Verifies that program with `version` as its [`Request::old_version`], which leaves the result
+    /// in the `cache`. Returns what the run has failed with, for the case that it has left none.
+    fn verify(
+        &self,
+        checkout: &Checkout,
+        version: &str,
+        cache: &RunCache,
+    ) -> Result<String, String>;
 }

@@ -1,15 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The results of a session that is still running.
 
-use std::thread;
-
-use cpa_core::Check;
-use report::checks::{CheckResult, Status};
-use report::source::SourceMap;
-use verifier::resources::stack_size;
+use report::checks::Status;
 
 use crate::ledger::{Ledger, is_cancelled};
-use crate::{Session, Summary, library};
+use crate::{Session, Summary};
 
 /// The counts by which a change of the results is noticed.
 #[derive(Clone, Copy, Default, PartialEq, Eq, Debug)]
@@ -69,22 +64,4 @@ impl Session {
         }
         Some((tally(&ledger), summary))
     }
-}
-
-/// Explains the violated `checks` that are no questions.
-pub(crate) fn violations(mut ledger: Ledger, checks: &[&Check]) -> Vec<CheckResult> {
-    let explain = move || {
-        library::questions::raise(&mut ledger);
-        let sources = SourceMap::new(ledger.loaded.checked());
-        let violated =
-            checks.iter().filter(|check| !ledger.questioned_failures.contains_key(&check.id));
-        Vec::from_iter(violated.map(|check| ledger.result(&sources, check, true)))
-    };
-    // The replay of a path takes steps. On this thread they would count for the analysis, whose
-    // results would then depend on the host.
-    let results = thread::scope(|scope| {
-        let builder = thread::Builder::new().stack_size(stack_size(1));
-        builder.spawn_scoped(scope, explain).ok()?.join().ok()
-    });
-    results.unwrap_or_default()
 }

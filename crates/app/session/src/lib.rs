@@ -2,8 +2,8 @@
 //! Verifies a C program: one function from a request to a report.
 //!
 //! This is the library behind `cpa-verify`, and gives the same verdicts. It reads files, a build or
-//! a header, and prints no result. Only the output of [`TestOptions::samples_from`], and a warning
-//! about a cache that cannot be written, go to standard error.
+//! a header, and prints nothing. With [`verify_in`], a [`Host`] gets the progress, the warnings and the
+//! output of the tests of [`TestOptions::samples_from`].
 //!
 //! ```
 //! use session::{Request, TestOptions};
@@ -25,15 +25,24 @@
 //! # Ok::<(), session::Failure>(())
 //! ```
 //!
-//! The limits on time and memory count the whole process, and end the children of all its
-//! verifications. To verify several programs at once in one process, give them step limits instead.
-//! Unlike the command, a request has no memory limit by default.
+//! # Limits of the library
+//!
+//! - Calls may run in parallel threads. Under a step limit and a given number of cores, each has the
+//!   verdict that it has alone, unless memory runs out.
+//! - CPU time and memory are measured for the whole process. So other work in it counts towards these
+//!   limits, and towards the time after which a run without limits gives up.
+//! - The default memory limit is that of the command; see [`Analysis::of_preset`].
+//! - At a limit, a call ends only its own child processes. It waits for its threads, unless one does
+//!   not return soon after a limit: that thread is left behind.
+//! - Paths are relative to the working directory, which must not change during a call.
+//! - [`Request::since`] needs a host with a [`RevisionRunner`], such as the command.
+//!   [`Request::baseline`] needs none.
 //!
 //! | Module | Contents |
 //! |---|---|
-//! | `request`, `host` | what is to be verified; the program that the verification runs in |
+//! | `request`, `test_options`, `host` | what is to be verified; the program that the verification runs in |
 //! | `session`, `watchdog` | one verification, from the input to the summary; ending it on time |
-//! | `limits`, `patience` | the limits; ends a run that has stopped improving |
+//! | `limits`, `memory`, `output_time`, `patience` | the limits; the default for memory; the time kept for the output; ends a run that has stopped improving |
 //! | `monitor`, `progress`, `queries`, `interim` | the observer: status line, graphs, SMT logs, results so far |
 //! | `ledger`, `efforts`, `timeline` | the outcomes of the checks so far; where the steps and the time went |
 //! | `library`, `testing`, `fuzz_input` | the results of a driver; samples, private data and reproducers |
@@ -41,7 +50,7 @@
 //! | `causes`, `explain`, `suggestions` | why checks are open, and what to do next |
 //! | `places`, `artefacts`, `dump`, `paths` | where the output files go; their contents |
 //! | `description`, `cache` | what a proof reaches and reads, for the cache of a project; what is kept of one run |
-//! | `version`, `old_version`, `comparison` | the lines of a version; the version before a change; the answer about it |
+//! | `version`, `old_version`, `since`, `comparison` | the lines of a version; the version before a change; the search for it in git; the answer about it |
 
 mod artefacts;
 mod cache;
@@ -57,8 +66,10 @@ mod interim;
 mod ledger;
 mod library;
 mod limits;
+mod memory;
 mod monitor;
 mod old_version;
+mod output_time;
 mod paths;
 mod patience;
 mod places;
@@ -67,7 +78,9 @@ mod queries;
 mod request;
 mod results;
 mod session;
+mod since;
 mod suggestions;
+mod test_options;
 mod testing;
 mod timeline;
 mod vacuity;
@@ -75,47 +88,22 @@ mod validate;
 mod version;
 mod watchdog;
 
-use std::sync::Arc;
-
 pub use c_load::{
     Failure, FirmwareOptions, InputOptions, Preprocess, PreprocessorOptions, Undefined,
 };
-pub use cache::{KeptResult, RunCache};
+pub use cache::RunCache;
 pub use causes::next_steps;
-pub use host::{Host, Milestone};
+pub use host::{Host, Milestone, RevisionRunner};
 pub use interim::Tally;
 pub use limits::Limits;
-pub use old_version::{OldVersion, Since};
 pub use report::summary::Summary;
 pub use report::verdict::VerdictLine;
 pub use request::{Analysis, Detail, Dump, DumpFormat, Request, SourceLine, WitnessFormat};
 pub use session::{Reply, Session};
-pub use testing::TestOptions;
+pub use test_options::TestOptions;
 pub use testing::privacy::CLOCK_LAG;
-pub use testing::recording::{WITHHELD, read_recorded};
-use verifier::Error;
-use verifier::resources::stack_size;
-pub use watchdog::verify_in;
+pub use testing::recorded::read_recorded;
+pub use testing::recording::WITHHELD;
+pub use watchdog::{verify, verify_in};
 
 const VERSION: &str = env!("CARGO_PKG_VERSION");
-
-/// Does what a `request` asks for, writes the files that it names, and returns the result. If it
-/// asks only for a text, such as a dump of the program, that is the `dump` of an UNKNOWN result.
-///
-/// # Errors
-/// If the program cannot be read or is refused, the options contradict each other, or a file
-/// cannot be written. Reaching a limit is no error, but leaves checks open.
-pub fn verify(request: Request) -> Result<Summary, Failure> {
-    struct Silent;
-    impl Host for Silent {}
-    // Deeply nested code needs more stack than the caller may have.
-    let thread = std::thread::Builder::new().stack_size(stack_size(1));
-    let running = thread.spawn(|| verify_in(Arc::new(Silent), request)).map_err(Error::Thread)?;
-    Ok(match running.join().map_err(|_| Error::Panic)?? {
-        Reply::Result(summary) => *summary,
-        Reply::Text(text) => {
-            let dump = text.lines().map(String::from).collect();
-            Summary { dump, ..Summary::unknown(VERSION, "", "no verification was requested") }
-        }
-    })
-}

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The results for a library with a generated driver: its calls, its questions and its functions.
 
-mod adequacy;
+pub(crate) mod adequacy;
 pub(crate) mod functions;
+pub(crate) mod judge;
 pub(crate) mod questions;
 
 use c_harness::library::{Driver, Event};
@@ -13,8 +14,6 @@ use itertools::Itertools;
 use report::inputs::{Origin, inputs};
 use report::source::SourceMap;
 use report::violation::Violation;
-
-pub(crate) use self::adequacy::shortfall;
 
 /// The edge that decides whether the driver makes a further call, if `run` gets there.
 fn loop_test(program: &Program, sources: &SourceMap<'_>, run: &Counterexample) -> Option<EdgeId> {

@@ -7,19 +7,23 @@ use std::time::Duration;
 
 use cfa::{NodeId, Program};
 use cpa_core::{Arg, ArgId, Check, CheckId, Engine, Facts, Outcome, Progress};
+use report::checks::CheckResult;
 use report::graph::Graph;
 use verifier::{
     Activity, Alarm, CampaignResults, Observer, Outlook, PossibleViolation, QueryLog, Work,
 };
 
-use crate::ledger::Ledger;
+use crate::ledger::{Ledger, status};
 use crate::progress::StageProgress;
 use crate::request::{Dump, DumpFormat, Request};
 use crate::timeline::{Phase, Timeline};
-use crate::{Host, artefacts, interim, queries};
+use crate::{dump, queries};
 
 /// The maximum number of ARG nodes in a drawing.
 const MAX_DRAWN: usize = 1500;
+
+/// Gets a function that explains the violations which have just been found.
+type ViolationHandler = Box<dyn Fn(&dyn Fn() -> Vec<CheckResult>) + Send + Sync>;
 
 pub(crate) struct Monitor {
     pub(crate) request: Request,
@@ -30,7 +34,7 @@ pub(crate) struct Monitor {
     /// The outcomes of the checks so far; `None` until the program is loaded.
     pub(crate) ledger: Mutex<Option<Ledger>>,
     pub(crate) timeline: Mutex<Timeline>,
-    pub(crate) host: Arc<dyn Host>,
+    pub(crate) on_violation: ViolationHandler,
 }
 
 /// The latest observations, by stage name.
@@ -88,10 +92,10 @@ impl Observer for Monitor {
     fn decided(&self, checks: &[&Check], outcome: &Outcome) {
         self.record(|ledger| ledger.record(checks.iter().map(|check| (check.id, outcome))));
         if outcome.is_violation() {
-            self.host.violated(&|| {
+            (self.on_violation)(&|| {
                 // A copy, since the watchdog must not wait for the explanations.
                 let ledger = self.ledger().clone().filter(|ledger| !ledger.is_closed);
-                ledger.map_or(Vec::new(), |ledger| interim::violations(ledger, checks))
+                ledger.map_or(Vec::new(), |ledger| status::violations(ledger, checks))
             });
         }
     }
@@ -161,8 +165,8 @@ impl Observer for Monitor {
         let views = Views {
             busiest: if report || request.explain_unknown { busiest(program, arg) } else { vec![] },
             picture: report.then(|| picture(program, arg)),
-            dump: (request.dump == Some(Dump::Arg)).then(|| artefacts::graph(arg, request.format)),
-            dot: all.then(|| artefacts::graph(arg, DumpFormat::Dot)),
+            dump: (request.dump == Some(Dump::Arg)).then(|| dump::graph(arg, request.format)),
+            dot: all.then(|| dump::graph(arg, DumpFormat::Dot)),
             predicates: predicates.flatten().filter(|text| !text.is_empty()),
         };
         self.lock().views.insert(stage.into(), views);

@@ -14,14 +14,13 @@ use cfa_c::{Executable, InstalledAddresses, Loaded};
 use report::listing::Listing;
 use verifier::Config;
 
-use crate::cache::{self, KeptResult, RunCache};
+use crate::cache::{KeptResult, RunCache};
 use crate::request::Request;
-use crate::session::read_input;
+use crate::version;
 use crate::version::Code;
-use crate::{Failure, Limits, Session};
 
 /// What the work tree is compared with.
-pub enum Since {
+pub(crate) enum Since {
     /// The program is the same, so there is nothing to analyse.
     Unchanged,
     /// The program differs from this version.
@@ -51,7 +50,7 @@ pub(crate) fn config_of(config: &Config) -> Config {
 }
 
 /// The old version of the program, with its result.
-pub struct OldVersion {
+pub(crate) struct OldVersion {
     request: Request,
     pub(crate) input: Input,
     /// Its rows are the first rows of the baseline.
@@ -68,47 +67,24 @@ pub struct OldVersion {
 }
 
 impl OldVersion {
-    /// Reads the version that `request` name, which has no result yet. `restore` makes the paths in a
-    /// text those of the work tree.
-    ///
-    /// # Errors
-    /// If that is no valid program, or a limit of the `current` session is reached.
-    pub fn read(
-        mut request: Request,
-        current: &Session,
+    /// The version that `request` names and that has been read as `input`, without a result yet.
+    /// `restore` makes the paths in a text those of the work tree.
+    pub(crate) fn new(
+        request: Request,
+        input: Input,
+        cache: &RunCache,
         restore: impl Fn(&str) -> String,
-    ) -> Result<Self, Failure> {
-        let config = &current.config;
-        request.analysis.config = config.clone();
-        let give_up = |limit| current.host.give_up(Err(Failure::Limit(limit)));
-        let input = Limits::new(config)
-            .enforce(|| read_input(&mut request), &give_up)
-            .map_err(Failure::Limit)??;
-        let (code, corpus) = (Code::of(&input), current.cache().key_of_corpus(&input));
-        let digest = code.digest(&input, &cache::settings(&request, &input, config), &restore);
+    ) -> Self {
+        let (code, corpus) = (Code::of(&input), cache.key_of_corpus(&input));
+        let settings = version::settings(&request, &input, &request.analysis.config);
+        let digest = code.digest(&input, &settings, &restore);
         let expansions = code.expansions(&input, &restore);
         let (result, borrowed_files, loaded) = Default::default();
-        Ok(Self {
-            request,
-            input,
-            code,
-            digest,
-            expansions,
-            corpus,
-            result,
-            borrowed_files,
-            loaded,
-        })
-    }
-
-    /// The name of this version in the cache.
-    pub fn digest(&self) -> &str {
-        &self.digest
+        Self { request, input, code, digest, expansions, corpus, result, borrowed_files, loaded }
     }
 
     /// The version with its `result`. The lines of the `added` files, which have absolute paths, match no new line.
-    #[must_use]
-    pub fn with_result(self, mut result: KeptResult, added: &[PathBuf]) -> Self {
+    pub(crate) fn with_result(self, mut result: KeptResult, added: &[PathBuf]) -> Self {
         let added = BTreeSet::from_iter(added.iter().filter_map(|file| file.canonicalize().ok()));
         let baseline = &mut result.baseline;
         // The cached run may have been made under other names and line numbers.
@@ -149,59 +125,6 @@ impl OldVersion {
     /// The module for proofs.
     pub(crate) fn loaded(&self) -> Option<&Loaded> {
         self.loaded.get_or_init(|| self.link(|_| true)).as_ref()
-    }
-}
-
-impl Session {
-    fn cache(&self) -> &RunCache {
-        self.request.cache.as_ref().expect("a comparison has a cache, if only a temporary one")
-    }
-
-    /// Whether the program is the same as in the `old` version.
-    pub fn is_same_as(&self, old: &OldVersion) -> bool {
-        self.digest.as_ref() == Some(&old.digest)
-    }
-
-    /// The result of the `old` version, if the cache has one for the limits of this session.
-    pub fn kept_result(&self, old: &OldVersion) -> Option<KeptResult> {
-        self.cache().result(&old.digest, &config_of(&self.config))
-    }
-
-    /// Fails if a definition of the `old` program has moved to one of the `new_files`, and the current program lacks
-    /// that file. Every proof that depends on the definition would seem to be lost.
-    pub fn require_moved_definitions(
-        &self,
-        old: &OldVersion,
-        new_files: &[PathBuf],
-    ) -> Result<(), String> {
-        let has_definition = |input: &Input, name: &str| {
-            let mut sources = input.sources.iter().filter(|source| source.text.contains(name));
-            sources.any(|source| c_build::defined_names(&source.text).contains(&name))
-        };
-        // A name that occurs once is only declared.
-        let is_used = |name: &str| {
-            let tokens = self.code.listing.lines.iter().flat_map(|line| line.tokens());
-            tokens.filter(|&token| token == name).count() > 1
-        };
-        let input = &self.input;
-        let is_unit = |file: &PathBuf| {
-            input.units.iter().any(|unit| unit.path.file_name() == file.file_name())
-        };
-        let is_source = |file: &&PathBuf| file.extension() == Some("c".as_ref());
-        for file in new_files.iter().filter(is_source).filter(|file| !is_unit(file)) {
-            let text = c_build::read(file).unwrap_or_default();
-            let is_missing = |name: &&str| {
-                is_used(name) && has_definition(&old.input, name) && !has_definition(input, name)
-            };
-            if let Some(name) = c_build::defined_names(&text).into_iter().find(is_missing) {
-                return Err(format!(
-                    "'{name}' has moved to {}, which is not a part of the program; build again to renew the \
-                     compilation database, or add the file to the sources",
-                    file.display()
-                ));
-            }
-        }
-        Ok(())
     }
 }
 

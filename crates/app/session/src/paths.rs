@@ -4,7 +4,6 @@
 //! The search begins when all checks have their status, so asking for these files changes no verdict.
 
 use std::collections::BTreeMap;
-use std::time::Duration;
 
 use cpa_core::{CancelToken, CheckId, Counterexample, Verdict};
 use steps::Steps;
@@ -12,11 +11,9 @@ use verifier::{Until, Verifier};
 
 use crate::Failure;
 use crate::ledger::Ledger;
-use crate::limits::time_after_graphs;
+use crate::output_time::time_after_graphs;
 use crate::session::Session;
 
-/// The part of a time limit that is kept for the search.
-pub(crate) const RESERVED_TIME: Duration = Duration::from_secs(2);
 const MAX_STEPS: Steps = Steps::giga(3);
 
 /// The paths that are found for the checks that only a test case fails.

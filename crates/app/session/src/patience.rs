@@ -6,11 +6,10 @@
 
 use std::time::Duration;
 
-use cfa::Mark;
+use cfa::{CheckedModule, Mark};
 use cpa_core::Stop;
 use verifier::Config;
 
-use crate::ledger::Ledger;
 use crate::request::Request;
 
 /// The time without an improvement after which a run ends.
@@ -19,7 +18,7 @@ const PATIENCE: Duration = Duration::from_secs(10);
 const IMPROVEMENT_PERCENTAGE: usize = 5;
 /// The number of passes of abstract interpretation that are worth a longer wait. Each may prove many
 /// lines, but none before its end.
-const MAIN_PASSES: usize = 4;
+pub(crate) const MAIN_PASSES: usize = 4;
 /// The time of the whole run up to which the main passes are waited for.
 const TIME_FOR_MAIN_PASSES: Duration = Duration::from_secs(50);
 /// A large program gets so many times its time for loading instead.
@@ -29,27 +28,13 @@ const LOADING_FACTOR: u32 = 10;
 #[derive(Clone, Copy)]
 pub(crate) struct Standing {
     /// The CPU time of the process.
-    time: Duration,
-    open_checks: usize,
-    violations: usize,
-    awaits_main_passes: bool,
+    pub(crate) time: Duration,
+    pub(crate) open_checks: usize,
+    pub(crate) violations: usize,
+    pub(crate) awaits_main_passes: bool,
     /// The part of `time` by which other stages have delayed the first pass over the whole program;
     /// zero once that pass has ended.
-    delay: Duration,
-}
-
-impl Standing {
-    /// The standing that a ledger shows after some CPU time.
-    pub(crate) fn of(ledger: &Ledger, time: Duration) -> Self {
-        let (ended, wanted) = ledger.outlook.passes;
-        Self {
-            time,
-            open_checks: ledger.open_checks,
-            violations: ledger.violations,
-            awaits_main_passes: ended < wanted.min(MAIN_PASSES),
-            delay: if ended <= 1 { ledger.efforts.time_beside_passes() } else { Duration::ZERO },
-        }
-    }
+    pub(crate) delay: Duration,
 }
 
 /// Decides when a run without limits ends.
@@ -62,13 +47,13 @@ pub(crate) struct Patience {
 }
 
 impl Patience {
-    /// The patience of a run whose program has been loaded in some CPU time; `None` if the run is not to
+    /// The patience of a run that has loaded its program, and stands at `start`; `None` if the run is not to
     /// end for lack of progress.
     pub(crate) fn of_run(
         request: &Request,
         config: &Config,
-        ledger: &Ledger,
-        loading: Duration,
+        checked: &CheckedModule,
+        start: Standing,
     ) -> Option<Self> {
         let has_limit = !request.analysis.ends_if_stalled
             || config.time_cpu.is_some()
@@ -78,14 +63,13 @@ impl Patience {
         let is_supervised =
             config.schedule.is_none() || request.input.spec.is_some() || request.describe;
         // Cancelling the analysis would also cancel the searches that follow it.
-        let has_later_searches =
-            request.self_check || Mark::Cover.points(ledger.loaded.checked()).next().is_some();
+        let has_later_searches = request.self_check || Mark::Cover.points(checked).next().is_some();
         if has_limit || is_supervised || has_later_searches {
             return None;
         }
         Some(Self {
-            latest_improvement: Standing::of(ledger, loading),
-            time_for_main_passes: TIME_FOR_MAIN_PASSES.max(loading * LOADING_FACTOR),
+            latest_improvement: start,
+            time_for_main_passes: TIME_FOR_MAIN_PASSES.max(start.time * LOADING_FACTOR),
             values_each_violation: !request.tests.samples.is_empty()
                 || !request.tests.corpus.is_empty(),
         })

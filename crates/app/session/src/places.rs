@@ -13,7 +13,7 @@ use report::summary::Summary;
 
 use crate::Failure;
 use crate::request::{Request, WitnessFormat};
-use crate::testing::recording::RECORDED_RUNS;
+use crate::testing::recorded::RECORDED_RUNS;
 
 /// lcov itself names the test, or counts how often a line has run.
 pub(crate) const TRACEFILE: Kind = Kind::Document(|text| {

@@ -10,7 +10,8 @@ use clap::builder::{PathBufValueParser, TypedValueParser};
 use verifier::Config;
 
 use crate::cache::RunCache;
-use crate::testing::TestOptions;
+use crate::memory::default_memory_limit;
+use crate::test_options::TestOptions;
 
 /// The format of a dump.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, ValueEnum)]
@@ -88,11 +89,23 @@ pub struct Analysis {
     pub ends_if_stalled: bool,
 }
 
+impl Analysis {
+    /// The preset with this name. Unless it has a memory limit, the process may grow by most of the
+    /// memory that is available now.
+    ///
+    /// # Errors
+    /// If there is no such preset.
+    pub fn of_preset(name: &str) -> Result<Self, verifier::Error> {
+        let mut config = Config::preset(name)?;
+        config.memory = config.memory.or_else(default_memory_limit);
+        Ok(Self { config, preset: name.into(), file: None, ends_if_stalled: true })
+    }
+}
+
 impl Default for Analysis {
     /// The preset `default`.
     fn default() -> Self {
-        let config = Config::preset("default").expect("the preset exists");
-        Self { config, preset: "default".into(), file: None, ends_if_stalled: true }
+        Self::of_preset("default").expect("the preset exists")
     }
 }
 

@@ -8,6 +8,7 @@
 
 mod refutation;
 mod search;
+mod trials;
 mod variant;
 
 use std::cell::LazyCell;
@@ -28,7 +29,8 @@ use report::source::SourceMap;
 use report::summary::Summary;
 use verifier::{AlarmCause, Config, Error};
 
-use self::search::{Group, Line, Search};
+use self::search::{Group, Search};
+use self::trials::{Line, Trials};
 use crate::Failure;
 use crate::ledger::Ledger;
 use crate::session::Session;
@@ -194,14 +196,6 @@ fn describe(sources: &SourceMap<'_>, Group { candidates, closed, .. }: &Group) -
         count => format!("{count} lines ({names}, ...)"),
     };
     format!("  {place}: `{condition}` {side} would close {lines}")
-}
-
-/// What all experiments on one program need.
-struct Trials<'a> {
-    session: &'a Session,
-    ledger: &'a Ledger,
-    open: &'a [(Line, Check)],
-    cx: &'a Cx,
 }
 
 impl Trials<'_> {

@@ -6,7 +6,7 @@
 //! 1-induction proves the result. Otherwise the configured analysis proves it again or, if that takes
 //! too long, the invariants and the property separately.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use c_load::MARKER;
@@ -17,6 +17,7 @@ use file_io::{MAX_TEXT_BYTES, read_bytes, shown};
 use report::instrument::{VIOLATED, same_file, with_checks};
 use report::lint::{self, Waypoint, Witness};
 use report::observer::{Orders, Product};
+use report::summary::Summary;
 use report::verdict::VerdictLine;
 use report::witness::file_hash;
 use steps::Steps;
@@ -265,5 +266,42 @@ impl Validator<'_> {
                 Validity::Unknown("the error is reached before all waypoints are passed".into())
             }
         })
+    }
+}
+
+impl Session {
+    /// The result of validating the witness in the file at `path`.
+    pub(crate) fn validate(&self, program: &Arc<Program>, path: &Path) -> Result<Summary, Failure> {
+        let text = c_build::read(path).map_err(Failure::Input)?;
+        let malformed =
+            |why| Failure::Input(format!("Cannot parse witness {}:\n  {why}", path.display()));
+        let witness = read(&text, &self.request.programs).map_err(malformed)?;
+        let validator = Validator { session: self, program, hint: None };
+        let (verdict, text) = match validator.check(&witness)? {
+            Validity::Proof { inductive: true } => (
+                VerdictLine::True,
+                "accepted: its invariants are inductive and imply the property".into(),
+            ),
+            Validity::Proof { inductive: false } => (
+                VerdictLine::True,
+                "accepted: its invariants hold, but the property had to be proved again".into(),
+            ),
+            Validity::Violation(verdict) => {
+                (verdict, "accepted: the execution that it describes reaches the error".into())
+            }
+            Validity::Rejected(why) => (VerdictLine::Unknown, format!("rejected: {why}")),
+            Validity::Unknown(why) => {
+                (VerdictLine::Unknown, format!("neither accepted nor rejected: {why}"))
+            }
+        };
+        let mut summary =
+            Summary { reason: Some(format!("the witness is {text}")), ..self.input.summary() };
+        summary.warnings.extend(witness.warnings);
+        summary.assumptions.clone_from(&program.assumptions);
+        if verdict == VerdictLine::True {
+            summary.assumptions.extend(program.checked.allocation_assumptions());
+        }
+        summary.notes.extend(summary.reason.take_if(|_| verdict != VerdictLine::Unknown));
+        Ok(Summary { verdict, ..summary })
     }
 }

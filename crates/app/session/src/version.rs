@@ -10,6 +10,10 @@ use itertools::Itertools;
 use plain_text::{from_os, to_path};
 use report::listing::Listing;
 use report::reviewed::KEYWORD;
+use verifier::Config;
+
+use crate::cache::relocatable;
+use crate::request::Request;
 
 /// The code of a program, as the user wrote it.
 #[derive(Clone, Default)]
@@ -96,4 +100,21 @@ impl Code {
 
 fn is_marker(line: &str) -> bool {
     line.strip_prefix("# ").is_some_and(|rest| rest.starts_with(|c: char| c.is_ascii_digit()))
+}
+
+/// The options of an analysis, without its files and its limits.
+pub(crate) fn settings(request: &Request, input: &Input, config: &Config) -> String {
+    let Input { options, property, contracts, substitutions, .. } = input;
+    let options = cfa::Options { cores: 0, ..options.clone() };
+    let (memory, time_cpu, steps, change_steps) = Default::default();
+    let config = Config { memory, time_cpu, steps, change_steps, cores: 0, ..config.clone() };
+    relocatable(&(
+        options,
+        property,
+        contracts,
+        substitutions,
+        config.values(),
+        request.max_len,
+        request.max_depth,
+    ))
 }

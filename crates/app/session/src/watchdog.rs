@@ -10,17 +10,20 @@ use std::sync::mpsc::{self, Sender};
 use std::thread;
 use std::time::{Duration, Instant};
 
-use baseline::Judgement;
 use cpa_core::Stop;
 use report::change::Change;
 use report::verdict::VerdictLine;
+use subprocess::Owner;
 use verifier::Error;
 use verifier::resources::{memory_used, stack_size};
 
+use crate::host::Silent;
 use crate::limits::Deadline;
+use crate::old_version::Since;
+use crate::session::preparation::conclude_unloaded;
 use crate::{
-    Failure, Host, Milestone, Reply, Request, Session, Since, Summary, VERSION, old_version,
-    patience, places, suggestions,
+    Failure, Host, Milestone, Reply, Request, Session, Summary, VERSION, old_version, patience,
+    places, since, suggestions,
 };
 
 /// How long a cancelled analysis may take to return before the results are written without it.
@@ -31,11 +34,38 @@ const WRITING_GRACE: Duration = Duration::from_secs(15);
 /// How often the watchdog looks at limits and signals.
 const TICK: Duration = Duration::from_millis(20);
 
-/// Like [`verify`](crate::verify), for a `host` that shows the progress or interrupts.
+/// Does what a `request` asks for, writes the files that it names, and returns the result. If it
+/// asks only for a text, such as a dump of the program, that is the `dump` of an UNKNOWN result.
+///
+/// # Errors
+/// If the program cannot be read or is refused, the options contradict each other, or a file
+/// cannot be written. Reaching a limit is no error, but leaves checks open.
+pub fn verify(request: Request) -> Result<Summary, Failure> {
+    // Deeply nested code needs more stack than the caller may have.
+    let thread = thread::Builder::new().stack_size(stack_size(1));
+    let running = thread.spawn(|| verify_in(Arc::new(Silent), request)).map_err(Error::Thread)?;
+    Ok(match running.join().map_err(|_| Error::Panic)?? {
+        Reply::Result(summary) => *summary,
+        Reply::Text(text) => {
+            let dump = text.lines().map(String::from).collect();
+            Summary { dump, ..Summary::unknown(VERSION, "", "no verification was requested") }
+        }
+    })
+}
+
+/// Like [`verify`], for a `host` that shows the progress or interrupts.
 ///
 /// # Errors
 /// Those of `verify`.
 pub fn verify_in(host: Arc<dyn Host>, mut request: Request) -> Result<Reply, Failure> {
+    let listener = Arc::clone(&host);
+    request.cache = request.cache.map(|cache| cache.warning(move |it| listener.warn(it)));
+    // A limit must not end the children of another verification.
+    Owner::unique().act(|| answer(&host, request))
+}
+
+/// Does nothing for an old version whose result is in the cache, and turns a panic into an error.
+fn answer(host: &Arc<dyn Host>, mut request: Request) -> Result<Reply, Failure> {
     if request.strict && request.since.is_none() && request.baseline.is_none() {
         Err("--strict needs --since or --baseline; without them, use --exit-code-verdict"
             .to_owned())?;
@@ -49,28 +79,26 @@ pub fn verify_in(host: Arc<dyn Host>, mut request: Request) -> Result<Reply, Fai
     if old_version.is_some_and(|(cache, version)| cache.result(version, config).is_some()) {
         return Ok(Reply::Text(String::new()));
     }
-    match panic::catch_unwind(AssertUnwindSafe(|| {
-        start(Session::new(&request, Arc::clone(&host))?)
-    })) {
-        Ok(Err(Failure::Limit(limit))) => conclude_unloaded(&*host, &request, limit),
+    match panic::catch_unwind(AssertUnwindSafe(|| start(Session::new(&request, host)?, host))) {
+        Ok(Err(Failure::Limit(limit))) => conclude_unloaded(&**host, &request, limit),
         Ok(result) => result,
         Err(_) => Err(Error::Panic.into()),
     }
 }
 
 /// Verifies the program, or the change since a revision.
-fn start(mut session: Session) -> Result<Reply, Failure> {
-    let Session { request, host, .. } = &session;
+fn start(mut session: Session, host: &Arc<dyn Host>) -> Result<Reply, Failure> {
+    let request = &session.request;
     if request.input.list_contracts {
         return Ok(Reply::Text(session.input.enforceable()?.join("\n")));
     }
     if let Some(revision) = request.since.as_ref().filter(|_| request.states_of.is_empty()) {
         // The old version has limits of its own.
         let pause = session.limits.pause();
-        session.since = Some(host.old_version(&session, revision)?);
+        session.since = Some(since::find(&session, &**host, revision)?);
         session.limits.resume(pause);
     }
-    if session.host.interruption().is_some() {
+    if host.interruption().is_some() {
         return Ok(Reply::Text(String::new()));
     }
     if let Some(Since::Unchanged) = session.since {
@@ -78,41 +106,18 @@ fn start(mut session: Session) -> Result<Reply, Failure> {
         let reason =
             Some("the code is the same as in the old version, and has not been analysed".into());
         let mut summary = Summary { change, reason, ..session.input.summary() };
-        session.host.show(&session.request, &mut summary)?;
+        host.show(&mut summary)?;
         places::finish(&session.outputs, &session.request, &summary, true)?;
         return Ok(Reply::Result(summary.into()));
     }
-    supervise(&Arc::new(session))
-}
-
-/// The result of a run that has reached a `limit` before it had read the program.
-pub(crate) fn conclude_unloaded(
-    host: &dyn Host,
-    request: &Request,
-    limit: Stop,
-) -> Result<Reply, Failure> {
-    let request = &places::with_default_paths(request);
-    let mut summary = Summary::unknown(VERSION, "", &limit.to_string());
-    summary.lacks_checks = true;
-    summary.notes.push("the run ended before any check was listed; no file is written".into());
-    if request.since.is_some() || request.baseline.is_some() {
-        let (revision, judgement) = (request.since.clone(), Judgement::Incomplete);
-        let mut change =
-            Change { revision, judgement, lines: Some(Default::default()), ..Change::default() };
-        change.cut_short(Failure::Limit(limit).to_string());
-        summary.change = Some(change);
-    }
-    let outputs = places::plan(request, None, None)?;
-    host.show(request, &mut summary)?;
-    places::finish(&outputs, request, &summary, true)?;
-    Ok(Reply::Result(summary.into()))
+    supervise(&Arc::new(session), host)
 }
 
 /// Runs a session under the watchdog, and completes its result.
-fn supervise(session: &Arc<Session>) -> Result<Reply, Failure> {
-    let Session { request, host, .. } = &**session;
+fn supervise(session: &Arc<Session>, host: &Arc<dyn Host>) -> Result<Reply, Failure> {
+    let request = &session.request;
     host.begin(session)?;
-    let reply = watch(session);
+    let reply = watch(session, host);
     host.reach(Milestone::AnalysisEnds);
     let mut summary = match reply? {
         Reply::Result(summary) => summary,
@@ -136,7 +141,7 @@ fn supervise(session: &Arc<Session>) -> Result<Reply, Failure> {
         suggestions::add(session, &mut summary, is_interrupted);
     }
     session.compare(&mut summary);
-    host.show(request, &mut summary)?;
+    host.show(&mut summary)?;
     let is_complete = !is_interrupted();
     if is_complete {
         session.keep_result(&summary);
@@ -148,10 +153,9 @@ fn supervise(session: &Arc<Session>) -> Result<Reply, Failure> {
 /// The watchdog: runs `session` on another thread, and cancels it when a limit is reached or
 /// the host interrupts. If the analysis does not return in time, the reply is made
 /// from the results so far.
-fn watch(session: &Arc<Session>) -> Result<Reply, Failure> {
+fn watch(session: &Arc<Session>, host: &Arc<dyn Host>) -> Result<Reply, Failure> {
     let (sender, receiver) = mpsc::channel();
-    spawn("analysis", session, &sender, Session::run)?;
-    let host = &session.host;
+    spawn("analysis", session, host, &sender, Session::run)?;
     let mut cancelled = None;
     loop {
         if let Ok(reply) = receiver.recv_timeout(TICK) {
@@ -163,7 +167,7 @@ fn watch(session: &Arc<Session>) -> Result<Reply, Failure> {
         if limit == Some(Stop::MemoryOut) && subprocess::usage().memory > memory_used().unwrap_or(0)
         {
             // A child, such as the compiled program of `--confirm`, does not notice the cancellation.
-            subprocess::kill_all();
+            Owner::current().kill_children();
         }
         // A run that merely stalls has all the time that it needs for its output.
         let is_urgent = limit.is_some() || host.interruption().is_some();
@@ -179,7 +183,9 @@ fn watch(session: &Arc<Session>) -> Result<Reply, Failure> {
             continue;
         }
         if let Some(ledger) = session.close_ledger(None) {
-            spawn("results", session, &sender, move |it| it.conclude(&ledger, None).map(Some))?;
+            spawn("results", session, host, &sender, move |it, host| {
+                it.conclude(host, &ledger, None).map(Some)
+            })?;
         } else if session.monitor.ledger().is_none() || is_urgent && waited > GRACE + WRITING_GRACE
         {
             return Ok(Reply::Result(session.abandon().into()));
@@ -191,12 +197,14 @@ fn watch(session: &Arc<Session>) -> Result<Reply, Failure> {
 fn spawn(
     name: &str,
     session: &Arc<Session>,
+    host: &Arc<dyn Host>,
     replies: &Sender<Result<Reply, Failure>>,
-    work: impl FnOnce(&Session) -> Result<Option<Reply>, Failure> + Send + 'static,
+    work: impl FnOnce(&Session, &dyn Host) -> Result<Option<Reply>, Failure> + Send + 'static,
 ) -> Result<(), Error> {
-    let (session, replies) = (Arc::clone(session), replies.clone());
+    let (session, host, replies) = (Arc::clone(session), Arc::clone(host), replies.clone());
+    let owner = Owner::current();
     let run = move || {
-        let result = panic::catch_unwind(AssertUnwindSafe(|| work(&session)));
+        let result = panic::catch_unwind(AssertUnwindSafe(|| owner.act(|| work(&session, &*host))));
         if let Some(reply) = result.unwrap_or(Err(Error::Panic.into())).transpose() {
             // The watchdog may have replied already.
             let _ = replies.send(reply);
@@ -204,4 +212,62 @@ fn spawn(
     };
     let thread = thread::Builder::new().name(name.into()).stack_size(stack_size(1));
     thread.spawn(run).map(drop).map_err(Error::Thread)
+}
+
+#[cfg(test)]
+mod tests {
+    use std::process::{Command, Stdio};
+    use std::sync::Mutex;
+
+    use super::*;
+    use crate::RunCache;
+
+    /// A request for a small program in `folder`.
+    fn request_in(folder: &tempfile::TempDir) -> Request {
+        let file = folder.path().join("a.c");
+        std::fs::write(&file, "#include <stddef.h>\nint main(void) { return 0; }").unwrap();
+        let mut request = Request { programs: vec![file], ..Request::default() };
+        request.analysis.config.set("limits.steps", "1G").unwrap();
+        request
+    }
+
+    #[test]
+    fn a_limit_spares_the_children_of_others() {
+        let folder = tempfile::tempdir().unwrap();
+        let mut other = subprocess::spawn(Command::new("cat").stdin(Stdio::piped())).unwrap();
+        let mut request = request_in(&folder);
+        // The preprocessor waits for the pipe until it is killed.
+        assert!(Command::new("mkfifo").arg(folder.path().join("pipe")).status().unwrap().success());
+        std::fs::write(&request.programs[0], "#include \"pipe\"").unwrap();
+        request.analysis.config.memory = Some(bytesize::ByteSize(1));
+        let Ok(Reply::Result(summary)) = verify_in(Arc::new(Silent), request) else { panic!() };
+        assert_eq!(summary.reason, Some(Stop::MemoryOut.to_string()));
+        assert!(other.wait().unwrap().success());
+    }
+
+    #[test]
+    fn the_host_gets_the_warnings_and_the_output_of_the_tests() {
+        struct Listener(Mutex<String>, tempfile::NamedTempFile);
+        impl Host for Listener {
+            fn warn(&self, message: &str) {
+                self.0.lock().unwrap().push_str(message);
+            }
+
+            fn output_of_tests(&self) -> Stdio {
+                self.1.as_file().try_clone().unwrap().into()
+            }
+        }
+        let folder = tempfile::tempdir().unwrap();
+        let host = Arc::new(Listener(Mutex::default(), tempfile::NamedTempFile::new().unwrap()));
+        let cache = RunCache::temporary().unwrap();
+        cache.close(0);
+        verify_in(host.clone(), Request { cache: Some(cache), ..request_in(&folder) }).unwrap();
+        assert!(host.0.lock().unwrap().starts_with("the cache has not kept a result"));
+
+        let mut request = request_in(&folder);
+        request.tests.samples_from.push("echo out; echo error >&2".into());
+        // The command does not run the program.
+        assert!(verify_in(host.clone(), request).is_err());
+        assert_eq!(std::fs::read_to_string(host.1.path()).unwrap(), "out\nerror\n");
+    }
 }

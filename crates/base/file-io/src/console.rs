@@ -38,6 +38,11 @@ pub fn say(message: &str) {
     say_verbatim(&format!("{}\n", for_terminal(message)));
 }
 
+/// Like [`say`], for a warning.
+pub fn warn(message: impl AsRef<str>) {
+    say(&format!("Warning: {}", message.as_ref()));
+}
+
 /// Prints `text` with our own control sequences on standard error.
 pub fn say_verbatim(text: &str) {
     // There is no other place to report a failure.

@@ -13,7 +13,7 @@
 //!
 //! | Module | Contents |
 //! |---|---|
-//! | `group` | the process group of a child, and the process that ends it |
+//! | `group` | the process group of a child, its owner, and the process that ends it |
 //! | `usage` | the CPU time and the memory of the children that are running |
 
 mod group;
@@ -24,7 +24,7 @@ use std::ops::{Deref, DerefMut};
 use std::process::{Command, Output};
 
 use crate::group::Group;
-pub use crate::group::kill_all;
+pub use crate::group::Owner;
 pub use crate::usage::{Usage, usage};
 
 /// A running command. Dropping it kills the command and all that it has started.
@@ -90,7 +90,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn grandchildren_are_measured_and_end_with_the_handle() {
+    fn children_are_measured_and_end_with_their_handle_or_their_owner() {
         let mut command = Command::new("sh");
         command.args(["-c", "sleep 1000 & echo started; wait"]).stdout(Stdio::piped());
         let mut child = spawn(&mut command).unwrap();
@@ -101,5 +101,14 @@ mod tests {
         // The pipe stays open for as long as `sleep` lives.
         assert_eq!(pipe.read(&mut [0]).unwrap(), 0);
         assert_eq!(usage().memory, 0);
+
+        // This is no test of its own, since `usage` counts the children of all tests.
+        let owners = [Owner::unique(), Owner::unique()];
+        let start = || spawn(Command::new("cat").stdin(Stdio::piped())).unwrap();
+        let [mut killed, mut spared] = owners.map(|owner| owner.act(start));
+        Owner::current().kill_children();
+        owners[0].kill_children();
+        assert!(!killed.wait().unwrap().success());
+        assert!(spared.wait().unwrap().success());
     }
 }

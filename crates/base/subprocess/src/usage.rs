@@ -18,9 +18,9 @@ pub struct Usage {
     pub memory: u64,
 }
 
-/// The sum over the running children and their descendants. It costs nothing while there are none.
+/// The sum over the running children of all owners and their descendants. It costs nothing while there are none.
 pub fn usage() -> Usage {
-    let (groups, mut sum) = (groups().clone(), Usage::default());
+    let (groups, mut sum) = (Vec::from_iter(groups().iter().map(|it| it.0)), Usage::default());
     if groups.is_empty() {
         return sum;
     }

@@ -13,9 +13,16 @@
 
 use proptest::test_runner::{Config, RngSeed};
 
+const FACTOR: &str = "CPA_RANDOM_FACTOR";
+
+/// Whether the long run is asked for.
+pub fn is_long_run() -> bool {
+    std::env::var_os(FACTOR).is_some()
+}
+
 /// The number of rounds to run now, for a test whose long run has `long_run` rounds.
 pub fn rounds(long_run: usize) -> usize {
-    match std::env::var("CPA_RANDOM_FACTOR") {
+    match std::env::var(FACTOR) {
         Ok(factor) => long_run * factor.parse::<usize>().expect("CPA_RANDOM_FACTOR is a number"),
         Err(_) => long_run.div_ceil(5),
     }

@@ -89,8 +89,9 @@ pub fn read_files(
     // The compiler has only now been told the target.
     in_assembly.iter_mut().for_each(|unit| unit.compiler.clone_from(&units[0].compiler));
     let table = assembly::vector_table(settings, &in_assembly, remarks);
+    let owner = subprocess::Owner::current();
     let outputs = c_syntax::parallel::map(settings.cores, units.len(), |index| {
-        texts[index].is_preprocessed.then(|| units[index].preprocess(settings.cache))
+        texts[index].is_preprocessed.then(|| owner.act(|| units[index].preprocess(settings.cache)))
     });
     for (text, output) in texts.iter_mut().zip(outputs) {
         if let Some(output) = output {

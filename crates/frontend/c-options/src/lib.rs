@@ -29,8 +29,17 @@ use cfa::{Fault, Options};
 
 pub use flags::{is_fast_math, is_neutral, is_predefining, is_refused, matches_any};
 
+/// What the user is told about a text that is accepted.
+#[derive(Default)]
+pub struct Review {
+    /// What a proof relies on.
+    pub assumptions: BTreeSet<String>,
+    /// What is ignored.
+    pub notes: BTreeSet<String>,
+}
+
 /// Adapts the machine of `options` to the pragmas and attributes in the `tokens` of a `text`.
-/// `wraps` tells whether all files have `-fwrapv`. Returns notes on what is ignored.
+/// `wraps` tells whether all files have `-fwrapv`.
 ///
 /// # Errors
 /// The first pragma or attribute that changes the program in a way that is not modelled.
@@ -39,12 +48,27 @@ pub fn review(
     tokens: &[Token<'_>],
     wraps: bool,
     options: &mut Options,
-) -> Result<BTreeSet<String>, ParseError> {
-    let mut notes = BTreeSet::new();
+) -> Result<Review, ParseError> {
+    let Review { mut assumptions, mut notes } = Review::default();
     optimize::validate(tokens, wraps, options.faults.contains(&Fault::SignedOverflow))?;
     target_options::check_macros(text, tokens, options.dialect)?;
     target_options::apply(tokens, &mut options.machine, &mut notes)?;
     notes.extend(float_pragmas::notes(tokens)?.into_iter().map(String::from));
     notes.extend(ignored::notes(tokens)?);
-    Ok(notes)
+    if options.dialect.standard < 199_901 {
+        assumptions.insert("'inline' and integer constants mean the same in C90 as in C11".into());
+    }
+    if uses_program_memory(tokens) {
+        assumptions
+            .insert("objects in program memory are read only by the functions for that".into());
+    }
+    Ok(Review { assumptions, notes })
+}
+
+/// Whether some tokens have AVR's attribute `progmem`.
+fn uses_program_memory(tokens: &[Token<'_>]) -> bool {
+    let is_attribute = |pair: &[Token<'_>]| {
+        matches!(pair[0].text, "(" | "," | ":") && matches!(pair[1].text, "progmem" | "__progmem__")
+    };
+    tokens.windows(2).any(is_attribute)
 }

@@ -12,7 +12,11 @@
 //! The resulting [`Program`] satisfies the invariants of [`cfa::ir`], which debug builds check.
 //! Parsing is in [`c_syntax`], semantic analysis in [`c_sema`], the library in [`c_libc`].
 //!
-//! [`load_module`] consists of [`crate::link::parse`], [`crate::link::link`] and [`lower()`].
+//! Contracts and type invariants are neither assumed nor checked; the crate `c-contracts` applies
+//! them. Invalid C that only a compiler tells from valid C is not refused.
+//!
+//! [`load_module`] consists of [`crate::link::review`], [`crate::link::parse`],
+//! [`crate::link::link`] and [`lower()`].
 
 pub mod link;
 mod lower;
@@ -22,7 +26,7 @@ use c_syntax::{ast, error};
 use cfa::{Category, MachineModel, Options, Program, Source};
 use cfa_passes::{Lowered, NeedsExternalsInMemory};
 
-use crate::link::{Kept, Linked, link, parse, with_unused_bodies};
+use crate::link::{Kept, Linked, link, parse, review, with_unused_bodies};
 use crate::lower::{Purpose, SourceFacts, Units};
 
 pub use c_libc::modelled_functions;
@@ -53,8 +57,9 @@ pub fn load(sources: &[Source], options: &Options) -> Result<Program, LoadError>
 ///
 /// Those of [`load`].
 pub fn load_module(sources: &[Source], options: &Options) -> Result<Loaded, LoadError> {
-    let options = &reviewed(sources, options)?;
-    lower(link(sources, options, parse(sources, options, &[])?, Kept::All)?)
+    let (options, assumptions) = &review(sources, options)?;
+    let loaded = lower(link(sources, options, parse(sources, options, &[])?, Kept::All)?)?;
+    Ok(loaded.assuming(assumptions.clone()))
 }
 
 /// Like [`load_module`], for units without an entry function. An additional source supplies the
@@ -80,24 +85,13 @@ pub fn load_library(sources: &[Source], options: &Options) -> Result<Loaded, Loa
 ///
 /// Those of [`load`], except in the bodies of unreachable functions.
 pub fn load_reachable(sources: &[Source], options: &Options) -> Result<Program, LoadError> {
-    let options = &reviewed(sources, options)?;
+    let (options, assumptions) = &review(sources, options)?;
     let load = |skipped| {
         lower(link(sources, options, parse(sources, options, skipped)?, Kept::Reachable)?)
     };
     load(&with_unused_bodies(sources, options, &[], &[])?)
         .or_else(|_| load(&[]))
-        .map(Loaded::into_program)
-}
-
-/// The `options` as the pragmas and attributes of the `sources` change them.
-fn reviewed(sources: &[Source], options: &Options) -> Result<Options, LoadError> {
-    let mut options = options.clone();
-    for source in sources.iter().filter(|it| it.text.len() < 1 << 31) {
-        let tokens = c_syntax::tokens::tokenize(&source.text);
-        let notes = c_options::review(&source.text, &tokens, false, &mut options);
-        notes.map_err(|error| error.locate(source, options.line_markers))?;
-    }
-    Ok(options)
+        .map(|loaded| loaded.assuming(assumptions.clone()).into_program())
 }
 
 /// Analyses the units, adds the models of the C library that they need, and lowers all of them.
@@ -169,6 +163,7 @@ pub fn load_executable_with(
     let faults = Category::DEFAULT.into_iter().flat_map(Category::faults).collect();
     let options =
         Options { machine: MachineModel::LP64, faults, line_markers: true, ..Options::default() };
+    let (options, _) = review(&sources, &options)?;
     let linked = link(&sources, &options, parse(&sources, &options, &[])?, Kept::All)?;
     lower_executable(&linked, is_provided, installed)
 }
@@ -200,6 +195,7 @@ fn load_lowered(
 ///
 /// Those of [`load`].
 pub fn before_passes(sources: &[Source], options: &Options) -> Result<Lowered, LoadError> {
+    let (options, _) = &review(sources, options)?;
     let linked = link(sources, options, parse(sources, options, &[])?, Kept::All)?;
     lower_then(linked, |lowered, _| lowered.clone().dump_passes().map(|_| lowered))
 }

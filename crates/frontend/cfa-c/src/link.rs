@@ -7,7 +7,7 @@
 //!     unit("main.c", "int twice(int); int main(void) { return twice(21); }"),
 //!     unit("twice.c", "int twice(int x) { return 2 * x; }"),
 //! ];
-//! let options = cfa::Options::default();
+//! let (options, _assumptions) = cfa_c::link::review(&sources, &cfa::Options::default())?;
 //! let trees = cfa_c::link::parse(&sources, &options, &[])?;
 //! let linked = cfa_c::link::link(&sources, &options, trees, cfa_c::link::Kept::Reachable)?;
 //! assert_eq!(linked.asts.len(), 2);
@@ -16,7 +16,7 @@
 //!
 //! Between [`parse`] and [`link`], a caller may change the trees, as for stubs and harnesses.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use c_sema::preanalysis::has_vector_table;
 use c_sema::{reachability, symbols};
@@ -27,6 +27,27 @@ use c_syntax::lazy_parsing::{self, Skipped};
 use cfa::firmware::{Firmware, SYSTEM_INIT};
 use cfa::{Options, Source};
 use rustc_hash::FxHashMap;
+
+/// The `options` as the pragmas and attributes of the `sources` change them, and the assumptions
+/// under which these are modelled. The other steps rely on this one, or on [`c_options::review`].
+///
+/// # Errors
+///
+/// A pragma or an attribute whose meaning is not modelled, or a file of 2 GiB or more.
+pub fn review(
+    sources: &[Source],
+    options: &Options,
+) -> Result<(Options, BTreeSet<String>), LoadError> {
+    check_lengths(sources)?;
+    let (mut options, mut assumptions) = (options.clone(), BTreeSet::new());
+    for source in sources {
+        let tokens = c_syntax::tokens::tokenize(&source.text);
+        let review = c_options::review(&source.text, &tokens, false, &mut options);
+        let review = review.map_err(|error| error.locate(source, options.line_markers))?;
+        assumptions.extend(review.assumptions);
+    }
+    Ok((options, assumptions))
+}
 
 /// Extends `skipped`, the parts of each source that the parser ignores, by the function bodies that
 /// neither the entry function nor one of `roots` seems to reach. This is a guess: if [`link`] fails

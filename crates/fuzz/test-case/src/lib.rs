@@ -45,7 +45,7 @@ pub use folder::{INPUT_FILE, WORKING_DIRECTORY};
 pub use old_behaviour::OldBehaviour;
 pub use peers::{Act, Endpoint, Message, PeerId, Peers, ProgramResult, Transport};
 pub use player::{PLAYER_BUILDS, PLAYER_FILE};
-pub use sample::{HostFiles, MAX_BYTES, SampleError, read_entry};
+pub use sample::{HostFiles, MAX_BYTES, SampleError, is_system_state, read_entry};
 pub use schedule::{Arrival, Schedule, Switch};
 pub use streams::{Source, Stream, StreamId};
 

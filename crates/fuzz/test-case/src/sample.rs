@@ -99,8 +99,7 @@ pub type HostFiles = Arc<dyn Fn(&Path) -> Option<Entry> + Send + Sync>;
 pub fn read_entry(path: &Path) -> Option<Entry> {
     let real = path.canonicalize().ok()?;
     let metadata = fs::metadata(&real).ok().filter(|it| it.len() <= MAX_BYTES)?;
-    let (kind, contents) = if ["/dev", "/proc", "/sys"].iter().any(|state| real.starts_with(state))
-    {
+    let (kind, contents) = if is_system_state(&real) {
         return None;
     } else if metadata.is_dir() {
         (EntryKind::Directory, Bytes::default())
@@ -110,6 +109,11 @@ pub fn read_entry(path: &Path) -> Option<Entry> {
         return None;
     };
     Some(Entry { kind, contents, permissions: metadata.mode() & 0o777, modified: metadata.mtime() })
+}
+
+/// Whether the canonical path `real` is that of a device or of the state of the kernel, which no run gets.
+pub fn is_system_state(real: &Path) -> bool {
+    ["/dev", "/proc", "/sys"].iter().any(|state| real.starts_with(state))
 }
 
 /// Removes `< FILE` or `<FILE` from the end, and returns the name.

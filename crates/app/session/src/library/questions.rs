@@ -1,46 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Turns the violations that a guess of the driver may explain into questions.
 
-use std::collections::BTreeMap;
 use std::path::Path;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, PoisonError};
 
 use c_harness::library::execution::Runner;
 use c_harness::library::{Counterexample, Question};
-use cfa_c::Executable;
-use cpa_core::{Check, CheckId, CheckKind, Outcome, Reason};
+use cpa_core::{Check, CheckKind, Outcome, Reason};
 use driver_runs::DriverProcess;
 use itertools::Itertools;
 use report::questions::OpenQuestion;
 
+use super::judge::QuestionedFailure;
 use crate::ledger::Ledger;
 
 /// The reason for UNKNOWN if there is a question.
 pub(crate) const REASON: &str = "a question about the use of the library has no answer";
-
-/// A violation that has become a question.
-#[derive(Clone)]
-pub(crate) struct QuestionedFailure {
-    pub(crate) question: Question,
-    /// The execution, if an engine has found it.
-    pub(crate) run: Option<cpa_core::Counterexample>,
-    /// What the old version does on the test case, if the campaign has found it.
-    pub(crate) old_behaviour: Option<test_case::OldBehaviour>,
-}
-
-/// Judges each violation once, for all copies of a ledger.
-#[derive(Default)]
-pub(crate) struct Judge {
-    /// The program, if it is run on test cases.
-    executable: Option<Arc<Executable>>,
-    judged: Mutex<BTreeMap<CheckId, Option<Question>>>,
-}
-
-impl Judge {
-    pub(crate) fn new(executable: Option<Arc<Executable>>) -> Self {
-        Self { executable, judged: Mutex::default() }
-    }
-}
 
 /// Reopens the violated checks of a `ledger` that a guess may explain, and records their questions.
 pub(crate) fn raise(ledger: &mut Ledger) {

@@ -20,7 +20,7 @@ const MIN_WAIT: Duration = Duration::from_secs(10);
 
 impl Limits {
     /// Does `work`, and kills its child processes at a limit. If it does not return then,
-    /// `give_up` is called.
+    /// `give_up` is called once. If that returns, further children are killed too.
     ///
     /// # Errors
     /// The limit, if one was reached.
@@ -30,17 +30,18 @@ impl Limits {
         give_up: &(dyn Fn(Stop) + Sync),
     ) -> Result<T, Stop> {
         let (is_working, has_ended) = mpsc::channel::<()>();
+        let owner = subprocess::Owner::current();
         let watch = move || {
-            let mut reached = None;
+            let (mut reached, mut has_given_up) = (None, false);
             while has_ended.recv_timeout(TICK) == Err(RecvTimeoutError::Timeout) {
                 reached = reached.or_else(|| Some((self.reached_by_loading()?, Instant::now())));
                 let Some((limit, since)) = &reached else { continue };
-                subprocess::kill_all();
+                owner.kill_children();
                 let is_urgent =
                     self.reached(Deadline::Output(Duration::ZERO)) == Some(Stop::MemoryOut);
-                if since.elapsed() > GRACE || is_urgent && since.elapsed() > 2 * TICK {
+                let is_late = since.elapsed() > GRACE || is_urgent && since.elapsed() > 2 * TICK;
+                if is_late && !std::mem::replace(&mut has_given_up, true) {
                     give_up(limit.clone());
-                    break;
                 }
             }
             reached.map(|(limit, _)| limit)

@@ -14,7 +14,7 @@ use steps::Steps;
 use verifier::trials::covered_by_test_cases;
 use verifier::{Config, Verifier};
 
-use super::Trials;
+use super::trials::Trials;
 use super::variant::Variant;
 use crate::Failure;
 

@@ -11,16 +11,9 @@ use c_candidates::Candidate;
 use cpa_core::{Check, CheckKind};
 use itertools::Itertools;
 
-use super::Trials;
+use super::trials::{Line, Trials};
 use super::variant::Variant;
 use crate::Failure;
-
-/// A line of the user's source.
-#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
-pub(super) struct Line {
-    pub(super) file: String,
-    pub(super) number: u32,
-}
 
 /// Identifies a check in all variants of the program.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]

@@ -22,7 +22,7 @@ use report::runs::{Runs, SampleResult};
 use report::summary::Summary;
 use test_case::dictionary;
 
-use super::recording::RECORDED_RUNS;
+use super::recorded::RECORDED_RUNS;
 use super::{Samples, findings};
 use crate::Failure;
 use crate::places;

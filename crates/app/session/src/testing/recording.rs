@@ -1,19 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 //! `--samples-from`: the runs of the program under the project's own tests.
 
-use std::path::Path;
 use std::process::{Command, Stdio};
 
 use algo_fuzz::Report;
 use cfa::Source;
-use file_io::{Format, Kind, shown};
 use itertools::Itertools;
 use report::summary::Summary;
-use serde_json::Value;
 use test_case::TestCase;
 use test_recorder::{Recording, Strings};
 
 use super::Samples;
+use super::recorded::line_of;
 use crate::Failure;
 
 /// A shorter string occurs in too many executables to tell them apart.
@@ -24,45 +22,6 @@ const MAX_WRITTEN_BYTES: usize = 1 << 20;
 
 /// How the notes on private files and variables begin.
 pub const WITHHELD: &str = "the runs do not get your private";
-
-const FORMAT: Format = Format { name: "recorded run", version: 1 };
-
-/// Recorded runs replace other ones.
-pub(crate) const RECORDED_RUNS: Kind = Kind::Document(|text| parse(text).is_ok());
-
-/// Reads the file of `--recorded`, which has one test case on each line.
-pub fn read_recorded(path: &Path) -> Result<Vec<TestCase>, String> {
-    parse(&file_io::read_text(path)?).map_err(|error| format!("{}:{error}", shown(path)))
-}
-
-/// The error begins with the line and the column.
-fn parse(text: &str) -> Result<Vec<TestCase>, String> {
-    for (number, line) in (1..).zip(text.lines()) {
-        FORMAT.accept_json(line).map_err(|why| format!("{number}:1: {why}"))?;
-    }
-    let malformed = |error: serde_json::Error| {
-        let (line, column) = (error.line(), error.column().max(1));
-        format!(
-            "{line}:{column}: this is no recorded run; remove the file, and write it again with --write-recorded"
-        )
-    };
-    // Each character stands for a byte, as it does in Latin-1.
-    let text = plain_text::readable(text);
-    serde_json::Deserializer::from_str(&text)
-        .into_iter()
-        .map(|case| case.map_err(malformed))
-        .collect()
-}
-
-fn line_of(case: TestCase) -> String {
-    let mut record = serde_json::to_value(case).expect("all keys are strings");
-    record.as_object_mut().expect("it is a structure").shift_insert(
-        0,
-        "version".into(),
-        Value::from(FORMAT.version),
-    );
-    format!("{record}\n")
-}
 
 impl Samples {
     /// The text for `--write-recorded`: the recorded runs that have reached new code, as far as they fit. The files
@@ -78,17 +37,24 @@ impl Samples {
         text
     }
 
-    /// Runs a shell `command`, and adds its runs of the program that has these `sources`.
-    pub(crate) fn record(&mut self, command: &str, sources: &[Source]) -> Result<(), Failure> {
+    /// Runs a shell `command`, and adds its runs of the program that has these `sources`. Each of
+    /// its two output streams goes to an `output`.
+    pub(crate) fn record(
+        &mut self,
+        command: &str,
+        sources: &[Source],
+        output: impl Fn() -> Stdio,
+    ) -> Result<(), Failure> {
         let failed =
             |why: String| Failure::Usage(format!("cannot use --samples-from {command:?}: {why}"));
         let mut shell = Command::new("sh");
-        // Standard output is for the result. LeakSanitizer fails in a process that is traced.
         shell
             .arg("-c")
             .arg(plain_text::to_os(command))
             .stdin(Stdio::null())
-            .stdout(std::io::stderr());
+            .stdout(output())
+            .stderr(output());
+        // LeakSanitizer fails in a process that is traced.
         shell.env("LSAN_OPTIONS", "detect_leaks=0");
         self.privacy.begin_tests();
         let literals = sources.iter().map(literals).collect_vec();

@@ -115,8 +115,12 @@ impl<'a> Reader<'a> {
     /// matters only if the member is needed.
     pub(super) fn read(&mut self, commands: Vec<Command>) -> Vec<Member> {
         let prepared = Vec::from_iter(commands.iter().map(|command| self.prepare(command)));
+        let owner = subprocess::Owner::current();
         let texts = parallel::map(self.cores, prepared.len(), |index| {
-            prepared[index].as_ref().ok().map(|prepared| self.preprocess(&prepared.unit))
+            prepared[index]
+                .as_ref()
+                .ok()
+                .map(|prepared| owner.act(|| self.preprocess(&prepared.unit)))
         });
         let (mut members, mut options) = (Vec::new(), Vec::new());
         for ((command, prepared), text) in commands.into_iter().zip(prepared).zip(texts) {

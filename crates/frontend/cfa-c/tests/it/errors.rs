@@ -192,3 +192,38 @@ fn long_chains_are_not_deep() {
             .is_ok()
     );
 }
+
+#[test]
+fn each_loader_refuses_what_is_not_modelled() {
+    for (start, construct) in [
+        ("#pragma GCC optimize(\"fast-math\")", "fast-math"),
+        ("#pragma STDC CX_LIMITED_RANGE ON", "CX_LIMITED_RANGE"),
+        ("__attribute__((target(\"recip\")))", "recip"),
+    ] {
+        let text = format!("{start}\nint main(void) {{ return 0; }}");
+        let sources = [cfa::Source { name: "t.c".into(), text: text.clone() }];
+        let options = cfa::Options::default();
+        for error in [
+            cfa_c::load_module(&sources, &options).err(),
+            cfa_c::load_library(&sources, &options).err(),
+            cfa_c::load_reachable(&sources, &options).err(),
+            cfa_c::before_passes(&sources, &options).err(),
+            cfa_c::load_executable(&text, |_| false).err(),
+        ] {
+            assert!(error.is_some_and(|it| it.to_string().contains(construct)), "{start}");
+        }
+    }
+}
+
+#[test]
+fn what_is_modelled_only_in_part_is_an_assumption() {
+    let text = "const char c __attribute__((progmem)) = 1; int main(void) { return 0; }";
+    let sources = [cfa::Source { name: "t.c".into(), text: text.into() }];
+    let dialect = cfa::Dialect { standard: 199_409, ..Default::default() };
+    for load in [cfa_c::load, cfa_c::load_reachable] {
+        let program = load(&sources, &cfa::Options { dialect, ..Default::default() }).unwrap();
+        for topic in ["program memory", "C90"] {
+            assert!(program.assumptions.iter().any(|it| it.contains(topic)), "{topic}");
+        }
+    }
+}

@@ -5,6 +5,7 @@ use std::fs;
 use std::path::Path;
 
 use bytesize::{ByteSize, KIB};
+use verifier::resources::memory_used;
 
 /// The percentage of the available memory that a run may use. The rest is for what is allocated
 /// between two measurements, and for the output.
@@ -40,7 +41,9 @@ const CONTROLLERS: [Controller; 2] = [
 
 /// The limit for a run that is given none; `None` if the system tells nothing about its memory.
 pub(crate) fn default_memory_limit() -> Option<ByteSize> {
-    available(Path::new("/")).map(|bytes| ByteSize(bytes / 100 * USABLE))
+    // The limit counts the whole process, which may be large before the run begins.
+    let used = memory_used().unwrap_or(0);
+    available(Path::new("/")).map(|bytes| ByteSize(used + bytes / 100 * USABLE))
 }
 
 /// The bytes that can be allocated without swapping or being killed: the minimum of the machine's
