@@ -26,8 +26,8 @@ echo '{json.dumps({"verdict": "unknown", "checks": CHECKS})}'
 class Measuring(unittest.TestCase):
     def setUp(self):
         self.root = Path(self.enterContext(tempfile.TemporaryDirectory()))
-        for folder in ["docs/figures", "contrib/figures"]:
-            shutil.copytree(REPOSITORY / folder, self.root / folder)
+        shutil.copytree(REPOSITORY / "contrib/figures", self.root / "contrib/figures")
+        (self.root / "docs").mkdir()
         (self.root / "scripts").mkdir()
         for file in FILES:
             shutil.copy(REPOSITORY / file, self.root / file)

@@ -1,41 +1,33 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The generated pages: the keys in docs/reference/options.md, and docs/results/README.md.
+//! Generates the list of keys in docs/reference/options.md.
 
 use std::path::Path;
 
-use crate::{results, system};
+use crate::system;
 
-const OPTIONS: &str = "docs/reference/options.md";
-/// The last line of the written part of [`OPTIONS`].
+const PAGE: &str = "docs/reference/options.md";
+/// The last line of the written part of [`PAGE`].
 const MARKER: &str =
     "<!-- `cargo xtask docs` writes the rest from `cpa-verify --print-options`. -->\n";
 /// The types of values that a default makes plain.
 const EVIDENT_VALUES: [&str; 2] = ["true or false", "a non-negative integer"];
 
 pub(crate) fn write(root: &Path) -> Result<String, String> {
-    for (path, page) in pages(root)? {
-        system::write(&root.join(path), &page)?;
-    }
-    Ok("docs: wrote the generated pages".into())
+    system::write(&root.join(PAGE), &options(root)?)?;
+    Ok(format!("docs: wrote {PAGE}"))
 }
 
 pub(crate) fn check(root: &Path) -> Result<String, String> {
-    for (path, page) in pages(root)? {
-        if system::read(&root.join(path))? != page {
-            return Err(format!("{path} is out of date: run cargo xtask docs"));
-        }
+    if system::read(&root.join(PAGE))? != options(root)? {
+        return Err(format!("{PAGE} is out of date: run cargo xtask docs"));
     }
-    Ok("docs: the generated pages are up to date".into())
-}
-
-fn pages(root: &Path) -> Result<[(&'static str, String); 2], String> {
-    Ok([(OPTIONS, options(root)?), ("docs/results/README.md", results::page(root)?)])
+    Ok(format!("docs: {PAGE} is up to date"))
 }
 
 fn options(root: &Path) -> Result<String, String> {
-    let page = system::read(&root.join(OPTIONS))?;
+    let page = system::read(&root.join(PAGE))?;
     let (written, _) =
-        page.split_once(MARKER).ok_or_else(|| format!("{OPTIONS} lacks the line {MARKER}"))?;
+        page.split_once(MARKER).ok_or_else(|| format!("{PAGE} lacks the line {MARKER}"))?;
     let mut command = std::process::Command::new(crate::execute::built(root, "cpa-verify", false)?);
     command.arg("--print-options");
     Ok([written, MARKER, &keys(&system::output(command)?)?].concat())

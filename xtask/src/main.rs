@@ -24,7 +24,6 @@ mod manifests;
 mod name_comparisons;
 mod random_tests;
 mod readers;
-mod results;
 mod sources;
 mod system;
 mod test_targets;
@@ -42,8 +41,8 @@ const USAGE: &str = "usage: cargo xtask tidy           check the rules of docs/A
        cargo xtask sv-comp [--bin-dir DIR]
                                   build the archive for SV-COMP in target/dist and run its
                                   smoke test; DIR has a cpa-verify that is already built
-       cargo xtask docs           write the pages of options and results
-       cargo xtask docs --check   say whether they are up to date
+       cargo xtask docs           write the page of options
+       cargo xtask docs --check   say whether it is up to date
        cargo xtask bench-report [--quick] [CRATE...]
                                   run the benchmarks, of all crates if none is named,
                                   and collect the results on one page
