@@ -55,7 +55,8 @@ const STATUS_LEGEND: &str = "\
 A claim *holds* if all its checks agree with it. It has the *same trend* if those of its direction
 agree, but not all of its magnitude. Otherwise it *differs* if a check disagrees, and is *undecided*
 if none does, or if the runs were fewer or shorter than it needs. Each status is a statement about
-these tools, tasks and limits. The rule is stated in full in `bench-harness/experiments/README.md`.";
+these tools, tasks and limits. `bench-harness/experiments/README.md` states the rule in full, and says
+for each claim what was changed after a run.";
 
 const DETAILS_LEGEND: &str = "\
 A comparison is undecided unless the tasks for it and those against it differ by more than twice the
