@@ -17,8 +17,8 @@ jobs:
       - uses: actions/checkout@v4
       - run: rustup toolchain install stable --profile minimal --component clippy,rustfmt
       - run: .ci/run
-      - run: contrib/benchexec/test target/debug
-      - run: contrib/smt-solvers/test target/debug
+      - run: contrib/benchexec/test target/release
+      - run: contrib/smt-solvers/test target/release
 
   archive:
     # The oldest supported system, since the archive needs the C library that it was built with.

@@ -77,7 +77,7 @@ impl Bam {
     }
 
     fn verify_graph(&self, id: GraphId, graph: &BlockGraph) -> Result<(), String> {
-        if cfg!(debug_assertions) {
+        if test_assertions::enabled!() {
             graph.exploration.verify().map_err(|broken| format!("{id}: {broken}"))?;
         }
         if graph.exploration.waiting() > 0 {

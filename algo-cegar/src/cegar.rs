@@ -228,9 +228,9 @@ impl Cegar {
         Ok(())
     }
 
-    /// Checks the invariants of the graph in debug builds.
+    /// Checks the invariants of the graph under test.
     fn verify(&self) -> Result<(), Stop> {
-        if cfg!(debug_assertions) {
+        if test_assertions::enabled!() {
             self.exploration
                 .verify()
                 .map_err(|broken| Stop::Internal(format!("the graph is inconsistent: {broken}")))?;

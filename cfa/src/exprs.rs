@@ -6,6 +6,8 @@
 mod pointers;
 mod table;
 
+use test_assertions::{test_assert, test_assert_eq};
+
 use self::table::Table;
 use crate::eval::{Undefined, binary_value, cmp_value, unary_value};
 use crate::floats;
@@ -280,7 +282,7 @@ impl Exprs {
     /// `x + 0`.
     pub fn binary(&mut self, op: BinOp, left: ExprId, right: ExprId) -> ExprId {
         let ty = self.ty(left);
-        debug_assert_eq!(ty, self.ty(right), "operands of a binary operator have one type");
+        test_assert_eq!(ty, self.ty(right), "operands of a binary operator have one type");
         let (l, r) = (self.as_const(left), self.as_const(right));
         if let (Some(l), Some(r)) = (l, r)
             && let Ok(value) = binary_value(op, ty, l, r)
@@ -329,7 +331,7 @@ impl Exprs {
     /// A comparison of two operands of one type, as an `int`.
     pub fn cmp(&mut self, op: CmpOp, left: ExprId, right: ExprId) -> ExprId {
         let ty = self.ty(left);
-        debug_assert_eq!(ty, self.ty(right), "operands of a comparison have one type");
+        test_assert_eq!(ty, self.ty(right), "operands of a comparison have one type");
         let (l, r) = (self.as_const(left), self.as_const(right));
         if let (Some(l), Some(r)) = (l, r) {
             return self.truth_const(cmp_value(op, l, r));
@@ -465,7 +467,7 @@ impl Exprs {
     /// `cond ? yes : no` for branches of one type.
     pub fn ite(&mut self, cond: ExprId, yes: ExprId, no: ExprId) -> ExprId {
         let ty = self.ty(yes);
-        debug_assert_eq!(ty, self.ty(no), "branches of a conditional expression have one type");
+        test_assert_eq!(ty, self.ty(no), "branches of a conditional expression have one type");
         if let Some(holds) = self.as_truth(cond) {
             return if holds { yes } else { no };
         }
@@ -569,7 +571,7 @@ impl Exprs {
     /// A floating-point comparison as an `int`; `op` is not [`CmpOp::Ne`], which is the negation of
     /// the equality.
     pub fn float_cmp(&mut self, op: CmpOp, ty: FloatTy, left: ExprId, right: ExprId) -> ExprId {
-        debug_assert_ne!(op, CmpOp::Ne, "inequality is the negation of equality");
+        test_assert!(op != CmpOp::Ne, "inequality is the negation of equality");
         match (self.as_const(left), self.as_const(right)) {
             (Some(l), Some(r)) => self.truth_const(floats::compare(op, ty, l, r)),
             _ if self.is_constant_nan(left) || self.is_constant_nan(right) => {

@@ -6,6 +6,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use rustc_hash::{FxHashMap, FxHashSet};
+use test_assertions::test_assert_eq;
 
 use crate::builder::{Adjacency, RawGraph};
 use crate::checked::{CheckedModule, ListedGuard};
@@ -323,7 +324,7 @@ impl<T: Copy> Rewriter<T> {
         let input_edges = FxHashMap::default();
         program.derivation =
             Arc::new(Derivation { nodes, further_points: located, guards, input_edges });
-        debug_assert_eq!(crate::verify::verify(&program), Ok(()));
+        test_assert_eq!(crate::verify::verify(&program), Ok(()));
         let tagged = finished.edge_map.iter().zip(tags).filter_map(|(&id, tag)| Some((id?, tag)));
         (program, tagged.collect())
     }

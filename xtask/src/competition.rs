@@ -33,7 +33,7 @@ const FILES: [(&str, &[&str]); 4] = [
 pub(crate) fn build(root: &Path, binaries: &Path) -> Result<String, String> {
     let scratch = system::temp_dir()?;
     let stage = scratch.path().join(TOOL);
-    add_solver(&stage)?;
+    add_solver(root, &stage)?;
     add_tool(&stage, binaries, TOOL)?;
     for (directory, files) in FILES {
         for file in files {

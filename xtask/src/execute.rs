@@ -58,8 +58,11 @@ pub(crate) fn compare(root: &Path, set: &Path) -> Result<String, String> {
 }
 
 /// Builds the `cpa-*` tools and the example interpreter. Returns `path` within `target/release` if
-/// `optimised`, and otherwise within `target/debug`.
+/// `optimised` or this program is there, and otherwise within `target/debug`.
 pub(crate) fn built(root: &Path, path: &str, optimised: bool) -> Result<PathBuf, String> {
+    let release = system::target_dir(root).join("release").canonicalize();
+    let is_own = |folder| std::env::current_exe().is_ok_and(|own| own.starts_with(folder));
+    let optimised = optimised || release.is_ok_and(is_own);
     // This selection resolves the same features as `cargo test --workspace`, and so shares its build.
     let mut command = system::cargo(root, "build --quiet --workspace --bin cpa-* --example run");
     command.args(optimised.then_some("--release"));

@@ -110,7 +110,6 @@ mod tests {
             name: folder.rsplit('/').next().unwrap().into(),
             folder: folder.into(),
             dependencies,
-            build_script: None,
         };
         let used = member(used, Vec::new());
         let dependency = Dependency { name: used.name.clone(), local: true, dev: false };

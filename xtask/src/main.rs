@@ -38,6 +38,7 @@ use fuzz_checks::pointers::Grammar;
 
 const USAGE: &str = "usage: cargo xtask tidy           check the rules of docs/ARCHITECTURE.md
        cargo xtask dist           build the release archive and the wheel in target/dist
+       cargo xtask stage DIR      put the files of the archive and the wheel into DIR
        cargo xtask sv-comp [--bin-dir DIR]
                                   build the archive for SV-COMP in target/dist and run its
                                   smoke test; DIR has a cpa-verify that is already built
@@ -132,6 +133,7 @@ fn main() -> ExitCode {
             execute::built(&root(), "", false).and_then(|dir| readers::run(&root(), &dir, parts))
         }
         ["tidy"] => tidy(&root()),
+        ["stage", dir] => dist::stage(&root(), Path::new(dir)),
         ["dist"] => dist::build(&root()),
         ["sv-comp"] => dist::compile(&root()).and_then(|dir| competition::build(&root(), &dir)),
         ["sv-comp", "--bin-dir", dir] => competition::build(&root(), Path::new(dir)),

@@ -10,8 +10,6 @@ use serde_json::Value;
 use crate::Finding;
 use crate::system;
 
-/// The build script of every crate whose programs or tests are linked with Z3.
-const Z3_BUILD_SCRIPT: &str = "scripts/z3-rpath.rs";
 const ARCHITECTURE: &str = "docs/ARCHITECTURE.md";
 
 /// The crates of the Cargo workspace, as `cargo metadata` reports them.
@@ -28,8 +26,6 @@ pub(crate) struct Crate {
     pub(crate) folder: String,
     /// Normal, development and build dependencies.
     pub(crate) dependencies: Vec<Dependency>,
-    /// The path of the crate's build script, if any, relative to the workspace root.
-    pub(crate) build_script: Option<String>,
 }
 
 /// A line of a `[dependencies]` table.
@@ -74,13 +70,6 @@ fn read_crate(root: &Path, package: &Value) -> Crate {
     let relative = |path: &Path| path.strip_prefix(root).unwrap_or(path).display().to_string();
     let manifest = text(&package["manifest_path"]);
     let folder = Path::new(&manifest).parent().unwrap_or(root);
-    let is_build_script =
-        |target: &&Value| array(&target["kind"]).any(|kind| kind == "custom-build");
-    // Cargo leaves `..` in the path.
-    let build_script = array(&package["targets"]).find(is_build_script).map(|target| {
-        let path = text(&target["src_path"]);
-        Path::new(&path).canonicalize().map_or(path.clone(), |path| relative(&path))
-    });
     let mut dependencies: Vec<Dependency> = array(&package["dependencies"])
         .map(|d| Dependency {
             name: text(&d["name"]),
@@ -90,11 +79,11 @@ fn read_crate(root: &Path, package: &Value) -> Crate {
         .collect();
     dependencies.sort_by(|a, b| (&a.name, a.dev).cmp(&(&b.name, b.dev)));
     dependencies.dedup_by(|a, b| a.name == b.name);
-    Crate { name: text(&package["name"]), folder: relative(folder), dependencies, build_script }
+    Crate { name: text(&package["name"]), folder: relative(folder), dependencies }
 }
 
 pub(crate) fn check(root: &Path, workspace: &Workspace) -> Result<Vec<Finding>, String> {
-    let mut findings = z3_users(workspace);
+    let mut findings = Vec::new();
     for member in &workspace.crates {
         let location = format!("{}/Cargo.toml", member.folder);
         let manifest = system::read(&root.join(&location))?;
@@ -105,32 +94,6 @@ pub(crate) fn check(root: &Path, workspace: &Workspace) -> Result<Vec<Finding>, 
     let architecture = system::read(&root.join(ARCHITECTURE))?;
     findings.extend(reasons(workspace, &architecture));
     Ok(findings)
-}
-
-/// Reports each crate that depends on Z3, directly or indirectly, but lacks the build script that
-/// sets the rpath.
-fn z3_users(workspace: &Workspace) -> Vec<Finding> {
-    let by_name: BTreeMap<&str, &Crate> =
-        workspace.crates.iter().map(|c| (c.name.as_str(), c)).collect();
-    let uses_smt = |start: &Crate| {
-        let (mut seen, mut todo) = (BTreeSet::new(), vec![start]);
-        while let Some(member) = todo.pop() {
-            if seen.insert(&member.name) {
-                todo.extend(member.dependencies.iter().filter_map(|d| by_name.get(&*d.name)));
-            }
-        }
-        seen.iter().any(|name| *name == "smt-z3")
-    };
-    let without = |c: &&Crate| uses_smt(c) && c.build_script.as_deref() != Some(Z3_BUILD_SCRIPT);
-    let message = format!(
-        "its programs or tests do not find libz3 without the build script {Z3_BUILD_SCRIPT}"
-    );
-    workspace
-        .crates
-        .iter()
-        .filter(without)
-        .map(|c| Finding::new(format!("{}/Cargo.toml", c.folder), &message))
-        .collect()
 }
 
 /// Reports the differences between the third-party crates in use and the table under "Dependencies"
@@ -178,18 +141,13 @@ fn reasons(workspace: &Workspace, architecture: &str) -> Vec<Finding> {
 mod tests {
     use super::*;
 
-    fn member(name: &str, dependencies: &[(&str, bool)], build_script: Option<&str>) -> Crate {
+    fn member(name: &str, dependencies: &[(&str, bool)]) -> Crate {
         let dependencies = dependencies.iter().map(|(name, local)| Dependency {
             name: name.to_string(),
             local: *local,
             dev: false,
         });
-        Crate {
-            name: name.into(),
-            folder: name.into(),
-            dependencies: dependencies.collect(),
-            build_script: build_script.map(Into::into),
-        }
+        Crate { name: name.into(), folder: name.into(), dependencies: dependencies.collect() }
     }
 
     fn messages(findings: Vec<Finding>) -> Vec<String> {
@@ -197,27 +155,10 @@ mod tests {
     }
 
     #[test]
-    fn indirect_users_of_z3() {
-        let crates = vec![
-            member("cfa", &[], None),
-            member("smt-z3", &[("z3", false)], Some(Z3_BUILD_SCRIPT)),
-            member("cpa-predicate", &[("smt-z3", true)], Some(Z3_BUILD_SCRIPT)),
-            member("cli", &[("cpa-predicate", true)], Some("cli/build.rs")),
-        ];
-        assert_eq!(
-            messages(z3_users(&Workspace { crates })),
-            [
-                "cli/Cargo.toml: its programs or tests do not find libz3 without the build script scripts/z3-rpath.rs"
-            ]
-        );
-    }
-
-    #[test]
     fn every_dependency_has_a_reason() {
         let crates = vec![member(
             "cfa",
             &[("tree-sitter", false), ("tree-sitter-c", false), ("indexmap", false), ("smt", true)],
-            None,
         )];
         let page = "## Dependencies\n| crate | why |\n| `tree-sitter`, `tree-sitter-c` | C |\n| `gone` | ? |\n## Other\n| `indexmap` | no |\n";
         assert_eq!(

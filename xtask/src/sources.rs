@@ -51,6 +51,8 @@ const IO_NAMES: &[&str] = &[
 /// Pairs of a file and a name from `IO_NAMES` that the file may use nevertheless. A comment gives
 /// the reason for each.
 const EXCEPTIONS: &[(&str, &str)] = &[
+    // The switch of the assertions.
+    ("crates/base/test-assertions/src/lib.rs", "std::env"),
     // The timing decorator.
     ("crates/solvers/smt/src/solver/timed.rs", "Instant"),
 ];
@@ -151,7 +153,16 @@ fn read(root: &Path, path: PathBuf) -> Result<Source, String> {
 }
 
 pub(crate) fn check(files: &[Source]) -> Vec<Finding> {
-    files.iter().flat_map(|file| header(file).into_iter().chain(forbidden_io(file))).collect()
+    let of_file = |file| header(file).into_iter().chain(forbidden_io(file)).chain(debug_only(file));
+    files.iter().flat_map(of_file).collect()
+}
+
+/// Reports checks that the tests would not run, since they use the release build.
+fn debug_only(file: &Source) -> Option<Finding> {
+    file.owner().filter(|owner| !["test-assertions", "xtask"].contains(owner))?;
+    let index = file.text.lines().position(|line| line.contains("debug_assert"))?;
+    let message = "the tests use the release build: use the crate test-assertions";
+    Some(Finding::new(format!("{}:{}", file.path, index + 1), message))
 }
 
 fn header(file: &Source) -> Option<Finding> {
@@ -222,6 +233,14 @@ mod tests {
             .iter()
             .map(Finding::to_string)
             .collect()
+    }
+
+    #[test]
+    fn debug_assertions_are_refused() {
+        let text = format!("{LICENCE}\n//! Does it.\ndebug_assert!(true);\n");
+        let expected =
+            "cfa/src/a.rs:3: the tests use the release build: use the crate test-assertions";
+        assert_eq!(messages("cfa/src/a.rs", &text), [expected]);
     }
 
     #[test]

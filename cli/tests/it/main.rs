@@ -22,6 +22,7 @@ mod review;
 mod root_causes;
 mod samples;
 mod slices;
+mod solver_release;
 mod stages;
 mod targets;
 mod transcripts;

@@ -12,6 +12,7 @@ use cudd_sys::cudd::{
     Cudd_Regular, Cudd_T, Cudd_bddAnd, Cudd_bddIthVar, Cudd_bddLeq, Cudd_bddOr,
 };
 use cudd_sys::{DdManager, DdNode};
+use test_assertions::test_assert;
 
 use super::{BddLibrary, OutOfNodes};
 
@@ -117,7 +118,7 @@ impl BddLibrary for Cudd {
             let negate = Cudd_IsComplement(f.0.as_ptr()) == 1;
             let mark = |node: *mut DdNode| if negate { Cudd_Not(node) } else { node };
             let (high, low) = (mark(Cudd_T(regular)), mark(Cudd_E(regular)));
-            debug_assert!(!ptr::eq(high, low));
+            test_assert!(!ptr::eq(high, low));
             let keep = |node| self.keep(node).expect("cofactors of a node exist");
             Some((Cudd_NodeReadIndex(regular), keep(high), keep(low)))
         }

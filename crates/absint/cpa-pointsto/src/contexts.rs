@@ -12,6 +12,7 @@ use cfa::{CheckedModule, EdgeId, FuncId, FunctionRole, Op};
 use cpa_core::domain::Unit;
 use mem_tables::Tables;
 use rustc_hash::FxHashMap;
+use test_assertions::test_assert;
 
 use crate::state::Jump;
 
@@ -103,7 +104,7 @@ impl Contexts {
 
     /// Notes that `call` enters `func` by `unit`. The solver numbers units by their first calls.
     pub(crate) fn note_call(&mut self, call: CallSite, func: FuncId, unit: Unit) {
-        debug_assert!(unit.index() <= self.instances.len());
+        test_assert!(unit.index() <= self.instances.len());
         if unit.index() == self.instances.len() {
             let is_model = self.checked.module.is_model(func);
             let users_call = is_model.then(|| self[call.unit].users_call.unwrap_or(call));

@@ -50,6 +50,9 @@ pub enum Error {
     /// The thread of a stage cannot be started.
     #[error("cannot start a thread: {0}; raise `ulimit -v` or `ulimit -u`")]
     Thread(std::io::Error),
+    /// The loaded Z3 is not the release that the verifier was built for.
+    #[error("{0}")]
+    Solver(String),
     /// An engine failed during its construction.
     #[error(transparent)]
     Setup(#[from] cpa_core::Stop),

@@ -87,7 +87,7 @@ impl Verifier {
     /// For loop abstraction, load the module as [`Config::needs_loop_sites`] says.
     ///
     /// # Errors
-    /// If the configuration is invalid, a thread cannot be started, or all stages panic.
+    /// If the configuration is invalid, the wrong Z3 is loaded, a thread cannot be started, or all stages panic.
     pub fn verify(
         &self,
         loaded: &Loaded,
@@ -114,6 +114,7 @@ impl Verifier {
         checks: &[Check],
         known: &Facts,
     ) -> Result<Verification, Error> {
+        smt_z3::check_version().map_err(Error::Solver)?;
         course::verify(Run::new(self, meter, loaded, checks, known)?, cx)
     }
 

@@ -12,6 +12,8 @@ use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
+use test_assertions::test_assert;
+
 use crate::atomic::{TEMPORARY_PREFIX, parent, temporary_for};
 use crate::listing::{Listing, checksum_of};
 use crate::{Error, Kind, shown};
@@ -147,7 +149,7 @@ impl Outputs {
         kind: Kind,
         write: &mut dyn FnMut(&mut dyn Write) -> io::Result<()>,
     ) -> Result<(), Error> {
-        debug_assert!(!matches!(kind, Kind::Sealed { .. }), "a seal needs the whole text");
+        test_assert!(!matches!(kind, Kind::Sealed { .. }), "a seal needs the whole text");
         self.put(path, kind, write).map_err(Error::writing(path))
     }
 

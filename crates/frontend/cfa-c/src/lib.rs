@@ -9,7 +9,7 @@
 //! # Ok::<(), cfa_c::LoadError>(())
 //! ```
 //!
-//! The resulting [`Program`] satisfies the invariants of [`cfa::ir`], which debug builds check.
+//! The resulting [`Program`] satisfies the invariants of [`cfa::ir`], which the tests check.
 //! Parsing is in [`c_syntax`], semantic analysis in [`c_sema`], the library in [`c_libc`].
 //!
 //! Contracts and type invariants are neither assumed nor checked; the crate `c-contracts` applies

@@ -10,6 +10,7 @@ use std::collections::BTreeMap;
 use cfa::builder::Adjacency;
 use cfa::{AllocKind, EdgeId, ExprId, ExprKind, Module, ObjectOp, Op, VarId};
 use rustc_hash::FxHashSet;
+use test_assertions::test_assert;
 
 /// The stack slots of a module, each with the edges that allocate into it. A slot is the temporary
 /// variable that holds the address of an allocation on the stack.
@@ -26,7 +27,7 @@ impl StackSlots {
                 edge.op
                 && !startup.contains(&at)
             {
-                debug_assert!(module.vars[var.index()].temporary, "the program cannot name a slot");
+                test_assert!(module.vars[var.index()].temporary, "the program cannot name a slot");
                 slots.entry(var).or_default().push(EdgeId::new(at));
             }
         }

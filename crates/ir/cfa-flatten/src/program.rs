@@ -13,6 +13,7 @@ use cfa::{
 use cfa_analysis::memory::{Partition, Provenance};
 use itertools::zip_eq;
 use rustc_hash::{FxHashMap, FxHashSet};
+use test_assertions::test_assert_eq;
 
 use crate::listing::{self, Listing, UnsupportedPoints};
 use crate::shadow::{Annotations, Instrumented, Instrumenter};
@@ -138,7 +139,7 @@ impl Flattening {
         };
         program.loops = Loops::find(&program);
         assert_listed(&program);
-        debug_assert_eq!(cfa::verify::verify(&program), Ok(()), "the passes keep the invariants");
+        test_assert_eq!(cfa::verify::verify(&program), Ok(()), "the passes keep the invariants");
         program
     }
 }

@@ -16,6 +16,7 @@ use cfa::{
 use cfa_analysis::stack_slots::StackSlots;
 use cfa_flatten::shadow::{Local, Scopes};
 use rustc_hash::FxHashMap;
+use test_assertions::test_assert;
 
 use crate::survey::Surveys;
 use crate::{Annotations, NeedsExternalsInMemory};
@@ -157,6 +158,6 @@ pub(crate) fn allocate_dynamically(module: &mut Module, objects: &[ObjectId]) ->
             module.alignments.insert(at, align);
         }
     }
-    debug_assert!(objects.iter().all(|id| module.objects[id.index()].scope != Scope::Global));
+    test_assert!(objects.iter().all(|id| module.objects[id.index()].scope != Scope::Global));
     images
 }

@@ -66,7 +66,7 @@ fn describe(program: &Program, targets: &BTreeSet<NodeId>, end: Option<End>) -> 
     match end {
         None => "STEPS".into(),
         Some(End::Target(node)) => {
-            debug_assert!(targets.contains(&node));
+            assert!(targets.contains(&node));
             "ERROR".into()
         }
         Some(End::Returned) => "RETURN".into(),

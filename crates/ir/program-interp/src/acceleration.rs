@@ -11,6 +11,7 @@ use cfa::{
     BinOp, CmpOp, ExprId, ExprKind, HavocOrigin, IntTy, NodeId, Op, Program, Step, UnOp, VarId,
 };
 use rustc_hash::{FxHashMap, FxHashSet};
+use test_assertions::test_assert;
 
 use crate::evaluation::Value;
 use crate::{Interpreter, Storage};
@@ -100,7 +101,7 @@ impl Affine {
     /// The first iteration in which the affine function is at least `limit`, which it is not in
     /// iteration 0.
     fn reaches(self, limit: i128) -> Option<i128> {
-        debug_assert!(self.base < limit);
+        test_assert!(self.base < limit);
         (self.slope > 0).then(|| (limit - self.base + self.slope - 1) / self.slope)
     }
 

@@ -5,6 +5,7 @@ use cfa::{BinOp, CmpOp, Expr, ExprId, ExprKind, IntTy, MARGIN, Program, VarId};
 use cpa_core::evaluator::Evaluator;
 use numeric::machine::cmp_value;
 use numeric::{Interval, ValueInterval};
+use test_assertions::test_assert_eq;
 
 use crate::cpa::ShapeOptions;
 use crate::memory_graph::{Address, End, Graph, ObjectId, ObjectKind, Pointer, Symbol, Value};
@@ -357,7 +358,7 @@ pub(crate) fn place(
             match there.kind {
                 ObjectKind::Segment(_) | ObjectKind::Summary => Err("a segment is accessed"),
                 ObjectKind::Single | ObjectKind::Dead => {
-                    debug_assert_eq!(end, End::First);
+                    test_assert_eq!(end, End::First);
                     match u64::try_from(offset) {
                         Ok(offset) if offset + bytes <= there.size => Ok((there.kind
                             == ObjectKind::Single)

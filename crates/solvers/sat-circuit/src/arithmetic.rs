@@ -2,6 +2,7 @@
 //! Binary operators and their rewrite rules.
 
 use numeric::machine::{BinOp, CmpOp};
+use test_assertions::test_assert_eq;
 
 use crate::circuit::mask;
 use crate::{Circuit, Kind, Op, Word};
@@ -9,7 +10,7 @@ use crate::{Circuit, Kind, Op, Word};
 impl Circuit {
     /// A binary operator. Comparisons and [`Op::Umulo`] yield one bit.
     pub fn apply(&mut self, op: Op, a: Word, b: Word) -> Word {
-        debug_assert_eq!(self.width(a), self.width(b));
+        test_assert_eq!(self.width(a), self.width(b));
         let commutes =
             matches!(op, Op::And | Op::Or | Op::Xor | Op::Add | Op::Mul | Op::Eq | Op::Umulo);
         let rank =

@@ -10,16 +10,37 @@ use steps::Cost;
 use z3::ast::Ast;
 use z3_sys::*;
 
+use crate::release::{self, REQUIRED};
 use crate::watchdog::Watchdog;
 
 /// Creating a context of Z3.
 const Z3_CONTEXT_COST: Cost = Cost::new(15_000_000);
 
+/// The release of the loaded library.
+fn loaded_release() -> String {
+    // SAFETY: it is that function.
+    unsafe { release::of(Z3_get_version) }
+}
+
 /// The solver's name and version, such as `Z3 5.3.2`.
 pub fn version() -> String {
-    let parts: Vec<&str> =
-        z3::full_version().trim_start_matches("Z3 ").split('.').take(3).collect();
-    format!("Z3 {}", parts.join("."))
+    format!("Z3 {}", loaded_release())
+}
+
+/// Checks that the loader has chosen the release of Z3 that this crate was built for. No solver
+/// answers a query on another.
+///
+/// # Errors
+/// If it is another release. The message says what to do.
+pub fn check_version() -> Result<(), String> {
+    let found = loaded_release();
+    if found == REQUIRED {
+        return Ok(());
+    }
+    Err(format!(
+        "Z3 {found} is loaded, but Z3 {REQUIRED} is required; remove the other libz3 from \
+         LD_LIBRARY_PATH and LD_PRELOAD, or install cpa-tools again"
+    ))
 }
 
 pub(crate) fn c_string(s: &str) -> CString {
@@ -109,8 +130,9 @@ pub(crate) struct Context {
 
 impl Context {
     /// Creates a Z3 context that reports errors instead of exiting the process. Fails if no memory
-    /// is left.
+    /// is left, or the library is another release.
     pub(crate) fn new() -> Result<Self, Error> {
+        check_version().map_err(Error::Solver)?;
         steps::charge(Z3_CONTEXT_COST, 1);
         let _guard = CREATION.lock().unwrap_or_else(PoisonError::into_inner);
         // SAFETY: the configuration is deleted after its use; `z3::Context` takes ownership.

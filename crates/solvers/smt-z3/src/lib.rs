@@ -40,8 +40,12 @@
 //!
 //! # Linking
 //!
-//! By default the prebuilt library in `Z3_LIBRARY_PATH_OVERRIDE` is linked, which `scripts/setup`
-//! fetches. The feature `vendored` builds Z3 5.3.2 from source; it needs CMake 3.26, GCC 13 or
+//! The build script links the shared library of Z3 5.3.2, and refuses any other release. It looks in
+//! `Z3_LIBRARY_PATH_OVERRIDE`, or else where `scripts/setup` or the step in docs/installation.md puts
+//! it. `cargo run` and `cargo test` find that library. A program that runs without Cargo needs its
+//! folder as an rpath, which `cli/build.rs` sets from `DEP_SMT_Z3_FOLDER`.
+//!
+//! The feature `vendored` builds Z3 from source; it needs CMake 3.26, GCC 13 or
 //! Clang 17, Python 3 and about 40 CPU minutes.
 //!
 //! # Performance
@@ -64,6 +68,7 @@
 mod config;
 mod context;
 mod model;
+mod release;
 mod resources;
 mod solver;
 mod stack;
@@ -74,5 +79,5 @@ mod translate;
 mod watchdog;
 
 pub use config::{Z3Config, Z3Logic};
-pub use context::version;
+pub use context::{check_version, version};
 pub use solver::Z3Solver;

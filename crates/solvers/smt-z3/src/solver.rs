@@ -8,6 +8,7 @@
 use smt::solver::{CheckResult, Limits, Model, Solver};
 use smt::{Error, Sort, TermId, Terms};
 use steps::Steps;
+use test_assertions::test_assert_eq;
 
 use crate::config::Z3Config;
 use crate::resources::{INTERRUPTED, OUT_OF_STEPS};
@@ -166,7 +167,7 @@ impl Solver for Z3Solver {
     }
 
     fn assert(&mut self, terms: &Terms, formula: TermId) {
-        debug_assert_eq!(terms.sort(formula), Sort::Bool, "formulas are asserted");
+        test_assert_eq!(terms.sort(formula), Sort::Bool, "formulas are asserted");
         self.assertions.last_mut().expect("the outermost scope is never closed").push(formula);
         self.act(|state| state.assert(terms, formula));
     }

@@ -86,7 +86,7 @@ impl Session {
         let mut verification = verifier.verify(loaded, &checks, &self.cancel)?;
         let Some(ledger) = self.close_ledger(Some(&mut verification)) else { return Ok(None) };
         let reply = self.conclude(host, &ledger, Some(verification.into_decisive()))?;
-        if cfg!(debug_assertions) {
+        if test_assertions::enabled!() {
             // Building the program asserts that the list of checks is complete.
             loaded.program();
         }

@@ -15,6 +15,7 @@ use cfa::{
 use fixedbitset::FixedBitSet;
 use numeric::Congruence;
 use rustc_hash::FxHashMap;
+use test_assertions::test_assert;
 
 use super::Input;
 use super::classes::{Class, Classes, Value, bounded};
@@ -144,7 +145,7 @@ impl<'p> PointsTo<'p> {
 
     fn solved(mut self) -> Self {
         self.converged = self.solve();
-        debug_assert!(!self.converged || self.is_fixpoint(), "the worklist misses a dependency");
+        test_assert!(!self.converged || self.is_fixpoint(), "the worklist misses a dependency");
         self.wild |= !self.converged;
         self
     }

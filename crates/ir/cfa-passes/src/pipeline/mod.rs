@@ -136,7 +136,7 @@ impl<'o> State<'o> {
         mut observe: impl FnMut(&'static str, &Self),
     ) -> PassResult {
         let mut conclude = |name, state: &Self, properties: &Properties| {
-            if cfg!(debug_assertions)
+            if test_assertions::enabled!()
                 && let Err(problem) = validation::validate(state, properties)
             {
                 panic!("the module is invalid after `{name}`: {problem}");

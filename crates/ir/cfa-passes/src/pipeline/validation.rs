@@ -45,7 +45,6 @@ pub(super) fn validate(
 }
 
 #[cfg(test)]
-#[cfg(debug_assertions)]
 mod tests {
     use cfa::{Options, Source};
 

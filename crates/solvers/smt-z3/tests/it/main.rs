@@ -1,5 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Z3's memory limit is process-wide, so this test has its own binary.
+//! Tests of the build script, and of Z3's memory limit, which is process-wide.
+#![allow(unsafe_code)]
+
+mod build_script;
+#[path = "../../build/library.rs"]
+mod library;
+#[path = "../../src/release.rs"]
+mod release;
 
 use smt::solver::{CheckResult, Limits, Solver};
 use smt::{BvBin, BvCmp, Sort, TermId, Terms};

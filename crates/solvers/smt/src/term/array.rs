@@ -6,6 +6,8 @@
 //! skip layers that cannot alias them, and a few possibly aliasing writes become an if-then-else
 //! (read over write). At control-flow joins, layers are merged cell by cell.
 
+use test_assertions::test_assert;
+
 use super::array_value::ArrayValue;
 use super::ids::{Sort, TermId};
 use super::node::{BvBin, Term};
@@ -37,7 +39,7 @@ enum Lookup {
 impl Terms {
     /// An array with the same element everywhere.
     pub fn const_array(&mut self, index: u32, element: TermId) -> TermId {
-        debug_assert!((1..=128).contains(&index), "indices have 1 to 128 bits");
+        test_assert!((1..=128).contains(&index), "indices have 1 to 128 bits");
         self.intern(Term::ConstArray { index, element })
     }
 
@@ -53,7 +55,7 @@ impl Terms {
 
     /// The element of an array at an index.
     pub fn select(&mut self, array: TermId, index: TermId) -> TermId {
-        debug_assert!(
+        test_assert!(
             matches!(self.sort(array), Sort::Array { index: width, .. } if self.sort(index) == Sort::Bv(width)),
             "an array and an index of its width"
         );
@@ -172,7 +174,7 @@ impl Terms {
 
     /// The array updated at one index.
     pub fn store(&mut self, array: TermId, index: TermId, element: TermId) -> TermId {
-        debug_assert!(
+        test_assert!(
             self.sort(array)
                 == Sort::Array { index: self.width(index), element: self.width(element) },
             "an array, an index and an element that fit"

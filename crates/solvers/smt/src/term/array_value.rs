@@ -4,6 +4,8 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use test_assertions::test_assert;
+
 use super::semantics::mask;
 
 /// Up to this index width the default is normalised, since one array could have several. Wider
@@ -55,7 +57,7 @@ impl ArrayValue {
             let old = self.default;
             let rest: BTreeMap<u128, u128> =
                 (0..index).map(|i| (i, self.get(i))).filter(|e| e.1 != value).collect();
-            debug_assert!(self.get(index) == old, "the last element was the default");
+            test_assert!(self.get(index) == old, "the last element was the default");
             self.default = value;
             self.entries = Arc::new(rest);
             return self;

@@ -4,6 +4,8 @@
 //! Constants move to the right, left shifts by constants become multiplications, and operations on
 //! extended operands are narrowed where that is exact.
 
+use test_assertions::{test_assert, test_assert_eq};
+
 use super::ids::TermId;
 use super::ite_lifting::LeafOp;
 use super::node::{BvBin, BvUn, Term};
@@ -33,7 +35,7 @@ impl Terms {
 
     /// A binary bit-vector operation on operands of one width.
     pub fn bv_bin(&mut self, op: BvBin, a: TermId, b: TermId) -> TermId {
-        debug_assert_eq!(self.sort(a), self.sort(b), "operands of one sort");
+        test_assert_eq!(self.sort(a), self.sort(b), "operands of one sort");
         let width = self.width(a);
         let (x, y) = (self.as_bv(a), self.as_bv(b));
         if let (Some(x), Some(y)) = (x, y) {
@@ -253,7 +255,7 @@ impl Terms {
     /// Bits `hi` down to `lo`.
     pub fn extract(&mut self, hi: u32, lo: u32, a: TermId) -> TermId {
         let width = self.width(a);
-        debug_assert!(lo <= hi && hi < width, "bits {hi}..{lo} of {width}");
+        test_assert!(lo <= hi && hi < width, "bits {hi}..{lo} of {width}");
         if lo == 0 && hi + 1 == width {
             return a;
         }
@@ -373,7 +375,7 @@ impl Terms {
     /// Zero extension to `width`, which must be at least the operand's.
     pub fn zext(&mut self, width: u32, a: TermId) -> TermId {
         let small = self.width(a);
-        debug_assert!(small <= width && width <= 128, "extension of {small} bits to {width}");
+        test_assert!(small <= width && width <= 128, "extension of {small} bits to {width}");
         if small == width {
             return a;
         }
@@ -392,7 +394,7 @@ impl Terms {
     /// Sign extension to `width`, which must be at least the operand's.
     pub fn sext(&mut self, width: u32, a: TermId) -> TermId {
         let small = self.width(a);
-        debug_assert!(small <= width && width <= 128, "extension of {small} bits to {width}");
+        test_assert!(small <= width && width <= 128, "extension of {small} bits to {width}");
         if small == width {
             return a;
         }

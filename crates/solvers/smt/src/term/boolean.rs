@@ -9,6 +9,8 @@
 //! Negation is pushed into small cubes and clauses only, so that a large formula shares its
 //! structure with its negation.
 
+use test_assertions::test_assert_eq;
+
 use super::ids::{Sort, TermId};
 use super::node::Term;
 use super::store::Terms;
@@ -167,7 +169,7 @@ impl Terms {
 
     /// If-then-else of any sort.
     pub fn ite(&mut self, c: TermId, t: TermId, e: TermId) -> TermId {
-        debug_assert_eq!(self.sort(t), self.sort(e), "branches of one sort");
+        test_assert_eq!(self.sort(t), self.sort(e), "branches of one sort");
         match *self.get(c) {
             Term::True => return t,
             Term::False => return e,

@@ -5,6 +5,8 @@
 //! its negation share an atom. Extensions are cancelled, and invertible operations move to the
 //! constant side.
 
+use test_assertions::test_assert_eq;
+
 use super::ids::{Sort, TermId};
 use super::ite_lifting::{Comparison, LeafOp};
 use super::node::{BvBin, BvCmp, Term};
@@ -22,7 +24,7 @@ struct Extension {
 impl Terms {
     /// Equality of two terms of one sort.
     pub fn eq(&mut self, a: TermId, b: TermId) -> TermId {
-        debug_assert_eq!(self.sort(a), self.sort(b), "operands of one sort");
+        test_assert_eq!(self.sort(a), self.sort(b), "operands of one sort");
         if a == b {
             return TermId::TRUE;
         }
@@ -150,7 +152,7 @@ impl Terms {
 
     /// A bit-vector comparison.
     pub fn bv_cmp(&mut self, op: BvCmp, a: TermId, b: TermId) -> TermId {
-        debug_assert_eq!(self.sort(a), self.sort(b), "operands of one sort");
+        test_assert_eq!(self.sort(a), self.sort(b), "operands of one sort");
         match op {
             BvCmp::Ult => {
                 let t = self.at_most(BvCmp::Ule, b, a);

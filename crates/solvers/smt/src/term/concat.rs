@@ -4,6 +4,8 @@
 //! A value stored and reloaded bytewise must simplify to itself: adjacent extracts of one term are
 //! fused, sign bits become an extension, and if-then-elses on one condition are merged.
 
+use test_assertions::test_assert;
+
 use super::ids::TermId;
 use super::node::Term;
 use super::store::Terms;
@@ -13,7 +15,7 @@ impl Terms {
     pub fn concat(&mut self, high: TermId, low: TermId) -> TermId {
         let (above, below) = (self.width(high), self.width(low));
         let width = above + below;
-        debug_assert!(width <= 128, "bit-vectors have at most 128 bits");
+        test_assert!(width <= 128, "bit-vectors have at most 128 bits");
         match (self.as_bv(high), self.as_bv(low)) {
             (Some(h), Some(l)) => return self.bv(width, h << below | l),
             (Some(0), None) => return self.zext(width, low),

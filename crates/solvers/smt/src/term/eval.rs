@@ -2,6 +2,7 @@
 //! Evaluation under an assignment, with SMT-LIB's semantics.
 
 use rustc_hash::FxHashMap;
+use test_assertions::test_assert_eq;
 
 use super::array_value::ArrayValue;
 use super::float;
@@ -104,7 +105,7 @@ impl Terms {
             &Term::Int(v) => Value::Int(v),
             &Term::Var { sym, index } => {
                 let v = f(sym, index);
-                debug_assert_eq!(v.sort(), self.symbol_sort(sym), "a value of the symbol's sort");
+                test_assert_eq!(v.sort(), self.symbol_sort(sym), "a value of the symbol's sort");
                 v
             }
             Term::Not(a) => Value::Bool(!truth(a)),

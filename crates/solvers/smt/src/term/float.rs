@@ -5,6 +5,8 @@
 //! negation and absolute value are bitwise. NaN results are canonical. Arithmetic rounds to
 //! nearest, ties to even, and is evaluated with the host's floats.
 
+use test_assertions::{test_assert, test_assert_eq};
+
 use super::ids::TermId;
 use super::ite_lifting::LeafOp;
 use super::node::{FpBin, FpCmp, FpUn, Rounding, Term};
@@ -138,13 +140,11 @@ impl Terms {
     /// A unary floating-point operation or a conversion.
     pub fn fp_un(&mut self, op: FpUn, a: TermId) -> TermId {
         let width = self.width(a);
-        debug_assert!(
+        test_assert!(
             matches!(op, FpUn::FromInt { .. }) || matches!(width, 32 | 64),
             "a number of 32 or 64 bits"
         );
-        debug_assert!(
-            matches!(op, FpUn::ToInt { .. }) || matches!(op.result_width(width), 32 | 64)
-        );
+        test_assert!(matches!(op, FpUn::ToInt { .. }) || matches!(op.result_width(width), 32 | 64));
         if let Some(k) = self.as_bv(a) {
             return self.bv(op.result_width(width), fp_un(op, width, k));
         }
@@ -181,9 +181,9 @@ impl Terms {
 
     /// A binary floating-point operation on numbers of one format.
     pub fn fp_bin(&mut self, op: FpBin, a: TermId, b: TermId) -> TermId {
-        debug_assert_eq!(self.sort(a), self.sort(b), "operands of one sort");
+        test_assert_eq!(self.sort(a), self.sort(b), "operands of one sort");
         let width = self.width(a);
-        debug_assert!(matches!(width, 32 | 64), "numbers of 32 or 64 bits");
+        test_assert!(matches!(width, 32 | 64), "numbers of 32 or 64 bits");
         // Commutative, because NaN results are canonical.
         let (a, b) = if matches!(op, FpBin::Add | FpBin::Mul) && b < a { (b, a) } else { (a, b) };
         if self.is_known_nan(a) || self.is_known_nan(b) {
@@ -200,9 +200,9 @@ impl Terms {
 
     /// Compares floats of one format; false if an operand is NaN.
     pub fn fp_cmp(&mut self, op: FpCmp, a: TermId, b: TermId) -> TermId {
-        debug_assert_eq!(self.sort(a), self.sort(b), "operands of one sort");
+        test_assert_eq!(self.sort(a), self.sort(b), "operands of one sort");
         let width = self.width(a);
-        debug_assert!(matches!(width, 32 | 64), "numbers of 32 or 64 bits");
+        test_assert!(matches!(width, 32 | 64), "numbers of 32 or 64 bits");
         let (a, b) = if op == FpCmp::Eq && b < a { (b, a) } else { (a, b) };
         let pushed = match (self.as_bv(a), self.as_bv(b)) {
             (Some(x), Some(y)) => return self.bool(fp_cmp(op, width, x, y)),

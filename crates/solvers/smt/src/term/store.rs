@@ -5,6 +5,7 @@ use indexmap::IndexSet;
 use rustc_hash::{FxBuildHasher, FxHashMap};
 use std::sync::Arc;
 use steps::Cost;
+use test_assertions::test_assert;
 
 use super::identity::StoreId;
 use super::ids::{Sort, SymId, TermId, Value};
@@ -258,7 +259,7 @@ impl Terms {
 
     /// A bit-vector constant, truncated to the width.
     pub fn bv(&mut self, width: u32, bits: u128) -> TermId {
-        debug_assert!((1..=128).contains(&width), "bit-vectors have 1 to 128 bits");
+        test_assert!((1..=128).contains(&width), "bit-vectors have 1 to 128 bits");
         self.intern(Term::Bv { width, bits: bits & mask(width) })
     }
 

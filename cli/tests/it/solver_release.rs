@@ -1,0 +1,20 @@
+// SPDX-License-Identifier: Apache-2.0
+//! A release of Z3 other than the required one is refused at run time.
+
+use crate::folder::Folder;
+
+#[test]
+fn another_release_of_z3_is_refused() {
+    let folder = Folder::with_program("int main(void) { return 0; }");
+    folder.file(
+        "z3.c",
+        "void Z3_get_version(unsigned *a, unsigned *b, unsigned *c, unsigned *d) \
+         { *a = 4; *b = 8; *c = 12; *d = 0; }",
+    );
+    folder.sh("cc -shared -fPIC z3.c -o z3.so && cpa-verify p.c").expect(0, "TRUE");
+    for program in ["cpa-verify p.c", "cpa-loopabs p.c --emit-program out.c --check"] {
+        let ran = folder.sh(&format!("LD_PRELOAD=$PWD/z3.so {program}"));
+        ran.expect(1, "Z3 4.8.12 is loaded, but Z3 5.3.2 is required");
+        assert!(!ran.text.contains("TRUE"), "{}", ran.text);
+    }
+}
