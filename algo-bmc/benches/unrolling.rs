@@ -11,8 +11,7 @@ use algo_bmc::{Bmc, Increase, Options, Start, Unrolling};
 use cfa::{NodeId, Program, Property, Source};
 use cfa_smt::Encoding;
 use cpa_core::{Counting, Cx, Engine, Verdict};
-use cpa_predicate::Manager;
-use cpa_predicate::region::Library;
+use cpa_predicate::{Library, Manager};
 use criterion::{BatchSize, BenchmarkId, Criterion};
 
 /// A locking protocol with joining branches.

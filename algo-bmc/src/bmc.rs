@@ -12,8 +12,7 @@ use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
 
-use cfa::Program;
-use cfa::ids::NodeId;
+use cfa::{NodeId, Program};
 use cpa_core::{
     Arg, ArgId, Assurance, Convergence, Counting, Cx, Engine, Outcome, Progress, Reason,
     Statistics, Stop, Target, Verdict,

@@ -24,10 +24,11 @@
 //! - [`query`]: a sequential portfolio of decision procedures.
 //! - `counterexample`: extraction of a path from a model.
 
-pub mod bmc;
+mod bmc;
 mod counterexample;
-pub mod query;
-pub mod unrolling;
+mod query;
+mod unrolling;
 
 pub use bmc::{Bmc, Increase, Options, Times};
+pub use query::{Answer, ask};
 pub use unrolling::{Start, Unrolling};

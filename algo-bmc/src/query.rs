@@ -4,8 +4,7 @@
 //! Each query gets a fresh solver and is one assertion, which lets the solver simplify all of it.
 
 use cpa_core::{Cx, Stop};
-use cpa_predicate::Manager;
-use cpa_predicate::manager::limits;
+use cpa_predicate::{Manager, limits};
 use smt::TermId;
 use smt::solver::{CheckResult, Model, Solver};
 use steps::Steps;

@@ -10,8 +10,7 @@ use std::collections::BTreeSet;
 use std::rc::Rc;
 use std::sync::Arc;
 
-use cfa::Program;
-use cfa::ids::{EdgeId, NodeId};
+use cfa::{EdgeId, NodeId, Program};
 use cpa_core::cpa_algorithm::{never, run};
 use cpa_core::{
     Arg, ArgId, CallstackCpa, Composite, Counting, Cx, Exploration, Handle, LocationCpa,

@@ -11,8 +11,7 @@ use algo_kind::{KInduction, Options};
 use cfa::{Property, Source};
 use cfa_smt::Encoding;
 use cpa_core::{Counting, Cx, Engine, Verdict};
-use cpa_predicate::Manager;
-use cpa_predicate::region::Library;
+use cpa_predicate::{Library, Manager};
 use criterion::{BenchmarkId, Criterion};
 use invgen::Strategy;
 

@@ -12,15 +12,14 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use algo_bmc::Bmc;
-use cfa::Program;
-use cfa::ids::NodeId;
+use cfa::{NodeId, Program};
 use cfa_smt::Decoder;
 use cpa_core::{
     Arg, Assurance, Convergence, Counting, Cx, Engine, Facts, Invariants, Outcome, Progress,
     Reason, Statistics, Stop, Verdict,
 };
 use cpa_predicate::Manager;
-use invgen::generators::octagons::encode_bounds;
+use invgen::generators::encode_bounds;
 use invgen::generators::{CandidateGenerator, LoopContext};
 use invgen::inductiveness::Candidates;
 use invgen::{InvariantGenerator, SpareCore, Strategy, TransitionSystem, Unsupported};

@@ -5,9 +5,9 @@
 //! An iteration is a segment between any two loop heads, so nested, consecutive and called loops
 //! need no special treatment. See `SOUNDNESS.md`.
 
-use algo_bmc::query::{Answer, ask};
+use algo_bmc::{Answer, ask};
 use cpa_core::{Cx, Stop};
-use invgen::inductiveness::nonlinear::is_unsat;
+use invgen::inductiveness::is_unsat;
 use invgen::{Segments, TransitionSystem, with_instances};
 use smt::{TermId, Terms};
 use steps::Steps;

@@ -8,11 +8,10 @@ use std::fs;
 use std::hint::black_box;
 use std::path::Path;
 
-use bench_harness::answer::{Answer, Patterns, Verdict};
-use bench_harness::matrix::{Matrix, Metric};
-use bench_harness::result::{Record, ResultFile, Status};
 use bench_harness::table::{Rows, Style, table};
-use bench_harness::{compare, html};
+use bench_harness::{
+    Answer, Matrix, Metric, Patterns, Record, ResultFile, Status, Verdict, compare, html,
+};
 use criterion::{BenchmarkId, Criterion, Throughput};
 
 /// Synthetic results of one configuration.

@@ -8,7 +8,7 @@ use std::io::BufRead;
 use anyhow::Result;
 use plain_text::{decode, readable};
 use regex::Regex;
-use report::verdict::VerdictLine;
+use report::VerdictLine;
 use serde::{Deserialize, Serialize};
 
 /// A verdict as the tool prints it.

@@ -5,7 +5,7 @@
 //! black boxes: the harness uses only their command line and output.
 //!
 //! ```
-//! use bench_harness::answer::{Answer, Patterns, Verdict};
+//! use bench_harness::{Answer, Patterns, Verdict};
 //!
 //! let output = "Reason: recursion\nVerification result: UNKNOWN, incomplete analysis.\n";
 //! let answer = Answer::read(output.as_bytes(), &Patterns::default())?;
@@ -16,12 +16,12 @@
 //!
 //! | Stage | Modules |
 //! |---|---|
-//! | Command line | [`commands`], `arguments` |
-//! | Inputs | `task`, `pattern`, `tool`, `configuration`, [`experiment`], `benchexec` |
+//! | Command line | `commands`, `arguments` |
+//! | Inputs | `task`, `pattern`, `tool`, `configuration`, `experiment`, `benchexec` |
 //! | Execution | `runner`, `limits`, `cgroup`, `sys`, `sweeper`, `logs`, `provenance` |
-//! | Classification | [`answer`], [`result`], [`validation`] |
-//! | Reports | [`summary`], [`compare`], [`matrix`], [`table`], [`grid`], [`html`], `plot`, `markdown`, `outputs` |
-//! | Reproduction | [`claims`], [`published`], `aggregate`, `reproduction` |
+//! | Classification | `answer`, `result`, `validation` |
+//! | Reports | `summary`, [`compare`], `matrix`, [`table`], `grid`, [`html`], `plot`, `markdown`, `outputs` |
+//! | Reproduction | `claims`, `published`, `aggregate`, `reproduction` |
 //!
 //! Paths and options of tools are [lossless text](plain_text). Names, such as those of tasks, are
 //! [readable](plain_text::readable), so they do not depend on the encoding of a file.
@@ -30,37 +30,48 @@
 //! The failure of a single run is not an error but a [`result::Status`].
 
 mod aggregate;
-pub mod answer;
+mod answer;
 mod arguments;
 mod benchexec;
 mod budget;
 mod cgroup;
-pub mod claims;
-pub mod commands;
+mod claims;
+mod commands;
 pub mod compare;
 mod configuration;
 mod console;
-pub mod experiment;
+mod experiment;
 mod files;
-pub mod grid;
+mod grid;
 pub mod html;
 mod limits;
 mod logs;
 mod markdown;
-pub mod matrix;
+mod matrix;
 mod outputs;
 mod pattern;
 mod plot;
 mod provenance;
-pub mod published;
+mod published;
 mod reproduction;
-pub mod result;
+mod result;
 mod runner;
-pub mod summary;
+mod summary;
 mod sweeper;
 mod sys;
 pub mod table;
 mod task;
 mod tool;
 mod units;
-pub mod validation;
+mod validation;
+
+pub use answer::{Answer, Cause, Patterns, Verdict, VerdictRule};
+pub use claims::{Check, Claim, Finding, Headline, Outcome, Role};
+pub use commands::{Cli, execute};
+pub use experiment::{Experiment, PlotKind, PlotSpec, Scale};
+pub use grid::{Format, Grid};
+pub use matrix::{Column, Matrix, Metric, Row, VerdictFilter};
+pub use published::TableSpec;
+pub use result::{Key, Parameter, Record, ResultFile, Status, TaskFiles};
+pub use summary::Counts;
+pub use validation::{ValidationResult, ValidationStatus};

@@ -2,7 +2,7 @@
 //! A cursor that inserts code into a module, for the passes.
 //!
 //! ```
-//! use cfa::cursor::Builder;
+//! use cfa::Builder;
 //!
 //! let text = "int main(void) { return 0; }".into();
 //! let program = cfa_c::load(&[cfa::Source { name: "a.c".into(), text }], &Default::default())?;

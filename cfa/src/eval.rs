@@ -3,7 +3,7 @@
 //! division of the least value by -1 and a shift by a negative or too large amount are reported as
 //! undefined.
 
-pub use numeric::machine::{Undefined, binary_value, cmp_value, unary_value};
+pub use numeric::{Undefined, binary_value, cmp_value, unary_value};
 use rustc_hash::FxHashMap;
 
 use crate::exprs::Exprs;

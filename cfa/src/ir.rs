@@ -11,7 +11,7 @@
 
 use std::sync::Arc;
 
-pub use numeric::machine::{BinOp, CmpOp, FloatFn, FloatOp, FloatTy, IntTy, UnOp};
+pub use numeric::{BinOp, CmpOp, FloatFn, FloatOp, FloatTy, IntTy, UnOp};
 
 use serde::{Deserialize, Serialize};
 use smallvec::smallvec;

@@ -12,53 +12,53 @@
 //! # Ok::<(), Box<dyn std::error::Error>>(())
 //! ```
 //!
-//! - IR: [`ir`], [`ids`], [`exprs`], `program`, `step`, `table`; [`verify`] checks its invariants.
-//! - The module of a program: [`objects`], [`addresses`], `checked`, `flow`, `derivation`.
-//! - Semantics: [`mod@eval`], `machine_model`, `libc`, `behaviours`, [`assertions`], [`checks`], [`property`],
+//! - IR: [`ir`], `ids`, [`exprs`], `program`, `step`, `table`; [`verify`] checks its invariants.
+//! - The module of a program: `objects`, [`addresses`], `checked`, `flow`, `derivation`.
+//! - Semantics: [`mod@eval`], `machine_model`, `libc`, `behaviours`, [`assertions`], `checks`, `property`,
 //!   [`firmware`], [`threads`].
-//! - Analyses: [`loops`], [`liveness`], [`postdominators`], `reachability`, `scc`, `relevance`.
-//! - Transformations: [`builder`], [`cursor`], `rewrite`, `slice`, `path_program`, `summarized`.
-//! - Source mapping: [`location`], [`names`], [`types`], [`lvalues`], [`sites`], [`cexpr`], [`dump`].
+//! - Analyses: `loops`, [`liveness`], `postdominators`, `reachability`, `scc`, `relevance`.
+//! - Transformations: `builder`, `cursor`, `rewrite`, `slice`, `path_program`, `summarized`.
+//! - Source mapping: `location`, `names`, [`types`], `lvalues`, `sites`, [`cexpr`], `dump`.
 
 pub mod addresses;
 pub mod assertions;
 mod behaviours;
-pub mod builder;
+mod builder;
 pub mod cexpr;
 mod checked;
-pub mod checks;
+mod checks;
 mod construct;
-pub mod cursor;
+mod cursor;
 mod derivation;
-pub mod dump;
+mod dump;
 pub mod eval;
 pub mod exprs;
 pub mod firmware;
 mod flow;
 mod function_key;
-pub mod ids;
+mod ids;
 pub mod ir;
 mod libc;
 pub mod liveness;
-pub mod location;
-pub mod loops;
-pub mod lvalues;
+mod location;
+mod loops;
+mod lvalues;
 mod machine_model;
 mod marks;
 mod members;
-pub mod names;
-pub mod objects;
+mod names;
+mod objects;
 mod path_program;
 pub mod pointees;
-pub mod postdominators;
+mod postdominators;
 mod program;
-pub mod property;
+mod property;
 mod reachability;
 mod relevance;
 mod rewrite;
 mod roles;
 mod scc;
-pub mod sites;
+mod sites;
 mod slice;
 mod step;
 mod summarized;
@@ -69,9 +69,11 @@ pub mod types;
 pub mod verify;
 
 pub use behaviours::{Behaviour, Behaviours};
+pub use builder::{Adjacency, Finished, RawGraph};
 pub use checked::{CheckedModule, ListedGuard, Subject, UnsequencedEdges};
 pub use checks::{Category, Fault, Faults, Guard, Operands};
 pub use construct::Construct;
+pub use cursor::Builder;
 pub use derivation::Derivation;
 pub use eval::{Undefined, eval};
 pub use exprs::Exprs;
@@ -86,17 +88,22 @@ pub use ir::{
     Var,
 };
 pub use libc::{Choice, VERSIONS, plain_name};
-pub use location::Location;
+pub use location::{LineTable, Location};
 pub use loops::{Loop, Loops};
+pub use lvalues::{Lvalues, lvalue_span};
 pub use machine_model::{
     Architecture, BitFields, CLibrary, Compiler, Dialect, Extent, FlexibleArrays, MARGIN,
     MachineModel, Packing, ZeroedPadding,
 };
 pub use marks::{Mark, cut_edges};
 pub use members::{Member, Members, PointerVariant};
-pub use names::source_name;
+pub use names::{Declaration, LoopKind, LoopStatement, Name, source_name};
 pub use numeric::{Congruence, floats};
-pub use objects::{Filling, Module, ObjectOp, PointerExpr, removed_by_passes};
+pub use objects::{
+    Check, CopyShape, Filling, Module, ObjectOp, PointerExpr, Query, Sites, UniqueNames,
+    removed_by_passes,
+};
+pub use postdominators::Postdominators;
 pub use program::{Allocation, MAX_ARGC, Options, Program, Source, UndefinedFunctions, Unwinding};
 pub use property::{Property, PropertyError};
 pub use reachability::reachable;

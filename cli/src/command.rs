@@ -11,7 +11,7 @@ use file_io::console::{print_verbatim, say, warn};
 use project::{Description, Interruption};
 use report::checks::CheckResult;
 use report::text::Printed;
-use report::verdict::{EXIT_INCOMPLETE, EXIT_OPEN, EXIT_VIOLATED, VerdictLine};
+use report::{EXIT_INCOMPLETE, EXIT_OPEN, EXIT_VIOLATED, VerdictLine};
 use session::{Failure, Host, Milestone, Reply, RevisionRunner, Session, Summary};
 use signal_hook::consts::SIGINT;
 use verifier::Error;

@@ -12,9 +12,7 @@ use cfa::Location;
 use file_io::console;
 use lsp::events::{Check, Event, LineStates, Note, Place, Severity};
 use report::checks::{CheckResult, Status};
-use report::source::Excerpt;
-use report::summary::Summary;
-use report::violation::Violation;
+use report::{Excerpt, Summary, Violation};
 use session::{Failure, Session, Tally};
 use verifier::resources::stack_size;
 

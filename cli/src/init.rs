@@ -20,7 +20,7 @@ use file_io::{Kind, Outputs, shown};
 use itertools::Itertools;
 use plain_text::{encode, from_os, one_line, to_os};
 use project::Interruption;
-use report::verdict::EXIT_VIOLATED;
+use report::EXIT_VIOLATED;
 use session::Failure;
 use session::{CLOCK_LAG, WITHHELD, read_recorded};
 

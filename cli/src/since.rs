@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use std::process::{Command, Stdio};
 use std::{env, io};
 
-use baseline::revision::Checkout;
+use baseline::Checkout;
 use file_io::console::{say, warn};
 use plain_text::{to_os, to_path};
 use project::Interruption;

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The active loops of an ARG path and their iteration counts, for progress reports.
 
-use cfa::Program;
-use cfa::ids::NodeId;
+use cfa::{NodeId, Program};
 
 use crate::arg::{Arg, ArgId};
 

@@ -7,7 +7,7 @@
 use std::collections::BTreeSet;
 use std::fmt::Write as _;
 
-use cfa::ids::NodeId;
+use cfa::NodeId;
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use crate::aggregation::Aggregate;

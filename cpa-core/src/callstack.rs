@@ -10,15 +10,14 @@ use std::hash::Hasher;
 use std::rc::Rc;
 use std::sync::Arc;
 
-use cfa::ids::{BlockId, EdgeId, FuncId};
 use cfa::ir::Op;
+use cfa::{BlockId, EdgeId, FuncId};
 use rustc_hash::FxHasher;
 
 use crate::cpa::{Cpa, PartitionKey, Passage, Rank, Target};
 use crate::cx::{Cx, Stop};
 use crate::reducer::{Reducer, Site, Unfolding};
-use cfa::Program;
-use cfa::Step;
+use cfa::{Program, Step};
 
 struct Frame {
     call: EdgeId,

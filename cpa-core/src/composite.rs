@@ -10,7 +10,7 @@ use std::hash::Hasher;
 use std::rc::Rc;
 use std::sync::Arc;
 
-use cfa::ids::{EdgeId, NodeId};
+use cfa::{EdgeId, NodeId};
 use rustc_hash::FxHasher;
 use steps::Cost;
 

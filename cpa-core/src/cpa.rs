@@ -6,7 +6,7 @@ use std::fmt::{Debug, Display};
 use std::hash::{BuildHasher, Hash};
 use std::rc::Rc;
 
-use cfa::ids::{EdgeId, NodeId};
+use cfa::{EdgeId, NodeId};
 use serde::{Deserialize, Serialize};
 
 use crate::cx::{Cx, Stop};

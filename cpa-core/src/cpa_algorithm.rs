@@ -5,8 +5,7 @@
 //! merge-agree. Nodes record their unexplored steps, so a resumed run repeats none. Covered states
 //! stay in the ARG as leaves, so they can be expanded if their covering is lost.
 
-use cfa::Program;
-use cfa::ids::NodeId;
+use cfa::{NodeId, Program};
 
 use crate::active_loops;
 use crate::aggregation::{Aggregate, Sequence, follow};

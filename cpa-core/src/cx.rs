@@ -10,7 +10,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-use cfa::ids::NodeId;
+use cfa::NodeId;
 use steps::{Deadline, Steps, Stopwatch};
 
 use crate::arg::ArgId;

@@ -6,8 +6,7 @@
 //! domain needs only variable lookup and conversions from and to intervals.
 
 use cfa::{BinOp, CmpOp, Expr, ExprId, ExprKind, Exprs, FloatTy, IntTy, VarId};
-use numeric::machine::Undefined;
-use numeric::{FloatInterval, ValueInterval, floats};
+use numeric::{FloatInterval, Undefined, ValueInterval, floats};
 use rustc_hash::FxHashMap;
 use steps::Cost;
 

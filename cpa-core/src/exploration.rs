@@ -6,7 +6,7 @@
 
 use std::collections::BTreeSet;
 
-use cfa::ids::NodeId;
+use cfa::NodeId;
 use rustc_hash::FxHashMap;
 
 use crate::arg::{Arg, ArgId, Node, Todo};

@@ -23,42 +23,42 @@
 //!
 //! | Module | Contents |
 //! |---|---|
-//! | [`engine`], [`facts`], [`check`] | the interface of engines and what they share; proof obligations |
-//! | [`verdict`], [`invariants`], [`statistics`] | results |
-//! | [`cx`] | budget, cancellation and progress |
+//! | `engine`, `facts`, `check` | the interface of engines and what they share; proof obligations |
+//! | `verdict`, `invariants`, `statistics` | results |
+//! | `cx` | budget, cancellation and progress |
 //! | [`domain`] | abstract domains for any algorithm, their queries and products |
-//! | [`cpa`], [`refine`], [`reducer`] | the interfaces of configurable analyses, refiners and BAM reducers |
-//! | [`composite`], [`erased`] | the product of domains chosen at run time |
+//! | `cpa`, `refine`, `reducer` | the interfaces of configurable analyses, refiners and BAM reducers |
+//! | `composite`, `erased` | the product of domains chosen at run time |
 //! | [`cpa_algorithm`] | CPA++, with a hook for forced covering |
-//! | [`exploration`], [`arg`], [`waitlist`] | its resumable state |
+//! | `exploration`, `arg`, `waitlist` | its resumable state |
 //! | `aggregation` | edges of the graph that stand for many steps |
-//! | [`location`], [`callstack`], [`loopbound`] | the control-flow domains |
+//! | `location`, `callstack`, `loopbound` | the control-flow domains |
 
 mod active_loops;
 mod aggregation;
-pub mod arg;
-pub mod callstack;
-pub mod check;
-pub mod composite;
-pub mod cpa;
+mod arg;
+mod callstack;
+mod check;
+mod composite;
+mod cpa;
 pub mod cpa_algorithm;
-pub mod cx;
+mod cx;
 pub mod domain;
-pub mod engine;
-pub mod erased;
-pub mod evaluator;
-pub mod exploration;
-pub mod facts;
+mod engine;
+mod erased;
+mod evaluator;
+mod exploration;
+mod facts;
 pub mod interleaving;
-pub mod invariants;
-pub mod location;
-pub mod loopbound;
+mod invariants;
+mod location;
+mod loopbound;
 mod reached;
-pub mod reducer;
-pub mod refine;
-pub mod statistics;
-pub mod verdict;
-pub mod waitlist;
+mod reducer;
+mod refine;
+mod statistics;
+mod verdict;
+mod waitlist;
 
 pub(crate) use crate::active_loops::active_loops;
 
@@ -71,18 +71,21 @@ pub use crate::cpa_algorithm::{Added, Status, run};
 pub use crate::cx::{Budget, CancelToken, Convergence, Cx, Progress, Stop, Unlimited, Workers};
 pub use crate::domain::Domain;
 pub use crate::engine::Engine;
-pub use crate::erased::{ComponentPrecision, ComponentState, Handle};
-pub use crate::exploration::{Applied, Exploration, Remerge};
-pub use crate::facts::Facts;
+pub use crate::evaluator::{Evaluator, Intervals, SignOp};
 pub use crate::invariants::Invariants;
 pub use crate::location::{LocationCpa, LocationState};
 pub use crate::loopbound::{Counting, LoopBoundCpa, LoopCounters};
-pub use crate::reducer::{Reducer, Reducers, Site, Unfolding};
 pub use crate::refine::{
     Counterexample, Cut, Forced, ForcedCovering, Refinement, Refiner, Rest, StallDetector,
     Strengthening,
 };
 pub use crate::statistics::{Metric, Statistics};
 pub use crate::verdict::{Assurance, Outcome, Reason, Verdict};
-pub use crate::waitlist::{Bfs, Dfs, ReversePostOrder, Unrolled, Waitlist};
 pub use cfa::Step;
+pub use erased::{
+    AnyPrecision, AnyState, ComponentPrecision, ComponentState, DynPrecision, DynState, Handle,
+};
+pub use exploration::{Applied, Counters, Exploration, Remerge};
+pub use facts::{Bound, Facts, LoopBounds};
+pub use reducer::{PrecisionOf, Reducer, Reducers, Site, StateOf, Unfolding};
+pub use waitlist::{Bfs, Blockwise, Dfs, ReversePostOrder, Unrolled, Waitlist};

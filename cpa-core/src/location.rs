@@ -7,16 +7,15 @@ use std::collections::BTreeSet;
 use std::fmt;
 use std::sync::Arc;
 
-use cfa::ids::{BlockId, EdgeId, NodeId};
 use cfa::ir::Op;
+use cfa::{BlockId, EdgeId, NodeId};
 use fixedbitset::FixedBitSet;
 use rustc_hash::FxHashMap;
 
 use crate::cpa::{Cpa, PartitionKey, Passage, Rank, Target};
 use crate::cx::{Cx, Stop};
 use crate::reducer::{Reducer, Site};
-use cfa::Program;
-use cfa::Step;
+use cfa::{Program, Step};
 
 /// The state of the location CPA: the current node, and the unsupported edge that led there, if
 /// any.

@@ -15,9 +15,8 @@ use std::hash::{Hash, Hasher};
 use std::rc::Rc;
 use std::sync::Arc;
 
-use cfa::ids::{EdgeId, FuncId, NodeId};
 use cfa::ir::Op;
-use cfa::{Loops, Program};
+use cfa::{EdgeId, FuncId, Loops, NodeId, Program};
 use rustc_hash::FxHasher;
 
 use crate::cpa::{Cpa, PartitionKey, Rank};

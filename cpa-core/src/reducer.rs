@@ -8,8 +8,7 @@
 use std::rc::Rc;
 use std::sync::Arc;
 
-use cfa::Program;
-use cfa::ids::{BlockId, EdgeId};
+use cfa::{BlockId, EdgeId, Program};
 
 use crate::callstack::CallstackCpa;
 use crate::composite::{Composite, Precision, State};

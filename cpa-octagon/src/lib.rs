@@ -15,14 +15,14 @@
 //!
 //! | Modules | Contents |
 //! |---|---|
-//! | [`octagon`], [`bound`] | difference-bound matrices: closure, join, widening |
+//! | `octagon`, `bound` | difference-bound matrices: closure, join, widening |
 //! | [`domain`] | one interface to boxes, octagons, affine equalities and polyhedra |
 //! | `linear`, `linearisation` | expressions as linear forms |
 //! | `state`, `constants`, `floats`, `transfer` | states over program variables; the transfer relation |
 //! | `cpa`, `refiner`, `reducer` | the CPA and its operators for CEGAR and BAM |
 //! | `interpretation` | [`OctagonDomain`], for the iterator of `algo-absint` |
 
-pub mod bound;
+mod bound;
 mod constants;
 mod cpa;
 pub mod domain;
@@ -30,7 +30,7 @@ mod floats;
 mod interpretation;
 mod linear;
 mod linearisation;
-pub mod octagon;
+mod octagon;
 mod reducer;
 mod refiner;
 mod state;

@@ -1,9 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Linear forms with an interval as constant term.
 
-use numeric::Interval;
-use numeric::affine::Affine;
-use numeric::ring::Integers;
+use numeric::{Affine, Integers, Interval};
 
 /// The largest coefficient or factor. Products of two such numbers cannot overflow.
 pub(crate) const MAX_COEFFICIENT: i128 = 1 << 32;

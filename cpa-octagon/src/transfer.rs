@@ -9,8 +9,7 @@ use std::sync::Arc;
 
 use cfa::liveness::DeadVars;
 use cfa::{CmpOp, EdgeId, ExprId, ExprKind, HavocOrigin, Op, Program, RegionId, Scope, VarId};
-use cpa_core::Step;
-use cpa_core::evaluator::Evaluator;
+use cpa_core::{Evaluator, Step};
 use numeric::Interval;
 use steps::Cost;
 

@@ -6,8 +6,7 @@ use std::sync::Arc;
 
 use cfa_smt::Encoding;
 use cpa_core::Cx;
-use cpa_predicate::region::Library;
-use cpa_predicate::{Computation, Manager, Settings};
+use cpa_predicate::{Computation, Library, Manager, Settings};
 use criterion::{BenchmarkId, Criterion};
 use smt::{BvBin, BvCmp, PathFormula, Sort, Stmt};
 

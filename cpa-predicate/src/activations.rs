@@ -4,9 +4,8 @@
 
 use std::rc::Rc;
 
-use cfa::Program;
-use cfa::ids::FuncId;
 use cfa::ir::Op;
+use cfa::{FuncId, Program};
 use cpa_core::Step;
 
 /// The call stack as a persistent list.

@@ -12,7 +12,7 @@ use std::fmt;
 use std::hash::{Hash, Hasher};
 use std::rc::Rc;
 
-use cfa::ids::NodeId;
+use cfa::NodeId;
 use cfa::ir::Op;
 use cpa_core::{Adjusted, At, Cpa, Cx, Merge, PartitionKey, Step, Stop};
 use rustc_hash::FxHasher;

@@ -9,9 +9,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
-use cfa::Program;
-use cfa::ids::{FuncId, NodeId};
 use cfa::ir::Op;
+use cfa::{FuncId, NodeId, Program};
 use cpa_core::Step;
 
 /// Visit counts of the enclosing loop heads since the start of the block.

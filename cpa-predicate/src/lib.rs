@@ -28,46 +28,48 @@
 //! # Ok::<(), Box<dyn std::error::Error>>(())
 //! ```
 //!
-//! - [`cpa`], [`block`], [`precision`]: the analysis, its block operator and its predicates.
+//! - `cpa`, `block`, [`precision`]: the analysis, its block operator and its predicates.
 //! - [`abstraction`]: Boolean and Cartesian abstraction.
-//! - [`formula`], [`region`]: abstraction formulas as terms or BDDs.
-//! - [`refiner`], [`impact`], [`forced_covering`], `abstract_path`: refinement by interpolation.
+//! - `formula`, [`region`]: abstraction formulas as terms or BDDs.
+//! - `refiner`, `impact`, `forced_covering`, `abstract_path`: refinement by interpolation.
 //! - `unwinding`: counterexamples with more iterations than the abstract path.
 //! - [`reducer`]: operators for block-abstraction memoization.
 //! - `path_check`: counterexample checks for other domains.
 //! - `symbolic_execution`, `model_cache`: incremental feasibility checks.
 //! - `iterations`, `activations`: loops and recursion within a block.
-//! - [`manager`], [`stats`]: shared solvers, caches and counters.
+//! - `manager`, [`stats`]: shared solvers, caches and counters.
 
 mod abstract_path;
-pub mod abstraction;
+mod abstraction;
 mod activations;
-pub mod block;
-pub mod cpa;
-pub mod forced_covering;
-pub mod formula;
-pub mod impact;
+mod block;
+mod cpa;
+mod forced_covering;
+mod formula;
+mod impact;
 mod iterations;
-pub mod manager;
+mod manager;
 mod model_cache;
 mod path_check;
-pub mod precision;
-pub mod reducer;
-pub mod refiner;
-pub mod region;
-pub mod stats;
+mod precision;
+mod reducer;
+mod refiner;
+mod region;
+mod stats;
 mod symbolic_execution;
 mod unwinding;
 
-pub use block::{BlockOperator, BlockOptions};
+pub use block::{BlockEnd, BlockOperator, BlockOptions};
 pub use cpa::{PredicateCpa, PredicateOptions, PredicateState};
 pub use forced_covering::ImpactCovering;
 pub use formula::{Formula, Representation};
-pub use manager::{Computation, Manager, Scripts, Settings};
+pub use manager::{Computation, Manager, Scripts, Settings, limits};
 pub use path_check::PathCheck;
-pub use precision::{Precision, Scope, Sharing};
+pub use precision::{Precision, PredId, Predicates, Scope, Sharing};
 pub use reducer::{BlockPredicates, PredicateReducer};
 pub use refiner::{PredicateRefiner, RefinerOptions, Strategy};
+pub use region::{Library, OutOfNodes, RegionId, RegionNode, Regions};
+pub use stats::{Statistics, Times};
 
 #[cfg(test)]
 mod api_tests;

@@ -8,7 +8,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
-use cfa::ids::{FuncId, NodeId};
+use cfa::{FuncId, NodeId};
 use indexmap::IndexSet;
 use smt::TermId;
 

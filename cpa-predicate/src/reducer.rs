@@ -14,8 +14,7 @@ use std::cell::RefCell;
 use std::collections::BTreeSet;
 use std::rc::Rc;
 
-use cfa::ids::{FuncId, NodeId};
-use cfa::{BlockId, EdgeId, Op, Scope as VarScope};
+use cfa::{BlockId, EdgeId, FuncId, NodeId, Op, Scope as VarScope};
 use cfa_analysis::{Block, Blocks};
 use cpa_core::{Cx, Reducer, Site, Step, Stop, Unfolding};
 use rustc_hash::FxHashMap;

@@ -12,9 +12,8 @@ use std::cell::RefCell;
 use std::rc::Rc;
 use std::sync::Arc;
 
-use cfa::Program;
-use cfa::ids::NodeId;
 use cfa::ir::Op;
+use cfa::{NodeId, Program};
 use cpa_core::{Arg, ArgId, Counterexample, Cut, Cx, Handle, Refinement, Refiner, Stop};
 use rustc_hash::FxHashSet;
 use smt::{TermId, Terms};

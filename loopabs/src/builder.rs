@@ -5,8 +5,7 @@ use std::cell::{Ref, RefCell};
 use std::collections::BTreeMap;
 use std::ops;
 
-use cfa::names::Name;
-use cfa::{BinOp, CmpOp, ExprId, ExprKind, Exprs, IntTy, VarId};
+use cfa::{BinOp, CmpOp, ExprId, ExprKind, Exprs, IntTy, Name, VarId};
 
 use crate::context::Site;
 use crate::summary::{Fidelity, Guard, Stmt, Summary};

@@ -13,7 +13,7 @@ use cfa::{
     EdgeId, FuncId, HavocOrigin, LoopGraph, NodeId, Op, Program, Scope, Span, UndefinedFunctions,
     VarId,
 };
-use cfa_analysis::effects::{ModRef, OpEffect};
+use cfa_analysis::{ModRef, OpEffect};
 
 use crate::emit::File;
 use crate::loops::{Obligations, Purpose};
@@ -358,7 +358,7 @@ impl<'p> Facts<'p> {
 
     pub(crate) fn effects(&self, graph: &LoopGraph) -> Effects {
         let program = self.program;
-        let mut direct = cfa_analysis::effects::Effects::default();
+        let mut direct = cfa_analysis::Effects::default();
         for &edge in graph.nodes.iter().flat_map(|&node| &program.node(node).leaving) {
             direct.add_operation(&program.exprs, self.op(edge));
         }

@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Name resolution at a loop head: from variables and objects of the CFA to C lvalues.
 
-use cfa::names::Name;
 use cfa::types::Type;
-use cfa::{Part, ScalarType, Span, VarId, Visible, VisibleStorage};
+use cfa::{Name, Part, ScalarType, Span, VarId, Visible, VisibleStorage};
 
 use crate::context::Site;
 

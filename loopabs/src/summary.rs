@@ -3,8 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use cfa::names::Name;
-use cfa::{ExprId, Exprs, IntTy, VarId};
+use cfa::{ExprId, Exprs, IntTy, Name, VarId};
 
 use crate::modified::Modified;
 

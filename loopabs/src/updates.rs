@@ -8,8 +8,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use cfa::{BinOp, ExprId, ExprKind, IntTy, NodeId, Op, Program, Scope, UnOp, VarId};
-use numeric::affine::Affine;
-use numeric::ring::Modular;
+use numeric::{Affine, Modular};
 
 use crate::context::Site;
 

@@ -9,10 +9,9 @@ use std::sync::Arc;
 use algo_bam::{Bam, GraphId, Parts, RefinementMode, Settings};
 use cfa::{Options, Program, Property, Source};
 use cfa_analysis::{Blocks, Partitioning};
-use cpa_core::waitlist::ReversePostOrder;
 use cpa_core::{
     Arg, ArgId, CallstackCpa, Composite, Cx, Engine, Handle, LocationCpa, Progress, Reducers,
-    Remerge, Step, Verdict,
+    Remerge, ReversePostOrder, Step, Verdict,
 };
 use cpa_value::{Precision, ValueCpa, ValueReducer, ValueRefiner, ValueTracker, ValueTransfer};
 

@@ -16,8 +16,7 @@ use algo_kind::{KInduction, Options};
 use cfa::{Program, Property, Source};
 use cfa_smt::Encoding;
 use cpa_core::{Counting, Cx, Engine, Verdict};
-use cpa_predicate::Manager;
-use cpa_predicate::region::Library;
+use cpa_predicate::{Library, Manager};
 use invgen::Strategy;
 
 /// Whether k-induction with invariants proves a program for k = 1.

@@ -3,7 +3,7 @@
 
 use std::process::ExitCode;
 
-use bench_harness::commands::{Cli, execute};
+use bench_harness::{Cli, execute};
 use clap::Parser;
 use file_io::console::say;
 

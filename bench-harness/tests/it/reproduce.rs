@@ -5,8 +5,7 @@ use std::collections::BTreeSet;
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use bench_harness::claims::Claim;
-use bench_harness::experiment::{Experiment, Scale};
+use bench_harness::{Claim, Experiment, Scale};
 use expect_test::expect;
 
 use crate::{Bench, SAFE, UNSAFE, stderr, stdout};

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Post-dominators and control dependence.
 
-use cfa::postdominators::Postdominators;
-use cfa::{Op, Options, Source};
+use cfa::{Op, Options, Postdominators, Source};
 use cfa_c::load;
 
 #[test]

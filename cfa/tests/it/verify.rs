@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The validator rejects broken modules.
 
-use cfa::objects::Check;
 use cfa::verify::verify_module;
-use cfa::{Edge, IntTy, MachineModel, Module, NodeId, Op, Options, Source};
+use cfa::{Check, Edge, IntTy, MachineModel, Module, NodeId, Op, Options, Source};
 
 fn valid_module() -> Module {
     let text =

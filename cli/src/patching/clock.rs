@@ -9,7 +9,7 @@ use c_load::Failure;
 use cpa_core::{Cx, Stop};
 use file_io::{Kind, Outputs, console};
 use plain_text::{encode, one_line};
-use report::verdict::VerdictLine;
+use report::VerdictLine;
 use session::Limits;
 use steps::Steps;
 use verifier::Config;

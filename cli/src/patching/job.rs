@@ -14,7 +14,7 @@ use loopabs::{
     Emitter, Guesses, Loops, Purpose, Report, Strategy, in_form_of, same_tokens, unified_diff,
 };
 use plain_text::{decode, from_os, to_path};
-use report::verdict::VerdictLine;
+use report::VerdictLine;
 use verifier::engines::InductionProof;
 use verifier::{Config, Task, Until, Verification, Verifier};
 

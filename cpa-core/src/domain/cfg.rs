@@ -3,10 +3,9 @@
 
 use std::sync::Arc;
 
-use cfa::CheckedModule;
-use cfa::objects::Check;
 use cfa::{
-    Edge, EdgeId, ExprId, Exprs, FuncId, Function, NodeId, ObjectOp, Op, Program, Var, VarId,
+    Check, CheckedModule, Edge, EdgeId, ExprId, Exprs, FuncId, Function, NodeId, ObjectOp, Op,
+    Program, Var, VarId,
 };
 
 /// The code that a domain analyses: a module or a flattened program. The two number their nodes and

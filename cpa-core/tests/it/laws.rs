@@ -130,7 +130,7 @@ fn recursion_is_a_target() {
 #[test]
 fn the_entry_function_does_not_call_itself_either() {
     let mut builder = Builder::new(2);
-    builder.call(0, 1, cfa::ids::FuncId::new(0));
+    builder.call(0, 1, cfa::FuncId::new(0));
     let toys = builder.build();
     let mut cpa = CallstackCpa::new(Arc::clone(&toys.program));
     let cx = &mut Cx::unlimited();

@@ -10,9 +10,8 @@ use std::fmt;
 use std::rc::Rc;
 use std::sync::Arc;
 
-use cfa::ids::{EdgeId, FuncId, NodeId};
 use cfa::ir::{Body, Edge, Function, Node, Op, Span};
-use cfa::{Options, Program, Source};
+use cfa::{EdgeId, FuncId, NodeId, Options, Program, Source};
 use cpa_core::{
     Adjusted, Arg, ArgId, At, CallstackCpa, Composite, Cpa, Cx, Fingerprint, Handle, LocationCpa,
     Merge, PartitionKey, Step, Stop,

@@ -14,8 +14,9 @@ use std::sync::Arc;
 
 use cfa::ir::{Body, Edge, HavocOrigin, Node};
 use cfa::{BinOp, CmpOp, IntTy, NodeId, Op, Options, Program, Source, VarId};
-use cpa_core::waitlist::Bfs;
-use cpa_core::{Arg, ArgId, Composite, Cx, Exploration, Handle, LocationCpa, Remerge, Status, run};
+use cpa_core::{
+    Arg, ArgId, Bfs, Composite, Cx, Exploration, Handle, LocationCpa, Remerge, Status, run,
+};
 use cpa_octagon::{MergeKind, OctagonCpa, OctagonOptions, Thresholds, Transfer};
 
 /// Builds the automaton of Stieglmaier, 2014, figure 2.1, whose loop is limited by `bound` if one

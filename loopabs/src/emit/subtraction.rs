@@ -6,8 +6,7 @@
 
 use std::collections::BTreeMap;
 
-use cfa::names::Name;
-use cfa::{BinOp, ExprId, ExprKind, Exprs, Program, UnOp, VarId};
+use cfa::{BinOp, ExprId, ExprKind, Exprs, Name, Program, UnOp, VarId};
 
 /// Like [`cfa::cexpr::expression`], but prints unsigned arithmetic with negative constants as
 /// subtraction: `x - 1U` in place of `x + 4294967295U`.

@@ -7,7 +7,7 @@
 use std::collections::BTreeSet;
 use std::ops::Range;
 
-use c_syntax::tokens::{Token, tokenize};
+use c_syntax::{Token, tokenize};
 
 /// The byte ranges of the parts of a loop statement. A missing clause is an empty range. In a loop
 /// of `goto`, `step` is the text up to the label of the head, and `body` is the rest.

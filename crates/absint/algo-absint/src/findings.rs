@@ -3,10 +3,9 @@
 
 use std::collections::BTreeSet;
 
-use cfa::objects::Check;
 use cfa::{
-    CheckedModule, EdgeId, Fault, FuncId, FunctionRole, ListedGuard, Module, NodeId, ObjectOp, Op,
-    Operands, PointId, Span, Subject,
+    Check, CheckedModule, EdgeId, Fault, FuncId, FunctionRole, ListedGuard, Module, NodeId,
+    ObjectOp, Op, Operands, PointId, Span, Subject,
 };
 use cfa_analysis::Interference;
 use cpa_core::domain::{Alarms, Cause, Cfg, Known, Loss, Origin};

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Which functions are small enough to be analysed in the states of their callers.
 
-use cfa::objects::Check;
-use cfa::{EdgeId, FuncId, FunctionRole, ObjectOp, Op};
+use cfa::{Check, EdgeId, FuncId, FunctionRole, ObjectOp, Op};
 use rustc_hash::FxHashMap;
 
 use crate::iterator::Pass;

@@ -19,8 +19,7 @@ use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock};
 
-use cfa::builder::Adjacency;
-use cfa::{CheckedModule, NodeId, Op, Program};
+use cfa::{Adjacency, CheckedModule, NodeId, Op, Program};
 use cpa_core::Cx;
 use module_interp::{Advance, Execution, RunInputs};
 use rustc_hash::FxHashSet;

@@ -4,8 +4,7 @@
 //! That pass inlines all calls, and keeps an invariant for each shape of the heap. So it may not end even
 //! on a small program, and must not keep the later passes waiting.
 
-use cfa::ObjectOp;
-use cfa::objects::CopyShape;
+use cfa::{CopyShape, ObjectOp};
 use cpa_core::domain::{Cause, Detail};
 
 use crate::Analyser;

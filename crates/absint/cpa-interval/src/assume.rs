@@ -2,8 +2,7 @@
 //! Conditions on interval states. Disjunctions split the state instead of being joined.
 
 use cfa::{CmpOp, ExprId, ExprKind, FloatTy, Program};
-use numeric::machine::Undefined;
-use numeric::{FloatInterval, Interval, ValueInterval};
+use numeric::{FloatInterval, Interval, Undefined, ValueInterval};
 
 use crate::state::IntervalState;
 

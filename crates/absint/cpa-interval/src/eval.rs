@@ -4,9 +4,8 @@
 use std::sync::Arc;
 
 use cfa::{BinOp, ExprId, ExprKind, FloatFn, FloatOp, FloatTy, IntTy, Program, VarId};
-use cpa_core::evaluator::{Evaluator, SignOp};
-use numeric::machine::Undefined;
-use numeric::{FloatInterval, ValueInterval};
+use cpa_core::{Evaluator, SignOp};
+use numeric::{FloatInterval, Undefined, ValueInterval};
 use rustc_hash::FxHashMap;
 
 use crate::affine::{AffineForm, Sort, Symbols};

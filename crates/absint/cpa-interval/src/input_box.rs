@@ -4,9 +4,8 @@
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
-use cfa::Program;
-use cfa::ids::{EdgeId, VarId};
 use cfa::ir::FloatTy;
+use cfa::{EdgeId, Program, VarId};
 
 use numeric::{FloatInterval, Interval, ValueInterval};
 

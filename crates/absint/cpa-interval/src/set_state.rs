@@ -6,9 +6,8 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use cfa::{BinOp, CmpOp, Expr, ExprId, ExprKind, IntTy, Op, Program, UnOp, VarId};
-use cpa_core::evaluator::Evaluator;
-use numeric::machine::Undefined;
-use numeric::{Congruence, Interval, IntervalSet, ValueInterval};
+use cpa_core::Evaluator;
+use numeric::{Congruence, Interval, IntervalSet, Undefined, ValueInterval};
 
 use crate::transfer::Environment;
 

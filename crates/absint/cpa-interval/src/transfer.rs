@@ -8,8 +8,7 @@ use std::sync::Arc;
 use cfa::{EdgeId, ExprId, FuncId, NodeId, Op, Program, Scope, VarId};
 use cfa_analysis::CallGraph;
 use cpa_core::Step;
-use numeric::machine::Undefined;
-use numeric::{Interval, ValueInterval};
+use numeric::{Interval, Undefined, ValueInterval};
 use steps::Cost;
 
 use crate::state::{IntervalState, Value};

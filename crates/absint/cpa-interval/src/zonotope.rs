@@ -8,9 +8,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use cfa::Program;
-use cfa::ids::VarId;
 use cfa::ir::FloatTy;
+use cfa::{Program, VarId};
 
 use crate::affine::{AffineForm, NoiseSymbol, Sort, Zonotope};
 use crate::state::{IntervalState, Value};

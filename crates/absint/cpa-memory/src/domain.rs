@@ -12,12 +12,9 @@ use cpa_core::PartitionKey;
 use cpa_core::domain::{Alarms, Cfg, Detail, Domain, Env, Estimates, Level, Passes, Unknowns};
 use mem_invariants::Heap;
 use mem_invariants::threads::SharedObject;
-use mem_numbers::form::Form;
-use mem_numbers::generalisation::Purpose;
-use mem_numbers::numbers::Infeasible;
+use mem_numbers::{Form, Infeasible, Purpose};
 use mem_tables::Tables;
-use mem_values::flags::Flags;
-use mem_values::layers::Layers;
+use mem_values::{Flags, Layers};
 use rustc_hash::FxHasher;
 
 use crate::facts::{Fact, Facts, Leaks, Shapes};

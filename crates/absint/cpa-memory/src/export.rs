@@ -9,9 +9,8 @@ mod snapshot;
 use cfa::VarId;
 use cfa_analysis::Damage;
 use mem_invariants::Heap;
-use mem_numbers::form::Form;
-use mem_values::flags::{FieldId, Flags};
-use mem_values::targets::Class;
+use mem_numbers::Form;
+use mem_values::{Class, FieldId, Flags};
 use numeric::Interval;
 
 pub(crate) use self::description::describe;

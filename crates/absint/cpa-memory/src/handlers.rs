@@ -10,8 +10,7 @@ use std::sync::Arc;
 use cfa::FuncId;
 use mem_invariants::Heap;
 use mem_invariants::threads::Interference;
-use mem_values::flags::{FlagVector, Flags};
-use mem_values::targets::Class;
+use mem_values::{Class, FlagVector, Flags};
 
 use crate::fields::FOREIGN_WRITE;
 use crate::state::{ObjectIndex, State, Value};

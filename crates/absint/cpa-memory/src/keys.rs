@@ -7,8 +7,7 @@ use cfa::Behaviour;
 use cfa::{EdgeId, FuncId, Scope, VarId};
 use mem_invariants::Heap;
 use mem_invariants::threads::ActorId;
-use mem_values::flags::Flags;
-use mem_values::targets::{Class, Place};
+use mem_values::{Class, Flags, Place};
 use serde::{Deserialize, Serialize};
 
 use crate::MemoryDomain;

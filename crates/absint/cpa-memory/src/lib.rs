@@ -77,7 +77,7 @@ mod visibility;
 
 pub use domain::{MemoryDomain, analyses_threads};
 pub use mem_invariants::threads::SharedObject;
-pub use mem_values::layers::Layers;
+pub use mem_values::Layers;
 pub use state::State;
 
 /// A transfer of the memory domain, for each object and cell of the state.

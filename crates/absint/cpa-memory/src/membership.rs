@@ -7,11 +7,8 @@
 
 use cfa::{IntTy, ObjectId};
 use mem_invariants::{Division, Heap, Kind};
-use mem_numbers::form::Form;
-use mem_numbers::numbers::{Numbers, Range};
-use mem_values::flags::{FieldId, Flags};
-use mem_values::hull::Values;
-use mem_values::targets::{Class, Offsets, Place, Target, TargetSet};
+use mem_numbers::{Form, Numbers, Range};
+use mem_values::{Class, FieldId, Flags, Offsets, Place, Target, TargetSet, Values};
 use module_interp::{
     Concrete, Concretisation, Creator, Execution, Instance, Mismatch, Pointing, require,
 };

@@ -11,10 +11,9 @@
 use cfa::VarId;
 use cpa_core::domain::{Detail, Level};
 use mem_invariants::Heap;
-use mem_numbers::form::Form;
+use mem_numbers::Form;
 use mem_tables::Role;
-use mem_values::flags::Flags;
-use mem_values::targets::{Class, Place};
+use mem_values::{Class, Flags, Place};
 use numeric::Interval;
 
 use crate::cells::{Location, array_at};

@@ -6,9 +6,9 @@ mod premises;
 use cfa_analysis::outline::{Correspondence, Outline};
 use cpa_core::domain::{Persistent, Premises, Unit, UnitStates};
 use mem_invariants::{Heap, Restoration, SavedHeap};
-use mem_numbers::form::Form;
+use mem_numbers::Form;
 
-use mem_values::targets::Class;
+use mem_values::Class;
 
 use crate::MemoryDomain;
 use crate::keys::{Context, Passed};

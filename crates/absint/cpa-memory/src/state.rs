@@ -6,11 +6,8 @@ use cpa_core::domain::Unit;
 use itertools::Itertools;
 use mem_invariants::threads::ActorId;
 use mem_invariants::{Heap, Kind};
-use mem_numbers::form::Form;
-use mem_numbers::numbers::{FAR, HUGE, Infeasible, Numbers, Range};
-use mem_values::flags::{Changes, FieldId, Flags};
-use mem_values::hull::{Hull, Values};
-use mem_values::targets::{Class, Offsets, TargetSet};
+use mem_numbers::{FAR, Form, HUGE, Infeasible, Numbers, Range};
+use mem_values::{Changes, Class, FieldId, Flags, Hull, Offsets, TargetSet, Values};
 use numeric::Interval;
 use serde::{Deserialize, Serialize};
 

@@ -1,20 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The successors of a state along one edge, other than a call.
 
-use cfa::objects::{Check, CopyShape, Query};
 use cfa::{
-    AllocKind, Choice, Construct, ExprId, ExprKind, Filling, HavocOrigin, ObjectOp, Op, Scope,
-    VarId,
+    AllocKind, Check, Choice, Construct, CopyShape, ExprId, ExprKind, Filling, HavocOrigin,
+    ObjectOp, Op, Query, Scope, VarId,
 };
-use cfa_analysis::stack_slots::slot_of;
-use cfa_analysis::{Damage, Interference};
+use cfa_analysis::{Damage, Interference, slot_of};
 use cpa_core::domain::Hypothesis;
 use cpa_core::domain::{Alarms, Detail, Env};
 use mem_invariants::{Heap, Kind, Release, Site};
-use mem_numbers::form::Form;
-use mem_numbers::numbers::{Infeasible, Range};
-use mem_values::flags::Flags;
-use mem_values::hull::Values;
+use mem_numbers::{Form, Infeasible, Range};
+use mem_values::{Flags, Values};
 use numeric::Interval;
 
 use crate::HEAP_STATE_COST;

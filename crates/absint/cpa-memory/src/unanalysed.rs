@@ -10,8 +10,7 @@ use cfa::{EdgeId, FuncId, Op, VarId};
 use cfa_analysis::Damage;
 use mem_invariants::{Heap, Kind};
 use mem_tables::Effect;
-use mem_values::flags::{FieldId, Flags};
-use mem_values::targets::Class;
+use mem_values::{Class, FieldId, Flags};
 
 use crate::facts::{Fact, Facts, SideEffect};
 use crate::state::{ObjectIndex, State, Value, uninitialised};

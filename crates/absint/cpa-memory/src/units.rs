@@ -7,11 +7,8 @@ use cfa::{FuncId, FunctionRole, Scope, VarId};
 use cpa_core::domain::{Alarms, Call, Calls, Domain, Unit};
 use mem_invariants::threads::ActorId;
 use mem_invariants::{Heap, Kind};
-use mem_numbers::form::{Form, Symbol};
-use mem_numbers::generalisation::Purpose;
-use mem_numbers::numbers::Infeasible;
-use mem_values::flags::{Changes, FlagVector, Flags};
-use mem_values::targets::Class;
+use mem_numbers::{Form, Infeasible, Purpose, Symbol};
+use mem_values::{Changes, Class, FlagVector, Flags};
 use numeric::Interval;
 use serde::{Deserialize, Serialize};
 

@@ -3,12 +3,10 @@
 
 use std::sync::Arc;
 
-use cfa::objects::Check;
-use cfa::{EdgeId, ObjectOp, Op, Scope};
+use cfa::{Check, EdgeId, ObjectOp, Op, Scope};
 use mem_invariants::Heap;
 use mem_invariants::threads::ActorId;
-use mem_values::flags::{FieldId, FlagVector, Flags};
-use mem_values::targets::Class;
+use mem_values::{Class, FieldId, FlagVector, Flags};
 
 use crate::cells::Location;
 use crate::state::{Cell, ObjectIndex, State};

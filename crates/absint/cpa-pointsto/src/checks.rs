@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Run-time checks. One that may fail raises an alarm, and the path goes on as if it had held.
 
-use cfa::objects::Check;
-use cfa::{BinOp, ExprId, ExprKind, Fault, Operands};
+use cfa::{BinOp, Check, ExprId, ExprKind, Fault, Operands};
 use cpa_core::domain::{Cause, Known};
 use mem_checks::{Bounds, Dangling, Integers, NO_OBJECT, NO_OBJECT_TO_FREE, out_of_bounds};
 use numeric::Interval;

@@ -2,13 +2,11 @@
 //! The effect of an edge other than a call.
 
 use cfa::firmware::External;
-use cfa::objects::{CopyShape, Query};
 use cfa::{
-    CheckedModule, Choice, Construct, EdgeId, ExprId, Exprs, Filling, HavocOrigin, IntTy, ObjectOp,
-    Op, VarId,
+    CheckedModule, Choice, Construct, CopyShape, EdgeId, ExprId, Exprs, Filling, HavocOrigin,
+    IntTy, ObjectOp, Op, Query, VarId,
 };
-use cfa_analysis::Damage;
-use cfa_analysis::stack_slots::slot_of;
+use cfa_analysis::{Damage, slot_of};
 use cpa_core::domain::{Alarms, Unit};
 use mem_tables::Tables;
 use numeric::Interval;

@@ -5,10 +5,7 @@
 use cfa::{AllocKind, EdgeId, Module, ObjectId, Op, Scope};
 use cpa_core::domain::{Origin, Readers, Unit};
 use mem_tables::Tables;
-use mem_values::flags::FieldId;
-use mem_values::initialisers::Initialisers;
-use mem_values::tags::Tag;
-use mem_values::targets::{Class, END, Place};
+use mem_values::{Class, END, FieldId, Initialisers, Place, Tag};
 use numeric::Interval;
 use serde::{Deserialize, Serialize};
 

@@ -5,10 +5,7 @@
 
 use cfa::{CheckedModule, IntTy, Op, Span};
 use itertools::Itertools;
-use mem_values::flags::{FieldId, Flags};
-use mem_values::tags::Variant;
-use mem_values::targets::{Class, Place};
-use mem_values::templates::{Bound, Compared, Relation};
+use mem_values::{Bound, Class, Compared, FieldId, Flags, Place, Relation, Variant};
 use numeric::Interval;
 
 use crate::comparisons::{Comparison, Operand, Shape};

@@ -6,8 +6,7 @@
 
 use cpa_core::domain::Readers;
 use indexmap::IndexMap;
-use mem_values::flags::{FieldId, Flags};
-use mem_values::targets::{Class, Offsets, Place, Target};
+use mem_values::{Class, FieldId, Flags, Offsets, Place, Target};
 use numeric::Interval;
 use rustc_hash::{FxBuildHasher, FxHashMap};
 

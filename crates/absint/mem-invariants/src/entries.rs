@@ -10,7 +10,7 @@ use cfa::{EdgeId, Fault};
 use cpa_core::domain::{Dependences, Schedule, Unit, Unknowns};
 use cpa_core::domain::{Hypothesis, Known};
 use indexmap::IndexMap;
-use mem_values::flags::{Changes, FieldId, FlagVector, Flags};
+use mem_values::{Changes, FieldId, FlagVector, Flags};
 use rustc_hash::FxBuildHasher;
 
 use crate::heap::Heap;

@@ -5,8 +5,7 @@ use std::sync::Arc;
 
 use cfa_analysis::Damage;
 use cpa_core::domain::{Origin, Readers};
-use mem_values::flags::Flags;
-use mem_values::targets::{Class, Offsets, Place, TargetSet};
+use mem_values::{Class, Flags, Offsets, Place, TargetSet};
 use numeric::Interval;
 use serde::{Deserialize, Serialize};
 

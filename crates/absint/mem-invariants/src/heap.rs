@@ -11,13 +11,10 @@ use cpa_core::domain::Hypothesis;
 use cpa_core::domain::{Detail, Estimates, Origin, Readers, Schedule, Unit};
 use mem_tables::Storage;
 use mem_tables::Tables;
-use mem_values::flags::{FieldId, FlagVector, Flags};
-use mem_values::hull::{Hull, Values};
-use mem_values::initialisers::Initialisers;
-use mem_values::layers::Layers;
-use mem_values::tags::Variant;
-use mem_values::targets::{Class, Place, TargetSets};
-use mem_values::templates::Relation;
+use mem_values::{
+    Class, FieldId, FlagVector, Flags, Hull, Initialisers, Layers, Place, Relation, TargetSets,
+    Values, Variant,
+};
 use numeric::Interval;
 use rustc_hash::FxHashMap;
 use serde::{Deserialize, Serialize};
@@ -171,7 +168,7 @@ pub struct Heap {
     /// What such code may change at any time, at the edge that is being analysed.
     pub background: mem_tables::Effect,
     /// All offsets in the [anonymous](Class::ANONYMOUS) classes; empty if the heap has fields.
-    pub anywhere: mem_values::targets::TargetSet,
+    pub anywhere: mem_values::TargetSet,
     pub(crate) new_fields: NewFields,
     /// What the states assume on trial. Their proofs do not count then.
     pub hypothesis: Option<Hypothesis>,

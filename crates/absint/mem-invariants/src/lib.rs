@@ -9,8 +9,7 @@
 //!
 //! use cpa_core::domain::{Unit, Unknowns};
 //! use mem_invariants::{Heap, Source};
-//! use mem_values::hull::Values;
-//! use mem_values::targets::{Class, Place};
+//! use mem_values::{Values, Class, Place};
 //!
 //! let source = cfa::Source { name: "a.c".into(), text: "int main(void) {}".into() };
 //! let program = cfa_c::load(&[source], &cfa::Options::default())?;
@@ -33,7 +32,7 @@
 //! | `entries`, `segments` | the flags at the entries of units, and of their segments |
 //! | `exposure`, `wild_accesses` | the objects that numbers may point to; what an access through one does |
 //! | `relations`, `variants`, `description` | invariants between two fields; tagged unions; their text |
-//! | [`comparisons`] | linear constraints as conditions in C |
+//! | `comparisons` | linear constraints as conditions in C |
 //! | `texts` | the arrays in which strings and vectors are expected |
 //! | `hypotheses` | the facts about one field whose lack may explain many alarms |
 //! | `owners` | the fields that hold the only pointers to their objects |
@@ -43,7 +42,7 @@
 //! | `saved` | the unknowns as plain data, for an edited program |
 
 mod classes;
-pub mod comparisons;
+mod comparisons;
 mod description;
 mod divisions;
 mod entries;
@@ -63,6 +62,7 @@ mod variants;
 mod wild_accesses;
 
 pub use classes::{Array, ClassData, Kind, Site};
+pub use comparisons::{Comparison, Operand, Shape};
 pub use divisions::{Arena, Division, Divisions};
 pub use entries::UnitFlags;
 pub use heap::{Field, Heap, Source};

@@ -11,9 +11,7 @@
 use std::collections::BTreeMap;
 
 use itertools::Itertools;
-use mem_values::flags::FieldId;
-use mem_values::hull::Hull;
-use mem_values::targets::{Class, TargetSet};
+use mem_values::{Class, FieldId, Hull, TargetSet};
 
 use crate::{Heap, Kind};
 

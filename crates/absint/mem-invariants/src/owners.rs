@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Which fields own the objects that they point to. Each does until it is found to be *borrowing*.
 
-use mem_values::flags::FieldId;
-use mem_values::targets::{Class, TargetSet};
+use mem_values::{Class, FieldId, TargetSet};
 
 use crate::classes::Kind;
 use crate::heap::Heap;

@@ -6,9 +6,7 @@
 //! has the unknowns; `cpa-memory` guesses, assumes and checks them.
 
 use itertools::Itertools;
-use mem_values::flags::FieldId;
-use mem_values::targets::Place;
-use mem_values::templates::{Bounds, Relation, Template};
+use mem_values::{Bounds, FieldId, Place, Relation, Template};
 
 use crate::heap::Heap;
 

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The heap without [`Layers::FIELDS`]: each unknown starts with its greatest value, so none grows.
 
-use mem_values::layers::Layers;
-use mem_values::targets::{Class, Offsets, Target};
+use mem_values::{Class, Layers, Offsets, Target};
 use numeric::Interval;
 
 use crate::Heap;

@@ -8,9 +8,7 @@
 use cfa::{EdgeId, FuncId};
 use cfa_analysis::outline::Correspondence;
 use cpa_core::domain::{Readers, Schedule, Unit};
-use mem_values::flags::{Changes, FieldId, FlagVector};
-use mem_values::targets::{Class, Place, TargetSet, TargetSets};
-use mem_values::templates::Relation;
+use mem_values::{Changes, Class, FieldId, FlagVector, Place, Relation, TargetSet, TargetSets};
 use rustc_hash::FxHashSet;
 use serde::{Deserialize, Serialize};
 

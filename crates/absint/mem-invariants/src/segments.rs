@@ -9,7 +9,7 @@
 //! The loop does not read the flags of `config.name`, and should not be analysed again. So a segment
 //! is treated like a callee: its states record only the changes since its start.
 
-use mem_values::flags::{Changes, FieldId, FlagVector, Flags};
+use mem_values::{Changes, FieldId, FlagVector, Flags};
 
 use crate::{Heap, UnitFlags};
 

@@ -3,8 +3,7 @@
 
 use cfa::Scope;
 use mem_tables::CharacterArray;
-use mem_values::flags::{FieldId, Flags};
-use mem_values::targets::{Class, Offsets, Place};
+use mem_values::{Class, FieldId, Flags, Offsets, Place};
 use numeric::Interval;
 use serde::{Deserialize, Serialize};
 

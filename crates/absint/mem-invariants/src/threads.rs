@@ -29,7 +29,7 @@ use cfa::EdgeId;
 use cpa_core::domain::{Readers, Unit};
 use indexmap::IndexMap;
 use mem_tables::ThreadTables;
-use mem_values::targets::{Class, Place};
+use mem_values::{Class, Place};
 use rustc_hash::FxBuildHasher;
 
 use self::actors::Thread;

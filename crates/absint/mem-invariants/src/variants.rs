@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The tag of a class, and the *variants* of its fields: what each holds for each value of the tag.
 
-use mem_values::flags::{FieldId, Flags};
-use mem_values::hull::{Hull, Values};
-use mem_values::tags::{Tag, Variant};
-use mem_values::targets::{Class, Offsets, Place, Target, TargetSet};
+use mem_values::{
+    Class, FieldId, Flags, Hull, Offsets, Place, Tag, Target, TargetSet, Values, Variant,
+};
 use numeric::Interval;
 
 use crate::heap::Heap;

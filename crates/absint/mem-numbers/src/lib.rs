@@ -4,7 +4,7 @@
 //! The symbols have ranges and a few inequalities.
 //!
 //! ```
-//! use mem_numbers::numbers::Numbers;
+//! use mem_numbers::Numbers;
 //! use numeric::Interval;
 //!
 //! let mut numbers = Numbers::default();
@@ -16,10 +16,14 @@
 
 mod equations;
 mod floats;
-pub mod form;
-pub mod generalisation;
-pub mod numbers;
+mod form;
+mod generalisation;
+mod numbers;
 mod simplex;
+
+pub use form::{Form, MAX_COEFFICIENT, Symbol};
+pub use generalisation::{Effort, Generalisation, Guesses, Purpose, Witness};
+pub use numbers::{FAR, HUGE, Infeasible, Numbers, Range};
 
 /// A step in the search for a bound of a linear form.
 const LINEAR_BOUND_COST: steps::Cost = steps::Cost::new(150);

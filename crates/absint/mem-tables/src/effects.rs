@@ -2,8 +2,7 @@
 //! What a call may change, and where code that is not analysed may run at the same time.
 
 use cfa::{FuncId, Module, NodeId, Scope};
-use cfa_analysis::effects::{Bodies, OpEffect};
-use cfa_analysis::{Damage, Interference};
+use cfa_analysis::{Bodies, Damage, Interference, OpEffect};
 use fixedbitset::FixedBitSet;
 
 use crate::bit_set;

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The ghost code by which a module tracks the frames of contracts.
 
-use cfa::objects::Query;
-use cfa::{Module, ObjectOp, Op, VarId};
+use cfa::{Module, ObjectOp, Op, Query, VarId};
 use cfa_analysis::CallGraph;
 use fixedbitset::FixedBitSet;
 use rustc_hash::FxHashSet;

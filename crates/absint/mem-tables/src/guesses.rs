@@ -8,9 +8,9 @@
 //!
 //! The results are guesses. They choose the thresholds of widenings, and the facts that are tried as causes.
 
-use cfa::objects::Check;
 use cfa::{
-    BinOp, CheckedModule, EdgeId, ExprId, ExprKind, Module, ObjectOp, Op, Operands, Scope, VarId,
+    BinOp, Check, CheckedModule, EdgeId, ExprId, ExprKind, Module, ObjectOp, Op, Operands, Scope,
+    VarId,
 };
 use numeric::Interval;
 use rustc_hash::FxHashMap;

@@ -27,17 +27,15 @@ mod threads;
 use std::collections::BTreeSet;
 use std::ops::Range;
 
-use cfa::objects::Check;
 use cfa::{
-    AllocKind, Behaviour, CheckedModule, CmpOp, Construct, EdgeId, ExprId, ExprKind, Fault, FuncId,
-    FunctionRole, HavocOrigin, Module, NodeId, ObjectId, ObjectOp, Op, PointerExpr, Scope, VarId,
+    AllocKind, Behaviour, Check, CheckedModule, CmpOp, Construct, EdgeId, ExprId, ExprKind, Fault,
+    FuncId, FunctionRole, HavocOrigin, Module, NodeId, ObjectId, ObjectOp, Op, PointerExpr, Scope,
+    VarId,
 };
-use cfa_analysis::effects::{Bodies, OpEffect};
-use cfa_analysis::stack_slots::StackSlots;
-use cfa_analysis::{CallGraph, Interference, PendingValues};
+use cfa_analysis::{Bodies, CallGraph, Interference, OpEffect, PendingValues, StackSlots};
 use fixedbitset::FixedBitSet;
 use itertools::Itertools;
-use mem_values::initialisers::{InitialContents, initial_contents};
+use mem_values::{InitialContents, initial_contents};
 use rustc_hash::{FxHashMap, FxHashSet};
 
 pub use crate::arenas::BumpAllocators;

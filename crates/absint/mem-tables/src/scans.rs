@@ -6,8 +6,9 @@
 //! while ((character = text[index]) != 0) index++;
 //! ```
 
-use cfa::objects::Check;
-use cfa::{BinOp, EdgeId, ExprId, ExprKind, Module, NodeId, ObjectOp, Op, PointerExpr, VarId};
+use cfa::{
+    BinOp, Check, EdgeId, ExprId, ExprKind, Module, NodeId, ObjectOp, Op, PointerExpr, VarId,
+};
 use rustc_hash::FxHashMap;
 
 use crate::{Interrupt, tested_variable};

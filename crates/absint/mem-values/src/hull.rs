@@ -2,7 +2,7 @@
 //! Sets of values without symbols, which describe all instances of a field at once.
 
 use cfa::IntTy;
-use mem_numbers::numbers::{HUGE, Range};
+use mem_numbers::{HUGE, Range};
 use numeric::Interval;
 use serde::{Deserialize, Serialize};
 

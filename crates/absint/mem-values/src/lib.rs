@@ -4,7 +4,7 @@
 //! They have no symbols, and so mean the same in all states.
 //!
 //! ```
-//! use mem_values::targets::{Class, Offsets, TargetSets};
+//! use mem_values::{Class, Offsets, TargetSets};
 //!
 //! let mut sets = TargetSets::default();
 //! let start = sets.single(Class(7), 0);
@@ -14,10 +14,18 @@
 //! assert_eq!(sets.offsets(either).stride, 16);
 //! ```
 
-pub mod flags;
-pub mod hull;
-pub mod initialisers;
-pub mod layers;
-pub mod tags;
-pub mod targets;
-pub mod templates;
+mod flags;
+mod hull;
+mod initialisers;
+mod layers;
+mod tags;
+mod targets;
+mod templates;
+
+pub use flags::{Changes, FieldId, FlagVector, Flags};
+pub use hull::{Hull, Values};
+pub use initialisers::{Element, InitialContents, Initialisers, initial_contents};
+pub use layers::Layers;
+pub use tags::{Tag, Variant};
+pub use targets::{Class, END, Offsets, Place, Target, TargetSet, TargetSets};
+pub use templates::{Bound, Bounds, Compared, MAX_EXCESS, Quantity, Relation, Template};

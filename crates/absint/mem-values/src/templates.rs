@@ -4,8 +4,7 @@
 //! `8 * capacity <= room(items)` is [`Compared::Capacity`] with elements of 8 bytes and an excess of at most 0.
 
 use cfa::IntTy;
-use mem_numbers::form::Form;
-use mem_numbers::numbers::Numbers;
+use mem_numbers::{Form, Numbers};
 use numeric::Interval;
 use serde::{Deserialize, Serialize};
 

@@ -25,7 +25,7 @@
 //! | `comparison` | which checks are the same, and which differences are evidence |
 //! | `file` | the format of `--write-baseline` |
 //! | [`repository`] | what git says about the repository |
-//! | [`revision`] | the files of an earlier revision, from which a baseline can be made |
+//! | `revision` | the files of an earlier revision, from which a baseline can be made |
 
 mod comparison;
 mod diff;
@@ -34,7 +34,7 @@ mod finding;
 mod line;
 mod ranges;
 pub mod repository;
-pub mod revision;
+mod revision;
 
 use std::collections::BTreeSet;
 
@@ -48,6 +48,7 @@ pub use crate::file::BaselineFile;
 pub use crate::finding::{Basis, Finding, Severity, Site};
 pub use crate::line::{Effort, Line};
 pub use crate::ranges::{Quantity, Ranges};
+pub use crate::revision::{Checkout, Revision};
 
 /// The result of a run on one version of a program, as later versions are compared with it.
 #[derive(Clone, Default, Debug, Serialize, Deserialize)]

@@ -5,9 +5,9 @@ use std::borrow::Cow;
 use std::path::Path;
 
 use c_build::REPLACES;
-pub use c_harness::library::execution::MARKER;
+pub use c_harness::execution::MARKER;
 use c_harness::{Bounds, FUZZ_TARGET, Harness, Trees};
-use c_sema::substitution::Decisions;
+use c_sema::Decisions;
 use cfa::{Options, Source};
 use cfa_c::link::{Kept, Linked};
 use cfa_c::{Executable, Loaded};

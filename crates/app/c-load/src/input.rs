@@ -7,22 +7,20 @@ use std::sync::{Arc, OnceLock};
 
 use c_build::{Goal, Preprocessed, PreprocessorCache, Remarks, Settings, Unit, read};
 use c_harness::library::Driver;
-use c_sema::substitution::{Decisions, Selector, Substitutions};
+use c_sema::{Decisions, Selector, Substitutions};
 use c_syntax::ast::Ast;
-use c_syntax::check_pragmas::CheckPragmas;
 use c_syntax::error::ParseError;
 use c_syntax::lazy_parsing::Skipped;
-use c_syntax::tokens::tokenize_without;
-use cfa::location::LineTable;
+use c_syntax::{CheckPragmas, tokenize_without};
 use cfa::{
-    Allocation, Category, Fault, NodeId, Options, Program, Property, Source, UndefinedFunctions,
+    Allocation, Category, Fault, LineTable, NodeId, Options, Program, Property, Source,
+    UndefinedFunctions,
 };
 use cfa_c::link::Kept;
 use cfa_c::{LoadError, Loaded};
 use file_io::shown;
 use plain_text::{from_os, to_path};
-use report::summary::Summary;
-use report::verdict::VerdictLine;
+use report::{Summary, VerdictLine};
 use verifier::Config;
 
 use crate::library::{self, Library};

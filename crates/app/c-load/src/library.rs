@@ -10,7 +10,7 @@ use std::path::{Path, PathBuf};
 use std::thread;
 
 use c_build::{REPLACES, Unit};
-use c_harness::library::execution::MARKER;
+use c_harness::execution::MARKER;
 use c_harness::library::{ANSWERS_SUFFIX, Driver, Host, LeftOut, Public, Refusal};
 use c_harness::{FUZZ_TARGET, Trees};
 use cfa::{Options, Source};

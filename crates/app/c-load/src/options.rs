@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use std::path::PathBuf;
 
 use c_contracts::Use;
-use c_sema::substitution::Selector;
+use c_sema::Selector;
 use cfa::Category;
 use clap::ValueEnum;
 

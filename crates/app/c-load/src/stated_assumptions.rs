@@ -8,9 +8,7 @@ use std::collections::BTreeSet;
 
 use cfa::{CheckedModule, FuncId, Location, Span};
 use itertools::Itertools;
-use report::identity::Identities;
-use report::source::SourceMap;
-use report::summary::StatedAssumption;
+use report::{Identities, SourceMap, StatedAssumption};
 
 /// The name under which the front end records all spellings of an assumption.
 const ASSUME: &str = "__VERIFIER_assume";

@@ -6,7 +6,7 @@
 //! and the test's assertions about the original text are not applied to another one. The text keeps its
 //! length, which another argument may state.
 
-use c_syntax::tokens::{Token, tokenize};
+use c_syntax::{Token, tokenize};
 use itertools::Itertools;
 
 /// A copy of `LITERAL` in which each non-zero input replaces a byte. A run starts with zeros, and thus

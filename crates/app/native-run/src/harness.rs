@@ -12,7 +12,7 @@ use std::time::Duration;
 
 use c_build::{Unit, first_error, is_installed};
 use c_load::Input;
-use c_sema::substitution::Decisions;
+use c_sema::Decisions;
 use cfa::ir::Linkage;
 use cfa::{Architecture, Fault, MachineModel, NodeId, Program};
 use cpa_core::interleaving::Interleaving;

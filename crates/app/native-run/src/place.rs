@@ -3,12 +3,9 @@
 
 use std::ops::RangeInclusive;
 
-use c_syntax::tokens::tokenize;
-use cfa::location::LineTable;
-use cfa::{CheckedModule, Fault, Source, Span};
-use report::sanitizers;
-use report::source::{Excerpt, SourceMap};
-use report::violation::{ALLOCATION_ROLE, Violation};
+use c_syntax::tokenize;
+use cfa::{CheckedModule, Fault, LineTable, Source, Span};
+use report::{ALLOCATION_ROLE, Excerpt, SourceMap, Violation, sanitizers};
 
 use crate::process::WORK_DIR_PREFIX;
 

@@ -17,13 +17,12 @@ use std::time::Duration;
 use algo_fuzz::{Finding, ScheduleNeed};
 use c_build::first_error;
 use c_load::{Caller, Input, MARKER};
-use c_sema::substitution::Decisions;
+use c_sema::Decisions;
 use cfa::{CheckedModule, Fault};
 use cfa_vm::{Failure, FailureKind};
 use concrete_libc::FailureShim;
 use confined_libs::Linking;
-use report::sanitizers;
-use report::violation::Violation;
+use report::{Violation, sanitizers};
 use test_case::{EntryKind, INPUT_FILE, PLAYER_BUILDS, TestCase, WORKING_DIRECTORY};
 
 use crate::place::ExpectedPlace;

@@ -47,15 +47,14 @@ mod starter_kit;
 use std::num::NonZeroUsize;
 use std::path::{Path, PathBuf};
 
-use baseline::revision::Revision;
-use baseline::{BaselineFile, Strictness};
+use baseline::{BaselineFile, Revision, Strictness};
 use bytesize::ByteSize;
 use cluster::Shard;
 use file_io::Outputs;
 use file_io::console::{print, say};
 use indicatif::{ProgressBar, ProgressStyle};
 use rayon::iter::{IntoParallelIterator, ParallelBridge, ParallelIterator};
-use report::verdict::{EXIT_INCOMPLETE, EXIT_OPEN, EXIT_VIOLATED};
+use report::{EXIT_INCOMPLETE, EXIT_OPEN, EXIT_VIOLATED};
 
 use crate::acceptance::Acceptance;
 pub use crate::cache::{Cache, DEFAULT_CACHE_LIMIT, digest};

@@ -4,8 +4,7 @@
 use std::time::Duration;
 
 use baseline::{Baseline, Judgement, Severity};
-use report::summary::{CoveredLine, UsedContract};
-use report::verdict::VerdictLine;
+use report::{CoveredLine, UsedContract, VerdictLine};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 

@@ -15,7 +15,7 @@ use std::time::{Instant, SystemTime};
 use baseline::{Baseline, BaselineFile};
 use file_io::console::warn;
 use plain_text::{to_os, to_path};
-use report::verdict::{EXIT_INCOMPLETE, EXIT_OPEN, EXIT_VIOLATED};
+use report::{EXIT_INCOMPLETE, EXIT_OPEN, EXIT_VIOLATED};
 use serde::{Deserialize, Serialize};
 use subprocess::Child;
 use tempfile::TempDir;

@@ -12,10 +12,7 @@ use program_interp::{Interpreter, NoInputs, Setup, Storage};
 use report::checks::{CheckResult, Status};
 use report::graph::{Graph, draw};
 use report::html::{Extras, report};
-use report::source::SourceMap;
-use report::summary::Summary;
-use report::verdict::VerdictLine;
-use report::violation::Violation;
+use report::{SourceMap, Summary, VerdictLine, Violation};
 
 /// Generates and loads a benchmark program that calls `functions` functions, each with a loop of
 /// `iterations` iterations, and then may call `reach_error`.

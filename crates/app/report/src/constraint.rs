@@ -2,7 +2,7 @@
 //! The expressions of a witness. They are inserted into the program, so one with a side effect could
 //! make a wrong claim true.
 
-use c_syntax::tokens::tokenize;
+use c_syntax::tokenize;
 use cfa::Program;
 
 /// The words that an opening parenthesis may follow without making a call.

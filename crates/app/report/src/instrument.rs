@@ -7,9 +7,8 @@
 //! assertions strengthen the induction hypothesis of k-induction.
 
 use c_syntax::edit::{Edit, applied};
-use c_syntax::sites::{Site, SiteKind, sites};
-use cfa::names::LoopStatement;
-use cfa::{Program, Source};
+use c_syntax::{Site, SiteKind, sites};
+use cfa::{LoopStatement, Program, Source};
 
 use crate::constraint::pure_expression;
 use crate::lint::{Claim, WitnessLocation};

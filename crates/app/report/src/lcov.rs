@@ -8,7 +8,7 @@
 use std::collections::BTreeMap;
 use std::path::{Component, Path, PathBuf};
 
-use c_syntax::tokens::{Token, tokenize};
+use c_syntax::{Token, tokenize};
 use cfa::{CheckedModule, Span};
 use plain_text::one_line;
 

@@ -4,8 +4,7 @@
 
 use std::cmp::Reverse;
 
-use cfa::location::Location;
-use cfa::{Op, Program, Span};
+use cfa::{Location, Op, Program, Span};
 use indexmap::IndexMap;
 use itertools::Itertools;
 use program_interp::{Need, PossibleViolation};

@@ -3,8 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use cfa::names::Declaration;
-use cfa::{AllocKind, Program, Role, Span, source_name};
+use cfa::{AllocKind, Declaration, Program, Role, Span, source_name};
 
 use crate::source::is_word;
 

@@ -11,7 +11,7 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 
 use c_syntax::edit::{Edit, Wrapper, wrapping};
-use c_syntax::sites::{Site, SiteKind, sites};
+use c_syntax::{Site, SiteKind, sites};
 use cfa::{Program, Source, Span};
 use cpa_core::{Check, CheckKind, Counterexample};
 use itertools::Itertools;

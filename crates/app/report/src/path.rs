@@ -9,9 +9,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use cfa::ir::{HavocOrigin, Scope};
-use cfa::location::Location;
 use cfa::{
-    EdgeId, ExprId, Guard, NodeId, Op, Operands, Program, RegionId, Span, VarId, source_name,
+    EdgeId, ExprId, Guard, Location, NodeId, Op, Operands, Program, RegionId, Span, VarId,
+    source_name,
 };
 use cpa_core::{Counterexample, Step};
 use itertools::Itertools;

@@ -10,8 +10,7 @@ use std::ops::Range;
 use std::rc::Rc;
 use std::sync::Arc;
 
-use cfa::location::LineTable;
-use cfa::{CheckedModule, FuncId, Location, Span};
+use cfa::{CheckedModule, FuncId, LineTable, Location, Span};
 use similar::{Algorithm, DiffTag};
 
 /// Lines with more tokens are shown as preprocessed, since a diff may take quadratic time.

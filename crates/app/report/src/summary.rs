@@ -3,8 +3,7 @@
 
 use std::time::Duration;
 
-use cfa::location::Location;
-use cfa::{Fault, MachineModel};
+use cfa::{Fault, Location, MachineModel};
 use serde::{Deserialize, Serialize};
 
 use crate::checks::{CheckResult, Status};

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Explains a counterexample: the operands of the faulty operation and the history of its object.
 
-use cfa::names::Declaration;
-use cfa::{AllocKind, ExprId, Fault, Guard, IntTy, Operands, Program, Span, source_name};
+use cfa::{
+    AllocKind, Declaration, ExprId, Fault, Guard, IntTy, Operands, Program, Span, source_name,
+};
 use cpa_core::interleaving::{Ending, Interleaving};
 use cpa_core::{Check, CheckKind, Counterexample};
 use itertools::Itertools;

@@ -17,9 +17,8 @@ use std::time::SystemTime;
 
 use cfa::cexpr::invariant;
 use cfa::ir::Span;
-use cfa::names::Name;
 use cfa::termination::Ranking;
-use cfa::{Fault, NodeId, Program, Property, VarId};
+use cfa::{Fault, Name, NodeId, Program, Property, VarId};
 use cpa_core::{Counterexample, Invariants};
 use serde::{Serialize, Serializer};
 use serde_json::{Value, json};

@@ -6,8 +6,8 @@ use std::path::Path;
 
 use file_io::{Kind, write_json};
 use plain_text::for_terminal;
+use report::Summary;
 use report::html::{self, Extras};
-use report::summary::Summary;
 use report::text::Style;
 use verifier::Config;
 

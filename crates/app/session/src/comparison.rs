@@ -9,8 +9,8 @@ use baseline::{Baseline, Correspondence, Effort, Judgement, Severity, Standing, 
 use cfa::Span;
 use cpa_core::{Check, CheckId};
 use itertools::Itertools;
+use report::Summary;
 use report::checks::CheckResult;
-use report::summary::Summary;
 use test_case::OldBehaviour;
 use verifier::{Earlier, Precedent, Purpose, Record, Testing};
 

@@ -10,10 +10,9 @@ use std::path::{Path, PathBuf};
 
 use c_load::{Input, Linkable, read_files};
 use c_syntax::ast::Range;
-use c_syntax::tokens::{Token, tokenize_without};
+use c_syntax::{Token, tokenize_without};
 use cfa::assertions::REPLACEABLE_HANDLERS;
-use cfa::location::LineTable;
-use cfa::{Options, Source};
+use cfa::{LineTable, Options, Source};
 use itertools::Itertools;
 use project::{Body, Dependencies, Description, Layout};
 use report::reviewed;

@@ -3,7 +3,7 @@
 
 use c_load::Caller;
 use cpa_core::{Reason, Stop, Verdict};
-use report::summary::Summary;
+use report::Summary;
 use verifier::Outlook;
 
 use crate::patience::stall;

@@ -6,7 +6,7 @@ use std::path::PathBuf;
 use std::process::Stdio;
 use std::sync::Arc;
 
-use baseline::revision::Checkout;
+use baseline::Checkout;
 use project::Description;
 use report::checks::CheckResult;
 

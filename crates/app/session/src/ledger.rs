@@ -13,9 +13,8 @@ use c_load::{Assumption, Caller, stated_assumptions};
 use cfa_c::Loaded;
 use cpa_core::{Assurance, Check, CheckId, Counterexample, Facts, Outcome, Reason, Stop, Verdict};
 use itertools::Itertools;
-use report::listing::Listing;
 use report::reviewed::Comments;
-use report::source::{Excerpt, SourceMap};
+use report::{Excerpt, Listing, SourceMap};
 use verifier::{Alarm, CampaignResults, DeadCode, Outlook, PossibleViolation, Reachable};
 
 use crate::efforts::Efforts;

@@ -12,8 +12,7 @@ use cfa::{Choice, EdgeId, Program};
 use cpa_core::{Check, Counterexample};
 use itertools::Itertools;
 use report::inputs::{Origin, inputs};
-use report::source::SourceMap;
-use report::violation::Violation;
+use report::{SourceMap, Violation};
 
 /// The edge that decides whether the driver makes a further call, if `run` gets there.
 fn loop_test(program: &Program, sources: &SourceMap<'_>, run: &Counterexample) -> Option<EdgeId> {

@@ -7,11 +7,10 @@ use std::sync::{Arc, OnceLock};
 
 use baseline::Baseline;
 use c_load::{Entry, Input, Linkable};
-use cfa::location::LineTable;
-use cfa::{CheckedModule, Span};
+use cfa::{CheckedModule, LineTable, Span};
 use cfa_c::link::Kept;
 use cfa_c::{Executable, InstalledAddresses, Loaded};
-use report::listing::Listing;
+use report::Listing;
 use verifier::Config;
 
 use crate::cache::{KeptResult, RunCache};

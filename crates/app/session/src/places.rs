@@ -9,7 +9,7 @@ use file_io::{Kind, Outputs};
 use itertools::Itertools;
 use plain_text::{from_os, to_path};
 use project::SARIF_LOG;
-use report::summary::Summary;
+use report::Summary;
 
 use crate::Failure;
 use crate::request::{Request, WitnessFormat};

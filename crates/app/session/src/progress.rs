@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Formats the progress reports of a stage.
 
-use cfa::ids::NodeId;
-use cfa::{Location, Program};
+use cfa::{Location, NodeId, Program};
 use cpa_core::Progress;
 
 /// The maximum number of loops in the status line.

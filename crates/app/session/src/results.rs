@@ -8,7 +8,7 @@ mod witness;
 use std::collections::BTreeMap;
 
 use c_load::{Caller, Input};
-use c_sema::substitution::Decisions;
+use c_sema::Decisions;
 use cfa::termination::Ranking;
 use cfa::{CheckedModule, Fault, Program, Property, Span};
 use cpa_core::{Check, CheckId, CheckKind, Counterexample, Verdict};

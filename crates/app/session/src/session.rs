@@ -20,13 +20,13 @@ use std::time::Duration;
 
 use baseline::Baseline;
 use c_load::{Caller, Input};
-use c_sema::substitution::Decisions;
+use c_sema::Decisions;
 use cfa::{Program, Property};
 use cfa_c::Executable;
 use cpa_core::{CancelToken, Check, Stop};
 use file_io::Outputs;
 use itertools::Itertools;
-use report::summary::Summary;
+use report::Summary;
 use verifier::{
     Config, IncrementalRun, SearchReport, SelfCheck, Testing, Until, Verification, Verifier,
 };

@@ -10,7 +10,7 @@
 use std::io;
 use std::path::{Path, PathBuf};
 
-use baseline::revision::{Checkout, Revision};
+use baseline::{Checkout, Revision};
 use c_load::{Input, defines};
 
 use crate::cache::{KeptResult, RunCache};

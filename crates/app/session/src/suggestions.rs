@@ -25,8 +25,7 @@ use cfa::Span;
 use cfa_c::link::Kept;
 use cpa_core::{CancelToken, Check, Cx, Reason, Stop, Verdict};
 use itertools::Itertools;
-use report::source::SourceMap;
-use report::summary::Summary;
+use report::{SourceMap, Summary};
 use verifier::{AlarmCause, Config, Error};
 
 use self::search::{Group, Search};

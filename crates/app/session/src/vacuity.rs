@@ -4,9 +4,7 @@
 use cfa::{CheckedModule, Mark};
 use cfa_c::Loaded;
 use cpa_core::Facts;
-use report::coverage::{Goal, GoalStatus};
-use report::source::SourceMap;
-use report::summary::Summary;
+use report::{Goal, GoalStatus, SourceMap, Summary};
 use steps::Steps;
 use verifier::Condition;
 

@@ -10,16 +10,14 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use c_load::MARKER;
-use c_syntax::tokens::tokenize;
+use c_syntax::tokenize;
 use cfa::{Contract, Options, Program, Property, Source, Span};
 use cpa_core::{Check, Counterexample, Verdict};
 use file_io::{MAX_TEXT_BYTES, read_bytes, shown};
 use report::instrument::{VIOLATED, same_file, with_checks};
 use report::lint::{self, Waypoint, Witness};
-use report::observer::{Orders, Product};
-use report::summary::Summary;
-use report::verdict::VerdictLine;
 use report::witness::file_hash;
+use report::{Orders, Product, Summary, VerdictLine};
 use steps::Steps;
 use verifier::Config;
 

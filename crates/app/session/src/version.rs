@@ -5,10 +5,10 @@ use std::collections::HashMap;
 use std::hash::{DefaultHasher, Hash, Hasher};
 
 use c_load::{Input, users_files};
-use cfa::location::LineTable;
+use cfa::LineTable;
 use itertools::Itertools;
 use plain_text::{from_os, to_path};
-use report::listing::Listing;
+use report::Listing;
 use report::reviewed::KEYWORD;
 use verifier::Config;
 

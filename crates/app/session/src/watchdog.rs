@@ -11,8 +11,8 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use cpa_core::Stop;
+use report::VerdictLine;
 use report::change::Change;
-use report::verdict::VerdictLine;
 use subprocess::Owner;
 use verifier::Error;
 use verifier::resources::{memory_used, stack_size};

@@ -20,10 +20,9 @@ use algo_absint::Analyser;
 use cfa::{ExprId, Exprs, VarId};
 use cfa_analysis::Blocks;
 use cpa_core::domain::{Cfg, DomainCpa, Passes, Simple};
-use cpa_core::waitlist::{Bfs, Blockwise, Dfs, ReversePostOrder, Waitlist};
 use cpa_core::{
-    Arg, CallstackCpa, Composite, Engine, ForcedCovering, Handle, LocationCpa, Reducers, Refiner,
-    Remerge, State, Statistics,
+    Arg, Bfs, Blockwise, CallstackCpa, Composite, Dfs, Engine, ForcedCovering, Handle, LocationCpa,
+    Reducers, Refiner, Remerge, ReversePostOrder, State, Statistics, Waitlist,
 };
 use cpa_interval::IntervalDomain;
 use cpa_octagon::OctagonCpa;

@@ -3,9 +3,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use cfa::ids::{FuncId, NodeId};
 use cfa::ir::{BinOp, ExprKind, HavocOrigin, Op};
-use cfa::{CheckedModule, ExprId, Program};
+use cfa::{CheckedModule, ExprId, FuncId, NodeId, Program};
 use cfa_analysis::CallGraph;
 
 use crate::config::choice;

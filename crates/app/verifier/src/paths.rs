@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Interprocedural reachability in the flow graph of a module, whatever the values are.
 
-use cfa::builder::Adjacency;
-use cfa::{CheckedModule, LinkKind, PointId};
+use cfa::{Adjacency, CheckedModule, LinkKind, PointId};
 
 /// Answers which points of a module's flow graph can follow given points, along interprocedural
 /// paths and regardless of variable values.

@@ -12,8 +12,7 @@ use cfa_passes::Lowered;
 use cfa_smt::Encoding;
 use cpa_core::domain::Interpretable;
 use cpa_core::{Engine, Workers};
-use cpa_predicate::region::Library;
-use cpa_predicate::{Manager, Settings};
+use cpa_predicate::{Library, Manager, Settings};
 use invgen::SpareCore;
 use steps::Steps;
 

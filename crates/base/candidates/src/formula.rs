@@ -3,7 +3,7 @@
 
 use std::fmt;
 
-use numeric::machine::{CmpOp, IntTy};
+use numeric::{CmpOp, IntTy};
 
 /// A term of the client, read as an integer of a type.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]

@@ -10,7 +10,7 @@
 //!
 //! ```
 //! use candidates::{Atom, Formula, Quantity, Template, Vocabulary};
-//! use numeric::machine::IntTy;
+//! use numeric::IntTy;
 //!
 //! let sampled = |term, values: [i128; 5]| Quantity {
 //!     samples: values.map(Some).into(),

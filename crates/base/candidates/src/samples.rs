@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The test of a formula in the sampled states, as in Daikon (Ernst, Cockrell, Griswold and Notkin, 2001).
 
-use numeric::machine::CmpOp;
+use numeric::CmpOp;
 
 use crate::formula::{Atom, Comparison, Formula, Monomial, Sum};
 use crate::vocabulary::Vocabulary;

@@ -9,7 +9,7 @@ mod motions;
 mod orders;
 mod pointers;
 
-use numeric::machine::CmpOp;
+use numeric::CmpOp;
 
 use crate::formula::Formula;
 use crate::vocabulary::{BranchId, QuantityId, Vocabulary};

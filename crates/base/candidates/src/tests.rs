@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Each family of templates on a small vocabulary.
 
-use numeric::Interval;
-use numeric::machine::{CmpOp, IntTy};
+use numeric::{CmpOp, IntTy, Interval};
 
 use crate::{
     Alternative, Atom, Branch, Candidate, Formula, Motion, Operand, Quantity, QuantityId, Sum,

@@ -2,8 +2,7 @@
 //! What a client knows about one place of a program. It leaves empty what it does not know, and none of the rest
 //! has to be exact.
 
-use numeric::Interval;
-use numeric::machine::CmpOp;
+use numeric::{CmpOp, Interval};
 
 use crate::formula::{Atom, Comparison, Sum};
 

@@ -5,8 +5,7 @@
 use c_expand::{Assumption, Val};
 use c_sema::types::Type;
 use c_syntax::ast::Assembly;
-use cfa::objects::Query;
-use cfa::{Construct, ExprId, HavocOrigin, IntTy, ObjectOp, Op, UndefinedFunctions};
+use cfa::{Construct, ExprId, HavocOrigin, IntTy, ObjectOp, Op, Query, UndefinedFunctions};
 
 use crate::processor::take_time;
 use crate::tail_call::{self, TailCall};

@@ -6,8 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use c_expand::{Place, Val, places};
 use c_sema::types::Type;
 use cfa::firmware::{External, ProcessorState};
-use cfa::objects::Query;
-use cfa::{Architecture, BinOp, ExprId, HavocOrigin, IntTy, ObjectOp, Op};
+use cfa::{Architecture, BinOp, ExprId, HavocOrigin, IntTy, ObjectOp, Op, Query};
 
 use crate::instructions::{self, Meaning, Space, Update};
 use crate::processor::{self, SREG_I, Special};

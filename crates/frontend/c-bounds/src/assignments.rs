@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The operations that move pointers between holders: assignments, initialisers, arguments and results.
 
-use c_sema::UnitModel;
 use c_sema::initialisers::{self, Step};
-use c_sema::model::DeclarationKind;
 use c_sema::types::{FunctionType, Type};
+use c_sema::{DeclarationKind, UnitModel};
 use c_syntax::ast::{Binary, Expr, ExprRef, Item, Stmt, Storage, Unary};
 use rustc_hash::FxHashSet;
 

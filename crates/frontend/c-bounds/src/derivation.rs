@@ -4,11 +4,10 @@
 //! The bounds follow a pointer through sums, conversions, conditional expressions, and searches such as `strchr`. All
 //! rows of a member with several dimensions have the bounds of that member.
 
-use c_sema::UnitModel;
 use c_sema::compatibility::interchangeable;
 use c_sema::layout::{find_member, size_align};
-use c_sema::model::DeclarationKind;
 use c_sema::types::Type;
+use c_sema::{DeclarationKind, UnitModel};
 use c_spec::Fact;
 use c_syntax::ast::{Ast, Binary, Expr, ExprRef, Stmt, Storage, Unary};
 

@@ -3,11 +3,10 @@
 
 use std::ops::RangeInclusive;
 
-use c_sema::UnitModel;
 use c_sema::layout::{find_member, size_align};
-use c_sema::model::DeclarationId;
 use c_sema::symbols::Symbols;
 use c_sema::types::Type;
+use c_sema::{DeclarationId, UnitModel};
 use c_spec::Specifications;
 use c_syntax::ast::{Expr, ExprRef};
 use rustc_hash::{FxHashMap, FxHashSet};

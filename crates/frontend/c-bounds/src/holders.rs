@@ -5,11 +5,10 @@
 //! to is a holder too, which is later [united](crate::aliases) with the holders whose addresses that pointer gets.
 //! So are the members of a union. Memory that is accessed through a pointer to another type is not.
 
-use c_sema::UnitModel;
 use c_sema::layout::size_align;
-use c_sema::model::{DeclarationId, DeclarationKind};
 use c_sema::symbols::{SymbolKey, Symbols};
 use c_sema::types::{FunctionType, Type};
+use c_sema::{DeclarationId, DeclarationKind, UnitModel};
 use c_spec::Specifications;
 use c_syntax::ast::{Binary, Expr, ExprRef, Item, Stmt, Unary};
 use rustc_hash::FxHashMap;

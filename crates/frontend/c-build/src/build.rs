@@ -20,7 +20,7 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use c_sema::symbols::Binding;
-use c_syntax::tokens::tokenize;
+use c_syntax::tokenize;
 use file_io::shown;
 use itertools::Itertools;
 

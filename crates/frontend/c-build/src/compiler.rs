@@ -6,7 +6,7 @@ use std::io::{self, Read};
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
-use cfa::location::LineTable;
+use cfa::LineTable;
 use plain_text::{c_string, decode, encode, from_os, one_line, to_os, to_path};
 
 use crate::paths::operand;

@@ -3,7 +3,7 @@
 //!
 //! It decides whether the error in a file ends the run, and which callees of start-up code are in assembly.
 
-use c_syntax::tokens::tokenize;
+use c_syntax::tokenize;
 
 /// The names that seem to have an external definition in a text.
 pub fn defined_names(text: &str) -> Vec<&str> {

@@ -5,7 +5,7 @@ use std::path::PathBuf;
 
 use board::VectorTable;
 use board::svd::Device;
-use c_sema::substitution::Selector;
+use c_sema::Selector;
 
 use crate::Unit;
 

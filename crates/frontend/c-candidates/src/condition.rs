@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Conditions in C without side effects.
 
-use c_syntax::tokens::tokenize;
+use c_syntax::tokenize;
 use itertools::Itertools;
 
 /// The macro for the number of bytes from a pointer to the end of its object.

@@ -7,13 +7,11 @@
 
 use std::fmt;
 
-use c_sema::UnitModel;
-use c_sema::model::{DeclarationId, DeclarationKind};
+use c_sema::{DeclarationId, DeclarationKind, UnitModel};
 use c_syntax::ast::{Binary, Expr, ExprRef, Range, Stmt, StmtRef};
 use candidates::{Atom, Comparison, Formula, Monomial, Quantity, Template, Vocabulary};
-use cfa::names::Declaration;
 use cfa::types::Type;
-use cfa::{CheckedModule, IntTy, Module, Span};
+use cfa::{CheckedModule, Declaration, IntTy, Module, Span};
 use itertools::Itertools;
 
 use crate::comparability::{Comparability, Entity};

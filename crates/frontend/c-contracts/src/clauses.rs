@@ -2,8 +2,8 @@
 //! The rules that the clauses of contracts must follow.
 
 use c_syntax::ast::{Expr, ExprRef, Unary};
-use c_syntax::contracts::{Clause, ClauseKind, Owner};
 use c_syntax::error::ParseError;
+use c_syntax::{Clause, ClauseKind, Owner};
 
 use crate::unit::Unit;
 

@@ -5,9 +5,8 @@
 //! one of [`marker`], [`quote`], [`quote_statements`] and [`standing_for`] has returned.
 
 use c_syntax::ast::Range;
-use c_syntax::tokens::{Token, tokenize};
-use cfa::Source;
-use cfa::location::LineTable;
+use c_syntax::{Token, tokenize};
+use cfa::{LineTable, Source};
 use itertools::Itertools;
 
 /// A template directive that gives the following code the location of a range of the unit.

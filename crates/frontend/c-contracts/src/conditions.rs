@@ -9,7 +9,7 @@ use std::fmt::Write;
 use c_sema::quantifiers;
 use c_sema::types::Type;
 use c_syntax::ast::{Binary, Expr, ExprRef, Unary};
-use c_syntax::contracts::{Clause, ClauseKind};
+use c_syntax::{Clause, ClauseKind};
 use cfa::assertions::Claim;
 use itertools::Itertools;
 

@@ -4,9 +4,8 @@
 use std::collections::BTreeMap;
 
 use c_sema::types::Type;
-use c_syntax::annotations::Annotation;
 use c_syntax::ast::{Declarator, Range};
-use c_syntax::mangling::MANGLED;
+use c_syntax::{Annotation, MANGLED};
 use itertools::Itertools;
 
 use crate::code::{self, marker, quote_statements};

@@ -16,7 +16,7 @@
 
 use std::collections::BTreeSet;
 
-use c_sema::model::{Declaration, DeclarationKind};
+use c_sema::{Declaration, DeclarationKind};
 use c_syntax::ast::{Expr, ExprRef, Range, Stmt, StmtRef, Unary};
 use itertools::Itertools;
 

@@ -2,8 +2,8 @@
 //! Frame conditions: what a function or loop may write and free.
 
 use c_syntax::ast::{Expr, ExprRef, Range, Unary};
-use c_syntax::contracts::{Clause, ClauseKind, Operand};
 use c_syntax::error::ParseError;
+use c_syntax::{Clause, ClauseKind, Operand};
 use cfa::assertions::Claim;
 
 use crate::clauses;

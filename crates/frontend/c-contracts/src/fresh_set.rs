@@ -4,8 +4,8 @@
 //! It holds no pointers, which would merge their regions. Its code has no loop, so that bounded model
 //! checking needs no bound for it.
 
+use c_syntax::Owner;
 use c_syntax::ast::ExprRef;
-use c_syntax::contracts::Owner;
 
 use crate::definitions::Definition;
 use crate::predicates::IS_FRESH;

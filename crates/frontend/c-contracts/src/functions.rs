@@ -5,9 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
 use c_syntax::ast::Item;
-use c_syntax::contracts::Owner;
 use c_syntax::error::{LoadError, ParseError};
-use c_syntax::tokens::tokenize;
+use c_syntax::{Owner, tokenize};
 use cfa::{FunctionRole, Options};
 use itertools::Itertools;
 

@@ -60,8 +60,8 @@ mod type_invariants;
 mod unit;
 
 use c_sema::SemanticModel;
+use c_syntax::ClauseKind;
 use c_syntax::ast::Ast;
-use c_syntax::contracts::ClauseKind;
 use c_syntax::error::LoadError;
 use cfa::{Options, Source};
 

@@ -2,10 +2,10 @@
 //! The clauses of loop contracts as statements before their loops. The pass `iteration` of
 //! `cfa-passes` finds what a loop writes, and turns it into one arbitrary iteration.
 
-use c_sema::model::DeclarationKind;
+use c_sema::DeclarationKind;
 use c_syntax::ast::{Expr, ExprRef, Stmt, StmtRef};
-use c_syntax::contracts::{Clause, ClauseKind, Operand, Owner};
 use c_syntax::error::ParseError;
+use c_syntax::{Clause, ClauseKind, Operand, Owner};
 use cfa::assertions::Claim;
 use itertools::Itertools;
 

@@ -7,7 +7,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use c_sema::model::DeclarationKind;
+use c_sema::DeclarationKind;
 use c_syntax::ast::{ExprRef, Range, Stmt};
 use itertools::Itertools;
 

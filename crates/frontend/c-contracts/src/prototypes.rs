@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 
 use c_sema::layout::Record;
 use c_sema::types::Type;
-use c_syntax::annotations::Annotation;
+use c_syntax::Annotation;
 use cfa::assertions::AssertionFunction;
 
 use crate::unit::{Function, Unit};

@@ -5,9 +5,9 @@
 
 use std::collections::BTreeSet;
 
-use c_sema::model::{Declaration, DeclarationKind};
+use c_sema::{Declaration, DeclarationKind};
 use c_syntax::ast::{Ast, Expr, ExprRef, Stmt, StmtRef, Storage};
-use c_syntax::contracts::{Clause, Owner};
+use c_syntax::{Clause, Owner};
 
 use crate::prototypes;
 use crate::region::Region;

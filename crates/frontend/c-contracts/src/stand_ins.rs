@@ -6,11 +6,10 @@ use std::collections::BTreeSet;
 use std::hash::{DefaultHasher, Hash, Hasher};
 
 use c_sema::types::Type;
-use c_syntax::annotations::Annotation;
+use c_syntax::ClauseKind::{Ensures, Requires};
 use c_syntax::ast::{Declarator, Param, Range};
-use c_syntax::contracts::ClauseKind::{Ensures, Requires};
-use c_syntax::contracts::{Clause, ClauseKind};
 use c_syntax::error::ParseError;
+use c_syntax::{Annotation, Clause, ClauseKind};
 use itertools::Itertools;
 
 use crate::Use;

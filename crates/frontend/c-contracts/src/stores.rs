@@ -13,7 +13,7 @@
 //! A signal handler may run between a store and a later check. So a condition on the value of one global
 //! integer is checked before the store: `top++` becomes `({ int new = top; new++; assert(new < 200); top = new; })`.
 
-use c_sema::model::DeclarationKind;
+use c_sema::DeclarationKind;
 use c_sema::types::Type;
 use c_syntax::ast::{Expr, ExprRef, Stmt, Unary};
 use itertools::Itertools;

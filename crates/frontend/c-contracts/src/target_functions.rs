@@ -4,8 +4,8 @@
 //! Each use gets a copy of the function, in which such a call stores its range in variables of its own.
 //! So a function must have no loop and no recursion. It runs in an empty frame, so it may write nothing.
 
+use c_syntax::ClauseKind;
 use c_syntax::ast::ExprRef;
-use c_syntax::contracts::ClauseKind;
 use cfa::Options;
 use itertools::Itertools;
 

@@ -5,8 +5,8 @@
 //! that is checked must not, or the check would be skipped. The loops, jumps and recursive functions
 //! that clauses may run count steps, and too many steps of a checked clause are unsupported.
 
+use c_syntax::ClauseKind;
 use c_syntax::ast::{Expr, Stmt, StmtRef};
-use c_syntax::contracts::ClauseKind;
 
 use crate::changes::{Guard, Guarded, UnitChanges};
 use crate::code::marker;

@@ -16,9 +16,8 @@
 //! Nothing is assumed or replaced, so each failure is a real execution. An engine that proves the loop
 //! by induction finds its hypothesis in these assertions.
 
-use c_sema::SemanticModel;
-use c_sema::model::Declaration;
 use c_sema::types::Type;
+use c_sema::{Declaration, SemanticModel};
 use c_syntax::ast::{Declarator, Item, Stmt, TypeSpec};
 use c_syntax::ast::{ExprRef, Storage};
 use c_syntax::error::{LoadError, ParseError};

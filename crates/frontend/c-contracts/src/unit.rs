@@ -3,14 +3,12 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use c_sema::UnitModel;
-use c_sema::model::{Declaration, DeclarationKind};
 use c_sema::types::{FunctionType, Type};
+use c_sema::{Declaration, DeclarationKind, UnitModel};
+use c_syntax::Clause;
 use c_syntax::ast::{Ast, Declarator, Expr, ExprRef, Item, Range, StmtRef, Storage};
-use c_syntax::contracts::Clause;
 use c_syntax::error::{LoadError, ParseError};
-use cfa::Source;
-use cfa::location::LineTable;
+use cfa::{LineTable, Source};
 
 use crate::clauses::RESULT;
 use crate::code;

@@ -4,8 +4,7 @@
 use std::collections::BTreeMap;
 use std::fmt;
 
-use cfa::builder::RawGraph;
-use cfa::{Function, NodeId, Op, Span};
+use cfa::{Function, NodeId, Op, RawGraph, Span};
 
 /// An unchecked premise of lowering on which a verdict may depend. `Display` gives the clause that
 /// the report shows to the user.

@@ -4,8 +4,9 @@
 use c_sema::layout::{Leaf, Record, leaves, size_align, split};
 use c_sema::padding;
 use c_sema::types::Type;
-use cfa::objects::CopyShape;
-use cfa::{BinOp, CmpOp, ExprId, HavocOrigin, IntTy, MachineModel, ObjectOp, Op, RegionId};
+use cfa::{
+    BinOp, CmpOp, CopyShape, ExprId, HavocOrigin, IntTy, MachineModel, ObjectOp, Op, RegionId,
+};
 
 use crate::places::{BYTE, PARTS, insert_bits, load, shift_in, store_at};
 use crate::{Emitter, Place};

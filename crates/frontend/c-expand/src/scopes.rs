@@ -2,7 +2,7 @@
 //! The local objects that are in scope at each point of a function.
 //!
 //! ```
-//! use c_expand::scopes::{Alive, Declarations};
+//! use c_expand::{Alive, Declarations};
 //!
 //! // goto inside; { int buffer[4]; inside: ; }
 //! let mut declarations = Declarations::default();

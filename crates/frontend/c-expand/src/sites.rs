@@ -4,9 +4,7 @@
 use std::collections::BTreeSet;
 
 use c_syntax::ast::{Ast, Range, Stmt, StmtRef};
-use cfa::builder::Finished;
-use cfa::sites::{LoopGraph, LoopSite, LoopSites, LoopSyntax, SiteKind};
-use cfa::{NodeId, Op, Span};
+use cfa::{Finished, LoopGraph, LoopSite, LoopSites, LoopSyntax, NodeId, Op, SiteKind, Span};
 use rustc_hash::FxHashMap;
 
 use crate::Assumption;

@@ -3,10 +3,9 @@
 
 use std::iter::successors;
 
-use c_sema::model::DeclarationKind;
-use c_sema::promises::Promises;
+use c_sema::{DeclarationKind, Promises};
 use c_syntax::ast::{Item, Param, StmtRef};
-use c_syntax::tokens::tokenize;
+use c_syntax::tokenize;
 use cfa::types::{Kind, Length, Type};
 use itertools::Itertools;
 

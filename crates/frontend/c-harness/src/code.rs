@@ -4,7 +4,7 @@
 
 use std::collections::BTreeSet;
 
-use c_syntax::tokens::tokenize;
+use c_syntax::tokenize;
 use cfa::IntTy;
 
 use crate::listing::{Line, LineKind, Listing};

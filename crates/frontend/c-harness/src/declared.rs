@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The roles that declarations state, which take precedence over all guesses.
 
-use c_sema::promises::Promises;
+use c_sema::Promises;
 use c_spec::{Clause, Expr, Operand, Operator, Parameter};
-use c_syntax::promises::Count;
+use c_syntax::Count;
 
 use crate::Unsupported;
 use crate::place::Place;

@@ -42,8 +42,16 @@ mod roles;
 mod unit;
 mod words;
 
+/// What the driver of a library needs in order to be run.
+pub mod execution {
+    pub use crate::library::execution::{
+        Allocation, Appendix, Block, Choices, Compiler, ExampleArgument, ExampleCall, FailedCheck,
+        LineId, MARKER, ObservedCall, Runner, Trace,
+    };
+}
+
 use c_sema::SemanticModel;
-use c_syntax::annotations::Annotation;
+use c_syntax::Annotation;
 use c_syntax::ast::{Ast, Item, Storage};
 use cfa::{Options, Source};
 
@@ -145,7 +153,7 @@ pub fn generate(program: Trees<'_>, bounds: Bounds) -> Result<Option<Harness>, E
         _ => return Ok(None),
     };
     harness.map(Some).map_err(|Unsupported(reason)| {
-        let lines = cfa::location::LineTable::new(&source.text, options.line_markers);
+        let lines = cfa::LineTable::new(&source.text, options.line_markers);
         Error { at: lines.location(&source.name, callee.offset), function: name.into(), reason }
     })
 }

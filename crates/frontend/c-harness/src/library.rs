@@ -38,7 +38,7 @@ mod conditions;
 mod description;
 mod effects;
 mod examples;
-pub mod execution;
+pub(crate) mod execution;
 mod extent;
 mod handles;
 mod interface;

@@ -5,7 +5,7 @@
 //! the call of a failure handler. The harness evaluates the condition a second time, so it must
 //! have no side effects, and nothing with side effects may precede it.
 
-use c_sema::model::DeclarationKind;
+use c_sema::DeclarationKind;
 use c_syntax::ast::{Binary, Expr, ExprRef, Range, Stmt, StmtRef, Unary};
 use cfa::assertions::AssertionFunction;
 

@@ -3,7 +3,7 @@
 
 use std::collections::BTreeSet;
 
-use c_sema::model::DeclarationKind;
+use c_sema::DeclarationKind;
 use c_spec::Fact;
 use c_syntax::ast::{Expr, ExprRef, Item, Range, Storage};
 use cfa::assertions::AssertionFunction;

@@ -7,8 +7,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use c_sema::UnitModel;
-use c_sema::model::DeclarationKind;
+use c_sema::{DeclarationKind, UnitModel};
 use cfa::types::{Function, Kind, Qualifiers, Type};
 
 /// A specifier for each record without a tag that a typedef at file scope leads to, by its index.

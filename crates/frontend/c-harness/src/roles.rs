@@ -5,7 +5,7 @@
 //! Types and order decide. Where they permit several readings, the operators beside the identifier
 //! and then its name break the tie. Soundness does not depend on the guess, which is printed.
 
-use c_syntax::tokens::Token;
+use c_syntax::Token;
 use cfa::types::{Kind, Length, Type};
 use itertools::Itertools;
 

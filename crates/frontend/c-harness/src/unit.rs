@@ -4,12 +4,9 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use c_sema::UnitModel;
-use c_sema::model::{Declaration, DeclarationKind};
-use c_sema::promises::Promises;
+use c_sema::{Declaration, DeclarationKind, Promises, UnitModel};
 use c_syntax::ast::{Ast, Declarator, Expr, ExprRef, Range};
-use c_syntax::promises::Count;
-use c_syntax::tokens::{Token, on_one_line, tokenize};
+use c_syntax::{Count, Token, on_one_line, tokenize};
 use cfa::IntTy;
 use cfa::types::{Function, Kind, Length, RecordType, Type};
 

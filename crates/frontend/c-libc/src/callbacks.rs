@@ -5,8 +5,7 @@ use c_expand::Val;
 use c_sema::layout::leads_to_function;
 use c_sema::types::Type;
 use c_spec::Fact;
-use cfa::objects::Query;
-use cfa::{CmpOp, Construct, ExprId, Filling, FuncId, HavocOrigin, ObjectOp};
+use cfa::{CmpOp, Construct, ExprId, Filling, FuncId, HavocOrigin, ObjectOp, Query};
 
 use crate::Caller;
 use crate::aliases::target_of;

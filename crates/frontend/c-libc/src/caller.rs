@@ -8,8 +8,9 @@ use c_expand::{Emitter, Val};
 use c_sema::types::{FunctionType, Type};
 use c_spec::Specifications;
 use c_syntax::ast::{Ast, Expr, ExprRef};
-use cfa::objects::{Check, Query};
-use cfa::{AllocKind, ExprId, Fault, FuncId, HavocOrigin, IntTy, Operands, Scope, VarId};
+use cfa::{
+    AllocKind, Check, ExprId, Fault, FuncId, HavocOrigin, IntTy, Operands, Query, Scope, VarId,
+};
 
 use crate::{Literal, PossibleFormats, ProgramFacts, Usage};
 

@@ -6,10 +6,9 @@
 
 use std::fmt::Write;
 
-use c_sema::SemanticModel;
 use c_sema::layout::{Leaf, leaves, size_align};
-use c_sema::model::Tag;
 use c_sema::types::Type;
+use c_sema::{SemanticModel, Tag};
 use cfa::IntTy;
 
 /// A library structure whose layout the C models take from the program's headers, with the members

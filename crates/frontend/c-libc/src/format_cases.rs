@@ -140,7 +140,7 @@ fn jump_if_copy(out: &mut impl Caller, pointer: ExprId, literal: &Literal, targe
         let address = out.exprs().displace(pointer, index * i128::from(ty.bits / 8));
         let character = out.read(address, &Type::Int(ty));
         let character = out.words(character)[0];
-        out.check(cfa::objects::Check::Initialised(character));
+        out.check(cfa::Check::Initialised(character));
         let (is_equal, next) = (out.exprs().equals(character, ty.wrap(unit)), out.fresh());
         out.branch(is_equal, next, differs);
         out.resume(next);

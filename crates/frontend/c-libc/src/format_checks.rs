@@ -12,8 +12,7 @@ use c_sema::types::{Type, int};
 use c_spec::Fact;
 use c_syntax::ast::{Expr, ExprRef};
 use c_syntax::strings;
-use cfa::objects::{Check, Query};
-use cfa::{BinOp, ExprId, Fault, IntTy, MachineModel, Op, Operands, plain_name};
+use cfa::{BinOp, Check, ExprId, Fault, IntTy, MachineModel, Op, Operands, Query, plain_name};
 
 use crate::caller::fail;
 use crate::format::{Count, MODIFIERS, Size, Specification, contains_percent_n};

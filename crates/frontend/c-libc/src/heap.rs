@@ -3,10 +3,9 @@
 
 use c_expand::Val;
 use c_sema::types::Type;
-use cfa::objects::{Check, CopyShape, Query};
 use cfa::{
-    AllocKind, Allocation, BinOp, Choice, CmpOp, ExprId, Fault, ObjectOp, Op, Operands, RegionId,
-    plain_name,
+    AllocKind, Allocation, BinOp, Check, Choice, CmpOp, CopyShape, ExprId, Fault, ObjectOp, Op,
+    Operands, Query, RegionId, plain_name,
 };
 
 use crate::caller::clobber_errno;

@@ -40,10 +40,9 @@ use c_expand::Val;
 use c_sema::types::Type;
 use c_spec::Fact;
 use cfa::firmware::External;
-use cfa::objects::{Check, CopyShape, Query};
 use cfa::{
-    AllocKind, Choice, CmpOp, Construct, ExprId, Fault, Filling, HavocOrigin, IntTy, ObjectOp, Op,
-    RegionId,
+    AllocKind, Check, Choice, CmpOp, Construct, CopyShape, ExprId, Fault, Filling, HavocOrigin,
+    IntTy, ObjectOp, Op, Query, RegionId,
 };
 
 use crate::caller::{clobber_errno, fail, over_approximate};

@@ -100,7 +100,7 @@ pub use atomic::atomic;
 pub use behaviours::{behaviours_of, unmodelled_call};
 pub use c_spec::Fact;
 pub use c_spec::{VERSION as SPECIFICATIONS_VERSION, stated_version};
-pub use c_syntax::usage::{Usage, usages};
+pub use c_syntax::{Usage, usages};
 pub use callbacks::call_back;
 pub use caller::{Call, Caller, over_approximate};
 pub use conditions::model_covers;

@@ -9,8 +9,7 @@ use c_expand::Val;
 use c_sema::types::{Type, int};
 use c_spec::{Clause, Extent, Fact};
 use c_syntax::ast::ExprRef;
-use cfa::objects::Check;
-use cfa::{BinOp, CmpOp, ExprId, ExprKind, Fault, Op, Operands, plain_name};
+use cfa::{BinOp, Check, CmpOp, ExprId, ExprKind, Fault, Op, Operands, plain_name};
 
 use crate::aliases::target_of;
 use crate::caller::fail;

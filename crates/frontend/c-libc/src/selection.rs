@@ -15,9 +15,8 @@ use c_sema::SemanticModel;
 use c_sema::symbols::Symbols;
 use c_sema::types::{FunctionType, Type};
 use c_spec::{Clause, Entry, Fact, Specifications, State, Value};
-use c_syntax::annotations::Annotation;
 use c_syntax::ast::{Ast, Expr, Item, Stmt, Storage};
-use c_syntax::tokens::tokenize;
+use c_syntax::{Annotation, tokenize};
 use cfa::{IntTy, MachineModel, Source, plain_name};
 use rustc_hash::FxHashSet;
 
@@ -28,7 +27,7 @@ use crate::format::literal_format;
 use crate::locale::changes_locale;
 use crate::translations::TRANSLATE;
 use crate::{environment, getopt, heap, math, names, scanf, signals, sscanf, streams, threads};
-use c_syntax::usage::{Usage, usages};
+use c_syntax::{Usage, usages};
 
 /// The name of the generated source file that holds the C models of library functions.
 pub(crate) const FILE: &str = "<library>";

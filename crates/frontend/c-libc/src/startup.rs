@@ -2,10 +2,9 @@
 //! The arguments with which the start-up code calls the entry function (C17 5.1.2.2.1).
 
 use c_sema::types::Type;
-use cfa::builder::RawGraph;
 use cfa::{
-    AllocKind, BinOp, CmpOp, Edge, Exprs, Function, HavocOrigin, IntTy, Op, RegionId, Scope, Var,
-    VarId,
+    AllocKind, BinOp, CmpOp, Edge, Exprs, Function, HavocOrigin, IntTy, Op, RawGraph, RegionId,
+    Scope, Var, VarId,
 };
 
 /// The entry function and its lowered program, from which the code that sets up parameters such as

@@ -9,8 +9,7 @@ use c_sema::layout::size_align;
 use c_sema::types::Type;
 use c_spec::Fact;
 use c_syntax::ast::Expr;
-use cfa::objects::{Check, Query};
-use cfa::{CmpOp, Construct, Fault, HavocOrigin, Options, UndefinedFunctions};
+use cfa::{Check, CmpOp, Construct, Fault, HavocOrigin, Options, Query, UndefinedFunctions};
 
 use crate::callbacks::refuse_call;
 use crate::caller::{clobber_errno, fail, over_approximate, unusual_choice};

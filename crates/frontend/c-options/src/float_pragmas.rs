@@ -3,8 +3,8 @@
 
 use std::collections::BTreeSet;
 
+use c_syntax::Token;
 use c_syntax::error::ParseError;
-use c_syntax::tokens::Token;
 
 /// Notes for the user on the floating-point pragmas in `tokens` that are not fully implemented.
 ///

@@ -5,8 +5,7 @@ use std::collections::BTreeSet;
 
 use c_syntax::attribute_lists::{self, Attribute};
 use c_syntax::error::ParseError;
-use c_syntax::promises::is_promise;
-use c_syntax::tokens::{Token, tokenize};
+use c_syntax::{Token, is_promise, tokenize};
 use itertools::Itertools;
 
 /// The attributes that are either implemented or rejected by the code that reads them.

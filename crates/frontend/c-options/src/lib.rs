@@ -3,7 +3,7 @@
 //!
 //! ```
 //! let mut options = cfa::Options::default();
-//! let review = |text, options: &mut _| c_options::review(text, &c_syntax::tokens::tokenize(text), false, options);
+//! let review = |text, options: &mut _| c_options::review(text, &c_syntax::tokenize(text), false, options);
 //! assert!(review("#pragma GCC optimize(\"fast-math\")\n", &mut options).is_err());
 //! assert!(review("#pragma GCC optimize(\"O2\")\n", &mut options).is_ok());
 //! ```
@@ -23,8 +23,8 @@ mod target_options;
 
 use std::collections::BTreeSet;
 
+use c_syntax::Token;
 use c_syntax::error::ParseError;
-use c_syntax::tokens::Token;
 use cfa::{Fault, Options};
 
 pub use flags::{is_fast_math, is_neutral, is_predefining, is_refused, matches_any};

@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The compiler options in `#pragma GCC optimize` and in the attribute `optimize`.
 
-use c_syntax::annotations::changes_layout;
 use c_syntax::attribute_lists::{self, options_in};
 use c_syntax::error::ParseError;
-use c_syntax::tokens::{Token, tokenize};
+use c_syntax::{Token, changes_layout, tokenize};
 
 use crate::flags;
 

@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 
 use c_syntax::attribute_lists::{self, options_in};
 use c_syntax::error::ParseError;
-use c_syntax::tokens::{Token, tokenize};
+use c_syntax::{Token, tokenize};
 use cfa::{Architecture, Dialect, MachineModel};
 
 use crate::flags;

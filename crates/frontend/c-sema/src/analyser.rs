@@ -8,8 +8,8 @@
 use c_syntax::ast::{
     Ast, Decl, Declarator, ExprRef, Item, Param, Range, Stmt, StmtRef, Storage, TypeSpec,
 };
-use c_syntax::contracts::{Contract, Owner};
 use c_syntax::error::ParseError;
+use c_syntax::{Contract, Owner};
 use cfa::{MachineModel, Options};
 use itertools::Itertools;
 use rustc_hash::{FxHashMap, FxHashSet};

@@ -4,7 +4,7 @@
 //! Like compilers, it folds more than C requires: floating-point operators, some builtins, and
 //! addresses within one object, as in the classic `offsetof`. Signed arithmetic wraps around.
 
-use c_syntax::annotations::Annotation;
+use c_syntax::Annotation;
 use c_syntax::ast::{Binary, Designator, Expr, ExprRef, Qualifiers, Query, Unary};
 use cfa::{FloatTy, IntTy};
 

@@ -2,7 +2,7 @@
 //! The types that specifiers and declarators denote (C17 6.7).
 
 use c_syntax::ast::{Alignment, Decl, Declarator, ExprRef, TypeSpec};
-use c_syntax::attributes::{GREATEST, LayoutAttribute, Mode};
+use c_syntax::{GREATEST, LayoutAttribute, Mode};
 use cfa::{Architecture, Compiler};
 
 use crate::analyser::Analyser;

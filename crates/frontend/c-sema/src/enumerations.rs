@@ -4,8 +4,8 @@
 //! One such value gives all constants the type of the enumeration. Before gcc 13 and clang 20, those
 //! that fit into `int` keep that type. The compilers apply their rule to every standard.
 
+use c_syntax::LayoutAttribute;
 use c_syntax::ast::{Ast, Decl, Expr, ExprRef, Item, Stmt, TypeSpec};
-use c_syntax::attributes::LayoutAttribute;
 use cfa::{Compiler, IntTy};
 use rustc_hash::FxHashSet;
 

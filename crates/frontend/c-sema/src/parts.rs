@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The scalar parts of an object, as lvalues that generated C code can assign.
 
-use cfa::MachineModel;
-use cfa::sites::{Part, ScalarType};
+use cfa::{MachineModel, Part, ScalarType};
 
 use crate::layout::{Record, size_align};
 use crate::types::Type;

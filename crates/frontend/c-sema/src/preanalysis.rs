@@ -7,14 +7,13 @@
 
 use std::collections::BTreeMap;
 
-use c_syntax::mangling::mangled_name;
-use cfa::location::LineTable;
-use cfa::{Options, Source, UndefinedFunctions, on_cycles, plain_name};
+use c_syntax::mangled_name;
+use cfa::{LineTable, Options, Source, UndefinedFunctions, on_cycles, plain_name};
 use itertools::Itertools;
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use crate::symbols::{SymbolKey, Symbols};
-use c_syntax::annotations::Annotation;
+use c_syntax::Annotation;
 use c_syntax::ast::{Ast, Declarator, Expr, ExprRef, Item, LabelName, Range, Stmt, Unary};
 use cfa::firmware::is_vector_section;
 

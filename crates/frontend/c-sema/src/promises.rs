@@ -8,9 +8,8 @@
 use std::collections::BTreeSet;
 
 use c_spec::{Clause, Expr, Extent, Operand, Operator, Parameter, Place, Pointer};
-use c_syntax::annotations::Annotation;
 use c_syntax::ast::{self, Binary, Declarator, ExprRef, Param, TypeSpec, Unary};
-use c_syntax::promises::{AccessMode, Count, Position, Promise};
+use c_syntax::{AccessMode, Annotation, Count, Position, Promise};
 
 use crate::analyser::Analyser;
 use crate::layout::{Member, find_member, size_align};

@@ -2,7 +2,7 @@
 //! Generic selection (C17 6.5.1.1) and `__builtin_choose_expr`.
 
 use c_syntax::ast::{Binary, Expr, ExprRef, Qualifiers, Query, TypeName, Unary};
-use c_syntax::tokens::tokenize;
+use c_syntax::tokenize;
 
 use crate::analyser::Analyser;
 use crate::compatibility::are_compatible;

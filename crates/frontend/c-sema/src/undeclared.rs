@@ -5,7 +5,7 @@
 //! a construct that is not modelled, or a function that a call has declared implicitly.
 
 use c_syntax::ast::{Ast, Expr, Item, Range, Stmt};
-use c_syntax::tokens::{Token, tokenize};
+use c_syntax::{Token, tokenize};
 
 /// The operators that look like calls, and take names other than those of objects.
 const NAME_OPERATORS: [&str; 3] = ["offsetof", "__builtin_offsetof", "__builtin_has_attribute"];

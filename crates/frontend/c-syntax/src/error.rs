@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Front-end errors.
 
-use cfa::Source;
-use cfa::location::{LineTable, Location};
+use cfa::{LineTable, Location, Source};
 use thiserror::Error;
 
 /// An error that prevents a program from being loaded.

@@ -16,29 +16,29 @@
 //! |---|---|
 //! | [`lines`] | ends of lines, trigraphs and splices in a file that is not preprocessed |
 //! | `prepass`, `text` | rewriting of GNU and legacy syntax, with an offset map |
-//! | [`attribute_lists`], [`attributes`], [`annotations`] | attributes and pragmas; those that affect layout or symbols |
-//! | [`check_pragmas`] | pragmas that turn checks on and off |
+//! | [`attribute_lists`], `attributes`, `annotations` | attributes and pragmas; those that affect layout or symbols |
+//! | `check_pragmas` | pragmas that turn checks on and off |
 //! | `parse`, `grammar`, `tree` | tree-sitter driver and a compact copy of its tree |
 //! | `recovery` | syntax errors in function bodies; the [`ParseTree`], which can be kept |
 //! | `repair` | resolution of the typedef-name ambiguity |
-//! | `builder`, [`ast`], [`contracts`], `prefix_notation` | AST construction, definition and printing |
+//! | `builder`, [`ast`], `contracts`, `prefix_notation` | AST construction, definition and printing |
 //! | `literal_lists` | long initialisers of literals, which bypass tree-sitter |
 //! | [`strings`], `embed` | escape sequences and encodings; the data of `#embed` |
 //! | [`lazy_parsing`], [`unused_declarations`] | function bodies and declarations that need not be parsed |
-//! | [`tokens`], [`edit`], [`mangling`] | tokens; edits of text; external names for static functions |
+//! | `tokens`, [`edit`], `mangling` | tokens; edits of text; external names for static functions |
 //! | [`parallel`] | work on several translation units at once |
-//! | [`sites`] | statements, branches and calls, for instrumentation |
-//! | [`promises`] | attributes such as `nonnull` and `counted_by` |
-//! | [`usage`] | how much of the result of each call a program observes |
+//! | `sites` | statements, branches and calls, for instrumentation |
+//! | `promises` | attributes such as `nonnull` and `counted_by` |
+//! | `usage` | how much of the result of each call a program observes |
 //! | [`error`] | diagnostics of the whole front end |
 
-pub mod annotations;
+mod annotations;
 pub mod ast;
 pub mod attribute_lists;
-pub mod attributes;
+mod attributes;
 mod builder;
-pub mod check_pragmas;
-pub mod contracts;
+mod check_pragmas;
+mod contracts;
 pub mod edit;
 mod embed;
 pub mod error;
@@ -47,21 +47,21 @@ mod grammar;
 pub mod lazy_parsing;
 pub mod lines;
 mod literal_lists;
-pub mod mangling;
+mod mangling;
 pub mod parallel;
 mod parse;
 mod prefix_notation;
 mod prepass;
-pub mod promises;
+mod promises;
 mod recovery;
 mod repair;
-pub mod sites;
+mod sites;
 pub mod strings;
 mod text;
-pub mod tokens;
+mod tokens;
 mod tree;
 pub mod unused_declarations;
-pub mod usage;
+mod usage;
 
 use cfa::Source;
 
@@ -69,8 +69,17 @@ use ast::Ast;
 use error::{LoadError, ParseError};
 use lazy_parsing::Skipped;
 
+pub use annotations::{Annotation, Hook, changes_layout};
+pub use attributes::{GREATEST, LayoutAttribute, Mode};
+pub use check_pragmas::CheckPragmas;
+pub use contracts::{Clause, ClauseKind, Contract, Operand, Owner};
 pub use embed::expand_embedded_data;
+pub use mangling::{MANGLED, mangled_name};
+pub use promises::{AccessMode, Count, Position, Promise, is_promise};
 pub use recovery::{ParseTree, parse_with_recovery};
+pub use sites::{Site, SiteKind, sites};
+pub use tokens::{Token, on_one_line, tokenize, tokenize_without};
+pub use usage::{Usage, usages};
 
 /// Whether `text` contains directives or predefined macros that require preprocessing.
 pub fn needs_preprocessor(text: &str) -> bool {

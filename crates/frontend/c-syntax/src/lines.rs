@@ -290,7 +290,7 @@ mod tests {
     /// The tokens of the translated `text`, each with its line and column.
     fn tokens(text: &str, phases: Phases) -> String {
         let text = translated(text.into(), phases);
-        let table = cfa::location::LineTable::new(&text, true);
+        let table = cfa::LineTable::new(&text, true);
         let tokens = tokenize(&text).into_iter().map(|token| {
             let (_, line, column) = table.place(token.start as u32);
             format!("{}@{line}:{column}", token.text)

@@ -18,12 +18,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use c_sema::preanalysis::has_vector_table;
-use c_sema::{reachability, symbols};
-use c_syntax::annotations::{Annotation, Hook};
-use c_syntax::ast;
+use c_sema::{has_vector_table, reachability, symbols};
 use c_syntax::error::{LoadError, ParseError};
 use c_syntax::lazy_parsing::{self, Skipped};
+use c_syntax::{Annotation, Hook, ast};
 use cfa::firmware::{Firmware, SYSTEM_INIT};
 use cfa::{Options, Source};
 use rustc_hash::FxHashMap;
@@ -41,7 +39,7 @@ pub fn review(
     check_lengths(sources)?;
     let (mut options, mut assumptions) = (options.clone(), BTreeSet::new());
     for source in sources {
-        let tokens = c_syntax::tokens::tokenize(&source.text);
+        let tokens = c_syntax::tokenize(&source.text);
         let review = c_options::review(&source.text, &tokens, false, &mut options);
         let review = review.map_err(|error| error.locate(source, options.line_markers))?;
         assumptions.extend(review.assumptions);
@@ -104,7 +102,7 @@ pub fn parse<'a>(
             skipped.get(file).cloned().unwrap_or_default(),
         )
         .map_err(|error| error.locate(source, options.line_markers))?;
-        ast.check_pragmas = c_syntax::check_pragmas::CheckPragmas::of(&source.text)
+        ast.check_pragmas = c_syntax::CheckPragmas::of(&source.text)
             .map_err(|error| error.locate(source, options.line_markers))?;
         c_libc::forget_inline_copies(&mut ast, &source.text);
         ast.handlers.extend(options.firmware.handlers.iter().map(|it| (&*it.name, false)));

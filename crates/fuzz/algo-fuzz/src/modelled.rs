@@ -7,12 +7,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use cfa::builder::Adjacency;
-use cfa::cursor::Builder;
-use cfa::objects::Check;
 use cfa::{
-    Body, Construct, Fault, Filling, FuncId, Function, Guard, HavocOrigin, Module, NodeId,
-    ObjectId, ObjectOp, Op, Operands, Program, Scope, Span, VarId,
+    Adjacency, Body, Builder, Check, Construct, Fault, Filling, FuncId, Function, Guard,
+    HavocOrigin, Module, NodeId, ObjectId, ObjectOp, Op, Operands, Program, Scope, Span, VarId,
 };
 use cfa_passes::{Executable, LinkedSymbols, Observed, World};
 use rustc_hash::{FxHashMap, FxHashSet};

@@ -15,9 +15,8 @@ mod variants;
 
 use std::sync::Arc;
 
-use cfa::builder::Adjacency;
 use cfa::threads::Primitive;
-use cfa::{ExprId, ExprKind, Fault, Module, NodeId, ObjectId, Op, Span, VarId};
+use cfa::{Adjacency, ExprId, ExprKind, Fault, Module, NodeId, ObjectId, Op, Span, VarId};
 use cfa_passes::{Executable, Storage};
 use rustc_hash::FxHashMap;
 use steps::Cost;

@@ -5,9 +5,8 @@ use std::cell::RefCell;
 use std::hash::{Hash, Hasher};
 use std::rc::Rc;
 
-use cfa::builder::Adjacency;
 use cfa::firmware::External;
-use cfa::{Choice, Edge, EdgeId, HavocOrigin, IntTy, Module, Op};
+use cfa::{Adjacency, Choice, Edge, EdgeId, HavocOrigin, IntTy, Module, Op};
 use cfa_vm::{Address, Event, InputId, Stop};
 use rustc_hash::{FxHashMap, FxHasher};
 use test_case::{Part, Source, Stream, StreamId};

@@ -4,8 +4,7 @@
 //! Choices of values occur in both worlds. The other operations are those on which the models of the
 //! library are built, so they occur only in the [modelled world](World::Modelled).
 
-use cfa::objects::{Check, Query};
-use cfa::{AllocKind, EdgeId, Fault, ObjectOp, Op};
+use cfa::{AllocKind, Check, EdgeId, Fault, ObjectOp, Op, Query};
 use cfa_passes::World;
 use cfa_vm::{Code, Contents, Event, Kind};
 

@@ -4,7 +4,7 @@
 use std::cell::RefCell;
 use std::rc::Rc;
 
-use c_harness::library::execution::{ExampleArgument, ExampleCall};
+use c_harness::execution::{ExampleArgument, ExampleCall};
 use cfa::FuncId;
 use cfa_passes::Executable;
 use cfa_vm::{Code, Instruction, Memory, Observer, Step};

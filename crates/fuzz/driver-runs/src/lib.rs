@@ -12,9 +12,7 @@ use std::rc::Rc;
 use std::sync::Arc;
 
 use c_harness::STREAM_FILE;
-use c_harness::library::execution::{
-    Allocation, Appendix, Choices, FailedCheck, LineId, Runner, Trace,
-};
+use c_harness::execution::{Allocation, Appendix, Choices, FailedCheck, LineId, Runner, Trace};
 use cfa::{IntTy, Op};
 use cfa_passes::Executable;
 use cfa_vm::{Code, Failure, FailureKind};

@@ -3,7 +3,7 @@
 
 use std::sync::Arc;
 
-use c_harness::library::execution::{Appendix, Block, ObservedCall, Trace};
+use c_harness::execution::{Appendix, Block, ObservedCall, Trace};
 use cfa_vm::{Address, Code, Instruction, Kind, Memory, MemoryEvent, Observer, Place, Step};
 use rustc_hash::FxHashMap;
 

@@ -6,7 +6,7 @@
 //! ```
 //! let text = "int g; void set(void) { g = 1; } int main(void) { set(); return g; }".into();
 //! let program = cfa_c::load(&[cfa::Source { name: "a.c".into(), text }], &Default::default())?;
-//! let mod_ref = cfa_analysis::effects::ModRef::new(&program);
+//! let mod_ref = cfa_analysis::ModRef::new(&program);
 //! let set = program.find_func("set").expect("it is defined");
 //! assert_eq!(mod_ref.call_graph().callees(program.main), [set]);
 //! assert!(mod_ref.of_calls([set]).writes.iter().any(|&var| &*program.var(var).name == "g"));
@@ -24,18 +24,23 @@
 
 mod blocks;
 mod call_graph;
-pub mod effects;
+mod effects;
 mod interference;
 pub mod memory;
 pub mod outline;
 mod pending_values;
-pub mod stack_slots;
+mod stack_slots;
 mod subexpressions;
 
 pub use blocks::{Block, BlockKind, Blocks, Partitioning};
 pub use call_graph::CallGraph;
+pub use effects::{
+    Access, Bodies, Effects, ModRef, Objects, OpEffect, Size, TrackedVariables, direct_callees,
+    read_variables,
+};
 pub use interference::{
     Damage, Interference, copied_addresses, entry_points, starts_foreign_code, taken_functions,
 };
 pub use pending_values::PendingValues;
+pub use stack_slots::{StackSlots, may_accumulate, slot_of};
 pub use subexpressions::expressions_containing;

@@ -5,8 +5,7 @@
 //! function ends the process, the key has not leaked. Any other temporary may be stale, and is no root.
 //! A named variable that will still be read is pending too, even where its name is hidden.
 
-use cfa::objects::Check;
-use cfa::{EdgeId, Module, ObjectOp, Op, Roots, Scope, Span, VarId};
+use cfa::{Check, EdgeId, Module, ObjectOp, Op, Roots, Scope, Span, VarId};
 use rustc_hash::FxHashMap;
 
 /// The local variables that hold pending operands during each call, and at each check for leaks.

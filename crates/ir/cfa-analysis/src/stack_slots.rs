@@ -7,8 +7,7 @@
 
 use std::collections::BTreeMap;
 
-use cfa::builder::Adjacency;
-use cfa::{AllocKind, EdgeId, ExprId, ExprKind, Module, ObjectOp, Op, VarId};
+use cfa::{Adjacency, AllocKind, EdgeId, ExprId, ExprKind, Module, ObjectOp, Op, VarId};
 use rustc_hash::FxHashSet;
 use test_assertions::test_assert;
 

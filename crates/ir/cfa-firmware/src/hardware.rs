@@ -3,10 +3,8 @@
 
 use std::collections::BTreeSet;
 
-use cfa::cursor::Builder;
 use cfa::firmware::{Firmware, Handler, Irq, MaskFunctions, Origin, ProcessorState};
-use cfa::objects::Sites;
-use cfa::{FuncId, Module, NodeId, ObjectId, Op, Options, VarId};
+use cfa::{Builder, FuncId, Module, NodeId, ObjectId, Op, Options, Sites, VarId};
 use cfa_analysis::CallGraph;
 use cfa_analysis::memory::NeedsExternalsInMemory;
 use itertools::Itertools;

@@ -5,10 +5,9 @@ use std::collections::BTreeSet;
 use std::ops::Range;
 use std::rc::Rc;
 
-use cfa::cursor::Builder;
-use cfa::objects::Sites;
 use cfa::{
-    AllocKind, EdgeId, ExprId, ExprKind, FuncId, Module, ObjectId, ObjectOp, Op, PointerExpr, VarId,
+    AllocKind, Builder, EdgeId, ExprId, ExprKind, FuncId, Module, ObjectId, ObjectOp, Op,
+    PointerExpr, Sites, VarId,
 };
 use cfa_analysis::memory::{NeedsExternalsInMemory, Survey};
 use rustc_hash::{FxHashMap, FxHashSet};

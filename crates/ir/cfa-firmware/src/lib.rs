@@ -19,8 +19,7 @@ mod hardware;
 mod host;
 mod tasks;
 
-use cfa::cursor::Builder;
-use cfa::{Construct, ExprId, Module, Op};
+use cfa::{Builder, Construct, ExprId, Module, Op};
 use rustc_hash::FxHashSet;
 
 pub use devices::program_memory::ProgramMemory;

@@ -7,13 +7,13 @@
 use std::collections::BTreeSet;
 
 use cfa::ir::ShortList;
-use cfa::objects::Check;
 use cfa::{
-    Edge, ExprId, Fault, FuncId, Guard, HavocOrigin, IntTy, Module, NodeId, ObjectOp, Op, Scope,
+    Check, Edge, ExprId, Fault, FuncId, Guard, HavocOrigin, IntTy, Module, NodeId, ObjectOp, Op,
+    Scope,
 };
 use rustc_hash::FxHashMap;
 
-use cfa::cursor::Builder;
+use cfa::Builder;
 
 /// The guards and conditional unsupported constructs that flattening has turned into explicit
 /// branches, in the order of their edges.

@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Lists the guards and the unsupported constructs that the program will have, without building it.
 
-use cfa::objects::{Check, Sites};
 use cfa::{
-    Construct, EdgeId, FlowBuilder, FlowGraph, LinkKind, ListedGuard, NodeId, ObjectOp, Op,
-    PointId, Span,
+    Check, Construct, EdgeId, FlowBuilder, FlowGraph, LinkKind, ListedGuard, NodeId, ObjectOp, Op,
+    PointId, Sites, Span,
 };
 use rustc_hash::FxHashMap;
 

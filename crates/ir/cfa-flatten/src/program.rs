@@ -3,12 +3,9 @@
 
 use std::sync::Arc;
 
-use cfa::builder::Finished;
-use cfa::names::LoopStatement;
-use cfa::objects::Sites;
 use cfa::{
-    CheckedModule, Derivation, EdgeId, Guard, LoopSites, Loops, Module, NodeId, Op, Options,
-    PointId, Program,
+    CheckedModule, Derivation, EdgeId, Finished, Guard, LoopSites, LoopStatement, Loops, Module,
+    NodeId, Op, Options, PointId, Program, Sites,
 };
 use cfa_analysis::memory::{Partition, Provenance};
 use itertools::zip_eq;

@@ -40,7 +40,7 @@ pub struct Annotations {
     /// The failures of assertions that end an execution.
     pub failures: Vec<Failure>,
     /// The source spans of the lvalues, by the expression for their address.
-    pub lvalues: cfa::lvalues::Lvalues,
+    pub lvalues: cfa::Lvalues,
     /// The accesses to bit-fields, if the program has threads.
     pub bit_fields: Vec<BitFieldAccess>,
     /// The library models whose accesses are covered by checks at their calls.

@@ -6,10 +6,9 @@
 //! too. If the program subscripts `argv` only by small constants, just those strings exist, so that
 //! it needs no loop.
 
-use cfa::cursor::Builder;
 use cfa::{
-    AllocKind, BinOp, EdgeId, ExprId, ExprKind, HavocOrigin, IntTy, Module, Op, PointerExpr,
-    RegionId, Scope, VarId,
+    AllocKind, BinOp, Builder, EdgeId, ExprId, ExprKind, HavocOrigin, IntTy, Module, Op,
+    PointerExpr, RegionId, Scope, VarId,
 };
 use fixedbitset::FixedBitSet;
 use rustc_hash::FxHashSet;

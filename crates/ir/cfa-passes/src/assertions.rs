@@ -3,8 +3,7 @@
 //!
 //! A branch that no execution takes leads there from the failure.
 
-use cfa::cursor::Builder;
-use cfa::{Module, NodeId, Op, Span};
+use cfa::{Builder, Module, NodeId, Op, Span};
 use rustc_hash::FxHashSet;
 
 use crate::Sites;

@@ -17,11 +17,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use cfa::cursor::Builder;
 use cfa::pointees::{Pointee, PointeeId, Pointees};
 use cfa::{
-    Construct, EdgeId, FuncId, HavocOrigin, IntTy, Linkage, Module, ObjectId, Op, Options, Scope,
-    VarId,
+    Builder, Construct, EdgeId, FuncId, HavocOrigin, IntTy, Linkage, Module, ObjectId, Op, Options,
+    Scope, VarId,
 };
 use cfa_analysis::memory::{self, Callback, Escape};
 use cfa_analysis::starts_foreign_code;

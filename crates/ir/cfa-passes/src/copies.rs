@@ -3,10 +3,9 @@
 
 use std::ops::Range;
 
-use cfa::cursor::Builder;
-use cfa::objects::CopyShape;
 use cfa::{
-    BinOp, CmpOp, ExprId, Filling, HavocOrigin, IntTy, Module, ObjectOp, Op, Region, RegionId,
+    BinOp, Builder, CmpOp, CopyShape, ExprId, Filling, HavocOrigin, IntTy, Module, ObjectOp, Op,
+    Region, RegionId,
 };
 
 use crate::orders::Expansions;

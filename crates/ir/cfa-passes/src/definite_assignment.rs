@@ -11,9 +11,10 @@
 //! assigned or checked. Memory is not analysed, so any load may give such a value. Global variables
 //! are treated flow-insensitively, and calls context-insensitively.
 
-use cfa::builder::Adjacency;
-use cfa::objects::Check;
-use cfa::{ExprId, ExprKind, FuncId, HavocOrigin, Module, NodeId, ObjectOp, Op, Scope, VarId};
+use cfa::{
+    Adjacency, Check, ExprId, ExprKind, FuncId, HavocOrigin, Module, NodeId, ObjectOp, Op, Scope,
+    VarId,
+};
 use fixedbitset::FixedBitSet;
 use rustc_hash::{FxHashMap, FxHashSet};
 

@@ -15,12 +15,9 @@
 
 use std::collections::BTreeMap;
 
-use cfa::builder::Adjacency;
-use cfa::cursor::Builder;
-use cfa::objects::Check;
 use cfa::{
-    AllocKind, BinOp, Construct, ExprKind, HavocOrigin, Module, NodeId, Op, Options, Roots, Scope,
-    VarId,
+    Adjacency, AllocKind, BinOp, Builder, Check, Construct, ExprKind, HavocOrigin, Module, NodeId,
+    Op, Options, Roots, Scope, VarId,
 };
 use cfa_analysis::CallGraph;
 use cfa_analysis::memory::{Carrier, Tainted, taint};

@@ -8,8 +8,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use cfa::lvalues::Lvalues;
-use cfa::{Fault, Faults, FuncId, Module, NodeId, ObjectId, Span, VarId};
+use cfa::{Fault, Faults, FuncId, Lvalues, Module, NodeId, ObjectId, Span, VarId};
 
 use crate::{Annotations, InstalledSymbols, definite_assignment, lifetimes};
 

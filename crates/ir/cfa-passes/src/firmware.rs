@@ -4,8 +4,7 @@
 use std::ops::Range;
 use std::rc::Rc;
 
-use cfa::objects::Sites;
-use cfa::{FuncId, Module, NodeId, Options};
+use cfa::{FuncId, Module, NodeId, Options, Sites};
 use cfa_analysis::memory::{NeedsExternalsInMemory, Survey};
 use cfa_firmware::{Jumps, Renaming, Software};
 use rustc_hash::FxHashSet;

@@ -7,14 +7,11 @@
 
 use std::ops::Range;
 
-use cfa::builder::Adjacency;
-use cfa::cursor::Builder;
-use cfa::objects::Query;
 use cfa::{
-    AllocKind, BinOp, CmpOp, EdgeId, ExprId, ExprKind, Exprs, IntTy, Module, NodeId, ObjectId, Op,
-    RegionId, Scope, Var, VarId,
+    Adjacency, AllocKind, BinOp, Builder, CmpOp, EdgeId, ExprId, ExprKind, Exprs, IntTy, Module,
+    NodeId, ObjectId, Op, Query, RegionId, Scope, Var, VarId,
 };
-use cfa_analysis::effects::OpEffect;
+use cfa_analysis::OpEffect;
 use itertools::Itertools;
 
 use crate::iteration::Plans;

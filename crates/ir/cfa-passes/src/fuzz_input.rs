@@ -4,9 +4,9 @@
 //! A write gets a guard if the input is among the few objects that it may go to. Guards of writes with
 //! large points-to sets would stay open throughout a library, so those are left to an assumption.
 
-use cfa::cursor::Builder;
-use cfa::objects::{Check, Query};
-use cfa::{ExprId, Fault, Module, ObjectOp, Op, Operands, Options, Scope, VarId};
+use cfa::{
+    Builder, Check, ExprId, Fault, Module, ObjectOp, Op, Operands, Options, Query, Scope, VarId,
+};
 use rustc_hash::FxHashSet;
 
 use crate::survey::Surveys;

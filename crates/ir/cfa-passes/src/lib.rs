@@ -50,13 +50,12 @@ mod threads;
 mod unmapping;
 mod variants;
 
-use cfa::objects::Check;
-use cfa::{ExprId, ObjectOp, Op};
+use cfa::{Check, ExprId, ObjectOp, Op};
 
 pub use annotations::Annotations;
 pub use assertions::Failure;
 pub use callbacks::{AssumedCall, Callbacks, Effects, OpaqueCall};
-pub use cfa::objects::Sites;
+pub use cfa::Sites;
 pub use cfa_analysis::memory::{Assumption, Escape, NeedsExternalsInMemory};
 pub use cfa_flatten::shadow::{Local, Scopes};
 pub use cfa_termination::{Measure, Term};

@@ -7,13 +7,12 @@
 
 use std::collections::BTreeMap;
 
-use cfa::cursor::Builder;
 use cfa::ir::ShortList;
 use cfa::{
-    AllocKind, ExprId, Fault, FuncId, Module, ObjectId, ObjectOp, Op, Options, RegionId, Scope,
-    Span, VarId,
+    AllocKind, Builder, ExprId, Fault, FuncId, Module, ObjectId, ObjectOp, Op, Options, RegionId,
+    Scope, Span, VarId,
 };
-use cfa_analysis::stack_slots::StackSlots;
+use cfa_analysis::StackSlots;
 use cfa_flatten::shadow::{Local, Scopes};
 use rustc_hash::FxHashMap;
 use test_assertions::test_assert;

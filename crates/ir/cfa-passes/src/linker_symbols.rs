@@ -7,15 +7,12 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use cfa::cursor::Builder;
-use cfa::objects::{Check, Query};
 use cfa::{
-    BinOp, CmpOp, ExprId, ExprKind, Module, NodeId, ObjectId, ObjectOp, Op, PointerExpr, Scope,
-    VarId,
+    BinOp, Builder, Check, CmpOp, ExprId, ExprKind, Module, NodeId, ObjectId, ObjectOp, Op,
+    PointerExpr, Query, Scope, VarId,
 };
-use cfa_analysis::effects::OpEffect;
-use cfa_analysis::expressions_containing;
 use cfa_analysis::memory::{Offset, Partition, Pointer, Provenance};
+use cfa_analysis::{OpEffect, expressions_containing};
 use fixedbitset::FixedBitSet;
 use rustc_hash::{FxHashMap, FxHashSet};
 

@@ -14,12 +14,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use cfa::cursor::Builder;
-use cfa::objects::Check;
 use cfa::threads::Primitive;
 use cfa::{
-    BinOp, CmpOp, Construct, EdgeId, ExprId, Fault, FuncId, HavocOrigin, IntTy, Module, NodeId, Op,
-    Operands, Options, RegionId, Scope, Span, VarId,
+    BinOp, Builder, Check, CmpOp, Construct, EdgeId, ExprId, Fault, FuncId, HavocOrigin, IntTy,
+    Module, NodeId, Op, Operands, Options, RegionId, Scope, Span, VarId,
 };
 use cfa_analysis::{CallGraph, copied_addresses};
 use cfa_flatten::shadow::Scopes;

@@ -3,9 +3,7 @@
 
 use std::sync::Arc;
 
-use cfa::location::LineTable;
-use cfa::names::{Declaration, LoopStatement};
-use cfa::{CheckedModule, Module, Options, Source, Span};
+use cfa::{CheckedModule, Declaration, LineTable, LoopStatement, Module, Options, Source, Span};
 use cfa_flatten::{Details, Flattening, Input, LoopSitesBuilder, shadow};
 
 use crate::pipeline::{Results, State};

@@ -4,9 +4,10 @@
 //! Demand-driven constant propagation finds those overflows. No proof depends on its result: a guard
 //! that it misses ends the executions, and the checks after it are blocked.
 
-use cfa::builder::Adjacency;
-use cfa::objects::Check;
-use cfa::{ExprId, ExprKind, Exprs, Fault, FuncId, Module, NodeId, ObjectOp, Op, Scope, VarId};
+use cfa::{
+    Adjacency, Check, ExprId, ExprKind, Exprs, Fault, FuncId, Module, NodeId, ObjectOp, Op, Scope,
+    VarId,
+};
 use rustc_hash::{FxHashMap, FxHashSet};
 
 /// The maximum number of locations that constant propagation visits to decide whether one overflow

@@ -2,9 +2,9 @@
 //! Over-approximates the values that depend on the placement of objects, so that a proof for the
 //! reference placement covers every placement.
 
-use cfa::cursor::Builder;
-use cfa::objects::Query;
-use cfa::{BinOp, CmpOp, ExprId, ExprKind, HavocOrigin, IntTy, Module, ObjectOp, Op, UnOp};
+use cfa::{
+    BinOp, Builder, CmpOp, ExprId, ExprKind, HavocOrigin, IntTy, Module, ObjectOp, Op, Query, UnOp,
+};
 use cfa_analysis::memory::{Dependence, Dependences, Observation};
 use rustc_hash::FxHashSet;
 

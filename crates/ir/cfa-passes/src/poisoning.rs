@@ -4,8 +4,7 @@
 //!
 //! Which bytes are affected is not modelled. So each later access to such an object stays open.
 
-use cfa::Construct;
-use cfa::cursor::Builder;
+use cfa::{Builder, Construct};
 
 use cfa::{FuncId, Module, Op, Options, VarId};
 use cfa_analysis::memory::Tag;

@@ -1,12 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Assigns the regions of the points-to analysis to the memory operations.
 
-use cfa::cursor::Builder;
 use cfa::ir::Offsets;
-use cfa::objects::CopyShape;
 use cfa::{
-    BinOp, CmpOp, ExprId, FuncId, HavocOrigin, IntTy, Module, ObjectId, ObjectOp, Op, Region,
-    RegionId, Scope, VarId,
+    BinOp, Builder, CmpOp, CopyShape, ExprId, FuncId, HavocOrigin, IntTy, Module, ObjectId,
+    ObjectOp, Op, Region, RegionId, Scope, VarId,
 };
 use cfa_analysis::memory::{Partition, UnknownAccess};
 use rustc_hash::{FxHashMap, FxHashSet};

@@ -14,15 +14,12 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use cfa::cursor::Builder;
 use cfa::firmware::{Contents, Position, Section};
-use cfa::objects::{Check, Query};
 use cfa::{
-    AllocKind, BinOp, ExprId, ExprKind, FuncId, FunctionRole, HavocOrigin, IntTy, Module, ObjectId,
-    ObjectOp, Op, Options, RegionId, Scope, VarId,
+    AllocKind, BinOp, Builder, Check, ExprId, ExprKind, FuncId, FunctionRole, HavocOrigin, IntTy,
+    Module, ObjectId, ObjectOp, Op, Options, Query, RegionId, Scope, VarId,
 };
-use cfa_analysis::effects::{Bodies, OpEffect, Size, read_variables};
-use cfa_analysis::expressions_containing;
+use cfa_analysis::{Bodies, OpEffect, Size, expressions_containing, read_variables};
 use itertools::Itertools;
 
 use crate::survey::Surveys;

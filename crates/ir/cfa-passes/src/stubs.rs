@@ -5,11 +5,9 @@
 //! member that an argument points to is overwritten with inputs. Objects behind further pointers are
 //! only possibly reachable, so they get unmodelled values, on which no counterexample may depend.
 
-use cfa::cursor::Builder;
-use cfa::objects::Query;
 use cfa::{
-    BinOp, CmpOp, ExprId, FuncId, HavocOrigin, IntTy, Module, ObjectId, Op, Region, RegionId,
-    Scope, VarId,
+    BinOp, Builder, CmpOp, ExprId, FuncId, HavocOrigin, IntTy, Module, ObjectId, Op, Query, Region,
+    RegionId, Scope, VarId,
 };
 use cfa_analysis::memory::{Callback, Escape, Partition, Reach, Targets};
 

@@ -72,8 +72,7 @@ fn survey(
 
 #[cfg(test)]
 mod tests {
-    use cfa::cursor::Builder;
-    use cfa::{FuncId, Op, Source};
+    use cfa::{Builder, FuncId, Op, Source};
 
     use super::*;
 

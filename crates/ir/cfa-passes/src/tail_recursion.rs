@@ -8,10 +8,8 @@
 
 use std::collections::BTreeMap;
 
-use cfa::Module;
-use cfa::builder::Adjacency;
-use cfa::ids::{ExprId, FuncId, NodeId, VarId};
 use cfa::ir::{AllocKind, Body, ExprKind, Op, Scope as VarScope};
+use cfa::{Adjacency, ExprId, FuncId, Module, NodeId, VarId};
 use rustc_hash::FxHashSet;
 
 /// Turns functions whose self-calls are all tail calls into loops. Skips the entry function,

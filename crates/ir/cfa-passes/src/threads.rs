@@ -5,12 +5,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 use std::sync::Arc;
 
-use cfa::cursor::Builder;
-use cfa::lvalues::{Lvalues, lvalue_span};
-use cfa::objects::Check;
 use cfa::threads::{AccessKind, COMPETITION_SECTION, Primitive, SharedAccess};
 use cfa::{
-    ExprId, Fault, FuncId, IntTy, Module, NodeId, ObjectOp, Op, Operands, Scope, Span, VarId,
+    Builder, Check, ExprId, Fault, FuncId, IntTy, Lvalues, Module, NodeId, ObjectOp, Op, Operands,
+    Scope, Span, VarId, lvalue_span,
 };
 use rustc_hash::{FxHashMap, FxHashSet};
 

@@ -6,9 +6,9 @@
 //! execution ends. Linux permits it, so the failure is never confirmed. If preconditions are not
 //! checked, the call is unsupported, and nothing that follows it is proved.
 
-use cfa::cursor::Builder;
-use cfa::objects::{Check, Query};
-use cfa::{Construct, ExprId, Fault, Module, ObjectId, Op, Operands, Options};
+use cfa::{
+    Builder, Check, Construct, ExprId, Fault, Module, ObjectId, Op, Operands, Options, Query,
+};
 use cfa_analysis::memory::Tag;
 
 use crate::survey::Surveys;

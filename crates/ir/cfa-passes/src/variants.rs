@@ -10,9 +10,7 @@
 //! analyses know no variants, and may prove that the access is within bounds. So each load of a variant gets a
 //! [reservation](Fault::is_reservation), which only an analysis that tracks variants can prove.
 
-use cfa::cursor::Builder;
-use cfa::objects::Check;
-use cfa::{Fault, Module, Op, Operands};
+use cfa::{Builder, Check, Fault, Module, Op, Operands};
 
 /// Inserts a guard for [`Fault::OtherVariant`] after each load of a variant.
 pub(crate) fn guard_loads(module: &mut Module) {

@@ -7,10 +7,9 @@
 
 use std::collections::BTreeMap;
 
-use cfa::Program;
 use cfa::eval::eval;
-use cfa::ids::{ExprId, FuncId, RegionId, VarId};
 use cfa::ir::{Op, Scope};
+use cfa::{ExprId, FuncId, Program, RegionId, VarId};
 use cpa_core::{Counterexample, Step};
 use rustc_hash::FxHashMap;
 use smt::{ArrayValue, SymId, Terms, Value};

@@ -4,7 +4,7 @@
 //! Interval arithmetic bounds each subexpression, so most additions need no reduction modulo 2^bits
 //! or a single case split. Nonlinear and general bitwise operations are [`Inexact`].
 
-use cfa::ids::ExprId;
+use cfa::ExprId;
 use cfa::ir::{BinOp, Expr, ExprKind, IntTy, UnOp};
 use numeric::Interval;
 use smt::{TermId, Terms};

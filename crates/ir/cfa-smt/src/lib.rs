@@ -33,9 +33,8 @@ mod memory;
 
 use std::sync::Arc;
 
-use cfa::Program;
-use cfa::ids::{EdgeId, ExprId, VarId};
 use cfa::ir::{CmpOp, Expr, ExprKind, IntTy, Op, Scope};
+use cfa::{EdgeId, ExprId, Program, VarId};
 use cpa_core::{Step, Stop};
 use numeric::Interval;
 use rustc_hash::{FxHashMap, FxHashSet};

@@ -8,9 +8,8 @@
 
 use std::sync::Arc;
 
-use cfa::Program;
-use cfa::ids::{EdgeId, ExprId, RegionId};
 use cfa::ir::{ExprKind, Op};
+use cfa::{EdgeId, ExprId, Program, RegionId};
 use rustc_hash::FxHashSet;
 use smt::path::Stmt;
 use smt::{BvBin, Sort, SymId, TermId, Terms};

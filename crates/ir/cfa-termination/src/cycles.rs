@@ -6,8 +6,7 @@
 
 use std::collections::BTreeMap;
 
-use cfa::builder::Adjacency;
-use cfa::{FuncId, Module, NodeId, Op, Span};
+use cfa::{Adjacency, FuncId, Module, NodeId, Op, Span};
 use indexmap::IndexSet;
 use itertools::Itertools;
 use rustc_hash::{FxBuildHasher, FxHashSet};

@@ -7,19 +7,18 @@
 
 use std::collections::BTreeMap;
 
-use cfa::objects::Check;
 use cfa::termination::CycleId;
 use cfa::{
-    BinOp, CmpOp, ExprId, Fault, HavocOrigin, IntTy, Module, ObjectOp, Op, Operands, Options,
-    Scope, UndefinedFunctions, VarId,
+    BinOp, Check, CmpOp, ExprId, Fault, HavocOrigin, IntTy, Module, ObjectOp, Op, Operands,
+    Options, Scope, UndefinedFunctions, VarId,
 };
-use cfa_analysis::effects::read_variables;
+use cfa_analysis::read_variables;
 use itertools::Itertools;
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use crate::cycles::{Cycle, Shape};
 use crate::{Arguments, Overview, substituted};
-use cfa::cursor::Builder;
+use cfa::Builder;
 
 const COUNTER: IntTy = IntTy { bits: 64, signed: false };
 /// The number of iterations, or the recursion depth, at which a termination check fails even though

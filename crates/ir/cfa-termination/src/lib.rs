@@ -36,8 +36,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use crate::counters::{Loop, Place};
 use cfa::termination::{CycleId, Cycles, Direction, POLL, Ranking};
 use cfa::{ExprId, Exprs, FuncId, FunctionRole, Module, ObjectOp, Op, Options, Scope, VarId};
-use cfa_analysis::CallGraph;
-use cfa_analysis::effects::{Bodies, direct_callees};
+use cfa_analysis::{Bodies, CallGraph, direct_callees};
 use rustc_hash::{FxHashMap, FxHashSet};
 
 pub use crate::cycles::loops;
@@ -46,7 +45,7 @@ use crate::lassos::{Counters, Lasso, State};
 use crate::mutual::{Group, Member};
 use crate::rankings::{Candidate, Probes};
 pub use crate::stated::{Measure, Term};
-use cfa::cursor::Builder;
+use cfa::Builder;
 
 /// What is assumed about the code whose cycles get no check.
 const RETURNS: &str = "the functions of the C library return, and so do those without a body";
@@ -57,13 +56,13 @@ const ACCESSES: &str = "no loop goes on for ever with a pointer that has left it
 pub struct Annotations<'a> {
     /// The source spans of lvalues, by which reports name a ranking function that is stored in
     /// memory.
-    pub lvalues: &'a cfa::lvalues::Lvalues,
+    pub lvalues: &'a cfa::Lvalues,
     /// The functions that stand for code without a body.
     pub stubs: FxHashSet<FuncId>,
     /// The ranking functions that the user states in `decreases` clauses.
     pub measures: &'a [Measure],
     /// The calls in the source.
-    pub sites: &'a cfa::objects::Sites,
+    pub sites: &'a cfa::Sites,
 }
 
 /// Whether `function` gives a harness its values. Unlike input, those never run out, so the same ones may come for
@@ -74,7 +73,7 @@ fn chooses_values(function: &str) -> bool {
 
 /// The first edges after the calls in the source that [choose values](chooses_values). A call of the library that
 /// is expanded in place, such as `scanf`, has edges of the same kind, but no such site.
-fn choices(module: &Module, sites: &cfa::objects::Sites) -> FxHashSet<usize> {
+fn choices(module: &Module, sites: &cfa::Sites) -> FxHashSet<usize> {
     let (edges, leaving) = (&module.graph.edges, module.graph.leaving());
     let edges_from = |node: cfa::NodeId| leaving.of(node.index()).iter().map(|&at| at as usize);
     let calls = sites.calls.iter().filter(|(name, ..)| chooses_values(name));

@@ -19,7 +19,7 @@ use itertools::{Itertools, iproduct};
 use crate::Arguments;
 use crate::cycles::{Cycle, Shape};
 use crate::rankings::{Candidate, DIRECTIONS, Progress, emit_probe};
-use cfa::cursor::Builder;
+use cfa::Builder;
 
 /// The most quantities that are tried for one mutually recursive group of functions.
 const MAX_QUANTITIES: usize = 4;

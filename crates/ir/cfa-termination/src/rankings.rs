@@ -7,11 +7,10 @@ use std::ops::Range;
 use std::rc::Rc;
 
 use crate::counters::{Counter, Place};
-use cfa::objects::{Check, Query};
 use cfa::termination::{CycleId, Direction, ProbeId, Quantity, Ranking};
 use cfa::{
-    BinOp, CmpOp, ExprId, ExprKind, Exprs, Fault, IntTy, Module, Op, Operands, RegionId, Scope,
-    Span, VarId,
+    BinOp, Check, CmpOp, ExprId, ExprKind, Exprs, Fault, IntTy, Module, Op, Operands, Query,
+    RegionId, Scope, Span, VarId,
 };
 use itertools::{Itertools, iproduct};
 use rustc_hash::FxHashSet;
@@ -21,7 +20,7 @@ use crate::cycles::{Cycle, Shape};
 use crate::lassos::State;
 use crate::stated::Code;
 use crate::{Arguments, Overview, arguments_of, substituted};
-use cfa::cursor::Builder;
+use cfa::Builder;
 
 /// The maximum number of variables that are tried as ranking functions for one cycle. The next
 /// constants likewise limit scalars in memory and differences.
@@ -273,7 +272,7 @@ fn cells(
         if data.float.is_none() {
             let is_pointer = overview.is_pointer[var.index()];
             let cell = Counter { place: Place::Memory(addr), ty: data.ty, is_pointer };
-            found.push((cell, cfa::lvalues::lvalue_span(annotations.lvalues, span, addr)));
+            found.push((cell, cfa::lvalue_span(annotations.lvalues, span, addr)));
         }
     }
     for (callee, call) in in_callees.into_iter().unique_by(|&(callee, _)| callee) {

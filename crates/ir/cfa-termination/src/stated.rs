@@ -7,9 +7,8 @@
 use std::ops::Range;
 use std::rc::Rc;
 
-use cfa::cursor::Builder;
 use cfa::termination::{Quantity, TermId};
-use cfa::{BinOp, Edge, ExprId, ExprKind, IntTy, Module, NodeId, ObjectOp, Op};
+use cfa::{BinOp, Builder, Edge, ExprId, ExprKind, IntTy, Module, NodeId, ObjectOp, Op};
 use rustc_hash::FxHashMap;
 
 use crate::rankings::{Candidate, emit_load};

@@ -4,7 +4,7 @@
 
 use cfa::termination::POLL;
 use cfa::{HavocOrigin, Module, Op, Scope, VarId};
-use cfa_analysis::effects::read_variables;
+use cfa_analysis::read_variables;
 use rustc_hash::FxHashSet;
 
 use crate::Overview;

@@ -8,8 +8,7 @@
 
 use std::collections::BTreeMap;
 
-use cfa::objects::Check;
-use cfa::{CheckedModule, EdgeId, Fault, HavocOrigin, NodeId, ObjectOp, Program, Span};
+use cfa::{Check, CheckedModule, EdgeId, Fault, HavocOrigin, NodeId, ObjectOp, Program, Span};
 
 use crate::machine::{MAX_STEPS, Machine, Stop};
 

@@ -3,11 +3,9 @@
 
 use std::collections::BTreeMap;
 
-use cfa::builder::Adjacency;
-use cfa::objects::Check;
 use cfa::{
-    CheckedModule, EdgeId, Fault, HavocOrigin, IntTy, NodeId, ObjectId, ObjectOp, Op, Program,
-    Roots, VarId,
+    Adjacency, Check, CheckedModule, EdgeId, Fault, HavocOrigin, IntTy, NodeId, ObjectId, ObjectOp,
+    Op, Program, Roots, VarId,
 };
 
 use crate::machine::{Machine, Stop};

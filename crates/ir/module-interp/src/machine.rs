@@ -3,11 +3,9 @@
 
 use std::collections::{BTreeMap, VecDeque};
 
-use cfa::builder::{Adjacency, RawGraph};
-use cfa::objects::{Check, Query};
 use cfa::{
-    AllocKind, EdgeId, ExprId, Fault, Filling, FuncId, HavocOrigin, IntTy, MARGIN, Module, NodeId,
-    ObjectId, ObjectOp, Op, Program, Role, Scope, VarId,
+    Adjacency, AllocKind, Check, EdgeId, ExprId, Fault, Filling, FuncId, HavocOrigin, IntTy,
+    MARGIN, Module, NodeId, ObjectId, ObjectOp, Op, Program, Query, RawGraph, Role, Scope, VarId,
 };
 use rustc_hash::{FxHashMap, FxHashSet};
 use steps::Cost;

@@ -34,12 +34,10 @@ mod world;
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
-use cfa::builder::Adjacency;
-use cfa::objects::Check;
 use cfa::threads::{AccessKind, SharedAccess};
 use cfa::{
-    AllocKind, Construct, Fault, HavocOrigin, Module, NodeId, ObjectOp, Op, Operands, Program,
-    Scope, Span, VarId,
+    Adjacency, AllocKind, Check, Construct, Fault, HavocOrigin, Module, NodeId, ObjectOp, Op,
+    Operands, Program, Scope, Span, VarId,
 };
 use cpa_core::interleaving::{Action, TextGate, ThreadId};
 use rustc_hash::FxHashSet;

@@ -35,8 +35,8 @@ mod replay;
 use std::collections::BTreeSet;
 
 use cfa::eval::Undefined;
-use cfa::ids::{EdgeId, NodeId, VarId};
 use cfa::ir::IntTy;
+use cfa::{EdgeId, NodeId, VarId};
 use thiserror::Error;
 
 pub use dependence::{Dependence, Need, PossibleViolation};

@@ -4,8 +4,7 @@
 //! A form only guesses at the value of its word. It serves to choose instances of quantifiers.
 
 use itertools::Itertools;
-use numeric::affine::Affine;
-use numeric::ring::Integers;
+use numeric::{Affine, Integers};
 use sat_circuit::{Circuit, Kind, Op, Word};
 
 /// The maximum depth of operations to which a word is decomposed into a linear form.

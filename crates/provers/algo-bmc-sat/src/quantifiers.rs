@@ -14,7 +14,7 @@ use std::collections::BTreeMap;
 use cfa::liveness::DeadVars;
 use cfa::{BinOp, ExprKind, Loop, Op, Program, Scope, VarId};
 use cpa_core::Stop;
-use numeric::ring::Integers;
+use numeric::Integers;
 use rustc_hash::FxHashSet;
 use sat_circuit::Op::{Add, Eq, Sub, Ult};
 use sat_circuit::{Circuit, Kind, Word};

@@ -4,8 +4,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use cfa::Program;
-use cfa::ids::NodeId;
+use cfa::{NodeId, Program};
 use cpa_core::{Assurance, Cx, Engine, Outcome, Reason, Statistics, Stop, Verdict};
 
 use crate::error::{Result, gave_up, try_all};

@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use cfa::ids::{EdgeId, NodeId, RegionId, VarId};
+use cfa::{EdgeId, NodeId, RegionId, VarId};
 use rustc_hash::FxHashMap;
 
 use crate::term::polynomial::Poly;

@@ -2,9 +2,8 @@
 //! Expression evaluation in a memory graph, and resolution of addresses to objects.
 
 use cfa::{BinOp, CmpOp, Expr, ExprId, ExprKind, IntTy, MARGIN, Program, VarId};
-use cpa_core::evaluator::Evaluator;
-use numeric::machine::cmp_value;
-use numeric::{Interval, ValueInterval};
+use cpa_core::Evaluator;
+use numeric::{Interval, ValueInterval, cmp_value};
 use test_assertions::test_assert_eq;
 
 use crate::cpa::ShapeOptions;

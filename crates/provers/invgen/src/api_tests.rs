@@ -9,12 +9,10 @@ use std::fmt::Write;
 use std::rc::Rc;
 use std::sync::Arc;
 
-use cfa::ids::VarId;
-use cfa::{IntTy, Program, Property, Source};
+use cfa::{IntTy, Program, Property, Source, VarId};
 use cfa_smt::Encoding;
 use cpa_core::Cx;
-use cpa_predicate::Manager;
-use cpa_predicate::region::Library;
+use cpa_predicate::{Library, Manager};
 use program_interp::{End, InputRequest, Inputs, Interpreter, Setup, Storage};
 use rand::prelude::*;
 use rand_pcg::Pcg64Mcg;

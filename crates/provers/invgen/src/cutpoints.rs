@@ -4,9 +4,8 @@
 
 use std::collections::{BTreeSet, VecDeque};
 
-use cfa::Program;
-use cfa::ids::{EdgeId, NodeId, VarId};
 use cfa::ir::{Edge, Op, Scope};
+use cfa::{EdgeId, NodeId, Program, VarId};
 use indexmap::IndexSet;
 use itertools::Itertools;
 

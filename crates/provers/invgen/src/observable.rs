@@ -2,7 +2,7 @@
 //! Terms paired with their sampled values.
 
 use candidates::{Atom, Quantity, Template, Vocabulary};
-use cfa::ids::VarId;
+use cfa::VarId;
 use cfa::ir::{CmpOp, IntTy};
 use cpa_predicate::Manager;
 use smt::{TermId, Terms};

@@ -5,9 +5,8 @@ use std::cmp::Reverse;
 use std::collections::BTreeSet;
 use std::iter::once;
 
-use cfa::Program;
-use cfa::ids::{EdgeId, ExprId, NodeId, VarId};
 use cfa::ir::{BinOp, ExprKind, Op};
+use cfa::{EdgeId, ExprId, NodeId, Program, VarId};
 use cfa_smt::Encoding;
 use cpa_predicate::Manager;
 use indexmap::IndexMap;

@@ -9,9 +9,8 @@ use std::rc::Rc;
 use std::sync::Arc;
 
 use algo_bmc::{Start, Unrolling};
-use cfa::Program;
-use cfa::ids::NodeId;
 use cfa::ir::Op;
+use cfa::{NodeId, Program};
 use cpa_core::{ArgId, Counting, Cx, Stop};
 use cpa_predicate::Manager;
 use itertools::Itertools;

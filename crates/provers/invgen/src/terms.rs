@@ -2,7 +2,7 @@
 //! Shorthands for building candidates.
 
 use candidates::Atom;
-use cfa::ids::VarId;
+use cfa::VarId;
 use cfa::ir::{CmpOp, IntTy};
 use cpa_predicate::Manager;
 use itertools::Itertools;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Binary operators and their rewrite rules.
 
-use numeric::machine::{BinOp, CmpOp};
+use numeric::{BinOp, CmpOp};
 use test_assertions::test_assert_eq;
 
 use crate::circuit::mask;

@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Interval reasoning over the comparisons of a conjunction.
 
-use numeric::Interval;
-use numeric::machine::IntTy;
+use numeric::{IntTy, Interval};
 use rustc_hash::FxHashMap;
 
-use smt::term::semantics::to_signed;
+use smt::semantics::to_signed;
 use smt::term::{BvBin, BvCmp, Term, TermId, Terms};
 
 /// The literal `left <= right`, or its negation.

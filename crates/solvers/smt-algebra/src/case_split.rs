@@ -8,8 +8,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use rustc_hash::FxHashMap;
+use smt::polynomial::{Monomial, Polynomial};
 use smt::solver::Limits;
-use smt::term::polynomial::{Monomial, Polynomial};
 use smt::{Sort, Term, TermId, Terms};
 
 use crate::bounds::Bounds;

@@ -6,10 +6,10 @@
 //! remaining equations generate an [`Ideal`]. See Cox, Little and O'Shea (1992), chapter 3.
 
 use crate::groebner::Ideal;
-use numeric::ring::Modular;
+use numeric::Modular;
+use smt::polynomial::{Monomial, Polynomial, minus, plus, times};
+use smt::semantics::inverse_odd;
 use smt::term::TermId;
-use smt::term::polynomial::{Monomial, Polynomial, minus, plus, times};
-use smt::term::semantics::inverse_odd;
 
 /// The maximum number of variables that are eliminated by solving equations for them.
 const MAX_DEFINITIONS: usize = 40;

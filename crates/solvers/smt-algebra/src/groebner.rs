@@ -7,10 +7,9 @@
 
 use std::cmp::Reverse;
 
-use numeric::polynomial::{monomial_product, monomial_quotient as quotient};
-use numeric::ring::Modular;
-use smt::term::polynomial::{Monomial, Polynomial, minus, plus};
-use smt::term::semantics::inverse_odd;
+use numeric::{Modular, monomial_product, monomial_quotient as quotient};
+use smt::polynomial::{Monomial, Polynomial, minus, plus};
+use smt::semantics::inverse_odd;
 
 /// The maximum number of polynomials in a Gröbner basis. At the limit, the basis stays incomplete.
 const MAX_RULES: usize = 24;

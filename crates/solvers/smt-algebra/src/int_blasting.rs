@@ -9,14 +9,13 @@
 //! result; a model of the result is only a candidate.
 
 use indexmap::IndexMap;
-use numeric::Interval;
-use numeric::machine::IntTy;
+use numeric::{IntTy, Interval};
 use rustc_hash::FxHashMap;
 
 use crate::MAX_SIZE;
 use crate::bounds::Bounds;
+use smt::semantics::{mask, to_signed};
 use smt::solver::Model;
-use smt::term::semantics::{mask, to_signed};
 use smt::term::{BvBin, BvCmp, BvUn, Sort, SymId, Term, TermId, Terms, Value};
 
 /// The size in bits above which an integer term is reduced modulo `2^width`, so that its bounds

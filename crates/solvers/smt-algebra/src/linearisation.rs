@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use crate::bounds::Bounds;
 use crate::elimination::Definitions;
 use crate::{MAX_SIZE, equation};
-use smt::term::polynomial::{Monomial, Polynomial};
+use smt::polynomial::{Monomial, Polynomial};
 use smt::term::{BvBin, BvCmp, Term, TermId, Terms};
 
 /// Maximum number of products that get zero, unit and low-bit lemmas.

@@ -6,7 +6,7 @@ use rustc_hash::FxHashMap;
 
 use crate::MAX_SIZE;
 
-use smt::term::polynomial::{Monomial, Polynomial};
+use smt::polynomial::{Monomial, Polynomial};
 use smt::term::{BvBin, Sort, Term, TermId, Terms};
 
 /// Over-approximates a formula by abstracting its nonlinear terms: if the result is unsatisfiable,

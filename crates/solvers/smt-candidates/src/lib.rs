@@ -3,7 +3,7 @@
 //!
 //! ```
 //! use candidates::{Atom, Quantity, Template, Vocabulary};
-//! use numeric::machine::IntTy;
+//! use numeric::IntTy;
 //! use smt::{Sort, Terms};
 //!
 //! let mut terms = Terms::new();
@@ -17,7 +17,7 @@
 //! ```
 
 use candidates::{Atom, Comparison, Formula, Monomial, Sum, Template, Vocabulary};
-use numeric::machine::{CmpOp, IntTy};
+use numeric::{CmpOp, IntTy};
 use smt::{BvBin, BvCmp, Sort, TermId, Terms};
 
 /// The instances of the `templates` in `vocabulary`, as far as [`encode`] can express them.

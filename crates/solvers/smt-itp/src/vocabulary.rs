@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use candidates::{Atom, Comparison, Quantity, Template, Test, Vocabulary};
 use itertools::Itertools;
-use numeric::machine::{CmpOp, IntTy};
+use numeric::{CmpOp, IntTy};
 use smt::term::{BvBin, BvCmp, Sort, SymId, Term, TermId, Terms, Value};
 use smt::{Evaluator, Stmt};
 use smt_candidates::guess;

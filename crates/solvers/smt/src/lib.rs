@@ -22,7 +22,7 @@
 //! This crate links no solver. `smt-z3` implements the trait, `smt-itp` computes interpolants, and
 //! `smt-algebra` reasons at the word level.
 
-pub mod error;
+mod error;
 pub mod path;
 pub mod solver;
 pub mod term;
@@ -36,3 +36,13 @@ pub use term::{
     ArrayValue, BvBin, BvCmp, BvUn, Evaluator, FpBin, FpCmp, FpUn, Rounding, Sort, Substitution,
     SymId, Term, TermId, Terms, Value,
 };
+
+/// Polynomials over bit-vectors.
+pub mod polynomial {
+    pub use crate::term::polynomial::{Monomial, Polynomial, minus, plus, times};
+}
+
+/// The arithmetic of bit-vectors on numbers.
+pub mod semantics {
+    pub use crate::term::semantics::{inverse_odd, mask, to_signed};
+}

@@ -7,10 +7,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use c_sema::UnitModel;
-use c_sema::model::{Declaration, DeclarationKind};
+use c_sema::{Declaration, DeclarationKind, UnitModel};
 use c_syntax::ast::{Binary, Expr, ExprRef, Item, Range, Storage, Unary};
-use c_syntax::tokens::tokenize;
+use c_syntax::tokenize;
 use cfa::types::{Kind, Type};
 
 use super::contract::any_index;

@@ -5,11 +5,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use c_sema::UnitModel;
-use c_sema::model::DeclarationKind;
+use c_sema::{DeclarationKind, UnitModel};
 use c_syntax::ast::{Expr, ExprRef, Range};
 use cfa::{Edge, FuncId, NodeId, Op, Span, VarId};
-use cfa_analysis::effects::read_variables;
+use cfa_analysis::read_variables;
 
 use super::functions::Functions;
 use super::obstacles::Obstacles;

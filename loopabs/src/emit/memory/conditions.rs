@@ -5,9 +5,8 @@
 use std::collections::BTreeMap;
 
 use c_candidates::Condition;
-use cfa::names::Name;
 use cfa::types::Type;
-use cfa::{ExprId, ExprKind, Op, VarId};
+use cfa::{ExprId, ExprKind, Name, Op, VarId};
 
 use super::code::Code;
 use super::guesses::{Fact, Guesser, base_of, place_of};

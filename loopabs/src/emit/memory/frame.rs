@@ -8,10 +8,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use cfa::objects::PointerExpr;
 use cfa::{
-    AllocKind, ExprId, ExprKind, FuncId, HavocOrigin, IntTy, Module, ObjectId, ObjectOp, Op, Role,
-    Scope, VarId,
+    AllocKind, ExprId, ExprKind, FuncId, HavocOrigin, IntTy, Module, ObjectId, ObjectOp, Op,
+    PointerExpr, Role, Scope, VarId,
 };
 
 use super::code::Code;

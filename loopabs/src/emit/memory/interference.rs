@@ -8,9 +8,9 @@
 use std::collections::BTreeSet;
 
 use c_libc::Fact;
-use c_syntax::tokens::Token;
+use c_syntax::Token;
 use cfa::{FuncId, Module, ObjectId, Op, Role, Scope, VarId, plain_name};
-use cfa_analysis::effects::{Bodies, Effects};
+use cfa_analysis::{Bodies, Effects};
 
 use super::code::Code;
 use super::frame::{Base, Frame};

@@ -6,7 +6,7 @@
 use std::cell::RefCell;
 
 use c_sema::UnitModel;
-use c_syntax::tokens::tokenize;
+use c_syntax::tokenize;
 use cfa::types::{Kind, Length, Type};
 use cfa::{IntTy, VarId, Visible};
 

@@ -3,8 +3,8 @@
 
 use std::collections::BTreeSet;
 
+use c_syntax::Token;
 use c_syntax::edit::Wrapper;
-use c_syntax::tokens::Token;
 use cfa::types::{Kind, Type};
 use cfa::{Fault, IntTy, ScalarType, Scope, SiteKind, Span, VarId};
 

@@ -4,8 +4,7 @@
 use std::collections::BTreeSet;
 use std::sync::atomic::Ordering;
 
-use cfa::objects::Check;
-use cfa::{CheckedModule, Fault, FuncId, NodeId, ObjectOp, Op};
+use cfa::{Check, CheckedModule, Fault, FuncId, NodeId, ObjectOp, Op};
 use cpa_core::domain::{Cfg, Interpretable};
 use cpa_core::{Cx, Invariants, Stop};
 use itertools::Itertools;

@@ -2,9 +2,8 @@
 //! Where the objects of a class seem to have arrays. That only guides heuristics.
 
 use mem_invariants::{Array, Heap};
-use mem_numbers::form::Form;
-use mem_values::flags::FieldId;
-use mem_values::targets::Place;
+use mem_numbers::Form;
+use mem_values::{FieldId, Place};
 
 use crate::state::{ObjectIndex, State, Value};
 

@@ -3,10 +3,8 @@
 
 use cfa::IntTy;
 use mem_invariants::Heap;
-use mem_numbers::form::Form;
-use mem_values::flags::{FieldId, Flags};
-use mem_values::hull::Values;
-use mem_values::targets::{Class, END, Offsets, Place, Target};
+use mem_numbers::Form;
+use mem_values::{Class, END, FieldId, Flags, Offsets, Place, Target, Values};
 use num_integer::gcd;
 use numeric::Interval;
 

@@ -10,11 +10,8 @@ use std::cell::LazyCell;
 use cfa::{IntTy, Scope};
 use cpa_core::domain::Detail;
 use mem_invariants::Heap;
-use mem_numbers::form::{Form, Symbol};
-use mem_numbers::numbers::{HUGE, Infeasible, Range};
-use mem_values::flags::{FieldId, Flags};
-use mem_values::hull::Values;
-use mem_values::targets::{Class, Offsets, Place};
+use mem_numbers::{Form, HUGE, Infeasible, Range, Symbol};
+use mem_values::{Class, FieldId, Flags, Offsets, Place, Values};
 use numeric::Interval;
 use smallvec::SmallVec;
 

@@ -11,10 +11,9 @@ use std::sync::Arc;
 use cfa::{Behaviour, Fault, FuncId, IntTy};
 use cpa_core::domain::{Alarms, Cause, Known};
 use mem_invariants::Heap;
-use mem_numbers::form::Form;
+use mem_numbers::Form;
 use mem_tables::{Effect, Scan};
-use mem_values::flags::Flags;
-use mem_values::hull::Values;
+use mem_values::{Flags, Values};
 
 use crate::MemoryDomain;
 use crate::cells::Block;

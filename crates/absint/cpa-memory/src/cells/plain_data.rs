@@ -8,9 +8,7 @@ use cfa::Behaviour;
 use cfa::PointerExpr;
 use cfa::{BinOp, ExprKind, Op, Role};
 use mem_invariants::Heap;
-use mem_values::flags::Flags;
-use mem_values::hull::Values;
-use mem_values::targets::Target;
+use mem_values::{Flags, Target, Values};
 use numeric::Interval;
 
 use crate::cells::Location;

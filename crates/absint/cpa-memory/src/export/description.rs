@@ -14,7 +14,7 @@ use cfa::Span;
 use cfa::types::{Kind, Type};
 use itertools::Itertools;
 use mem_invariants::Heap;
-use mem_values::flags::Flags;
+use mem_values::Flags;
 use numeric::Interval;
 
 use super::quantities::{Cases, Column};

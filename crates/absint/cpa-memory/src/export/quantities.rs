@@ -4,9 +4,9 @@
 use cfa::types::Type;
 use cfa::{IntTy, MachineModel};
 use itertools::Itertools;
-use mem_invariants::comparisons::{Comparison, Operand, Shape};
-use mem_numbers::form::Form;
-use mem_values::flags::Flags;
+use mem_invariants::{Comparison, Operand, Shape};
+use mem_numbers::Form;
+use mem_values::Flags;
 use numeric::Interval;
 
 use super::snapshot::{Lvalue, Snapshot};

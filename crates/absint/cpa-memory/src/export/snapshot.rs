@@ -8,14 +8,13 @@
 use std::borrow::Cow;
 use std::collections::VecDeque;
 
-use cfa::names::Declaration;
 use cfa::types::{Kind, Length, RecordId, Type};
-use cfa::{CheckedModule, IntTy, Scope, VarId};
+use cfa::{CheckedModule, Declaration, IntTy, Scope, VarId};
 use cfa_analysis::Damage;
 use cpa_core::domain::Detail;
 use mem_invariants::Heap;
-use mem_numbers::form::Form;
-use mem_values::targets::{Class, Place};
+use mem_numbers::Form;
+use mem_values::{Class, Place};
 use numeric::Interval;
 
 use crate::cells::Location;

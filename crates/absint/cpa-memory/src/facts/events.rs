@@ -1,17 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The events and questions that several facts share.
 
-use cfa::objects::Check;
-use cfa::{AllocKind, EdgeId, Fault, FuncId, Op};
+use cfa::{AllocKind, Check, EdgeId, Fault, FuncId, Op};
 use cfa_analysis::Damage;
 use cpa_core::domain::{Env, Level};
 use mem_invariants::{Footprint, Heap};
-use mem_numbers::form::Form;
-use mem_numbers::generalisation::Purpose;
-use mem_numbers::numbers::Infeasible;
-use mem_values::flags::{Changes, FieldId, FlagVector, Flags};
-use mem_values::hull::Values;
-use mem_values::targets::{Class, Place};
+use mem_numbers::{Form, Infeasible, Purpose};
+use mem_values::{Changes, Class, FieldId, FlagVector, Flags, Place, Values};
 use module_interp::Mismatch;
 use rustc_hash::FxHasher;
 

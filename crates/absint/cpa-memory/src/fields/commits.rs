@@ -2,10 +2,8 @@
 //! The way of a value from a dirty cell, or from the contents of a new object, into the invariants of fields.
 
 use mem_invariants::{Heap, Source};
-use mem_numbers::form::Form;
-use mem_values::flags::{FieldId, Flags};
-use mem_values::hull::Values;
-use mem_values::targets::{Offsets, Place};
+use mem_numbers::Form;
+use mem_values::{FieldId, Flags, Offsets, Place, Values};
 use numeric::Interval;
 
 use crate::cells::plain_data::invalid_pointer;

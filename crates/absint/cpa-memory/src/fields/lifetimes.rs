@@ -9,11 +9,9 @@ use std::sync::Arc;
 use cfa::{Fault, FuncId, ObjectId, Op, VarId};
 use cfa_analysis::Damage;
 use mem_invariants::{Footprint, Heap, Kind, Reach, Release, Site, WildAccess};
-use mem_numbers::form::Form;
+use mem_numbers::Form;
 use mem_tables::Effect;
-use mem_values::flags::{Changes, FieldId, Flags};
-use mem_values::hull::Values;
-use mem_values::targets::{Class, TargetSet};
+use mem_values::{Changes, Class, FieldId, Flags, TargetSet, Values};
 use numeric::Interval;
 
 use crate::facts::{Arenas, Birth, Fact, Facts, Leaks, Lifetime, Relations, SideEffect};

@@ -6,8 +6,7 @@
 
 use cpa_core::domain::Detail;
 use itertools::Itertools;
-use mem_numbers::form::Form;
-use mem_numbers::generalisation::{Guesses, Purpose};
+use mem_numbers::{Form, Guesses, Purpose};
 
 use crate::facts::{Fact, Facts};
 use crate::join::{Join, Side};

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The cells of each object of an operand, so that a join need not search for them.
 
-use mem_numbers::form::Form;
+use mem_numbers::Form;
 use smallvec::SmallVec;
 
 use crate::join::Join;

@@ -7,8 +7,8 @@
 use cfa::{BinOp, ExprId, ExprKind, Fault, PointerExpr};
 use cpa_core::domain::{Alarms, Cause, Known};
 use mem_invariants::Heap;
-use mem_numbers::numbers::Infeasible;
-use mem_values::flags::Flags;
+use mem_numbers::Infeasible;
+use mem_values::Flags;
 
 use crate::facts::Arenas;
 use crate::state::{State, Value};

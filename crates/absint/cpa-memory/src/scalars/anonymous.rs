@@ -13,9 +13,8 @@ use cfa::{Fault, IntTy};
 use cfa_analysis::Damage;
 use cpa_core::domain::{Alarms, Cause, Known};
 use mem_invariants::{Heap, Kind, Release};
-use mem_numbers::form::Form;
-use mem_values::flags::Flags;
-use mem_values::targets::Class;
+use mem_numbers::Form;
+use mem_values::{Class, Flags};
 use numeric::Interval;
 
 use crate::facts::{Fact, Facts};

@@ -3,15 +3,12 @@
 
 use std::sync::Arc;
 
-use cfa::objects::{Check, Query};
-use cfa::{ExprId, Fault, IntTy, MARGIN, Operands};
+use cfa::{Check, ExprId, Fault, IntTy, MARGIN, Operands, Query};
 use cpa_core::domain::{Alarms, Cause, Detail, Known, Loss};
 use mem_checks::{Bounds, Dangling, NO_OBJECT, NO_OBJECT_TO_FREE, Order, out_of_bounds};
 use mem_invariants::{Heap, Kind};
-use mem_numbers::form::Form;
-use mem_numbers::numbers::{HUGE, Infeasible, Numbers};
-use mem_values::flags::Flags;
-use mem_values::targets::Target;
+use mem_numbers::{Form, HUGE, Infeasible, Numbers};
+use mem_values::{Flags, Target};
 use numeric::Interval;
 
 use super::alignment::tested_alignment;

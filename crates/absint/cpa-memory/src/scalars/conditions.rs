@@ -3,13 +3,8 @@
 
 use cfa::{CmpOp, ExprId, ExprKind, MARGIN, ObjectOp, PointerExpr, Scope};
 use mem_invariants::{Heap, Kind};
-use mem_numbers::form::Form;
-use mem_numbers::generalisation::Purpose;
-use mem_numbers::numbers::HUGE;
-use mem_numbers::numbers::{Infeasible, Range};
-use mem_values::flags::Flags;
-use mem_values::hull::Values;
-use mem_values::targets::{Class, Offsets, Place, Target};
+use mem_numbers::{Form, HUGE, Infeasible, Purpose, Range};
+use mem_values::{Class, Flags, Offsets, Place, Target, Values};
 use numeric::Interval;
 
 use super::floats::compares_floats;

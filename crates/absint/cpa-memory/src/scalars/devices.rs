@@ -10,7 +10,7 @@
 //! addresses of all other devices, so the load of such a pointer has two cases.
 
 use mem_invariants::Heap;
-use mem_values::flags::Flags;
+use mem_values::Flags;
 
 use crate::cells::Location;
 use crate::state::{State, Value};

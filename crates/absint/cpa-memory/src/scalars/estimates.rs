@@ -4,7 +4,7 @@
 
 use cpa_core::domain::{Estimate, LeastExtent};
 use mem_invariants::Heap;
-use mem_numbers::form::Form;
+use mem_numbers::Form;
 use numeric::Interval;
 
 use crate::state::{Object, State, Value};

@@ -4,10 +4,8 @@
 
 use cfa::{BinOp, CmpOp, ExprId, ExprKind, IntTy, PointerExpr, Scope, UnOp, VarId};
 use mem_invariants::Heap;
-use mem_numbers::form::Form;
-use mem_numbers::numbers::{FAR, Infeasible, Range};
-use mem_values::flags::Flags;
-use mem_values::targets::Class;
+use mem_numbers::{FAR, Form, Infeasible, Range};
+use mem_values::{Class, Flags};
 use numeric::Interval;
 
 use super::floats::is_float;

@@ -2,10 +2,9 @@
 //! Floating-point numbers. A state has the range of their bits, and computes in interval arithmetic.
 
 use cfa::{Expr, ExprId, ExprKind, Exprs, FloatTy, IntTy, VarId};
-use cpa_core::evaluator::{Evaluator, SignOp};
+use cpa_core::{Evaluator, SignOp};
 use mem_invariants::Heap;
-use mem_numbers::form::Form;
-use mem_numbers::numbers::{Infeasible, Range};
+use mem_numbers::{Form, Infeasible, Range};
 use numeric::{Interval, ValueInterval};
 use rustc_hash::FxHashMap;
 use steps::Cost;

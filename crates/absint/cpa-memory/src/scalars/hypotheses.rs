@@ -4,7 +4,7 @@
 use cfa::VarId;
 use cpa_core::domain::{Claim, Hypothesis};
 use mem_invariants::Heap;
-use mem_values::flags::Flags;
+use mem_values::Flags;
 
 use crate::facts::Outcome;
 use crate::state::{State, Value};

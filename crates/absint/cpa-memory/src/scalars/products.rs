@@ -2,7 +2,7 @@
 //! Bounds on products, quotients and remainders, from the operations that a state remembers.
 
 use cfa::BinOp;
-use mem_numbers::form::{Form, MAX_COEFFICIENT};
+use mem_numbers::{Form, MAX_COEFFICIENT};
 use numeric::Interval;
 
 use crate::state::{Operation, State};

@@ -14,8 +14,8 @@
 
 use cfa::{CmpOp, MARGIN};
 use mem_invariants::Heap;
-use mem_numbers::form::Form;
-use mem_values::flags::Flags;
+use mem_numbers::Form;
+use mem_values::Flags;
 use numeric::Interval;
 
 use crate::state::{ObjectIndex, State, Value};

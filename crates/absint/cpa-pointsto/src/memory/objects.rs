@@ -5,7 +5,7 @@ use cfa::{AllocKind, EdgeId, IntTy, Module, ObjectId, Op, Scope, VarId};
 use cfa_analysis::Damage;
 use cpa_core::domain::{Origin, Unit};
 use mem_tables::Tables;
-use mem_values::initialisers::{Element, Initialisers};
+use mem_values::{Element, Initialisers};
 use numeric::Interval;
 use rustc_hash::FxHashSet;
 

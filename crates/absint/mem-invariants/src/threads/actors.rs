@@ -5,9 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use cfa::EdgeId;
 use cpa_core::domain::{Readers, Unit};
-use mem_values::flags::FieldId;
-use mem_values::layers::Layers;
-use mem_values::targets::Class;
+use mem_values::{Class, FieldId, Layers};
 use serde::{Deserialize, Serialize};
 
 use super::{Hold, Lock, Threads};

@@ -6,8 +6,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use cpa_core::domain::Readers;
-use mem_values::flags::{FieldId, FlagVector, Flags};
-use mem_values::targets::Class;
+use mem_values::{Class, FieldId, FlagVector, Flags};
 use serde::{Deserialize, Serialize};
 
 use super::{Actor, ActorId, ThreadId, Threads};

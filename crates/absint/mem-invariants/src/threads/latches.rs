@@ -6,9 +6,7 @@
 use std::collections::BTreeSet;
 
 use cpa_core::domain::Readers;
-use mem_values::flags::{FieldId, Flags};
-use mem_values::layers::Layers;
-use mem_values::targets::Place;
+use mem_values::{FieldId, Flags, Layers, Place};
 
 use super::ActorId;
 use crate::Heap;

@@ -5,8 +5,7 @@ use std::sync::Arc;
 
 use cpa_core::domain::Readers;
 use indexmap::IndexSet;
-use mem_values::layers::Layers;
-use mem_values::targets::{Class, Place, TargetSet};
+use mem_values::{Class, Layers, Place, TargetSet};
 use rustc_hash::FxBuildHasher;
 
 use super::{ActorId, Hazard};

@@ -8,9 +8,7 @@ use cfa::threads::AccessKind;
 use cpa_core::domain::{Known, Readers};
 use indexmap::IndexMap;
 use itertools::iproduct;
-use mem_values::flags::FieldId;
-use mem_values::layers::Layers;
-use mem_values::targets::{Class, Place};
+use mem_values::{Class, FieldId, Layers, Place};
 use numeric::Interval;
 use rustc_hash::FxBuildHasher;
 

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 
 use cpa_core::domain::Origin;
 use itertools::{Itertools, iproduct};
-use mem_values::targets::Class;
+use mem_values::Class;
 
 use super::races::{AccessLog, Protection};
 use super::{Access, Element, Lock};

@@ -11,8 +11,7 @@ use std::sync::Arc;
 use cfa_analysis::Damage;
 use cpa_core::domain::Readers;
 use itertools::Itertools;
-use mem_values::flags::{FieldId, FlagVector, Flags};
-use mem_values::targets::{Class, Place, TargetSet};
+use mem_values::{Class, FieldId, FlagVector, Flags, Place, TargetSet};
 
 use super::locks::LocksOfClass;
 use super::races::AccessLog;

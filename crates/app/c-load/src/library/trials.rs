@@ -5,7 +5,7 @@ use std::cmp::Reverse;
 use std::sync::Arc;
 
 use c_harness::Trees;
-use c_harness::library::execution::{Appendix, Compiler, ExampleCall, MARKER, Runner};
+use c_harness::execution::{Appendix, Compiler, ExampleCall, MARKER, Runner};
 use c_syntax::ast::Ast;
 use cfa::{Category, MachineModel, Options, Source};
 use cfa_c::link::{Kept, link, parse};

@@ -4,11 +4,9 @@
 
 use std::collections::{BTreeSet, HashSet};
 
-use cfa::builder::Adjacency;
-use cfa::objects::Check as Requirement;
 use cfa::{
-    CheckedModule, Edge, ExprId, Fault, Module, NodeId, ObjectId, ObjectOp, Op, Operands, Scope,
-    Span, VarId,
+    Adjacency, Check as Requirement, CheckedModule, Edge, ExprId, Fault, Module, NodeId, ObjectId,
+    ObjectOp, Op, Operands, Scope, Span, VarId,
 };
 use cpa_core::{Check, CheckKind};
 

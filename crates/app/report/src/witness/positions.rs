@@ -9,8 +9,7 @@ use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
 use c_syntax::ast::{Ast, Expr, ExprRef, Range, Stmt, StmtRef};
-use cfa::names::LoopKind;
-use cfa::{NodeId, Program, Span};
+use cfa::{LoopKind, NodeId, Program, Span};
 
 /// Finds positions in the sources of a program. A source is parsed when it is first needed.
 pub(crate) struct Positions<'p> {

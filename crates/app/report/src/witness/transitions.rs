@@ -7,9 +7,8 @@
 
 use std::collections::BTreeMap;
 
-use cfa::names::Name;
 use cfa::termination::{Direction, Quantity, Ranking};
-use cfa::{FuncId, NodeId, Op, Operands, Program, VarId};
+use cfa::{FuncId, Name, NodeId, Op, Operands, Program, VarId};
 
 use super::LoopInvariant;
 use super::lassos::head_after;

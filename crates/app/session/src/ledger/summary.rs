@@ -13,12 +13,10 @@ use cpa_core::{Check, Verdict};
 use itertools::Itertools;
 use report::change::Version;
 use report::checks::{CheckResult, Status};
-use report::identity::{Identities, count_masked};
-use report::listing::Listing;
-use report::source::SourceMap;
-use report::summary::{CoveredLine, Draft, StatedAssumption, Summary};
-use report::type_invariant::describe_failed_step;
-use report::verdict::VerdictLine;
+use report::{
+    CoveredLine, Draft, Identities, Listing, SourceMap, StatedAssumption, Summary, VerdictLine,
+    count_masked, describe_failed_step,
+};
 use verifier::AlarmCause;
 
 use super::{Ledger, is_open};

@@ -10,7 +10,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use c_harness::library::Driver;
 use cfa_analysis::CallGraph;
 use itertools::Itertools;
-use report::summary::Summary;
+use report::Summary;
 use report::text::some_of;
 
 use crate::ledger::Ledger;

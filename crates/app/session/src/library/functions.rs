@@ -10,10 +10,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use cfa::PointId;
 use report::checks::{CheckResult, Status};
-use report::functions::{FunctionStatus, PublicFunction};
-use report::summary::Summary;
 use report::text::some_of;
-use report::verdict::VerdictLine;
+use report::{FunctionStatus, PublicFunction, Summary, VerdictLine};
 use verifier::InductionReport;
 
 use self::calls::Calls;

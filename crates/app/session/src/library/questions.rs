@@ -4,12 +4,12 @@
 use std::path::Path;
 use std::sync::{Arc, PoisonError};
 
-use c_harness::library::execution::Runner;
+use c_harness::execution::Runner;
 use c_harness::library::{Counterexample, Question};
 use cpa_core::{Check, CheckKind, Outcome, Reason};
 use driver_runs::DriverProcess;
 use itertools::Itertools;
-use report::questions::OpenQuestion;
+use report::OpenQuestion;
 
 use super::judge::QuestionedFailure;
 use crate::ledger::Ledger;

@@ -8,9 +8,8 @@ use file_io::{Kind, shown};
 use native_run::{ExpectedPlace, build_notes, confirm, settle};
 use plain_text::encode;
 use report::checks::{CheckResult, Status};
-use report::harness;
 use report::harness::Purpose;
-use report::summary::Summary;
+use report::{Summary, harness};
 
 use super::Results;
 use crate::fuzz_input::FuzzInput;

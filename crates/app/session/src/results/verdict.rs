@@ -8,9 +8,7 @@ use cfa::assertions::{self, AssertionFunction};
 use cfa::{CheckedModule, Property};
 use cfa_analysis::CallGraph;
 use cpa_core::Verdict;
-use report::summary::{Summary, UsedContract};
-use report::verdict::VerdictLine;
-use report::witness;
+use report::{Summary, UsedContract, VerdictLine, witness};
 
 use super::Results;
 use crate::explain::explain;
@@ -109,7 +107,7 @@ impl Results<'_> {
     fn unused_bounds(&self) -> Vec<String> {
         let mut warnings = Vec::new();
         for (name, number, _) in &self.request.input.unwindset {
-            let is_mangled = name.starts_with(c_syntax::mangling::MANGLED);
+            let is_mangled = name.starts_with(c_syntax::MANGLED);
             let is_named = |func: &cfa::Function| {
                 *func.name == **name || is_mangled && name.ends_with(&*func.name)
             };

@@ -6,10 +6,8 @@ use std::time::SystemTime;
 use c_load::Input;
 use cpa_core::{Counterexample, Verdict};
 use plain_text::{encode, from_os};
-use report::graphml;
-use report::summary::Summary;
-use report::verdict::VerdictLine;
 use report::witness::{self, Metadata, Version, file_hash};
+use report::{Summary, VerdictLine, graphml};
 
 use super::Results;
 use crate::request::WitnessFormat;

@@ -3,10 +3,9 @@
 
 use std::time::Duration;
 
-use c_sema::substitution::Decisions;
+use c_sema::Decisions;
 use cpa_core::{Metric, Outcome, Reason, Statistics, Verdict};
-use report::summary::Summary;
-use report::verdict::VerdictLine;
+use report::{Summary, VerdictLine};
 use verifier::resources::memory_used;
 use verifier::schedule::Schedule;
 use verifier::{SearchReport, Tested};

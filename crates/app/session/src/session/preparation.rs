@@ -7,8 +7,8 @@ use std::time::Duration;
 
 use baseline::{BaselineFile, Judgement};
 use cpa_core::{CancelToken, Stop};
+use report::Summary;
 use report::change::Change;
-use report::summary::Summary;
 
 use super::reading::read_input;
 use super::{Reply, Session};

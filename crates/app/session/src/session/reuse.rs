@@ -2,7 +2,7 @@
 //! What a session takes from the cache, and what it leaves there.
 
 use cpa_core::Stop;
-use report::summary::Summary;
+use report::Summary;
 use verifier::{IncrementalRun, Record, Until};
 
 use super::Session;

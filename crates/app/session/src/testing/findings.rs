@@ -9,10 +9,8 @@ use cpa_core::interleaving::ThreadId;
 use cpa_core::{Check, CheckKind};
 use itertools::Itertools;
 use report::path::PathStep;
-use report::runs::{Priority, Reproducer};
 use report::schedule::ScheduledStep;
-use report::source::SourceMap;
-use report::violation::{CALLER_ROLE, MAX_CALLERS, Violation};
+use report::{CALLER_ROLE, MAX_CALLERS, Priority, Reproducer, SourceMap, Violation};
 
 /// The kind to report for a `check` that `finding` fails. The fault that the run observed takes
 /// precedence, since the kind of the check may only approximate it.

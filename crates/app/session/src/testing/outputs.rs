@@ -18,8 +18,7 @@ use native_run::{SanitizerBuild, special_sanitizer};
 use plain_text::{encode, from_os, to_path};
 use report::checks::Status;
 use report::lcov::{FileCoverage, name_span};
-use report::runs::{Runs, SampleResult};
-use report::summary::Summary;
+use report::{Runs, SampleResult, Summary};
 use test_case::dictionary;
 
 use super::recorded::RECORDED_RUNS;

@@ -6,7 +6,7 @@ use std::process::{Command, Stdio};
 use algo_fuzz::Report;
 use cfa::Source;
 use itertools::Itertools;
-use report::summary::Summary;
+use report::Summary;
 use test_case::TestCase;
 use test_recorder::{Recording, Strings};
 
@@ -128,7 +128,7 @@ impl Samples {
 fn literals(source: &Source) -> Strings {
     let mut literals = Strings::from_iter(source.name.rsplit('/').next().map(Vec::from));
     let mut depth = 0;
-    for token in c_syntax::tokens::tokenize(&source.text) {
+    for token in c_syntax::tokenize(&source.text) {
         depth += i32::from(token.text == "{") - i32::from(token.text == "}");
         if depth > 0
             && let Some(text) = token.text.strip_prefix('"').and_then(|it| it.strip_suffix('"'))

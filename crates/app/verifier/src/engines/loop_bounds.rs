@@ -4,8 +4,7 @@
 use std::collections::BTreeMap;
 
 use cfa::{NodeId, Program};
-use cpa_core::facts::{Bound, LoopBounds};
-use cpa_core::{Arg, Handle, State};
+use cpa_core::{Arg, Bound, Handle, LoopBounds, State};
 use cpa_octagon::OctagonCpa;
 
 use super::invariant_export::at_heads;

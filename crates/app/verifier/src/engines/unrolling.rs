@@ -5,7 +5,7 @@ use algo_bmc::Bmc;
 use algo_kind::KInduction;
 use cpa_core::cpa_algorithm::{never, run};
 use cpa_core::{Counting, Cx, Exploration, Stop};
-use invgen::generators::octagons::encode_bounds;
+use invgen::generators::encode_bounds;
 use invgen::generators::{CandidateGenerator, LoopContext};
 use invgen::inductiveness::Candidates;
 use steps::Steps;

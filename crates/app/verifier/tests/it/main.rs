@@ -24,8 +24,7 @@ mod tiny;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use cfa::ids::NodeId;
-use cfa::{Options, Program, Property, Source};
+use cfa::{NodeId, Options, Program, Property, Source};
 use cfa_c::Loaded;
 use verifier::{Config, Error, Task};
 

@@ -2,7 +2,7 @@
 //! Templates for the values of one integer.
 
 use itertools::Itertools;
-use numeric::machine::CmpOp;
+use numeric::CmpOp;
 
 use super::{Instances, Origin};
 use crate::formula::{Comparison, Formula};

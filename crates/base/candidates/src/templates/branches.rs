@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Templates from the branches that an iteration takes.
 
-use numeric::machine::CmpOp;
+use numeric::CmpOp;
 
 use super::motions::Direction;
 use super::{Instances, Origin};

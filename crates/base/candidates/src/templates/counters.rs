@@ -4,7 +4,7 @@
 //! That number is the ghost counter, if the vocabulary has one. Otherwise one induction variable *leads*, and the
 //! others follow it, as in an invariant that a person would write.
 
-use numeric::machine::CmpOp;
+use numeric::CmpOp;
 
 use super::motions::{DISTANCE, Direction};
 use super::{Instances, Origin};

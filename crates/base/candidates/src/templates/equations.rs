@@ -6,7 +6,7 @@ use std::iter::once;
 
 use itertools::Itertools;
 use numeric::gauss::{MAX_COEFFICIENT, independent, small_null_space};
-use numeric::machine::{CmpOp, IntTy};
+use numeric::{CmpOp, IntTy};
 
 use super::{Instances, Origin};
 use crate::formula::{Comparison, Monomial, Sum};

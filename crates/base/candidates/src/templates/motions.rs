@@ -2,8 +2,7 @@
 //! Templates for how a loop moves its quantities, which need no count of its iterations.
 
 use itertools::iproduct;
-use numeric::Interval;
-use numeric::machine::{CmpOp, IntTy};
+use numeric::{CmpOp, IntTy, Interval};
 
 use super::{Instances, Origin};
 use crate::formula::{Comparison, Sum};

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Templates that relate two terms: quantities, or the sides of a comparison in the program.
 
-use numeric::machine::CmpOp;
+use numeric::CmpOp;
 
 use super::{Instances, Origin};
 use crate::formula::{Comparison, Formula};

@@ -18,7 +18,7 @@ use std::path::Path;
 
 use c_harness::{FUZZ_INITIALISER, FUZZ_TARGET};
 use c_sema::symbols::Binding;
-use c_syntax::mangling::MANGLED;
+use c_syntax::MANGLED;
 use file_io::shown;
 use itertools::Itertools;
 

@@ -9,7 +9,7 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use c_sema::symbols::Binding;
-use c_syntax::tokens::{Token, tokenize};
+use c_syntax::{Token, tokenize};
 use file_io::shown;
 use itertools::Itertools;
 use plain_text::{from_os, to_path};

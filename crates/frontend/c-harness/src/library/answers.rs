@@ -10,8 +10,7 @@
 use std::collections::BTreeMap;
 
 use c_syntax::ast::{Binary, Expr, ExprRef, Unary};
-use c_syntax::contracts::{Clause, ClauseKind, Owner};
-use c_syntax::tokens::tokenize;
+use c_syntax::{Clause, ClauseKind, Owner, tokenize};
 use cfa::Span;
 use cfa::types::Type;
 use itertools::Itertools;

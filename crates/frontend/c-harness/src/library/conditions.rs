@@ -2,7 +2,7 @@
 //! What must hold before a call: what the function asserts, and where other conditions come from.
 
 use c_syntax::ast::{Expr, Stmt, StmtRef, Storage};
-use c_syntax::tokens::tokenize;
+use c_syntax::tokenize;
 
 use super::effects::Use;
 use super::interface::{Function, Parameter};

@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use c_syntax::ast::{Expr, ExprRef, Item, Range};
-use cfa::location::LineTable;
+use cfa::LineTable;
 
 use crate::Trees;
 

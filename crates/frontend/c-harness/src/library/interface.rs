@@ -4,10 +4,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
-use c_sema::model::DeclarationKind;
-use c_syntax::annotations::Annotation;
+use c_sema::DeclarationKind;
+use c_syntax::Annotation;
 use c_syntax::ast::Storage;
-use cfa::location::LineTable;
+use cfa::LineTable;
 use cfa::types::{Kind, RecordType, Type};
 use itertools::Itertools;
 

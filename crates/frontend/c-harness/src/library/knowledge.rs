@@ -6,7 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::LazyLock;
 
-use c_syntax::tokens::tokenize;
+use c_syntax::tokenize;
 use cfa::Span;
 
 use super::calls::Lifetime;

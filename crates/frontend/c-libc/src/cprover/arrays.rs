@@ -4,8 +4,7 @@
 use crate::{Call, Caller};
 use c_expand::Val;
 use c_sema::types::{Type, int};
-use cfa::objects::{Check, CopyShape, Query};
-use cfa::{BinOp, CmpOp, ExprId, IntTy, ObjectOp, Op};
+use cfa::{BinOp, Check, CmpOp, CopyShape, ExprId, IntTy, ObjectOp, Op, Query};
 
 const BYTE: IntTy = IntTy { bits: 8, signed: false };
 

@@ -4,8 +4,7 @@
 use crate::{Call, Caller};
 use c_expand::Val;
 use c_sema::types::Type;
-use cfa::objects::{CopyShape, Query};
-use cfa::{AllocKind, BinOp, CmpOp, ExprId, ObjectOp, Op, VarId};
+use cfa::{AllocKind, BinOp, CmpOp, CopyShape, ExprId, ObjectOp, Op, Query, VarId};
 
 /// The limit on the steps that `count_step` counts while a contract clause is checked. Beyond it,
 /// the clause is unsupported because it may not terminate.

@@ -5,8 +5,7 @@ use crate::{Call, Caller};
 use c_expand::{Emitter, Val};
 use c_sema::types::{Type, common};
 use c_syntax::ast::Binary;
-use cfa::objects::Query;
-use cfa::{BinOp, CmpOp, ExprId, Fault, HavocOrigin, IntTy, Op, Operands};
+use cfa::{BinOp, CmpOp, ExprId, Fault, HavocOrigin, IntTy, Op, Operands, Query};
 
 /// The number of applications of an uninterpreted function that are remembered.
 const APPLICATIONS: usize = 24;

@@ -8,9 +8,8 @@ use c_expand::{Assumption, Val};
 use c_sema::types::{Type, int};
 use c_spec::{Clause, Fact, Implicit, Resource, Specifications, StandardStream, State};
 use c_syntax::ast::{Ast, Expr};
-use cfa::objects::Check;
 use cfa::threads::Primitive;
-use cfa::{Fault, Op, RegionId};
+use cfa::{Check, Fault, Op, RegionId};
 use rustc_hash::FxHashSet;
 
 use super::{Expansion, Extent};

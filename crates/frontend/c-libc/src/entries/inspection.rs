@@ -11,8 +11,7 @@ use c_sema::layout::size_align;
 use c_sema::types::{Type, int};
 use c_spec::{Clause, Extent, Implicit, Inspection, Operand, Parameter, Parts, Place};
 use c_syntax::ast::{Binary, Expr, ExprRef, Unary};
-use cfa::objects::{Check, Query};
-use cfa::{BinOp, CmpOp, ExprId, Fault};
+use cfa::{BinOp, Check, CmpOp, ExprId, Fault, Query};
 
 use super::Expansion;
 use super::operands::{Address, Range, member_of, place_of};

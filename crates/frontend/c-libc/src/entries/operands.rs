@@ -8,8 +8,7 @@ use c_expand::Val;
 use c_sema::layout::{Record, find_member, size_align};
 use c_sema::types::Type;
 use c_spec::{Clause, Expr, Extent, Operand, Operator, Parameter, Place, Pointer};
-use cfa::objects::{Check, Query};
-use cfa::{BinOp, CmpOp, ExprId, IntTy, Op};
+use cfa::{BinOp, Check, CmpOp, ExprId, IntTy, Op, Query};
 
 use super::Expansion;
 use crate::Caller;

@@ -5,12 +5,11 @@
 //! function does, so its body or the assumption about functions without one applies as well.
 
 use c_expand::{Assumption, Val};
+use c_sema::Promises;
 use c_sema::layout::size_align;
-use c_sema::promises::Promises;
 use c_sema::types::Type;
 use c_spec::{Clause, Entry, Expr, Parameter, Place, Position, Resource};
-use cfa::objects::Check;
-use cfa::{AllocKind, BinOp, ExprId, Fault, HavocOrigin, Operands};
+use cfa::{AllocKind, BinOp, Check, ExprId, Fault, HavocOrigin, Operands};
 
 use super::operands::{Scalar, place_of};
 use super::values::Subject;

@@ -4,8 +4,7 @@
 use c_expand::Val;
 use c_sema::types::Type;
 use c_spec::{Clause, Expr, Extent, Fact, Keeping, Operand, Parameter, Place, Pointer, Resource};
-use cfa::objects::{Check, Query};
-use cfa::{BinOp, ExprId, Fault, Operands, Scope};
+use cfa::{BinOp, Check, ExprId, Fault, Operands, Query, Scope};
 
 use super::Expansion;
 use super::operands::{Address, Range};

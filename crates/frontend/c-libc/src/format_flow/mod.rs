@@ -15,10 +15,9 @@ mod functions;
 
 use std::cell::{OnceCell, RefCell};
 
-use c_sema::model::DeclarationId;
 use c_sema::symbols::{SymbolKey, Symbols};
 use c_sema::types::Type;
-use c_sema::{SemanticModel, UnitModel};
+use c_sema::{DeclarationId, SemanticModel, UnitModel};
 use c_spec::Fact;
 use c_syntax::ast::{Ast, Binary, Expr, ExprRef, Item, Stmt, Storage, Unary};
 use cfa::{IntTy, plain_name};

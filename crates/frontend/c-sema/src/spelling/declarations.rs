@@ -2,7 +2,7 @@
 //! The spellings that specifiers and declarators give to types.
 
 use c_syntax::ast::{Declarator, ExprRef, Param, TypeSpec};
-use c_syntax::tokens::{on_one_line, tokenize};
+use c_syntax::{on_one_line, tokenize};
 use cfa::types::{Length, Qualifiers};
 
 use super::{Form, Meaning, Rank, Spelling};

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The spellings of the types of expressions, and what their qualifiers imply.
 
-use c_syntax::annotations::Annotation;
+use c_syntax::Annotation;
 use c_syntax::ast::{Binary, Expr, ExprRef, Stmt, Unary};
 use cfa::types::{Length, Qualifiers};
 

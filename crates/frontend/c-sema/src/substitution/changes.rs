@@ -4,11 +4,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use c_syntax::annotations::Annotation;
 use c_syntax::ast::{Ast, Decl, Declarator, Expr, ExprRef, Item, Range, Stmt, Storage, TypeSpec};
 use c_syntax::edit::{self, Edit};
 use c_syntax::error::ParseError;
-use c_syntax::tokens::{Token, tokenize};
+use c_syntax::{Annotation, Token, tokenize};
 
 /// A declaration or definition at file scope.
 #[derive(Clone, Copy, Debug)]

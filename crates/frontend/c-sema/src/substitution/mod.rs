@@ -10,13 +10,10 @@ mod changes;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
-use c_syntax::annotations::Annotation;
 use c_syntax::ast::{Ast, Declarator, Expr, ExprRef, Item, Storage};
 use c_syntax::error::LoadError;
-use c_syntax::mangling::{MANGLED, mangled_name};
-use c_syntax::tokens::tokenize;
-use cfa::location::{LineTable, Location};
-use cfa::{Options, Source};
+use c_syntax::{Annotation, MANGLED, mangled_name, tokenize};
+use cfa::{LineTable, Location, Options, Source};
 
 pub use self::changes::Changes;
 use self::changes::{Occurrence, Renaming, Site};

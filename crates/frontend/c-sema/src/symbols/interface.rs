@@ -4,13 +4,11 @@
 
 use std::collections::BTreeMap;
 
-use c_syntax::annotations::Annotation;
 use c_syntax::ast::{Ast, Expr, ExprRef, Item, Range, Storage};
 use c_syntax::error::LoadError;
-use c_syntax::mangling::mangled_name;
+use c_syntax::{Annotation, mangled_name};
 use cfa::ir::Linkage;
-use cfa::location::LineTable;
-use cfa::{Options, Source};
+use cfa::{LineTable, Options, Source};
 use rustc_hash::FxHashSet;
 
 use super::unit::{self, Unit};

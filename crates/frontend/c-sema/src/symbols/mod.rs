@@ -15,8 +15,7 @@ mod interface;
 mod unit;
 
 use cfa::ir::{Linkage, Span};
-use cfa::location::LineTable;
-use cfa::{Options, Source};
+use cfa::{LineTable, Options, Source};
 use indexmap::IndexMap;
 use rustc_hash::{FxBuildHasher, FxHashMap, FxHashSet};
 

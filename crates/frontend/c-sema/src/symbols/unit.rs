@@ -6,7 +6,7 @@ use cfa::ir::{Linkage, Span};
 use indexmap::IndexMap;
 use rustc_hash::{FxBuildHasher, FxHashSet};
 
-use c_syntax::annotations::Annotation;
+use c_syntax::Annotation;
 use c_syntax::ast::{Ast, Declarator, Expr, Item, Range, Stmt, Storage, TypeSpec, Unary};
 
 use super::{Conflict, ConflictKind, Definition, Strength};

@@ -90,7 +90,7 @@ pub(crate) fn prototypes(text: &str, flags: &[&str]) -> BTreeMap<String, Prototy
     let output = Command::new("gcc").args(["-E", "-P"]).args(flags).arg(file).output().unwrap();
     assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
     let text = String::from_utf8(output.stdout).unwrap();
-    let tokens = c_syntax::tokens::tokenize(&text).into_iter().map(|token| token.text);
+    let tokens = c_syntax::tokenize(&text).into_iter().map(|token| token.text);
     let tokens: Vec<&str> = tokens.filter(|token| !token.starts_with('#')).collect();
     let mut reader = Reader::default();
     for declaration in split(&tokens, ";") {

@@ -3,8 +3,7 @@
 //! 6.5.2.2). No compiler does so across translation units or through pointers.
 
 use c_sema::compatibility::{Agreement, CallSite, disagree};
-use cfa::objects::Check;
-use cfa::{Fault, FuncId, Operands};
+use cfa::{Check, Fault, FuncId, Operands};
 
 use crate::ast::{ExprRef, Range};
 use crate::types::{FunctionType, Type};

@@ -2,7 +2,7 @@
 //! Calls of bodyless assertion functions. Every failure passes a call site of [`FAILURE`].
 
 use cfa::assertions::{AssertionFunction, FAILURE};
-use cfa::ids::{FuncId, NodeId};
+use cfa::{FuncId, NodeId};
 use cfa_passes::Failure;
 
 use crate::ast::{Expr, ExprRef, Range};

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Lowering of assignments, increments and decrements (C11 6.5.16, 6.5.2.4, 6.5.3.1).
 
-use cfa::ids::{ExprId, VarId};
 use cfa::ir::Op;
+use cfa::{ExprId, VarId};
 
 use crate::ast::{Binary, ExprRef, Range};
 use crate::types::Type;

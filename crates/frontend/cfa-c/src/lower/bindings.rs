@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Binds the declarations of the semantic model to variables, objects and functions.
 
-use c_sema::model::{DeclarationId, DeclarationKind, Reliance};
-use c_sema::undeclared::may_be_declared;
-use cfa::names::Declaration;
+use c_sema::{DeclarationId, DeclarationKind, Reliance, may_be_declared};
+use cfa::Declaration;
 
 use crate::ast::{Expr, ExprRef, Range};
 

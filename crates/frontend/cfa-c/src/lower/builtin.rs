@@ -3,9 +3,7 @@
 
 use crate::ast::{Expr, ExprRef, Query, Range};
 use crate::types::Type;
-use c_sema::model::TypeSite;
-use c_sema::object_sizes::{ObjectSize, object_size};
-use c_sema::overloads::{best_overloads, type_generic};
+use c_sema::{ObjectSize, TypeSite, best_overloads, object_size, type_generic};
 use itertools::Itertools;
 
 use super::{Binding, Lower, Val};

@@ -9,9 +9,8 @@ use c_libc::names::{self, is_side_effect_free, nondet_type};
 use c_sema::compatibility::Agreement;
 use c_spec::Fact;
 use cfa::assertions::AssertionFunction;
-use cfa::ids::{ExprId, FuncId, NodeId, VarId};
 use cfa::ir::{CmpOp, HavocOrigin, IntTy, Op};
-use cfa::{Construct, Fault, Mark, Operands};
+use cfa::{Construct, ExprId, Fault, FuncId, Mark, NodeId, Operands, VarId};
 use itertools::Itertools;
 
 use crate::ast::{Expr, ExprRef, Range, Unary};

@@ -4,8 +4,7 @@
 use c_libc::{Caller, Literal, PossibleFormats};
 use c_sema::types::{FunctionType, Type};
 use c_syntax::ast::ExprRef;
-use cfa::objects::{Check, Query};
-use cfa::{AllocKind, ExprId, Fault, FuncId, HavocOrigin, IntTy, VarId};
+use cfa::{AllocKind, Check, ExprId, Fault, FuncId, HavocOrigin, IntTy, Query, VarId};
 
 use super::call::Call;
 use super::emitter::{Construct, forward};

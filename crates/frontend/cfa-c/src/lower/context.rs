@@ -4,8 +4,8 @@
 use std::rc::Rc;
 use std::sync::Arc;
 
-use c_expand::scopes::{Alive, Declarations};
-use cfa::ids::{ExprId, FuncId, NodeId, VarId};
+use c_expand::{Alive, Declarations};
+use cfa::{ExprId, FuncId, NodeId, VarId};
 use rustc_hash::FxHashMap;
 
 use crate::ast::{ExprRef, LabelName, Range};

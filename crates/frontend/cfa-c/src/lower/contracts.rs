@@ -24,8 +24,10 @@
 use c_expand::{Assumption, Emitter};
 use c_libc::names::{DELIVER_SIGNAL, MASK_FOR_HANDLER};
 use c_spec::Fact;
-use cfa::objects::{CopyShape, Query};
-use cfa::{AllocKind, EdgeId, ExprId, Fault, HavocOrigin, ObjectOp, Op, Operands, Role, Scope};
+use cfa::{
+    AllocKind, CopyShape, EdgeId, ExprId, Fault, HavocOrigin, ObjectOp, Op, Operands, Query, Role,
+    Scope,
+};
 use cfa_passes::{BitField, Frame, FrameKind, FrameState, FrameTest, Frames, Permit};
 
 use super::call::Call;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Lowering of conditions: `&&`, `||` and `!` become branches with canonical assume edges.
 
-use cfa::ids::{ExprId, NodeId};
+use cfa::{ExprId, NodeId};
 
 use crate::ast::{Binary, Expr, ExprRef, Range, Unary};
 use crate::types::Type;

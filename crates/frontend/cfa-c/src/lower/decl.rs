@@ -2,8 +2,8 @@
 //! Lowering of declarations in blocks, of the lengths of arrays, and of static initialisers.
 
 use c_sema::initialisers::flexible_room;
-use c_sema::model::{Declaration, DeclarationId, DeclarationKind, RuntimeOperand, TypeSite};
-use cfa::ids::ExprId;
+use c_sema::{Declaration, DeclarationId, DeclarationKind, RuntimeOperand, TypeSite};
+use cfa::ExprId;
 use cfa::ir::{BinOp, HavocOrigin, Op};
 
 use crate::ast::{Decl, Expr, ExprRef, Range, Storage};

@@ -4,7 +4,7 @@
 use c_expand::{Assumption, Emitter, Place, Val};
 use c_sema::layout::Record;
 use c_sema::types::Type;
-use c_syntax::annotations::Annotation;
+use c_syntax::Annotation;
 use c_syntax::ast::{Binary, Range};
 use cfa::{
     ExprId, Exprs, Fault, HavocOrigin, IntTy, NodeId, Op, Operands, Options, Scope, Var, VarId,

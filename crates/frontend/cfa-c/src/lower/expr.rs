@@ -2,10 +2,12 @@
 //! Lowering of expressions. Side effects become edges at the current node; the result is a pure
 //! expression that stays valid until one of its variables is written.
 
-use c_sema::expressions::{INT_ENUMERATORS, is_function_name, predefined_constant};
-use c_sema::model::{Declaration, DeclarationKind, WrittenType};
-use cfa::ids::{ExprId, VarId};
+use c_sema::{
+    Declaration, DeclarationKind, INT_ENUMERATORS, WrittenType, is_function_name,
+    predefined_constant,
+};
 use cfa::ir::{Op, Scope as VarScope};
+use cfa::{ExprId, VarId};
 
 use crate::ast::{Binary, Designator, Expr, ExprRef, Range, Unary};
 use crate::literals;

@@ -4,7 +4,7 @@
 use std::mem::take;
 use std::sync::Arc;
 
-use c_sema::kept_types::KeptTypes;
+use c_sema::KeptTypes;
 use cfa::{Exprs, FuncId, Module, NodeId, Options, UndefinedFunctions};
 use cfa_passes::{Annotations, Lowered, Sites};
 use rustc_hash::FxHashSet;

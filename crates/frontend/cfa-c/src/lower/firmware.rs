@@ -2,9 +2,8 @@
 //! What the lowering records about interrupt and signal handlers; a pass lets them run.
 
 use c_libc::names::DELIVER_SIGNAL;
-use c_sema::AddressSpace;
-use c_sema::preanalysis::{accesses_hardware, names_in_sections, section_sizes};
-use c_syntax::annotations::Annotation;
+use c_sema::{AddressSpace, accesses_hardware, names_in_sections, section_sizes};
+use c_syntax::Annotation;
 use cfa::firmware::Handler;
 use cfa::firmware::is_vector_section;
 use cfa::{Architecture, Construct, FuncId, NodeId, Op};
@@ -82,7 +81,7 @@ impl Lower<'_> {
     /// attributes give them.
     pub(super) fn note_placement(
         &mut self,
-        declaration: &c_sema::model::Declaration<'_>,
+        declaration: &c_sema::Declaration<'_>,
         binding: &Binding,
     ) {
         let &Binding::Place(Place::Memory(address), _) = binding else { return };

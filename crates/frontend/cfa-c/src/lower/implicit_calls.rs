@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Code that runs without a call: `_Defer`, and the attributes `cleanup`, `constructor` and `destructor`.
 
-use c_sema::model::Declaration;
-use c_sema::preanalysis::has_label;
+use c_sema::{Declaration, has_label};
 
 use crate::ast::{ExprRef, Jump, Range, Stmt, StmtRef};
 

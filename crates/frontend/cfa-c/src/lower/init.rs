@@ -4,8 +4,8 @@
 use c_expand::places::{insert_bits, shift_in};
 use c_sema::initialisers::{self, Step, Subobject, flexible_room};
 use c_sema::padding;
-use cfa::ids::{ExprId, RegionId};
 use cfa::ir::{IntTy, Op};
+use cfa::{ExprId, RegionId};
 
 use crate::ast::{Expr, ExprRef, Range};
 use crate::layout::{leaves, non_atomic, size_align};

@@ -2,7 +2,7 @@
 //! Labels, `goto`, and GNU labels as values. A computed goto becomes a case split over the
 //! function's address-taken labels, which have addresses like functions.
 
-use cfa::ids::NodeId;
+use cfa::NodeId;
 use cfa::ir::{CmpOp, Op, Scope as VarScope};
 
 use crate::ast::{ExprRef, LabelName, Range, StmtRef};

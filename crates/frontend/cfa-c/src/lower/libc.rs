@@ -9,10 +9,8 @@ use c_libc::Usage;
 use c_libc::names::{self, ERRNO_LOCATION};
 use c_spec::Fact;
 use c_spec::Specifications;
-use cfa::Choice;
-use cfa::ids::{ExprId, FuncId, NodeId};
 use cfa::ir::{HavocOrigin, Op, Scope as VarScope};
-use cfa::{ExprKind, PointerExpr, VarId};
+use cfa::{Choice, ExprId, ExprKind, FuncId, NodeId, PointerExpr, VarId};
 use cfa_passes::JumpCall;
 use rustc_hash::{FxHashMap, FxHashSet};
 

@@ -2,11 +2,9 @@
 //! Declarations with linkage. All declarations of a symbol share its storage or function, which
 //! each translation unit sees with the type that it declares (C17 6.2.7).
 
-use c_sema::compatibility;
-use c_sema::extents::{Extent, extent_of};
 use c_sema::initialisers::flexible_room;
-use c_sema::model::{Declaration, DeclarationId};
-use cfa::ids::FuncId;
+use c_sema::{Declaration, DeclarationId, Extent, compatibility, extent_of};
+use cfa::FuncId;
 use cfa::ir::{Function, Linkage, Op, Scope as VarScope};
 
 use crate::ast::{Range, Storage};

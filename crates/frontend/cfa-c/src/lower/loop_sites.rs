@@ -6,9 +6,9 @@ use std::sync::Arc;
 
 use c_expand::GotoLoop;
 pub(super) use c_expand::{Header, Sites};
-use c_sema::model::DeclarationId;
+use c_sema::DeclarationId;
 use c_sema::parts::{parts, scalar};
-use cfa::sites::{FileFunction, FileVariable, LoopSite, SiteKind, Visible, VisibleStorage};
+use cfa::{FileFunction, FileVariable, LoopSite, SiteKind, Visible, VisibleStorage};
 
 use crate::ast::{Declarator, Expr, ExprRef, Item, StmtRef};
 use crate::types::Type;

@@ -12,10 +12,11 @@ use c_expand::copies::MAX_GAPS;
 pub(super) use c_expand::places::PARTS;
 use c_expand::places::{self, Bits};
 pub(super) use c_expand::{Place, Slot};
-use c_sema::expressions::{WIDE_BIT_FIELDS, bit_field_value, is_function_name};
-use c_sema::model::{Declaration, DeclarationKind, TypeSite};
-use c_sema::padding;
-use cfa::ids::ExprId;
+use c_sema::{
+    Declaration, DeclarationKind, TypeSite, WIDE_BIT_FIELDS, bit_field_value, is_function_name,
+    padding,
+};
+use cfa::ExprId;
 use cfa::ir::{FloatTy, HavocOrigin, IntTy};
 
 use crate::ast::{Expr, ExprRef, Range, Unary};

@@ -71,20 +71,14 @@ use std::sync::Arc;
 use c_expand::Val;
 use c_libc::Links;
 use c_libc::names::DELIVER_SIGNAL;
-use c_sema::declared::Declared;
-use c_sema::extents::Extent;
-use c_sema::function_casts::FunctionCasts;
-use c_sema::preanalysis::Preanalysis;
-use c_sema::{SemanticModel, UnitModel};
-use c_syntax::tokens::tokenize;
-use cfa::MachineModel;
-use cfa::builder::RawGraph;
+use c_sema::{Declared, Extent, FunctionCasts, Preanalysis, SemanticModel, UnitModel};
+use c_syntax::tokenize;
 use cfa::exprs::Exprs;
-use cfa::ids::{ExprId, FuncId, NodeId, VarId};
 use cfa::ir::{Function, Op, Span, Var};
-use cfa::names::{Declaration, LoopStatement};
-use cfa::objects::UniqueNames;
-use cfa::{Options, Source};
+use cfa::{
+    Declaration, ExprId, FuncId, LoopStatement, MachineModel, NodeId, Options, RawGraph, Source,
+    UniqueNames, VarId,
+};
 use cfa_passes::{Annotations, Executable, InstalledAddresses, Lowered};
 use rustc_hash::FxHashMap;
 
@@ -94,7 +88,7 @@ use crate::layout::Record;
 use crate::symbols::{SymbolKey, Symbols};
 use crate::types::{FunctionType, Type};
 
-use c_expand::scopes::Alive;
+use c_expand::Alive;
 use context::{Block, Cx, Label, Switch};
 use lvalue::{Place, Slot};
 use object::Memory;
@@ -282,7 +276,7 @@ struct Lower<'a> {
     /// [`cfa::CheckedModule::drafts`].
     drafts: std::collections::BTreeMap<Arc<str>, String>,
     /// What functions without a body can reach; created for the first such function.
-    pointees: Option<c_sema::pointees::PointeeBuilder<'a>>,
+    pointees: Option<c_sema::PointeeBuilder<'a>>,
     declarations: Vec<Declaration>,
     loop_statements: Vec<LoopStatement>,
     /// The loops of `goto` by their file and their first statement; empty unless loop sites are wanted.
@@ -364,11 +358,7 @@ fn begin<'a>(
         externals: FxHashMap::default(),
         internals: FxHashMap::default(),
         symbols,
-        extents: if library > 1 {
-            c_sema::extents::extents(units, symbols)
-        } else {
-            FxHashMap::default()
-        },
+        extents: if library > 1 { c_sema::extents(units, symbols) } else { FxHashMap::default() },
         declared: Declared::new(asts.len()),
         has_qualifiers: sources
             .iter()
@@ -428,9 +418,8 @@ impl<'a> Lower<'a> {
     fn program(&mut self) -> Result<FuncId, LoadError> {
         let (options, mut pending) = (self.options, Vec::new());
         let (own, library) = (&self.asts[..self.library], &self.sources[self.library..]);
-        self.has_only_signals = !c_sema::preanalysis::has_interrupts_or_threads(own, library);
-        self.preemptible =
-            !self.has_only_signals || c_sema::preanalysis::has_model(library, DELIVER_SIGNAL);
+        self.has_only_signals = !c_sema::has_interrupts_or_threads(own, library);
+        self.preemptible = !self.has_only_signals || c_sema::has_model(library, DELIVER_SIGNAL);
         for file in 0..self.asts.len() {
             self.file = file;
             pending.extend(self.file_scope().map_err(|error| self.locate(error))?);

@@ -9,9 +9,8 @@ use c_sema::initialisers::flexible_room;
 use std::rc::Rc;
 use std::sync::Arc;
 
-use cfa::ids::{ExprId, FuncId, ObjectId, RegionId, VarId};
 use cfa::ir::{AllocKind, HavocOrigin, IntTy, Object, Op, Scope as VarScope};
-use cfa::{ExprKind, ObjectOp, PointerExpr, Role};
+use cfa::{ExprId, ExprKind, FuncId, ObjectId, ObjectOp, PointerExpr, RegionId, Role, VarId};
 use cfa_passes::Literal;
 use rustc_hash::{FxHashMap, FxHashSet};
 

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Binary operators, logical operators as values, and the conditional operator.
 
-use c_sema::expressions::common_of_arms;
-use cfa::ids::{ExprId, NodeId};
+use c_sema::common_of_arms;
 use cfa::ir::{HavocOrigin, Op};
+use cfa::{ExprId, NodeId};
 
 use crate::ast::{Binary, Expr, ExprRef, Range};
 use crate::types::Type;

@@ -6,8 +6,7 @@ use std::collections::BTreeMap;
 use std::rc::Rc;
 
 use c_libc::{PromisedCall, Usage, names};
-use c_sema::model::DeclarationId;
-use c_sema::promises::Promises;
+use c_sema::{DeclarationId, Promises};
 use c_spec::{Clause, Expr, Extent, Fact, Operand, Parameter, Place, Pointer, Resource};
 use cfa::{Fault, FuncId, Operands};
 use itertools::Itertools;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The protection of constant objects, and accesses to volatile ones.
 
-use c_sema::{model::Declaration, tables};
+use c_sema::{Declaration, tables};
 
 use crate::ast::{Expr, ExprRef};
 

@@ -5,7 +5,7 @@
 use std::sync::Arc;
 
 use c_libc::Treatment;
-use c_sema::pointees::{Access, PointeeBuilder};
+use c_sema::{Access, PointeeBuilder};
 use cfa::ir::{Body, Function, Linkage};
 use cfa::{Construct, EdgeId, ExprId, FuncId, HavocOrigin, IntTy, Op, Scope, VarId};
 use cfa_passes::{AssumedCall, Effects, Escape, OpaqueCall, Stub, StubArgument as Argument};

@@ -8,8 +8,7 @@ use std::rc::Rc;
 
 use c_bounds::Flows;
 use c_libc::{FormatFlow, ProgramFacts};
-use c_sema::function_casts::FunctionCasts;
-use c_sema::preanalysis::Preanalysis;
+use c_sema::{FunctionCasts, Preanalysis};
 use c_spec::Specifications;
 use cfa::Options;
 

@@ -5,7 +5,7 @@
 use std::rc::Rc;
 
 use c_libc::alias_for;
-use c_sema::model::Tag;
+use c_sema::Tag;
 use cfa::{ExprId, HavocOrigin, Op, RegionId, Roots, Scope};
 
 use crate::ast::{Expr, ExprRef, Range};

@@ -2,9 +2,9 @@
 //! Program startup: static initialisation and the arguments of the entry function.
 
 use c_libc::EntryFunction;
-use c_sema::preanalysis::implicit_code;
-use cfa::ids::{FuncId, NodeId, RegionId};
+use c_sema::implicit_code;
 use cfa::ir::{AllocKind, Op, Span};
+use cfa::{FuncId, NodeId, RegionId};
 use cfa_passes::ArgumentVector;
 
 use super::Lower;

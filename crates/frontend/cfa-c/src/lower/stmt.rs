@@ -1,11 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Lowering of statements.
 
-use c_sema::model::TypeSite;
-use cfa::ids::NodeId;
+use c_sema::TypeSite;
 use cfa::ir::{CmpOp, ExprKind, HavocOrigin, Op};
-use cfa::names::{LoopKind, LoopStatement};
-use cfa::sites::SiteKind;
+use cfa::{LoopKind, LoopStatement, NodeId, SiteKind};
 use itertools::Itertools;
 
 use crate::ast::{CaseLabel, ExprRef, Jump, Range, Stmt, StmtRef};

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Atomic lvalues, bit-fields and thread-local objects in a program with threads.
 
-use c_syntax::annotations::Annotation;
+use c_syntax::Annotation;
 use cfa::threads::{AccessKind, MemoryOrder, Primitive, SharedAccess};
 use cfa_passes::BitFieldAccess;
 

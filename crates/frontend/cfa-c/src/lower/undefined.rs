@@ -2,7 +2,7 @@
 //! Calls of functions that have no body, model or entry, and what is assumed about them.
 
 use c_libc::{Treatment, names};
-use c_sema::promises::Promises;
+use c_sema::Promises;
 use c_spec::{Clause, Fact, Parameter};
 use cfa::ir::{HavocOrigin, Op};
 use cfa::{Construct, ExprId, UndefinedFunctions, VarId};

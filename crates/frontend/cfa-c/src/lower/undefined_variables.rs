@@ -8,9 +8,8 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use cfa::cursor::Builder;
 use cfa::pointees::Pointee;
-use cfa::{ExprId, HavocOrigin, Module, Op, VarId};
+use cfa::{Builder, ExprId, HavocOrigin, Module, Op, VarId};
 use cfa_passes::{Annotations, Escape, Stub, StubArgument};
 
 /// The variables that no file defines, and the calls that may change them.

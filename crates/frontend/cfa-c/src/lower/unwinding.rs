@@ -2,7 +2,7 @@
 //! User-given loop bounds, counted and numbered as in CBMC. A counter ends the executions that exceed
 //! a bound, so every analysis respects it.
 
-use c_sema::preanalysis::loop_bound;
+use c_sema::loop_bound;
 use cfa::{BinOp, Fault, IntTy, NodeId, Op, Operands, Scope};
 
 use super::Lower;

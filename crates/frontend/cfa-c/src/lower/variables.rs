@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Creation of the variables and temporaries of the CFA.
 
-use cfa::ids::VarId;
+use cfa::VarId;
 use cfa::ir::{IntTy, Scope as VarScope, Var};
 
 use crate::types::Type;

@@ -2,7 +2,7 @@
 //! `va_start`, `va_arg`, `va_copy` and `va_end`, on the representation of [`c_expand::variadic`].
 
 use c_expand::variadic;
-use c_sema::model::DeclarationKind;
+use c_sema::DeclarationKind;
 use cfa::{ExprId, ExprKind, Fault, HavocOrigin, IntTy, Op, VarId};
 
 use crate::ast::{Expr, ExprRef, Param, Range};
@@ -20,7 +20,7 @@ impl<'a> Lower<'a> {
         args: &'a [ExprRef],
         range: Range,
     ) -> Option<Val> {
-        if c_sema::preanalysis::is_va_start(name) {
+        if c_sema::is_va_start(name) {
             let (list, from) = (args.first().and_then(|list| self.list(*list)), self.cx.arguments);
             let (Some(list), Some(from)) = (list, from) else { return None };
             let value = self.exprs.var(from, self.machine.size_type());

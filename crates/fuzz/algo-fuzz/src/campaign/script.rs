@@ -5,8 +5,7 @@ use std::cell::RefCell;
 use std::collections::VecDeque;
 use std::rc::Rc;
 
-use cfa::EdgeId;
-use cfa::builder::Adjacency;
+use cfa::{Adjacency, EdgeId};
 use cfa_vm::{Channel, Instruction, Observer, Pc, Step, ThreadEvent};
 use cpa_core::interleaving::ThreadId;
 use module_interp::threads::{Position, Script, ScriptedTurn};

@@ -2,8 +2,7 @@
 //! Compiles the operations that the machine [leaves to its world](Code::DELEGATED), such as the choice
 //! of a nondeterministic value.
 
-use cfa::objects::Check;
-use cfa::{AllocKind, Edge, HavocOrigin, ObjectOp, Op, VarId};
+use cfa::{AllocKind, Check, Edge, HavocOrigin, ObjectOp, Op, VarId};
 use cfa_passes::World;
 
 use super::Compiler;

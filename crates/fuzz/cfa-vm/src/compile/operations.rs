@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Compiles the operations of edges other than branches.
 
-use cfa::lvalues::lvalue_span;
-use cfa::objects::Check;
 use cfa::{
-    Edge, ExprId, ExprKind, Fault, Filling, FuncId, HavocOrigin, ObjectOp, Op, Operands, VarId,
+    Check, Edge, ExprId, ExprKind, Fault, Filling, FuncId, HavocOrigin, ObjectOp, Op, Operands,
+    VarId, lvalue_span,
 };
 use cfa_passes::World;
 

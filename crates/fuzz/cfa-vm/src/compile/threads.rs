@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Compiles what only programs with threads have: switch points and thread-local objects.
 
-use cfa::objects::Check;
 use cfa::threads::{AccessKind, Primitive, SharedAccess};
-use cfa::{Edge, FuncId, ObjectId, ObjectOp, Op, Operands, Span};
+use cfa::{Check, Edge, FuncId, ObjectId, ObjectOp, Op, Operands, Span};
 use cfa_passes::Executable;
 
 use super::Compiler;

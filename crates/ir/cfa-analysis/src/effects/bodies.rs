@@ -3,8 +3,7 @@
 
 use std::collections::BTreeSet;
 
-use cfa::builder::RawGraph;
-use cfa::{FuncId, Module};
+use cfa::{FuncId, Module, RawGraph};
 
 use super::OpEffect;
 use crate::CallGraph;

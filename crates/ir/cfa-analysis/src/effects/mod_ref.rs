@@ -3,8 +3,7 @@
 
 use std::collections::BTreeSet;
 
-use cfa::builder::RawGraph;
-use cfa::{Exprs, FuncId, Module, Op, Program};
+use cfa::{Exprs, FuncId, Module, Op, Program, RawGraph};
 
 use super::{Effects, TrackedVariables};
 use crate::CallGraph;

@@ -6,10 +6,8 @@
 //! origin: a fixed object, a parameter, or an edge executed once per activation. A pair of
 //! parameters is checked at all call sites.
 
-use cfa::builder::Adjacency;
-use cfa::ids::{ExprId, FuncId, NodeId, ObjectId, VarId};
 use cfa::ir::{BinOp, Edge, ExprKind, Function, HavocOrigin, Op, Scope};
-use cfa::{PointerExpr, components};
+use cfa::{Adjacency, ExprId, FuncId, NodeId, ObjectId, PointerExpr, VarId, components};
 use fixedbitset::FixedBitSet;
 use petgraph::unionfind::UnionFind;
 use rustc_hash::{FxHashMap, FxHashSet};

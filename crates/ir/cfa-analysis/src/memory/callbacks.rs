@@ -4,8 +4,10 @@
 //! A call through a pointer is a case split over all functions of a compatible type. Here it has only
 //! the cases to which the pointer may point.
 
-use cfa::builder::Adjacency;
-use cfa::{CmpOp, Construct, ExprId, ExprKind, FuncId, FunctionRole, Module, NodeId, ObjectId, Op};
+use cfa::{
+    Adjacency, CmpOp, Construct, ExprId, ExprKind, FuncId, FunctionRole, Module, NodeId, ObjectId,
+    Op,
+};
 use rustc_hash::FxHashSet;
 
 use super::provenance::{Provenance, Tag};

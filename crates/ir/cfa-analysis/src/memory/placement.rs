@@ -11,8 +11,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
 use cfa::ir::{BinOp, CmpOp, Edge, ExprKind, IntTy, Op, Span};
-use cfa::objects::Check;
-use cfa::{ExprId, Fault, FuncId, MARGIN, ObjectOp, PointerExpr, VarId};
+use cfa::{Check, ExprId, Fault, FuncId, MARGIN, ObjectOp, PointerExpr, VarId};
 use fixedbitset::FixedBitSet;
 use rustc_hash::{FxHashMap, FxHashSet};
 

@@ -7,10 +7,9 @@
 //! modulo its stride (compare Miné 2006, *Field-Sensitive Value Analysis of Embedded C Programs
 //! with Union Types and Pointer Arithmetics*). The state grows monotonically to a fixpoint.
 
-use cfa::objects::CopyShape;
 use cfa::{
-    AllocKind, BinOp, CmpOp, ExprId, ExprKind, FuncId, HavocOrigin, IntTy, MARGIN, ObjectOp, Op,
-    PointerExpr, Scope, UnOp, VarId,
+    AllocKind, BinOp, CmpOp, CopyShape, ExprId, ExprKind, FuncId, HavocOrigin, IntTy, MARGIN,
+    ObjectOp, Op, PointerExpr, Scope, UnOp, VarId,
 };
 use fixedbitset::FixedBitSet;
 use numeric::Congruence;

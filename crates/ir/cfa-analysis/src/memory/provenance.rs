@@ -5,10 +5,9 @@
 //! It decides which guards and which shadow state are needed. It may rely on the regions although
 //! they presuppose valid accesses, because an execution ends at its first invalid one.
 
-use cfa::objects::CopyShape;
 use cfa::{
-    AllocKind, BinOp, ExprId, ExprKind, HavocOrigin, MARGIN, Module, ObjectId, ObjectOp, Op,
-    PointerExpr, RegionId, Scope, VarId,
+    AllocKind, BinOp, CopyShape, ExprId, ExprKind, HavocOrigin, MARGIN, Module, ObjectId, ObjectOp,
+    Op, PointerExpr, RegionId, Scope, VarId,
 };
 use fixedbitset::FixedBitSet;
 use rustc_hash::{FxHashMap, FxHashSet};

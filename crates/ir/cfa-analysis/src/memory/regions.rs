@@ -5,8 +5,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use cfa::ir::Offsets;
-use cfa::objects::{Check, CopyShape};
-use cfa::{ExprId, ExprKind, Module, Object, ObjectId, ObjectOp, Op, Region, RegionId};
+use cfa::{
+    Check, CopyShape, ExprId, ExprKind, Module, Object, ObjectId, ObjectOp, Op, Region, RegionId,
+};
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use super::bases::Bases;

@@ -6,9 +6,7 @@
 
 use std::cell::OnceCell;
 
-use cfa::builder::Adjacency;
-use cfa::objects::CopyShape;
-use cfa::{AllocKind, Edge, ExprId, ObjectOp, Op};
+use cfa::{Adjacency, AllocKind, CopyShape, Edge, ExprId, ObjectOp, Op};
 use fixedbitset::FixedBitSet;
 
 use super::Input;

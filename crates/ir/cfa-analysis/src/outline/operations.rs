@@ -4,8 +4,9 @@
 use std::mem::discriminant;
 
 use cfa::ir::ShortList;
-use cfa::objects::{Check, CopyShape, Query};
-use cfa::{ExprKind, Filling, Module, ObjectOp, Op, Operands, PointerExpr};
+use cfa::{
+    Check, CopyShape, ExprKind, Filling, Module, ObjectOp, Op, Operands, PointerExpr, Query,
+};
 
 use super::{Name, Outline};
 

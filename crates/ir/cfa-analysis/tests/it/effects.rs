@@ -4,8 +4,7 @@
 use std::collections::BTreeSet;
 
 use cfa::{FuncId, Module, ObjectOp, Op, Program, RegionId, Scope, Source, VarId};
-use cfa_analysis::CallGraph;
-use cfa_analysis::effects::{Bodies, Effects, ModRef, Objects, OpEffect, TrackedVariables};
+use cfa_analysis::{Bodies, CallGraph, Effects, ModRef, Objects, OpEffect, TrackedVariables};
 
 fn program() -> Program {
     let text = "int a, b, c, cells[9]; int odd(int);

@@ -8,11 +8,9 @@
 use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
 
-use cfa::cursor::Builder;
-use cfa::objects::{Check, Query};
 use cfa::{
-    Architecture, BinOp, ExprId, ExprKind, Fault, HavocOrigin, MARGIN, Module, NodeId, ObjectId,
-    ObjectOp, Op, Operands, Options, Span, VarId,
+    Architecture, BinOp, Builder, Check, ExprId, ExprKind, Fault, HavocOrigin, MARGIN, Module,
+    NodeId, ObjectId, ObjectOp, Op, Operands, Options, Query, Span, VarId,
 };
 use cfa_analysis::memory::{Carrier, NeedsExternalsInMemory, Provenance, Survey, Tainted};
 use rustc_hash::{FxHashMap, FxHashSet};

@@ -14,10 +14,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::iter::once;
 
-use cfa::cursor::Builder;
 use cfa::firmware::External;
-use cfa::objects::{Check, Query};
-use cfa::{ExprId, Fault, HavocOrigin, IntTy, Module, ObjectId, Op, Operands, Scope, VarId};
+use cfa::{
+    Builder, Check, ExprId, Fault, HavocOrigin, IntTy, Module, ObjectId, Op, Operands, Query,
+    Scope, VarId,
+};
 
 pub(crate) use crate::devices::addresses::Addresses;
 use crate::devices::addresses::{Found, Objects};

@@ -10,8 +10,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use cfa::objects::Check;
-use cfa::{Fault, Module, ObjectOp, Op};
+use cfa::{Check, Fault, Module, ObjectOp, Op};
 use cfa_analysis::memory::{Carrier, Tainted, sources};
 
 use crate::devices::addresses::{Addresses, Member};

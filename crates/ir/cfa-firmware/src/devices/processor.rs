@@ -4,9 +4,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::RangeInclusive;
 
-use cfa::cursor::Builder;
 use cfa::firmware::{Bit, Handler, Irq, Origin, Register};
-use cfa::{Architecture, BinOp, CmpOp, ExprId, FuncId, Module, Op, VarId};
+use cfa::{Architecture, BinOp, Builder, CmpOp, ExprId, FuncId, Module, Op, VarId};
 use cfa_analysis::CallGraph;
 use itertools::Itertools;
 use rustc_hash::FxHashSet;

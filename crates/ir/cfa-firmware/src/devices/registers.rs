@@ -6,10 +6,10 @@
 use std::ops::RangeInclusive;
 use std::sync::Arc;
 
-use cfa::cursor::Builder;
 use cfa::firmware::{Bit, External, Register};
 use cfa::{
-    Architecture, BinOp, CmpOp, ExprId, Exprs, HavocOrigin, IntTy, Module, Op, Scope, UnOp, VarId,
+    Architecture, BinOp, Builder, CmpOp, ExprId, Exprs, HavocOrigin, IntTy, Module, Op, Scope,
+    UnOp, VarId,
 };
 
 use crate::devices::two_wire::TwoWire;

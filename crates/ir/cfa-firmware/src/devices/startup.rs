@@ -8,15 +8,12 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use cfa::cursor::Builder;
 use cfa::firmware::{ProcessorState, SYSTEM_INIT};
-use cfa::objects::Filling;
 use cfa::{
-    ExprId, ExprKind, FuncId, HavocOrigin, IntTy, Module, NodeId, ObjectId, ObjectOp, Op, Options,
-    RegionId, Role, Scope, VarId,
+    Builder, ExprId, ExprKind, Filling, FuncId, HavocOrigin, IntTy, Module, NodeId, ObjectId,
+    ObjectOp, Op, Options, RegionId, Role, Scope, VarId,
 };
-use cfa_analysis::CallGraph;
-use cfa_analysis::effects::OpEffect;
+use cfa_analysis::{CallGraph, OpEffect};
 
 use crate::devices::{FLAG, root};
 

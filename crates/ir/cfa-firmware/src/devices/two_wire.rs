@@ -8,9 +8,8 @@
 
 use std::sync::Arc;
 
-use cfa::cursor::Builder;
 use cfa::firmware::{External, TwoWirePorts};
-use cfa::{BinOp, ExprId, Exprs, HavocOrigin, IntTy, Module, Op, Scope, VarId};
+use cfa::{BinOp, Builder, ExprId, Exprs, HavocOrigin, IntTy, Module, Op, Scope, VarId};
 
 use crate::devices::registers::{Access, shifted};
 

@@ -4,10 +4,12 @@
 
 use std::ops::RangeInclusive;
 
-use cfa::objects::{Check, CopyShape};
-use cfa::{AllocKind, Construct, ExprId, Fault, FuncId, ObjectOp, Op, Options, Scope, VarId};
-use cfa_analysis::effects::{Effects, OpEffect, TrackedVariables};
+use cfa::{
+    AllocKind, Check, Construct, CopyShape, ExprId, Fault, FuncId, ObjectOp, Op, Options, Scope,
+    VarId,
+};
 use cfa_analysis::memory::{ObjectSet, Survey, Tag};
+use cfa_analysis::{Effects, OpEffect, TrackedVariables};
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use super::Preemption;

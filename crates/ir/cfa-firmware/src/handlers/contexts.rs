@@ -11,12 +11,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use cfa::cursor::Builder;
 use cfa::firmware::External;
-use cfa::objects::{Check, Sites};
 use cfa::{
-    BinOp, Body, ExprId, ExprKind, FuncId, Function, HavocOrigin, IntTy, Linkage, Module, NodeId,
-    ObjectId, ObjectOp, Op, Scope, Span, VarId,
+    BinOp, Body, Builder, Check, ExprId, ExprKind, FuncId, Function, HavocOrigin, IntTy, Linkage,
+    Module, NodeId, ObjectId, ObjectOp, Op, Scope, Sites, Span, VarId,
 };
 use cfa_analysis::CallGraph;
 use itertools::Itertools;

@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 
 use cfa::RegionId;
-use cfa_analysis::effects::Effects;
+use cfa_analysis::Effects;
 use cfa_analysis::memory::{ObjectSet, Tag};
 
 use super::pointers::Pointers;

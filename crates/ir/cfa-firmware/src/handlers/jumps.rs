@@ -8,9 +8,8 @@
 use std::collections::BTreeSet;
 
 use cfa::{AllocKind, FuncId, ObjectId, ObjectOp, Op, RegionId, Scope};
-use cfa_analysis::CallGraph;
-use cfa_analysis::effects::Effects;
 use cfa_analysis::memory::Survey;
+use cfa_analysis::{CallGraph, Effects};
 
 use crate::Jumps;
 

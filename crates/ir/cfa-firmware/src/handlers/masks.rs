@@ -3,9 +3,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use cfa::cursor::Builder;
 use cfa::firmware::{Bit, Firmware, Handler, Irq, MaskFunctions, Origin, ProcessorState};
-use cfa::{Architecture, BinOp, ExprId, FuncId, IntTy, Module, NodeId, Op, Scope, VarId};
+use cfa::{Architecture, BinOp, Builder, ExprId, FuncId, IntTy, Module, NodeId, Op, Scope, VarId};
 use cfa_analysis::CallGraph;
 
 pub(crate) use crate::devices::FLAG;
@@ -18,7 +17,7 @@ use super::contexts::Context;
 use super::priorities::Priorities;
 use crate::devices::processor::{self, Uses};
 use crate::refuse;
-use cfa::objects::Sites;
+use cfa::Sites;
 use cfa::threads::COMPETITION_SECTION;
 
 /// The functions that delimit an atomic operation in the library models.

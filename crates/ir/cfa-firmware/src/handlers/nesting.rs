@@ -7,8 +7,7 @@
 
 use std::collections::BTreeSet;
 
-use cfa::cursor::Builder;
-use cfa::{FuncId, Module, NodeId, ObjectId, Op, Scope, VarId};
+use cfa::{Builder, FuncId, Module, NodeId, ObjectId, Op, Scope, VarId};
 use cfa_analysis::CallGraph;
 use cfa_analysis::memory::Survey;
 

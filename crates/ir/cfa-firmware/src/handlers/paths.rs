@@ -7,8 +7,7 @@
 
 use std::collections::BTreeSet;
 
-use cfa::builder::Adjacency;
-use cfa::{CmpOp, Construct, ExprId, ExprKind, FuncId, Module, NodeId, Op};
+use cfa::{Adjacency, CmpOp, Construct, ExprId, ExprKind, FuncId, Module, NodeId, Op};
 use cfa_analysis::memory::{Provenance, Survey};
 use fixedbitset::FixedBitSet;
 use rustc_hash::{FxHashMap, FxHashSet};

@@ -5,10 +5,10 @@
 
 use std::collections::BTreeSet;
 
-use cfa::cursor::Builder;
 use cfa::firmware::External;
 use cfa::{
-    Architecture, BinOp, CmpOp, ExprId, FuncId, IntTy, Module, Op, Options, RegionId, UnOp, VarId,
+    Architecture, BinOp, Builder, CmpOp, ExprId, FuncId, IntTy, Module, Op, Options, RegionId,
+    UnOp, VarId,
 };
 use cfa_analysis::CallGraph;
 use cfa_analysis::memory::NeedsExternalsInMemory;

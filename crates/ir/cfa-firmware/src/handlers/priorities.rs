@@ -5,9 +5,8 @@
 //! So a handler *may* run if its priority is less than the current one. It *certainly* does if that also holds for the
 //! bits that count on every processor, and only then may a counterexample rely on it.
 
-use cfa::cursor::Builder;
 use cfa::firmware::{Firmware, ProcessorState, Register};
-use cfa::{BinOp, CmpOp, IntTy, Module, Op, Scope, VarId};
+use cfa::{BinOp, Builder, CmpOp, IntTy, Module, Op, Scope, VarId};
 
 use super::Interrupts;
 use super::masks::FLAG;

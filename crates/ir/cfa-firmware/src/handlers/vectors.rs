@@ -4,10 +4,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use cfa::firmware::{Firmware, Handler, Irq, Origin};
-use cfa::objects::Sites;
-use cfa::{Architecture, Edge, FuncId, HavocOrigin, Module, NodeId, Op, Role, Scope, Span};
-use cfa_analysis::CallGraph;
-use cfa_analysis::effects::OpEffect;
+use cfa::{Architecture, Edge, FuncId, HavocOrigin, Module, NodeId, Op, Role, Scope, Sites, Span};
+use cfa_analysis::{CallGraph, OpEffect};
 use itertools::Itertools;
 
 use super::Interrupts;

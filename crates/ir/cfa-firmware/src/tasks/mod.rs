@@ -18,12 +18,11 @@
 
 mod sharing;
 
-use cfa::cursor::Builder;
 use cfa::firmware::{Irq, Kernel};
 use cfa::threads::Primitive;
 use cfa::{
-    BinOp, Construct, ExprId, FuncId, HavocOrigin, IntTy, Module, NodeId, ObjectId, Op, Role,
-    Scope, VarId,
+    BinOp, Builder, Construct, ExprId, FuncId, HavocOrigin, IntTy, Module, NodeId, ObjectId, Op,
+    Role, Scope, VarId,
 };
 use cfa_analysis::CallGraph;
 

@@ -5,9 +5,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use cfa::cursor::Builder;
 use cfa::threads::Primitive;
-use cfa::{Module, NodeId, Object, ObjectId, Op, RegionId, Role, Scope, VarId};
+use cfa::{Builder, Module, NodeId, Object, ObjectId, Op, RegionId, Role, Scope, VarId};
 
 use crate::tasks::{at_entry, call, is_access, primitive};
 

@@ -5,9 +5,8 @@
 //! Copies propagate a mask of poisoned bits. Shadow memory starts as zero, so it holds the mask XOR
 //! that of a new object, which a table gives by base address.
 
-use cfa::objects::Check;
 use cfa::{
-    BinOp, ExprId, ExprKind, Fault, HavocOrigin, IntTy, ObjectId, Op, Operands, PointerExpr,
+    BinOp, Check, ExprId, ExprKind, Fault, HavocOrigin, IntTy, ObjectId, Op, Operands, PointerExpr,
     RegionId, Scope,
 };
 use cfa_analysis::memory::{Carrier, Provenance, taint};

@@ -5,15 +5,12 @@
 
 use std::collections::BTreeSet;
 
-use cfa::objects::Check;
 use cfa::{
-    AllocKind, BinOp, CmpOp, EdgeId, ExprId, Fault, FuncId, HavocOrigin, NodeId, Op, Operands,
-    RegionId, Roots, Scope, Span, VarId,
+    AllocKind, BinOp, Check, CmpOp, EdgeId, ExprId, Fault, FuncId, HavocOrigin, NodeId, Op,
+    Operands, RegionId, Roots, Scope, Span, VarId,
 };
-use cfa_analysis::CallGraph;
-use cfa_analysis::PendingValues;
 use cfa_analysis::memory::{Provenance, Tag};
-use cfa_analysis::stack_slots::{StackSlots, slot_of};
+use cfa_analysis::{CallGraph, PendingValues, StackSlots, slot_of};
 use rustc_hash::FxHashSet;
 
 use super::state::{Field, TAG};

@@ -5,9 +5,8 @@ use cfa::{
     AllocKind, Construct, EdgeId, ExprId, ExprKind, FuncId, Module, ObjectId, ObjectOp, Op, Scope,
     VarId,
 };
-use cfa_analysis::CallGraph;
 use cfa_analysis::memory::{ObjectSet, Offset, Provenance, Survey, Tag};
-use cfa_analysis::stack_slots::may_accumulate;
+use cfa_analysis::{CallGraph, may_accumulate};
 use itertools::Itertools;
 use rustc_hash::{FxHashMap, FxHashSet};
 

@@ -2,9 +2,7 @@
 //! Guards of accesses and deallocations.
 
 use cfa::ir::ShortList;
-use cfa::lvalues::lvalue_span;
-use cfa::objects::Check;
-use cfa::{BinOp, CmpOp, ExprId, Fault, ObjectOp, Op, Operands, Span};
+use cfa::{BinOp, Check, CmpOp, ExprId, Fault, ObjectOp, Op, Operands, Span, lvalue_span};
 use cfa_analysis::memory::{Pointer, Tag};
 
 use super::Instrumenter;

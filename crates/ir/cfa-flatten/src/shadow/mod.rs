@@ -19,13 +19,10 @@ mod state;
 
 use std::collections::BTreeMap;
 
-use cfa::builder::Adjacency;
 use cfa::ir::Offsets;
-use cfa::lvalues::Lvalues;
-use cfa::objects::Check;
 use cfa::{
-    ExprId, Fault, Faults, FuncId, IntTy, Module, NodeId, ObjectOp, Op, Operands, Region, RegionId,
-    Scope, Span, VarId,
+    Adjacency, Check, ExprId, Fault, Faults, FuncId, IntTy, Lvalues, Module, NodeId, ObjectOp, Op,
+    Operands, Region, RegionId, Scope, Span, VarId,
 };
 use cfa_analysis::memory::{Partition, Pointer, Provenance, Tainted};
 use fixedbitset::FixedBitSet;

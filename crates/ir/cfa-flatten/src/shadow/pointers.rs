@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Guards of pointer arithmetic and comparisons, and answers to queries about pointers.
 
-use cfa::objects::Query;
-use cfa::{BinOp, CmpOp, ExprId, Fault, HavocOrigin, IntTy, MARGIN, ObjectOp, Op, Operands, VarId};
+use cfa::{
+    BinOp, CmpOp, ExprId, Fault, HavocOrigin, IntTy, MARGIN, ObjectOp, Op, Operands, Query, VarId,
+};
 use cfa_analysis::memory::Tag;
 
 use super::Instrumenter;

@@ -82,9 +82,7 @@ fn uses(module: &Module, observed: &Observed, op: &Op) -> ShortList<Use> {
             let params = &module.funcs[callee.index()].params;
             params.iter().map(|param| Use::of(observed.vars[param.index()])).collect()
         }
-        Op::Object(op)
-            if matches!(**op, cfa::ObjectOp::Check(cfa::objects::Check::Initialised(_))) =>
-        {
+        Op::Object(op) if matches!(**op, cfa::ObjectOp::Check(cfa::Check::Initialised(_))) => {
             smallvec![Use::Number]
         }
         _ => smallvec![Use::Bits; op.operands().len()],

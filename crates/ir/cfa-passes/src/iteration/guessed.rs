@@ -8,13 +8,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
-use cfa::cursor::Builder;
-use cfa::objects::{PointerExpr, Query};
 use cfa::{
-    BinOp, EdgeId, ExprId, ExprKind, Exprs, Fault, HavocOrigin, IntTy, LoopSites, Mark, Module,
-    NodeId, ObjectId, ObjectOp, Op, Program, Scope, VarId,
+    BinOp, Builder, EdgeId, ExprId, ExprKind, Exprs, Fault, HavocOrigin, IntTy, LoopSites, Mark,
+    Module, NodeId, ObjectId, ObjectOp, Op, PointerExpr, Program, Query, Scope, VarId,
 };
-use cfa_analysis::effects::Bodies;
+use cfa_analysis::Bodies;
 use itertools::Itertools;
 
 use super::targets::{havoc_variable, input, load_if, value_of};

@@ -4,9 +4,7 @@
 //! A havoc only records its range, which is *stale* from then on. Each load from stale memory
 //! yields any value, so a counterexample may be spurious.
 
-use cfa::cursor::Builder;
-use cfa::objects::Query;
-use cfa::{BinOp, CmpOp, ExprId, Module, ObjectOp, Op, Role, Scope, VarId};
+use cfa::{BinOp, Builder, CmpOp, ExprId, Module, ObjectOp, Op, Query, Role, Scope, VarId};
 
 use super::targets::havoc_variable;
 

@@ -28,8 +28,7 @@ mod writes;
 
 use std::ops::Range;
 
-use cfa::builder::Adjacency;
-use cfa::{EdgeId, FuncId, Mark, Module, NodeId, Op, Role, Scope, VarId};
+use cfa::{Adjacency, EdgeId, FuncId, Mark, Module, NodeId, Op, Role, Scope, VarId};
 use indexmap::IndexSet;
 use rustc_hash::{FxHashMap, FxHashSet};
 
@@ -48,7 +47,7 @@ pub use self::writes::{Access, Base, Hints, Pointer, Restricted, Write, Writes, 
 use crate::Sites;
 use crate::frames::{Frame, FrameKind, Frames, Slots};
 use crate::long_jumps::LongJumps;
-use cfa::cursor::Builder;
+use cfa::Builder;
 
 /// If a loop writes more elements of one array than this at constant indices, the whole array
 /// becomes one target of the loop's frame.

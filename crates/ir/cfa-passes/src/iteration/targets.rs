@@ -2,9 +2,10 @@
 //! The code that computes the targets of a loop, gives them any values, and compares their pointers
 //! and Booleans.
 
-use cfa::cursor::Builder;
-use cfa::objects::{CopyShape, Query};
-use cfa::{AllocKind, CmpOp, ExprId, HavocOrigin, IntTy, ObjectOp, Op, RegionId, Role, VarId};
+use cfa::{
+    AllocKind, Builder, CmpOp, CopyShape, ExprId, HavocOrigin, IntTy, ObjectOp, Op, Query,
+    RegionId, Role, VarId,
+};
 
 use super::writes::{Access, Base, Restricted, Width};
 use crate::frames::Permit;

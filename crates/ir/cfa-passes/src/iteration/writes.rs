@@ -11,13 +11,11 @@
 use std::ops::Range;
 use std::rc::Rc;
 
-use cfa::builder::RawGraph;
-use cfa::objects::PointerExpr;
 use cfa::{
-    ExprId, ExprKind, Exprs, FuncId, HavocOrigin, IntTy, Module, ObjectId, ObjectOp, Op, Scope,
-    VarId,
+    ExprId, ExprKind, Exprs, FuncId, HavocOrigin, IntTy, Module, ObjectId, ObjectOp, Op,
+    PointerExpr, RawGraph, Scope, VarId,
 };
-use cfa_analysis::effects::{Bodies, ModRef, OpEffect, Size, TrackedVariables};
+use cfa_analysis::{Bodies, ModRef, OpEffect, Size, TrackedVariables};
 use indexmap::IndexSet;
 use rustc_hash::{FxHashMap, FxHashSet};
 

@@ -2,8 +2,7 @@
 //! The sequence in which `qsort` and `bsearch` compare is unspecified. If a comparator may write, print,
 //! terminate or reach an error, a model that compares in any order replaces the exact one.
 
-use cfa::builder::Adjacency;
-use cfa::{Behaviour, Construct, NodeId, Op, Scope};
+use cfa::{Adjacency, Behaviour, Construct, NodeId, Op, Scope};
 use cfa_analysis::memory::{Provenance, nodes_called_by};
 use rustc_hash::FxHashSet;
 

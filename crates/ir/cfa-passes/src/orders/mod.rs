@@ -16,11 +16,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 use std::sync::Arc;
 
-use cfa::objects::Sites;
 use cfa::{
-    FuncId, Module, NodeId, Object, ObjectId, Op, Options, Region, RegionId, Scope, Span, VarId,
+    FuncId, Module, NodeId, Object, ObjectId, Op, Options, Region, RegionId, Scope, Sites, Span,
+    VarId,
 };
-use cfa_analysis::effects::{Effects, ModRef, Objects, TrackedVariables};
+use cfa_analysis::{Effects, ModRef, Objects, TrackedVariables};
 use indexmap::IndexMap;
 use rustc_hash::{FxHashMap, FxHashSet};
 

@@ -8,10 +8,11 @@
 
 use std::collections::BTreeSet;
 
-use cfa::builder::RawGraph;
 use cfa::ir::ShortList;
-use cfa::{ExprKind, FuncId, HavocOrigin, IntTy, NodeId, ObjectOp, Op, Scope, Span, VarId};
-use cfa_analysis::effects::{Effects, read_variables};
+use cfa::{
+    ExprKind, FuncId, HavocOrigin, IntTy, NodeId, ObjectOp, Op, RawGraph, Scope, Span, VarId,
+};
+use cfa_analysis::{Effects, read_variables};
 use itertools::Itertools;
 use rustc_hash::{FxHashMap, FxHashSet};
 

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The state of the pipeline as text, so that each pass can be tested singly.
 
-use cfa::objects::Check;
-use cfa::{Edge, Module, ObjectOp, RegionId};
+use cfa::{Check, Edge, Module, ObjectOp, RegionId};
 use itertools::Itertools;
 
 use super::{Results, State};

@@ -10,10 +10,8 @@ mod passes;
 mod properties;
 mod validation;
 
-use cfa::builder::RawGraph;
-use cfa::objects::Sites;
 use cfa::termination::Cycles;
-use cfa::{Edge, ExprId, Module, ObjectId, Op, Options, VarId};
+use cfa::{Edge, ExprId, Module, ObjectId, Op, Options, RawGraph, Sites, VarId};
 use cfa_analysis::memory::{NeedsExternalsInMemory, Partition, Provenance};
 use cfa_firmware::Hardware;
 use rustc_hash::FxHashSet;

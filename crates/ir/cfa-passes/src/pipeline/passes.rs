@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The passes in their order. The functions below the list connect each to the pipeline's state.
 
-use cfa::objects::Query;
-use cfa::{Edge, Fault, ObjectOp, Op};
+use cfa::{Edge, Fault, ObjectOp, Op, Query};
 use cfa_analysis::memory::{self, NeedsExternalsInMemory};
 use cfa_firmware::Hardware;
 

@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Checks a module between two passes.
 
-use cfa::objects::CopyShape;
 use cfa::verify::{InvalidCfa, verify_module};
-use cfa::{EdgeId, ObjectOp};
+use cfa::{CopyShape, EdgeId, ObjectOp};
 use itertools::Itertools;
 
 use super::{Properties, Property, State};

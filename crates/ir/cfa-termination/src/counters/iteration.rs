@@ -3,9 +3,8 @@
 
 use std::collections::BTreeMap;
 
-use cfa::objects::Check;
 use cfa::termination::{Direction, POLL};
-use cfa::{BinOp, CmpOp, ExprId, ExprKind, Exprs, IntTy, ObjectOp, Op, PointerExpr, Scope};
+use cfa::{BinOp, Check, CmpOp, ExprId, ExprKind, Exprs, IntTy, ObjectOp, Op, PointerExpr, Scope};
 use numeric::Interval;
 
 use crate::counters::{Counter, Loop, Place};

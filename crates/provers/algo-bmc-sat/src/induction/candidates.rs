@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 
 use candidates::{Atom, Comparison, Formula, Monomial, Sum, Template, Test, Vocabulary};
 use itertools::Itertools;
-use numeric::machine::{CmpOp, IntTy};
+use numeric::{CmpOp, IntTy};
 use sat_circuit::{Circuit, Kind, Op, Word};
 
 use super::Event;

@@ -4,9 +4,8 @@
 //! Machine integers are mathematical integers: each result is proved to fit its type or is wrapped
 //! explicitly. Addresses are an object's base plus an offset, modulo the address width.
 
-use cfa::ids::ExprId;
 use cfa::ir::{BinOp, ExprKind, UnOp};
-use cfa::{CmpOp, IntTy};
+use cfa::{CmpOp, ExprId, IntTy};
 use numeric::Interval;
 
 use crate::error::{Result, gave_up};

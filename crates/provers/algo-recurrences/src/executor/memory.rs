@@ -4,9 +4,8 @@
 
 use std::collections::BTreeSet;
 
-use cfa::ids::{ExprId, RegionId};
 use cfa::ir::{BinOp, ExprKind, Region};
-use cfa::{AllocKind, IntTy};
+use cfa::{AllocKind, ExprId, IntTy, RegionId};
 
 use crate::error::{Result, gave_up};
 use crate::executor::Executor;

@@ -8,10 +8,9 @@ mod simplify;
 use std::collections::BTreeSet;
 use std::rc::Rc;
 
-use cfa::ids::{EdgeId, NodeId, RegionId, VarId};
 use cfa::ir::{BinOp, ExprKind, Op};
-use cfa::{IntTy, Program};
-use cfa_analysis::effects::ModRef;
+use cfa::{EdgeId, IntTy, NodeId, Program, RegionId, VarId};
+use cfa_analysis::ModRef;
 use cpa_core::{Cx, Stop};
 use itertools::Itertools;
 use numeric::Interval;

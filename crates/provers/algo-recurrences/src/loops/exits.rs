@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Loop exits: `n` iterations take a back edge, and iteration `n` takes an exit path.
 
-use cfa::ids::NodeId;
+use cfa::NodeId;
 use cfa::ir::Op;
 use numeric::Interval;
 use rustc_hash::FxHashMap;

@@ -3,9 +3,8 @@
 //! at which an affine difference reaches zero; in a do-while loop, the previous iteration satisfied
 //! the guard.
 
-use cfa::CmpOp;
-use cfa::ids::ExprId;
 use cfa::ir::{BinOp, ExprKind, Op};
+use cfa::{CmpOp, ExprId};
 use rustc_hash::FxHashSet;
 
 use crate::error::{Result, try_all};

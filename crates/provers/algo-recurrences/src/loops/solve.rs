@@ -8,9 +8,8 @@
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
-use cfa::ids::{LoopId, NodeId, VarId};
-use cfa::{IntTy, Program};
-use cfa_analysis::effects::{Effects, ModRef};
+use cfa::{IntTy, LoopId, NodeId, Program, VarId};
+use cfa_analysis::{Effects, ModRef};
 use rustc_hash::FxHashSet;
 
 use crate::error::{Result, gave_up};

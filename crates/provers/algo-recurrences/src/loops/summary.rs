@@ -3,7 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use cfa::ids::{NodeId, VarId};
+use cfa::{NodeId, VarId};
 use rustc_hash::FxHashSet;
 
 use crate::executor::{Explored, LoopBody};

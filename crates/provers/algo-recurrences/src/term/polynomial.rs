@@ -5,8 +5,7 @@
 
 use cpa_core::Stop;
 use num_integer::gcd;
-use numeric::polynomial::{Polynomial, monomial_quotient};
-use numeric::ring::Integers;
+use numeric::{Integers, Polynomial, monomial_quotient};
 use steps::Cost;
 
 use crate::error::Result;

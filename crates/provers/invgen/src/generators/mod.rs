@@ -2,8 +2,10 @@
 //! Candidate generators. They are untrusted: Houdini proves or drops whatever they propose.
 
 pub(crate) mod intervals;
-pub mod octagons;
+pub(crate) mod octagons;
 pub(crate) mod sampled;
+
+pub use octagons::encode_bounds;
 
 use cfa::liveness::Current;
 use cfa_smt::Encoding;

@@ -3,7 +3,7 @@
 
 use cfa::ir::CmpOp;
 use cfa_smt::Encoding;
-use cpa_core::facts::{Bound, LoopBounds};
+use cpa_core::{Bound, LoopBounds};
 use cpa_predicate::Manager;
 use smt::{BvBin, TermId};
 

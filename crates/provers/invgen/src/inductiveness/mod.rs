@@ -4,9 +4,11 @@
 
 pub(crate) mod instantiation;
 pub(crate) mod loops;
-pub mod nonlinear;
+pub(crate) mod nonlinear;
 
-use algo_bmc::query::{Answer, ask};
+pub use nonlinear::is_unsat;
+
+use algo_bmc::{Answer, ask};
 use cpa_core::{Cx, Stop};
 use cpa_predicate::Manager;
 use itertools::Itertools;

@@ -3,10 +3,9 @@
 //! with uninterpreted products and lemmas ([`smt_algebra`]). This is incomplete, but cheap enough
 //! to try many candidates.
 
-use algo_bmc::query::{Answer, ask};
+use algo_bmc::{Answer, ask};
 use cpa_core::{Cx, Stop};
-use cpa_predicate::Manager;
-use cpa_predicate::manager::limits;
+use cpa_predicate::{Manager, limits};
 use smt::{TermId, Terms};
 use steps::Steps;
 

@@ -4,9 +4,8 @@
 use std::collections::BTreeSet;
 
 use cfa::eval::eval;
-use cfa::ids::{ExprId, ObjectId, VarId};
 use cfa::ir::{BinOp, ExprKind, IntTy};
-use cfa::{PointerExpr, Program};
+use cfa::{ExprId, ObjectId, PointerExpr, Program, VarId};
 use cpa_predicate::Manager;
 use rustc_hash::FxHashMap;
 use smt::{BvBin, TermId};

@@ -4,9 +4,8 @@
 
 use std::collections::BTreeSet;
 
-use cfa::Program;
-use cfa::ids::{ExprId, RegionId, VarId};
 use cfa::ir::{ExprKind, IntTy, Op};
+use cfa::{ExprId, Program, RegionId, VarId};
 use cpa_predicate::Manager;
 use itertools::Itertools;
 use rustc_hash::FxHashMap;

@@ -3,8 +3,7 @@
 
 use std::collections::BTreeSet;
 
-use cfa::Program;
-use cfa::ids::{ExprId, VarId};
+use cfa::{ExprId, Program, VarId};
 use num_integer::gcd;
 use rustc_hash::FxHashMap;
 

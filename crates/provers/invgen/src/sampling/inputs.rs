@@ -2,9 +2,8 @@
 //! Reproducible random inputs, biased towards small values and the program's constants. The
 //! distribution changes with each execution (swarm testing; Groce et al., 2012).
 
-use cfa::Program;
-use cfa::ids::EdgeId;
 use cfa::ir::IntTy;
+use cfa::{EdgeId, Program};
 use program_interp::{InputRequest, Inputs};
 use rand::{RngExt, SeedableRng};
 use rand_pcg::Pcg64Mcg;

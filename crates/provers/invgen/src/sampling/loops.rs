@@ -3,10 +3,9 @@
 
 use std::collections::BTreeSet;
 
-use cfa::Program;
-use cfa::ids::{NodeId, VarId};
 use cfa::ir::IntTy;
 use cfa::liveness::Current;
+use cfa::{NodeId, Program, VarId};
 use cpa_core::{Cx, Stop};
 use itertools::Itertools;
 use program_interp::Interpreter;

@@ -7,8 +7,7 @@ pub(crate) mod loops;
 
 use std::collections::BTreeSet;
 
-use cfa::Program;
-use cfa::ids::NodeId;
+use cfa::{NodeId, Program};
 use cpa_core::{Cx, Stop};
 use program_interp::{Interpreter, Setup, Storage};
 

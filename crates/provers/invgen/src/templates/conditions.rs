@@ -3,7 +3,7 @@
 //! 2003).
 
 use candidates::{Template, Vocabulary};
-use cfa::ids::ExprId;
+use cfa::ExprId;
 use cfa::ir::Op;
 use itertools::Itertools;
 use smt::TermId;

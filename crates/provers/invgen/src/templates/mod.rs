@@ -6,9 +6,8 @@ mod conditions;
 pub(crate) mod preconditions;
 mod scalars;
 
-use cfa::Program;
-use cfa::ids::VarId;
 use cfa::liveness::Current;
+use cfa::{Program, VarId};
 use cpa_predicate::Manager;
 use smt::{Sort, TermId, Value};
 

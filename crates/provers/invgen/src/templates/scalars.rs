@@ -2,9 +2,8 @@
 //! Describes the variables and cells at a cut point to [`candidates`].
 
 use candidates::{Atom, Quantity, Template, Vocabulary};
-use cfa::Program;
-use cfa::ids::VarId;
 use cfa::ir::{Edge, ExprKind, Op};
+use cfa::{Program, VarId};
 use itertools::Itertools;
 use smt::TermId;
 

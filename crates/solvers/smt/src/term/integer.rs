@@ -12,8 +12,7 @@ use super::node::Term;
 use super::semantics::{int_div, int_mod};
 use super::store::Terms;
 use num_integer::gcd;
-use numeric::affine::Affine;
-use numeric::ring::Integers;
+use numeric::{Affine, Integers};
 
 /// Number of monomials up to which sums are merged.
 const MAX_MONOMIALS: usize = 64;

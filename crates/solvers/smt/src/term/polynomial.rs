@@ -9,7 +9,7 @@
 //! Equations beyond a size or degree limit are not normalised, and even contents are not divided
 //! out.
 
-use numeric::ring::Modular;
+use numeric::Modular;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
@@ -27,7 +27,7 @@ const MAX_DEGREE: usize = 8;
 pub type Monomial = Vec<TermId>;
 
 /// A polynomial over terms, modulo a power of two.
-pub type Polynomial = numeric::polynomial::Polynomial<TermId, u128>;
+pub type Polynomial = numeric::Polynomial<TermId, u128>;
 
 /// `a + factor * b`; `None` if it is too large.
 pub fn plus(width: u32, a: &Polynomial, factor: u128, b: &Polynomial) -> Option<Polynomial> {

@@ -11,8 +11,7 @@ use super::ite_lifting::LeafOp;
 use super::node::{BvBin, BvUn, Term};
 use super::semantics::{mask, signed_max};
 use super::store::Terms;
-use numeric::affine::Affine;
-use numeric::ring::Modular;
+use numeric::{Affine, Modular};
 
 /// Number of monomials up to which sums are merged.
 const MAX_MONOMIALS: usize = 60;

@@ -15,10 +15,8 @@ use std::sync::Arc;
 use cfa::{EdgeId, FuncId, IntTy};
 use itertools::Itertools;
 use mem_invariants::{Arena, Division, Heap};
-use mem_numbers::form::Form;
-use mem_values::flags::Flags;
-use mem_values::hull::{Hull, Values};
-use mem_values::targets::{Class, END, Offsets, Place, Target};
+use mem_numbers::Form;
+use mem_values::{Class, END, Flags, Hull, Offsets, Place, Target, Values};
 use numeric::Interval;
 use serde::{Deserialize, Serialize};
 

@@ -6,10 +6,8 @@ use cfa::{ExprId, ExprKind, Fault, PointerExpr};
 use cpa_core::domain::{Alarms, Cause, Known};
 use mem_invariants::Heap;
 use mem_invariants::threads::{Access, Hazard, Slot};
-use mem_numbers::form::Form;
-use mem_numbers::numbers::Infeasible;
-use mem_values::flags::Flags;
-use mem_values::targets::{Class, END, Place};
+use mem_numbers::{Form, Infeasible};
+use mem_values::{Class, END, Flags, Place};
 use numeric::Interval;
 
 use super::Ghost;

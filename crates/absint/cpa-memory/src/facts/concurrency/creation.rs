@@ -10,10 +10,8 @@ use cfa::threads::Primitive;
 use cfa::{EdgeId, IntTy, ObjectId};
 use mem_invariants::threads::{Actor, Hazard, ThreadId};
 use mem_invariants::{Heap, Kind};
-use mem_numbers::form::Form;
-use mem_values::flags::Flags;
-use mem_values::initialisers::Initialisers;
-use mem_values::targets::Class;
+use mem_numbers::Form;
+use mem_values::{Class, Flags, Initialisers};
 
 use super::{Concurrency, Ghost};
 use crate::facts::{Fact, Facts, Written};

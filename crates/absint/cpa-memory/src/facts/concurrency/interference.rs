@@ -4,7 +4,7 @@
 use cfa::{FuncId, Scope};
 use mem_invariants::Heap;
 use mem_invariants::threads::Interference;
-use mem_values::flags::Changes;
+use mem_values::Changes;
 
 use super::Ghost;
 use crate::state::{Cell, ObjectIndex, State};

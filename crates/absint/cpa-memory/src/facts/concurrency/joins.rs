@@ -11,9 +11,8 @@
 
 use mem_invariants::Heap;
 use mem_invariants::threads::{Family, Hazard, Identifiers, ThreadId};
-use mem_numbers::form::Form;
-use mem_values::flags::Flags;
-use mem_values::targets::{Class, Offsets, Place};
+use mem_numbers::Form;
+use mem_values::{Class, Flags, Offsets, Place};
 use numeric::Interval;
 
 use super::Ghost;

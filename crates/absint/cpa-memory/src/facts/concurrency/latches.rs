@@ -15,9 +15,8 @@ use std::collections::BTreeSet;
 use cfa::CmpOp;
 use cfa::threads::MemoryOrder;
 use mem_invariants::Heap;
-use mem_numbers::numbers::Infeasible;
-use mem_values::flags::{FieldId, Flags};
-use mem_values::targets::Place;
+use mem_numbers::Infeasible;
+use mem_values::{FieldId, Flags, Place};
 
 use crate::cells::Location;
 use crate::facts::Written;

@@ -8,9 +8,8 @@
 
 use mem_invariants::threads::{Element, Hazard, Hold, Lock};
 use mem_invariants::{Heap, WildAccess};
-use mem_numbers::form::Form;
-use mem_values::flags::Flags;
-use mem_values::targets::{Place, TargetSet};
+use mem_numbers::Form;
+use mem_values::{Flags, Place, TargetSet};
 
 use super::Ghost;
 use crate::cells::Block;

@@ -24,15 +24,12 @@ mod spin_locks;
 
 use std::hash::{BuildHasher, Hash};
 
-use cfa::objects::Check;
-use cfa::{EdgeId, Fault, FuncId, Op};
+use cfa::{Check, EdgeId, Fault, FuncId, Op};
 use cpa_core::domain::{Env, Level};
 use mem_invariants::threads::{Actor, ActorId, ThreadId};
 use mem_invariants::{Heap, Kind};
-use mem_numbers::form::Form;
-use mem_numbers::numbers::Infeasible;
-use mem_values::flags::Changes;
-use mem_values::targets::TargetSet;
+use mem_numbers::{Form, Infeasible};
+use mem_values::{Changes, TargetSet};
 use rustc_hash::{FxBuildHasher, FxHasher};
 use serde::{Deserialize, Serialize};
 

@@ -2,15 +2,13 @@
 //! What the calls of the primitives of threads do to a state. Their bodies are analysed as well, and
 //! so are the models that call them.
 
-use cfa::objects::Check;
 use cfa::threads::{AccessKind, MemoryOrder, Primitive};
-use cfa::{EdgeId, ExprId, Fault, FuncId, Op, Operands};
+use cfa::{Check, EdgeId, ExprId, Fault, FuncId, Op, Operands};
 use cpa_core::domain::{Alarms, Cause, Known};
 use mem_invariants::Heap;
 use mem_invariants::threads::{Access, Hazard, Lock};
-use mem_numbers::form::Form;
-use mem_numbers::numbers::Infeasible;
-use mem_values::targets::{Class, Place};
+use mem_numbers::{Form, Infeasible};
+use mem_values::{Class, Place};
 
 use super::Ghost;
 use crate::cells::Block;

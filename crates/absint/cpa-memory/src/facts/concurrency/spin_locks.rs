@@ -15,8 +15,8 @@ use cfa::threads::MemoryOrder;
 use cfa::{CmpOp, ExprId, Op};
 use mem_invariants::Heap;
 use mem_invariants::threads::Lock;
-use mem_numbers::numbers::Infeasible;
-use mem_values::targets::Place;
+use mem_numbers::Infeasible;
+use mem_values::Place;
 
 use crate::cells::Location;
 use crate::facts::Written;

@@ -8,8 +8,8 @@
 use cfa::{CmpOp, ExprId, ExprKind, FuncId};
 use cpa_core::domain::Origin;
 use mem_invariants::Heap;
-use mem_numbers::form::Form;
-use mem_values::flags::Flags;
+use mem_numbers::Form;
+use mem_values::Flags;
 use serde::{Deserialize, Serialize};
 
 use crate::facts::{Arenas, Birth, Fact, Lifetime};

@@ -3,9 +3,7 @@
 
 use itertools::Itertools;
 use mem_invariants::Heap;
-use mem_numbers::form::Form;
-use mem_numbers::generalisation::{Purpose, Witness};
-use mem_numbers::numbers::HUGE;
+use mem_numbers::{Form, HUGE, Purpose, Witness};
 use numeric::Interval;
 
 use super::Prefix;

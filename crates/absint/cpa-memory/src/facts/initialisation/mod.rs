@@ -13,15 +13,11 @@
 mod join;
 mod prefixes;
 
-use cfa::objects::Check;
-use cfa::{ExprId, ExprKind, Fault, FuncId, Scope};
+use cfa::{Check, ExprId, ExprKind, Fault, FuncId, Scope};
 use cpa_core::domain::{Alarms, Env};
 use mem_invariants::Heap;
-use mem_numbers::form::Form;
-use mem_numbers::generalisation::Purpose;
-use mem_numbers::numbers::Infeasible;
-use mem_values::flags::{Changes, Flags};
-use mem_values::targets::END;
+use mem_numbers::{Form, Infeasible, Purpose};
+use mem_values::{Changes, END, Flags};
 use module_interp::{Mismatch, require};
 use numeric::Interval;
 use serde::{Deserialize, Serialize};

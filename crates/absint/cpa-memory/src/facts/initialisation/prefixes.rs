@@ -9,10 +9,8 @@
 //! A prefix says nothing about values, so only a write of an uninitialised value can invalidate it.
 
 use mem_invariants::Heap;
-use mem_numbers::form::Form;
-use mem_values::flags::Flags;
-use mem_values::layers::Layers;
-use mem_values::targets::Class;
+use mem_numbers::Form;
+use mem_values::{Class, Flags, Layers};
 use serde::{Deserialize, Serialize};
 
 use crate::cells::{Block, Location};

@@ -6,12 +6,10 @@
 //! objects that it summarises. A state that drops an obligation sets [`Flags::LEAKED`] for good. So
 //! at a check for leaks, it remains to show that the objects with an obligation are reachable.
 
-use cfa::objects::Check;
-use cfa::{AllocKind, EdgeId, Fault, FuncId, Role, Roots, Scope, VarId};
+use cfa::{AllocKind, Check, EdgeId, Fault, FuncId, Role, Roots, Scope, VarId};
 use cpa_core::domain::{Cause, Env, Known, Loss, Origin};
 use mem_invariants::{Heap, Kind};
-use mem_values::flags::{Changes, Flags};
-use mem_values::targets::{Class, TargetSet};
+use mem_values::{Changes, Class, Flags, TargetSet};
 use module_interp::{Instance, Mismatch, require};
 use serde::{Deserialize, Serialize};
 

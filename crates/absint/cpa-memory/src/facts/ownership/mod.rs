@@ -17,10 +17,8 @@ use std::sync::Arc;
 
 use cfa::FuncId;
 use mem_invariants::Heap;
-use mem_numbers::form::Form;
-use mem_numbers::generalisation::Purpose;
-use mem_values::flags::{Changes, FieldId, Flags};
-use mem_values::hull::Values;
+use mem_numbers::{Form, Purpose};
+use mem_values::{Changes, FieldId, Flags, Values};
 use serde::{Deserialize, Serialize};
 
 use crate::cells::{Location, Places};

@@ -5,10 +5,8 @@
 //! bounded. Its bound `if_null` says whether one may be null without the other.
 
 use mem_invariants::Heap;
-use mem_numbers::form::Form;
-use mem_numbers::numbers::{FAR, HUGE, Infeasible};
-use mem_values::flags::Flags;
-use mem_values::templates::{Bound, Bounds};
+use mem_numbers::{FAR, Form, HUGE, Infeasible};
+use mem_values::{Bound, Bounds, Flags};
 use num_integer::gcd;
 use numeric::Interval;
 

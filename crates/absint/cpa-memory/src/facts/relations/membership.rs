@@ -2,9 +2,7 @@
 //! The meaning of relations, for the self-check.
 
 use mem_invariants::Heap;
-use mem_values::flags::{FieldId, Flags};
-use mem_values::targets::Class;
-use mem_values::templates::{Bound, Compared, Relation};
+use mem_values::{Bound, Class, Compared, FieldId, Flags, Relation};
 use module_interp::{Instance, Mismatch, Pointing, require};
 
 use crate::membership::Membership;

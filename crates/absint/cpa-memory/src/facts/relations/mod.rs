@@ -9,13 +9,10 @@ mod cursors;
 mod membership;
 
 use mem_invariants::{Heap, RelationId};
-use mem_numbers::form::Form;
-use mem_numbers::numbers::{HUGE, Infeasible};
-use mem_values::flags::{FieldId, Flags};
-use mem_values::hull::Values;
-use mem_values::layers::Layers;
-use mem_values::targets::Place;
-use mem_values::templates::{Bound, Bounds, Compared, MAX_EXCESS, Quantity, Template};
+use mem_numbers::{Form, HUGE, Infeasible};
+use mem_values::{
+    Bound, Bounds, Compared, FieldId, Flags, Layers, MAX_EXCESS, Place, Quantity, Template, Values,
+};
 use serde::{Deserialize, Serialize};
 use smallvec::SmallVec;
 

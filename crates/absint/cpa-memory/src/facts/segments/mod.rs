@@ -11,13 +11,8 @@
 //! up to a symbolic end hold one of those values, and no longer what they held before.
 
 use mem_invariants::Heap;
-use mem_numbers::form::Form;
-use mem_numbers::generalisation::{Generalisation, Purpose};
-use mem_numbers::numbers::Range;
-use mem_values::flags::{FieldId, Flags};
-use mem_values::hull::Values;
-use mem_values::layers::Layers;
-use mem_values::targets::{Offsets, Place};
+use mem_numbers::{Form, Generalisation, Purpose, Range};
+use mem_values::{FieldId, Flags, Layers, Offsets, Place, Values};
 use module_interp::Mismatch;
 use serde::{Deserialize, Serialize};
 

@@ -5,11 +5,8 @@
 
 use cfa::Scope;
 use mem_invariants::Heap;
-use mem_numbers::form::Form;
-use mem_numbers::numbers::Infeasible;
-use mem_values::flags::{FieldId, Flags};
-use mem_values::hull::Values;
-use mem_values::targets::Place;
+use mem_numbers::{Form, Infeasible};
+use mem_values::{FieldId, Flags, Place, Values};
 use serde::{Deserialize, Serialize};
 
 use crate::cells::{Block, Location, Places};

@@ -5,8 +5,8 @@
 //! do. All choices here are heuristics: each one is sound.
 
 use mem_invariants::{Heap, Kind};
-use mem_numbers::form::Form;
-use mem_values::flags::Flags;
+use mem_numbers::Form;
+use mem_values::Flags;
 
 use super::unfolding::Part;
 use super::{OwningPointers, OwningRange};

@@ -2,8 +2,8 @@
 //! The abstraction of a heap at the head of a loop: objects with one pointer become parts of ranges.
 
 use mem_invariants::{Heap, Kind};
-use mem_numbers::form::Form;
-use mem_values::flags::Flags;
+use mem_numbers::Form;
+use mem_values::Flags;
 
 use super::{Member, Node, OwningPointers, OwningRange};
 use crate::HEAP_JOIN_COST;

@@ -2,7 +2,7 @@
 //! The join of the elements and the owning ranges of two objects, which are paired in their order.
 
 use mem_invariants::Heap;
-use mem_numbers::form::Form;
+use mem_numbers::Form;
 
 use super::OwningRange;
 use crate::join::{Join, Joined, Match, Side};

@@ -6,8 +6,7 @@
 use cfa::{Scope, VarId};
 use itertools::Itertools;
 use mem_invariants::{Heap, Kind};
-use mem_values::flags::Flags;
-use mem_values::targets::Class;
+use mem_values::{Class, Flags};
 
 use crate::HEAP_STATE_COST;
 use crate::cells::Location;

@@ -7,8 +7,7 @@
 
 use cfa::IntTy;
 use mem_invariants::Heap;
-use mem_numbers::form::Form;
-use mem_numbers::numbers::Infeasible;
+use mem_numbers::{Form, Infeasible};
 use numeric::Interval;
 
 use super::OwningRange;

@@ -7,7 +7,7 @@
 
 use std::cell::Cell;
 
-use mem_values::targets::Place;
+use mem_values::Place;
 use module_interp::{Instance, Mismatch, Pointing, require};
 
 use super::{Length, Node, OwningPointers, OwningRange};

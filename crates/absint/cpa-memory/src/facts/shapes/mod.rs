@@ -29,11 +29,8 @@ use std::hash::Hash;
 use cfa::Op;
 use cpa_core::domain::Level;
 use mem_invariants::Heap;
-use mem_numbers::form::Form;
-use mem_numbers::generalisation::Purpose;
-use mem_values::flags::Flags;
-use mem_values::hull::Values;
-use mem_values::targets::{Class, TargetSet};
+use mem_numbers::{Form, Purpose};
+use mem_values::{Class, Flags, TargetSet, Values};
 use module_interp::Mismatch;
 use rustc_hash::FxHasher;
 use serde::{Deserialize, Serialize};
@@ -295,11 +292,7 @@ impl State {
             (self.numbers.bounds(&range.start).low, self.numbers.bounds(&range.end).high);
         let stride = num_integer::gcd(range.stride, range.start.content());
         let bounds = numeric::Interval::new(first, end - range.stride);
-        Some(self.any_offset(mem_values::targets::Offsets::new(
-            bounds,
-            stride,
-            range.start.constant,
-        )?))
+        Some(self.any_offset(mem_values::Offsets::new(bounds, stride, range.start.constant)?))
     }
 }
 

@@ -4,7 +4,7 @@
 //! A folded object has only one pointer. So a copy *moves* a range, and the source keeps stale pointers.
 
 use mem_invariants::Heap;
-use mem_numbers::form::Form;
+use mem_numbers::Form;
 
 use super::OwningRange;
 use crate::cells::Block;

@@ -6,9 +6,8 @@
 
 use cfa::{ExprId, ObjectOp, Op};
 use mem_invariants::Heap;
-use mem_numbers::form::Form;
-use mem_values::flags::Flags;
-use mem_values::targets::TargetSet;
+use mem_numbers::Form;
+use mem_values::{Flags, TargetSet};
 use numeric::Interval;
 
 use super::{Member, Node, OwningRange};

@@ -4,10 +4,8 @@
 use std::sync::Arc;
 
 use mem_invariants::Heap;
-use mem_numbers::form::Form;
-use mem_values::flags::Flags;
-use mem_values::layers::Layers;
-use mem_values::targets::{Class, Offsets, Place, Target};
+use mem_numbers::Form;
+use mem_values::{Class, Flags, Layers, Offsets, Place, Target};
 use numeric::Interval;
 
 use crate::state::{ObjectIndex, State};
@@ -93,7 +91,7 @@ impl State {
             return heap.is_fixed_string(class);
         }
         let Some(size @ 1..) = heap.size(class).as_constant() else { return false };
-        let reaches_end = |&field: &mem_values::flags::FieldId| {
+        let reaches_end = |&field: &mem_values::FieldId| {
             let place = heap.field(field).place;
             place.stride == 1 && place.bytes == 1 && i128::from(place.last) + 2 >= size
         };

@@ -3,10 +3,8 @@
 
 use itertools::Itertools;
 use mem_invariants::Heap;
-use mem_numbers::form::Form;
-use mem_numbers::generalisation::Witness;
-use mem_numbers::numbers::{HUGE, Infeasible};
-use mem_values::flags::Flags;
+use mem_numbers::{Form, HUGE, Infeasible, Witness};
+use mem_values::Flags;
 use numeric::Interval;
 
 use crate::join::{Join, Match, Side};

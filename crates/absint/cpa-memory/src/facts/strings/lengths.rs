@@ -11,10 +11,8 @@
 
 use cfa::IntTy;
 use mem_invariants::Heap;
-use mem_numbers::form::Form;
-use mem_numbers::numbers::{HUGE, Infeasible};
-use mem_values::flags::Flags;
-use mem_values::targets::{Offsets, Place};
+use mem_numbers::{Form, HUGE, Infeasible};
+use mem_values::{Flags, Offsets, Place};
 use numeric::Interval;
 
 use crate::cells::{Block, Location};

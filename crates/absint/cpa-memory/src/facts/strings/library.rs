@@ -3,9 +3,8 @@
 
 use cfa::IntTy;
 use mem_invariants::Heap;
-use mem_numbers::form::Form;
-use mem_values::flags::Flags;
-use mem_values::hull::Values;
+use mem_numbers::Form;
+use mem_values::{Flags, Values};
 use numeric::Interval;
 
 use crate::cells::{Block, Exit, ModelSummary};

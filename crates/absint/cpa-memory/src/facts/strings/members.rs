@@ -4,10 +4,8 @@
 use std::sync::Arc;
 
 use mem_invariants::{Heap, MemberText};
-use mem_numbers::form::Form;
-use mem_values::flags::FlagVector;
-use mem_values::flags::Flags;
-use mem_values::targets::{Class, Place, Target};
+use mem_numbers::Form;
+use mem_values::{Class, FlagVector, Flags, Place, Target};
 use numeric::Interval;
 use serde::{Deserialize, Serialize};
 

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The [terminated](super::terminated) pointers of a join: those that are terminated in both operands.
 
-use mem_numbers::form::Form;
-use mem_numbers::generalisation::Purpose;
+use mem_numbers::{Form, Purpose};
 
 use super::terminated::{Terminated, terminator_size};
 use crate::join::{Join, Side};

@@ -2,10 +2,8 @@
 //! What a write does to terminated pointers and to the lengths of strings.
 
 use mem_invariants::Heap;
-use mem_numbers::form::Form;
-use mem_numbers::numbers::HUGE;
-use mem_values::flags::Flags;
-use mem_values::targets::{Place, Target};
+use mem_numbers::{Form, HUGE};
+use mem_values::{Flags, Place, Target};
 use numeric::Interval;
 use rustc_hash::FxHashSet;
 

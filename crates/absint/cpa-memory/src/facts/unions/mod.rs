@@ -6,13 +6,11 @@
 //! value->as.list->next = 0;    // fails if the pointer was stored as `text`, and so changes no text
 //! ```
 
-use cfa::objects::Check;
-use cfa::{ExprId, Fault, Op, Operands, PointerVariant, VarId};
+use cfa::{Check, ExprId, Fault, Op, Operands, PointerVariant, VarId};
 use cpa_core::domain::{Cause, Env, Known};
 use mem_invariants::{Heap, Kind};
-use mem_numbers::form::Form;
-use mem_values::flags::Flags;
-use mem_values::targets::{Offsets, TargetSet};
+use mem_numbers::Form;
+use mem_values::{Flags, Offsets, TargetSet};
 use serde::{Deserialize, Serialize};
 
 use crate::cells::Location;

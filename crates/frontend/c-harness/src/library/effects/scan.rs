@@ -3,9 +3,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use c_sema::Fact;
-use c_sema::model::{Declaration, DeclarationKind};
 use c_sema::types::Type;
+use c_sema::{Declaration, DeclarationKind, Fact};
 use c_syntax::ast::{Binary, Expr, ExprRef, Range, Stmt, Storage, Unary};
 
 use super::{Analysis, Body, Cell, Definition, Effects, Origin, Use, contains};

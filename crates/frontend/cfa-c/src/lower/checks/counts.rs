@@ -4,7 +4,7 @@
 //! As with `-fsanitize=bounds`, a subscript is compared with the value that the count has once the
 //! subscript is evaluated. A negative count stands for 0.
 
-use c_syntax::promises::Promise;
+use c_syntax::Promise;
 use cfa::{BinOp, Fault};
 
 use super::Use;

@@ -13,7 +13,7 @@ use std::rc::Rc;
 use c_bounds::{
     Derivation, Flows, converted_derivation, derivation, is_named_array, returned_argument,
 };
-use c_sema::model::DeclarationId;
+use c_sema::DeclarationId;
 use cfa::{BinOp, CmpOp, ExprId, Fault, FuncId, IntTy, Op, Operands, Role, Scope, VarId};
 use itertools::Itertools;
 use rustc_hash::FxHashMap;

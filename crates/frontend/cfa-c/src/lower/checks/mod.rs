@@ -14,8 +14,7 @@ mod stored_bounds;
 mod subscripts;
 
 use c_expand::Assumption;
-use cfa::objects::Check;
-use cfa::{ExprId, Fault, Faults, IntTy, Operands, Roots, Scope, Span, VarId};
+use cfa::{Check, ExprId, Fault, Faults, IntTy, Operands, Roots, Scope, Span, VarId};
 use rustc_hash::{FxHashMap, FxHashSet};
 
 pub(super) use self::subscripts::Use;

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Checks of pointers that are compared, moved or converted, whether or not they are accessed.
 
-use cfa::objects::Check;
-use cfa::{ExprId, Fault};
+use cfa::{Check, ExprId, Fault};
 
 use crate::ast::{Binary, Range};
 use crate::lower::{Lower, Val};

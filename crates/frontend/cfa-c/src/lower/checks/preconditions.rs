@@ -3,8 +3,7 @@
 
 use c_bounds::{Derivation, derivation, named_member};
 use c_libc::names;
-use cfa::objects::Check;
-use cfa::{BinOp, CmpOp, ExprId, Fault, Operands, plain_name};
+use cfa::{BinOp, Check, CmpOp, ExprId, Fault, Operands, plain_name};
 
 use crate::ast::{Expr, ExprRef, Range, Unary};
 use crate::lower::call::Call;

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Questions that a program asks about the provenance of pointers.
 
-use cfa::objects::Query;
-use cfa::{ExprId, ObjectOp, Scope};
+use cfa::{ExprId, ObjectOp, Query, Scope};
 
 use crate::ast::Range;
 use crate::lower::Lower;

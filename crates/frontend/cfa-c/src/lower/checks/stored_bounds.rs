@@ -17,9 +17,8 @@
 
 use c_bounds::{Access, Candidate, ClassId, OriginId, Store};
 use c_expand::Emitter;
-use cfa::objects::Query;
 use cfa::{
-    BinOp, CmpOp, ExprId, ExprKind, Fault, HavocOrigin, IntTy, Op, PointerExpr, Scope, VarId,
+    BinOp, CmpOp, ExprId, ExprKind, Fault, HavocOrigin, IntTy, Op, PointerExpr, Query, Scope, VarId,
 };
 use cfa_passes::Executable;
 use rustc_hash::FxHashMap;

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Guards that need C types: array subscripts, the scaling of indices, and array lengths.
 
-use cfa::objects::Check;
-use cfa::{CmpOp, ExprId, Fault, HavocOrigin, IntTy, Op, Operands, Scope};
+use cfa::{Check, CmpOp, ExprId, Fault, HavocOrigin, IntTy, Op, Operands, Scope};
 
 use crate::ast::{Expr, ExprRef, Range};
 use crate::lower::lvalue::{Lvalue, Place};

@@ -3,8 +3,8 @@
 //! to all indices of a range, to other arrays of the same type, and to binary disjunctions.
 
 use cfa::eval::eval;
-use cfa::ids::{ExprId, VarId};
 use cfa::ir::{IntTy, Op};
+use cfa::{ExprId, VarId};
 use indexmap::IndexMap;
 use itertools::{Itertools, iproduct};
 use smt::{BvBin, TermId};

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Index ranges of quantified candidates, bounded by the terms that the program uses as indices.
 
-use cfa::ids::VarId;
+use cfa::VarId;
 use cfa::ir::Op;
 use indexmap::IndexSet;
 use itertools::{Itertools, iproduct, izip};
