@@ -40,6 +40,8 @@ pub(crate) struct Ledger {
     /// The outcome of each check. A check counts as cancelled until another outcome is recorded.
     pub(crate) outcomes: BTreeMap<CheckId, Arc<Outcome>>,
     pub(crate) dead: BTreeMap<CheckId, DeadCode>,
+    /// The limit that has kept the analysis from finding all the dead code that it can.
+    pub(crate) dead_code_cut_off: Option<Stop>,
     pub(crate) reachable: Option<Reachable>,
     pub(crate) alarms: BTreeMap<CheckId, Alarm>,
     pub(crate) possible: BTreeMap<CheckId, Arc<PossibleViolation>>,
@@ -101,6 +103,7 @@ impl Ledger {
             open_checks: checks.len(),
             checks: checks.into(),
             dead: BTreeMap::new(),
+            dead_code_cut_off: None,
             reachable: None,
             alarms: BTreeMap::new(),
             possible: BTreeMap::new(),

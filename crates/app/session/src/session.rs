@@ -190,15 +190,26 @@ impl Session {
         let mut ledger = self.monitor.ledger();
         let ledger = ledger.as_mut().filter(|ledger| !ledger.is_closed)?;
         if let Some(Verification {
-            checks, dead, reachable, alarms, facts, campaign, steps, ..
+            checks,
+            dead,
+            dead_code_cut_off,
+            reachable,
+            alarms,
+            facts,
+            campaign,
+            steps,
+            ..
         }) = verification
         {
             ledger.record(checks.iter().map(|(&id, outcome)| (id, outcome)));
             ledger.dead = std::mem::take(dead);
+            ledger.dead_code_cut_off = dead_code_cut_off.take();
             ledger.reachable = reachable.take();
             ledger.alarms = std::mem::take(alarms);
             (ledger.facts, ledger.steps) = (facts.clone(), *steps);
             ledger.campaign = std::mem::take(campaign);
+        } else {
+            ledger.dead_code_cut_off = Some(self.stop());
         }
         if self.cancel.is_cancelled() || self.limit_reached.get().is_some() {
             ledger.explain_cancellation(&self.stop());

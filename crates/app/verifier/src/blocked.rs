@@ -11,7 +11,7 @@ use algo_absint::{INVARIANT_PASS, PassResult, Reachable};
 use cfa::{
     CheckedModule, Fault, FlowGraph, FuncId, Link, LinkKind, NodeId, Op, PointId, Span, Subject,
 };
-use cpa_core::{Check, CheckId, CheckKind, Cx, Outcome, Reason, Verdict};
+use cpa_core::{Check, CheckId, CheckKind, Cx, Outcome, Reason, Stop, Verdict};
 use itertools::Itertools;
 use steps::Steps;
 
@@ -197,11 +197,12 @@ impl<'a> Run<'a> {
     }
 
     /// Finds the checks that a search has proved only because no execution gets to them. A search does
-    /// not tell why a check holds, so this takes another, short one.
-    pub(crate) fn search_dead_code(&mut self, cx: &Cx) -> Result<(), Error> {
-        let Some(program) = self.loaded.built_program() else { return Ok(()) };
-        if !self.verifier.finds_dead_code || cx.check().is_err() {
-            return Ok(());
+    /// not tell why a check holds, so this takes another, short one. Returns the limit of the run, if it
+    /// has cut that search short.
+    pub(crate) fn search_dead_code(&mut self, cx: &Cx) -> Result<Option<Stop>, Error> {
+        let Some(program) = self.loaded.built_program() else { return Ok(None) };
+        if !self.verifier.finds_dead_code {
+            return Ok(None);
         }
         let interpreted = BTreeSet::from_iter(self.interpreted.proved.iter().map(|check| check.id));
         let searched = self.decisions.checks.iter().filter(|check| {
@@ -212,6 +213,9 @@ impl<'a> Run<'a> {
                 && !self.decisions.is_concurrent(check)
         });
         let searched = Vec::from_iter(searched);
+        if let Err(limit) = cx.check() {
+            return Ok((!searched.is_empty()).then_some(limit));
+        }
         // An operation may be executed on a path that bypasses its guard.
         let checked = self.decisions.checked;
         let mut operations: HashMap<Span, Vec<PointId>> =
@@ -227,12 +231,13 @@ impl<'a> Run<'a> {
         };
         let steps = (cx.steps() / DEAD_CODE_PART).clamp(LEAST_DEAD_CODE_STEPS, DEAD_CODE_STEPS);
         let outcomes = self.search_goals(&cx.share(steps), searched.iter().map(goal).collect())?;
-        for (check, outcome) in searched.iter().zip(outcomes) {
+        for (check, outcome) in searched.iter().zip(&outcomes) {
             if outcome.is_proof() {
                 self.dead.insert(check.id, DeadCode::IfChecksHold);
             }
         }
-        Ok(())
+        let is_open = |outcome: &Outcome| matches!(outcome.verdict(), Verdict::Unknown(_));
+        Ok(cx.check().err().filter(|_| outcomes.iter().any(is_open)))
     }
 
     /// Runs a reachability search for each set of locations in `goals`. Each outcome is a proof

@@ -58,7 +58,7 @@ fn follow_schedule(scheduler: &mut Scheduler<'_>, cx: &Cx) -> Result<(), Error> 
 fn conclude(mut run: Run<'_>, cx: &Cx) -> Result<Verification, Error> {
     let campaign = campaign::conclude(&mut run)?;
     run.block_at_the_end(cx)?;
-    run.search_dead_code(cx)?;
+    let dead_code_cut_off = run.search_dead_code(cx)?;
     let outcome = run.outcome();
     if *outcome.verdict() == Verdict::True {
         test_interpreted_proofs(&run)?;
@@ -69,6 +69,7 @@ fn conclude(mut run: Run<'_>, cx: &Cx) -> Result<Verification, Error> {
     Ok(Verification {
         checks: decisions.outcomes,
         dead,
+        dead_code_cut_off,
         reachable,
         alarms: interpreted.alarms,
         possible,

@@ -30,6 +30,8 @@ pub struct Verification {
     pub checks: BTreeMap<CheckId, Outcome>,
     /// The proved checks that were found to be in dead code.
     pub dead: BTreeMap<CheckId, DeadCode>,
+    /// The limit that has ended the search for dead code early, so that `dead` may lack checks.
+    pub dead_code_cut_off: Option<cpa_core::Stop>,
     /// Where executions can get, by abstract interpretation. `None` unless all checks are
     /// proved, since an unsupported construct or an unwinding bound may hide executions.
     pub reachable: Option<Reachable>,

@@ -52,6 +52,15 @@ impl Results<'_> {
                         .into(),
                 );
             }
+            // The rest of that search might have shown that the proof is vacuous.
+            Verdict::True
+                if self.input.driver.is_some()
+                    && let Some(limit) = &self.ledger.dead_code_cut_off =>
+            {
+                summary.reason = Some(format!(
+                    "no check fails, but it is open how much of the library the guessed driver reaches: {limit}"
+                ));
+            }
             Verdict::True => {
                 summary.verdict = VerdictLine::True;
                 summary.warnings.extend(self.unchecked());
