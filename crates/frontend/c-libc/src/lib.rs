@@ -125,7 +125,10 @@ pub(crate) use printf::printing;
 pub use scanf::{places_read, reads_characters, restricts_characters};
 pub(crate) use selection::is_redirected;
 pub use selection::{any_order_variant, fits_declaration, modelled_functions, reads_inputs};
-pub use selection::{called_name, forget_inline_copies, imports, needed_declarations, source};
+pub use selection::{
+    called_name, forget_inline_copies, hidden_helper, imports, needed_declarations, source,
+    unhidden,
+};
 pub use startup::{EntryFunction, Step};
 pub(crate) use streams::expect_open_stream;
 pub use streams::{CHANGE_MAPPINGS, USE_BUFFERS, change_mappings, use_buffers};

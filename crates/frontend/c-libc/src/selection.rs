@@ -425,6 +425,21 @@ pub fn called_name(name: &str) -> &str {
     }
 }
 
+/// Whether a function of the models is a helper, which the real library does not have.
+fn is_helper(name: &str) -> bool {
+    name.starts_with("__") && !name.starts_with("__builtin_") && !names::is_function(name)
+}
+
+/// The name that a `helper` has in the models' text if the program defines a namesake.
+pub fn hidden_helper(helper: &str) -> Option<String> {
+    is_helper(helper).then(|| format!("{HIDDEN}{helper}"))
+}
+
+/// Undoes [`hidden_helper`]. In a module, a helper always has the name by which analyses know it.
+pub fn unhidden(name: &str) -> &str {
+    name.strip_prefix(HIDDEN).filter(|helper| is_helper(helper)).unwrap_or(name)
+}
+
 /// Whether some call may be given a member array, directly or through a variable.
 fn passes_member(ast: &Ast<'_>) -> bool {
     ast.exprs.iter().any(|(expr, _)| matches!(expr, Expr::Member { .. }))

@@ -329,7 +329,7 @@ impl<'a> Lower<'a> {
         let node = self.graph.node(self.cx.func, true);
         self.flow_to(node, range);
         let span = self.span(range);
-        self.calls.push((name.into(), node, span));
+        self.calls.push((self.name_in_module(name).into(), node, span));
         node
     }
 

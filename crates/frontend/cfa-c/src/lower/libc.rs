@@ -246,14 +246,18 @@ impl<'a> Lower<'a> {
 
     /// The library model of this name, if it is linked.
     pub(super) fn library_function(&self, name: &str) -> Option<FuncId> {
-        match self.externals.get(name) {
-            Some(Binding::Func(func)) => {
-                let function = &self.funcs[func.index()];
-                (function.body.is_some() && function.span.file as usize >= self.library)
-                    .then_some(*func)
-            }
-            _ => None,
-        }
+        let model = |name: &str| {
+            let &Binding::Func(func) = self.externals.get(name)? else { return None };
+            let function = &self.funcs[func.index()];
+            (function.body.is_some() && function.span.file as usize >= self.library).then_some(func)
+        };
+        let has_namesake = || self.symbols.defines(name);
+        model(name).or_else(|| model(&has_namesake().then(|| c_libc::hidden_helper(name))??))
+    }
+
+    /// The name that the module has for a function which the current unit calls `name`.
+    pub(super) fn name_in_module<'n>(&self, name: &'n str) -> &'n str {
+        if self.file >= self.library { c_libc::unhidden(name) } else { name }
     }
 
     /// Lowers a call of `setjmp` or `longjmp` for a later pass to complete. `None` for other

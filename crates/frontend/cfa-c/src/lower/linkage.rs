@@ -68,7 +68,7 @@ impl<'a> Lower<'a> {
         let func = known.unwrap_or_else(|| {
             let span = self.span(range);
             self.funcs.push(Function {
-                name: identifier.into(),
+                name: self.name_in_module(identifier).into(),
                 linkage,
                 meets_devices: false,
                 params: Vec::new(),
