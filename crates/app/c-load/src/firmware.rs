@@ -46,7 +46,7 @@ pub struct FirmwareOptions {
     #[arg(value_parser = options::interrupt, help_heading = "Firmware")]
     pub interrupt: Vec<Interrupt>,
     /// The number of bits of a priority in the NVIC, as in `__NVIC_PRIO_BITS`.
-    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u8).range(2..=8), help_heading = "Firmware")]
+    #[arg(long, value_name = "N", help_heading = "Firmware")]
     pub priority_bits: Option<u8>,
     /// Two functions that begin and end a critical section, in which the named handlers do not run; by default, all but an NMI.
     /// Sections nest.

@@ -107,6 +107,7 @@ impl Input {
         library: Option<&Library<'_>>,
         cache: Option<&dyn PreprocessorCache>,
     ) -> Result<Self, String> {
+        given.validate()?;
         let mut remarks = Remarks::default();
         let named_files = [paths, &given.stub].concat();
         let settings = Settings { cache, ..build_settings(given, config) };

@@ -41,7 +41,7 @@ pub use included::{read_files, system_headers, users_files};
 pub use input::{Input, Loader, Parsed, Purpose, defines, load, origin};
 pub use libraries::InstalledLibraries;
 pub use library::Library;
-pub use options::{InputOptions, Preprocess, Undefined};
+pub use options::{InputOptions, Preprocess, Undefined, excludes};
 pub use stated_assumptions::{Assumption, stated_assumptions};
 pub use task::expand_task;
 

@@ -46,7 +46,7 @@ pub struct InputOptions {
     /// deadlock (these seven by default), leaks, uninitialized, unsigned-overflow, conversion, cast,
     /// float-overflow, nan, pointer-arithmetic, alignment, bool, pointer-primitive, cleanup, termination; also
     /// `default`, and `all` for all but the last two.
-    #[arg(long, value_name = "LIST", value_delimiter = ',', conflicts_with = "spec")]
+    #[arg(long, value_name = "LIST", value_delimiter = ',')]
     #[arg(value_parser = categories, help_heading = "What to check")]
     pub checks: Vec<BTreeSet<Category>>,
     /// The options of the preprocessor.
@@ -155,10 +155,10 @@ pub struct InputOptions {
     /// The target of a preprocessed program, such as arm-none-eabi, aarch64-linux-gnu,
     /// riscv32-unknown-elf, powerpc-linux-gnu or avr. Any other program is read by TRIPLE-gcc, or by
     /// clang with --cc.
-    #[arg(long, value_name = "TRIPLE", conflicts_with_all = ["ilp32", "lp64"], help_heading = "Compiling")]
+    #[arg(long, value_name = "TRIPLE", help_heading = "Compiling")]
     pub target: Option<String>,
     /// Verify for i386 Linux (ILP32) with SSE arithmetic. By default the compiler decides the target.
-    #[arg(long = "32", conflicts_with = "lp64", help_heading = "Compiling")]
+    #[arg(long = "32", help_heading = "Compiling")]
     pub ilp32: bool,
     /// Consider only the executions that visit each loop head at most N times in a row. If there are
     /// others, the result is UNKNOWN and says that it is bounded.
@@ -192,6 +192,33 @@ pub struct InputOptions {
     /// The hardware around the program.
     #[command(flatten)]
     pub firmware: FirmwareOptions,
+}
+
+impl InputOptions {
+    /// Refuses options that contradict each other or are out of range, for the library and the
+    /// commands alike.
+    pub(crate) fn validate(&self) -> Result<(), String> {
+        let (ilp32, lp64) = (("--32", self.ilp32), ("--64", self.lp64));
+        excludes(("--checks", !self.checks.is_empty()), &[("--spec", self.spec.is_some())])?;
+        excludes(("--target", self.target.is_some()), &[ilp32, lp64])?;
+        excludes(ilp32, &[lp64])?;
+        if self.firmware.priority_bits.is_some_and(|bits| !(2..=8).contains(&bits)) {
+            Err("--priority-bits must be from 2 to 8")?;
+        }
+        Ok(())
+    }
+}
+
+/// Checks that an option is not given together with one of the `others`. Each is its name and
+/// whether it is given.
+///
+/// # Errors
+/// If it is.
+pub fn excludes((option, is_given): (&str, bool), others: &[(&str, bool)]) -> Result<(), String> {
+    match others.iter().find(|(_, is_other_given)| is_given && *is_other_given) {
+        Some((other, _)) => Err(format!("{option} cannot be used with {other}")),
+        None => Ok(()),
+    }
 }
 
 fn replacement(text: &str) -> Result<(Selector, Selector), &'static str> {

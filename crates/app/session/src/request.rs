@@ -4,7 +4,7 @@
 use std::path::PathBuf;
 use std::time::Duration;
 
-use c_load::{EntryOptions, InputOptions};
+use c_load::{EntryOptions, InputOptions, excludes};
 use clap::ValueEnum;
 use clap::builder::{PathBufValueParser, TypedValueParser};
 use verifier::Config;
@@ -120,13 +120,12 @@ pub struct Request {
     /// Check the change since a git revision. Fails only on evidence: an input that fails now and passed before, or a
     /// lost proof. If the revision has no open check, any open check fails.
     #[arg(long, value_name = "REVISION", help_heading = "Review of a change")]
-    #[arg(conflicts_with_all = ["baseline", "write_baseline", "dump", "state_at", "validate_witness"])]
     pub since: Option<String>,
     /// Like --since, for the version whose result is in this file.
     #[arg(long, value_name = "FILE", help_heading = "Review of a change")]
     pub baseline: Option<PathBuf>,
     /// Write the result to a file, and so accept its open and violated checks.
-    #[arg(long, value_name = "FILE", conflicts_with = "baseline")]
+    #[arg(long, value_name = "FILE")]
     #[arg(help_heading = "Review of a change")]
     pub write_baseline: Option<PathBuf>,
     /// With --since or --baseline, also fail on each open check and each assumption that is new or worse.
@@ -157,8 +156,7 @@ pub struct Request {
     pub max_len: Option<u32>,
     /// The longest chain of structures that is built for --function. By default 3, or less if that
     /// needs more than 32 objects.
-    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..=64))]
-    #[arg(help_heading = "What to check")]
+    #[arg(long, value_name = "N", help_heading = "What to check")]
     pub max_depth: Option<u32>,
     /// Write the proof harness that builds the arguments of the entry function, or the driver of a
     /// library, for editing, and exit. A file named NAME.cpa.h gets the guesses of the driver as
@@ -183,11 +181,10 @@ pub struct Request {
     pub dump: Option<Dump>,
     /// Print what abstract interpretation knows at the start of a line, and exit.
     #[arg(long, value_name = "[FILE:]LINE", value_parser = source_line, help_heading = "Diagnosis")]
-    #[arg(conflicts_with_all = ["dump", "validate_witness", "self_check"])]
     pub state_at: Option<SourceLine>,
     /// Write all artefacts into a directory: witness, counterexample, harness, report, graphs,
     /// predicates, invariants, statistics, log, options and result.
-    #[arg(long, value_name = "DIR", conflicts_with = "validate_witness", help_heading = "Output")]
+    #[arg(long, value_name = "DIR", help_heading = "Output")]
     pub output_path: Option<PathBuf>,
     /// The format of the dump.
     #[arg(
@@ -217,7 +214,7 @@ pub struct Request {
     #[arg(long, value_name = "VERSION", default_value = "2.0", help_heading = "Evidence")]
     pub witness_format: WitnessFormat,
     /// Validate a correctness or violation witness instead of verifying.
-    #[arg(long, value_name = "FILE.yml", conflicts_with_all = ["witness", "self_check"], help_heading = "Evidence")]
+    #[arg(long, value_name = "FILE.yml", help_heading = "Evidence")]
     pub validate_witness: Option<PathBuf>,
     /// Test the proofs: the invariants of abstract interpretation must be inductive and contain
     /// the runs of the fuzzer, and the witness of the verdict must pass validation.
@@ -258,6 +255,31 @@ pub struct Request {
 }
 
 impl Request {
+    /// Refuses options that contradict each other or are out of range. The parser of the command
+    /// line does not, so that the library and the command have the same rules.
+    pub(crate) fn validate(&self) -> Result<(), String> {
+        let since = ("--since", self.since.is_some());
+        let baseline = ("--baseline", self.baseline.is_some());
+        let write_baseline = ("--write-baseline", self.write_baseline.is_some());
+        let dump = ("--dump", self.dump.is_some());
+        let state_at = ("--state-at", self.state_at.is_some());
+        let validation = ("--validate-witness", self.validate_witness.is_some());
+        let self_check = ("--self-check", self.self_check);
+        let witness = ("--witness", self.witness.is_some());
+        let output_path = ("--output-path", self.output_path.is_some());
+        excludes(since, &[baseline, write_baseline, dump, state_at, validation])?;
+        excludes(write_baseline, &[baseline])?;
+        excludes(state_at, &[dump, validation, self_check])?;
+        excludes(validation, &[witness, self_check, output_path])?;
+        if self.strict && self.since.is_none() && self.baseline.is_none() {
+            Err("--strict needs --since or --baseline; without them, use --exit-code-verdict")?;
+        }
+        if self.max_depth.is_some_and(|depth| !(1..=64).contains(&depth)) {
+            Err("--max-depth must be from 1 to 64")?;
+        }
+        Ok(())
+    }
+
     /// Whether the result is compared with that of another version, now or later.
     pub(crate) fn is_compared(&self) -> bool {
         self.baseline.is_some() || self.write_baseline.is_some() || self.cache.is_some()

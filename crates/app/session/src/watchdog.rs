@@ -61,15 +61,16 @@ pub fn verify_in(host: Arc<dyn Host>, mut request: Request) -> Result<Reply, Fai
     let listener = Arc::clone(&host);
     request.cache = request.cache.map(|cache| cache.warning(move |it| listener.warn(it)));
     // A limit must not end the children of another verification.
-    Owner::unique().act(|| answer(&host, request))
+    let owner = Owner::unique();
+    let reply = owner.act(|| answer(&host, request));
+    // An abandoned analysis may still be waiting for one.
+    owner.kill_children();
+    reply
 }
 
 /// Does nothing for an old version whose result is in the cache, and turns a panic into an error.
 fn answer(host: &Arc<dyn Host>, mut request: Request) -> Result<Reply, Failure> {
-    if request.strict && request.since.is_none() && request.baseline.is_none() {
-        Err("--strict needs --since or --baseline; without them, use --exit-code-verdict"
-            .to_owned())?;
-    }
+    request.validate()?;
     let config = &mut request.analysis.config;
     if request.old_version.is_some() {
         *config = old_version::config_of(config);
@@ -229,6 +230,29 @@ mod tests {
         let mut request = Request { programs: vec![file], ..Request::default() };
         request.analysis.config.set("limits.steps", "1G").unwrap();
         request
+    }
+
+    #[test]
+    fn contradictory_requests_are_refused() {
+        let folder = tempfile::tempdir().unwrap();
+        let refusal = |change: fn(&mut Request)| {
+            let mut request = request_in(&folder);
+            change(&mut request);
+            verify(request).expect_err("a refusal").to_string()
+        };
+        let both = refusal(|request| {
+            request.input.checks.push([cfa::Category::Overflow].into());
+            request.input.spec = Some("unreach-call.prp".into());
+        });
+        assert_eq!(both, "--checks cannot be used with --spec");
+        let bits = refusal(|request| request.input.firmware.priority_bits = Some(9));
+        assert_eq!(bits, "--priority-bits must be from 2 to 8");
+        assert_eq!(refusal(|it| it.max_depth = Some(0)), "--max-depth must be from 1 to 64");
+        let validation = refusal(|request| {
+            request.validate_witness = Some("witness.yml".into());
+            request.self_check = true;
+        });
+        assert_eq!(validation, "--validate-witness cannot be used with --self-check");
     }
 
     #[test]
