@@ -26,15 +26,11 @@ target_dir() {
   case $dir in /*) printf '%s\n' "$dir" ;; *) printf '%s\n' "$root/$dir" ;; esac
 }
 
-# Prints the profile of the tests. They share the release build with ./verify, unless the target
-# folder has an incremental build, which follows an edit faster.
-test_profile() {
-  if [ -x "$(target_dir)/debug/cpa-verify" ]; then echo dev; else echo release; fi
-}
-
-# Prints the folder of the programs that the tests build.
-test_programs() {
-  if [ "$(test_profile)" = dev ]; then echo "$(target_dir)/debug"; else echo "$(target_dir)/release"; fi
+# Sets `profile` to that of the tests, and `programs` to its folder. The tests share the release build
+# with ./verify, unless the target folder has an incremental build, which follows an edit faster.
+choose_test_profile() {
+  profile=dev programs=$(target_dir)/debug
+  [ -x "$programs/cpa-verify" ] || profile=release programs=$(target_dir)/release
 }
 
 # Where scripts/setup puts the cross compilers that it cannot install.

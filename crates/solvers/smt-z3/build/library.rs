@@ -27,7 +27,7 @@ unsafe extern "C" {
 pub(crate) fn find(folders: &[PathBuf]) -> Result<&Path, String> {
     let advice = format!(
         "In a checkout, run scripts/setup. Otherwise, run `pip install --upgrade --target ~/{USER_FOLDER} \
-         z3-solver=={REQUIRED}.0`, or set Z3_LIBRARY_PATH_OVERRIDE to a folder with that release."
+         z3-solver=={REQUIRED}.0`, or set Z3_LIBRARY_PATH_OVERRIDE to the absolute path of a folder with that release."
     );
     let Some(folder) = folders.iter().find(|folder| folder.join(FILE).exists()) else {
         let places = Vec::from_iter(folders.iter().map(|folder| folder.display().to_string()));

@@ -35,10 +35,12 @@ fn main() -> io::Result<()> {
 
 /// Where Z3 may be: in the folder that the user names, or else where `scripts/setup` or pip puts it.
 fn folders() -> Vec<PathBuf> {
-    if let Some(folder) = env::var_os("Z3_LIBRARY_PATH_OVERRIDE") {
+    if let Some(folder) = env::var_os("Z3_LIBRARY_PATH_OVERRIDE").filter(|it| !it.is_empty()) {
         return vec![folder.into()];
     }
-    let root = Path::new(env!("CARGO_MANIFEST_DIR")).ancestors().nth(3);
+    // Unlike `env!`, this follows a checkout that is moved.
+    let package = PathBuf::from(env::var_os("CARGO_MANIFEST_DIR").expect("Cargo sets it"));
+    let root = package.ancestors().nth(3);
     let of_checkout = root.map(|root| root.join("third_party"));
     let of_user = env::home_dir().map(|home| home.join(library::USER_FOLDER));
     of_checkout.into_iter().chain(of_user).map(|folder| folder.join("z3/lib")).collect()
