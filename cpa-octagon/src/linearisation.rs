@@ -5,7 +5,7 @@
 //! nonlinear or may wrap around are replaced by their intervals.
 
 use cfa::{BinOp, Expr, ExprId, ExprKind, FloatTy, IntTy, Program, UnOp, VarId};
-use cpa_core::{Evaluator, SignOp};
+use cpa_core::evaluator::{Evaluator, SignOp};
 use numeric::{Interval, ValueInterval};
 
 use crate::floats::FloatValue;

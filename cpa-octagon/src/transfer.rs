@@ -9,7 +9,8 @@ use std::sync::Arc;
 
 use cfa::liveness::DeadVars;
 use cfa::{CmpOp, EdgeId, ExprId, ExprKind, HavocOrigin, Op, Program, RegionId, Scope, VarId};
-use cpa_core::{Evaluator, Step};
+use cpa_core::Step;
+use cpa_core::evaluator::Evaluator;
 use numeric::Interval;
 use steps::Cost;
 

@@ -12,7 +12,8 @@ use std::sync::Arc;
 use cfa::liveness::DeadVars;
 use cfa::{EdgeId, ExprId, ExprKind, FuncId, IntTy, Op, Program, RegionId, Scope, VarId};
 use cfa_analysis::CallGraph;
-use cpa_core::{Evaluator, Intervals, Passage, Step};
+use cpa_core::evaluator::{Evaluator, Intervals};
+use cpa_core::{Passage, Step};
 use numeric::ValueInterval;
 use steps::Cost;
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The side effects of loops (mod(B) in section 3.1 of the paper), from [`cfa_analysis::effects`].
+//! The side effects of loops (mod(B) in section 3.1 of the paper), from [`cfa_analysis::Effects`].
 //!
 //! A grafted summary must over-approximate the CFA. An emitted one must over-approximate the C
 //! program, which does more: it performs dead stores, assigns variables of unsupported types, and

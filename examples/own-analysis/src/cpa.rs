@@ -6,7 +6,8 @@ use std::fmt;
 use std::sync::Arc;
 
 use cfa::{ExprId, Op, Program, Scope, Step, VarId};
-use cpa_core::{Cpa, Cx, Evaluator, Intervals, Stop};
+use cpa_core::evaluator::{Evaluator, Intervals};
+use cpa_core::{Cpa, Cx, Stop};
 use numeric::ValueInterval;
 
 /// The variables with a known value. A missing variable may have any value.

@@ -4,7 +4,7 @@
 use std::sync::Arc;
 
 use cfa::{BinOp, ExprId, ExprKind, FloatFn, FloatOp, FloatTy, IntTy, Program, VarId};
-use cpa_core::{Evaluator, SignOp};
+use cpa_core::evaluator::{Evaluator, SignOp};
 use numeric::{FloatInterval, Undefined, ValueInterval};
 use rustc_hash::FxHashMap;
 

@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use cfa::{BinOp, CmpOp, Expr, ExprId, ExprKind, IntTy, Op, Program, UnOp, VarId};
-use cpa_core::Evaluator;
+use cpa_core::evaluator::Evaluator;
 use numeric::{Congruence, Interval, IntervalSet, Undefined, ValueInterval};
 
 use crate::transfer::Environment;

@@ -18,7 +18,7 @@ pub struct Effect {
     pub releases: bool,
 }
 
-/// The answers of [`cfa_analysis::effects`] that the domain needs for each function of a module.
+/// The answers of [`cfa_analysis::Effects`] that the domain needs for each function of a module.
 /// Each set of functions includes their callers.
 pub struct Effects {
     writes_variables: FixedBitSet,

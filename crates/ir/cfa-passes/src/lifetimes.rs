@@ -3,7 +3,7 @@
 //!
 //! A local whose address cannot outlive its block keeps one address for all its lifetimes and needs no
 //! guard. Any other is allocated anew for each lifetime. Each end of an allocated object is an operation
-//! on its [slot](cfa_analysis::stack_slots), so no analysis has to know about blocks or returns.
+//! on its [slot](cfa_analysis::slot_of), so no analysis has to know about blocks or returns.
 
 use std::collections::BTreeMap;
 

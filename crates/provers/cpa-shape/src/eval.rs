@@ -2,7 +2,7 @@
 //! Expression evaluation in a memory graph, and resolution of addresses to objects.
 
 use cfa::{BinOp, CmpOp, Expr, ExprId, ExprKind, IntTy, MARGIN, Program, VarId};
-use cpa_core::Evaluator;
+use cpa_core::evaluator::Evaluator;
 use numeric::{Interval, ValueInterval, cmp_value};
 use test_assertions::test_assert_eq;
 

@@ -9,10 +9,8 @@ use cfa::{
     Category, CmpOp, ExprId, ExprKind, MachineModel, Op, Program, Property, Scope, Step, VarId,
 };
 use cpa_core::domain::{Cfg, Domain, DomainCpa, Env, Interpretable, Passes, Simple};
-use cpa_core::{
-    CallstackCpa, Composite, Cx, Dfs, Evaluator, Exploration, Intervals, LocationCpa, Remerge,
-    Status,
-};
+use cpa_core::evaluator::{Evaluator, Intervals};
+use cpa_core::{CallstackCpa, Composite, Cx, Dfs, Exploration, LocationCpa, Remerge, Status};
 use numeric::{Interval, ValueInterval};
 
 type Bounded = BTreeMap<VarId, Interval>;

@@ -2,7 +2,7 @@
 //! Floating-point numbers. A state has the range of their bits, and computes in interval arithmetic.
 
 use cfa::{Expr, ExprId, ExprKind, Exprs, FloatTy, IntTy, VarId};
-use cpa_core::{Evaluator, SignOp};
+use cpa_core::evaluator::{Evaluator, SignOp};
 use mem_invariants::Heap;
 use mem_numbers::{Form, Infeasible, Range};
 use numeric::{Interval, ValueInterval};

@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 use cfa::{ExprId, IntTy, Op, Program, Scope, Step, VarId};
 use cpa_core::domain::{Cfg, Domain, Env, Passes, Simple};
-use cpa_core::{Evaluator, Intervals};
+use cpa_core::evaluator::{Evaluator, Intervals};
 use numeric::{Interval, ValueInterval};
 
 /// How each variable compares with zero. A missing variable may have any sign.

@@ -3,7 +3,7 @@
 //!
 //! [`Substitutions::decide`] finds the changes by the semantic model. They are made in the syntax
 //! trees; the compiler that confirms a counterexample reads the same changes as text. A
-//! [mangled name](c_syntax::mangling) may be used in any unit and in any request.
+//! [mangled name](c_syntax::mangled_name) may be used in any unit and in any request.
 
 mod changes;
 

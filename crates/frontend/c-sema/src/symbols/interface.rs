@@ -18,7 +18,7 @@ use crate::SemanticModel;
 /// How a unit defines a symbol. A greater binding overrides a lesser one.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub enum Binding {
-    /// A static function. Only an option or its [mangled name](c_syntax::mangling) refers to it
+    /// A static function. Only an option or its [mangled name](c_syntax::mangled_name) refers to it
     /// from outside.
     Local,
     /// A definition with the attribute `weak`.
