@@ -10,7 +10,7 @@ use serde_json::Value;
 use crate::Finding;
 use crate::system;
 
-const ARCHITECTURE: &str = "docs/ARCHITECTURE.md";
+const ROOT_MANIFEST: &str = "Cargo.toml";
 
 /// The crates of the Cargo workspace, as `cargo metadata` reports them.
 #[derive(Debug)]
@@ -91,27 +91,26 @@ pub(crate) fn check(root: &Path, workspace: &Workspace) -> Result<Vec<Finding>, 
             findings.push(Finding::new(location, "missing [lints] workspace = true"));
         }
     }
-    let architecture = system::read(&root.join(ARCHITECTURE))?;
-    findings.extend(reasons(workspace, &architecture));
+    findings.extend(reasons(workspace, &system::read(&root.join(ROOT_MANIFEST))?));
     Ok(findings)
 }
 
-/// Reports the differences between the third-party crates in use and the table under "Dependencies"
-/// in `architecture`, the text of `docs/ARCHITECTURE.md`.
-fn reasons(workspace: &Workspace, architecture: &str) -> Vec<Finding> {
+/// Reports the differences between the third-party crates in use and those that have a reason in
+/// the root `manifest`: a comment at the start of their paragraph.
+fn reasons(workspace: &Workspace, manifest: &str) -> Vec<Finding> {
     let mut explained = BTreeMap::new();
-    let mut inside = false;
-    for (number, line) in architecture.lines().enumerate() {
-        if line.starts_with("## ") {
-            inside = line == "## Dependencies";
-        } else if inside && let Some(row) = line.strip_prefix("| `") {
-            // A row may explain several that belong together: | `a`, `b` | why |
-            let names = row.split('|').next().unwrap_or_default();
-            explained.extend(
-                names
-                    .split(',')
-                    .map(|name| (name.trim().trim_matches('`').to_string(), number + 1)),
-            );
+    let (mut inside, mut has_reason) = (false, false);
+    for (number, line) in manifest.lines().enumerate() {
+        if line.starts_with('[') {
+            inside = line == "[workspace.dependencies]";
+        } else if line.is_empty() || line.starts_with('#') {
+            has_reason = !line.is_empty();
+        } else if inside
+            && has_reason
+            && let Some((name, source)) = line.split_once(" = ")
+            && !source.starts_with("{ path")
+        {
+            explained.insert(name.to_string(), number + 1);
         }
     }
     let mut findings = Vec::new();
@@ -121,7 +120,7 @@ fn reasons(workspace: &Workspace, architecture: &str) -> Vec<Finding> {
             used.insert(dependency.name.clone());
             if !explained.contains_key(&dependency.name) {
                 let message = format!(
-                    "{} has no reason under 'Dependencies' in {ARCHITECTURE}",
+                    "{} has no reason above it in the root {ROOT_MANIFEST}",
                     dependency.name
                 );
                 findings.push(Finding::new(format!("{}/Cargo.toml", member.folder), message));
@@ -130,7 +129,7 @@ fn reasons(workspace: &Workspace, architecture: &str) -> Vec<Finding> {
     }
     for (name, line) in explained.iter().filter(|(name, _)| !used.contains(*name)) {
         findings.push(Finding::new(
-            format!("{ARCHITECTURE}:{line}"),
+            format!("{ROOT_MANIFEST}:{line}"),
             format!("no crate depends on {name} any more"),
         ));
     }
@@ -160,12 +159,13 @@ mod tests {
             "cfa",
             &[("tree-sitter", false), ("tree-sitter-c", false), ("indexmap", false), ("smt", true)],
         )];
-        let page = "## Dependencies\n| crate | why |\n| `tree-sitter`, `tree-sitter-c` | C |\n| `gone` | ? |\n## Other\n| `indexmap` | no |\n";
+        let page = "[workspace.dependencies]\n# C\ntree-sitter = \"1\"\ntree-sitter-c = \"1\"\ngone = \"1\"\n\
+                    smt = { path = \"smt\" }\n\nindexmap = \"1\"\n[other]\n# no\nindexmap = 1\n";
         assert_eq!(
             messages(reasons(&Workspace { crates }, page)),
             [
-                "cfa/Cargo.toml: indexmap has no reason under 'Dependencies' in docs/ARCHITECTURE.md",
-                "docs/ARCHITECTURE.md:4: no crate depends on gone any more"
+                "cfa/Cargo.toml: indexmap has no reason above it in the root Cargo.toml",
+                "Cargo.toml:5: no crate depends on gone any more"
             ]
         );
     }
