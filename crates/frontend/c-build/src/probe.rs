@@ -272,7 +272,10 @@ impl Answers {
             };
             let text =
                 questions.iter().enumerate().map(array).collect::<String>() + "int main(void) {}";
-            let options = Options { machine, dialect: self.dialect(&[]), ..Options::default() };
+            // The assumption that comes with C90 is not about layouts.
+            let mut dialect = self.dialect(&[]);
+            dialect.standard = dialect.standard.max(199_901);
+            let options = Options { machine, dialect, ..Options::default() };
             let program = cfa_c::load(&[Source { name: "probe.c".into(), text }], &options);
             program.is_ok_and(|program| program.assumptions.is_empty())
         };
