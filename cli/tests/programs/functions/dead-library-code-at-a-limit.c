@@ -1,7 +1,7 @@
 // expect: UNKNOWN
-// run: --cores 1 --steplimit 20G
-// run: --cores 1 --steplimit 100M
-// run: --cores 1 --steplimit 30M
+// run: --steplimit 20G
+// run: --steplimit 100M
+// run: --steplimit 30M
 // output: no check fails, but
 // A limit that ends the search for dead code must not make a vacuous proof TRUE.
 int t[4];

@@ -498,26 +498,32 @@ pub fn source(
     specifications: &Specifications,
     has_threads: bool,
 ) -> Option<Source> {
-    let mut called: BTreeSet<&str> = BTreeSet::new();
+    let (mut called, mut needed_helpers) = (BTreeSet::<&str>::new(), BTreeSet::<&str>::new());
     for (file, ast) in asts.iter().enumerate() {
         for name in referenced(ast).into_iter().filter(|name| {
             symbols.definition(file, name).is_none() && !is_redirected(symbols, file, name)
         }) {
             called.insert(name);
             called.extend([plain_name(name), target_of(name)]);
-            called.extend(helpers_of_entry(name, specifications));
+            let helpers = helpers_of_entry(name, specifications);
+            called.extend(&helpers);
+            needed_helpers.extend(helpers);
         }
     }
     for &(name, needed) in NEEDS {
         if called.contains(name) && !symbols.defines(name) {
             called.extend(needed);
+            needed_helpers.extend(needed);
         }
     }
     // Even if their results are discarded, these tell by `errno` why they have failed.
     if called.contains(names::ERRNO_LOCATION) {
         called.extend(["write", "close"].into_iter().filter(|name| mentions(asts, &[name])));
     }
-    let mut todo: Vec<&str> = called.into_iter().filter(|name| !symbols.defines(name)).collect();
+    // The program's function replaces one of the library, but no helper of the models.
+    let is_wanted =
+        |name: &&str| !symbols.defines(name) || needed_helpers.contains(name) && is_helper(name);
+    let mut todo: Vec<&str> = called.into_iter().filter(is_wanted).collect();
     let uses = Uses::new(asts, symbols, &todo);
     let helpers =
         if todo.contains(&"sscanf") { parsing_helpers(asts, model.machine()) } else { Vec::new() };

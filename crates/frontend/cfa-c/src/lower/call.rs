@@ -225,7 +225,14 @@ impl<'a> Lower<'a> {
     /// The functions declared so far that a call through a pointer may reach, in ascending order.
     fn callable_functions(&mut self) -> Vec<FuncId> {
         for at in self.callable.examined..self.funcs.len() {
-            if self.preanalysis.is_function_callable(&self.funcs[at].name) {
+            let function = &self.funcs[at];
+            // The address of the program's function does not make a helper of its name a candidate.
+            let is_shadowed = || {
+                function.span.file as usize >= self.library
+                    && c_libc::hidden_helper(&function.name).is_some()
+                    && self.funcs[..at].iter().any(|other| other.name == function.name)
+            };
+            if self.preanalysis.is_function_callable(&function.name) && !is_shadowed() {
                 self.callable.found.push(FuncId::new(at));
             }
         }
