@@ -72,7 +72,7 @@ options! {
     "limits.time.wall" in Run,
     time_wall: Option<Duration> = "0";
     /// Limit on the work of the analysis; 0 means no limit. Unlike a time limit, it gives the same results
-    /// on every machine, for the same `analysis.cores`. 1G steps take about a second.
+    /// on every machine, for the same `analysis.cores`.
     "limits.steps" in Run,
     steps: Option<Steps> = "0";
     /// With `--since`, the steps of the search for inputs that fail now and passed before. The search gets four
@@ -87,7 +87,7 @@ options! {
     /// `crates/app/verifier/schedules/default.toml`. With `none`, the other options describe one analysis.
     "analysis.schedule" in Schedule,
     schedule: Option<String> = "none";
-    /// How many stages run in parallel, and how many workers the campaign has; 0 means one per core.
+    /// How many stages run in parallel, and how many workers the fuzzer has; 0 means one per core.
     /// k-induction alone uses up to two.
     "analysis.cores" in Run,
     cores: u32 = "0";
