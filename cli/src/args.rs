@@ -120,8 +120,7 @@ pub(crate) struct Args {
 impl Args {
     /// Parses the `arguments`, in [lossless text](plain_text), that follow the name of the command.
     pub(crate) fn of_command_line(arguments: &[String]) -> Result<Self, clap::Error> {
-        let all = ["cpa-verify".to_owned()].into_iter().chain(arguments.iter().cloned());
-        let args = parse::<Self>(crate::gcc_spellings::respell(all.map(expand_preset).map(to_os)))?;
+        let args = parse::<Self>(words(arguments))?;
         Ok(Self { command_line: arguments.to_vec(), ..args })
     }
 
@@ -176,13 +175,24 @@ impl Args {
 pub(crate) fn parse<T: Parser>(
     arguments: impl IntoIterator<Item = OsString>,
 ) -> Result<T, clap::Error> {
+    let mut command = command::<T>();
+    let mut matches = command.try_get_matches_from_mut(arguments)?;
+    T::from_arg_matches_mut(&mut matches).map_err(|error| error.format(&mut command))
+}
+
+/// The parser behind [`parse`].
+pub(crate) fn command<T: Parser>() -> clap::Command {
     let takes_any_bytes = |option: Arg| {
         let is_text = option.get_value_parser().type_id() == TypeId::of::<String>();
         if is_text { option.value_parser(OsStringValueParser::new().map(from_os)) } else { option }
     };
-    let mut command = T::command().mut_args(takes_any_bytes);
-    let mut matches = command.try_get_matches_from_mut(arguments)?;
-    T::from_arg_matches_mut(&mut matches).map_err(|error| error.format(&mut command))
+    T::command().mut_args(takes_any_bytes)
+}
+
+/// The command line that the parser gets for the `arguments` that follow the name of the command.
+pub(crate) fn words(arguments: &[String]) -> Vec<OsString> {
+    let all = ["cpa-verify".to_owned()].into_iter().chain(arguments.iter().cloned());
+    crate::gcc_spellings::respell(all.map(expand_preset).map(to_os))
 }
 
 /// Rewrites `--NAME` to `--preset=NAME` if that is a preset.

@@ -7,7 +7,7 @@ use std::process::Stdio;
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 
 use baseline::Severity;
-use file_io::console::{print_verbatim, say, warn};
+use file_io::console::{say, warn};
 use project::{Description, Interruption};
 use report::checks::CheckResult;
 use report::text::Printed;
@@ -147,11 +147,8 @@ impl Host for Command {
         }
     }
 
-    /// Prints the description for the project, and waits for a line on standard input.
     fn accepts(&self, description: &Description) -> bool {
-        let line = serde_json::to_string(description).expect("it has only strings as keys");
-        print_verbatim(|out| writeln!(out, "{line}")).is_ok()
-            && io::stdin().lines().next().is_some()
+        crate::output::ask_project(description).is_some()
     }
 
     fn states(&self, states: Result<&verifier::LineStates, String>) {

@@ -52,14 +52,9 @@ pub fn main(arguments: impl Iterator<Item = String>) -> ExitCode {
                     && refusal.kind() == ErrorKind::UnknownArgument
                     && let Some(option) = refusal.get(ContextKind::InvalidArg) =>
             {
-                let hint = if option.to_string() == "--cores" {
-                    ". -j N verifies N of them at a time"
-                } else {
-                    ""
-                };
                 let message = format!(
                     "{option} is for one program, so name its C files; `cpa-verify --list` prints the arguments \
-                     of each program in {}{hint}",
+                     of each program in {}",
                     file.display()
                 );
                 return exit_code(Err(message)).into();

@@ -48,3 +48,10 @@ pub(crate) fn print_styled(lines: &[String], style: Style) -> Result<(), Failure
 pub(crate) fn print_json(document: &impl Serialize) -> Result<(), Failure> {
     Ok(console::print_verbatim(|out| write_json(out, document))?)
 }
+
+/// Prints a `question` for the project as one line of JSON, and waits for the reply on standard input.
+pub(crate) fn ask_project(question: &impl Serialize) -> Option<String> {
+    let line = serde_json::to_string(question).expect("it has only strings as keys");
+    console::print_verbatim(|out| writeln!(out, "{line}")).ok()?;
+    io::stdin().lines().next()?.ok()
+}

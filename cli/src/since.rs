@@ -8,7 +8,7 @@ use std::{env, io};
 use baseline::Checkout;
 use file_io::console::{say, warn};
 use plain_text::{to_os, to_path};
-use project::Interruption;
+use project::{Claim, Interruption, Share};
 use session::{Request, RevisionRunner, RunCache};
 
 use crate::args::Args;
@@ -18,7 +18,8 @@ const DEFAULT_DIRECTORY: &str = "cpa-verify";
 
 /// The options with a value that the run on the revision does without: its outputs would overwrite the user's files,
 /// and the checkout has no build to test.
-const OPTIONS_OF_WORK_TREE: [&str; 16] = [
+const OPTIONS_OF_WORK_TREE: [&str; 17] = [
+    "--build",
     "--cache",
     "--crash-file",
     "--harness",
@@ -37,11 +38,12 @@ const OPTIONS_OF_WORK_TREE: [&str; 16] = [
     "--write-sarif",
 ];
 /// The same for the options without a value.
-const FLAGS_OF_WORK_TREE: [&str; 8] = [
+const FLAGS_OF_WORK_TREE: [&str; 9] = [
     "--confirm",
     "--events",
     "--explain-unknown",
     "--github",
+    "--in-project",
     "--no-cache",
     "--self-check",
     "--stop-on-fail",
@@ -119,12 +121,22 @@ impl RevisionRunner for Repetition<'_> {
         env::set_current_dir(here)
     }
 
+    fn claim(&self, claim: &Claim) -> Option<Share> {
+        serde_json::from_str(&crate::output::ask_project(claim)?).ok()
+    }
+
+    fn announce_build(&self) {
+        if !self.args.quiet {
+            say(&format!("Building {} in a folder of its own.", self.name));
+        }
+    }
+
     fn verify(
         &self,
         checkout: &Checkout,
         version: &str,
         cache: &RunCache,
-    ) -> Result<String, String> {
+    ) -> Result<Option<String>, String> {
         if !self.args.quiet {
             let is_kept = !self.args.no_cache;
             let remark = if is_kept { "; the cache keeps its result" } else { "" };
@@ -149,7 +161,7 @@ impl RevisionRunner for Repetition<'_> {
         if project::was_killed(status) && self.interruption.exit_code().is_none() {
             return Err(format!("its verification was killed ({status}); run the command again"));
         }
-        Ok(project::first_error(&errors, status))
+        Ok((!status.success()).then(|| project::first_error(&errors, status)))
     }
 }
 

@@ -16,15 +16,16 @@ jobs:
   verify:
     runs-on: ubuntu-24.04
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           fetch-depth: 0
+          submodules: recursive
       - id: verify
         uses: ./
         with:
           arguments: examples/lock-loop.c --timelimit 60s
-          since: ${{ github.event.pull_request.base.sha || github.event.before }}
+          since: auto
       - if: ${{ !cancelled() && steps.verify.outputs.sarif != '' }}
-        uses: github/codeql-action/upload-sarif@v3
+        uses: github/codeql-action/upload-sarif@v4
         with:
           sarif_file: ${{ steps.verify.outputs.sarif }}

@@ -57,7 +57,13 @@ fn sarif_has_each_finding() {
     );
     let declared = &run["results"][0]["relatedLocations"][0]["physicalLocation"];
     assert_eq!(declared["artifactLocation"]["uri"], "a%20b.c");
-    assert_eq!(declared["region"], json!({"startLine": 1, "startColumn": 22, "endColumn": 23}));
+    assert_eq!(
+        declared["region"],
+        json!({"startLine": 1, "startColumn": 22, "endLine": 1, "endColumn": 23})
+    );
+    let rule = &run["tool"]["driver"]["rules"][0];
+    assert!(rule["fullDescription"]["text"].as_str().unwrap().contains("write (CWE-787)"));
+    assert!(rule["help"]["text"].as_str().unwrap().contains("cpa-reviewed"));
 }
 
 #[test]

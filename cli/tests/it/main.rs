@@ -12,6 +12,7 @@ mod inputs;
 mod language_server;
 mod last_screen;
 mod layouts;
+mod origin;
 mod output;
 mod patches;
 mod peers;

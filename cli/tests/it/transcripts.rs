@@ -153,6 +153,25 @@ fn changes_that_add_files() {
 }
 
 #[test]
+fn the_revision_of_a_job() {
+    check(&with_scripts(include_str!("ci-revision.md")));
+}
+
+#[test]
+fn the_action_and_its_alerts() {
+    check(&with_scripts(include_str!("ci-action.md")));
+}
+
+#[test]
+fn the_stages_of_the_hook() {
+    check(&with_scripts(include_str!("ci-hook.md")));
+}
+
+fn with_scripts(markdown: &str) -> String {
+    markdown.replace("SCRIPTS", concat!(env!("CARGO_MANIFEST_DIR"), "/../contrib/ci"))
+}
+
+#[test]
 fn input_that_is_not_c() {
     check(include_str!("invalid-input.md"));
 }
@@ -195,6 +214,11 @@ fn what_fails_a_comparison() {
 }
 
 #[test]
+fn the_builds_of_a_comparison() {
+    check(include_str!("since-builds.md"));
+}
+
+#[test]
 fn the_cache_of_a_comparison() {
     check(include_str!("since-cache.md"));
 }
@@ -202,4 +226,14 @@ fn the_cache_of_a_comparison() {
 #[test]
 fn setting_a_project_up() {
     check(include_str!("init.md"));
+}
+
+#[test]
+fn setting_up_the_programs_of_make() {
+    check(include_str!("init-make.md"));
+}
+
+#[test]
+fn setting_up_the_programs_of_cmake_and_meson() {
+    check(include_str!("init-targets.md"));
 }

@@ -118,7 +118,7 @@ fn columns_count_characters_except_in_json() {
             let place = &log["runs"][0]["results"][0]["locations"][0]["physicalLocation"];
             assert_eq!(
                 place["region"],
-                json!({"startLine": 2, "startColumn": 34, "endColumn": 52})
+                json!({"startLine": 2, "startColumn": 34, "endLine": 2, "endColumn": 52})
             );
             let result: Value = serde_json::from_str(&output("--json")).unwrap();
             assert_eq!(result["checks"][0]["column"], bytes);

@@ -14,6 +14,7 @@ use crate::line::is_name;
 use crate::{Baseline, Effort, Finding, Line, Severity, Site};
 
 const DATA_RACE: &str = "data-race";
+const FURTHER_CHECK: &str = "its operation has a further open check";
 const INHERITED_ALARM: &str = "it was proved only behind an open check with the same cause";
 const QUESTIONED_REGRESSION: &str =
     "it fails on calls that pass in the old version, unless the library forbids them";
@@ -23,7 +24,7 @@ const UNTRIED_VIOLATION: &str =
 /// What fails a comparison.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Strictness {
-    /// A new violation or a lost proof; and any new finding if the old version [is clean](Baseline::is_clean).
+    /// A new violation or assumption, a lost proof, or a new check that fails whenever it is reached; and any new finding if the old version [is clean](Baseline::is_clean).
     Evidence,
     /// Any finding that is new or worse.
     Strict,
@@ -45,7 +46,7 @@ pub enum Precedent {
 pub enum Standing {
     /// The finding is no worse than in the baseline, or has a review that is newer than the baseline.
     Accepted,
-    /// In new code: an open check, an assumption, or a violation whose input fails elsewhere in the old version.
+    /// In new code: an open check, an assumption, or a violation that seems to be an old one in a rewritten line.
     New,
     /// The check was not proved, and is now worse. The text tells the user how.
     Worse(String),
@@ -86,6 +87,8 @@ pub struct Comparison {
     pub obsolete: Vec<usize>,
     /// The rows of the run that are new or edited.
     pub changed: BTreeSet<usize>,
+    /// Those of them that are not only renamed or moved, and the rows beside deleted lines.
+    pub edited: BTreeSet<usize>,
     /// The number of lines that are deleted, and have no replacement.
     pub deleted: usize,
 }
@@ -117,7 +120,12 @@ impl<'b> Correspondence<'b> {
         let declarations = declarations.filter(|line| !line.is_in_function);
         let names = BTreeSet::from_iter(declarations.flat_map(declared_names));
         let uses = self.new.iter().positions(|line| line.tokens().any(|it| names.contains(it)));
-        uses.chain(self.diff.changed.union(&self.diff.beside_deletions).copied()).collect()
+        uses.chain(self.changed_rows()).collect()
+    }
+
+    /// The rows that are changed, or next to a deletion.
+    pub fn changed_rows(&self) -> impl Iterator<Item = usize> {
+        self.diff.changed.union(&self.diff.beside_deletions).copied()
     }
 
     /// The old row from which the line with this `row` descends, if it has kept any token.
@@ -187,12 +195,12 @@ impl Baseline {
         let correspondence = Correspondence::between(self, &new.lines);
         let (counterparts, mut unmatched) = self.match_findings(new, &correspondence);
         let is_strict = strictness == Strictness::Strict || self.is_clean();
+        let edited = correspondence.diff.edited();
         let (mut standings, mut judgements) = (Vec::new(), Vec::new());
         let successors = counterparts.iter().zip(&new.findings);
         let mut successors =
             HashMap::from_iter(successors.filter_map(|(&old, new)| Some((old?, new))));
         for (finding, &counterpart) in new.findings.iter().zip(&counterparts) {
-            let is_strict = is_strict || finding.is_questioned_regression();
             let counterpart = counterpart.map(|index| &self.findings[index]);
             let mut standing = standing(new, finding, counterpart, &correspondence);
             if let Standing::LostProof { old_row } = standing
@@ -205,9 +213,36 @@ impl Baseline {
                 unmatched.remove(&index);
                 standing = Standing::Worse(INHERITED_ALARM.into());
             }
+            // Both an open check and a violation may stand for an old one whose line is rewritten.
+            let is_rewritten = || {
+                let mut gone = unmatched.iter().map(|&index| &self.findings[index]);
+                gone.any(|old| {
+                    old.severity
+                        >= if finding.fails_if_reached { Severity::Suspect } else { Severity::Open }
+                        && old.kind() == finding.kind()
+                        && old.row.is_some_and(|row| !correspondence.diff.keeps(row))
+                })
+            };
+            let is_new_fault = standing == Standing::New
+                && (finding.fails_if_reached || finding.severity == Severity::Violated)
+                && !is_rewritten();
+            if is_new_fault && finding.severity == Severity::Violated {
+                standing = Standing::Broken;
+            }
+            let is_strict = is_strict
+                || is_new_fault
+                || finding.is_questioned_regression()
+                || finding.severity == Severity::Assumed;
             // What is known at an open check also depends on the effort, so only a change at hand is worth a note.
             let is_at_hand =
                 finding.row.is_none_or(|row| correspondence.diff.changed.contains(&row));
+            if standing == Standing::Worse(FURTHER_CHECK.into())
+                && !is_strict
+                && !is_at_hand
+                && finding.review.is_none()
+            {
+                standing = Standing::Accepted;
+            }
             if let (Standing::Worse(_), Some(old)) = (&standing, counterpart)
                 && !(is_strict
                     || is_at_hand
@@ -233,7 +268,17 @@ impl Baseline {
                     other => other,
                 };
             }
+            let is_beside_edit = || {
+                finding
+                    .row
+                    .is_some_and(|row| edited.range(new.rows_of_function(row)).next().is_some())
+            };
             judgements.push(match standing {
+                Standing::Worse(ref how)
+                    if how == UNTRIED_VIOLATION && !is_strict && is_beside_edit() =>
+                {
+                    Judgement::Incomplete
+                }
                 // The old run has not completed the pass that gave this proof, so no run can be asked to.
                 Standing::Unrepeated(Effort::Depth(depth)) if depth > self.depth => {
                     Judgement::Passed
@@ -245,7 +290,7 @@ impl Baseline {
         unmatched.retain(|&index| self.findings[index].severity >= Severity::Open);
         let obsolete = unmatched.into_iter().collect();
         let Diff { changed, deleted, .. } = correspondence.diff;
-        Comparison { standings, judgements, obsolete, changed, deleted }
+        Comparison { standings, judgements, obsolete, changed, edited, deleted }
     }
 
     /// For each finding of `new`, the index of the old finding for the same check; and the old findings that are left.
@@ -387,9 +432,7 @@ fn standing(
             Precedent::Proved(_) => {
                 Standing::Worse("it was proved, and is now not analysed".into())
             }
-            Precedent::Unproved(_) => {
-                Standing::Worse("its operation has a further open check".into())
-            }
+            Precedent::Unproved(_) => Standing::Worse(FURTHER_CHECK.into()),
             Precedent::New => Standing::New,
         },
     }

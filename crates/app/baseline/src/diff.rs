@@ -95,6 +95,17 @@ impl Diff {
         }
     }
 
+    /// Whether the old line with this `row` is in the new version as a whole.
+    pub(crate) fn keeps(&self, row: usize) -> bool {
+        self.is_kept[row]
+    }
+
+    /// The new rows that are not only renamed or moved, and those beside deletions.
+    pub(crate) fn edited(&self) -> BTreeSet<usize> {
+        let edited = self.origins.iter().positions(|it| !matches!(it, Origin::Line(_)));
+        edited.chain(self.beside_deletions.iter().copied()).collect()
+    }
+
     fn keep(&mut self, old_row: usize, new_row: usize) {
         self.origins[new_row] = Origin::Line(old_row);
         self.is_kept[old_row] = true;

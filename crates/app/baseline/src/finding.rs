@@ -108,6 +108,9 @@ pub struct Finding {
     /// Whether the check fails on some calls, and stays open only since the library may forbid those calls.
     #[serde(skip)]
     pub is_questioned: bool,
+    /// Whether the check is open, and fails whenever it is reached.
+    #[serde(skip)]
+    pub fails_if_reached: bool,
 }
 
 impl Finding {
@@ -128,6 +131,7 @@ impl Finding {
             review: None,
             old_behaviour: None,
             is_questioned: false,
+            fails_if_reached: false,
         }
     }
 

@@ -25,8 +25,10 @@
 //! | `comparison` | which checks are the same, and which differences are evidence |
 //! | `file` | the format of `--write-baseline` |
 //! | [`repository`] | what git says about the repository |
-//! | `revision` | the files of an earlier revision, from which a baseline can be made |
+//! | `role` | what a file is for, by its name |
+//! | `revision`, `checkout` | the files that differ from a revision; its files in a tree of their own |
 
+mod checkout;
 mod comparison;
 mod diff;
 mod file;
@@ -35,12 +37,14 @@ mod line;
 mod ranges;
 pub mod repository;
 mod revision;
+mod role;
 
 use std::collections::BTreeSet;
 
 use itertools::Itertools;
 use serde::{Deserialize, Serialize};
 
+pub use crate::checkout::{BuildFiles, Checkout, Database, names_file};
 pub use crate::comparison::{
     Comparison, Correspondence, Judgement, Precedent, Standing, Strictness,
 };
@@ -48,7 +52,8 @@ pub use crate::file::BaselineFile;
 pub use crate::finding::{Basis, Finding, Severity, Site};
 pub use crate::line::{Effort, Line};
 pub use crate::ranges::{Quantity, Ranges};
-pub use crate::revision::{Checkout, Revision};
+pub use crate::revision::{ChangedFile, Revision, Status};
+pub use crate::role::{Role, has_word, is_auxiliary};
 
 /// The result of a run on one version of a program, as later versions are compared with it.
 #[derive(Clone, Default, Debug, Serialize, Deserialize)]

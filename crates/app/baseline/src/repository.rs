@@ -95,7 +95,7 @@ pub fn restore(file: &Path) -> Result<(), String> {
     git(&Path::new(".").join(tree), &arguments).map(drop)
 }
 
-fn is_work_tree(path: &Path) -> bool {
+pub(crate) fn is_work_tree(path: &Path) -> bool {
     !path.is_symlink() && path.join(".git").exists()
 }
 
@@ -125,7 +125,22 @@ pub(crate) fn listed_files(directory: &Path, options: &[&str]) -> Result<Vec<Pat
 
 /// Runs git in `directory`, and returns its standard output.
 pub(crate) fn git(directory: &Path, arguments: &[&OsStr]) -> Result<Vec<u8>, String> {
+    run(Command::new("git"), directory, arguments)
+}
+
+/// The same in a submodule.
+pub(crate) fn git_in_submodule(directory: &Path, arguments: &[&OsStr]) -> Result<Vec<u8>, String> {
     let mut command = Command::new("git");
+    hide_repository(&mut command);
+    run(command, directory, arguments)
+}
+
+/// Removes the variables by which a hook would lead a `command` to the user's repository.
+pub fn hide_repository(command: &mut Command) {
+    command.env_remove("GIT_DIR").env_remove("GIT_WORK_TREE").env_remove("GIT_INDEX_FILE");
+}
+
+fn run(mut command: Command, directory: &Path, arguments: &[&OsStr]) -> Result<Vec<u8>, String> {
     // The configuration of a repository may name any program as the monitor.
     command.args(["-c", "core.fsmonitor=false"]).args(arguments).current_dir(directory);
     let output =

@@ -11,15 +11,18 @@ use crate::input;
 struct EnteredFile {
     name: String,
     is_system: bool,
+    /// Whether the marker starts the file. Others may stem from a `#line`.
+    is_start: bool,
 }
 
 /// The files of the line markers in a text.
 fn entered_files(text: &str) -> impl Iterator<Item = EnteredFile> {
     text.lines().filter(|line| line.starts_with('#')).filter_map(|line| {
-        let is_system = line.rsplit('"').next()?.starts_with(" 1 3");
+        let flags = line.rsplit('"').next()?;
         Some(EnteredFile {
             name: plain_text::from_os(input::origin(&format!("{line}\n"))?),
-            is_system,
+            is_system: flags.starts_with(" 1 3"),
+            is_start: flags.starts_with(" 1"),
         })
     })
 }
@@ -42,4 +45,11 @@ pub fn users_files(text: &str) -> impl Iterator<Item = String> {
 /// The system's headers among them.
 pub fn system_headers(text: &str) -> impl Iterator<Item = String> {
     entered_files(text).filter(|file| file.is_system).map(|file| file.name)
+}
+
+/// The files that a text includes, without those that only a `#line` names.
+pub fn included_files(text: &str) -> impl Iterator<Item = String> {
+    entered_files(text)
+        .filter(|file| file.is_start && !is_built_in(&file.name))
+        .map(|file| file.name)
 }

@@ -517,7 +517,7 @@ impl Input {
 }
 
 /// The options that say how files are compiled and chosen.
-fn build_settings<'a>(given: &'a InputOptions, config: &'a Config) -> Settings<'a> {
+pub fn build_settings<'a>(given: &'a InputOptions, config: &'a Config) -> Settings<'a> {
     let groups = [
         ("m", &given.machine_flags),
         ("f", &given.flags),

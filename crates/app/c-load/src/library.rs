@@ -153,7 +153,9 @@ impl<'a> Library<'a> {
         }
         let is_header =
             |file: &str| Path::new(file).canonicalize().is_ok_and(|it| headers.contains(&it));
-        let exporting = Vec::from_iter(units.iter().positions(|unit| self.is_public(&unit.path)));
+        let exporting = Vec::from_iter(units.iter().zip(sources).positions(|(unit, source)| {
+            self.is_public(&unit.path) || self.includes_named_file(source)
+        }));
         let public = if headers.is_empty() {
             Public::ExportedBy(&exporting)
         } else {
@@ -200,6 +202,15 @@ impl<'a> Library<'a> {
         let has_it = |path: &PathBuf| path.canonicalize().is_ok_and(|path| file.starts_with(path));
         (self.files.is_empty() || self.files.iter().any(has_it))
             && !self.given.stub.iter().any(has_it)
+    }
+
+    /// Whether a unit has been taken from a unity build for a C file that the user has named.
+    fn includes_named_file(&self, source: &Source) -> bool {
+        let named = self.files.iter().filter(|it| has_extension(it, "c"));
+        let named = Vec::from_iter(named.filter_map(|it| it.canonicalize().ok()));
+        let included = crate::users_files(&source.text).unique().map(to_path);
+        self.given.compile_commands.is_some()
+            && included.filter_map(|it| it.canonicalize().ok()).any(|it| named.contains(&it))
     }
 
     /// The notes on the headers that have no effect if there is no driver.

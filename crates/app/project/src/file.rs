@@ -4,7 +4,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::os::unix::ffi::OsStrExt;
 use std::path::{Path, PathBuf};
+use std::time::Duration;
 
+use build_system::MAKEFILES;
 use file_io::{Format, shown};
 use itertools::Itertools;
 use plain_text::{from_os, to_path};
@@ -28,6 +30,8 @@ struct File {
     #[serde(default, rename = "version")]
     _version: serde::de::IgnoredAny,
     #[serde(default)]
+    exclude: Vec<Spanned<String>>,
+    #[serde(default)]
     defaults: Settings,
     #[serde(default)]
     proofs: BTreeMap<Spanned<String>, Settings>,
@@ -43,6 +47,7 @@ struct Settings {
     specifications: Vec<Spanned<String>>,
     include: Vec<Spanned<String>>,
     compile_commands: Option<Spanned<String>>,
+    build: Option<String>,
     define: Vec<String>,
     discover: Option<Spanned<Discovery>>,
     entry: Option<String>,
@@ -58,6 +63,15 @@ struct Settings {
     corpus: Vec<Spanned<String>>,
     dictionaries: Vec<Spanned<String>>,
     arguments: Vec<String>,
+}
+
+/// What a project file says.
+#[derive(Default)]
+pub(crate) struct Project {
+    /// The proofs, by name.
+    pub(crate) proofs: Vec<Proof>,
+    /// The files and folders whose changes need no analysis, relative to the project file.
+    pub(crate) excluded: Vec<glob::Pattern>,
 }
 
 /// A named run of the verifier in a project, with its arguments and working directory.
@@ -94,6 +108,14 @@ impl Proof {
         (format!("{:?}", LIMITS.map(|option| self.option(option))), others)
     }
 
+    /// The limit on the CPU time, if there is a valid one.
+    pub(crate) fn time_limit(&self) -> Option<Duration> {
+        let text = self.option("--timelimit")?;
+        let limit =
+            humantime::parse_duration(text).or(humantime::parse_duration(&format!("{text}s")));
+        limit.ok().filter(|limit| !limit.is_zero())
+    }
+
     /// The last value of an option such as `--cores`.
     pub(crate) fn option(&self, name: &str) -> Option<&str> {
         self.arguments.iter().enumerate().rev().find_map(|(at, argument)| {
@@ -109,9 +131,6 @@ impl Proof {
 const MARKERS: [&str; 2] = ["cbmc-proof.txt", "cbmc-batch.yaml"];
 /// The files from which the script `prepare.py` of FreeRTOS generates Makefiles.
 const UNPREPARED: [&str; 2] = ["Makefile.json", "Configurations.json"];
-
-/// The names that `make` looks for, in its order.
-pub(crate) const MAKEFILES: [&str; 3] = ["GNUmakefile", "makefile", "Makefile"];
 
 /// The directories of the proofs at or below `directory`. A Makefile above other proofs counts only
 /// if its directory has a marker file such as `cbmc-proof.txt`. Links are followed, except to
@@ -196,20 +215,20 @@ fn is_in_names(character: char) -> bool {
 }
 
 /// The directory in which the proofs of a project file run.
-fn directory(path: &Path) -> &Path {
+pub(crate) fn directory(path: &Path) -> &Path {
     path.parent().filter(|parent| !parent.as_os_str().is_empty()).unwrap_or(Path::new("."))
 }
 
-/// The proofs of a project file or of a directory, by name.
-pub(crate) fn read(path: &Path, verifier: &Path) -> Result<Vec<Proof>, String> {
+/// The project of a project file or of a directory.
+pub(crate) fn read(path: &Path, verifier: &Path) -> Result<Project, String> {
     if path.is_dir() {
-        return discover(path);
+        return Ok(Project { proofs: discover(path)?, excluded: Vec::new() });
     }
     parse(&file_io::read_text(path)?, path, verifier)
 }
 
-/// The proofs of the project file at `path`, if it has this `text`.
-pub(crate) fn parse(text: &str, path: &Path, verifier: &Path) -> Result<Vec<Proof>, String> {
+/// The project of the project file at `path`, if it has this `text`.
+pub(crate) fn parse(text: &str, path: &Path, verifier: &Path) -> Result<Project, String> {
     let place = |offset: usize| {
         let before = &text[..offset];
         let column = before.chars().rev().take_while(|&it| it != '\n').count() + 1;
@@ -222,7 +241,13 @@ pub(crate) fn parse(text: &str, path: &Path, verifier: &Path) -> Result<Vec<Proo
         let refusal = |why| format!("{}: {why}", place(version.span().start));
         FORMAT.accept(Some(*version.get_ref())).map_err(refusal)?;
     }
-    let File { defaults, proofs, .. } = toml::from_str(text).map_err(malformed)?;
+    let File { defaults, proofs, exclude, .. } = toml::from_str(text).map_err(malformed)?;
+    let pattern = |text: &Spanned<String>| {
+        let pattern =
+            glob::Pattern::new(text.get_ref().trim_start_matches("./").trim_end_matches('/'));
+        pattern.map_err(|error| format!("{}: {}", place(text.span().start), error.msg))
+    };
+    let excluded = exclude.iter().map(pattern).try_collect()?;
     if proofs.is_empty() {
         return Err(format!("{}: there is no proof; add a table [proofs.NAME]", place(0)));
     }
@@ -279,7 +304,7 @@ pub(crate) fn parse(text: &str, path: &Path, verifier: &Path) -> Result<Vec<Proo
     discovered.retain(|found| listed.iter().all(|proof| proof.name != found.name));
     listed.extend(discovered);
     listed.sort_by(|one, other| one.name.cmp(&other.name));
-    Ok(listed)
+    Ok(Project { proofs: listed, excluded })
 }
 
 /// The existing paths that a path or a pattern stands for, in alphabetical order.
@@ -329,6 +354,7 @@ fn options(defaults: &Settings, own: &Settings, uses_contracts: bool) -> Vec<Str
         arguments.extend(get(own).or(get(defaults)).map(|value| format!("--{option}={value}")));
     };
     add("compile-commands", |it| Some(it.compile_commands.as_ref()?.get_ref().clone()));
+    add("build", |it| it.build.clone());
     add("function", |it| {
         it.entry.clone().or_else(|| Some(it.enforce.as_ref()?.split('/').next()?.into()))
     });

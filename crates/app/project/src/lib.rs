@@ -19,12 +19,16 @@
 //! | `starter_kit`, `cbmc_options` | the arguments for a Makefile of the CBMC starter kit, and for the options in it |
 //! | `make`, `litani` | running that Makefile and its jobs |
 //! | `runner`, `description`, `interruption` | running one proof; what the verifier tells about it beforehand; signals |
+//! | `pool`, `budget` | running many; dividing the time for a change among them |
 //! | `cache`, `snapshot`, `relocation` | stored results; whether files have changed; moved code |
 //! | `slurm` | array jobs |
-//! | `outcome`, `acceptance` | what a result says; the findings that are known already |
-//! | `reports`, `index`, `sarif`, `coverage` | the table and JUnit; the HTML index; SARIF; LCOV |
+//! | `outcome`, `acceptance`, `accounting` | what a result says; the findings that are known already; the changed lines that no proof has seen |
+//! | `answer`, `reports`, `index`, `sarif`, `coverage` | the answer about a change; the table and JUnit; the HTML index; SARIF; LCOV |
 
 mod acceptance;
+mod accounting;
+mod answer;
+mod budget;
 mod cache;
 mod cbmc_options;
 mod coverage;
@@ -36,6 +40,7 @@ mod interruption;
 mod litani;
 mod make;
 mod outcome;
+mod pool;
 mod relocation;
 mod reports;
 mod runner;
@@ -52,18 +57,21 @@ use bytesize::ByteSize;
 use cluster::Shard;
 use file_io::Outputs;
 use file_io::console::{print, say};
-use indicatif::{ProgressBar, ProgressStyle};
-use rayon::iter::{IntoParallelIterator, ParallelBridge, ParallelIterator};
+use rayon::iter::{IntoParallelIterator, ParallelIterator};
 use report::{EXIT_INCOMPLETE, EXIT_OPEN, EXIT_VIOLATED};
 
 use crate::acceptance::Acceptance;
+use crate::accounting::Account;
+use crate::budget::Compared;
+pub use crate::budget::{Claim, Share};
 pub use crate::cache::{Cache, DEFAULT_CACHE_LIMIT, digest};
 pub use crate::description::{Body, Dependencies, Description, Layout};
 pub use crate::file::FORMAT;
-use crate::file::Proof;
+use crate::file::{Project, Proof};
 pub use crate::interruption::{Interruption, was_killed};
 pub use crate::litani::{LITANI_OPTION, run_litani_job};
 use crate::outcome::{Outcome, Verdict};
+use crate::pool::Pool;
 pub use crate::runner::first_error;
 use crate::runner::{NOT_RUN, Runner};
 pub use crate::sarif::SARIF_LOG;
@@ -87,12 +95,15 @@ pub struct Args {
     /// The proofs to run, by name or by a pattern with `*`; by default all.
     #[arg(value_name = "PROOF")]
     names: Vec<glob::Pattern>,
-    /// The CPU time limit of each proof that has none of its own, such as 20s. With --since, that of every proof.
+    /// The CPU time limit of each proof that has none of its own, such as 20s. With --since, that of all together.
     #[arg(long, value_name = "TIME")]
     timelimit: Option<String>,
     /// The number of proofs that run at once; one per core by default.
     #[arg(long, short, value_name = "N")]
     jobs: Option<NonZeroUsize>,
+    /// The number of cores for all proofs together. Those that remain beside --jobs are shared among the proofs.
+    #[arg(long, value_name = "N")]
+    cores: Option<NonZeroUsize>,
     /// Run only each N-th of the selected proofs, starting with the K-th.
     #[arg(long, value_name = "K/N")]
     shard: Option<Shard>,
@@ -147,11 +158,20 @@ impl Args {
         self.names.is_empty()
     }
 
+    /// Whether the run answers for all lines of a change, which takes all proofs of a project file.
+    fn accounts_for_change(&self) -> bool {
+        self.since.is_some()
+            && self.names_no_proof()
+            && self.shard.is_none()
+            && self.project.is_file()
+    }
+
     /// The options that make the verifier compare a proof with the revision of `--since`, if there is one.
     fn comparison(&self) -> Vec<String> {
         let Some(revision) = &self.since else { return Vec::new() };
         let mut options =
             vec![format!("--since={revision}"), format!("--cache-limit={}", self.cache_limit.0)];
+        options.extend(self.accounts_for_change().then(|| "--in-project".into()));
         options.extend(self.strict.then(|| "--strict".into()));
         options.extend(self.list_open.then(|| "--list-open".into()));
         options.extend(self.no_cache.then(|| "--no-cache".into()));
@@ -165,16 +185,22 @@ impl Args {
 /// One message with its place if the project file or the baseline is wrong, a name selects no proof,
 /// or a result cannot be written.
 pub fn run(args: &Args, verifier: &Path) -> Result<u8, String> {
-    let all = file::read(&args.project, verifier)?;
+    let Project { proofs: all, excluded } = file::read(&args.project, verifier)?;
     let cache = args.cache.as_ref().map(|it| Cache::open(it, verifier)).transpose()?;
     let cache = cache.as_ref();
     let interruption = &Interruption::watch()?;
     let (writes_reports, digests) = (args.output_path.is_some(), Default::default());
-    let (comparison, old_proofs) = (args.comparison(), old_proofs(args, verifier));
+    // Each proof reports a wrong revision.
+    let revision = args.since.as_ref().and_then(|name| Revision::new(name).ok());
+    let old_proofs = revision.as_ref().map(|it| old_proofs(it, args, verifier)).unwrap_or_default();
+    let comparison = args.comparison();
     let runner =
         Runner { verifier, cache, writes_reports, comparison, old_proofs, interruption, digests };
     let selected = select(&all, args)?.into_par_iter();
     let mut proofs: Vec<_> = selected.map(|proof| complete(proof, args, &runner)).collect();
+    if !args.accounts_for_change() {
+        share_cores(&mut proofs, args);
+    }
     starter_kit::refuse_conflicts(&mut proofs, verifier);
     if let Some(code) = interruption.exit_code().filter(|_| args.slurm.is_some() || args.list) {
         return Ok(code);
@@ -202,7 +228,13 @@ pub fn run(args: &Args, verifier: &Path) -> Result<u8, String> {
             "Comparing with {revision}, which is verified first unless it is in the cache."
         ));
     }
-    let outcomes = run_all(&proofs, &runner, args.jobs)?;
+    let pool = Pool::new(args.jobs.or(args.cores))?;
+    let Compared { outcomes, spared } = if args.accounts_for_change() {
+        budget::compare(&proofs, &runner, &pool, args.cores.map(NonZeroUsize::get))
+    } else {
+        Compared { outcomes: run_all(&proofs, &runner, &pool), spared: Vec::new() }
+    };
+    drop(pool);
     cache.inspect(|cache| cache.prune(args.cache_limit.0));
     // The checks that a signal has left open are no findings to accept.
     let new_baseline = args.write_baseline.as_ref().filter(|_| interruption.exit_code().is_none());
@@ -212,13 +244,19 @@ pub fn run(args: &Args, verifier: &Path) -> Result<u8, String> {
     let has_baseline = args.baseline.is_some() || args.write_baseline.is_some();
     let strictness = if args.strict { Strictness::Strict } else { Strictness::Evidence };
     let acceptance = Acceptance::new(has_baseline.then_some(&baseline), strictness, &outcomes);
-    let text = match args.since {
-        Some(_) => reports::answers(&outcomes),
+    let account = revision
+        .filter(|_| args.accounts_for_change())
+        .map(|revision| {
+            Account::new(&revision, file::directory(&args.project), &excluded, &outcomes)
+        })
+        .unwrap_or_default();
+    let text = match &args.since {
+        Some(revision) => answer::text(revision, &outcomes, &spared, &account),
         None => reports::table(&outcomes, &acceptance, all.len()),
     };
     print(&text)?;
     if args.github {
-        report::github::publish(&sarif::log(&outcomes), &text)?;
+        report::github::publish(&sarif::unaccepted(&outcomes, &acceptance), &text)?;
     }
     if let Some(path) = &args.write_sarif {
         outputs.write(path, SARIF_LOG, sarif::log(&outcomes).to_string().as_bytes())?;
@@ -237,7 +275,8 @@ pub fn run(args: &Args, verifier: &Path) -> Result<u8, String> {
     if let Some(code) = interruption.exit_code() {
         return Ok(code);
     }
-    Ok(match outcomes.iter().map(|it| acceptance.judge(it)).max() {
+    let of_account = (!account.unchecked.is_empty()).then_some(Verdict::Incomplete);
+    Ok(match outcomes.iter().map(|it| acceptance.judge(it)).chain(of_account).max() {
         None | Some(Verdict::Proved) => 0,
         Some(Verdict::Incomplete) => EXIT_INCOMPLETE,
         Some(Verdict::Open) => EXIT_OPEN,
@@ -263,11 +302,12 @@ fn plan_outputs(args: &Args, proofs: &[Proof]) -> Result<Outputs, String> {
     Ok(outputs)
 }
 
-/// The proofs of the revision of `--since`, if it has a valid project file that differs from the current one.
-fn old_proofs(args: &Args, verifier: &Path) -> Vec<Proof> {
-    let revision = args.since.as_ref().and_then(|name| Revision::new(name).ok());
-    let text = revision.and_then(|revision| revision.old_text(&args.project));
-    text.and_then(|text| file::parse(&text, &args.project, verifier).ok()).unwrap_or_default()
+/// The proofs of the `revision`, if it has a valid project file that differs from the current one.
+fn old_proofs(revision: &Revision, args: &Args, verifier: &Path) -> Vec<Proof> {
+    let text = revision.old_text(&args.project);
+    text.and_then(|text| file::parse(&text, &args.project, verifier).ok())
+        .unwrap_or_default()
+        .proofs
 }
 
 fn select<'p>(all: &'p [Proof], args: &Args) -> Result<Vec<&'p Proof>, String> {
@@ -300,34 +340,27 @@ fn complete(proof: &Proof, args: &Args, runner: &Runner<'_>) -> Proof {
     proof
 }
 
-fn run_all<'p>(
-    proofs: &'p [Proof],
-    runner: &Runner<'_>,
-    jobs: Option<NonZeroUsize>,
-) -> Result<Vec<Outcome<'p>>, String> {
-    let pool = rayon::ThreadPoolBuilder::new().num_threads(jobs.map_or(0, NonZeroUsize::get));
-    let pool = pool.build().map_err(|error| format!("cannot start threads: {error}"))?;
-    let style = ProgressStyle::with_template("{bar:30} {pos}/{len} {elapsed} {wide_msg}");
-    let progress = ProgressBar::new(proofs.len() as u64).with_style(style.expect("it is valid"));
-    if !progress.is_hidden() {
-        progress.enable_steady_tick(std::time::Duration::from_secs(1));
+/// Divides the cores of `--cores` among the proofs that run at once.
+fn share_cores(proofs: &mut [Proof], args: &Args) {
+    let Some(cores) = args.cores else { return };
+    let at_once = args.jobs.unwrap_or(cores).get().min(proofs.len()).max(1);
+    for proof in proofs.iter_mut().filter(|proof| proof.option("--cores").is_none()) {
+        proof.arguments.push(format!("--cores={}", (cores.get() / at_once).max(1)));
     }
+}
+
+fn run_all<'p>(proofs: &'p [Proof], runner: &Runner<'_>, pool: &Pool) -> Vec<Outcome<'p>> {
     let run = |proof: &'p Proof| {
-        progress.set_message(proof.name.clone());
         let outcome = runner.run(proof);
-        progress.inc(1);
         if outcome.time.is_some()
             && runner.comparison.is_empty()
             && runner.interruption.exit_code().is_none()
         {
-            let (done, verdict) = (progress.position(), outcome.verdict().name());
-            let line = format!("[{done}/{}] {}: {verdict}", proofs.len(), proof.name);
-            progress.suspend(|| say(&line));
+            pool.say(&format!("{}: {}", proof.name, outcome.verdict().name()));
         }
         outcome
     };
-    let mut outcomes: Vec<_> = pool.install(|| proofs.iter().par_bridge().map(run).collect());
-    progress.finish_and_clear();
+    let mut outcomes = pool.map(proofs.iter().collect(), |proof| &proof.name, run);
     outcomes.sort_by_key(|outcome| &outcome.proof.name);
-    Ok(outcomes)
+    outcomes
 }

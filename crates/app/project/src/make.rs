@@ -96,7 +96,7 @@ fn dependencies(directory: &Path, trace: &str) -> Option<Dependencies> {
         };
     }
     // The prerequisites of generated Makefiles, and the names that take precedence.
-    let others = named(&trace, "Considering target file '").chain(crate::file::MAKEFILES);
+    let others = named(&trace, "Considering target file '").chain(build_system::MAKEFILES);
     found.candidates.extend(others.map(String::from));
     (!found.files.is_empty()).then_some(found)
 }

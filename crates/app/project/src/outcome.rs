@@ -4,6 +4,7 @@
 use std::time::Duration;
 
 use baseline::{Baseline, Judgement, Severity};
+use report::change::Place;
 use report::{CoveredLine, UsedContract, VerdictLine};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -47,6 +48,19 @@ pub(crate) struct Answer {
     pub(crate) result: Judgement,
     /// The lines that a single run would print.
     pub(crate) text: Vec<String>,
+    /// Whether a limit is all that keeps the comparison from passing.
+    pub(crate) lacks_time: bool,
+    /// The files of the program.
+    pub(crate) files: Vec<String>,
+    /// `None` if the code is the same.
+    pub(crate) lines: Option<EditedLines>,
+}
+
+/// The edited lines in the functions of a program.
+#[derive(Serialize, Deserialize)]
+pub(crate) struct EditedLines {
+    pub(crate) analysed: Vec<Place>,
+    pub(crate) not_analysed: Vec<Place>,
 }
 
 impl Output {
@@ -199,7 +213,7 @@ impl Outcome<'_> {
                 return vec![Problem { verdict: Verdict::Error, finding: None, message }];
             }
         };
-        if let Some(Answer { result, text }) = self.answer() {
+        if let Some(Answer { result, text, .. }) = self.answer() {
             let problem =
                 Problem { verdict: (*result).into(), finding: None, message: text.join("\n") };
             return Vec::from_iter((*result != Judgement::Passed).then_some(problem));

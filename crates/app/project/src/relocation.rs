@@ -65,7 +65,7 @@ impl<'l> Relocation<'l> {
                     match (key.as_str(), file) {
                         ("file", Some(file)) => *field = file.name.into(),
                         ("uri", Some(file)) => *field = uri(file.name).into(),
-                        ("line" | "startLine", Some(file)) => {
+                        ("line" | "startLine" | "endLine", Some(file)) => {
                             *field = (*file.lines.get(&field.as_u64()?)?).into();
                         }
                         _ => self.apply_within(field, file)?,
@@ -133,8 +133,7 @@ mod tests {
         let old = Layout { files: vec!["/a b.c".into()], lines: vec![(0, 3), (0, 4)] };
         let new = Layout { files: vec!["c.c".into()], lines: vec![(0, 4), (0, 9)] };
         let moved = |mut value| Relocation::new(&old, &new).apply(&mut value).map(|()| value);
-        let place =
-            |uri, line| json!({"artifactLocation": {"uri": uri}, "region": {"startLine": line}});
+        let place = |uri, line| json!({"artifactLocation": {"uri": uri}, "region": {"startLine": line, "endLine": line}});
         assert_eq!(moved(place("file:///a%20b.c", 3)), Some(place("c.c", 4)));
         assert_eq!(moved(place("other.c", 3)), Some(place("other.c", 3)));
         assert_eq!(

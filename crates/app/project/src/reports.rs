@@ -4,7 +4,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
-use baseline::Judgement;
 use comfy_table::CellAlignment;
 use file_io::{Kind, Outputs};
 use report::text::some_of;
@@ -149,37 +148,6 @@ fn conclusion(outcomes: &[Outcome<'_>], acceptance: &Acceptance, total: usize) -
     }
     lines.push(last);
     lines
-}
-
-/// The answers of `--since`. The proofs whose code is the same are only counted, unless there is only one proof.
-pub(crate) fn answers(outcomes: &[Outcome<'_>]) -> String {
-    let (mut paragraphs, mut unchanged) = (Vec::new(), 0);
-    for outcome in outcomes {
-        let name = &outcome.proof.name;
-        match (&outcome.output, outcome.answer()) {
-            (Err(error), _) => paragraphs.push(format!("{name}: {error}")),
-            (_, Some(answer)) if outcomes.len() == 1 => paragraphs.push(answer.text.join("\n")),
-            (_, Some(answer)) if answer.text.len() > 1 => {
-                paragraphs.push(format!("{name}:\n{}", answer.text.join("\n")));
-            }
-            (Ok(_), _) => unchanged += 1,
-        }
-    }
-    if outcomes.len() > 1 {
-        let has_passed =
-            |it: &&Outcome<'_>| it.answer().is_some_and(|it| it.result == Judgement::Passed);
-        let others = outcomes.iter().filter(|it| !has_passed(it));
-        let (others, all) =
-            (Vec::from_iter(others.map(|it| it.proof.name.as_str())), outcomes.len());
-        paragraphs.push(match (&others[..], unchanged) {
-            ([], 0) => format!("All {all} programs have PASSED."),
-            ([], _) => {
-                format!("All {all} programs have PASSED; the change does not affect {unchanged}.")
-            }
-            _ => format!("Of {all} programs, these have not passed: {}.", others.join(", ")),
-        });
-    }
-    paragraphs.join("\n\n") + "\n"
 }
 
 pub(crate) fn table(outcomes: &[Outcome<'_>], acceptance: &Acceptance, total: usize) -> String {

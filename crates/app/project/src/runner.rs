@@ -10,12 +10,13 @@ use std::fs::File;
 use std::io::{self, BufRead, BufReader, Read, Write};
 use std::path::Path;
 use std::process::{ChildStdout, Command, Stdio};
-use std::time::{Instant, SystemTime};
+use std::time::{Duration, Instant, SystemTime};
 
 use baseline::{Baseline, BaselineFile};
 use file_io::console::warn;
 use plain_text::{to_os, to_path};
 use report::{EXIT_INCOMPLETE, EXIT_OPEN, EXIT_VIOLATED};
+use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use subprocess::Child;
 use tempfile::TempDir;
@@ -70,18 +71,12 @@ impl Entry {
 impl Runner<'_> {
     pub(crate) fn run<'p>(&self, proof: &'p Proof) -> Outcome<'p> {
         let (start, mut is_cached) = (Instant::now(), false);
-        let output = match &proof.problem {
-            Some(problem) => Err(problem.clone()),
-            None => self.output(proof, &mut is_cached).map_err(|error| match &*error {
-                NOT_RUN => error,
-                _ => format!("{}: {error}", proof.place),
-            }),
-        };
+        let output = self.output(proof, &mut is_cached).map_err(|error| placed(proof, error));
         Outcome { proof, output, time: (!is_cached).then(|| start.elapsed()) }
     }
 
     fn output(&self, proof: &Proof, is_cached: &mut bool) -> Result<Output, String> {
-        if !self.comparison.is_empty() {
+        if !self.comparison.is_empty() || proof.problem.is_some() {
             return self.start(proof)?.verify();
         }
         let (directory, (limits, arguments)) =
@@ -97,7 +92,7 @@ impl Runner<'_> {
             return Ok(output);
         }
         let (start, mut process) = (SystemTime::now(), self.start(proof)?);
-        let Some(description) = process.description() else { return process.verify() };
+        let Some(description) = process.question::<Description>() else { return process.verify() };
         let mut output = match self.cache {
             None => process.verify()?,
             Some(cache) => {
@@ -135,7 +130,10 @@ impl Runner<'_> {
         Ok(output)
     }
 
-    fn start(&self, proof: &Proof) -> Result<Process<'_>, String> {
+    pub(crate) fn start(&self, proof: &Proof) -> Result<Process<'_>, String> {
+        if let Some(problem) = &proof.problem {
+            return Err(problem.clone());
+        }
         if self.interruption.exit_code().is_some() {
             return Err(NOT_RUN.into());
         }
@@ -154,9 +152,7 @@ impl Runner<'_> {
         for option in ["--timelimit", "--memlimit"] {
             arguments.extend(proof.option(option).into_iter().flat_map(|limit| [option, limit]));
         }
-        if old.option("--cores").is_none() {
-            arguments.push("--cores=1");
-        }
+        arguments.extend(default_cores(old));
         arguments
     }
 
@@ -180,9 +176,7 @@ impl Runner<'_> {
         if let Some(cache) = self.cache {
             command.arg("--cache").arg(cache.directory());
         }
-        if !proof.arguments.iter().any(|it| it.starts_with("--cores")) {
-            command.arg("--cores=1");
-        }
+        command.args(default_cores(proof));
         let errors = File::create(scratch.path().join(ERRORS))?;
         let mut child =
             subprocess::spawn(command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(errors))?;
@@ -195,6 +189,17 @@ impl Runner<'_> {
             interruption: self.interruption,
         })
     }
+}
+
+/// The argument that gives a `proof` one core, unless it names a number.
+fn default_cores(proof: &Proof) -> Option<&'static str> {
+    proof.option("--cores").is_none().then_some("--cores=1")
+}
+
+/// The `error` of a `proof`, with the place of that.
+pub(crate) fn placed(proof: &Proof, error: String) -> String {
+    let has_place = proof.problem.is_some() || error == NOT_RUN;
+    if has_place { error } else { format!("{}: {error}", proof.place) }
 }
 
 /// Two cache keys: one for a result that holds under any limits, and one for a result under
@@ -214,7 +219,7 @@ const ERRORS: &str = "errors";
 const BASELINE: &str = "baseline";
 
 /// A running verifier.
-struct Process<'r> {
+pub(crate) struct Process<'r> {
     child: Child,
     stdout: BufReader<ChildStdout>,
     /// The part of the result that has been read.
@@ -224,24 +229,30 @@ struct Process<'r> {
 }
 
 impl Process<'_> {
-    /// Reads the description that the verifier prints with `--describe`. `None` if no description
-    /// was requested, or if an error or a limit came first.
-    fn description(&mut self) -> Option<Description> {
+    /// Reads what the verifier prints with `--describe` or `--in-project` before it waits. `None` if it asks
+    /// nothing, as after an error or a limit.
+    pub(crate) fn question<T: DeserializeOwned>(&mut self) -> Option<T> {
         let read = || self.stdout.read_line(&mut self.printed);
         self.interruption.passed_on(self.child.id(), read).ok()?;
-        let description = serde_json::from_str(&self.printed).ok()?;
+        let question = serde_json::from_str(&self.printed).ok()?;
         self.printed.clear();
-        Some(description)
+        Some(question)
     }
 
-    /// Tells the verifier, which may be waiting after `--describe`, to run the proof, and waits for
-    /// it. Returns its parsed result or its first error message.
-    fn verify(mut self) -> Result<Output, String> {
-        let unreadable = |error: io::Error| format!("the result cannot be read: {error}");
+    /// Gives the verifier the `reply` for which it may be waiting, and reads its output. Returns the CPU time of that.
+    pub(crate) fn proceed(&mut self, reply: &str) -> io::Result<Duration> {
+        let before = self.child.usage().cpu_time;
         // If it has ended already, its status tells why.
-        let _ = writeln!(self.child.stdin.as_ref().expect("it is piped"));
+        let _ = self.child.stdin.take().map(|mut stdin| writeln!(stdin, "{reply}"));
         let read = || self.stdout.read_to_string(&mut self.printed);
-        self.interruption.passed_on(self.child.id(), read).map_err(unreadable)?;
+        self.interruption.passed_on(self.child.id(), read)?;
+        Ok(self.child.usage().cpu_time.saturating_sub(before))
+    }
+
+    /// Lets the verifier run the proof, and waits for it. Returns its parsed result or its first error message.
+    pub(crate) fn verify(mut self) -> Result<Output, String> {
+        let unreadable = |error: io::Error| format!("the result cannot be read: {error}");
+        self.proceed("").map_err(unreadable)?;
         let status = self.child.wait().map_err(unreadable)?;
         let read = |name| file_io::read_text(&self.scratch.path().join(name)).ok();
         let is_interrupted = was_interrupted(status);

@@ -56,10 +56,7 @@ fn wall_time(proof: &Proof) -> Result<Duration, String> {
     if proof.problem.is_some() {
         return Ok(Duration::ZERO);
     }
-    let parse = |text: &str| {
-        humantime::parse_duration(text).or(humantime::parse_duration(&format!("{text}s"))).ok()
-    };
-    let limit = proof.option("--timelimit").and_then(parse).filter(|limit| !limit.is_zero());
+    let limit = proof.time_limit();
     limit.and_then(|limit| limit.checked_mul(WALL_TIME_FACTOR)).ok_or_else(|| {
         format!(
             "{}: SLURM needs a time limit for '{}'; pass one such as --timelimit 60s",

@@ -2,12 +2,13 @@
 //! The result of a run as an answer about a change: what it broke, and how well its lines are checked.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::fmt;
 
 use baseline::{Baseline, Comparison, Finding, Judgement, Severity, Standing, Strictness, gist};
 use cfa::Location;
 use cpa_core::CheckId;
 use itertools::Itertools;
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 use crate::checks::CheckResult;
 use crate::functions::FunctionStatus;
@@ -16,8 +17,8 @@ use crate::summary::Summary;
 use crate::text::some_of;
 use crate::verdict::{EXIT_INCOMPLETE, EXIT_OPEN, EXIT_VIOLATED, VerdictLine};
 
-/// The most functions that a warning names.
-const MAX_NAMED_FUNCTIONS: usize = 4;
+/// The most functions or lines that a message names.
+const MAX_NAMED: usize = 4;
 
 /// What a finding is about.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
@@ -43,6 +44,21 @@ pub struct Difference {
     pub before: Option<String>,
 }
 
+/// A line of a file.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
+pub struct Place {
+    /// The path of the file, relative to the working directory.
+    pub file: String,
+    /// The number of the line.
+    pub line: u32,
+}
+
+impl fmt::Display for Place {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}:{}", self.file, self.line)
+    }
+}
+
 /// The changed lines by how well they are checked.
 #[derive(Clone, Default, Debug, Serialize)]
 pub struct ChangedLines {
@@ -56,6 +72,10 @@ pub struct ChangedLines {
     pub violated: usize,
     /// The other lines, such as declarations and functions that the program does not call.
     pub without_analysed_code: usize,
+    /// The edited lines in the functions that are analysed.
+    pub analysed: Vec<Place>,
+    /// The edited lines in the other functions that the compiler sees.
+    pub not_analysed: Vec<Place>,
     /// The lines that are deleted without a replacement.
     pub deleted: usize,
 }
@@ -71,12 +91,20 @@ pub struct Change {
     pub judgement: Judgement,
     /// The checks that are new or worse.
     pub checks: BTreeMap<CheckId, Difference>,
-    /// The stated assumptions that are new or edited, each with what it means for the answer.
-    pub assumptions: Vec<(Location, Judgement)>,
+    /// The stated assumptions that are new or edited.
+    pub assumptions: Vec<Location>,
     /// Why the comparison is incomplete, or why the run as a whole is worse.
     pub reason: Option<String>,
-    /// Whether the comparison is incomplete because the run has ended early.
-    pub is_cut_short: bool,
+    /// What the user can do about an incomplete comparison.
+    pub remedy: Option<String>,
+    /// Whether a limit is all that keeps the comparison from passing.
+    pub lacks_time: bool,
+    /// What only the new version assumes about its callers and callees, each with what the user can do.
+    pub demands: Vec<String>,
+    /// The files of the program, without the system's headers.
+    pub files: Vec<String>,
+    /// The rows that are [edited](Comparison::edited).
+    pub edited: BTreeSet<usize>,
     /// The changed lines; `None` if the code is the same, so that nothing has been analysed.
     pub lines: Option<ChangedLines>,
     /// The assumptions, notes and warnings that the old version did not have, each with such a label.
@@ -92,12 +120,32 @@ impl Change {
     }
 
     /// Makes the comparison incomplete for a `reason`, unless it has evidence already.
-    pub fn cut_short(&mut self, reason: String) {
+    pub fn leave_incomplete(&mut self, reason: String, remedy: &str) {
         if self.judgement <= Judgement::Incomplete {
             (self.judgement, self.reason) = (Judgement::Incomplete, Some(reason));
-            self.is_cut_short = true;
+            (self.remedy, self.lacks_time) = (Some(remedy.into()), false);
         }
     }
+
+    /// The same for a run that has ended early.
+    pub fn cut_short(&mut self, reason: String) {
+        self.leave_incomplete(reason, "run again with a longer --timelimit.");
+        self.lacks_time = self.judgement == Judgement::Incomplete;
+    }
+
+    /// Fails the comparison for each of the `demands`.
+    pub fn add_demands(&mut self, demands: Vec<String>) {
+        if !demands.is_empty() {
+            (self.judgement, self.lacks_time) = (self.judgement.max(Judgement::Open), false);
+        }
+        self.demands.extend(demands);
+    }
+}
+
+/// The reason why a comparison with some unanalysed `lines` is incomplete.
+pub fn unanalysed(lines: &[String]) -> String {
+    let names = Vec::from_iter(lines.iter().map(String::as_str));
+    format!("no analysis has seen the change of {}", some_of(&names, MAX_NAMED))
 }
 
 /// The exit code for the answer of a comparison.
@@ -123,8 +171,8 @@ pub struct Version {
     pub notes: Vec<String>,
 }
 
-impl std::fmt::Debug for Version {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+impl fmt::Debug for Version {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{} lines", self.listing.lines.len())
     }
 }
@@ -195,7 +243,7 @@ impl Summary {
         new: &Baseline,
         strictness: Strictness,
     ) -> &mut Change {
-        let Comparison { standings, judgements, obsolete, changed, deleted } =
+        let Comparison { standings, judgements, obsolete, changed, edited, deleted } =
             old.compare(new, strictness);
         let is_violation = |&&index: &&usize| old.findings[index].severity == Severity::Violated;
         let mut change = Change {
@@ -203,6 +251,7 @@ impl Summary {
             lines: Some(ChangedLines { deleted, ..self.changed_lines(new, &changed) }),
             remarks: self.remarks().filter(|text| !old.remarks.contains(&gist(text))).collect(),
             fixed_violations: obsolete.iter().filter(is_violation).count(),
+            edited,
             ..Change::default()
         };
         let subjects = self.findings().into_iter().map(|(subject, _)| subject);
@@ -213,9 +262,7 @@ impl Summary {
                     change.checks.insert(id, Difference { standing, judgement, before: None });
                 }
                 Subject::Assumption(index) => {
-                    change
-                        .assumptions
-                        .push((self.stated_assumptions[index].location.clone(), judgement));
+                    change.assumptions.push(self.stated_assumptions[index].location.clone());
                 }
                 Subject::Run => change.reason.clone_from(&self.reason),
                 Subject::IdleReview => {}
@@ -254,7 +301,7 @@ impl Summary {
         (!names.is_empty()).then(|| {
             format!(
                 "Warning: the driver does not call {}, so no change there is checked",
-                some_of(&names, MAX_NAMED_FUNCTIONS)
+                some_of(&names, MAX_NAMED)
             )
         })
     }

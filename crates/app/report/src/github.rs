@@ -1,29 +1,43 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The result of a run for a job of GitHub Actions: annotations at the lines, and a summary of the job.
 
+use std::cmp::Reverse;
 use std::io::Write;
 use std::path::Path;
 
 use file_io::{console, shown};
+use itertools::Itertools;
 use plain_text::{for_terminal, from_os, to_path};
 use serde_json::Value;
 
-use crate::sarif::path_of;
+use crate::sarif::{path_of, urgency};
+use crate::verdict::VerdictLine;
 
-/// The workflow commands that annotate the errors and notes of a SARIF `log`. Paths below the `workspace` become
-/// relative to it, and the other relative paths are those from `directory`.
+/// The runner drops the further annotations of each kind in a step.
+const MAX_PER_KIND: usize = 10;
+
+/// The workflow command that annotates a `result` of a `run`; `None` if the result needs no attention.
+fn command(run: &Value, result: &Value) -> Option<&'static str> {
+    let verdict = run["properties"]["verdict"].as_str().and_then(VerdictLine::parse);
+    match result["level"].as_str()? {
+        _ if !result["suppressions"].is_null() => None,
+        "error" => Some("error"),
+        "note" => Some("notice"),
+        // A callback that is assumed not to run has open checks, on which TRUE does not depend.
+        _ if verdict == Some(VerdictLine::True) => None,
+        _ => Some("warning"),
+    }
+}
+
+/// The workflow commands that annotate the worst results of a SARIF `log`, and a line that counts the others. Paths
+/// below the `workspace` become relative to it, and the other relative paths are those from `directory`.
 fn annotations(log: &Value, workspace: &Path, directory: &Path) -> Vec<String> {
     let escape = |text: &str| {
         let text = text.replace('%', "%25").replace('\r', "%0D").replace('\n', "%0A");
         for_terminal(&text).into_owned()
     };
     let property = |text: &str| escape(text).replace(':', "%3A").replace(',', "%2C");
-    let annotation = |result: &Value| {
-        let command = match result["level"].as_str()? {
-            "error" => "error",
-            "note" => "notice",
-            _ => return None,
-        };
+    let annotation = |&(command, result): &(&str, &Value)| {
         let place = &result["locations"][0]["physicalLocation"];
         let path = directory.join(to_path(path_of(place["artifactLocation"]["uri"].as_str()?)));
         let path = path.canonicalize().unwrap_or(path);
@@ -37,7 +51,23 @@ fn annotations(log: &Value, workspace: &Path, directory: &Path) -> Vec<String> {
         let rule = property(result["ruleId"].as_str()?);
         Some(format!("::{command} file={file},line={line},col={column},title={rule}::{message}"))
     };
-    log["runs"][0]["results"].as_array().into_iter().flatten().filter_map(annotation).collect()
+    let run = &log["runs"][0];
+    let results = run["results"].as_array().into_iter().flatten();
+    let all = results
+        .filter_map(|result| Some((command(run, result)?, result)))
+        .sorted_by_cached_key(|(_, result)| Reverse(urgency(result)))
+        .collect_vec();
+    // The level decides both the kind and the order.
+    let kinds = all.chunk_by(|first, second| first.0 == second.0);
+    let mut lines = Vec::from_iter(
+        kinds.flat_map(|kind| kind.iter().filter_map(annotation).take(MAX_PER_KIND)),
+    );
+    if let more @ 1.. = all.len() - lines.len() {
+        lines.push(format!(
+            "Findings without an annotation, since GitHub shows {MAX_PER_KIND} of each kind: {more}"
+        ));
+    }
+    lines
 }
 
 /// Prints the annotations of a SARIF `log` on standard error, and appends the printed result, `text`, to the summary
@@ -66,19 +96,53 @@ mod tests {
 
     use super::*;
 
+    fn result(level: &str, severity: &str, rule: &str) -> Value {
+        let place = json!({"artifactLocation": {"uri": "a%2Cb.c"}, "region": {"startLine": 3, "startColumn": 5}});
+        json!({
+            "level": level, "ruleId": rule, "message": {"text": "100 % 0"},
+            "locations": [{"physicalLocation": place}],
+            "properties": {"severity": severity, "reproducer": {"commands": ["./a"]}},
+        })
+    }
+
+    fn annotate(results: &[Value], verdict: &VerdictLine) -> Vec<String> {
+        let run = json!({"results": results, "properties": {"verdict": verdict.to_string()}});
+        annotations(&json!({"runs": [run]}), "/work".as_ref(), "/work/sub".as_ref())
+    }
+
     #[test]
     fn an_annotation_has_the_reproducer_and_escapes_its_separators() {
-        let result = |level| {
-            let place = json!({"artifactLocation": {"uri": "a%2Cb.c"}, "region": {"startLine": 3, "startColumn": 5}});
-            json!({
-                "level": level, "ruleId": "division-by-zero", "message": {"text": "100 % 0"},
-                "locations": [{"physicalLocation": place}], "properties": {"reproducer": {"commands": ["./a"]}},
-            })
-        };
-        let log = json!({"runs": [{"results": [result("error"), result("none")]}]});
         assert_eq!(
-            annotations(&log, "/work".as_ref(), "/work/sub".as_ref()),
+            annotate(&[result("error", "violated", "division-by-zero")], &VerdictLine::Unknown),
             ["::error file=sub/a%2Cb.c,line=3,col=5,title=division-by-zero::100 %25 0%0A./a"]
         );
+    }
+
+    #[test]
+    fn the_worst_ten_of_each_kind_are_annotated() {
+        let mut results = vec![
+            result("none", "open", "use-after-free"),
+            result("none", "suspect", "shift-count"),
+            result("error", "open", "double-free"),
+        ];
+        results.extend(vec![result("error", "violated", "signed-overflow"); 12]);
+        results.push(result("error", "violated", "out-of-bounds-write"));
+        let mut expected = vec![("error", "out-of-bounds-write")];
+        expected.extend([("error", "signed-overflow"); 9]);
+        expected.extend([("warning", "shift-count"), ("warning", "use-after-free")]);
+        let mut lines = annotate(&results, &VerdictLine::Unknown);
+        assert!(lines.pop().unwrap().ends_with("of each kind: 4"));
+        for (line, (kind, rule)) in lines.iter().zip_eq(expected) {
+            assert!(line.starts_with(&format!("::{kind} ")) && line.contains(rule), "{lines:#?}");
+        }
+    }
+
+    #[test]
+    fn an_open_check_has_no_annotation_if_it_is_reviewed_or_the_verdict_is_true() {
+        let mut open = [result("none", "open", "signed-overflow")];
+        assert_eq!(annotate(&open, &VerdictLine::Unknown).len(), 1);
+        assert!(annotate(&open, &VerdictLine::True).is_empty());
+        open[0]["suppressions"] = json!([{"kind": "inSource"}]);
+        assert!(annotate(&open, &VerdictLine::Unknown).is_empty());
     }
 }

@@ -211,6 +211,8 @@ impl Summary {
             "since": change.revision,
             "result": change.judgement,
             "reason": change.reason,
+            "lacks_time": change.lacks_time,
+            "files": change.files,
             "lines": change.lines,
             "differences": Value::from_iter(self.checks.iter().filter_map(entry)),
             "text": self.answer(change, Style { list_open: change.lists_all, ..Style::default() }),

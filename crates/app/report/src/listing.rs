@@ -79,6 +79,11 @@ impl Listing {
         }
     }
 
+    /// The names of the files, some of them repeatedly.
+    pub fn files(&self) -> impl Iterator<Item = &str> {
+        self.names.values().map(|name| &**name)
+    }
+
     /// The row of the line at `location`, if the line is listed.
     pub fn row(&self, location: &Location) -> Option<usize> {
         self.row_of_line(&location.file, location.line)

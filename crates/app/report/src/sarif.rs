@@ -3,12 +3,12 @@
 
 use std::collections::HashMap;
 
-use baseline::Judgement;
-use cfa::Location;
+use baseline::{Judgement, Severity};
+use cfa::{Category, Fault, Location};
 use cpa_core::CheckId;
 use itertools::Itertools;
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_decode_str, percent_encode};
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
 use crate::change::Subject;
@@ -23,6 +23,14 @@ use crate::summary::{StatedAssumption, Summary};
 /// characters of RFC 3986.
 const ESCAPED: &AsciiSet =
     &NON_ALPHANUMERIC.remove(b'/').remove(b'-').remove(b'.').remove(b'_').remove(b'~');
+
+/// The value of `$schema` in a log.
+pub const SCHEMA: &str = "https://json.schemastore.org/sarif-2.1.0.json";
+
+/// What to do about a result of any rule.
+const HELP: &str = "If the result has a code flow, that execution leads to the fault, and the output of \
+    cpa-verify says how to reproduce it. Otherwise the check is open: the analysis could neither prove nor violate \
+    it. Fix the code, or accept an open line that is safe with a comment `// cpa-reviewed: why it is safe`.";
 
 #[derive(Serialize)]
 struct Log<R> {
@@ -146,19 +154,22 @@ impl Summary {
         if !self.coverage.is_empty() {
             head["properties"]["coverage"] = json!(self.coverage);
         }
-        Log {
-            schema: "https://json.schemastore.org/sarif-2.1.0.json",
-            version: "2.1.0",
-            runs: [Run { head: readable_json(head), results }],
-        }
+        Log { schema: SCHEMA, version: "2.1.0", runs: [Run { head: readable_json(head), results }] }
     }
 }
 
 fn rule(check: &CheckResult) -> Value {
     let cwe = check.cwe().map(|number| format!("external/cwe/cwe-{number}"));
+    let weakness = check.cwe().map(|number| format!(" (CWE-{number})")).unwrap_or_default();
+    let description = format!(
+        "The program has this fault, or is not proved to be free of it: {}{weakness}.",
+        check.description()
+    );
     let mut rule = json!({
         "id": check.rule(),
         "shortDescription": {"text": check.description()},
+        "fullDescription": {"text": description},
+        "help": {"text": HELP},
         "properties": {"tags": Vec::from_iter(cwe.into_iter().chain([check.category().into()]))},
     });
     if let Some(number) = check.cwe() {
@@ -186,6 +197,9 @@ fn result(summary: &Summary, check: &CheckResult) -> Value {
         "locations": [{"physicalLocation": range(&check.source)}],
         "properties": {"id": check.id.to_string(), "cwe": check.cwe(), "status": check.status.name()},
     });
+    if let Some(finding) = &check.finding {
+        result["properties"]["severity"] = json!(finding.severity);
+    }
     if judgement.is_some() {
         result["baselineState"] = "new".into();
     }
@@ -225,6 +239,44 @@ fn result(summary: &Summary, check: &CheckResult) -> Value {
     result
 }
 
+/// A key that is greater for the worse of two results. It compares whether they are accepted, their levels, the evidence
+/// of a bug, and last the harm that their faults can do.
+pub fn urgency(result: &Value) -> impl Ord + use<> {
+    let level = ["note", "error"].iter().position(|it| result["level"] == *it);
+    let severity = Severity::deserialize(&result["properties"]["severity"]).ok();
+    let harm = Harm::of_rule(result["ruleId"].as_str().unwrap_or_default());
+    (result["suppressions"].is_null(), level, severity, harm)
+}
+
+/// What a fault can do, in ascending order.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+enum Harm {
+    Other,
+    Crash,
+    InvalidAccess,
+    Corruption,
+}
+
+impl Harm {
+    fn of_rule(rule: &str) -> Self {
+        let Some(&fault) = Fault::ALL.iter().find(|fault| fault.name() == rule) else {
+            return if rule == "assertion" { Self::Crash } else { Self::Other };
+        };
+        match (fault, fault.category()) {
+            (
+                Fault::OutOfBoundsWrite
+                | Fault::UseAfterFree
+                | Fault::DoubleFree
+                | Fault::InvalidFree,
+                _,
+            ) => Self::Corruption,
+            (_, Category::Memory | Category::DataRace) => Self::InvalidAccess,
+            (_, Category::Assertions | Category::Division | Category::Deadlock) => Self::Crash,
+            _ => Self::Other,
+        }
+    }
+}
+
 fn related_location(id: usize, at: &Excerpt, role: &str) -> Value {
     json!({"id": id, "physicalLocation": range(at), "message": {"text": role}})
 }
@@ -244,7 +296,7 @@ pub fn path_of(uri: &str) -> String {
 fn point(at: &Location) -> Value {
     json!({
         "artifactLocation": {"uri": uri(&at.file)},
-        "region": {"startLine": at.line, "startColumn": at.column},
+        "region": {"startLine": at.line, "startColumn": at.column, "endLine": at.line},
     })
 }
 

@@ -16,6 +16,8 @@ use tempfile::TempDir;
 use test_case::TestCase;
 use verifier::{Config, Limits, Record, Refutations};
 
+use crate::since::{Built, Profile};
+
 /// The most bytes of all test cases that are kept for one program.
 const MAX_CORPUS_BYTES: usize = 16 << 20;
 
@@ -23,6 +25,7 @@ const MAX_CORPUS_BYTES: usize = 16 << 20;
 #[derive(Default, Serialize, Deserialize)]
 pub(crate) struct KeptResult {
     pub(crate) baseline: Baseline,
+    pub(crate) profile: Profile,
     limits: Limits,
 }
 
@@ -120,11 +123,44 @@ impl RunCache {
     }
 
     /// Stores the `baseline` of a run within the limits of `config`, unless an earlier result is as good.
-    pub(crate) fn keep_result(&self, version: &str, config: &Config, baseline: Baseline) {
+    pub(crate) fn keep_result(
+        &self,
+        version: &str,
+        config: &Config,
+        baseline: Baseline,
+        profile: Profile,
+    ) {
         if self.result(version, config).is_none_or(|kept| kept.baseline.depth < baseline.depth) {
             let limits = Limits::of(config);
-            self.put(&self.key_of_result(version), &KeptResult { baseline, limits });
+            self.put(&self.key_of_result(version), &KeptResult { baseline, profile, limits });
         }
+    }
+
+    fn key_of_profile(&self, program: &ProgramKey) -> String {
+        self.shared.cache.key(["profile", &program.0])
+    }
+
+    /// The profile of the version of the `program` that was verified last.
+    pub(crate) fn profile(&self, program: &ProgramKey) -> Option<Profile> {
+        self.shared.cache.get(&self.key_of_profile(program))
+    }
+
+    /// Replaces the profile of the `program`.
+    pub(crate) fn keep_profile(&self, program: &ProgramKey, profile: &Profile) {
+        self.put(&self.key_of_profile(program), profile);
+    }
+
+    /// The files of the build that `description` names. If the cache lacks them, one process calls `build` and the
+    /// others wait.
+    pub(crate) fn built(
+        &self,
+        description: &str,
+        build: impl FnOnce() -> Result<Built, String>,
+    ) -> Result<Built, String> {
+        let cache = &self.shared.cache;
+        let key = cache.key_in_environment(&format!("build {description}"));
+        let _lock = cache.lock(&key);
+        cache.get(&key).map_or_else(|| build().inspect(|built| self.put(&key, built)), Ok)
     }
 
     /// The `-v` output of `compiler`. Each compiler is queried only once.

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 //! What a run takes from an earlier version: before the analysis its aim, and afterwards the answer about the change.
 
+mod gaps;
+
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::sync::Arc;
@@ -10,6 +12,7 @@ use cfa::Span;
 use cpa_core::{Check, CheckId};
 use itertools::Itertools;
 use report::Summary;
+use report::change::Difference;
 use report::checks::CheckResult;
 use test_case::OldBehaviour;
 use verifier::{Earlier, Precedent, Purpose, Record, Testing};
@@ -75,6 +78,20 @@ impl Session {
         }
     }
 
+    /// The [affected rows](Correspondence::affected_rows), and those that expand otherwise than in the `old` version.
+    pub(crate) fn affected_rows(
+        &self,
+        correspondence: &Correspondence<'_>,
+        old: &OldVersion,
+    ) -> BTreeSet<usize> {
+        let mut affected = correspondence.affected_rows();
+        for (row, expansion) in self.code.expansions(&self.input, str::to_owned) {
+            let differs = |old_row| old.expansions.get(&old_row) != Some(&expansion);
+            affected.extend(correspondence.old_row(row).is_some_and(differs).then_some(row));
+        }
+        affected
+    }
+
     /// Lets the campaign of `testing` aim at what has changed since the `old` version.
     pub(crate) fn aim_at_change(
         &self,
@@ -86,13 +103,7 @@ impl Session {
         let correspondence = Correspondence::between(&old.result.baseline, &listing.lines);
         let old_rows =
             Vec::from_iter((0..listing.lines.len()).map(|row| correspondence.old_row(row)));
-        let mut affected = correspondence.affected_rows();
-        for (row, expansion) in self.code.expansions(&self.input, str::to_owned) {
-            if old_rows[row].is_some_and(|old_row| old.expansions.get(&old_row) != Some(&expansion))
-            {
-                affected.insert(row);
-            }
-        }
+        let affected = self.affected_rows(&correspondence, old);
         let is_affected = |&span: &Span| {
             let rows = listing.rows_of(checked, span);
             let own =
@@ -142,8 +153,13 @@ impl Session {
     /// Makes the final `summary` one about the change, if the run is compared with an old version.
     pub(crate) fn compare(&self, summary: &mut Summary) {
         let ledger = self.monitor.ledger().clone();
+        self.compare_checks(summary, ledger.as_ref());
+        ledger.inspect(|ledger| self.add_gaps(summary, ledger));
+    }
+
+    fn compare_checks(&self, summary: &mut Summary, ledger: Option<&Ledger>) {
         let old = self.since.as_ref().and_then(Since::old_version);
-        if let (Some(old), Some(ledger)) = (old, &ledger) {
+        if let (Some(old), Some(ledger)) = (old, ledger) {
             for result in &mut summary.checks {
                 self.replay_on_old_version(old, ledger, result);
             }
@@ -172,21 +188,43 @@ impl Session {
                      together with the new files"
                 ),
             ),
-            Some(Since::Changed(_) | Since::Unchanged) | None => {}
+            Some(Since::Changed(_) | Since::Unchanged | Since::Declined) | None => {}
         }
         let limit = self.limit_reached.get().map(ToString::to_string);
         let limit =
             limit.or(summary.reason.clone()).unwrap_or("the analysis has ended early".into());
+        let is_untried = |it: &Difference| {
+            it.judgement == Judgement::Incomplete && matches!(it.standing, Standing::Worse(_))
+        };
         match ledger {
             None => {
                 change.judgement = Judgement::Incomplete;
                 change.cut_short(format!("{limit} before the program was loaded"));
             }
+            Some(_)
+                if change.judgement == Judgement::Incomplete
+                    && change.checks.values().any(is_untried) =>
+            {
+                let reason = "an edited function has a violation that may be new".into();
+                change.leave_incomplete(
+                    reason,
+                    "fix the violation; a run without --since shows its input.",
+                );
+            }
             Some(_) if change.judgement == Judgement::Incomplete => {
                 change.cut_short(format!("{limit} before the old proofs were repeated"));
             }
-            Some(ledger) if old.is_some() && self.has_untried_test_cases(&ledger) => {
+            Some(ledger) if old.is_some() && self.has_untried_test_cases(ledger) => {
                 change.cut_short(format!("{limit} before the kept test cases were run"));
+            }
+            Some(ledger)
+                if self.has_run_out(ledger)
+                    && ledger.outlook.depth == 0
+                    && change.lines.as_ref().is_some_and(|it| !it.never_reached.is_empty()) =>
+            {
+                change.cut_short(format!(
+                    "{limit} before an analysis or a run had reached the change"
+                ));
             }
             Some(_) => {}
         }

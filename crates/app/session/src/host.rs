@@ -7,7 +7,7 @@ use std::process::Stdio;
 use std::sync::Arc;
 
 use baseline::Checkout;
-use project::Description;
+use project::{Claim, Description, Share};
 use report::checks::CheckResult;
 
 use crate::{Failure, Reply, Request, RunCache, Session, Summary};
@@ -114,12 +114,18 @@ pub trait RevisionRunner {
         read: &mut dyn FnMut(Result<Request, String>),
     ) -> io::Result<()>;
 
+    /// With [`Request::in_project`], asks the project for time. `None` if the program is not to be analysed.
+    fn claim(&self, claim: &Claim) -> Option<Share>;
+
+    /// Called before the revision is built.
+    fn announce_build(&self) {}
+
     /// Verifies that program with `version` as its [`Request::old_version`], which leaves the result
-    /// in the `cache`. Returns what the run has failed with, for the case that it has left none.
+    /// in the `cache`. Returns what the run has failed with, if it has failed.
     fn verify(
         &self,
         checkout: &Checkout,
         version: &str,
         cache: &RunCache,
-    ) -> Result<String, String>;
+    ) -> Result<Option<String>, String>;
 }

@@ -50,7 +50,7 @@
 //! | `causes`, `explain`, `suggestions` | why checks are open, and what to do next |
 //! | `places`, `artefacts`, `dump`, `paths` | where the output files go; their contents |
 //! | `description`, `cache` | what a proof reaches and reads, for the cache of a project; what is kept of one run |
-//! | `version`, `old_version`, `since`, `comparison` | the lines of a version; the version before a change; the search for it in git; the answer about it |
+//! | `version`, `old_version`, `since`, `comparison` | the lines of a version; the version before a change; its files and its build; the answer about it |
 
 mod artefacts;
 mod cache;
@@ -102,7 +102,8 @@ pub use session::{Reply, Session};
 pub use test_options::TestOptions;
 pub use testing::privacy::CLOCK_LAG;
 pub use testing::recorded::read_recorded;
-pub use testing::recording::WITHHELD;
+pub use testing::recording::{WITHHELD, literals};
+pub use testing::suite::{SuiteRecorder, recorded_text};
 pub use watchdog::{verify, verify_in};
 
 const VERSION: &str = env!("CARGO_PKG_VERSION");

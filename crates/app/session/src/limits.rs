@@ -103,6 +103,11 @@ impl Limits {
         self.inherited += cpu_time().saturating_sub(pause.cpu_time);
     }
 
+    /// Leaves at most this much CPU `time` from now on.
+    pub(crate) fn shorten(&mut self, time: Duration) {
+        self.cpu = self.cpu.into_iter().chain([self.cpu_time() + time]).min();
+    }
+
     /// The CPU time since the start.
     pub(crate) fn cpu_time(&self) -> Duration {
         cpu_time().saturating_sub(self.inherited)

@@ -26,6 +26,8 @@ pub(crate) enum Since {
     Changed(Arc<OldVersion>),
     /// The revision cannot be verified, for this reason.
     Unverifiable(String),
+    /// The project leaves the change to its other programs.
+    Declined,
 }
 
 impl Since {
@@ -37,7 +39,7 @@ impl Since {
     pub(crate) fn old_version(&self) -> Option<&OldVersion> {
         match self {
             Self::Changed(old) => Some(old),
-            Self::Unchanged | Self::Unverifiable(_) => None,
+            Self::Unchanged | Self::Unverifiable(_) | Self::Declined => None,
         }
     }
 }
@@ -57,11 +59,15 @@ pub(crate) struct OldVersion {
     pub(crate) digest: String,
     /// The [expansions](Code::expansions) of the lines.
     pub(crate) expansions: HashMap<usize, u64>,
+    /// The files that the preprocessor has read.
+    pub(crate) files: BTreeSet<PathBuf>,
     /// The key of its corpus in the cache.
     pub(crate) corpus: String,
     pub(crate) result: KeptResult,
     /// The names of the files that the revision lacks, and without which it cannot be verified.
     pub(crate) borrowed_files: BTreeSet<Arc<str>>,
+    /// The names that changed files define, which are no part of the new version.
+    pub(crate) defined_elsewhere: BTreeSet<String>,
     loaded: OnceLock<Option<Loaded>>,
 }
 
@@ -78,8 +84,21 @@ impl OldVersion {
         let settings = version::settings(&request, &input, &request.analysis.config);
         let digest = code.digest(&input, &settings, &restore);
         let expansions = code.expansions(&input, &restore);
-        let (result, borrowed_files, loaded) = Default::default();
-        Self { request, input, code, digest, expansions, corpus, result, borrowed_files, loaded }
+        let files = crate::since::read_files(&input);
+        let (result, borrowed_files, defined_elsewhere, loaded) = Default::default();
+        Self {
+            request,
+            input,
+            code,
+            digest,
+            expansions,
+            files,
+            corpus,
+            result,
+            borrowed_files,
+            defined_elsewhere,
+            loaded,
+        }
     }
 
     /// The version with its `result`. The lines of the `added` files, which have absolute paths, match no new line.

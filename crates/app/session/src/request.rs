@@ -121,6 +121,10 @@ pub struct Request {
     /// lost proof. If the revision has no open check, any open check fails.
     #[arg(long, value_name = "REVISION", help_heading = "Review of a change")]
     pub since: Option<String>,
+    /// The shell command that makes the compilation database and the generated files in a fresh checkout. --since runs
+    /// it for the revision if the change may affect them. Builds of CMake, Meson, Autotools and make are recognised.
+    #[arg(long, value_name = "COMMAND", help_heading = "Review of a change")]
+    pub build: Option<String>,
     /// Like --since, for the version whose result is in this file.
     #[arg(long, value_name = "FILE", help_heading = "Review of a change")]
     pub baseline: Option<PathBuf>,
@@ -137,6 +141,9 @@ pub struct Request {
     /// The files that were created since this time, in nanoseconds since 1970, are products of the build of --init.
     #[arg(long, hide = true)]
     pub built_since: Option<u64>,
+    /// A project grants the time, and accounts for the changed lines that this program does not analyse.
+    #[arg(long, hide = true)]
+    pub in_project: bool,
     /// Generate no driver for a library; --since passes this if the working tree has an entry function.
     #[arg(long, hide = true)]
     pub no_driver: bool,

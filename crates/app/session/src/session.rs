@@ -38,6 +38,7 @@ use crate::monitor::{Monitor, Observed};
 use crate::old_version::Since;
 use crate::output_time::output_time;
 use crate::request::Request;
+use crate::since::Doubt;
 use crate::testing::Samples;
 use crate::timeline::Phase;
 use crate::version::Code;
@@ -70,6 +71,8 @@ pub struct Session {
     pub(crate) baseline: Option<Baseline>,
     /// The version in the revision of `--since`.
     pub(crate) since: Option<Since>,
+    /// Why the comparison with that version cannot pass.
+    pub(crate) doubt: Option<Doubt>,
     /// How long cancelled stages are waited for; `None` until they have ended.
     shutdown_grace: Option<Duration>,
     samples: Samples,

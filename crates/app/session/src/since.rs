@@ -4,15 +4,40 @@
 //! The old version is read in a copy of the work tree. Its result comes from the cache. If the cache lacks it, the
 //! host verifies the copy first, so each version is analysed once.
 //!
+//! The copy takes the compilation database and the generated files from the work tree, unless the change may have got
+//! into them. Then the revision is built in a tree of its own. If that cannot be done, the comparison cannot pass.
+//!
 //! If the change adds the harness, the old version is the old code with the new harness. If the revision cannot be
 //! verified at all, there is no old version, so that every finding counts as new.
+//!
+//! | Module | Contents |
+//! |---|---|
+//! | `provenance` | whether the work tree's build may stand for that of the revision |
+//! | `old_build` | the build of the revision |
+//! | `claim` | what the program tells its project, to get a share of the time |
 
+mod claim;
+mod old_build;
+mod provenance;
+
+use std::cell::OnceCell;
+use std::collections::BTreeSet;
 use std::io;
 use std::path::{Path, PathBuf};
+use std::time::Duration;
 
-use baseline::{Checkout, Revision};
+use baseline::{BuildFiles, ChangedFile, Checkout, Database, Revision, Role, Status};
+use build_system::ExistingBuild;
 use c_load::{Input, defines};
+use cpa_core::Stop;
+use plain_text::to_path;
+use project::{Claim, Share};
 
+pub(crate) use self::claim::Profile;
+pub(crate) use self::old_build::Built;
+use self::old_build::Recipe;
+use self::provenance::Provenance;
+pub(crate) use self::provenance::{Doubt, read_files};
 use crate::cache::{KeptResult, RunCache};
 use crate::host::{Host, RevisionRunner};
 use crate::old_version::{OldVersion, Since, config_of};
@@ -20,12 +45,45 @@ use crate::request::Request;
 use crate::session::reading::read_input;
 use crate::{Failure, Limits, Session};
 
-/// Finds the version of the program of `session` in the `revision` with this name.
-pub(crate) fn find(session: &Session, host: &dyn Host, revision: &str) -> Result<Since, String> {
-    let runner = &*host.revision_runner(session, revision)?;
-    let failed = |why: String| format!("cannot compare with {revision}: {why}");
+/// Gives the `session` the version of its program in the revision with this `name`, and the limits that a project grants.
+pub(crate) fn find(session: &mut Session, host: &dyn Host, name: &str) -> Result<(), Failure> {
+    // The old version has limits of its own.
+    let (pause, share) = (session.limits.pause(), OnceCell::new());
+    let (since, doubt) = find_version(session, host, name, &share)?;
+    (session.since, session.doubt) = (Some(since), doubt);
+    session.limits.resume(pause);
+    if let Some(Some(Share { time, cores })) = share.into_inner() {
+        time.inspect(|&time| session.limits.shorten(time));
+        session.config.cores = cores.unwrap_or(session.config.cores);
+    }
+    Ok(())
+}
+
+/// The old version, and why the comparison cannot pass, if it cannot.
+fn find_version(
+    session: &Session,
+    host: &dyn Host,
+    name: &str,
+    share: &OnceCell<Option<Share>>,
+) -> Result<(Since, Option<Doubt>), Failure> {
+    let used = session.limits.cpu_time();
+    let runner = &*host.revision_runner(session, name)?;
+    let failed = |why: String| format!("cannot compare with {name}: {why}");
     let cache = session.request.cache.as_ref().ok_or_else(|| failed("name a cache".into()))?;
-    Finder { session, host, runner, cache, name: revision }.find().map_err(failed)
+    let revision = Revision::new(name).map_err(failed)?;
+    if runner.may_skip_unchanged() && revision.is_unchanged() {
+        return Ok((Since::Unchanged, None));
+    }
+    let files = read_files(&session.input);
+    let build = BuildFiles {
+        database: session.request.input.compile_commands.as_deref().and_then(Database::read),
+        generated: files.iter().filter(|file| !revision.is_tracked(file)).cloned().collect(),
+    };
+    let finder = Finder { session, host, runner, cache, name, revision, files, build, used, share };
+    finder.find().map_err(|failure| match failure {
+        Failure::Limit(_) => failure,
+        _ => failed(failure.to_string()).into(),
+    })
 }
 
 struct Finder<'a> {
@@ -35,47 +93,204 @@ struct Finder<'a> {
     cache: &'a RunCache,
     /// The name of the revision.
     name: &'a str,
+    revision: Revision,
+    /// The files that the preprocessor has read for the new version.
+    files: BTreeSet<PathBuf>,
+    build: BuildFiles,
+    /// The CPU time in which that version has been read.
+    used: Duration,
+    /// The reply of the project to the claim of the program, once that is made.
+    share: &'a OnceCell<Option<Share>>,
 }
 
 impl Finder<'_> {
-    fn find(&self) -> Result<Since, String> {
-        let revision = Revision::new(self.name)?;
-        let may_skip = self.runner.may_skip_unchanged();
-        if may_skip && revision.is_unchanged() {
-            return Ok(Since::Unchanged);
+    fn find(&self) -> Result<(Since, Option<Doubt>), Failure> {
+        let Self { revision, build, .. } = self;
+        let provenance = Provenance::new(revision, build, &self.files);
+        let existing = provenance.database().and_then(ExistingBuild::of);
+        let stale = provenance.staleness(existing.as_ref());
+        let find = |checkout: Checkout, built: &Built, why: &str| {
+            let borrowed =
+                |files: &BTreeSet<PathBuf>| provenance.doubt(self.name, built, files, why);
+            self.find_with(checkout, built, stale.as_ref(), &borrowed)
+        };
+        if provenance.suspects().is_empty() {
+            if stale.is_none() && self.runner.may_skip_unchanged() && self.is_untouched() {
+                return Ok((Since::Unchanged, None));
+            }
+            if stale.is_none() && self.is_declined_early() {
+                return Ok((Since::Declined, None));
+            }
+            return find(Checkout::new(revision, build)?, &Built::new(), "");
         }
-        let check_out = || Checkout::new(&revision, self.cache.directory());
-        let first = check_out()?;
+        // Who names the compiler does not let the project choose what runs. Outside the copy, a build would have the
+        // new files, and overwrite those of the user.
+        let existing = existing.filter(|existing| {
+            self.session.request.input.cc.is_none()
+                && existing.folders().iter().all(|it| build.covers(revision, it))
+        });
+        let recipe =
+            Recipe::new(self.session.request.build.as_deref(), existing.as_ref(), revision);
+        let announce = || self.runner.announce_build();
+        let why = match recipe.map(|it| it.built(revision, build, self.cache, self.host, announce))
+        {
+            Some(Ok(built)) => {
+                match find(
+                    Checkout::new(revision, build)?,
+                    &built,
+                    "its build does not make that file",
+                )? {
+                    (Since::Unverifiable(reason), _) => format!("with its build, {reason}"),
+                    found => return Ok(found),
+                }
+            }
+            Some(Err(error)) => error,
+            None => "its build is not known".into(),
+        };
+        find(Checkout::new(revision, build)?, &Built::new(), &why)
+    }
+
+    /// Whether the change only edits C code that the program neither reads nor can have linked before.
+    fn is_untouched(&self) -> bool {
+        let keeps_definitions = |file: &Path| {
+            let texts = self.revision.old_text(file).zip(c_build::read(file).ok());
+            texts.is_some_and(|(old, new)| {
+                c_build::defined_names(&old) == c_build::defined_names(&new)
+            })
+        };
+        let is_apart = |file: &ChangedFile| {
+            Role::of(&file.name) == Role::Code
+                && file.status == Status::Modified
+                && !file.is_link()
+                && !self.files.contains(&file.path)
+                && keeps_definitions(&file.path)
+        };
+        self.revision.missing_submodules().is_empty()
+            && self.revision.changes().iter().all(is_apart)
+    }
+
+    /// Finds the old version with the `built` files in the `first` checkout, or else in one with new files.
+    /// `borrowed` gives the doubt about the files of the work tree's build that it reads.
+    fn find_with(
+        &self,
+        mut first: Checkout,
+        built: &Built,
+        stale: Option<&Doubt>,
+        borrowed: &dyn Fn(&BTreeSet<PathBuf>) -> Option<Doubt>,
+    ) -> Result<(Since, Option<Doubt>), Failure> {
+        let check_out = || Checkout::new(&self.revision, &self.build);
+        let add_built = |checkout: &mut Checkout| {
+            let added =
+                built.iter().try_for_each(|(file, text)| checkout.add_built(&to_path(file), text));
+            added.map_err(|error| error.to_string())
+        };
+        add_built(&mut first)?;
         let attempts = additions(&first, &self.runner.named_files());
         let (mut unused, mut reason) = (Some(first), None);
         for added in attempts.into_iter().take_while(|_| self.host.interruption().is_none()) {
-            let checkout = unused.take().map_or_else(check_out, Ok)?;
+            let fresh = || check_out().and_then(|mut it| add_built(&mut it).map(|()| it));
+            let mut checkout = unused.take().map_or_else(fresh, Ok)?;
             added
                 .iter()
                 .try_for_each(|file| checkout.add(file))
                 .map_err(|error| error.to_string())?;
-            let old = self.read(&checkout).map_err(|error| error.to_string())?;
-            if let Ok(old) = &old {
-                self.require_moved_definitions(old, checkout.new_files())?;
+            let old = match self.read(&checkout).map_err(|error| error.to_string())? {
+                Ok(old) => old,
+                Err(error) => {
+                    reason.get_or_insert(checkout.restored(&error));
+                    continue;
+                }
+            };
+            self.require_moved_definitions(&old, checkout.new_files())?;
+            let files =
+                old.files.iter().map(|it| checkout.original(it).unwrap_or(it.clone())).collect();
+            let doubt = stale.cloned().or_else(|| borrowed(&files));
+            let doubt = doubt.or_else(|| provenance::leak(&self.revision, &checkout, &old.files));
+            let is_same = added.is_empty() && self.session.digest.as_ref() == Some(&old.digest);
+            if self.runner.may_skip_unchanged() && is_same && doubt.is_none() {
+                return Ok((Since::Unchanged, None));
             }
-            if may_skip
-                && added.is_empty()
-                && old.as_ref().is_ok_and(|old| self.session.digest.as_ref() == Some(&old.digest))
-            {
-                return Ok(Since::Unchanged);
-            }
-            let verified = match old {
-                Ok(old) => self.result(&old, &checkout)?.map(|result| (result, old)),
+            let result = match self.is_wanted(&old, &checkout, doubt.is_some())? {
+                Ok(true) => self.result(&old, &checkout)?,
+                Ok(false) => return Ok((Since::Declined, None)),
                 Err(error) => Err(error),
             };
-            match verified {
-                Ok((result, old)) => {
-                    return Ok(Since::Changed(old.with_result(result, &added).into()));
+            match result {
+                Ok(result) => {
+                    let mut old = old.with_result(result, &added);
+                    old.defined_elsewhere = self.defined_elsewhere();
+                    return Ok((Since::Changed(old.into()), doubt));
                 }
-                Err(error) => reason = reason.or(Some(checkout.restored(&error))),
+                Err(error) => _ = reason.get_or_insert(checkout.restored(&error)),
             }
         }
-        Ok(Since::Unverifiable(reason.unwrap_or_else(|| "the run was interrupted".into())))
+        let reason = reason.unwrap_or_else(|| "the run was interrupted".into());
+        Ok((Since::Unverifiable(reason), stale.cloned()))
+    }
+
+    /// Whether the project leaves the program out, if that can be asked without the old version.
+    fn is_declined_early(&self) -> bool {
+        let Self { session, revision, .. } = self;
+        let claim = || {
+            let profile = self.cache.profile(&session.program_key())?;
+            Some(profile.claim(
+                session,
+                claim::plainly_edited(&session.code.listing.lines, revision)?,
+                None,
+            ))
+        };
+        let has_same_options = revision
+            .changes()
+            .iter()
+            .all(|it| it.name.file_name() != Some(project::FILE_NAME.as_ref()));
+        let claim = (session.request.in_project && has_same_options).then(claim).flatten();
+        claim.is_some_and(|claim| !self.is_granted(claim))
+    }
+
+    /// Whether the project, if there is one, has time for the program. The `old` version is verified before that is
+    /// asked only if no version is known. The inner error says why it cannot be verified.
+    fn is_wanted(
+        &self,
+        old: &OldVersion,
+        checkout: &Checkout,
+        has_doubt: bool,
+    ) -> Result<Result<bool, String>, Failure> {
+        if !self.session.request.in_project || self.share.get().is_some() {
+            return Ok(Ok(true));
+        }
+        let program = self.session.program_key();
+        let kept = self.cache.result(&old.digest, &config_of(&self.session.config));
+        let profile = match kept.map(|it| it.profile).or_else(|| self.cache.profile(&program)) {
+            Some(profile) => profile,
+            None => {
+                let profile = match self.result(old, checkout) {
+                    Ok(Ok(result)) => result.profile,
+                    Ok(Err(error)) => return Ok(Err(error)),
+                    // Other programs may check the change without this one, which is too large for the limit.
+                    Err(Failure::Limit(_)) => Profile::default(),
+                    Err(failure) => return Err(failure),
+                };
+                self.cache.keep_profile(&program, &profile);
+                profile
+            }
+        };
+        let claim = profile.claim(self.session, old.code.listing.lines.clone(), Some(old));
+        Ok(Ok(self.is_granted(Claim { has_doubt, ..claim })))
+    }
+
+    fn is_granted(&self, claim: Claim) -> bool {
+        self.share.get_or_init(|| self.runner.claim(&Claim { used: self.used, ..claim })).is_some()
+    }
+
+    /// The names that the changed C files outside the program seem to define.
+    fn defined_elsewhere(&self) -> BTreeSet<String> {
+        let others = self
+            .revision
+            .changes()
+            .iter()
+            .filter(|it| Role::of(&it.name) == Role::Code && !self.files.contains(&it.path));
+        let texts = Vec::from_iter(others.filter_map(|it| c_build::read(&it.path).ok()));
+        texts.iter().flat_map(|text| c_build::defined_names(text)).map(String::from).collect()
     }
 
     /// Preprocesses the program in `checkout`. The inner error says why that is no valid program.
@@ -102,13 +317,23 @@ impl Finder<'_> {
         &self,
         old: &OldVersion,
         checkout: &Checkout,
-    ) -> Result<Result<KeptResult, String>, String> {
+    ) -> Result<Result<KeptResult, String>, Failure> {
         let kept = || self.cache.result(&old.digest, &config_of(&self.session.config));
         if let Some(result) = kept() {
             return Ok(Ok(result));
         }
         let error = self.runner.verify(checkout, &old.digest, self.cache)?;
-        Ok(kept().ok_or(error))
+        match (kept(), error) {
+            (Some(result), _) => Ok(Ok(result)),
+            (None, Some(error)) => Ok(Err(error)),
+            // Its violations must not count as new.
+            (None, None)
+                if self.session.config.time_cpu.or(self.session.config.time_wall).is_some() =>
+            {
+                Err(Failure::Limit(Stop::Timeout))
+            }
+            (None, None) => Err(Failure::Limit(Stop::MemoryOut)),
+        }
     }
 
     /// Fails if a definition of the `old` program has moved to one of the `new_files`, and the current program lacks

@@ -6,6 +6,7 @@ use std::path::PathBuf;
 /// The test cases that go in and come out. Each field is the option of the same name.
 #[derive(Clone, Debug, Default, clap::Args)]
 #[command(about = None, long_about = None)]
+#[command(group = clap::ArgGroup::new("recorded_runs").args(["samples_from", "recorded"]).multiple(true))]
 pub struct TestOptions {
     /// A command that runs the program, such as 'NAME=VALUE program ARGUMENTS < FILE'; may be repeated.
     /// The search for bugs starts from it, on copies in memory of the files that it names or opens.
@@ -41,8 +42,8 @@ pub struct TestOptions {
     /// Write the lines that the runs have reached, as a tracefile of lcov.
     #[arg(long, value_name = "FILE", help_heading = "Test cases")]
     pub lcov: Option<PathBuf>,
-    /// Write the runs of --samples-from that reach new code to a file, with the files and variables that they read.
-    #[arg(long, value_name = "FILE", requires = "samples_from", help_heading = "Test cases")]
+    /// Write the runs of --samples-from and --recorded that reach new code to a file, with the files and variables that they read.
+    #[arg(long, value_name = "FILE", requires = "recorded_runs", help_heading = "Test cases")]
     pub write_recorded: Option<PathBuf>,
     /// Start from the runs in such a file, as if --samples-from had recorded them; may be repeated.
     #[arg(

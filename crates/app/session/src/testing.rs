@@ -6,6 +6,7 @@
 //! | `findings` | a test case that fails a check, as a violation in the result |
 //! | `outputs` | reproducers, corpus, dictionary and coverage; what the user is told about the runs |
 //! | `recording` | `--samples-from`: the runs of the program under its own tests |
+//! | `suite` | `--init`: the runs of all executables under the tests |
 //! | `recorded` | the file that keeps such runs |
 //! | `privacy` | which of the user's files and variables the runs may have |
 
@@ -14,6 +15,7 @@ mod outputs;
 pub(crate) mod privacy;
 pub(crate) mod recorded;
 pub(crate) mod recording;
+pub(crate) mod suite;
 
 use std::fs;
 use std::path::Path;

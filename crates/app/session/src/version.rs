@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 //! One version of the program before it is analysed: its lines of code, and the name under which its results are kept.
 
-use std::collections::HashMap;
+use std::collections::{BTreeMap, HashMap};
 use std::hash::{DefaultHasher, Hash, Hasher};
+use std::sync::OnceLock;
 
 use c_load::{Input, users_files};
 use cfa::LineTable;
@@ -21,6 +22,7 @@ pub(crate) struct Code {
     pub(crate) listing: Listing,
     /// The text of the files with a review, whose comments matter.
     reviewed: Vec<String>,
+    bodies: OnceLock<BTreeMap<usize, String>>,
 }
 
 impl Code {
@@ -32,7 +34,7 @@ impl Code {
             let real = to_path(spelling).canonicalize().ok();
             let relative = real.and_then(|path| pathdiff::diff_paths(path, &here));
             let name = relative.map_or(spelling.into(), from_os);
-            code.listing.add_file(spelling, &name, text);
+            code.listing.add_file(spelling, &name, &without_absolute_paths(text));
             code.reviewed.extend(text.contains(KEYWORD).then(|| text.to_owned()));
         };
         if !input.options.line_markers {
@@ -49,6 +51,31 @@ impl Code {
             }
         }
         code
+    }
+
+    /// The names of the files.
+    pub(crate) fn files(&self) -> Vec<String> {
+        self.listing.files().map(String::from).sorted().dedup().collect()
+    }
+
+    /// The rows in the bodies of the functions that the compiler sees, whether or not the program calls them. Each has
+    /// the name of its function.
+    pub(crate) fn bodies(&self, input: &Input) -> &BTreeMap<usize, String> {
+        self.bodies.get_or_init(|| {
+            let mut rows = BTreeMap::new();
+            for source in &input.sources {
+                let table = LineTable::new(&source.text, input.options.line_markers);
+                for (offset, name) in c_build::tokens_of_bodies(&source.text) {
+                    let (file, number, _) = table.place(offset as u32);
+                    if let Some(row) =
+                        self.listing.row_of_line(file.unwrap_or(&source.name), number)
+                    {
+                        rows.entry(row).or_insert_with(|| name.to_owned());
+                    }
+                }
+            }
+            rows
+        })
     }
 
     /// A digest of all that decides the checks of the program, apart from the names of files, the spacing and
@@ -96,6 +123,19 @@ impl Code {
         }
         hashes
     }
+}
+
+/// A `text` whose directives lack the folders of absolute paths, which differ between the copies of a generated file.
+fn without_absolute_paths(text: &str) -> String {
+    let shortened = |line: &str| match (line.split_once("\"/"), line.rsplit_once('/')) {
+        (Some((before, _)), Some((_, name)))
+            if baseline::names_file(line) && name.trim_end().ends_with('"') =>
+        {
+            format!("{before}\"{name}")
+        }
+        _ => line.to_owned(),
+    };
+    text.split_inclusive('\n').map(shortened).collect()
 }
 
 fn is_marker(line: &str) -> bool {

@@ -93,17 +93,15 @@ fn start(mut session: Session, host: &Arc<dyn Host>) -> Result<Reply, Failure> {
     if request.input.list_contracts {
         return Ok(Reply::Text(session.input.enforceable()?.join("\n")));
     }
-    if let Some(revision) = request.since.as_ref().filter(|_| request.states_of.is_empty()) {
-        // The old version has limits of its own.
-        let pause = session.limits.pause();
-        session.since = Some(since::find(&session, &**host, revision)?);
-        session.limits.resume(pause);
+    if let Some(revision) = request.since.clone().filter(|_| request.states_of.is_empty()) {
+        since::find(&mut session, &**host, &revision)?;
     }
-    if host.interruption().is_some() {
+    if host.interruption().is_some() || matches!(session.since, Some(Since::Declined)) {
         return Ok(Reply::Text(String::new()));
     }
     if let Some(Since::Unchanged) = session.since {
-        let change = Some(Change { revision: session.request.since.clone(), ..Change::default() });
+        let (revision, files) = (session.request.since.clone(), session.code.files());
+        let change = Some(Change { revision, files, ..Change::default() });
         let reason =
             Some("the code is the same as in the old version, and has not been analysed".into());
         let mut summary = Summary { change, reason, ..session.input.summary() };

@@ -99,8 +99,9 @@ pub(crate) fn begin(run: &mut Run<'_>) {
     if run.schedule.has(Kind::Search) {
         run.effort.set_aside = expected.open.clone();
     }
+    let differs_from_first_run = expected.has_fixpoints || !expected.ignored.is_empty();
     run.outlook.fresh_depth =
-        (expected.has_fixpoints && run.effort.comparison.is_some()).then_some(0);
+        (differs_from_first_run && run.effort.comparison.is_some()).then_some(0);
 }
 
 /// The demand of a `stage` that has not ended, given what it would ask for on its `own`.
@@ -116,6 +117,10 @@ pub(crate) fn demand(run: &Run<'_>, stage: Kind, own: impl FnOnce() -> Demand) -
         return Demand::Nothing;
     }
     let demand = own();
+    if stage == Kind::Campaign && demand != Demand::Nothing && comparison.starts_with_campaign(run)
+    {
+        return KEPT_TEST_CASES;
+    }
     // No search runs on such a program, so the campaign gets all its steps.
     if demand == Demand::Background && is_large_with_input(run) { Demand::Share } else { demand }
 }

@@ -272,13 +272,14 @@ impl IncrementalRun {
         incremental
     }
 
-    /// The same run, with passes that start from nothing.
-    pub(crate) fn without_fixpoints(&self, checked: &Arc<CheckedModule>) -> Self {
+    /// The same run with the passes of a first run, which start from nothing and ignore no check.
+    pub(crate) fn afresh(&self, checked: &Arc<CheckedModule>) -> Self {
+        let afresh = |it: &Expectations| Expectations { ignored: BTreeSet::new(), ..it.clone() };
         Self {
             outline: Arc::clone(&self.outline),
             limits: self.limits,
             store: Arc::new(FixpointStore::empty(checked, &self.outline)),
-            expectations: self.expectations.clone(),
+            expectations: self.expectations.as_ref().map(afresh),
             refutations: Arc::clone(&self.refutations),
             note: None,
         }

@@ -101,7 +101,7 @@ pub struct Outlook {
     /// How far the passes have come: 1 after the modular pass alone, 2 after the coarse pass alone, 3 after both, and
     /// one more after each further pass. A proof counts as lost only in a run of at least its depth.
     pub depth: usize,
-    /// If a comparison has resumed from cached fixpoints, the same number for the passes that it has repeated from
+    /// If a comparison has resumed from cached fixpoints or ignored checks, the same number for the passes that it has repeated from
     /// nothing. Only these show that a proof is lost.
     pub fresh_depth: Option<usize>,
     /// Whether passes are left, and the latest one has still proved a fair part of the open checks.

@@ -52,6 +52,11 @@ pub fn output(command: &mut Command) -> io::Result<Output> {
 }
 
 impl Child {
+    /// What the command has used so far; nothing once it has been waited for.
+    pub fn usage(&self) -> Usage {
+        usage::of_process(rustix::process::Pid::from_child(&self.process)).unwrap_or_default()
+    }
+
     /// Kills the command and all that it has started.
     pub fn kill(&mut self) {
         self.group.kill();

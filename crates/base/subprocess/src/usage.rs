@@ -43,7 +43,7 @@ fn group_of(id: Pid) -> Option<Pid> {
 }
 
 /// `None` if the process has ended.
-fn of_process(id: Pid) -> Option<Usage> {
+pub(crate) fn of_process(id: Pid) -> Option<Usage> {
     let numbers = |file: &str, skipped: usize, count: usize| {
         let bytes = fs::read(format!("/proc/{}/{file}", id.as_raw_nonzero())).ok()?;
         // The name of the command, in parentheses, may have any bytes.

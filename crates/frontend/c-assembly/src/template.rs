@@ -75,6 +75,22 @@ fn without_comments(mut template: &str, architecture: Architecture) -> String {
     code
 }
 
+/// A template of x86 with only the first dialect of each `{AT&T|Intel}`. Both mean the same.
+fn in_first_dialect(mut template: &str) -> String {
+    let mut code = String::new();
+    while let Some((before, rest)) = template.split_once('{') {
+        code += before;
+        let group = rest
+            .split_once('}')
+            .filter(|(group, _)| !before.ends_with('%') && !group.contains('{'));
+        let first = group.and_then(|(group, after)| Some((group.split_once('|')?.0, after)));
+        let kept;
+        (kept, template) = first.unwrap_or(("{", rest));
+        code += kept;
+    }
+    code + template
+}
+
 /// An instruction or a directive.
 pub(crate) struct Statement {
     /// The labels that precede the statement.
@@ -131,7 +147,10 @@ pub struct Template {
 impl Template {
     /// Splits a template into statements.
     pub fn new(text: &str, architecture: Architecture) -> Self {
-        let code = without_comments(text, architecture);
+        let mut code = without_comments(text, architecture);
+        if architecture == Architecture::X86 {
+            code = in_first_dialect(&code);
+        }
         let mut labels = Vec::new();
         let statements = code.split([';', '\n']).filter_map(|it| Statement::parse(it, &mut labels));
         Self { statements: statements.collect(), last_labels: labels, architecture }

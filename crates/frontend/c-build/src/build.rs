@@ -8,12 +8,16 @@
 //! |---|---|
 //! | `members` | preprocesses the files and reads their symbols |
 //! | `unlisted` | the flags for a file that is not in the database, such as a fuzz target |
+//! | `unity` | the files that stand for others in a unity build |
 //! | `linker` | chooses the entry function and the files that it needs |
 //! | `account` | tells the user what was chosen and what was left out |
+//! | `survey` | reads a build once, and links any number of programs from it |
 
 mod account;
 mod linker;
 mod members;
+mod survey;
+mod unity;
 mod unlisted;
 
 use std::collections::BTreeSet;
@@ -26,6 +30,7 @@ use itertools::Itertools;
 
 use self::linker::{Linker, Request};
 use self::members::{Member, Reader};
+pub use self::survey::{Compilation, Linked, Survey};
 use crate::database::{self, Command, REGENERATE};
 use crate::paths::{canonical, resolve};
 use crate::units::{self, Preprocessed};
@@ -52,20 +57,6 @@ fn database_file(path: &Path) -> PathBuf {
     if path.is_dir() { path.join("compile_commands.json") } else { path.into() }
 }
 
-/// The C files that the database at `path` compiles.
-///
-/// # Errors
-///
-/// If the database cannot be read.
-pub fn compiled_files(path: &Path) -> Result<Vec<PathBuf>, String> {
-    let commands = database::commands(&database_file(path), &[])?;
-    Ok(commands
-        .into_iter()
-        .filter(|command| command.is_c)
-        .map(|command| command.unit.path)
-        .collect())
-}
-
 /// Reads the program that consists of the `named` files and of what they and the entry function
 /// need from the database at `path`. Named directories limit the search to them.
 ///
@@ -84,14 +75,22 @@ pub fn read_build(
     let mut commands = database::commands(&path, settings.ignored_flags)?;
     let (in_assembly, named): (Vec<_>, Vec<_>) =
         units::with_replacements(named).into_iter().partition(|path| assembly::is_assembly(path));
+    // What is rewritten must not spread to the other files of a unit.
+    if !goal.is_rewritten {
+        unity::find_parts(&mut commands);
+    }
+    let named = unity::with_units(&named, &commands, settings.stubs, remarks);
     let (directories, files): (Vec<_>, Vec<_>) = named.iter().partition(|path| path.is_dir());
-    for selected in directories.iter().copied().chain(settings.leave_out) {
-        if !commands.iter().any(|command| lies_in(command, selected)) {
-            return Err(format!(
-                "{database} lists no file in {}; correct the path, or {REGENERATE}",
-                shown(selected)
-            ));
-        }
+    let has_none =
+        |path: &Path, test: fn(&Command, &Path) -> bool| !commands.iter().any(|it| test(it, path));
+    let unknown = directories.iter().copied().find(|it| has_none(it, has_code_in));
+    if let Some(path) =
+        unknown.or_else(|| settings.leave_out.iter().find(|it| has_none(it, has_all_code_in)))
+    {
+        return Err(format!(
+            "{database} lists no file in {}; correct the path, or {REGENERATE}",
+            shown(path)
+        ));
     }
     for file in &files {
         replace_included(file, &mut commands);
@@ -100,8 +99,8 @@ pub fn read_build(
     // What is rewritten must not spread beyond what the user has named.
     let searches_all = directories.is_empty() && (!goal.is_rewritten || files.is_empty());
     let is_searched = |command: &Command| {
-        (searches_all || directories.iter().any(|directory| lies_in(command, directory)))
-            && !settings.leave_out.iter().any(|excluded| lies_in(command, excluded))
+        (searches_all || directories.iter().any(|directory| has_code_in(command, directory)))
+            && !settings.leave_out.iter().any(|excluded| has_all_code_in(command, excluded))
     };
     commands.retain(|command| is_named(command) || is_searched(command));
     if let Some(compiler) = &settings.cc {
@@ -224,6 +223,18 @@ fn lies_in(command: &Command, path: &Path) -> bool {
     let own = &command.unit.path;
     // The first test also holds for a file that no longer exists.
     own.starts_with(resolve(path)) || canonical(own).starts_with(canonical(path))
+}
+
+/// Whether the file of `command` or one of its parts [lies in](lies_in) `path`.
+fn has_code_in(command: &Command, path: &Path) -> bool {
+    lies_in(command, path) || command.parts.iter().any(|it| it.starts_with(canonical(path)))
+}
+
+/// Whether the file of `command` or all of its parts [lie in](lies_in) `path`.
+fn has_all_code_in(command: &Command, path: &Path) -> bool {
+    let parts = &command.parts;
+    lies_in(command, path)
+        || !parts.is_empty() && parts.iter().all(|it| it.starts_with(canonical(path)))
 }
 
 /// If `harness` includes a file with [`units::REPLACES`], makes the `commands` for that file

@@ -5,7 +5,7 @@ use std::collections::{BTreeSet, HashMap};
 use std::path::{Path, PathBuf};
 
 use file_io::shown;
-use plain_text::{decode, one_line, to_path};
+use plain_text::{decode, from_os, one_line, to_path};
 use serde::{Deserialize, Deserializer};
 
 use crate::command_line::{Invocation, malformed};
@@ -55,6 +55,8 @@ pub(crate) struct Command {
     pub(crate) unit: Unit,
     /// Whether the file is compiled as C, rather than as C++ or assembly.
     pub(crate) is_c: bool,
+    /// If the file is one of a unity build, the source files that it stands for.
+    pub(crate) parts: Vec<PathBuf>,
     /// The programs and libraries for which it is compiled, as far as the database tells.
     pub(crate) products: BTreeSet<Product>,
     /// The texts of the assumptions that are reported for a program that contains the unit.
@@ -83,6 +85,12 @@ impl Product {
             output.ancestors().find(|folder| has_ending(folder, &["dir", "p"]))?
         };
         Some(Self(directory.join(product)))
+    }
+
+    /// The name of the build target, or of the file.
+    pub(crate) fn name(&self) -> String {
+        let name = from_os(self.0.file_name().unwrap_or_default());
+        name.strip_suffix(".dir").or(name.strip_suffix(".p")).unwrap_or(&name).into()
     }
 }
 
@@ -129,6 +137,18 @@ pub(crate) fn commands(path: &Path, ignored: &[String]) -> Result<Vec<Command>, 
 }
 
 impl Command {
+    /// The command that compiles the file at `path` in a `directory`, without any option.
+    pub(crate) fn plain(path: &Path, directory: PathBuf) -> Self {
+        Self {
+            unit: Unit { path: resolve(path), compiler: Compiler::default(), directory },
+            is_c: path.extension().is_some_and(|ending| ending == "c" || ending == "i"),
+            parts: Vec::new(),
+            products: BTreeSet::new(),
+            assumptions: BTreeSet::new(),
+            refusal: None,
+        }
+    }
+
     fn compiles_like(&self, other: &Self) -> bool {
         self.unit.compiler == other.unit.compiler
             && self.is_c == other.is_c
@@ -144,14 +164,7 @@ impl Entry {
     }
 
     fn interpret(&self, headers: &[Header], ignored: &[String]) -> Command {
-        let (path, directory) = (resolve(&self.file), self.directory.clone());
-        let mut command = Command {
-            unit: Unit { path, compiler: Compiler::default(), directory },
-            is_c: self.file.extension().is_some_and(|ending| ending == "c" || ending == "i"),
-            products: BTreeSet::new(),
-            assumptions: BTreeSet::new(),
-            refusal: None,
-        };
+        let mut command = Command::plain(&self.file, self.directory.clone());
         let Invocation { executable, arguments, directory } = match self.invocation(ignored) {
             Ok(call) => call,
             Err(error) => return Command { refusal: Some(error), ..command },

@@ -18,7 +18,7 @@
 //! | `target` | the one target of all units |
 //! | `settings` | what the user says about the build |
 //! | `units`, `line_directives` | [`read_files`]: a program that consists of the named files |
-//! | `build` | [`read_build`]: a program whose files are chosen from a build |
+//! | `build` | [`read_build`]: a program whose files are chosen from a build; [`Survey`]: all of its programs |
 //! | `database`, `precompiled` | compilation databases |
 //! | `command_line` | the launchers, response files and long options of their commands |
 //! | `untrusted` | which of their options a compiler that the user names does not get |
@@ -47,10 +47,11 @@ mod untrusted;
 use std::collections::BTreeSet;
 use std::path::Path;
 
-pub use build::{Goal, compiled_files, read_build};
+pub use build::{Compilation, Goal, Linked, Survey, read_build};
 pub use compiler::{Compiler, HEADER, Mode, first_error, is_built_in, is_clang, is_installed};
 pub use libraries::LinkOptions;
-pub use outline::defined_names;
+pub use outline::{defined_names, tokens_of_bodies};
+pub use paths::resolve;
 pub use settings::{Preprocess, PreprocessorCache, Settings};
 pub use target::{Target, default_dialect};
 pub use units::{Preprocessed, REPLACES, Text, Unit, read_files};

@@ -34,6 +34,38 @@ pub fn defined_names(text: &str) -> Vec<&str> {
     names
 }
 
+/// The offsets of the tokens in the bodies of the functions of a preprocessed text, without their outer braces. Each has
+/// the name of its function, or another word of the declaration if that name is in parentheses.
+pub fn tokens_of_bodies(text: &str) -> Vec<(usize, &str)> {
+    let (mut offsets, mut depth, mut is_body) = (Vec::new(), 0usize, false);
+    // The last two tokens outside brackets, and whether the declaration has an initialiser.
+    let (mut last, mut is_initialised, mut name) = (["", ""], false, "");
+    for token in tokenize(text).into_iter().filter(|token| !token.text.starts_with('#')) {
+        if matches!(token.text, ")" | "]" | "}") {
+            depth = depth.saturating_sub(1);
+            continue;
+        }
+        if depth > 0 {
+            offsets.extend(is_body.then_some((token.start, name)));
+        } else {
+            // The parameters of an old-style definition end with a semicolon.
+            is_body = token.text == "{" && !is_initialised && matches!(last, [_, "(" | "[" | ";"]);
+            is_initialised = token.text == "=" || is_initialised && token.text != ";";
+            last = match last {
+                [before, "__attribute__"] => ["", before],
+                [_, previous] => [previous, token.text],
+            };
+            if let [word, "("] = last
+                && !["", "("].contains(&word)
+            {
+                name = word;
+            }
+        }
+        depth += usize::from(matches!(token.text, "(" | "[" | "{"));
+    }
+    offsets
+}
+
 /// The tokens outside brackets, without directives and attributes. An opening bracket stands for
 /// its whole group.
 fn outer_tokens(text: &str) -> Vec<&str> {
@@ -62,6 +94,15 @@ fn outer_tokens(text: &str) -> Vec<&str> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn bodies_are_told_from_types_and_initialisers() {
+        let text = "struct __attribute__((packed)) { int a; } b = { c }; int *d = (int[]){ e };
+            int f(int g) { h; } int old(i) int i; { { j } } int (*k(void))[2] { l }";
+        let (offsets, names): (Vec<_>, Vec<_>) = tokens_of_bodies(text).into_iter().unzip();
+        assert_eq!(String::from_iter(offsets.iter().map(|&at| &text[at..=at])), "h;{jl");
+        assert_eq!(names, ["f", "f", "old", "old", "int"]);
+    }
 
     #[test]
     fn definitions_are_told_from_other_declarations() {

@@ -4,7 +4,7 @@
 use std::path::{Path, PathBuf};
 
 /// A path relative to the working directory if it lies below it, as code scanning services expect.
-pub(crate) fn resolve(path: &Path) -> PathBuf {
+pub fn resolve(path: &Path) -> PathBuf {
     let path = match (path.parent(), path.file_name()) {
         // A link to a source file finds the headers beside the link.
         (Some(parent), Some(name)) if path.is_file() => canonical(parent).join(name),

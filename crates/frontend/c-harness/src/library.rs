@@ -29,12 +29,14 @@
 //! | `execution`, `trials`, `examples` | the interface to a machine; the runs that test guesses; those of the library's tests |
 //! | `handles`, `records`, `calls`, `arguments` | the types of objects; other structures; what is passed |
 //! | `protocol`, `description`, `writer` | the order of calls; the same in words; the same in C |
+//! | `demands` | the preconditions, to compare two versions |
 //! | `questions`, `replay` | whether a guess explains a failure; one execution as a C program |
 
 mod answers;
 mod arguments;
 mod calls;
 mod conditions;
+mod demands;
 mod description;
 mod effects;
 mod examples;
@@ -58,6 +60,7 @@ use c_sema::SemanticModel;
 use cfa::Span;
 
 pub use self::answers::ANSWERS_SUFFIX;
+pub use self::demands::Demands;
 use self::execution::{Appendix, Compiler, Runner};
 use self::handles::Handle;
 pub use self::interface::Host;
@@ -115,6 +118,8 @@ pub struct Driver {
     pub used_clauses: Vec<Span>,
     /// Phrases that tell the user the protocol and the arguments.
     pub assumptions: Vec<String>,
+    /// The sizes and conditions among them.
+    pub demands: Demands,
     /// The answers that would confirm all that is guessed or learnt.
     pub proposed_answers: Vec<String>,
     /// What the user must answer before a proof under this driver is a proof of the library.
@@ -183,6 +188,7 @@ impl Driver {
                         &program,
                         max_length.unwrap_or(DEFAULT_MAX_LENGTH),
                     ),
+                    demands: Demands::of(protocol),
                     proposed_answers: answers::write(protocol),
                     questions: questions::about_omissions(library, protocol),
                     code: extent::of(trees, public.map(String::as_str).collect()),

@@ -11,6 +11,7 @@ use memchr::memmem;
 use rustc_hash::{FxBuildHasher, FxHashMap};
 use test_case::{Bytes, Part, TestCase};
 
+use crate::boundaries::Boundaries;
 use crate::checksums::Checksum;
 use crate::corpus::Probe;
 
@@ -48,13 +49,14 @@ pub(crate) struct Recorder {
     pub(crate) sizes: IndexSet<u64, FxBuildHasher>,
     /// For each input, the position up to which the program has last asked for it.
     pub(crate) requests: Vec<(InputId, u64)>,
+    pub(crate) boundaries: Boundaries,
     current: Option<Pc>,
 }
 
 impl Recorder {
-    pub(crate) fn new(is_covered: Vec<bool>) -> Self {
+    pub(crate) fn new(is_covered: Vec<bool>, boundaries: Boundaries) -> Self {
         let (replacements, counts, checksums, sizes, requests, current) = Default::default();
-        Self { is_covered, replacements, counts, checksums, sizes, requests, current }
+        Self { is_covered, replacements, counts, checksums, sizes, requests, boundaries, current }
     }
 
     /// Records that the comparison at `pc` would lead to `block` if its operand `found` were
@@ -81,6 +83,7 @@ impl Observer for Recorder {
     }
 
     fn step(&mut self, step: &Step<'_>) {
+        self.boundaries.observe(step);
         match *step.instruction {
             Instruction::Branch { left, right, relation, counter, .. } => {
                 if self.checksums.len() < MAX_CHECKSUMS {

@@ -16,6 +16,9 @@ use crate::corpus::Probe;
 const MAX_FIELDS: usize = 24;
 /// Lengths that exceed the usual buffers for a name and for a path.
 const LONG_FIELDS: [usize; 2] = [300, 4200];
+/// The most fields of a part that get a wanted length, and the greatest such length.
+const MAX_RESIZED: usize = 3;
+const MAX_LENGTH: u64 = 1 << 16;
 const SEPARATORS: &[u8] = b" \t\r\n:=,;";
 
 /// The maximal ranges without a separator.
@@ -39,6 +42,35 @@ pub(crate) fn probes(case: &TestCase, parts: &[Part]) -> Vec<Probe> {
         .take(MAX_FIELDS)
         .flat_map(|(part, text, field)| changes_of_field(part, text, field))
         .collect()
+}
+
+/// The changes that give a field of one of the `parts` the length `wanted` in place of `found`. The length may be that of the
+/// whole part, and may leave out a mark at the start or count a terminator.
+pub(crate) fn resized(case: &TestCase, parts: &[Part], found: u64, wanted: u64) -> Vec<Probe> {
+    let mut probes = Vec::new();
+    let texts = parts.iter().filter_map(|part| Some((part, case.part(part)?)));
+    for (part, text) in texts.filter(|_| found.max(wanted) <= MAX_LENGTH) {
+        let (found, wanted) = (found as usize, wanted as usize);
+        let fits = |field: &Range<usize>| {
+            field.len().abs_diff(found) <= 1
+                && field.len() + wanted > found
+                && !field.is_empty()
+                && field.start >= case.fixed_prefix(part)
+        };
+        let all = std::iter::once(0..text.len())
+            .chain(fields(&text[..text.len().min(MAX_LENGTH as usize)]));
+        for field in all.filter(fits).take(MAX_RESIZED) {
+            let length = found.saturating_sub(wanted);
+            let bytes = vec![text[field.end - 1]; wanted.saturating_sub(found)].into();
+            probes.push(Probe::Splice {
+                part: part.clone(),
+                offset: field.end - length,
+                length,
+                bytes,
+            });
+        }
+    }
+    probes
 }
 
 /// The changes that remove a `field` of the `text` of a `part`, lengthen the field, or end its line
@@ -80,6 +112,16 @@ mod tests {
         let (long, short): (Vec<_>, Vec<_>) = texts.partition(|text| text.len() > LONG_FIELDS[0]);
         assert_eq!(short, ["a\nb\n", "a\n", "=1\nb\n", "a=1\n", "a=\nb\n", "a=1\n\n"]);
         assert_eq!(long.len(), 3 * LONG_FIELDS.len());
+    }
+
+    #[test]
+    fn the_fields_of_a_length_are_resized() {
+        let case = TestCase::default().with_part(&Part::Input, b"a: $xyzw\n");
+        let inputs = |wanted| {
+            let probes = resized(&case, &[Part::Input], 4, wanted).into_iter();
+            Vec::from_iter(probes.map(|it| it.apply(&case).input.to_vec()))
+        };
+        assert_eq!([inputs(6), inputs(1)], [[b"a: $xyzwww\n".to_vec()], [b"a: $x\n".to_vec()]]);
     }
 
     #[test]

@@ -60,7 +60,7 @@ pub(crate) struct Guidance {
     /// The operations with open checks; `None` as long as all are open.
     open: Option<Rc<FxHashSet<Span>>>,
     has_open_check: Vec<bool>,
-    suspects: FxHashSet<Span>,
+    pub(crate) suspects: Rc<FxHashSet<Span>>,
     /// The distance of each block to a suspect; empty if no block has one.
     suspect_distances: Vec<Option<u32>>,
 }
@@ -88,7 +88,7 @@ impl Guidance {
     }
 
     pub(crate) fn add_suspects(&mut self, operations: impl Iterator<Item = Span>) {
-        self.suspects.extend(operations);
+        Rc::make_mut(&mut self.suspects).extend(operations);
         let is_suspect =
             |block: usize| self.blocks[block].spans.iter().any(|it| self.suspects.contains(it));
         self.suspect_distances = self.distances(is_suspect, |_| true);
@@ -116,7 +116,7 @@ impl Guidance {
         let is_near =
             |block: &usize| distances[*block].is_some_and(|it| it <= MAX_PREFERRED_DISTANCE);
         let blocks = (0..self.blocks.len()).filter(is_near).map(Counter::new).collect();
-        Preferred { operations: self.suspects.clone(), blocks }
+        Preferred { operations: FxHashSet::clone(&self.suspects), blocks }
     }
 
     /// The number of blocks from each block to one that `is_target`, on a path through blocks that are `passable`.

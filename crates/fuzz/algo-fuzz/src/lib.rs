@@ -29,7 +29,7 @@
 //! | `context` | what the strategies share, and what is done with each run |
 //! | `executor`, `findings` | the processes and the cost of a run; the known failures, and runs of an old version |
 //! | `corpus`, `guidance` | the test cases that are kept and their schedule; the distance to open checks and to a change |
-//! | `comparisons`, `probes`, `fields` | changes that the comparisons and the requests of a run suggest, and the fields of a sample |
+//! | `comparisons`, `boundaries`, `probes`, `fields` | changes that the comparisons and the requests of a run suggest, and the fields of a sample |
 //! | `checksums` | repairs the checksums that a mutation has broken |
 //! | `mutation`, `havoc`, `dictionary` | random changes of test cases and of bytes; tokens and sizes for them |
 //! | `generation`, `restarts`, `margins` | for nondeterministic values: random ones; the lengths of runs; near misses |
@@ -37,6 +37,7 @@
 //! | `minimisation` | makes the test case of a failure small |
 //! | `report` | what the user is told |
 
+mod boundaries;
 mod campaign;
 mod checksums;
 mod comparisons;

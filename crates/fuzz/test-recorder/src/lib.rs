@@ -23,7 +23,7 @@ mod ptrace;
 mod run;
 
 use std::cell::RefCell;
-use std::collections::{BTreeSet, HashMap, HashSet};
+use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use std::path::{Path, PathBuf};
 use std::process::{Command, ExitStatus};
 use std::rc::Rc;
@@ -31,6 +31,7 @@ use std::{fs, io};
 
 use test_case::{Entry, TestCase};
 
+pub use crate::ptrace::Stop;
 use crate::ptrace::{Event, Pid, SystemCall};
 use crate::run::Run;
 
@@ -82,6 +83,39 @@ pub struct Recording {
     pub omitted: usize,
 }
 
+/// What a command has done with each executable that is not installed.
+#[derive(Debug)]
+pub struct Recordings {
+    /// How the command has ended.
+    pub status: ExitStatus,
+    /// The runs of each executable, by its absolute path.
+    pub executables: BTreeMap<PathBuf, Runs>,
+}
+
+/// The runs of one executable.
+#[derive(Debug, Default)]
+pub struct Runs {
+    /// The distinct test cases, the smallest first.
+    pub cases: Vec<TestCase>,
+    /// The number of runs that were left out, because their files are too large.
+    pub omitted: usize,
+}
+
+impl Runs {
+    /// Adds `other` runs.
+    pub fn merge(&mut self, other: Self) {
+        self.omitted += other.omitted;
+        self.cases.extend(other.cases);
+        self.sort();
+    }
+
+    /// The order must not depend on that of parallel tests.
+    fn sort(&mut self) {
+        self.cases.sort_by_cached_key(|it| (it.size(), it.arguments.clone(), it.input.clone()));
+        self.cases.dedup();
+    }
+}
+
 /// An executable that the command has started.
 struct Executable {
     path: PathBuf,
@@ -105,7 +139,9 @@ struct Recorder<'a> {
     /// The greatest number of matches so far, and the runs of the executables that have it.
     best: usize,
     runs: Vec<Rc<RefCell<Run<'a>>>>,
-    omitted: usize,
+    /// The executable of each run that was not followed for lack of memory.
+    omitted: Vec<PathBuf>,
+    max_run_bytes: usize,
     threads: HashMap<Pid, Thread<'a>>,
 }
 
@@ -122,11 +158,44 @@ pub fn record(
     literals: &[Strings],
     filter: &dyn Filter,
 ) -> io::Result<Recording> {
+    let Recordings { status, executables: by_path } =
+        trace(command, Some(literals), filter, run::MAX_BYTES, &Stop::default())?;
+    let (mut executables, mut all) = (BTreeSet::new(), Runs::default());
+    for (path, runs) in by_path {
+        executables.insert(path);
+        all.merge(runs);
+    }
+    Ok(Recording { status, executables, cases: all.cases, omitted: all.omitted })
+}
+
+/// Like [`record`], for all executables that are not installed. A run that reads more than
+/// `max_run_bytes` is only counted.
+///
+/// # Errors
+/// If the command cannot be started or traced.
+pub fn record_all(
+    command: Command,
+    filter: &dyn Filter,
+    max_run_bytes: usize,
+    stop: &Stop,
+) -> io::Result<Recordings> {
+    trace(command, None, filter, max_run_bytes, stop)
+}
+
+/// Records the executables with most of the `literals`, or else all.
+fn trace(
+    command: Command,
+    literals: Option<&[Strings]>,
+    filter: &dyn Filter,
+    max_run_bytes: usize,
+    stop: &Stop,
+) -> io::Result<Recordings> {
     let trace = || {
         let (executables, runs, omitted, threads) = Default::default();
+        let (best, literals) = (literals.is_some().into(), literals.unwrap_or_default());
         let mut recorder =
-            Recorder { literals, filter, executables, best: 1, runs, omitted, threads };
-        let status = ptrace::follow(command, |pid, event| recorder.handle(pid, event))?;
+            Recorder { literals, filter, executables, best, runs, omitted, max_run_bytes, threads };
+        let status = ptrace::follow(command, stop, |pid, event| recorder.handle(pid, event))?;
         Ok(recorder.finish(status))
     };
     // The end of this thread kills the processes that the command leaves behind.
@@ -187,32 +256,34 @@ impl<'a> Recorder<'a> {
             Rc::new(Executable { path, strings, matches })
         });
         if executable.matches > self.best {
-            (self.best, self.runs, self.omitted) = (executable.matches, Vec::new(), 0);
+            (self.best, self.runs, self.omitted) = (executable.matches, Vec::new(), Vec::new());
         } else if executable.matches < self.best {
             return None;
         }
-        if self.runs.iter().map(|run| run.borrow().bytes).sum::<usize>() > MAX_BYTES {
-            self.omitted += 1;
+        if self.runs.iter().map(|run| run.borrow().held_bytes()).sum::<usize>() > MAX_BYTES {
+            self.omitted.push(executable.path.clone());
             return None;
         }
-        let run = Rc::new(RefCell::new(Run::start(pid, Rc::clone(executable), self.filter)?));
+        let run = Run::start(pid, Rc::clone(executable), self.filter, self.max_run_bytes)?;
+        let run = Rc::new(RefCell::new(run));
         self.runs.push(Rc::clone(&run));
         Some(run)
     }
 
-    fn finish(self, status: ExitStatus) -> Recording {
-        let (mut executables, mut cases, mut omitted) = (BTreeSet::new(), Vec::new(), self.omitted);
+    fn finish(self, status: ExitStatus) -> Recordings {
+        let mut executables = BTreeMap::<_, Runs>::new();
+        for path in self.omitted {
+            executables.entry(path).or_default().omitted += 1;
+        }
         for run in self.runs.iter().map(|run| run.borrow()) {
-            executables.insert(run.executable.path.clone());
+            let runs = executables.entry(run.executable.path.clone()).or_default();
             if run.is_too_large() {
-                omitted += 1;
+                runs.omitted += 1;
             } else {
-                cases.extend(run.test_cases());
+                runs.cases.extend(run.test_cases());
             }
         }
-        // The order must not depend on that of parallel tests.
-        cases.sort_by_cached_key(|it| (it.size(), it.arguments.clone(), it.input.clone()));
-        cases.dedup();
-        Recording { status, executables, cases, omitted }
+        executables.values_mut().for_each(Runs::sort);
+        Recordings { status, executables }
     }
 }

@@ -10,6 +10,7 @@ use std::os::unix::fs::FileExt;
 use std::os::unix::process::{CommandExt, ExitStatusExt};
 use std::path::PathBuf;
 use std::process::{Command, ExitStatus};
+use std::sync::{Mutex, MutexGuard, PoisonError};
 
 const OPTIONS: c_int = libc::PTRACE_O_TRACESYSGOOD
     | libc::PTRACE_O_EXITKILL
@@ -93,6 +94,24 @@ impl Pid {
     }
 }
 
+/// Lets another thread end a command that is being recorded.
+#[derive(Default)]
+pub struct Stop(Mutex<Option<Pid>>);
+
+impl Stop {
+    /// Kills the command, if it is running. Its descendants end with it.
+    pub fn kill(&self) {
+        if let Some(Pid(root)) = *self.root() {
+            // SAFETY: the call accesses no memory.
+            unsafe { libc::kill(root, libc::SIGKILL) };
+        }
+    }
+
+    fn root(&self) -> MutexGuard<'_, Option<Pid>> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
 /// Waits until a thread that the calling thread traces stops or ends. Returns it with its status.
 fn wait() -> io::Result<(Pid, c_int)> {
     loop {
@@ -110,7 +129,8 @@ fn wait() -> io::Result<(Pid, c_int)> {
 /// the thread is to stop at system calls too.
 pub(crate) fn follow(
     mut command: Command,
-    mut handle: impl FnMut(Pid, Event) -> bool,
+    stop: &Stop,
+    handle: impl FnMut(Pid, Event) -> bool,
 ) -> io::Result<ExitStatus> {
     // SAFETY: between `fork` and `exec`, the closure makes one system call and allocates nothing.
     unsafe {
@@ -120,11 +140,21 @@ pub(crate) fn follow(
         })
     };
     let root = Pid(command.spawn()?.id() as libc::pid_t);
+    *stop.root() = Some(root);
+    let status = follow_process(root, handle);
+    *stop.root() = None;
+    status
+}
+
+fn follow_process(root: Pid, mut handle: impl FnMut(Pid, Event) -> bool) -> io::Result<ExitStatus> {
     let mut resume = |pid: Pid, event, signal| {
         let has_calls = handle(pid, event);
         pid.request(if has_calls { libc::PTRACE_SYSCALL } else { libc::PTRACE_CONT }, signal);
     };
-    wait()?;
+    let (_, status) = wait()?;
+    if !libc::WIFSTOPPED(status) {
+        return Ok(ExitStatus::from_raw(status));
+    }
     root.request(libc::PTRACE_SETOPTIONS, OPTIONS);
     resume(root, Event::Exec, 0);
     // A new thread and its parent both stop, in either order. Both wait for the later of these stops.

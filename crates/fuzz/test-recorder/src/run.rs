@@ -20,7 +20,7 @@ use crate::ptrace::Pid;
 use crate::{Executable, Filter, is_installed};
 
 /// A run that reads more bytes is not kept. Its mutants would be too slow.
-const MAX_BYTES: usize = 16 << 20;
+pub(crate) const MAX_BYTES: usize = 16 << 20;
 /// The length of an option such as `-I`, which a path may follow at once.
 const SHORT_OPTION: usize = 2;
 
@@ -37,6 +37,8 @@ pub(crate) struct Run<'a> {
     channels: Vec<(Option<PathBuf>, Vec<Vec<u8>>)>,
     /// The size of all that has been recorded.
     pub(crate) bytes: usize,
+    /// The size beyond which the run is not kept.
+    max_bytes: usize,
 }
 
 impl<'a> Run<'a> {
@@ -45,6 +47,7 @@ impl<'a> Run<'a> {
         pid: Pid,
         executable: Rc<Executable>,
         filter: &'a dyn Filter,
+        max_bytes: usize,
     ) -> Option<Self> {
         let strings = |name| {
             let bytes = fs::read(pid.entry(name)).ok()?;
@@ -80,12 +83,20 @@ impl<'a> Run<'a> {
             directory: open_file(pid, libc::AT_FDCWD)?,
             entries: BTreeMap::new(),
             bytes: input.1.len(),
+            max_bytes,
             channels: vec![(input.0, vec![input.1])],
         })
     }
 
     pub(crate) fn is_too_large(&self) -> bool {
-        self.bytes > MAX_BYTES
+        self.bytes > self.max_bytes
+    }
+
+    /// The size of what the run holds in memory.
+    pub(crate) fn held_bytes(&self) -> usize {
+        let has_released = self.is_too_large() && self.entries.is_empty();
+        let messages = self.channels.iter().flat_map(|it| &it.1);
+        if has_released { messages.map(Vec::len).sum() } else { self.bytes }
     }
 
     /// Copies what is at an absolute path, and its folder, unless the run has looked there before.
@@ -106,6 +117,10 @@ impl<'a> Run<'a> {
             let entry = (is_named || !is_library()).then(|| self.filter.entry(path)).flatten();
             self.bytes += entry.as_ref().map_or(0, |entry| entry.contents.len());
             self.entries.insert(path.to_owned(), entry);
+        }
+        if self.is_too_large() {
+            self.entries.clear();
+            self.channels.iter_mut().flat_map(|it| &mut it.1).for_each(|it| *it = Vec::new());
         }
     }
 

@@ -93,13 +93,14 @@ impl Summary {
             lines.extend(self.questions_about(&groups).take(most).flat_map(OpenQuestion::lines));
             lines.extend(unrepeated(change, &groups, style));
         }
-        for (place, judgement) in &change.assumptions {
-            let label = if *judgement == Judgement::Passed { "Note: new" } else { "New" };
+        for place in &change.assumptions {
             lines.push(format!(
-                "{label} assumption: {place}; assert its condition instead, or accept it with a new \
+                "New assumption: {place}; assert its condition instead, or accept it with a new \
                  comment `{KEYWORD}: why it holds`"
             ));
         }
+        lines.extend(change.demands.iter().take(most).map(|it| format!("New assumption: {it}")));
+        lines.extend(omitted(change.demands.len(), most));
         lines.extend(change.remarks.iter().take(most).cloned());
         lines.extend(omitted(change.remarks.len(), most));
         lines.extend(self.old_violations(change, style));
@@ -195,8 +196,15 @@ fn unrepeated(change: &Change, groups: &Groups<'_>, style: Style) -> Vec<String>
 }
 
 fn changed_lines(lines: &ChangedLines, most: usize) -> String {
-    let ChangedLines { proved, tested, never_reached, violated, without_analysed_code, deleted } =
-        lines;
+    let ChangedLines {
+        proved,
+        tested,
+        never_reached,
+        violated,
+        without_analysed_code,
+        deleted,
+        ..
+    } = lines;
     let mut text = format!(
         "Changed lines: {proved} proved, {tested} only tested, {} never reached",
         never_reached.len()
@@ -221,15 +229,13 @@ fn changed_lines(lines: &ChangedLines, most: usize) -> String {
 
 fn next_step(change: &Change) -> Option<String> {
     match change.judgement {
-        Judgement::Incomplete if change.is_cut_short => {
-            Some("run again with a longer --timelimit.".into())
-        }
+        Judgement::Incomplete => change.remedy.clone(),
         Judgement::Open if change.checks.values().any(|it| it.judgement == Judgement::Open) => {
             Some(format!(
                 "fix the line, or accept it with a comment `// {KEYWORD}: why it is safe`."
             ))
         }
-        Judgement::Passed | Judgement::Incomplete | Judgement::Open | Judgement::Violated => None,
+        Judgement::Passed | Judgement::Open | Judgement::Violated => None,
     }
 }
 
@@ -238,12 +244,11 @@ fn last_line(change: &Change, groups: &Groups<'_>) -> String {
         Some(revision) => format!("since {revision}"),
         None => "since the baseline".into(),
     };
-    let assumptions = change.assumptions.iter().filter(|(_, it)| *it != Judgement::Passed).count();
     let counts = [
         (groups.violations.len(), "new violation"),
         (groups.lost_proofs.len(), "lost proof"),
         (groups.failing.len(), "new open line"),
-        (assumptions, "new assumption"),
+        (change.assumptions.len() + change.demands.len(), "new assumption"),
     ];
     let shown = if groups.violations.is_empty() { &counts[1..] } else { &counts[..1] };
     let evidence =

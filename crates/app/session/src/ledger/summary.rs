@@ -111,6 +111,9 @@ impl Ledger {
             identities.identify(check, result, alarm.map(|alarm| alarm.values));
             let Some(finding) = &mut result.finding else { continue };
             finding.has_alarm = alarm.is_some_and(|alarm| alarm.cause != AlarmCause::NotAnalysed);
+            finding.fails_if_reached = (Severity::Open..Severity::Violated)
+                .contains(&finding.severity)
+                && alarm.is_some_and(|alarm| alarm.cause == AlarmCause::Inevitable);
             finding.open_calls = Some(self.open_calls(check.id).len()).filter(|&calls| calls > 0);
             finding.old_behaviour = self.finding(check.id).and_then(|it| it.old_behaviour);
             if let Some(failure) = self.questioned_failures.get(&check.id) {

@@ -72,6 +72,7 @@ impl Session {
             digest,
             baseline: baseline.map(BaselineFile::into_run),
             since: None,
+            doubt: None,
             samples,
             caller: OnceLock::new(),
             executable: OnceLock::new(),

@@ -10,6 +10,7 @@ use crate::cache::ProgramKey;
 use crate::ledger::Ledger;
 use crate::old_version::Since;
 use crate::patience::stall;
+use crate::since::Profile;
 use crate::{comparison, version};
 
 impl Session {
@@ -50,7 +51,7 @@ impl Session {
         ))
     }
 
-    fn program_key(&self) -> ProgramKey {
+    pub(crate) fn program_key(&self) -> ProgramKey {
         ProgramKey::of(&self.input, &version::settings(&self.request, &self.input, &self.config))
     }
 
@@ -92,7 +93,10 @@ impl Session {
             && summary.version_of_code.is_some()
             && !has_stopped_early
         {
-            cache.keep_result(digest, &self.config, summary.baseline());
+            let baseline = summary.baseline();
+            let profile = Profile::of(self, &baseline);
+            cache.keep_profile(&self.program_key(), &profile);
+            cache.keep_result(digest, &self.config, baseline, profile);
         }
     }
 

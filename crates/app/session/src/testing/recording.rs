@@ -11,6 +11,7 @@ use test_case::TestCase;
 use test_recorder::{Recording, Strings};
 
 use super::Samples;
+use super::privacy::Privacy;
 use super::recorded::line_of;
 use crate::Failure;
 
@@ -18,7 +19,7 @@ use crate::Failure;
 const MIN_LITERAL: usize = 3;
 
 /// The most bytes of the test cases in the file of `--write-recorded`, which is meant to be committed.
-const MAX_WRITTEN_BYTES: usize = 1 << 20;
+pub(super) const MAX_WRITTEN_BYTES: usize = 1 << 20;
 
 /// How the notes on private files and variables begin.
 pub const WITHHELD: &str = "the runs do not get your private";
@@ -47,15 +48,7 @@ impl Samples {
     ) -> Result<(), Failure> {
         let failed =
             |why: String| Failure::Usage(format!("cannot use --samples-from {command:?}: {why}"));
-        let mut shell = Command::new("sh");
-        shell
-            .arg("-c")
-            .arg(plain_text::to_os(command))
-            .stdin(Stdio::null())
-            .stdout(output())
-            .stderr(output());
-        // LeakSanitizer fails in a process that is traced.
-        shell.env("LSAN_OPTIONS", "detect_leaks=0");
+        let shell = shell(command, output);
         self.privacy.begin_tests();
         let literals = sources.iter().map(literals).collect_vec();
         let mut recording =
@@ -93,24 +86,7 @@ impl Samples {
                 summary.warnings.push(text);
             }
         }
-        let dropped = match self.private_runs {
-            0 => String::new(),
-            count => format!("; runs that are left out for that: {count}"),
-        };
-        for (kind, names, remedy) in [
-            (
-                "variables",
-                self.privacy.withheld_variables(),
-                format!("{dropped}; --allow-variable NAME"),
-            ),
-            ("files", self.privacy.withheld_files(), "; --allow-file PATH".into()),
-        ] {
-            if !names.is_empty() {
-                let names =
-                    report::text::some_of(&Vec::from_iter(names.iter().map(String::as_str)), 3);
-                summary.notes.push(format!("{WITHHELD} {kind}: {names}{remedy} permits one"));
-            }
-        }
+        summary.notes.extend(withheld_notes(&self.privacy, self.private_runs));
         let (tried, kept) = (report.recorded.tried, report.recorded.kept.len());
         if all > 0 {
             summary
@@ -123,9 +99,42 @@ impl Samples {
     }
 }
 
+/// The shell that runs a test `command`. Each of its two output streams goes to an `output`.
+pub(super) fn shell(command: &str, output: impl Fn() -> Stdio) -> Command {
+    let mut shell = Command::new("sh");
+    shell
+        .arg("-c")
+        .arg(plain_text::to_os(command))
+        .stdin(Stdio::null())
+        .stdout(output())
+        .stderr(output());
+    // LeakSanitizer fails in a process that is traced.
+    shell.env("LSAN_OPTIONS", "detect_leaks=0");
+    shell
+}
+
+/// The notes on what the runs have not got. `private_runs` were left out for their input.
+pub(super) fn withheld_notes(privacy: &Privacy, private_runs: usize) -> Vec<String> {
+    let mut notes = Vec::new();
+    let dropped = match private_runs {
+        0 => String::new(),
+        count => format!("; runs that are left out for that: {count}"),
+    };
+    for (kind, names, remedy) in [
+        ("variables", privacy.withheld_variables(), format!("{dropped}; --allow-variable NAME")),
+        ("files", privacy.withheld_files(), "; --allow-file PATH".into()),
+    ] {
+        if !names.is_empty() {
+            let names = report::text::some_of(&Vec::from_iter(names.iter().map(String::as_str)), 3);
+            notes.push(format!("{WITHHELD} {kind}: {names}{remedy} permits one"));
+        }
+    }
+    notes
+}
+
 /// The strings by which a build of `source` can be recognised: the plain literals in its functions and
 /// tables, and its name, which a symbol table has.
-fn literals(source: &Source) -> Strings {
+pub fn literals(source: &Source) -> Strings {
     let mut literals = Strings::from_iter(source.name.rsplit('/').next().map(Vec::from));
     let mut depth = 0;
     for token in c_syntax::tokenize(&source.text) {

@@ -3,8 +3,8 @@
 //!
 //! 1. The campaign runs the test cases that were kept for the old version.
 //! 2. The passes repeat the proofs of the old version, and the campaign aims at the change.
-//! 3. A resumed fixpoint still includes what the old version did. So if a proof is missing, the passes start again
-//!    from nothing, as those of the old version have.
+//! 3. A resumed fixpoint still includes what the old version did, and the passes have ignored the checks that were
+//!    open. So if a proof is missing, the passes start again as those of the old version have.
 //! 4. The campaign goes on. If the proof is still missing, the campaign aims at it, and gets more steps.
 //!
 //! A test case that fails now and passes in the old version ends the run. In a *strict* comparison each new check
@@ -63,6 +63,11 @@ impl<'a> Comparison<'a> {
             && !has_regression(run)
     }
 
+    /// Whether the campaign gets all its steps first, since the old version has had no time to end a pass.
+    pub(super) fn starts_with_campaign(&self, run: &Run<'_>) -> bool {
+        self.old.depth == 0 && is_large_with_input(run)
+    }
+
     /// Whether the comparison needs no more of a `stage`, even though checks are open.
     pub(super) fn has_enough_of(&self, run: &Run<'_>, stage: Kind) -> bool {
         let (old, steps, depth) = (self.old, run.queue[stage].account.steps, run.outlook.depth);
@@ -70,6 +75,10 @@ impl<'a> Comparison<'a> {
             // The first fixpoint tells which of the changed lines are proved.
             Kind::Passes if has_regression(run) => depth >= old.depth.min(depth::COARSE),
             _ if has_regression(run) => true,
+            Kind::Campaign if self.starts_with_campaign(run) && self.campaign_steps.is_none() => {
+                let usual = run.verifier.config.change_steps;
+                steps >= usual * SUSPICION_FACTOR || steps >= usual && !is_change_unreached(run)
+            }
             Kind::Campaign => {
                 let first_part = run.verifier.config.change_steps / FIRST_PART;
                 steps >= self.campaign_steps.unwrap_or(first_part)
@@ -130,7 +139,7 @@ impl<'a> Comparison<'a> {
         if run.features.contains(&Feature::LargeProgram) && !self.is_strict {
             last = last.min(depth::PRECISE);
         }
-        let incremental = incremental.without_fixpoints(run.loaded.checked());
+        let incremental = incremental.afresh(run.loaded.checked());
         let verifier = Verifier { incremental: Some(incremental.into()), ..run.verifier.silent() };
         let mut fresh =
             Scheduler::new(Run::new(&verifier, &run.meter, run.loaded, &[], &Default::default())?);

@@ -412,14 +412,24 @@ impl<'a> Linker<'a> {
         let mut found = self.definers.get(symbol).cloned().unwrap_or_default();
         found.retain(|member| {
             let is_second_entry = |name: &&str| self.redefines(member, name);
-            let is_foreign = || self.owner(member) == Owner::Another || self.conflicts(member);
+            let is_own = || self.owner(member) != Owner::Another && !self.conflicts(member);
             (demand.accepts_local || member.binding(symbol) > Some(Binding::Local))
                 && !self.contains(member)
                 && !ENTRY_FUNCTIONS.iter().any(is_second_entry)
-                && !(demand.is_from_system && is_foreign())
+                && (!demand.is_from_system || is_own())
+                && !self.is_ruled_out(member)
                 && (!c_libc::names::is_function(symbol) || self.seems_to_belong(member))
         });
         found
+    }
+
+    /// Whether the database shows that the real program does without `member`, which could not be
+    /// linked into it. A reference to it then comes from code that the compiler drops.
+    fn is_ruled_out(&self, member: &Member) -> bool {
+        self.start.is_some_and(|it| it.starts_a_program() && !it.command.products.is_empty())
+            && self.settings.selectors.is_empty()
+            && self.owner(member) == Owner::Another
+            && self.conflicts(member)
     }
 
     /// The best-ranked of the files `among` that define `symbol`; `None` if the list is empty. Of

@@ -35,7 +35,8 @@ pub(super) fn read(
         format!("{database} lists no C file whose flags would do for {}; {REGENERATE}", shown(file))
     })?;
     let includes = Vec::from_iter(tokens.iter().filter_map(Include::parse));
-    let mut command = Command { products: BTreeSet::new(), ..model.command.clone() };
+    let mut command =
+        Command { parts: Vec::new(), products: BTreeSet::new(), ..model.command.clone() };
     command.unit.path = file.into();
     let beside = directory_of(model);
     // `<png.h>` means the project's header, but `<string.h>` does not mean its "string.h".
@@ -106,14 +107,14 @@ fn search(command: &mut Command, option: &str, directory: &Path) {
 }
 
 /// An `#include` directive.
-struct Include<'t> {
-    name: &'t str,
+pub(super) struct Include<'t> {
+    pub(super) name: &'t str,
     /// Whether the name is in angle brackets.
     is_angled: bool,
 }
 
 impl<'t> Include<'t> {
-    fn parse(token: &Token<'t>) -> Option<Self> {
+    pub(super) fn parse(token: &Token<'t>) -> Option<Self> {
         let operand = token.text.strip_prefix('#')?.trim_start().strip_prefix("include")?;
         let operand = operand.trim_start();
         let name = operand.strip_prefix(['<', '"'])?.split(['>', '"']).next()?;

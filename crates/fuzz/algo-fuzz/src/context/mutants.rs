@@ -207,7 +207,14 @@ impl Context {
             let work = self.executor.focused.work_from_start();
             let behaviour = regressions.replay(
                 &self.executor.limits,
-                FailedRun { case, failure, failed_call: None, work, choices: None },
+                FailedRun {
+                    case,
+                    failure,
+                    failed_call: None,
+                    work,
+                    end: machine.span(),
+                    choices: None,
+                },
             );
             regressions.charge(watch);
             return behaviour == OldBehaviour::Passes;

@@ -8,6 +8,7 @@ use algo_concolic::INSTRUCTION_COST;
 use rand::prelude::*;
 
 use super::{Context, is_text};
+use crate::boundaries::Boundaries;
 use crate::comparisons::{Recorder, Replacement};
 use crate::corpus::{Probe, SeedId};
 use crate::executor::{TRACED_WORK, run_traced};
@@ -31,7 +32,9 @@ impl Context {
             self.take_snapshot(id);
         }
         let seed = &mut self.corpus[id];
-        let recorder = Rc::new(RefCell::new(Recorder::new(self.guidance.is_covered.clone())));
+        let boundaries = Boundaries::new(Rc::clone(&self.guidance.suspects));
+        let recorder =
+            Rc::new(RefCell::new(Recorder::new(self.guidance.is_covered.clone(), boundaries)));
         run_traced(&mut self.executor.focused, &seed.case, recorder.clone(), seed.known_work());
 
         let (recorder, parts) = (recorder.borrow(), &self.executor.focused.observations().inputs);
@@ -68,6 +71,8 @@ impl Context {
         }
         if !seed.is_adopted {
             seed.probes.extend(probes);
+            let at_boundaries = recorder.boundaries.probes(&seed.case, &texts);
+            at_boundaries.into_iter().rev().for_each(|probe| seed.probes.push_front(probe));
         }
         for &checksum in &recorder.checksums {
             if !checksum.has_failed(self.executor.focused.machine().counts())

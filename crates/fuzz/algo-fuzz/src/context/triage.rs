@@ -31,6 +31,7 @@ impl Context {
         let process = &self.executor.complete;
         let failures = process.machine().failures().to_vec();
         let (failed_call, choices) = (process.observations().failed_call, transcript(process));
+        let end = process.machine().span();
         for (position, failure) in failures.iter().enumerate() {
             let (is_new, watch) = (self.findings.is_new(failure, case), Stopwatch::start());
             if !is_new
@@ -38,7 +39,8 @@ impl Context {
             {
                 continue;
             }
-            let failed = FailedRun { case, failure, failed_call, work, choices: Some(&choices) };
+            let failed =
+                FailedRun { case, failure, failed_call, work, end, choices: Some(&choices) };
             let old_behaviour = self
                 .findings
                 .regressions
@@ -129,9 +131,10 @@ impl Context {
                 let (failure, failed_call) =
                     (&failures[position], process.observations().failed_call);
                 let choices = Some(&transcript(process));
+                let (work, end) = (process.work_from_start(), process.machine().span());
                 let behaviour = regressions.replay(
                     &self.executor.limits,
-                    FailedRun { case, failure, failed_call, work, choices },
+                    FailedRun { case, failure, failed_call, work, end, choices },
                 );
                 let is_old_fault = behaviour == OldBehaviour::FailsAlike && case.size() < size;
                 if finding.old_behaviour == Some(OldBehaviour::Passes)

@@ -27,6 +27,10 @@ use crate::share::Share;
 /// Further inputs for the failures of both versions get one in this many steps of the campaign.
 const INHERITED_SHARE: u32 = 8;
 
+/// An old run that stops at an unsupported construct has passed the point of a failure if it has executed its line, and is
+/// so many instructions longer than the failing run.
+const MIN_LEAD: u64 = 100;
+
 /// A change of the program, at which a campaign aims.
 #[derive(Clone)]
 pub struct Change {
@@ -55,6 +59,8 @@ pub(crate) struct FailedRun<'r> {
     pub(crate) failed_call: Option<Span>,
     /// The instructions of the run.
     pub(crate) work: u64,
+    /// The operation at which the run has ended.
+    pub(crate) end: Option<Span>,
     /// The nondeterministic values of the run, if they were recorded.
     pub(crate) choices: Option<&'r Transcript>,
 }
@@ -102,7 +108,7 @@ impl Regressions {
 
     /// Runs the old version on the test case of a failed run.
     pub(crate) fn replay(&mut self, cx: &Cx, failed: FailedRun<'_>) -> OldBehaviour {
-        let FailedRun { case, failure, failed_call, work, choices } = failed;
+        let FailedRun { case, failure, failed_call, work, end, choices } = failed;
         let Some(values) = ChosenValues::of(case, choices) else { return OldBehaviour::Unknown };
         let old_version = &*self.old_version;
         let Some(process) = self.process.get_or_insert_with(|| start(cx, old_version)) else {
@@ -120,10 +126,30 @@ impl Regressions {
             _ => !case.is_disturbed(),
         };
         let machine = process.machine();
+        // What ends both runs, as in their clean-up, does not hide that only one has the failure on its way there.
+        let ends_alike = failure.is_survived
+            && machine
+                .span()
+                .zip(end)
+                .is_some_and(|(old, new)| old_version.is_same_line(old, new) == Some(true));
+        let has_executed_line = || {
+            let blocks = machine.code().blocks().into_iter().zip(machine.counts());
+            let mut spans =
+                blocks.filter(|(_, count)| **count > 0).flat_map(|(block, _)| block.spans);
+            spans.any(|old| old_version.is_same_line(old, failure.span) == Some(true))
+        };
         match ending {
             _ if machine.failures().iter().any(is_alike) => OldBehaviour::FailsAlike,
             _ if !is_same_call || !has_same_values || machine.has_started_threads() => {
                 OldBehaviour::Unknown
+            }
+            Ending::Failed | Ending::Unsupported(..) if ends_alike => OldBehaviour::Passes,
+            Ending::Unsupported(..)
+                if !failure.is_survived
+                    && process.work_from_start() > work + MIN_LEAD
+                    && has_executed_line() =>
+            {
+                OldBehaviour::Passes
             }
             Ending::Failed => OldBehaviour::FailsElsewhere,
             Ending::Exit(_) | Ending::Signal(_) | Ending::Waiting => OldBehaviour::Passes,

@@ -118,6 +118,7 @@ fn prctl(call: &mut Call<'_>) -> Outcome {
         | libc::PR_SET_KEEPCAPS
         | libc::PR_SET_NO_NEW_PRIVS
         | libc::PR_SET_TIMERSLACK => {}
+        libc::PR_CAP_AMBIENT if call.int(1) == libc::PR_CAP_AMBIENT_CLEAR_ALL => {}
         _ => return unsupported("this operation of 'prctl'"),
     }
     Ok(0)

@@ -31,6 +31,9 @@ int main(void) {
   __builtin_cpu_init();
   printf("%x %u %d\n", d & (bit_SSE2 | bit_CMOV), state & 3, !__builtin_cpu_supports("sse2"));
 
+  __asm__("# Two dialects\n\t{subl %1, %0|sub %0, %1}" : "+r"(a) : "r"(a - 7));
+  printf("%u\n", a);
+
   const char *text = "first";
   __asm__("cmp %1, %2; cmova %3, %0" : "+r"(text) : "r"(0), "r"(state), "r"("second"));
   puts(__builtin_assume_aligned(text, 1));
