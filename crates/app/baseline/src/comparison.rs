@@ -128,6 +128,15 @@ impl<'b> Correspondence<'b> {
         self.diff.changed.union(&self.diff.beside_deletions).copied()
     }
 
+    /// Whether an old line outside the analysed functions is edited or deleted.
+    pub fn removes_declaration(&self) -> bool {
+        self.old
+            .lines
+            .iter()
+            .enumerate()
+            .any(|(row, line)| !line.is_in_function && !self.diff.keeps(row))
+    }
+
     /// The old row from which the line with this `row` descends, if it has kept any token.
     pub fn old_row(&self, row: usize) -> Option<usize> {
         let mut indices = 0..self.new[row].tokens().count();
@@ -191,7 +200,13 @@ fn declared_names(line: &Line) -> Vec<&str> {
 
 impl Baseline {
     /// Compares the result of a `new` version with this one. Each old finding matches at most one new finding.
-    pub fn compare(&self, new: &Self, strictness: Strictness) -> Comparison {
+    /// A proof is lost only in a row that `is_influenced` by the change.
+    pub fn compare(
+        &self,
+        new: &Self,
+        strictness: Strictness,
+        is_influenced: &dyn Fn(usize) -> bool,
+    ) -> Comparison {
         let correspondence = Correspondence::between(self, &new.lines);
         let (counterparts, mut unmatched) = self.match_findings(new, &correspondence);
         let is_strict = strictness == Strictness::Strict || self.is_clean();
@@ -212,6 +227,11 @@ impl Baseline {
                 }
                 unmatched.remove(&index);
                 standing = Standing::Worse(INHERITED_ALARM.into());
+            }
+            if matches!(standing, Standing::LostProof { .. })
+                && !finding.row.is_some_and(is_influenced)
+            {
+                standing = Standing::Accepted;
             }
             // Both an open check and a violation may stand for an old one whose line is rewritten.
             let is_rewritten = || {

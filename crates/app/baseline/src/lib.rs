@@ -14,8 +14,10 @@
 //!     Baseline { lines: texts.map(line).into(), findings, depth: 2, ..Baseline::default() }
 //! };
 //! let alarm = Finding { row: Some(1), tokens: [0, 4], has_alarm: true, ..Finding::of_run(Severity::Open) };
-//! let comparison = version("8", vec![]).compare(&version("9", vec![alarm]), Strictness::Evidence);
-//! assert_eq!(comparison.standings, [Standing::LostProof { old_row: 1 }]);
+//! let (old, new) = (version("8", vec![]), version("9", vec![alarm]));
+//! let standings = |is_influenced| old.compare(&new, Strictness::Evidence, &|_| is_influenced).standings;
+//! assert_eq!(standings(true), [Standing::LostProof { old_row: 1 }]);
+//! assert_eq!(standings(false), [Standing::Accepted]);
 //! ```
 //!
 //! | Module | Contents |

@@ -49,7 +49,7 @@ impl Acceptance {
             match (&outcome.output, file) {
                 (Ok(output), Some(file)) => {
                     let old = file.0.get(&outcome.proof.name).unwrap_or(&none);
-                    let comparison = old.compare(&output.baseline, strictness);
+                    let comparison = old.compare(&output.baseline, strictness, &|_| true);
                     acceptance.obsolete += comparison.obsolete.len();
                     problems.retain_mut(|problem| {
                         let Some(index) = problem.finding else { return true };

@@ -236,15 +236,16 @@ impl Summary {
     }
 
     /// Compares this result with that of an `old` version, so that the output is about the change. `new` is
-    /// the [baseline](Self::baseline) of this result, trimmed if `old` is.
+    /// the [baseline](Self::baseline) of this result, trimmed if `old` is. See [`Baseline::compare`] for the rest.
     pub fn compare_with(
         &mut self,
         old: &Baseline,
         new: &Baseline,
         strictness: Strictness,
+        is_influenced: &dyn Fn(usize) -> bool,
     ) -> &mut Change {
         let Comparison { standings, judgements, obsolete, changed, edited, deleted } =
-            old.compare(new, strictness);
+            old.compare(new, strictness, is_influenced);
         let is_violation = |&&index: &&usize| old.findings[index].severity == Severity::Violated;
         let mut change = Change {
             judgement: judgements.iter().copied().max().unwrap_or_default(),

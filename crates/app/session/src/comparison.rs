@@ -2,7 +2,9 @@
 //! What a run takes from an earlier version: before the analysis its aim, and afterwards the answer about the change.
 
 mod gaps;
+mod influence;
 
+use std::cell::LazyCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::sync::Arc;
@@ -145,7 +147,12 @@ impl Session {
                 new.search_steps = u64::MAX;
             }
         }
-        let change = summary.compare_with(old, &new, self.strictness());
+        let influence = LazyCell::new(|| {
+            let ledger = self.monitor.ledger().clone()?;
+            self.influence(self.since.as_ref()?.old_version()?, &ledger)
+        });
+        let is_influenced = |row| influence.as_ref().is_none_or(|rows| rows.contains(&row));
+        let change = summary.compare_with(old, &new, self.strictness(), &is_influenced);
         change.revision.clone_from(&self.request.since);
         change.lists_all = self.request.list_open;
     }

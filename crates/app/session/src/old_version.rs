@@ -57,6 +57,8 @@ pub(crate) struct OldVersion {
     /// Its rows are the first rows of the baseline.
     pub(crate) code: Code,
     pub(crate) digest: String,
+    /// The [options](version::settings) of its analysis.
+    pub(crate) settings: String,
     /// The [expansions](Code::expansions) of the lines.
     pub(crate) expansions: HashMap<usize, u64>,
     /// The files that the preprocessor has read.
@@ -91,6 +93,7 @@ impl OldVersion {
             input,
             code,
             digest,
+            settings: restore(&settings),
             expansions,
             files,
             corpus,
