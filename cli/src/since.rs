@@ -13,9 +13,6 @@ use session::{Request, RevisionRunner, RunCache};
 
 use crate::args::Args;
 
-/// The cache of `--since` within the directory of git, unless the user names another.
-const DEFAULT_DIRECTORY: &str = "cpa-verify";
-
 /// The options with a value that the run on the revision does without: its outputs would overwrite the user's files,
 /// and the checkout has no build to test.
 const OPTIONS_OF_WORK_TREE: [&str; 17] = [
@@ -56,7 +53,7 @@ pub(crate) fn cache(named: Option<RunCache>, is_temporary: bool) -> Result<RunCa
     if !is_temporary {
         let directory = match &named {
             Some(cache) => cache.directory().to_owned(),
-            None => baseline::repository::git_directory()?.join(DEFAULT_DIRECTORY),
+            None => project::default_cache()?,
         };
         let cache =
             named.or_else(|| RunCache::open(&directory).ok().filter(|_| !directory.is_symlink()));

@@ -119,7 +119,8 @@ impl<'b> Correspondence<'b> {
         let declarations = self.diff.changed.iter().map(|&row| &self.new[row]);
         let declarations = declarations.filter(|line| !line.is_in_function);
         let names = BTreeSet::from_iter(declarations.flat_map(declared_names));
-        let uses = self.new.iter().positions(|line| line.tokens().any(|it| names.contains(it)));
+        let is_use = |line: &Line| !names.is_empty() && line.tokens().any(|it| names.contains(it));
+        let uses = self.new.iter().positions(is_use);
         uses.chain(self.changed_rows()).collect()
     }
 
@@ -181,9 +182,11 @@ impl<'b> Correspondence<'b> {
         // Only the first line of an operation is recorded, and the lines may have been broken elsewhere.
         let is_same = |finding: &Finding| {
             let old_end = finding.tokens[1];
-            let is_cut = old_end == self.old.lines[old_row].tokens().count()
-                || end == self.new[row].tokens().count();
-            finding.rule == rule && (old_end - first == end - start || is_cut)
+            let is_cut = || {
+                old_end == self.old.lines[old_row].tokens().count()
+                    || end == self.new[row].tokens().count()
+            };
+            finding.rule == rule && (old_end - first == end - start || is_cut())
         };
         let candidates = self.findings.get(&origins[0]).into_iter().flatten().copied();
         Some((old_row, candidates.filter(|&index| is_same(&self.old.findings[index])).collect()))

@@ -116,6 +116,10 @@ impl Diff {
         let [old_texts, new_texts] = [&old[files.old.clone()], &new[files.new.clone()]]
             .map(|lines| Vec::from_iter(lines.iter().map(|line| &line.text)));
         let mut hunks = Vec::new();
+        if old_texts == new_texts {
+            files.old.clone().zip(files.new.clone()).for_each(|(from, to)| self.keep(from, to));
+            return hunks;
+        }
         for operation in capture_diff_slices(Algorithm::Patience, &old_texts, &new_texts) {
             let (tag, removed, added) = operation.as_tag_tuple();
             let hunk = Hunk {

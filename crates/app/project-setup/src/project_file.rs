@@ -10,6 +10,7 @@ use crate::Context;
 use crate::leftovers::Leftovers;
 use crate::programs::Program;
 use crate::selection::Selection;
+use crate::trial::Trial;
 
 /// The time limit, unless the user gives one.
 const TIME_LIMIT: &str = "60s";
@@ -50,11 +51,11 @@ pub(crate) fn text(context: &Context<'_>, selection: &Selection, leftovers: &Lef
     text += &exclusions(leftovers);
     text += &format!("\n[defaults]\n{}", defaults(context));
     for (program, trial) in &selection.checked {
-        text += &format!("\n{}", table(context, program, trial.recording.as_deref()));
+        text += &format!("\n{}", table(context, program, trial));
     }
     for program in &selection.surplus {
         text += "\n";
-        let table = table(context, program, None);
+        let table = table(context, program, &Trial::default());
         text.extend(table.lines().map(|line| format!("# {line}\n")));
     }
     text
@@ -106,13 +107,15 @@ fn defaults(context: &Context<'_>) -> String {
     text + &list("arguments", settings.iter().map(|it| it.argument()))
 }
 
-fn table(context: &Context<'_>, program: &Program, recording: Option<&Path>) -> String {
+fn table(context: &Context<'_>, program: &Program, trial: &Trial) -> String {
     let mut table = format!("[proofs.{}]\n", program.name);
     table += &list("sources", program.sources.iter().map(|it| from_os(portable(it, context))));
     table += &list("corpus", program.corpus.iter().map(from_os));
     table += &list("dictionaries", program.dictionaries.iter().map(from_os));
-    table += &list("recorded", recording.map(from_os));
-    if recording.is_none() && program.has_command_line {
+    table += &list("recorded", trial.recording.iter().map(from_os));
+    if trial.takes_no_input {
+        table += &list("samples", [&program.name]);
+    } else if trial.recording.is_none() && program.has_command_line {
         table += &format!("# samples = [\"{} ARGUMENTS < FILE\"]\n", program.name);
     }
     table

@@ -11,7 +11,7 @@ use plain_text::{from_os, to_os, to_path};
 use report::EXIT_VIOLATED;
 use session::{WITHHELD, read_recorded, recorded_text};
 
-use crate::programs::Program;
+use crate::programs::{Program, Purpose};
 use crate::suite::{Suite, needs_no_input};
 use crate::{Context, RECORDINGS};
 
@@ -22,11 +22,15 @@ const LOAD_LIMIT: &str = "--steplimit=1M";
 /// The most bytes of the runs that are tried.
 const MAX_TRIED_BYTES: usize = 64 << 20;
 
+const NO_INPUT: &str = "; its tests give it no input";
+
 /// What has come of loading a program, and of trying its runs.
 #[derive(Default)]
 pub(crate) struct Trial {
     /// The file of its runs, if there are any.
     pub(crate) recording: Option<PathBuf>,
+    /// Whether its tests run it without any input.
+    pub(crate) takes_no_input: bool,
     /// The contents of that file, unless it was there before.
     contents: Option<Vec<u8>>,
     /// The lines that the runs have reached.
@@ -81,6 +85,12 @@ impl Trial {
             self.recording = Some(file);
             return Ok(is_loaded);
         }
+        if needs_no_input(&runs) && program.purpose == Purpose::Test {
+            options.push(format!("--sample={}", program.name));
+            self.takes_no_input = self.run(context, program, &options, &lines).is_ok();
+            self.remark = NO_INPUT.into();
+            return Ok(self.takes_no_input);
+        }
         let mut bytes = 0;
         let fitting = runs.cases.iter().take_while(|case| {
             bytes += case.size();
@@ -106,7 +116,7 @@ impl Trial {
         self.remark = match &result {
             Err(error) => format!("; {runs} cannot be used: {error}"),
             // Every verification makes such a run.
-            Ok(()) if kept == 0 && runs_without_input => "; its tests give it no input".into(),
+            Ok(()) if kept == 0 && runs_without_input => NO_INPUT.into(),
             Ok(()) if kept == 0 => {
                 format!(
                     "; none of {runs} reaches new code in the verifier ({count} tried), {advice}"

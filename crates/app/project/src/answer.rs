@@ -31,7 +31,7 @@ pub(crate) fn text(
     if !spared.is_empty() {
         let names = some_of(spared, MAX_NAMED);
         notes.push(format!(
-            "Not compared, since other programs have the same changed lines: {names}"
+            "Not compared, since other programs have checked the changed lines: {names}"
         ));
     }
     if !account.exempt.is_empty() {

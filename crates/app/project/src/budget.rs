@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Divides the time for a change among the programs of a project.
 //!
-//! 1. Each program whose code has changed makes a [`Claim`], and waits.
+//! 1. Each program whose code has changed makes a [`Claim`], and waits. If its claim can be estimated, it starts later.
 //! 2. The programs that are *needed* run in parallel: in the order of how much of the change their tests reach,
 //!    each one that has a part of the change which the earlier ones lack.
 //! 3. The others run one by one, if those have missed such a part, or if their tests reach the change and time is left.
@@ -19,6 +19,7 @@ use itertools::{Either, Itertools};
 use report::change::Place;
 use serde::{Deserialize, Serialize};
 
+use crate::claim::{Claim, Estimates};
 use crate::file::Proof;
 use crate::outcome::Outcome;
 use crate::pool::Pool;
@@ -30,23 +31,6 @@ const MAX_WAITING: usize = 32;
 const WEIGHT_OF_REACH: u32 = 3;
 /// A program that is not needed starts only if the limit divided by this number is left.
 const SPARE_DIVISOR: u32 = 2;
-
-/// What a change means for one program. The verifier prints it with `--in-project`, and waits for a [`Share`].
-#[derive(Serialize, Deserialize, Default, Debug)]
-pub struct Claim {
-    /// The changed lines of its files.
-    pub changed: BTreeSet<Place>,
-    /// The lines that may behave differently, in the functions that it calls.
-    pub in_use: BTreeSet<Place>,
-    /// How many of those lie in functions that its test cases reach.
-    pub reached: usize,
-    /// Whether each new open check fails the comparison.
-    pub is_strict: bool,
-    /// Whether its old version is in doubt, which the user has to be told.
-    pub has_doubt: bool,
-    /// The CPU time in which it has been read.
-    pub used: Duration,
-}
 
 /// What a project grants to a program.
 #[derive(Serialize, Deserialize, Debug)]
@@ -149,32 +133,45 @@ pub(crate) fn compare<'p, 'r>(
     runner: &'r Runner<'_>,
     pool: &Pool,
     cores: Option<usize>,
+    estimates: Option<&Estimates>,
 ) -> Compared<'p> {
-    let (mut outcomes, mut claimants) = claims(proofs, runner, pool);
+    let (mut outcomes, mut claimants) = claims(proofs, runner, pool, estimates);
     claimants
         .sort_by_key(|it| (Reverse((it.claim.reached, it.claim.in_use.len())), &it.proof.name));
     let shared = || claimants.iter().filter(|it| !it.claim.is_strict);
     let limit = shared().map(|it| it.proof.time_limit()).collect::<Option<Vec<_>>>();
-    let (limit, programs) = (limit.and_then(|it| it.into_iter().max()), shared().count() as u32);
+    let (limit, programs) = (
+        limit.and_then(|it| it.into_iter().max()),
+        shared().filter(|it| !it.claim.stands_by).count().max(1) as u32,
+    );
     let taken = shared().map(|it| it.claim.used).sum();
     let mut planned = Cover::default();
     let (needed, others): (Vec<_>, Vec<_>) = claimants.into_iter().partition(|it| {
-        let is_needed = !planned.includes(&it.claim);
-        planned.add(&it.claim, &[]);
+        let is_needed = !it.claim.stands_by && !planned.includes(&it.claim);
+        if is_needed {
+            planned.add(&it.claim, &[]);
+        }
         is_needed
     });
     let waiting = needed.iter().map(|it| it.claim.weight()).sum();
     let budget = Mutex::new(Budget { limit, taken, waiting, programs });
     let budget = || budget.lock().expect("no thread panics");
-    let run = |Claimant { proof, claim, process }: Claimant<'p, 'r>, at_once: usize| {
-        let (start, time) = (Instant::now(), budget().take(claim.weight()));
+    let run = |Claimant { proof, mut claim, process }: Claimant<'p, 'r>, at_once: usize| {
+        let (start, weight) = (Instant::now(), claim.weight());
         let cores = cores
             .filter(|_| proof.option("--cores").is_none())
             .map(|it| (it / at_once).max(1) as u32);
-        let restart = || runner.start(proof).map(|mut it| (it.question::<Claim>(), it).1);
+        let restart = || {
+            let mut process = runner.start(proof)?;
+            claim = process.question().unwrap_or_default();
+            budget().taken += claim.used;
+            Ok(process)
+        };
         let output = process.map_or_else(restart, Ok).and_then(|mut process| {
-            let share = serde_json::to_string(&Share { time, cores }).expect("it has no map");
-            if let (Ok(used), Some(granted)) = (process.proceed(&share), time) {
+            let granted = budget().take(weight);
+            let share = Share { time: granted.filter(|_| !claim.is_strict), cores };
+            let share = serde_json::to_string(&share).expect("it has no map");
+            if let (Ok(used), Some(granted)) = (process.proceed(&share), granted) {
                 let mut budget = budget();
                 budget.taken = budget.taken - granted + used;
             }
@@ -213,17 +210,22 @@ pub(crate) fn compare<'p, 'r>(
     Compared { outcomes, spared }
 }
 
-/// Starts all `proofs`. Returns the outcomes of those that end without a claim, and the others.
+/// Starts all `proofs` without an estimate. Returns the outcomes of those that end without a claim, and the others.
 fn claims<'p, 'r>(
     proofs: &'p [Proof],
     runner: &'r Runner<'_>,
     pool: &Pool,
+    estimates: Option<&Estimates>,
 ) -> (Vec<Outcome<'p>>, Vec<Claimant<'p, 'r>>) {
     let waiting = AtomicUsize::new(0);
     let ask = |proof: &'p Proof| {
+        if let Some(claim) = estimates.and_then(|it| it.of(proof)) {
+            return Either::Right(Claimant { proof, claim, process: None });
+        }
         let start = Instant::now();
         let output = match runner.start(proof).map(|mut it| (it.question(), it)) {
             Ok((Some(claim), process)) => {
+                estimates.inspect(|it| it.note(proof, &claim));
                 let process =
                     (waiting.fetch_add(1, Ordering::Relaxed) < MAX_WAITING).then_some(process);
                 return Either::Right(Claimant { proof, claim, process });

@@ -179,6 +179,14 @@ impl Cache {
     }
 }
 
+/// The cache of `--since` within the directory of git, unless the user names another.
+///
+/// # Errors
+/// A message if there is no repository.
+pub fn default_cache() -> Result<PathBuf, String> {
+    Ok(baseline::repository::git_directory()?.join("cpa-verify"))
+}
+
 fn is_key(text: &str) -> bool {
     text.len() == 64 && text.bytes().all(|it| it.is_ascii_hexdigit())
 }

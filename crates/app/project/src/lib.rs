@@ -19,7 +19,7 @@
 //! | `starter_kit`, `cbmc_options` | the arguments for a Makefile of the CBMC starter kit, and for the options in it |
 //! | `make`, `litani` | running that Makefile and its jobs |
 //! | `runner`, `description`, `interruption` | running one proof; what the verifier tells about it beforehand; signals |
-//! | `pool`, `budget` | running many; dividing the time for a change among them |
+//! | `pool`, `claim`, `budget` | running many; what a change means for each; dividing the time for a change among them |
 //! | `cache`, `snapshot`, `relocation` | stored results; whether files have changed; moved code |
 //! | `slurm` | array jobs |
 //! | `outcome`, `acceptance`, `accounting` | what a result says; the findings that are known already; the changed lines that no proof has seen |
@@ -31,6 +31,7 @@ mod answer;
 mod budget;
 mod cache;
 mod cbmc_options;
+mod claim;
 mod coverage;
 mod description;
 mod discovery;
@@ -63,8 +64,10 @@ use report::{EXIT_INCOMPLETE, EXIT_OPEN, EXIT_VIOLATED};
 use crate::acceptance::Acceptance;
 use crate::accounting::Account;
 use crate::budget::Compared;
-pub use crate::budget::{Claim, Share};
-pub use crate::cache::{Cache, DEFAULT_CACHE_LIMIT, digest};
+pub use crate::budget::Share;
+pub use crate::cache::{Cache, DEFAULT_CACHE_LIMIT, default_cache, digest};
+use crate::claim::Estimates;
+pub use crate::claim::{Claim, Profile};
 pub use crate::description::{Body, Dependencies, Description, Layout};
 pub use crate::file::FORMAT;
 use crate::file::{Project, Proof};
@@ -230,7 +233,14 @@ pub fn run(args: &Args, verifier: &Path) -> Result<u8, String> {
     }
     let pool = Pool::new(args.jobs.or(args.cores))?;
     let Compared { outcomes, spared } = if args.accounts_for_change() {
-        budget::compare(&proofs, &runner, &pool, args.cores.map(NonZeroUsize::get))
+        let estimates = revision.as_ref().and_then(|it| estimates(it, args, verifier));
+        budget::compare(
+            &proofs,
+            &runner,
+            &pool,
+            args.cores.map(NonZeroUsize::get),
+            estimates.as_ref(),
+        )
     } else {
         Compared { outcomes: run_all(&proofs, &runner, &pool), spared: Vec::new() }
     };
@@ -283,6 +293,14 @@ pub fn run(args: &Args, verifier: &Path) -> Result<u8, String> {
         Some(Verdict::Violated) => EXIT_VIOLATED,
         Some(Verdict::Error) => 2,
     })
+}
+
+/// The estimates from the cache that the verifiers use. A strict comparison spares no program, and needs none.
+fn estimates(revision: &Revision, args: &Args, verifier: &Path) -> Option<Estimates> {
+    let directory =
+        args.cache.clone().or_else(|| default_cache().ok().filter(|it| !it.is_symlink()));
+    let directory = directory.filter(|_| !args.strict && !args.no_cache)?;
+    Some(Estimates::new(revision, Cache::open(&directory, verifier).ok()?))
 }
 
 /// Checks the places of all outputs.

@@ -43,15 +43,15 @@ impl Listing {
             let tokens = with_operators(line);
             is_in_comment = opens_comment(&line[tokens.last().map_or(0, |last| last.end)..]);
             if !tokens.is_empty() {
-                self.add_line(spelling, number, line);
+                self.add_line(spelling, number, line, tokens);
             }
         }
     }
 
-    fn add_line(&mut self, spelling: &str, number: u32, text: &str) {
+    fn add_line(&mut self, spelling: &str, number: u32, text: &str, tokens: Vec<Range<usize>>) {
         let name = self.names.entry(spelling.into()).or_insert_with(|| spelling.into());
         self.rows.insert((Arc::clone(name), number), self.lines.len());
-        let tokens = with_operators(text).into_iter().map(|token| &text[token]);
+        let tokens = tokens.into_iter().map(|token| &text[token]);
         self.lines.push(Line::new(Arc::clone(name), number, tokens));
     }
 
@@ -65,7 +65,8 @@ impl Listing {
         let missing = operations.filter(|it| self.row(&it.location).is_none());
         for operation in missing.sorted_by_key(|it| &it.location) {
             if self.row(&operation.location).is_none() {
-                self.add_line(&operation.location.file, operation.location.line, &operation.line);
+                let Excerpt { location, line, .. } = operation;
+                self.add_line(&location.file, location.line, line, with_operators(line));
             }
         }
         let defined =

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The result of a run in the Static Analysis Results Interchange Format, version 2.1.0.
 
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 
 use baseline::{Judgement, Severity};
 use cfa::{Category, Fault, Location};
@@ -86,7 +86,7 @@ impl Summary {
         })
     }
 
-    /// For each open or violated check, a digest of what identifies it apart from its file and its status.
+    /// For each open or violated check of the files with results, a digest of what identifies it apart from its file and its status.
     fn fingerprints(&self) -> HashMap<CheckId, String> {
         let mut occurrences = HashMap::new();
         let fingerprint = |check: &CheckResult| {
@@ -105,7 +105,11 @@ impl Summary {
         };
         let findings =
             self.checks.iter().filter(|it| it.doubt().is_some() || it.violation().is_some());
-        findings.map(fingerprint).collect()
+        let violated = self.checks.iter().filter(|it| it.violation().is_some());
+        let files = HashSet::<&str>::from_iter(
+            self.reported().chain(violated).map(|it| &*it.source.location.file),
+        );
+        findings.filter(|it| files.contains(&*it.source.location.file)).map(fingerprint).collect()
     }
 
     /// The index of each finding in the [baseline](Self::baseline) of the run, by which a project finds its message.

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! What `--cache` keeps of a single run: the preprocessed units, its result, the record of its analysis, the refuted
+//! What `--cache` keeps of a single run: the preprocessed units with their symbols, its result, the record of its analysis, the refuted
 //! queries of its induction, and its corpus. The directory is the same in which a project keeps its results.
 
 use std::fmt;
@@ -10,13 +10,14 @@ use std::time::SystemTime;
 use baseline::Baseline;
 use c_build::{Compiler, PreprocessorCache, Unit};
 use c_load::{Input, read_files};
-use project::{Cache, Dependencies, Digests};
+use c_sema::symbols::Interface;
+use project::{Cache, Dependencies, Digests, Profile};
 use serde::{Deserialize, Serialize};
 use tempfile::TempDir;
 use test_case::TestCase;
 use verifier::{Config, Limits, Record, Refutations};
 
-use crate::since::{Built, Profile};
+use crate::since::Built;
 
 /// The most bytes of all test cases that are kept for one program.
 const MAX_CORPUS_BYTES: usize = 16 << 20;
@@ -136,7 +137,8 @@ impl RunCache {
         }
     }
 
-    fn key_of_profile(&self, program: &ProgramKey) -> String {
+    /// The key of the profile of a `program`.
+    pub(crate) fn key_of_profile(&self, program: &ProgramKey) -> String {
         self.shared.cache.key(["profile", &program.0])
     }
 
@@ -163,8 +165,13 @@ impl RunCache {
         cache.get(&key).map_or_else(|| build().inspect(|built| self.put(&key, built)), Ok)
     }
 
-    /// The `-v` output of `compiler`. Each compiler is queried only once.
+    /// The `-v` output of `compiler`. Each compiler is queried only once, whatever macros its units define.
     pub(crate) fn messages(&self, compiler: &Compiler) -> Option<String> {
+        let (mut compiler, mut is_value) = (compiler.clone(), false);
+        compiler
+            .preprocessor
+            .retain(|word| !std::mem::replace(&mut is_value, word == "-D") && word != "-D");
+        let compiler = &compiler;
         let mut all = self.shared.messages.lock().ok()?;
         if let Some((_, known)) = all.iter().find(|(known, _)| known == compiler) {
             return Some(known.clone());
@@ -172,6 +179,19 @@ impl RunCache {
         let messages = compiler.verbose_messages().ok()?;
         all.push((compiler.clone(), messages.clone()));
         Some(messages)
+    }
+
+    /// The text of the work tree's unit that `restore` makes of a `unit` in a copy, if that text is current in the
+    /// working `directory` of the work tree.
+    pub(crate) fn original_text(
+        &self,
+        unit: &Unit,
+        directory: &Path,
+        restore: impl Fn(&str) -> String,
+    ) -> Option<String> {
+        let Shared { cache, digests, .. } = &*self.shared;
+        let description = restore(&description(unit, &self.messages(&unit.compiler)?));
+        cache.get_current(&cache.key_in_environment(&description), directory, digests)
     }
 
     fn key_of_record(&self, version: &str) -> String {
@@ -283,8 +303,7 @@ impl PreprocessorCache for RunCache {
     ) -> Result<String, String> {
         let Some(messages) = self.messages(&unit.compiler) else { return preprocess() };
         let (Shared { cache, digests, .. }, here) = (&*self.shared, Path::new(""));
-        let key = cache
-            .key_in_environment(&format!("unit {:?} {unit:?} {messages}", std::env::current_dir()));
+        let key = cache.key_in_environment(&description(unit, &messages));
         if let Some(text) = cache.get_current(&key, here, digests) {
             return Ok(text);
         }
@@ -296,6 +315,19 @@ impl PreprocessorCache for RunCache {
         }
         Ok(text)
     }
+
+    fn symbols(&self, text: &str, options: &str) -> Option<Interface> {
+        self.shared.cache.get(&self.shared.cache.key(["symbols", options, text]))
+    }
+
+    fn keep_symbols(&self, text: &str, options: &str, symbols: &Interface) {
+        self.put(&self.shared.cache.key(["symbols", options, text]), symbols);
+    }
+}
+
+/// All but the files that decides the preprocessed text of a `unit`, whose compiler has these `messages`.
+fn description(unit: &Unit, messages: &str) -> String {
+    format!("unit {:?} {unit:?} {messages}", std::env::current_dir())
 }
 
 /// The files, compiler programs and include directories on which the preprocessed `text` of `unit`

@@ -14,7 +14,7 @@ use cfa::Span;
 use cpa_core::{Check, CheckId};
 use itertools::Itertools;
 use report::Summary;
-use report::change::Difference;
+use report::change::{Change, Difference};
 use report::checks::CheckResult;
 use test_case::OldBehaviour;
 use verifier::{Earlier, Precedent, Purpose, Record, Testing};
@@ -227,7 +227,7 @@ impl Session {
             Some(ledger)
                 if self.has_run_out(ledger)
                     && ledger.outlook.depth == 0
-                    && change.lines.as_ref().is_some_and(|it| !it.never_reached.is_empty()) =>
+                    && self.is_untested(change, ledger) =>
             {
                 change.cut_short(format!(
                     "{limit} before an analysis or a run had reached the change"
@@ -235,6 +235,17 @@ impl Session {
             }
             Some(_) => {}
         }
+    }
+
+    /// Whether the runs have missed an open check of the `change`, or one of the functions that it edits.
+    fn is_untested(&self, change: &Change, ledger: &Ledger) -> bool {
+        let coverage = ledger.campaign.report.iter().flat_map(|it| &it.coverage);
+        let entered = BTreeSet::from_iter(coverage.filter(|it| it.is_entered).map(|it| &*it.name));
+        let analysed =
+            change.edited.iter().filter(|&&row| ledger.listing.lines[row].is_in_function);
+        let mut functions = analysed.filter_map(|row| self.code.bodies(&self.input).get(row));
+        change.lines.as_ref().is_some_and(|it| !it.never_reached.is_empty())
+            || functions.any(|name| !entered.contains(&**name))
     }
 
     /// Whether a limit or a signal has ended the analysis.

@@ -9,6 +9,7 @@
 
 mod loading;
 
+use std::sync::OnceLock;
 use std::time::{Duration, Instant};
 
 use bytesize::{ByteSize, MIB};
@@ -72,6 +73,8 @@ pub(crate) struct Pause {
 /// The limits of the process.
 pub struct Limits {
     cpu: Option<Duration>,
+    /// The CPU time at which the rest of that limit was [halved](Self::halve_rest).
+    halved_at: OnceLock<Duration>,
     wall: Option<Duration>,
     memory: Option<ByteSize>,
     pub(crate) start: Instant,
@@ -85,6 +88,7 @@ impl Limits {
         let resident = address_space_limit().map(|bytes| ByteSize(bytes / 2));
         Self {
             cpu: config.time_cpu,
+            halved_at: OnceLock::new(),
             wall: config.time_wall,
             memory: config.memory.into_iter().chain(resident).min(),
             start: Instant::now(),
@@ -108,6 +112,11 @@ impl Limits {
         self.cpu = self.cpu.into_iter().chain([self.cpu_time() + time]).min();
     }
 
+    /// Leaves half of the CPU time that is left. Only the first call has an effect.
+    pub(crate) fn halve_rest(&self) {
+        self.halved_at.get_or_init(|| self.cpu_time());
+    }
+
     /// The CPU time since the start.
     pub(crate) fn cpu_time(&self) -> Duration {
         cpu_time().saturating_sub(self.inherited)
@@ -127,8 +136,10 @@ impl Limits {
             }
             limit.saturating_sub(used + kept)
         };
+        let halved =
+            |limit: Duration| self.halved_at.get().map_or(limit, |&at| (limit + at.min(limit)) / 2);
         [
-            self.cpu.map(|limit| left(limit, self.cpu_time())),
+            self.cpu.map(|limit| left(halved(limit), self.cpu_time())),
             self.wall.map(|limit| left(limit, self.start.elapsed())),
         ]
     }

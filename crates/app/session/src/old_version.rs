@@ -44,8 +44,8 @@ impl Since {
     }
 }
 
-/// The configuration of the old version's run. It has half of the time, since the new version may have to repeat its
-/// passes twice: from the cached fixpoints, and from nothing.
+/// The configuration of the old version's run. It has half of the time that loading leaves, since the new version may
+/// have to repeat its passes twice: from the cached fixpoints, and from nothing.
 pub(crate) fn config_of(config: &Config) -> Config {
     Config { time_cpu: config.time_cpu.map(|limit| limit / 2), ..config.clone() }
 }

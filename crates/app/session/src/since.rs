@@ -14,11 +14,13 @@
 //! |---|---|
 //! | `provenance` | whether the work tree's build may stand for that of the revision |
 //! | `old_build` | the build of the revision |
+//! | `unchanged_units` | the preprocessed files that both versions share |
 //! | `claim` | what the program tells its project, to get a share of the time |
 
 mod claim;
 mod old_build;
 mod provenance;
+mod unchanged_units;
 
 use std::cell::OnceCell;
 use std::collections::BTreeSet;
@@ -31,13 +33,14 @@ use build_system::ExistingBuild;
 use c_load::{Input, defines};
 use cpa_core::Stop;
 use plain_text::to_path;
-use project::{Claim, Share};
+use project::{Claim, Profile, Share};
 
-pub(crate) use self::claim::Profile;
+pub(crate) use self::claim::profile_of;
 pub(crate) use self::old_build::Built;
 use self::old_build::Recipe;
 use self::provenance::Provenance;
 pub(crate) use self::provenance::{Doubt, read_files};
+use self::unchanged_units::UnchangedUnits;
 use crate::cache::{KeptResult, RunCache};
 use crate::host::{Host, RevisionRunner};
 use crate::old_version::{OldVersion, Since, config_of};
@@ -118,9 +121,6 @@ impl Finder<'_> {
             if stale.is_none() && self.runner.may_skip_unchanged() && self.is_untouched() {
                 return Ok((Since::Unchanged, None));
             }
-            if stale.is_none() && self.is_declined_early() {
-                return Ok((Since::Declined, None));
-            }
             return find(Checkout::new(revision, build)?, &Built::new(), "");
         }
         // Who names the compiler does not let the project choose what runs. Outside the copy, a build would have the
@@ -194,7 +194,7 @@ impl Finder<'_> {
                 .iter()
                 .try_for_each(|file| checkout.add(file))
                 .map_err(|error| error.to_string())?;
-            let old = match self.read(&checkout).map_err(|error| error.to_string())? {
+            let old = match self.read(&checkout, built).map_err(|error| error.to_string())? {
                 Ok(old) => old,
                 Err(error) => {
                     reason.get_or_insert(checkout.restored(&error));
@@ -228,25 +228,6 @@ impl Finder<'_> {
         Ok((Since::Unverifiable(reason), stale.cloned()))
     }
 
-    /// Whether the project leaves the program out, if that can be asked without the old version.
-    fn is_declined_early(&self) -> bool {
-        let Self { session, revision, .. } = self;
-        let claim = || {
-            let profile = self.cache.profile(&session.program_key())?;
-            Some(profile.claim(
-                session,
-                claim::plainly_edited(&session.code.listing.lines, revision)?,
-                None,
-            ))
-        };
-        let has_same_options = revision
-            .changes()
-            .iter()
-            .all(|it| it.name.file_name() != Some(project::FILE_NAME.as_ref()));
-        let claim = (session.request.in_project && has_same_options).then(claim).flatten();
-        claim.is_some_and(|claim| !self.is_granted(claim))
-    }
-
     /// Whether the project, if there is one, has time for the program. The `old` version is verified before that is
     /// asked only if no version is known. The inner error says why it cannot be verified.
     fn is_wanted(
@@ -274,12 +255,13 @@ impl Finder<'_> {
                 profile
             }
         };
-        let claim = profile.claim(self.session, old.code.listing.lines.clone(), Some(old));
-        Ok(Ok(self.is_granted(Claim { has_doubt, ..claim })))
-    }
-
-    fn is_granted(&self, claim: Claim) -> bool {
-        self.share.get_or_init(|| self.runner.claim(&Claim { used: self.used, ..claim })).is_some()
+        let claim = || Claim {
+            has_doubt,
+            used: self.used,
+            profile: self.cache.key_of_profile(&program),
+            ..claim::of(self.session, &profile, old)
+        };
+        Ok(Ok(self.share.get_or_init(|| self.runner.claim(&claim())).is_some()))
     }
 
     /// The names that the changed C files outside the program seem to define.
@@ -293,14 +275,15 @@ impl Finder<'_> {
         texts.iter().flat_map(|text| c_build::defined_names(text)).map(String::from).collect()
     }
 
-    /// Preprocesses the program in `checkout`. The inner error says why that is no valid program.
-    fn read(&self, checkout: &Checkout) -> io::Result<Result<OldVersion, String>> {
+    /// Preprocesses the program in `checkout`, which has the `built` files. The inner error says why that is no valid program.
+    fn read(&self, checkout: &Checkout, built: &Built) -> io::Result<Result<OldVersion, String>> {
+        let units = UnchangedUnits::new(self.cache, &self.revision, checkout, built);
         let config = &self.session.config;
         let read = |mut request: Request| {
             request.analysis.config = config.clone();
             let give_up = |limit| self.host.give_up(Err(Failure::Limit(limit)));
             let input = Limits::new(config)
-                .enforce(|| read_input(&mut request), &give_up)
+                .enforce(|| read_input(&mut request, Some(&units)), &give_up)
                 .map_err(Failure::Limit)??;
             Ok(OldVersion::new(request, input, self.cache, |text| checkout.restored(text)))
         };

@@ -65,7 +65,11 @@ impl Code {
             let mut rows = BTreeMap::new();
             for source in &input.sources {
                 let table = LineTable::new(&source.text, input.options.line_markers);
-                for (offset, name) in c_build::tokens_of_bodies(&source.text) {
+                let is_same_line = |&(one, _): &(usize, _), &(other, _): &(usize, _)| {
+                    !source.text[one..other].contains('\n')
+                };
+                for tokens in c_build::tokens_of_bodies(&source.text).chunk_by(is_same_line) {
+                    let (offset, name) = tokens[0];
                     let (file, number, _) = table.place(offset as u32);
                     if let Some(row) =
                         self.listing.row_of_line(file.unwrap_or(&source.name), number)
@@ -138,7 +142,7 @@ fn without_absolute_paths(text: &str) -> String {
     text.split_inclusive('\n').map(shortened).collect()
 }
 
-fn is_marker(line: &str) -> bool {
+pub(crate) fn is_marker(line: &str) -> bool {
     line.strip_prefix("# ").is_some_and(|rest| rest.starts_with(|c: char| c.is_ascii_digit()))
 }
 

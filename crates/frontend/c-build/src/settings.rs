@@ -6,6 +6,7 @@ use std::path::PathBuf;
 use board::VectorTable;
 use board::svd::Device;
 use c_sema::Selector;
+use c_sema::symbols::Interface;
 
 use crate::Unit;
 
@@ -62,7 +63,7 @@ pub enum Preprocess {
     Never,
 }
 
-/// Keeps the output of the preprocessor between runs.
+/// Keeps the output of the preprocessor, and the symbols in it, between runs.
 pub trait PreprocessorCache: Sync {
     /// The preprocessed text of `unit`: the cached text if nothing that the preprocessor read has
     /// changed, and otherwise the result of calling `preprocess`.
@@ -75,4 +76,10 @@ pub trait PreprocessorCache: Sync {
         unit: &Unit,
         preprocess: &dyn Fn() -> Result<String, String>,
     ) -> Result<String, String>;
+
+    /// The symbols that have been kept for a preprocessed `text` that is read with these `options`.
+    fn symbols(&self, text: &str, options: &str) -> Option<Interface>;
+
+    /// Keeps the `symbols` of a `text`.
+    fn keep_symbols(&self, text: &str, options: &str, symbols: &Interface);
 }

@@ -6,6 +6,7 @@ use std::os::unix::fs::symlink;
 use std::path::{Component, Path, PathBuf};
 use std::{fs, io};
 
+use itertools::Itertools;
 use plain_text::{from_os, to_os};
 use tempfile::TempDir;
 
@@ -105,9 +106,10 @@ impl Mirror {
         let mut aliases = BTreeSet::new();
         // An option may precede the path, as in `-I/include`.
         let path_in = |word: &str| Some(PathBuf::from(to_os(&word[word.find('/')?..])));
-        let paths = Vec::from_iter(text.split(is_separator).chain([text]).filter_map(path_in));
+        let paths =
+            Vec::from_iter(text.split(is_separator).unique().chain([text]).filter_map(path_in));
         let paths = paths.iter().filter(|path| !self.covers(path));
-        for alias in BTreeSet::from_iter(paths.flat_map(|path| path.ancestors())) {
+        for alias in BTreeSet::from_iter(paths.flat_map(|path| path.ancestors()).unique()) {
             if !aliases.iter().any(|(known, _): &(&Path, _)| alias.starts_with(known))
                 && let Ok(real) = alias.canonicalize()
                 && self.covers(&real)

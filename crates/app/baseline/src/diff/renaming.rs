@@ -4,6 +4,7 @@
 //! A name is renamed if aligned lines have another name in its place, it no longer occurs, and the other name did
 //! not occur before. For a local variable, this must hold only within one top-level definition.
 
+use std::cell::OnceCell;
 use std::collections::HashMap;
 use std::ops::Range;
 
@@ -16,28 +17,29 @@ use crate::line::{Line, is_name};
 /// A renamed identifier occurs at least in its declaration and in one use.
 const MIN_OCCURRENCES: usize = 2;
 
-/// The lines of one version, with the number of occurrences of each name.
+/// The lines of one version, with the number of occurrences of each name. Most edits need no counts.
 struct Version<'l> {
     lines: &'l [Line],
-    counts: HashMap<&'l str, usize>,
+    counts: OnceCell<HashMap<&'l str, usize>>,
     /// The first row of each top-level definition.
-    definitions: Vec<usize>,
+    definitions: OnceCell<Vec<usize>>,
 }
 
 impl<'l> Version<'l> {
     fn new(lines: &'l [Line]) -> Self {
-        let counts = lines.iter().flat_map(Line::tokens).filter(|it| is_name(it)).counts();
-        Self { lines, counts, definitions: starts_of_definitions(lines) }
+        Self { lines, counts: OnceCell::new(), definitions: OnceCell::new() }
     }
 
     fn count(&self, name: &str) -> usize {
-        self.counts.get(name).copied().unwrap_or(0)
+        let count = || self.lines.iter().flat_map(Line::tokens).filter(|it| is_name(it)).counts();
+        self.counts.get_or_init(count).get(name).copied().unwrap_or(0)
     }
 
     /// The rows of the top-level definition that contains `row`.
     fn definition(&self, row: usize) -> Range<usize> {
-        let next = self.definitions.partition_point(|&start| start <= row);
-        self.definitions[next - 1]..self.definitions.get(next).copied().unwrap_or(self.lines.len())
+        let starts = self.definitions.get_or_init(|| starts_of_definitions(self.lines));
+        let next = starts.partition_point(|&start| start <= row);
+        starts[next - 1]..starts.get(next).copied().unwrap_or(self.lines.len())
     }
 
     /// How often `name` occurs in the definition around `row`, other than as a member.

@@ -53,6 +53,9 @@ impl Session {
             self.aim_at_change(testing, &ledger, old);
         }
         *self.monitor.ledger() = Some(ledger);
+        if request.old_version.is_some() {
+            self.limits.halve_rest();
+        }
         if request.self_check {
             self.begin_phase(Phase::Validation, "finding runs for the self-check");
             let check = self.verifier().prepare_self_check(loaded.program(), &self.cancel);

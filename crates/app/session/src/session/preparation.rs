@@ -18,12 +18,15 @@ use crate::request::{Dump, Request};
 use crate::testing::Samples;
 use crate::timeline::Timeline;
 use crate::version::Code;
-use crate::{Failure, Host, VERSION, places, queries, version};
+use crate::{Failure, Host, VERSION, old_version, places, queries, version};
 
 impl Session {
     pub(crate) fn new(request: &Request, host: &Arc<dyn Host>) -> Result<Self, Failure> {
-        let config = request.analysis.config.clone();
+        let mut config = request.analysis.config.clone();
         let mut limits = Limits::new(&config);
+        if request.old_version.is_some() {
+            config = old_version::config_of(&config);
+        }
         let mut query_directory: Option<PathBuf> =
             config.query_folder.as_ref().filter(|path| !path.is_empty()).map(plain_text::to_path);
         if request.dump == Some(Dump::Queries) {
@@ -34,7 +37,11 @@ impl Session {
         let read = || {
             let samples = Samples::read(given)?;
             let baseline = request.baseline.as_deref().map(BaselineFile::read).transpose()?;
-            Ok::<_, Failure>((samples, baseline, read_input(&mut request)?))
+            Ok::<_, Failure>((
+                samples,
+                baseline,
+                read_input(&mut request, given.cache.as_ref().map(|it| it as _))?,
+            ))
         };
         let give_up = |limit| host.give_up(conclude_unloaded(&**host, given, limit));
         let (mut samples, baseline, input) =

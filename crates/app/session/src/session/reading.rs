@@ -1,13 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Reads the program that a request names.
 
+use c_build::PreprocessorCache;
 use c_load::{Input, Library, Purpose};
 
 use crate::Failure;
 use crate::request::Request;
 
 /// Reads the program that `request` names. Afterwards, it names its translation units.
-pub(crate) fn read_input(request: &mut Request) -> Result<Input, Failure> {
+pub(crate) fn read_input(
+    request: &mut Request,
+    cache: Option<&dyn PreprocessorCache>,
+) -> Result<Input, Failure> {
     let named = request.programs.clone();
     let witness =
         c_load::expand_task(&mut request.programs, &mut request.input).map_err(Failure::Input)?;
@@ -16,8 +20,7 @@ pub(crate) fn read_input(request: &mut Request) -> Result<Input, Failure> {
     let purpose = if is_validated { Purpose::Validation } else { Purpose::Verification };
     let library = Library::new(&request.programs, &request.input, request.max_len)
         .filter(|_| !request.no_driver);
-    let (config, cache) =
-        (&request.analysis.config, request.cache.as_ref().map(|cache| cache as _));
+    let config = &request.analysis.config;
     let mut input =
         Input::read(&request.programs, &request.input, config, purpose, library.as_ref(), cache)
             .map_err(Failure::Input)?;

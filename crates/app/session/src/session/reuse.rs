@@ -10,7 +10,7 @@ use crate::cache::ProgramKey;
 use crate::ledger::Ledger;
 use crate::old_version::Since;
 use crate::patience::stall;
-use crate::since::Profile;
+use crate::since::profile_of;
 use crate::{comparison, version};
 
 impl Session {
@@ -94,7 +94,7 @@ impl Session {
             && !has_stopped_early
         {
             let baseline = summary.baseline();
-            let profile = Profile::of(self, &baseline);
+            let profile = profile_of(self, &baseline);
             cache.keep_profile(&self.program_key(), &profile);
             cache.keep_result(digest, &self.config, baseline, profile);
         }

@@ -77,7 +77,9 @@ impl<'a> Comparison<'a> {
             _ if has_regression(run) => true,
             Kind::Campaign if self.starts_with_campaign(run) && self.campaign_steps.is_none() => {
                 let usual = run.verifier.config.change_steps;
-                steps >= usual * SUSPICION_FACTOR || steps >= usual && !is_change_unreached(run)
+                steps >= usual * SUSPICION_FACTOR
+                    || steps >= usual && !is_change_unreached(run)
+                    || steps >= usual / FIRST_PART && !run.outlook.is_coverage_growing
             }
             Kind::Campaign => {
                 let first_part = run.verifier.config.change_steps / FIRST_PART;

@@ -56,6 +56,10 @@ impl Member {
         self.interface.definitions.get(symbol).copied()
     }
 
+    fn has_common_symbols(&self, options: &Options) -> bool {
+        self.command.unit.compiler.has_common_symbols(options.dialect)
+    }
+
     /// Whether the file defines `main` or a fuzz target.
     pub(super) fn starts_a_program(&self) -> bool {
         ENTRY_FUNCTIONS.iter().any(|name| self.binding(name) == Some(Binding::Strong))
@@ -183,30 +187,48 @@ impl<'a> Reader<'a> {
         Ok(text)
     }
 
-    /// Parses each member and records in its `interface` the symbols that it defines and uses.
+    /// Records in the `interface` of each member the symbols that it defines and uses. It is parsed unless the cache has them.
     /// `options` has one element for each member.
     fn read_symbols(&self, members: &mut [Member], options: &[Options]) {
         let sources = Vec::from_iter(members.iter_mut().map(|member| Source {
             name: plain_text::from_os(member.path()),
             text: std::mem::take(&mut member.text.text),
         }));
-        let trees = parallel::map(self.cores, sources.len(), |index| {
+        let keys = Vec::from_iter(members.iter().zip(options).map(|(member, options)| {
+            format!(
+                "{:?}",
+                (
+                    member.path().file_name(),
+                    member.has_common_symbols(options),
+                    &self.roots,
+                    options
+                )
+            )
+        }));
+        let found = parallel::map(self.cores, sources.len(), |index| {
             let source = &sources[index..=index];
-            members[index].obstacle.is_none().then(|| {
+            let parse = || {
                 let declarations = unused_declarations::find(source, &self.roots, 1).remove(0);
-                c_syntax::parse_with_recovery(&source[0].text, Skipped::new(declarations))
-            })
+                Box::new(c_syntax::parse_with_recovery(&source[0].text, Skipped::new(declarations)))
+            };
+            let kept = || self.settings.cache?.symbols(&source[0].text, &keys[index]);
+            members[index].obstacle.is_none().then(|| kept().ok_or_else(parse))
         });
-        for (index, tree) in trees.into_iter().enumerate() {
+        for (index, found) in found.into_iter().enumerate() {
             let (member, source) = (&mut members[index], &sources[index]);
-            if let Some(tree) = tree {
-                let tree = tree.map_err(|error| error.locate(source, true));
-                let interface = tree.and_then(|(mut ast, parse_tree)| {
+            if let Some(found) = found {
+                let interface = found.or_else(|tree| {
+                    let (mut ast, parse_tree) =
+                        (*tree).map_err(|error| error.locate(source, true))?;
                     member.text.tree = Some(parse_tree);
-                    if member.command.unit.compiler.has_common_symbols(options[index].dialect) {
+                    if member.has_common_symbols(&options[index]) {
                         make_common(&mut ast);
                     }
-                    Interface::of(source, &ast, &options[index])
+                    Interface::of(source, &ast, &options[index]).inspect(|symbols| {
+                        self.settings
+                            .cache
+                            .inspect(|it| it.keep_symbols(&source.text, &keys[index], symbols));
+                    })
                 });
                 match interface {
                     Ok(interface) => member.interface = interface,

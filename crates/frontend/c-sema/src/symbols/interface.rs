@@ -10,13 +10,14 @@ use c_syntax::{Annotation, mangled_name};
 use cfa::ir::Linkage;
 use cfa::{LineTable, Options, Source};
 use rustc_hash::FxHashSet;
+use serde::{Deserialize, Serialize};
 
 use super::unit::{self, Unit};
 use super::{Strength, identifiers};
 use crate::SemanticModel;
 
 /// How a unit defines a symbol. A greater binding overrides a lesser one.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
 pub enum Binding {
     /// A static function. Only an option or its [mangled name](c_syntax::mangled_name) refers to it
     /// from outside.
@@ -30,7 +31,7 @@ pub enum Binding {
 }
 
 /// The use of a symbol that the unit does not define.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
 pub struct Reference {
     /// Whether the program may be linked without a definition.
     pub is_weak: bool,
@@ -39,7 +40,7 @@ pub struct Reference {
 }
 
 /// The symbols of a unit, by their names in the object file.
-#[derive(Default, Debug)]
+#[derive(Default, Debug, Serialize, Deserialize)]
 pub struct Interface {
     /// The symbols that the unit defines.
     pub definitions: BTreeMap<String, Binding>,

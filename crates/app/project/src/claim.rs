@@ -1,0 +1,198 @@
+// SPDX-License-Identifier: Apache-2.0
+//! What a change means for one program. The verifier tells that after reading the program. For a plain edit of
+//! functions it is estimated from the last run, so a program that others spare is not even read.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::PathBuf;
+use std::time::Duration;
+
+use baseline::{Baseline, ChangedFile, Correspondence, Line, Revision, Role, Status, is_auxiliary};
+use itertools::Itertools;
+use plain_text::from_os;
+use report::Listing;
+use report::change::Place;
+use serde::{Deserialize, Serialize};
+
+use crate::FILE_NAME;
+use crate::cache::Cache;
+use crate::file::Proof;
+
+/// The verifier prints its claim with `--in-project`, and waits for a [`Share`](crate::Share).
+#[derive(Serialize, Deserialize, Default, Debug)]
+pub struct Claim {
+    /// The changed lines of its files.
+    pub changed: BTreeSet<Place>,
+    /// The lines that may behave differently, in the functions that it calls.
+    pub in_use: BTreeSet<Place>,
+    /// How many of those lie in functions that its test cases reach.
+    pub reached: usize,
+    /// Whether each new open check fails the comparison.
+    pub is_strict: bool,
+    /// Whether its old version is in doubt, which the user has to be told.
+    pub has_doubt: bool,
+    /// Whether it is likely to have no part in the change, and runs only if the others miss one of these lines.
+    pub stands_by: bool,
+    /// The CPU time in which it has been read.
+    pub used: Duration,
+    /// The key under which the cache has its latest [`Profile`].
+    pub profile: String,
+}
+
+/// What a run has shown of a program. It mostly holds for later versions too.
+#[derive(Default, Serialize, Deserialize)]
+pub struct Profile {
+    /// Its files, relative to the working directory.
+    pub files: BTreeSet<String>,
+    /// The functions that it never calls.
+    pub uncalled: BTreeSet<String>,
+    /// Those that a test case has entered.
+    pub reached: BTreeSet<String>,
+    /// Whether all checks are proved or reviewed.
+    pub is_clean: bool,
+}
+
+impl Profile {
+    /// The claim for the `changed` lines, given the `affected` lines of bodies with the names of their functions.
+    pub fn claim<'a>(
+        &self,
+        changed: BTreeSet<Place>,
+        affected: impl Iterator<Item = (Place, &'a str)>,
+    ) -> Claim {
+        let in_use = Vec::from_iter(affected.filter(|(_, name)| !self.uncalled.contains(*name)));
+        Claim {
+            changed,
+            reached: in_use.iter().filter(|(_, name)| self.reached.contains(*name)).count(),
+            in_use: in_use.into_iter().map(|(place, _)| place).collect(),
+            is_strict: self.is_clean,
+            ..Claim::default()
+        }
+    }
+}
+
+/// The numbers of the changed lines of a file. Those in a body have the name of their function.
+type Edits = Vec<(u32, Option<String>)>;
+
+/// Estimates the claims for one change.
+pub(crate) struct Estimates {
+    cache: Cache,
+    /// The changed C files, with whether each is a test or an example, and its edits if they are plain.
+    files: Vec<(PathBuf, bool, Option<Edits>)>,
+}
+
+impl Estimates {
+    /// For the change since a `revision`, with the profiles in the `cache`.
+    pub(crate) fn new(revision: &Revision, cache: Cache) -> Self {
+        let is_built = |file: &&ChangedFile| {
+            Role::of(&file.name) != Role::Unbuilt || file.name.ends_with(FILE_NAME)
+        };
+        let describe = |file: &ChangedFile| {
+            let is_edit = Role::of(&file.name) == Role::Code
+                && file.status == Status::Modified
+                && !file.is_link();
+            let edits = || {
+                plain_edits(&revision.old_text(&file.path)?, &file_io::read_text(&file.path).ok()?)
+            };
+            (file.path.clone(), is_edit && is_auxiliary(&file.name), is_edit.then(edits).flatten())
+        };
+        Self { cache, files: revision.changes().iter().filter(is_built).map(describe).collect() }
+    }
+
+    fn key(&self, proof: &Proof) -> String {
+        self.cache.key([
+            "proof",
+            &proof.name,
+            &format!("{:?}", proof.limits_and_other_arguments().1),
+        ])
+    }
+
+    /// Notes where the profile of a `proof` is, which has made a `claim`.
+    pub(crate) fn note(&self, proof: &Proof, claim: &Claim) {
+        // Without the entry, the program is read.
+        _ = self.cache.put(&self.key(proof), &claim.profile);
+    }
+
+    /// The claim of a `proof`. If its last run has called no edited function, it stands by for all of the change.
+    pub(crate) fn of(&self, proof: &Proof) -> Option<Claim> {
+        let profile: Profile = self.cache.get(&self.cache.get::<String>(&self.key(proof))?)?;
+        let (directory, mut lines) = (proof.directory.canonicalize().ok()?, Vec::new());
+        for (path, is_auxiliary, edits) in &self.files {
+            let file = from_os(pathdiff::diff_paths(path, &directory)?);
+            if profile.files.contains(&file) || !is_auxiliary {
+                let place = |line| Place { file: file.clone(), line };
+                lines.extend(
+                    edits.as_ref()?.iter().map(|(line, name)| (place(*line), name.as_deref())),
+                );
+            }
+        }
+        let claim = |profile: &Profile, is_taken: &dyn Fn(&Place) -> bool| {
+            let lines = lines.iter().filter(|(place, _)| is_taken(place));
+            let changed = lines.clone().map(|(place, _)| place.clone()).collect();
+            let claim = profile
+                .claim(changed, lines.filter_map(|(place, name)| Some((place.clone(), (*name)?))));
+            Some(claim).filter(|it| !it.in_use.is_empty())
+        };
+        let own = claim(&profile, &|place| profile.files.contains(&place.file));
+        // Its files may have changed since that run.
+        let whole = claim(&Profile::default(), &|_| true).filter(|_| !profile.is_clean)?;
+        Some(match own {
+            Some(own) if own.changed == whole.changed => own,
+            Some(own) => Claim { reached: own.reached, ..whole },
+            None => Claim { stands_by: true, ..whole },
+        })
+    }
+}
+
+/// The edits from the `old` to the `new` text of a file, if they concern no directive and no data.
+fn plain_edits(old: &str, new: &str) -> Option<Edits> {
+    let [old_lines, lines] = [old, new].map(|text| {
+        let mut listing = Listing::default();
+        listing.add_file("", "", text);
+        listing.lines
+    });
+    if !directives(&old_lines).eq(directives(&lines)) {
+        return None;
+    }
+    let starts = Vec::from_iter(new.match_indices('\n').map(|(offset, _)| offset));
+    let number = |offset| starts.partition_point(|&end| end < offset) as u32 + 1;
+    let bodies = BTreeMap::from_iter(
+        c_build::tokens_of_bodies(new).into_iter().map(|(offset, name)| (number(offset), name)),
+    );
+    let is_head_of_function = |row: usize| {
+        let end = lines[row..].iter().find(|it| {
+            bodies.contains_key(&it.number) || it.tokens().any(|it| [";", "=", "}"].contains(&it))
+        });
+        end.is_some_and(|it| {
+            bodies.contains_key(&it.number) || it.text == "}" && it.number == lines[row].number
+        })
+    };
+    let edit = |row: usize| {
+        let name = bodies.get(&lines[row].number);
+        (name.is_some() || is_head_of_function(row))
+            .then(|| (lines[row].number, name.map(|it| it.to_string())))
+    };
+    let old = Baseline { lines: old_lines, ..Baseline::default() };
+    Correspondence::between(&old, &lines).changed_rows().map(edit).collect()
+}
+
+fn directives(lines: &[Line]) -> impl Iterator<Item = &str> {
+    let continued = lines.iter().tuple_windows().filter(|(before, _)| before.text.ends_with('\\'));
+    lines
+        .iter()
+        .filter(|it| it.text.starts_with('#'))
+        .chain(continued.map(|(_, line)| line))
+        .map(|it| &*it.text)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_edits_of_functions_are_plain() {
+        let old = "#define N 1\nint table[] = {\n  2,\n};\nint\nf(int a)\n{\n  return 3;\n}\n";
+        let edits = |from, to| plain_edits(old, &old.replace(from, to));
+        assert_eq!(edits("3", "4"), Some(vec![(8, Some("f".into()))]));
+        assert_eq!(edits("int a", "long a"), Some(vec![(6, None)]));
+        assert_eq!([edits("1", "4"), edits("2", "4"), edits("table", "list")], [None, None, None]);
+    }
+}
