@@ -114,14 +114,24 @@ impl<'b> Correspondence<'b> {
     }
 
     /// The rows at which the new version may behave differently: those that are changed, those next to a deletion,
-    /// and those that use a name whose declaration is changed.
-    pub fn affected_rows(&self) -> BTreeSet<usize> {
-        let declarations = self.diff.changed.iter().map(|&row| &self.new[row]);
-        let declarations = declarations.filter(|line| !line.is_in_function);
-        let names = BTreeSet::from_iter(declarations.flat_map(declared_names));
+    /// and those that use a name whose declaration is changed. A row that `is_in_body` declares no name for others.
+    pub fn affected_rows(&self, is_in_body: impl Fn(usize) -> bool) -> BTreeSet<usize> {
+        let names = BTreeSet::from_iter(self.declared_names(is_in_body).map(|(_, name)| name));
         let is_use = |line: &Line| !names.is_empty() && line.tokens().any(|it| names.contains(it));
         let uses = self.new.iter().positions(is_use);
         uses.chain(self.changed_rows()).collect()
+    }
+
+    /// The names that the changed declarations seem to introduce, each with its row.
+    pub fn declared_names(
+        &self,
+        is_in_body: impl Fn(usize) -> bool,
+    ) -> impl Iterator<Item = (usize, &str)> {
+        let rows = self.diff.changed.iter().copied();
+        let declarations =
+            rows.filter(move |&row| !is_in_body(row) && !self.new[row].is_in_function);
+        declarations
+            .flat_map(|row| declared_names(&self.new[row]).into_iter().map(move |name| (row, name)))
     }
 
     /// The rows that are changed, or next to a deletion.
@@ -129,13 +139,11 @@ impl<'b> Correspondence<'b> {
         self.diff.changed.union(&self.diff.beside_deletions).copied()
     }
 
-    /// Whether an old line outside the analysed functions is edited or deleted.
+    /// Whether the head of a function, or an old line outside the analysed ones, is edited or deleted.
     pub fn removes_declaration(&self) -> bool {
-        self.old
-            .lines
-            .iter()
-            .enumerate()
-            .any(|(row, line)| !line.is_in_function && !self.diff.keeps(row))
+        self.old.lines.iter().enumerate().any(|(row, line)| {
+            (line.starts_function || !line.is_in_function) && !self.diff.keeps(row)
+        })
     }
 
     /// The old row from which the line with this `row` descends, if it has kept any token.
@@ -195,6 +203,9 @@ impl<'b> Correspondence<'b> {
 
 /// The names that a declaration seems to introduce.
 fn declared_names(line: &Line) -> Vec<&str> {
+    if line.text.starts_with("# define ") {
+        return line.tokens().skip(2).take(1).collect();
+    }
     let pairs = line.tokens().take_while(|&token| token != "(").tuple_windows();
     let declarators =
         pairs.filter(|&(name, next)| is_name(name) && ["[", "=", ";", ":"].contains(&next));
@@ -448,6 +459,12 @@ fn standing(
         }
         (Severity::Blocked | Severity::Open | Severity::Suspect, _) => match precedent {
             Precedent::Proved(effort) if !new.has_made(effort) => Standing::Unrepeated(effort),
+            // The depth 0 does not tell whether the cheapest pass has ended.
+            Precedent::Proved(effort @ Effort::Depth(0))
+                if new.depth == 0 && !finding.has_alarm =>
+            {
+                Standing::Unrepeated(effort)
+            }
             Precedent::Proved(_) if finding.has_alarm => {
                 let earlier = finding.site().and_then(|site| correspondence.earlier(site));
                 Standing::LostProof { old_row: earlier.expect("the check has a precedent").0 }

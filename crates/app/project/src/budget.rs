@@ -31,6 +31,10 @@ const MAX_WAITING: usize = 32;
 const WEIGHT_OF_REACH: u32 = 3;
 /// A program that is not needed starts only if the limit divided by this number is left.
 const SPARE_DIVISOR: u32 = 2;
+/// The reading of many programs must not leave them without time, so it takes at most the limit divided by this number.
+const READING_DIVISOR: u32 = 3;
+/// In a smaller part of the limit, a program would hardly be loaded.
+const MAX_SHARES: usize = 3;
 
 /// What a project grants to a program.
 #[derive(Serialize, Deserialize, Debug)]
@@ -142,9 +146,10 @@ pub(crate) fn compare<'p, 'r>(
     let limit = shared().map(|it| it.proof.time_limit()).collect::<Option<Vec<_>>>();
     let (limit, programs) = (
         limit.and_then(|it| it.into_iter().max()),
-        shared().filter(|it| !it.claim.stands_by).count().max(1) as u32,
+        shared().filter(|it| !it.claim.stands_by).count().clamp(1, MAX_SHARES) as u32,
     );
-    let taken = shared().map(|it| it.claim.used).sum();
+    let reading: Duration = shared().map(|it| it.claim.used).sum();
+    let taken = limit.map_or(reading, |limit| reading.min(limit / READING_DIVISOR));
     let mut planned = Cover::default();
     let (needed, others): (Vec<_>, Vec<_>) = claimants.into_iter().partition(|it| {
         let is_needed = !it.claim.stands_by && !planned.includes(&it.claim);
@@ -183,14 +188,28 @@ pub(crate) fn compare<'p, 'r>(
     let at_once = pool.jobs().min(needed.len());
     let mut finished = pool.map(needed, |it| &it.proof.name, |it| run(it, at_once));
     let mut spared = Vec::new();
-    for claimant in others {
+    for mut claimant in others {
         let has_time =
             budget().left().zip(limit).is_none_or(|(left, all)| left >= all / SPARE_DIVISOR);
         let has_failed = |(_, it): &(_, Outcome<'_>)| {
             it.answer().is_some_and(|it| it.result > Judgement::Incomplete)
         };
-        let is_useful = has_time && claimant.claim.reached > 0 && !finished.iter().any(has_failed);
-        if is_useful || !Cover::of(finished.iter()).includes(&claimant.claim) {
+        let is_wanted = |claim: &Claim| {
+            has_time && claim.reached > 0 && !finished.iter().any(has_failed)
+                || !Cover::of(finished.iter()).includes(claim)
+        };
+        // An estimate may have lines that the program does not compile.
+        if claimant.process.is_none() && is_wanted(&claimant.claim) {
+            match ask(claimant.proof, runner, estimates) {
+                Either::Left(outcome) => {
+                    outcomes.push(outcome);
+                    continue;
+                }
+                Either::Right(asked) => claimant = asked,
+            }
+            budget().taken += claimant.claim.used;
+        }
+        if is_wanted(&claimant.claim) {
             finished.push(run(claimant, 1));
         } else {
             spared.push(&*claimant.proof.name);
@@ -218,25 +237,33 @@ fn claims<'p, 'r>(
     estimates: Option<&Estimates>,
 ) -> (Vec<Outcome<'p>>, Vec<Claimant<'p, 'r>>) {
     let waiting = AtomicUsize::new(0);
-    let ask = |proof: &'p Proof| {
-        if let Some(claim) = estimates.and_then(|it| it.of(proof)) {
-            return Either::Right(Claimant { proof, claim, process: None });
-        }
-        let start = Instant::now();
-        let output = match runner.start(proof).map(|mut it| (it.question(), it)) {
-            Ok((Some(claim), process)) => {
-                estimates.inspect(|it| it.note(proof, &claim));
-                let process =
-                    (waiting.fetch_add(1, Ordering::Relaxed) < MAX_WAITING).then_some(process);
-                return Either::Right(Claimant { proof, claim, process });
-            }
-            Ok((None, process)) => process.verify(),
-            Err(error) => Err(error),
-        };
-        let output = output.map_err(|error| placed(proof, error));
-        Either::Left(Outcome { proof, output, time: Some(start.elapsed()) })
+    let claim = |proof: &'p Proof| match estimates.and_then(|it| it.of(proof)) {
+        Some(claim) => Either::Right(Claimant { proof, claim, process: None }),
+        None => ask(proof, runner, estimates).map_right(|mut claimant| {
+            claimant.process.take_if(|_| waiting.fetch_add(1, Ordering::Relaxed) >= MAX_WAITING);
+            claimant
+        }),
     };
-    pool.map(proofs.iter().collect(), |it| &it.name, ask).into_iter().partition_map(|it| it)
+    pool.map(proofs.iter().collect(), |it| &it.name, claim).into_iter().partition_map(|it| it)
+}
+
+/// Starts a `proof`, which either ends or makes a claim.
+fn ask<'p, 'r>(
+    proof: &'p Proof,
+    runner: &'r Runner<'_>,
+    estimates: Option<&Estimates>,
+) -> Either<Outcome<'p>, Claimant<'p, 'r>> {
+    let start = Instant::now();
+    let output = match runner.start(proof).map(|mut it| (it.question(), it)) {
+        Ok((Some(claim), process)) => {
+            estimates.inspect(|it| it.note(proof, &claim));
+            return Either::Right(Claimant { proof, claim, process: Some(process) });
+        }
+        Ok((None, process)) => process.verify(),
+        Err(error) => Err(error),
+    };
+    let output = output.map_err(|error| placed(proof, error));
+    Either::Left(Outcome { proof, output, time: Some(start.elapsed()) })
 }
 
 #[cfg(test)]

@@ -156,8 +156,18 @@ impl Cache {
         directory: &Path,
         digests: &Digests,
     ) -> Option<T> {
+        Some(self.get_with_dependencies(key, directory, digests)?.0)
+    }
+
+    /// The same with those dependencies.
+    pub fn get_with_dependencies<T: DeserializeOwned>(
+        &self,
+        key: &str,
+        directory: &Path,
+        digests: &Digests,
+    ) -> Option<(T, Dependencies)> {
         let (snapshot, value): (Snapshot, T) = self.get(key)?;
-        snapshot.is_current(directory, digests).then_some(value)
+        snapshot.is_current(directory, digests).then_some((value, snapshot.dependencies))
     }
 
     /// Caches `value`, the result of a command that began at `start` in the working `directory`,

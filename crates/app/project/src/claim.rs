@@ -22,9 +22,9 @@ use crate::file::Proof;
 pub struct Claim {
     /// The changed lines of its files.
     pub changed: BTreeSet<Place>,
-    /// The lines that may behave differently, in the functions that it calls.
+    /// The lines that may behave differently in the functions that it calls, or the changed declarations that they use.
     pub in_use: BTreeSet<Place>,
-    /// How many of those lie in functions that its test cases reach.
+    /// How many of those lines lie in functions that its test cases reach.
     pub reached: usize,
     /// Whether each new open check fails the comparison.
     pub is_strict: bool,
@@ -39,7 +39,7 @@ pub struct Claim {
 }
 
 /// What a run has shown of a program. It mostly holds for later versions too.
-#[derive(Default, Serialize, Deserialize)]
+#[derive(Clone, Default, Serialize, Deserialize)]
 pub struct Profile {
     /// Its files, relative to the working directory.
     pub files: BTreeSet<String>,
@@ -132,8 +132,9 @@ impl Estimates {
             Some(claim).filter(|it| !it.in_use.is_empty())
         };
         let own = claim(&profile, &|place| profile.files.contains(&place.file));
+        let is_strict = profile.is_clean || proof.arguments.iter().any(|it| it == "--strict");
         // Its files may have changed since that run.
-        let whole = claim(&Profile::default(), &|_| true).filter(|_| !profile.is_clean)?;
+        let whole = claim(&Profile::default(), &|_| true).filter(|_| !is_strict)?;
         Some(match own {
             Some(own) if own.changed == whole.changed => own,
             Some(own) => Claim { reached: own.reached, ..whole },

@@ -62,7 +62,7 @@ impl Digests {
 /// recognised as current or outdated.
 #[derive(Serialize, Deserialize)]
 pub(crate) struct Snapshot {
-    dependencies: Dependencies,
+    pub(crate) dependencies: Dependencies,
     digest: String,
 }
 

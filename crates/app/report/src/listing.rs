@@ -72,12 +72,29 @@ impl Listing {
         let defined =
             checked.module.funcs.iter().filter(|it| it.body.is_some() && checked.is_users(it.span));
         for function in defined {
-            let rows = self.rows_of(checked, function.span);
-            for row in rows.clone() {
+            for (index, row) in
+                self.rows_of_function(checked, function.span).into_iter().enumerate()
+            {
                 self.lines[row].is_in_function = true;
-                self.lines[row].starts_function |= row == rows.start;
+                self.lines[row].starts_function |= index == 0;
             }
         }
+    }
+
+    /// The rows of the function with this `span`, its first row first, and some repeatedly. Its body may have lines of
+    /// other files, such as the actions of a grammar.
+    pub fn rows_of_function(&self, checked: &CheckedModule, span: Span) -> Vec<usize> {
+        let (mut rows, mut offset) = (Vec::from_iter(self.rows_of(checked, span)), span.start);
+        let (table, source) =
+            (&checked.lines[span.file as usize], &checked.sources[span.file as usize]);
+        for line in checked.text(span).split_inclusive('\n') {
+            if !line.trim().is_empty() && !line.starts_with('#') {
+                let (file, number, _) = table.place(offset);
+                rows.extend(self.row_of_line(file.unwrap_or(&source.name), number));
+            }
+            offset += line.len() as u32;
+        }
+        rows
     }
 
     /// The names of the files, some of them repeatedly.

@@ -147,9 +147,10 @@ impl RunCache {
         self.shared.cache.get(&self.key_of_profile(program))
     }
 
-    /// Replaces the profile of the `program`.
+    /// Replaces the profile of the `program`. It stays clean if any version was, which may be that of another branch.
     pub(crate) fn keep_profile(&self, program: &ProgramKey, profile: &Profile) {
-        self.put(&self.key_of_profile(program), profile);
+        let is_clean = profile.is_clean || self.profile(program).is_some_and(|it| it.is_clean);
+        self.put(&self.key_of_profile(program), &Profile { is_clean, ..profile.clone() });
     }
 
     /// The files of the build that `description` names. If the cache lacks them, one process calls `build` and the
@@ -182,16 +183,16 @@ impl RunCache {
     }
 
     /// The text of the work tree's unit that `restore` makes of a `unit` in a copy, if that text is current in the
-    /// working `directory` of the work tree.
+    /// working `directory` of the work tree. It comes with what the preprocessor has read or looked for.
     pub(crate) fn original_text(
         &self,
         unit: &Unit,
         directory: &Path,
         restore: impl Fn(&str) -> String,
-    ) -> Option<String> {
+    ) -> Option<(String, Dependencies)> {
         let Shared { cache, digests, .. } = &*self.shared;
         let description = restore(&description(unit, &self.messages(&unit.compiler)?));
-        cache.get_current(&cache.key_in_environment(&description), directory, digests)
+        cache.get_with_dependencies(&cache.key_in_environment(&description), directory, digests)
     }
 
     fn key_of_record(&self, version: &str) -> String {

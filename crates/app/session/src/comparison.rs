@@ -86,11 +86,15 @@ impl Session {
         correspondence: &Correspondence<'_>,
         old: &OldVersion,
     ) -> BTreeSet<usize> {
-        let mut affected = correspondence.affected_rows();
-        for (row, expansion) in self.code.expansions(&self.input, str::to_owned) {
-            let differs = |old_row| old.expansions.get(&old_row) != Some(&expansion);
-            affected.extend(correspondence.old_row(row).is_some_and(differs).then_some(row));
-        }
+        let mut affected =
+            correspondence.affected_rows(|row| self.code.bodies(&self.input).contains_key(&row));
+        let expansions = self.code.expansions(&self.input, str::to_owned);
+        let differs = |&row: &usize| {
+            correspondence
+                .old_row(row)
+                .is_some_and(|it| old.expansions.get(&it) != expansions.get(&row))
+        };
+        affected.extend((0..self.code.listing.lines.len()).filter(differs));
         affected
     }
 
@@ -245,7 +249,7 @@ impl Session {
             change.edited.iter().filter(|&&row| ledger.listing.lines[row].is_in_function);
         let mut functions = analysed.filter_map(|row| self.code.bodies(&self.input).get(row));
         change.lines.as_ref().is_some_and(|it| !it.never_reached.is_empty())
-            || functions.any(|name| !entered.contains(&**name))
+            || self.since.is_some() && functions.any(|name| !entered.contains(&**name))
     }
 
     /// Whether a limit or a signal has ended the analysis.
@@ -332,7 +336,10 @@ impl Session {
         let (mut cases, cancel) = (Vec::new(), cpa_core::CancelToken::new());
         let report = &mut |found: &verifier::LineStates| {
             cases = found.values().flatten().cloned().collect();
-            cancel.cancel();
+            // The first states do not explain a proof that has taken a more precise pass.
+            if old.result.baseline.lines[old_row].proof <= Some(Effort::FIRST_FIXPOINT) {
+                cancel.cancel();
+            }
         };
         self.verifier().states_at(old.loaded()?, lines, &cancel, report).ok()?;
         Some((check.id, facts_about(&check.source.text(), &cases)?))

@@ -38,12 +38,15 @@ pub fn one_line(text: &str) -> Cow<'_, str> {
 /// Lines of `text` in which nothing controls the terminal, or is a workflow command of GitHub
 /// Actions. Applying it again changes nothing.
 pub fn for_terminal(text: &str) -> Cow<'_, str> {
-    let is_command = |line: &str| line.trim_start().starts_with("::") || line.contains("##[");
+    // A diagnostic names a further file after `::: `, and no command has the name `:`.
+    let starts_command =
+        |line: &str| line.trim_start().strip_prefix("::").is_some_and(|it| !it.starts_with(": "));
+    let is_command = |line: &str| starts_command(line) || line.contains("##[");
     let text = escape(text, &['\n', '\t']);
     if !text.lines().any(is_command) {
         return text;
     }
-    let defuse = |line: &str| match line.trim_start().starts_with("::") {
+    let defuse = |line: &str| match starts_command(line) {
         true => line.replacen("::", ":\\x3a", 1).replace("##[", "##\\x5b"),
         false => line.replace("##[", "##\\x5b"),
     };
@@ -65,5 +68,6 @@ mod tests {
         let text = for_terminal("a::b\tc\r\n  ::error::x\nd ##[error]y\n");
         assert_eq!(text, "a::b\tc\\r\n  :\\x3aerror::x\nd ##\\x5berror]y\n");
         assert_eq!(for_terminal(&text), text);
+        assert_eq!(for_terminal("  ::: b.c:1:2"), "  ::: b.c:1:2");
     }
 }

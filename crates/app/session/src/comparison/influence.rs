@@ -6,7 +6,7 @@ use std::collections::{BTreeSet, HashSet};
 use std::ops::Range;
 
 use baseline::{Correspondence, Line};
-use cfa::{Behaviour, CheckedModule, FuncId, PointId, Span};
+use cfa::{Behaviour, Category, CheckedModule, FuncId, PointId, Span};
 use cfa_analysis::CallGraph;
 use itertools::Itertools;
 use report::Listing;
@@ -22,7 +22,9 @@ impl Session {
         let (checked, listing) = (ledger.loaded.checked(), &*ledger.listing);
         let correspondence = Correspondence::between(&old.result.baseline, &listing.lines);
         let changed = self.affected_rows(&correspondence, old);
+        // A leak is charged to its allocation, which may precede the change.
         if changed.is_empty()
+            || self.input.property.faults.iter().any(|it| it.category() == Category::Leaks)
             || correspondence.removes_declaration()
             || old.settings != version::settings(&self.request, &self.input, &self.config)
         {
@@ -30,7 +32,7 @@ impl Session {
         }
         let is_reworded = without_strings(&old.result.baseline.lines)
             .eq(without_strings(&listing.lines))
-            && correspondence.affected_rows() == changed;
+            && correspondence.changed_rows().eq(changed.iter().copied());
         let messages = is_reworded.then(|| messages(checked, listing, &changed)).flatten();
         messages.or_else(|| rows_after(checked, listing, &changed))
     }
@@ -84,9 +86,13 @@ fn rows_after(
     if has_hidden_flow || changed.iter().any(|&row| !listing.lines[row].is_in_function) {
         return None;
     }
-    let rows =
-        |span: Span| if checked.is_users(span) { listing.rows_of(checked, span) } else { 0..0 };
-    let is_edited = |func: &FuncId| changed.range(rows(checked.func(*func).span)).next().is_some();
+    let body = |func: FuncId| {
+        let span = Some(checked.func(func))
+            .filter(|it| it.body.is_some() && checked.is_users(it.span))
+            .map(|it| it.span);
+        span.map(|span| listing.rows_of_function(checked, span)).unwrap_or_default()
+    };
+    let is_edited = |&func: &FuncId| body(func).iter().any(|row| changed.contains(row));
     let edited = Vec::from_iter((0..module.funcs.len()).map(FuncId::new).filter(is_edited));
     let exit = |func: FuncId| checked.func(func).body.map(|body| PointId::from(body.exit));
     let returns =
@@ -105,11 +111,12 @@ fn rows_after(
         .iter()
         .flat_map(|&point| flow.leaving(point))
         .map(|link| checked.edge(link.edge).span);
-    let bodies = functions.into_iter().map(|func| checked.func(func).span);
     // The edges that end a function have its whole span.
     let whole = HashSet::<Span>::from_iter(module.funcs.iter().map(|func| func.span));
-    let operations = operations.filter(|span| !whole.contains(span)).unique();
-    Some(operations.chain(bodies).flat_map(rows).collect())
+    let operations =
+        operations.filter(|span| checked.is_users(*span) && !whole.contains(span)).unique();
+    let rows = operations.flat_map(|span| listing.rows_of(checked, span));
+    Some(rows.chain(functions.into_iter().flat_map(body)).collect())
 }
 
 #[cfg(test)]

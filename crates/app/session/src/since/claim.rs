@@ -4,6 +4,7 @@
 use std::collections::BTreeSet;
 
 use baseline::{Baseline, Correspondence};
+use itertools::Itertools;
 use project::{Claim, Profile};
 use report::change::Place;
 
@@ -33,8 +34,20 @@ pub(super) fn of(session: &Session, profile: &Profile, old: &OldVersion) -> Clai
     let baseline = Baseline { lines: old.code.listing.lines.clone(), ..Baseline::default() };
     let correspondence = Correspondence::between(&baseline, lines);
     let place = |row: usize| Place { file: lines[row].file.to_string(), line: lines[row].number };
-    let affected = session.affected_rows(&correspondence, old).into_iter();
-    let in_bodies = affected.filter_map(|row| Some((place(row), &**bodies.get(&row)?)));
-    let claim = profile.claim(correspondence.changed_rows().map(place).collect(), in_bodies);
+    let affected = session.affected_rows(&correspondence, old);
+    let in_bodies = affected.iter().filter_map(|&row| Some((place(row), &**bodies.get(&row)?)));
+    let mut claim = profile.claim(correspondence.changed_rows().map(place).collect(), in_bodies);
+    // A changed declaration is analysed with any of its uses, so it stands for them all.
+    let declared = correspondence.declared_names(|row| bodies.contains_key(&row));
+    let declared = declared.map(|(row, name)| (name, row)).into_group_map();
+    for &row in &affected {
+        let used = Vec::from_iter(lines[row].tokens().filter_map(|it| declared.get(it)).flatten());
+        if !used.is_empty()
+            && !claim.changed.contains(&place(row))
+            && claim.in_use.remove(&place(row))
+        {
+            claim.in_use.extend(used.into_iter().map(|&row| place(row)));
+        }
+    }
     Claim { is_strict: claim.is_strict || session.request.strict, ..claim }
 }

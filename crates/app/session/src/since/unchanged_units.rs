@@ -10,8 +10,7 @@ use std::sync::Mutex;
 use baseline::{Checkout, Revision, Status};
 use c_build::{PreprocessorCache, Unit};
 use c_sema::symbols::Interface;
-use itertools::Itertools;
-use plain_text::{from_os, to_path};
+use plain_text::to_path;
 
 use super::Built;
 use crate::cache::RunCache;
@@ -46,17 +45,20 @@ impl<'a> UnchangedUnits<'a> {
     /// The text of the same unit of the work tree, if it has the same options and reads the same files.
     fn unchanged(&self, unit: &Unit) -> Option<String> {
         let (changes, directory) = (self.revision.changes(), self.directory.as_ref()?);
-        let text =
+        let (text, read) =
             self.cache.original_text(unit, directory, |text| self.checkout.restored(text))?;
         let identity = |file: &Path| file.metadata().ok().map(|it| (it.dev(), it.ino()));
         let changed: BTreeSet<_> =
             changes.iter().map(|it| identity(&it.path)).collect::<Option<_>>()?;
-        let names = Vec::from_iter(c_load::read_files(&text).unique());
         let is_unchanged = |name: &String| {
             identity(&directory.join(to_path(name))).is_some_and(|it| !changed.contains(&it))
         };
-        let own = self.checkout.restored(&from_os(&unit.path));
-        names.iter().chain([&own]).all(is_unchanged).then(|| self.with_markers_of_checkout(&text))
+        // An embedded file leaves no line marker, so only its name is known.
+        let may_be_changed = |name: &String| {
+            changes.iter().any(|it| it.path.file_name() == to_path(name).file_name())
+        };
+        (read.files.iter().all(is_unchanged) && !read.headers.iter().any(may_be_changed))
+            .then(|| self.with_markers_of_checkout(&text))
     }
 
     fn with_markers_of_checkout(&self, text: &str) -> String {
