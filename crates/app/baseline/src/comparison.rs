@@ -286,6 +286,14 @@ impl Baseline {
             {
                 standing = Standing::Accepted;
             }
+            if matches!(standing, Standing::Worse(_))
+                && new.is_behind
+                && !is_at_hand
+                && (Severity::Blocked..Severity::Violated).contains(&finding.severity)
+                && !finding.is_questioned_regression()
+            {
+                standing = Standing::Unrepeated(Effort::Depth(self.depth));
+            }
             if finding.review.is_some() && standing != Standing::Accepted {
                 // A review applies to the code as it was when the review was written.
                 let old_row = finding.row.and_then(|row| correspondence.old_row(row));

@@ -101,7 +101,17 @@ impl BaselineFile {
             match (serde_json::from_str(line), runs.last_mut()) {
                 (Ok(Entry::Run { proof, depth, search_steps, remarks, findings, .. }), _) => {
                     let lines = Vec::new();
-                    runs.push((proof, Baseline { lines, findings, depth, search_steps, remarks }));
+                    runs.push((
+                        proof,
+                        Baseline {
+                            lines,
+                            findings,
+                            depth,
+                            search_steps,
+                            remarks,
+                            is_behind: false,
+                        },
+                    ));
                 }
                 (Ok(Entry::File { file }), Some(_)) => current_file = file,
                 (
@@ -137,7 +147,7 @@ impl fmt::Display for BaselineFile {
         let mut write = |entry: Entry| {
             writeln!(f, "{}", serde_json::to_string(&entry).map_err(|_| fmt::Error)?)
         };
-        for (name, Baseline { lines, findings, depth, search_steps, remarks }) in &self.0 {
+        for (name, Baseline { lines, findings, depth, search_steps, remarks, .. }) in &self.0 {
             let by_row = findings.iter().map(|it| (it.row, Finding { row: None, ..it.clone() }));
             let mut by_row = by_row.into_group_map();
             write(Entry::Run {

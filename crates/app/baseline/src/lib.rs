@@ -68,6 +68,9 @@ pub struct Baseline {
     pub depth: usize,
     /// The steps of the run's search.
     pub search_steps: u64,
+    /// Whether a limit has ended the run before it had the depth of the version with which it is compared.
+    #[serde(skip)]
+    pub is_behind: bool,
     /// The assumptions, notes and warnings of the run, each as its [`gist`].
     pub remarks: BTreeSet<String>,
 }

@@ -6,6 +6,7 @@ use std::process::{Command, Stdio};
 
 use plain_text::{from_os, to_os};
 
+use crate::repetition::ExistingBuild;
 use crate::rules::MAKEFILES;
 use crate::settings::{is_configured, local_settings};
 
@@ -63,9 +64,14 @@ impl Build {
         let named = database.filter(|it| it.is_dir() && *it != Path::new("."));
         let directory: &Path = &named.map_or_else(free_directory, Path::to_owned);
         let build = shlex::try_quote(&from_os(directory)).unwrap_or_default().into_owned();
+        let completed = |command: &str, folder: &Path| {
+            let existing = || ExistingBuild::of(&folder.join(DATABASE));
+            let parts = command.split(" SWITCHES").map(|it| it.replace("BUILD", &build));
+            Vec::from_iter(parts).join(&existing().map(|it| it.switches()).unwrap_or_default())
+        };
         let new = |system, commands: &[&str], packages: &[&'static str], own: &Path| Self {
             system,
-            commands: commands.iter().map(|it| it.replace("BUILD", &build)).collect(),
+            commands: commands.iter().map(|it| completed(it, own)).collect(),
             packages: packages.into(),
             database: Some(database.unwrap_or(own).into()),
             // Bear would overwrite the user's database.
@@ -73,16 +79,20 @@ impl Build {
             local_settings: Vec::new(),
         };
         let here = Path::new(".");
-        let recorded_make = [CONFIGURE, "make clean", "bear -- make"];
+        let recorded_make = ["./configure SWITCHES", "make clean", "bear -- make"];
         // A project with both descriptions is built with CMake, unless the build directory is one of Meson.
         let prefers_cmake = exists("CMakeLists.txt") && !directory.join("meson-info").is_dir();
         if exists("meson.build") && !prefers_cmake {
-            let commands =
-                ["(test -f BUILD/build.ninja || meson setup BUILD)", "meson compile -C BUILD"];
+            let commands = [
+                "(test -f BUILD/build.ninja || meson setup BUILD SWITCHES)",
+                "meson compile -C BUILD",
+            ];
             new(System::Meson, &commands, &["meson"], directory)
         } else if exists("CMakeLists.txt") {
-            let commands =
-                ["cmake -S . -B BUILD -DCMAKE_EXPORT_COMPILE_COMMANDS=ON", "cmake --build BUILD"];
+            let commands = [
+                "cmake -S . -B BUILD -DCMAKE_EXPORT_COMPILE_COMMANDS=ON SWITCHES",
+                "cmake --build BUILD",
+            ];
             new(System::CMake, &commands, &["cmake"], directory)
         } else if exists("configure.ac") || exists("configure.in") {
             let commands =
@@ -121,7 +131,7 @@ impl Build {
     /// Those of them that are still to be run.
     pub fn pending_commands(&self) -> Vec<String> {
         let mut commands = if self.is_done { Vec::new() } else { self.local_commands() };
-        commands.retain(|command| command != CONFIGURE || !is_configured());
+        commands.retain(|command| !command.starts_with(CONFIGURE) || !is_configured());
         commands
     }
 }

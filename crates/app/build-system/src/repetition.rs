@@ -65,6 +65,29 @@ fn is_setting(line: &str, edits: &str) -> bool {
             || ["BOOL", "STRING", "PATH", "FILEPATH"].contains(&kind) && !is_default)
 }
 
+/// What a `word` means, if it says yes or no.
+fn truth(word: &str) -> Option<bool> {
+    let is_among = |words: &str| words.split(' ').any(|it| it.eq_ignore_ascii_case(word));
+    let is_yes = is_among("1 enabled on true y yes");
+    (is_yes || is_among("0 disabled false n no off")).then_some(is_yes)
+}
+
+/// The option for a `line` of CMake's cache, if it is a switch whose default in the `description` is another.
+fn cmake_switch(line: &str, description: &str) -> Option<String> {
+    let (key, value) = line.split_once('=')?;
+    let (name, kind) = key.split_once(':')?;
+    let default = || {
+        let calls =
+            description.split("option(").skip(1).chain(description.split("OPTION(").skip(1));
+        let call = calls.into_iter().find(|it| it.split_whitespace().next() == Some(name))?;
+        let last = call.splitn(3, '"').nth(2)?.split(')').next()?.trim();
+        Some(if last.is_empty() { Some(false) } else { truth(last) })
+    };
+    let is_chosen = kind == "UNINITIALIZED" || kind == "BOOL" && default()? != truth(value);
+    (is_chosen && truth(value).is_some() && !name.starts_with("CMAKE_"))
+        .then(|| format!("-D{name}={value}"))
+}
+
 impl ExistingBuild {
     /// The build in the folder of a `database`, if it is of a known system.
     pub fn of(database: &Path) -> Option<Self> {
@@ -112,6 +135,41 @@ impl ExistingBuild {
         }
     }
 
+    fn meson_options(&self) -> Vec<(String, String)> {
+        let text = read(self.folder.join("meson-private/cmd_line.txt")).unwrap_or_default();
+        let lines = text.lines().skip_while(|&line| line != "[options]").skip(1);
+        let pairs = lines
+            .take_while(|line| !line.starts_with('['))
+            .filter_map(|line| line.split_once(" = "));
+        pairs.map(|(name, value)| (name.into(), value.into())).collect()
+    }
+
+    /// The options by which its user has switched something on or off, each after a blank. Other values may be private.
+    pub(crate) fn switches(&self) -> String {
+        let words = match &self.system {
+            System::CMake(cache) => {
+                let description = read(self.source.join("CMakeLists.txt")).unwrap_or_default();
+                cache.lines().filter_map(|line| cmake_switch(line, &description)).collect()
+            }
+            System::Meson => {
+                let options =
+                    self.meson_options().into_iter().filter(|(_, value)| truth(value).is_some());
+                options.map(|(name, value)| format!("-D{name}={value}")).collect()
+            }
+            System::Configure(arguments) => {
+                let is_switch = |word: &String| {
+                    ["--enable-", "--disable-", "--with-", "--without-"]
+                        .iter()
+                        .any(|it| word.starts_with(it))
+                        && word.split_once('=').is_none_or(|(_, value)| truth(value).is_some())
+                };
+                shlex::split(arguments).into_iter().flatten().filter(is_switch).collect()
+            }
+            System::Make => Vec::new(),
+        };
+        words.iter().map(|word| format!(" {}", quoted(word))).collect()
+    }
+
     /// The shell command that repeats the build. `edits` is the diff of its description.
     pub fn command(&self, edits: &str) -> String {
         let [database, folder, source] = [&self.database, &self.folder, &self.source].map(quoted);
@@ -130,13 +188,9 @@ impl ExistingBuild {
                 )
             }
             System::Meson => {
-                let text = read(self.folder.join("meson-private/cmd_line.txt")).unwrap_or_default();
-                let lines = text.lines().skip_while(|&line| line != "[options]").skip(1);
-                let pairs = lines
-                    .take_while(|line| !line.starts_with('['))
-                    .filter_map(|line| line.split_once(" = "));
-                let options =
-                    pairs.map(|(name, value)| format!(" {}", quoted(format!("-D{name}={value}"))));
+                let options = self.meson_options().into_iter();
+                let options = options
+                    .map(|(name, value)| format!(" {}", quoted(format!("-D{name}={value}"))));
                 format!(
                     "meson setup {folder} {source}{} && meson compile -C {folder}",
                     String::from_iter(options)
@@ -172,6 +226,16 @@ mod tests {
         let command =
             command("CMakeCache.txt", cache, "+set(SLOTS 4 CACHE STRING \"\")\n+if(FAST)");
         assert!(command.contains("'Unix Makefiles' '-DFAST:BOOL=ON' -DCMAKE_EXPORT"), "{command}");
+    }
+
+    #[test]
+    fn only_the_chosen_switches_are_written_down() {
+        let description =
+            "option(TESTS \"Test (all)\" OFF)\noption(FAST \"Be fast\" ON)\noption(DOCS \"Docs\")";
+        let lines = "TESTS:BOOL=ON FAST:BOOL=ON DOCS:BOOL=OFF OWN:UNINITIALIZED=1 KEY:UNINITIALIZED=secret FOUND:BOOL=ON";
+        let switches =
+            Vec::from_iter(lines.split(' ').filter_map(|it| cmake_switch(it, description)));
+        assert_eq!(switches, ["-DTESTS=ON", "-DOWN=1"]);
     }
 
     #[test]

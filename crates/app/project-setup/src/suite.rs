@@ -67,6 +67,10 @@ impl Suite {
         let record = || recorder.record(command, output, &stop);
         let Recordings { status, executables } =
             context.interruption.stopping(|| stop.kill(), record)?;
+        if status.success() && executables.is_empty() {
+            let remedy = "if the tests need an option of the build, configure it and start again";
+            self.lines.push(format!("`{command}` has run no program of the build; {remedy}"));
+        }
         for (path, runs) in executables {
             self.runs.entry(path).or_default().merge(runs);
         }

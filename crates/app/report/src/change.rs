@@ -231,6 +231,7 @@ impl Summary {
             findings: self.findings().into_iter().map(|(_, finding)| finding).collect(),
             depth: version.map_or(0, |it| it.depth),
             search_steps: version.map_or(0, |it| it.search_steps),
+            is_behind: false,
             remarks: self.remarks().map(|text| gist(&text)).collect(),
         }
     }

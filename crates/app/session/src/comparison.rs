@@ -144,6 +144,7 @@ impl Session {
             (None, None) => return,
         };
         if let Some(ledger) = self.monitor.ledger().as_ref() {
+            new.is_behind = ledger.outlook.depth < old.depth && self.has_run_out(ledger);
             new.depth = ledger.outlook.fresh_depth.unwrap_or(new.depth);
             // Engines that have given up would not have got further in the time of the old run.
             let is_unlimited = self.baseline.is_some() || self.request.strict || old.is_clean();
