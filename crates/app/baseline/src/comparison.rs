@@ -18,6 +18,7 @@ const FURTHER_CHECK: &str = "its operation has a further open check";
 const INHERITED_ALARM: &str = "it was proved only behind an open check with the same cause";
 const QUESTIONED_REGRESSION: &str =
     "it fails on calls that pass in the old version, unless the library forbids them";
+const UNTRACKED_POINTER: &str = "it was proved, and the analysis now loses track of a pointer";
 const UNTRIED_VIOLATION: &str =
     "it is now violated, by an input that cannot be tried on the old version";
 
@@ -246,6 +247,11 @@ impl Baseline {
                 && !finding.row.is_some_and(is_influenced)
             {
                 standing = Standing::Accepted;
+            }
+            // That says what the analysis cannot follow, and nothing about the values of the program.
+            if matches!(standing, Standing::LostProof { .. }) && finding.is_untracked && !is_strict
+            {
+                standing = Standing::Worse(UNTRACKED_POINTER.into());
             }
             // Both an open check and a violation may stand for an old one whose line is rewritten.
             let is_rewritten = || {

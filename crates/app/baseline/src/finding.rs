@@ -111,6 +111,9 @@ pub struct Finding {
     /// Whether the check is open, and fails whenever it is reached.
     #[serde(skip)]
     pub fails_if_reached: bool,
+    /// Whether the check is open only since the analysis does not know the object of a pointer.
+    #[serde(skip)]
+    pub is_untracked: bool,
 }
 
 impl Finding {
@@ -132,6 +135,7 @@ impl Finding {
             old_behaviour: None,
             is_questioned: false,
             fails_if_reached: false,
+            is_untracked: false,
         }
     }
 

@@ -114,6 +114,8 @@ impl Ledger {
             finding.fails_if_reached = (Severity::Open..Severity::Violated)
                 .contains(&finding.severity)
                 && alarm.is_some_and(|alarm| alarm.cause == AlarmCause::Inevitable);
+            finding.is_untracked = finding.severity == Severity::Open
+                && alarm.is_some_and(|alarm| alarm.cause == AlarmCause::UnknownObject);
             finding.open_calls = Some(self.open_calls(check.id).len()).filter(|&calls| calls > 0);
             finding.old_behaviour = self.finding(check.id).and_then(|it| it.old_behaviour);
             if let Some(failure) = self.questioned_failures.get(&check.id) {
