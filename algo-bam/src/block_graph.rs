@@ -6,7 +6,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use cfa::BlockId;
 use cpa_core::{ArgId, Exploration, Precision, State, Waitlist};
 
-cfa::entity!(/** Identifies a block graph. */ GraphId, "g");
+cfa::entity!(
+    /** Identifies a block graph. */
+    GraphId,
+    "g"
+);
 
 /// The application of a block summary at a node.
 #[derive(Clone, Debug)]

@@ -204,7 +204,7 @@ impl Exprs {
     pub fn vars(&self, id: ExprId) -> Vec<VarId> {
         let mut found = Vec::new();
         let mut seen = rustc_hash::FxHashSet::default();
-        let mut todo = ShortList::from_slice(&[id]);
+        let mut todo = ShortList::from([id]);
         while let Some(next) = todo.pop() {
             // Visiting a shallow expression again is cheaper than remembering it.
             if self.depth(next) > 4 && !seen.insert(next) {

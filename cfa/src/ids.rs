@@ -34,16 +34,61 @@ macro_rules! entity {
     };
 }
 
-entity!(/** A program location. */ #[derive(Serialize, Deserialize)] NodeId, "n");
-entity!(/** A point of a [`FlowGraph`](crate::FlowGraph). */ PointId, "p");
-entity!(/** A control-flow edge. */ #[derive(Default, Serialize, Deserialize)] EdgeId, "e");
-entity!(/** A variable of the program, or a temporary of the lowering. */ #[derive(Serialize, Deserialize)] VarId, "v");
-entity!(/** A function, with or without a body. */ #[derive(Serialize, Deserialize)] FuncId, "f");
-entity!(/** A side-effect-free expression. */ ExprId, "x");
-entity!(/** A loop of the control-flow graph. */ LoopId, "l");
-entity!(/** A declared object. */ #[derive(Serialize, Deserialize)] ObjectId, "o");
-entity!(/** A part of memory. */ RegionId, "r");
-entity!(/** A block of a partitioning. */ BlockId, "b");
+entity!(
+    /** A program location. */
+    #[derive(Serialize, Deserialize)]
+    NodeId,
+    "n"
+);
+entity!(
+    /** A point of a [`FlowGraph`](crate::FlowGraph). */
+    PointId,
+    "p"
+);
+entity!(
+    /** A control-flow edge. */
+    #[derive(Default, Serialize, Deserialize)]
+    EdgeId,
+    "e"
+);
+entity!(
+    /** A variable of the program, or a temporary of the lowering. */
+    #[derive(Serialize, Deserialize)]
+    VarId,
+    "v"
+);
+entity!(
+    /** A function, with or without a body. */
+    #[derive(Serialize, Deserialize)]
+    FuncId,
+    "f"
+);
+entity!(
+    /** A side-effect-free expression. */
+    ExprId,
+    "x"
+);
+entity!(
+    /** A loop of the control-flow graph. */
+    LoopId,
+    "l"
+);
+entity!(
+    /** A declared object. */
+    #[derive(Serialize, Deserialize)]
+    ObjectId,
+    "o"
+);
+entity!(
+    /** A part of memory. */
+    RegionId,
+    "r"
+);
+entity!(
+    /** A block of a partitioning. */
+    BlockId,
+    "b"
+);
 
 impl RegionId {
     /// The region of the environment's memory and of all that may alias it. It is also the region of

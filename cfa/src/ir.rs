@@ -14,14 +14,13 @@ use std::sync::Arc;
 pub use numeric::{BinOp, CmpOp, FloatFn, FloatOp, FloatTy, IntTy, UnOp};
 
 use serde::{Deserialize, Serialize};
-use smallvec::smallvec;
 
 use crate::ids::{EdgeId, ExprId, FuncId, NodeId, ObjectId, RegionId, VarId};
 use crate::objects::{ObjectOp, PointerExpr};
 use crate::roles::{FunctionRole, Role};
 
 /// A list that is usually short, and then needs no allocation.
-pub type ShortList<T> = smallvec::SmallVec<[T; 4]>;
+pub type ShortList<T> = smallvec::SmallVec<T, 4>;
 
 /// The shape of a side-effect-free expression. Logical operators evaluate both operands, which is
 /// the same as C's short circuit because the lowering turns operands with side effects into control
@@ -380,11 +379,11 @@ impl Op {
             | Op::Assign { value: expr, .. }
             | Op::Load { addr: expr, .. }
             | Op::Alloc { size: expr, .. }
-            | Op::Free { addr: expr } => smallvec![*expr],
+            | Op::Free { addr: expr } => ShortList::from([*expr]),
             Op::Store { addr: one, value: other, .. } | Op::Zero { addr: one, size: other, .. } => {
-                smallvec![*one, *other]
+                ShortList::from([*one, *other])
             }
-            Op::Call { args, .. } => ShortList::from_slice(args),
+            Op::Call { args, .. } => ShortList::from(&args[..]),
             Op::Object(op) => (**op).clone().operands_mut().into_iter().map(|expr| *expr).collect(),
         }
     }
@@ -440,9 +439,9 @@ impl Op {
             | Op::Assign { value: expr, .. }
             | Op::Load { addr: expr, .. }
             | Op::Alloc { size: expr, .. }
-            | Op::Free { addr: expr } => smallvec![expr],
+            | Op::Free { addr: expr } => ShortList::from([expr]),
             Op::Store { addr: one, value: other, .. } | Op::Zero { addr: one, size: other, .. } => {
-                smallvec![one, other]
+                ShortList::from([one, other])
             }
             Op::Call { args, .. } => args.iter_mut().collect(),
             Op::Object(op) => op.operands_mut(),

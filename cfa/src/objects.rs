@@ -14,7 +14,6 @@ use std::sync::Arc;
 
 use fixedbitset::FixedBitSet;
 use rustc_hash::{FxHashMap, FxHashSet};
-use smallvec::smallvec;
 
 use crate::builder::RawGraph;
 use crate::checks::{Fault, Operands};
@@ -214,8 +213,12 @@ impl ObjectOp {
         match self {
             Self::Check(check) => check.operands_mut(),
             Self::Copy { to, from: other, size, .. }
-            | Self::Fill { to, value: Filling::Byte(other), size } => smallvec![to, other, size],
-            Self::Fill { to, value: Filling::Unmodelled { .. }, size } => smallvec![to, size],
+            | Self::Fill { to, value: Filling::Byte(other), size } => {
+                ShortList::from([to, other, size])
+            }
+            Self::Fill { to, value: Filling::Unmodelled { .. }, size } => {
+                ShortList::from([to, size])
+            }
             Self::Query {
                 pointer,
                 query:
@@ -223,14 +226,12 @@ impl ObjectOp {
                     | Query::IsDevice { bytes: other }
                     | Query::SameObject { other },
                 ..
-            } => {
-                smallvec![pointer, other]
-            }
+            } => ShortList::from([pointer, other]),
             Self::Query { pointer, .. } | Self::StorageDead(pointer) | Self::Close(pointer) => {
-                smallvec![pointer]
+                ShortList::from([pointer])
             }
             Self::StorageLive(_) => ShortList::new(),
-            Self::When(cond, _) => smallvec![cond],
+            Self::When(cond, _) => ShortList::from([cond]),
             Self::UnlessSameObject(pointers, _) => pointers.iter_mut().collect(),
         }
     }
@@ -245,8 +246,8 @@ impl Check {
             | Self::Passable(value)
             | Self::NoWrap(value)
             | Self::InBounds(value)
-            | Self::Initialised(value) => smallvec![value],
-            Self::Access { pointer, bytes, .. } => smallvec![pointer, bytes],
+            | Self::Initialised(value) => ShortList::from([value]),
+            Self::Access { pointer, bytes, .. } => ShortList::from([pointer, bytes]),
             Self::Disjoint { pointers, bytes } => pointers.iter_mut().chain(bytes).collect(),
             Self::SameObject(pointers) => pointers.iter_mut().collect(),
             Self::NoLeaks(_) => ShortList::new(),

@@ -103,7 +103,7 @@ fn decoded(path: &str) -> String {
     for part in parts {
         match part.get(..2).and_then(|digits| u8::from_str_radix(digits, 16).ok()) {
             Some(byte) => bytes.extend([byte].into_iter().chain(part[2..].bytes())),
-            None => bytes.extend([b'%'].into_iter().chain(part.bytes())),
+            None => bytes.extend("%".bytes().chain(part.bytes())),
         }
     }
     String::from_utf8_lossy(&bytes).into_owned()

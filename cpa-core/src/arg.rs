@@ -16,7 +16,11 @@ use crate::cpa::{Fingerprint, PartitionKey, Rank, Target};
 use crate::cx::Stop;
 use cfa::Step;
 
-cfa::entity!(/** A node of the abstract reachability graph. */ ArgId, "a");
+cfa::entity!(
+    /** A node of the abstract reachability graph. */
+    ArgId,
+    "a"
+);
 
 /// The unexplored steps of a node.
 #[derive(Clone, PartialEq, Eq, Debug)]

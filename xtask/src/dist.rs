@@ -10,7 +10,7 @@ use std::{env, fs};
 use crate::{licences, system};
 
 /// The SONAME of Z3, which the dynamic loader looks up.
-const SOLVER: &str = "libz3.so.5.3";
+const SOLVER: &str = "libz3.so.5.4";
 const TOOLS: [&str; 3] = ["cpa-verify", "cpa-loopabs", "cpa-bench"];
 
 /// Each supported shell, with the path of its completion script in the archive. `TOOL` stands for

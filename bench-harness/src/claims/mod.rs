@@ -649,8 +649,8 @@ fn number_in(task: &str) -> Option<f64> {
 
 /// Kendall's rank correlation coefficient (tau-a) of at least two points.
 fn kendall(points: &[(f64, f64)]) -> f64 {
-    let pairs = points.iter().tuple_combinations();
-    let signs = pairs.map(|(a, b)| ((b.0 - a.0) * (b.1 - a.1)).partial_cmp(&0.0));
+    let pairs = points.iter().array_combinations();
+    let signs = pairs.map(|[a, b]| ((b.0 - a.0) * (b.1 - a.1)).partial_cmp(&0.0));
     mean(&signs.map(|sign| sign.map_or(0.0, |sign| f64::from(sign as i8))).collect_vec())
 }
 

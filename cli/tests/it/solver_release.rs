@@ -14,7 +14,7 @@ fn another_release_of_z3_is_refused() {
     folder.sh("cc -shared -fPIC z3.c -o z3.so").expect(0, "");
     for program in ["cpa-verify p.c", "cpa-loopabs p.c --emit-program out.c --check"] {
         let ran = folder.sh(&format!("LD_PRELOAD=$PWD/z3.so {program}"));
-        ran.expect(1, "Z3 4.8.12 is loaded, but Z3 5.3.2 is required");
+        ran.expect(1, "Z3 4.8.12 is loaded, but Z3 5.4.1 is required");
         assert!(!ran.text.contains("TRUE"), "{}", ran.text);
     }
 }

@@ -284,7 +284,7 @@ impl Domain for MemoryDomain {
     }
 
     fn key(&self, state: &State, level: Level) -> PartitionKey {
-        let (heap, mut features) = (&self.heap, smallvec::SmallVec::<[(&str, bool); 8]>::new());
+        let (heap, mut features) = (&self.heap, smallvec::SmallVec::<(&str, bool), 8>::new());
         for &(var, value) in state.frame() {
             let is_relevant = level < Level::Modes && heap.module().vars[var.index()].temporary
                 || level == Level::Flags && heap.tables.is_pointer[var.index()]

@@ -156,7 +156,7 @@ impl State {
             object.sharing = sharing.unwrap_or(Sharing::Shared);
         }
         let age = |at: usize| matches[at].positions[0].ok_or(matches[at].positions[1]);
-        let mut order = SmallVec::<[usize; 64]>::from_iter(0..matches.len());
+        let mut order = SmallVec::<usize, 64>::from_iter(0..matches.len());
         order.sort_unstable_by_key(|&at| (age(at), at));
         result.cells.reserve(matches.len() + SPARE_ITEMS);
         for at in order {
@@ -305,7 +305,8 @@ pub(crate) fn effort(heap: &Heap) -> Effort {
 /// the cells and objects can need, the pass gives up. So a join always returns to a test of the budget.
 fn reconcile(heap: &mut Heap, sides: &mut [&mut State; 2], pairs: &[[Side; 2]], matches: &[Match]) {
     let kept = each_side(|side| {
-        let mut kept = SmallVec::<[bool; 64]>::from_elem(false, sides[side].cells.len());
+        let mut kept =
+            SmallVec::<bool, 64>::from_iter(std::iter::repeat_n(false, sides[side].cells.len()));
         matches.iter().filter_map(|found| found.positions[side]).for_each(|at| kept[at] = true);
         kept
     });

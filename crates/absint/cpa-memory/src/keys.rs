@@ -50,7 +50,7 @@ pub enum Passed {
     Actor(ActorId),
 }
 
-pub(crate) type Context = smallvec::SmallVec<[Passed; 4]>;
+pub(crate) type Context = smallvec::SmallVec<Passed, 4>;
 
 /// Whether `func` is a model that must be inlined, since threads and locks are named by the calls
 /// and the states of the user's code. The other functions of a kernel are too large for that.
@@ -93,7 +93,7 @@ impl MemoryDomain {
         let is_wrapper = heap.tables.allocation_wrappers.contains(&func);
         let is_sorting = heap.module().is_model_with(func, Behaviour::Sorts);
         if is_wrapper || is_sorting || starts_thread(heap, func) {
-            return Some(smallvec::smallvec![Passed::Site(entry.call?)]);
+            return Some(smallvec::SmallVec::from([Passed::Site(entry.call?)]));
         }
         // `NVIC_EnableIRQ(5)` starts the thread of one handler, and its wrappers pass the number on.
         let may_select_handler = heap.module().has_kernel
@@ -118,7 +118,7 @@ impl MemoryDomain {
                     .is_some_and(|it| !entry.flags_of(&mut self.heap, it).contains(Flags::ZERO));
                 bits = bits.rotate_left(1) | u64::from(is_set);
             }
-            return (smallvec::smallvec![Passed::Masks(bits)], MAX_MASK_CONTEXTS);
+            return (smallvec::SmallVec::from([Passed::Masks(bits)]), MAX_MASK_CONTEXTS);
         }
         let (heap, size) = (&self.heap, self.heap.tables.sizes[func.index()]);
         if let Some(context) = self.specialised_context(func, entry) {

@@ -51,7 +51,7 @@ impl Transfer<'_> {
             .likely_element_size(path, length)
             .filter(|it| unit > 2 && it % unit == 0 && it / unit <= MAX_COPIED_WORDS);
         let period = period.unwrap_or(unit);
-        let mut writes = SmallVec::<[(Place, Value); 4]>::new();
+        let mut writes = SmallVec::<(Place, Value), 4>::new();
         for first in (0..period).step_by(unit as usize) {
             let place = elements(first, period, unit, most);
             writes.extend(place.map(|place| (place, self.fetch(path, &source, place))));

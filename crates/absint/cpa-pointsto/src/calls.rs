@@ -5,7 +5,7 @@
 use cfa::threads::Primitive;
 use cfa::{EdgeId, FuncId, FunctionRole, Op};
 use cpa_core::domain::{Alarms, Call, Calls, Domain, Unit};
-use smallvec::{SmallVec, smallvec};
+use smallvec::SmallVec;
 
 use crate::blocks::elements;
 use crate::classes::Traits;
@@ -314,7 +314,8 @@ impl Transfer<'_> {
     ) -> Result<Slot, Infeasible> {
         caller.jump = exit.jump;
         caller.assigned = caller.assigned.union(exit.assigned);
-        let mut images: SmallVec<[Option<Slot>; 32]> = smallvec![None; exit.values.len()];
+        let mut images: SmallVec<Option<Slot>, 32> =
+            SmallVec::from_iter(std::iter::repeat_n(None, exit.values.len()));
         let learn = |caller: &mut State, own: Slot, theirs: Slot| {
             if (caller[own].flags - exit[theirs].flags).contains(Flags::UNINITIALISED) {
                 self.assume_initialised(caller, own);

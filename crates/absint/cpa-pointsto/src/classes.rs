@@ -6,7 +6,11 @@ use cpa_core::domain::Origin;
 
 use crate::offsets::Bytes;
 
-cfa::entity!(/** A class of objects. */ Class, "c");
+cfa::entity!(
+    /** A class of objects. */
+    Class,
+    "c"
+);
 
 bitflags::bitflags! {
     /// Properties of a class, or those that at least one class of a set has.

@@ -337,7 +337,7 @@ impl Transfer<'_> {
             return Err(Infeasible);
         }
         state[slot] = value.initialised().derived_from(&state[slot]);
-        let mut terms = SmallVec::<[Term; 4]>::new();
+        let mut terms = SmallVec::<Term, 4>::new();
         for fact in state.facts.iter_mut().filter(|fact| fact.slot == slot) {
             fact.is_informative = true;
             terms.push(fact.term);

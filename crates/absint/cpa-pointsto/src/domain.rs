@@ -45,7 +45,7 @@ pub struct Path {
     /// The start of the current block in the graph of effects.
     pub(crate) point: PointId,
     /// The effects since `point`.
-    pub(crate) effects: SmallVec<[Effect; 4]>,
+    pub(crate) effects: SmallVec<Effect, 4>,
     /// The call that is being entered or left.
     pub(crate) call: Option<Box<ActiveCall>>,
 }

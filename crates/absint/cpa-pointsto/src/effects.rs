@@ -24,7 +24,11 @@ use crate::{POINTS_TO_POINT_COST, POINTS_TO_TARGET_COST};
 /// The size of a set of written fields. Further fields share their bits with others.
 const FIELD_BITS: usize = 1 << 14;
 
-cfa::entity!(/** A position in a unit, with or without a jump in progress. */ PointId, "p");
+cfa::entity!(
+    /** A position in a unit, with or without a jump in progress. */
+    PointId,
+    "p"
+);
 
 /// A place in the body of a unit.
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
@@ -118,7 +122,7 @@ impl Summary {
 /// A point in the graph of effects.
 struct Node {
     unit: Unit,
-    predecessors: SmallVec<[PointId; 2]>,
+    predecessors: SmallVec<PointId, 2>,
     /// The effects on the ways from the predecessors.
     effects: Vec<Effect>,
     /// Whether a path leads to the return of the unit, and to its exit by `longjmp`.
@@ -352,7 +356,7 @@ impl Effects {
     pub(crate) fn review_history(&mut self, memory: &mut Memory) {
         steps::charge(POINTS_TO_POINT_COST, self.nodes.len());
         let mut history = Vec::from_iter(self.nodes.iter().map(|node| Rc::clone(&node.released)));
-        let mut successors = vec![SmallVec::<[PointId; 2]>::new(); self.nodes.len()];
+        let mut successors = vec![SmallVec::<PointId, 2>::new(); self.nodes.len()];
         let mut known = FxHashMap::default();
         for (index, node) in self.nodes.iter().enumerate() {
             for predecessor in &node.predecessors {
@@ -406,7 +410,7 @@ impl Effects {
 }
 
 /// Makes each of the `sets` include those of the nodes from which a path leads to its node.
-fn propagate(sets: &mut [Rc<FixedBitSet>], successors: &[SmallVec<[PointId; 2]>]) {
+fn propagate(sets: &mut [Rc<FixedBitSet>], successors: &[SmallVec<PointId, 2>]) {
     let successor = |node: usize, at: usize| successors[node].get(at).map(|it| it.index());
     let components = cfa::components(sets.len(), successor);
     let mut nodes = Vec::from_iter(0..sets.len());

@@ -34,9 +34,17 @@ const MAX_GROWTHS: u32 = 48;
 /// The number of classes of one size from which a store to all of them gives them the same pointers.
 const MANY_CLASSES: usize = 32;
 
-cfa::entity!(/** The elements of one type at some offsets in all objects of a class. */ FieldId, "f");
+cfa::entity!(
+    /** The elements of one type at some offsets in all objects of a class. */
+    FieldId,
+    "f"
+);
 
-cfa::entity!(/** An index into the accesses of a [`Memory`]. */ AccessId, "a");
+cfa::entity!(
+    /** An index into the accesses of a [`Memory`]. */
+    AccessId,
+    "a"
+);
 
 /// The size of a value of type `ty`.
 pub(crate) fn size_of(ty: IntTy) -> Bytes {
@@ -76,7 +84,7 @@ struct Field {
     /// number that may still be an address in its object, so all targets in the field are exposed.
     is_torn: bool,
     /// The fields that share bytes with this one, including itself.
-    overlapping: SmallVec<[FieldId; 4]>,
+    overlapping: SmallVec<FieldId, 4>,
     /// The accesses that have the current value of `loaded`.
     subscribers: Vec<AccessId>,
     growths: u32,
@@ -118,7 +126,7 @@ pub(crate) struct Memory {
     classes: Vec<ClassState>,
     /// The starts of the declared objects and of the global variables.
     declared: FxHashMap<Source, TargetSet>,
-    sites: FxHashMap<Site, SmallVec<[Class; 2]>>,
+    sites: FxHashMap<Site, SmallVec<Class, 2>>,
     startup: objects::Startup,
     fields: Vec<Field>,
     field_ids: FxHashMap<(Class, Place), FieldId>,
@@ -197,7 +205,7 @@ impl Memory {
             return Some(known);
         }
         self.charge(self.classes[class.index()].fields.len() / 2);
-        let mut overlapping = SmallVec::from_slice(&[id]);
+        let mut overlapping = SmallVec::from([id]);
         for &other in &self.classes[class.index()].fields {
             let data = &mut self.fields[other.index()];
             if data.place.elements().overlaps(place.elements()) {

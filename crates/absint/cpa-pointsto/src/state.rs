@@ -23,7 +23,11 @@ use crate::values::{Value, Widening};
 /// The most facts of a state within a block.
 const MAX_FACTS: usize = 96;
 
-cfa::entity!(/** A name for one concrete value in a state. */ Slot, "s");
+cfa::entity!(
+    /** A name for one concrete value in a state. */
+    Slot,
+    "s"
+);
 
 impl Slot {
     /// The placeholder for an operand that an operator lacks.
@@ -135,9 +139,9 @@ impl Jump {
 #[derive(Clone, PartialEq, Default, Debug)]
 pub(crate) struct Frame {
     /// The arguments of the current call, as they were at its entry.
-    pub(crate) arguments: SmallVec<[Slot; 4]>,
+    pub(crate) arguments: SmallVec<Slot, 4>,
     /// The local variables, in ascending order. An absent one is indeterminate.
-    pub(crate) variables: SmallVec<[(VarId, Slot); 8]>,
+    pub(crate) variables: SmallVec<(VarId, Slot), 8>,
 }
 
 impl Frame {
@@ -277,7 +281,7 @@ impl State {
         if has_facts {
             return Self { frame, facts: self.facts.clone(), values: self.values.clone(), ..*self };
         }
-        let named = SmallVec::<[Slot; 8]>::from_iter(frame.slots());
+        let named = SmallVec::<Slot, 8>::from_iter(frame.slots());
         for slot in frame.slots_mut() {
             *slot = Slot::new(named.iter().position(|it| it == slot).expect("it is listed"));
         }
@@ -335,10 +339,10 @@ impl State {
 
     /// The slot of `other` for each slot of this state, if `other` has all its equalities. `None` also
     /// if this state is not compacted.
-    fn embedding(&self, other: &Self) -> Option<SmallVec<[Slot; 64]>> {
+    fn embedding(&self, other: &Self) -> Option<SmallVec<Slot, 64>> {
         let mut images = SmallVec::new();
         // The slots are numbered in the order of their first occurrences.
-        let map = |images: &mut SmallVec<[Slot; 64]>, ours: Slot, theirs: Slot| {
+        let map = |images: &mut SmallVec<Slot, 64>, ours: Slot, theirs: Slot| {
             if ours.index() == images.len() {
                 images.push(theirs);
             }

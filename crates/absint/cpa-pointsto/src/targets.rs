@@ -22,7 +22,11 @@ pub(crate) struct Target {
     pub(crate) offsets: Offsets,
 }
 
-cfa::entity!(/** A set of targets in [`TargetSets`]. */ TargetSet, "t");
+cfa::entity!(
+    /** A set of targets in [`TargetSets`]. */
+    TargetSet,
+    "t"
+);
 
 impl TargetSet {
     pub(crate) const EMPTY: Self = Self(0);

@@ -561,12 +561,12 @@ impl Heap {
     }
 
     /// The fields that a write to a place may change.
-    pub fn fields_over(&mut self, place: Place) -> smallvec::SmallVec<[FieldId; 4]> {
+    pub fn fields_over(&mut self, place: Place) -> smallvec::SmallVec<FieldId, 4> {
         steps::charge(HEAP_PLACE_COST, 1);
         let own = self.field_at(place);
         self.schedule.read(&mut self.fields[own.index()].overlap_readers);
         if self.field(own).place == place {
-            return smallvec::SmallVec::from_slice(&self.field(own).overlapping);
+            return smallvec::SmallVec::from(&self.field(own).overlapping[..]);
         }
         let overlapping = self.field(own).overlapping.iter().copied();
         overlapping.filter(|&field| self.field(field).place.overlaps(place)).collect()

@@ -36,7 +36,7 @@ impl Heap {
     }
 
     /// The relations of a field that have not been given up.
-    pub fn relations_of(&self, field: FieldId) -> smallvec::SmallVec<[RelationId; 4]> {
+    pub fn relations_of(&self, field: FieldId) -> smallvec::SmallVec<RelationId, 4> {
         let all = self.field(field).relations.iter().copied();
         all.filter(|&id| !self.relation(id).is_given_up()).collect()
     }

@@ -412,7 +412,7 @@ impl<'a> Generalisation<'a> {
             equations: Vec::new(),
             is_thorough: self.effort == Effort::THOROUGH,
         };
-        let mut changed = SmallVec::<[usize; 32]>::new();
+        let mut changed = SmallVec::<usize, 32>::new();
         // The inequalities may be about symbols that the join drops. A state that must be reproduced or
         // widened stays as it is.
         let ours = (self.purpose == Purpose::Merge).then(|| self.sides[0].tightened());
@@ -689,7 +689,10 @@ impl<'a> Generalisation<'a> {
     /// that state.
     fn inherit(&self, side: usize, only_keeps: bool, candidates: &mut Vec<(usize, Form)>) {
         let (numbers, counter) = (self.sides[side], self.iteration_counter().filter(|_| side == 0));
-        let mut spans = SmallVec::<[Option<(u32, u32)>; 64]>::from_elem(None, numbers.ranges.len());
+        let mut spans = SmallVec::<Option<(u32, u32)>, 64>::from_iter(std::iter::repeat_n(
+            None,
+            numbers.ranges.len(),
+        ));
         for (at, generalised) in self.symbols.iter().enumerate() {
             let Some((symbol, 1 | -1)) = generalised.instances[side].as_term() else { continue };
             let (first, last) = spans[symbol.index()].get_or_insert((at as u32, 0));

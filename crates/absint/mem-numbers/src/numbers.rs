@@ -671,7 +671,7 @@ impl Numbers {
         let wanted = if form.terms().len() > 1 { range } else { Interval::new(low, high) };
         if !known.meet(range).is_empty() {
             let ranges = form.terms().iter().map(|term| self.ranges[term.0.index()]);
-            let before = smallvec::SmallVec::<[Range; 4]>::from_iter(ranges);
+            let before = smallvec::SmallVec::<Range, 4>::from_iter(ranges);
             if self.assume_within(&form, wanted).is_err() {
                 for (term, range) in form.terms().iter().zip(before) {
                     self.ranges[term.0.index()] = range;

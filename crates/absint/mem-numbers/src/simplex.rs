@@ -7,7 +7,7 @@
 //! inequality, keeps this property, and lowers the bound. So the search may stop at any time.
 
 use num_integer::{div_floor, gcd};
-use smallvec::{SmallVec, smallvec};
+use smallvec::SmallVec;
 
 use crate::LINEAR_BOUND_COST;
 use crate::form::{Form, Symbol};
@@ -19,7 +19,7 @@ const MAX_PIVOTS: usize = 32;
 #[derive(Clone)]
 struct Row {
     constant: i128,
-    coefficients: SmallVec<[i32; 16]>,
+    coefficients: SmallVec<i32, 16>,
 }
 
 impl Row {
@@ -69,7 +69,10 @@ impl Tableau {
         let column_of = |symbol| symbols.iter().position(|&known| known == symbol);
         let row = |terms: &[(Symbol, i32)], constant: i128, sign: i32| {
             let constant = product(sign, constant)?;
-            let mut row = Row { constant, coefficients: smallvec![0; symbols.len()] };
+            let mut row = Row {
+                constant,
+                coefficients: SmallVec::from_iter(std::iter::repeat_n(0, symbols.len())),
+            };
             for &(symbol, coefficient) in terms {
                 let coefficient = sign * coefficient;
                 let range = numbers.ranges[symbol.index()].interval;
@@ -88,7 +91,7 @@ impl Tableau {
         }
         for (column, symbol) in symbols.iter().enumerate() {
             let range = numbers.ranges[symbol.index()].interval;
-            let mut coefficients = smallvec![0; symbols.len()];
+            let mut coefficients = SmallVec::from_iter(std::iter::repeat_n(0, symbols.len()));
             coefficients[column] = -1;
             constraints.push(Row { constant: range.high - range.low, coefficients });
         }
@@ -110,8 +113,13 @@ impl Tableau {
 
     /// Makes the constraint `violated` the slack `column`. `None` if a number overflows.
     fn pivot(&mut self, violated: usize, column: usize) -> Option<()> {
-        let mut old_slack =
-            Row { constant: 0, coefficients: smallvec![0; self.objective.coefficients.len()] };
+        let mut old_slack = Row {
+            constant: 0,
+            coefficients: SmallVec::from_iter(std::iter::repeat_n(
+                0,
+                self.objective.coefficients.len(),
+            )),
+        };
         old_slack.coefficients[column] = 1;
         let pivot = std::mem::replace(&mut self.constraints[violated], old_slack);
         for row in self.constraints.iter_mut().filter(|row| row.coefficients[column] != 0) {
@@ -129,9 +137,10 @@ impl Tableau {
 }
 
 /// The symbols of `form`, and those that constraints connect to them.
-fn related_symbols(numbers: &Numbers, form: &Form) -> SmallVec<[Symbol; 16]> {
+fn related_symbols(numbers: &Numbers, form: &Form) -> SmallVec<Symbol, 16> {
     let mut symbols = SmallVec::from_iter(form.terms().iter().map(|term| term.0));
-    let mut is_found: SmallVec<[bool; 64]> = smallvec![false; numbers.ranges.len()];
+    let mut is_found: SmallVec<bool, 64> =
+        SmallVec::from_iter(std::iter::repeat_n(false, numbers.ranges.len()));
     symbols.iter().for_each(|symbol: &Symbol| is_found[symbol.index()] = true);
     loop {
         let known = symbols.len();

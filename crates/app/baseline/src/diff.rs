@@ -180,7 +180,7 @@ impl Diff {
         }
         old_tokens.iter_mut().for_each(|token| *token = renamings.renamed(token));
         let operations = capture_diff_slices(Algorithm::Myers, &old_tokens, &new_tokens);
-        let similarity = similar::get_diff_ratio(&operations, old_tokens.len(), new_tokens.len());
+        let similarity = similar::diff_ratio(&operations, old_tokens.len(), new_tokens.len());
         for (tag, removed, added) in operations.iter().map(|it| it.as_tag_tuple()) {
             if tag != DiffTag::Equal || similarity < MIN_SIMILARITY && added.len() < MIN_KEPT_TOKENS
             {

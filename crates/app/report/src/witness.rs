@@ -20,6 +20,7 @@ use cfa::ir::Span;
 use cfa::termination::Ranking;
 use cfa::{Fault, Name, NodeId, Program, Property, VarId};
 use cpa_core::{Counterexample, Invariants};
+use itertools::Itertools;
 use serde::{Serialize, Serializer};
 use serde_json::{Value, json};
 use sha2::{Digest, Sha256};
@@ -85,7 +86,7 @@ impl Metadata {
 
 /// The SHA-256 digest of a file's contents in lower-case hexadecimal.
 pub fn file_hash(contents: &[u8]) -> String {
-    format!("{:x}", Sha256::digest(contents))
+    format!("{:02x}", Sha256::digest(contents).iter().format(""))
 }
 
 /// Renders the loop invariants and ranking functions of a proof as a correctness witness in YAML.

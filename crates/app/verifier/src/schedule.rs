@@ -316,7 +316,7 @@ impl Schedule {
         for stage in &mut stages {
             stage.resolve().map_err(|error| error.within(format!("stage {}", stage.name)))?;
         }
-        for (one, other) in stages.iter().tuple_combinations() {
+        for [one, other] in stages.iter().array_combinations() {
             // Only one stage of each kind runs.
             let are_variants = one.kind == other.kind && !one.is_engine() && !other.is_engine();
             require(one.name != other.name || are_variants, "another stage has the same name")

@@ -70,5 +70,5 @@ impl Kind {
 
 /// The checksum of all that `hasher` has been given.
 pub(crate) fn checksum(hasher: Sha256) -> String {
-    format!("{:x}", hasher.finalize())[..CHECKSUM_DIGITS].into()
+    hasher.finalize()[..CHECKSUM_DIGITS / 2].iter().map(|byte| format!("{byte:02x}")).collect()
 }

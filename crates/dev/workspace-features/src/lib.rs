@@ -6,3 +6,5 @@
 //! enable all those features. It has no code and no tests, so nothing more is compiled.
 //!
 //! The package is also a default member of the workspace, so `cargo build` reuses the same libraries.
+
+use {rand as _, smt as _};

@@ -178,6 +178,7 @@ impl<'u, 'a> History<'u, 'a> {
             done = replaced.1;
         }
         template += &quote((done, range.1));
-        Some(format!("({})", unit.balanced(range, &template))).filter(|_| !self.is_array(operand))
+        let text = format!("({})", unit.balanced(range, &template));
+        (!self.is_array(operand)).then_some(text)
     }
 }

@@ -148,7 +148,7 @@ pub(crate) fn checks(
                     let (start, end) = unit.ast.expr_range(at);
                     (end, std::cmp::Reverse(start))
                 });
-                for ((store, (object, name)), (_, later)) in stores.iter().tuple_combinations() {
+                for [(store, (object, name)), (_, later)] in stores.iter().array_combinations() {
                     if later.0 == *object && later.1 != *name {
                         found.retain(|it| it.store != *store);
                     }

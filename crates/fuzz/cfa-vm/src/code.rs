@@ -10,7 +10,11 @@ use rustc_hash::FxHashMap;
 use crate::instruction::{Arguments, Counter, Global, Instruction, Pc, Register};
 use crate::memory::Address;
 
-cfa::entity!(/** The position of a name in [`Code::imports`]. */ LibraryFunction, "lib");
+cfa::entity!(
+    /** The position of a name in [`Code::imports`]. */
+    LibraryFunction,
+    "lib"
+);
 
 /// A program compiled to instructions of the interpreter.
 ///

@@ -11,9 +11,21 @@ use cfa::{CmpOp, ExprId, FuncId, IntTy, ObjectId};
 use crate::code::LibraryFunction;
 use crate::observer::Occasion;
 
-cfa::entity!(/** The position of an instruction. */ Pc, "pc");
-cfa::entity!(/** Counts how often a basic block is entered. */ Counter, "k");
-cfa::entity!(/** A global variable that is no object. */ Global, "g");
+cfa::entity!(
+    /** The position of an instruction. */
+    Pc,
+    "pc"
+);
+cfa::entity!(
+    /** Counts how often a basic block is entered. */
+    Counter,
+    "k"
+);
+cfa::entity!(
+    /** A global variable that is no object. */
+    Global,
+    "g"
+);
 
 /// A register of the current activation.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]

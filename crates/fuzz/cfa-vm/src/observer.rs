@@ -24,7 +24,11 @@ use crate::machine::{Frame, Library, Machine};
 use crate::memory::{Address, Contents, Memory};
 use crate::threads::ThreadEvent;
 
-cfa::entity!(/** A sequence of bytes that a test case gives to the program; the library numbers them. */ InputId, "in");
+cfa::entity!(
+    /** A sequence of bytes that a test case gives to the program; the library numbers them. */
+    InputId,
+    "in"
+);
 
 /// Watches an execution without changing it. It reports a failed check with [`Memory::raise`].
 pub trait Observer: Any {

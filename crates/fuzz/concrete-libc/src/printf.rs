@@ -277,7 +277,7 @@ impl Conversion {
                 vec![b'0', self.specifier]
             }
             _ if is_signed && signed < 0 => vec![b'-'],
-            _ if is_signed => Vec::from_iter([b'+', b' '].into_iter().find(|&flag| self.has(flag))),
+            _ if is_signed => Vec::from_iter("+ ".bytes().find(|&flag| self.has(flag))),
             _ => Vec::new(),
         };
         Field { prefix, body: digits.into(), may_pad_with_zeros: self.precision.is_none() }

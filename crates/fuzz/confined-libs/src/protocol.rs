@@ -272,7 +272,7 @@ pub(crate) fn encode(message: &impl Serialize) -> Vec<u8> {
     const HEADER: usize = size_of::<u32>();
     let mut bytes = Vec::with_capacity(256);
     bytes.resize(HEADER, 0);
-    let mut bytes = postcard::to_extend(message, bytes).expect("a vector has room");
+    postcard::to_extend(message, &mut bytes).expect("a vector has room");
     let length = (bytes.len() - HEADER) as u32;
     bytes[..HEADER].copy_from_slice(&length.to_le_bytes());
     bytes

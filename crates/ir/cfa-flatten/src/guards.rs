@@ -122,7 +122,7 @@ impl Models {
         if module.is_model(func) {
             self.calls_by_user(module, func).into_iter().rev().map(Some).collect()
         } else {
-            ShortList::from_slice(&[None])
+            ShortList::from([None])
         }
     }
 

@@ -180,7 +180,7 @@ impl<'p> Machine<'p> {
         let operands = match (op, op.as_object()) {
             (Op::Assign { .. } | Op::Call { .. }, _) => return false,
             (_, Some(ObjectOp::Check(_))) if !is_failing => return false,
-            (&Op::Store { addr, .. }, _) => cfa::ir::ShortList::from_slice(&[addr]),
+            (&Op::Store { addr, .. }, _) => cfa::ir::ShortList::from([addr]),
             _ => op.operands(),
         };
         operands.into_iter().any(|id| self.eval(id).is_ok_and(|value| value.poison != 0))

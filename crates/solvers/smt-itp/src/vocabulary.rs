@@ -145,7 +145,7 @@ impl Location<'_> {
     fn equivalences(&self, terms: &mut Terms) -> Vec<TermId> {
         let mut variables = self.live.iter().map(|&sym| terms.var(sym, 0)).collect_vec();
         variables.retain(|&variable| terms.sort(variable) == Sort::Bool);
-        variables.into_iter().tuple_combinations().map(|(a, b)| terms.iff(a, b)).collect()
+        variables.into_iter().array_combinations().map(|[a, b]| terms.iff(a, b)).collect()
     }
 }
 

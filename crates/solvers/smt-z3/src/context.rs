@@ -22,7 +22,7 @@ fn loaded_release() -> String {
     unsafe { release::of(Z3_get_version) }
 }
 
-/// The solver's name and version, such as `Z3 5.3.2`.
+/// The solver's name and version, such as `Z3 5.4.1`.
 pub fn version() -> String {
     format!("Z3 {}", loaded_release())
 }

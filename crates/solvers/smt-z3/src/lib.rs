@@ -40,7 +40,7 @@
 //!
 //! # Linking
 //!
-//! The build script links the shared library of Z3 5.3.2, and refuses any other release. It looks in
+//! The build script links the shared library of Z3 5.4.1, and refuses any other release. It looks in
 //! `Z3_LIBRARY_PATH_OVERRIDE`, or else where `scripts/setup` or the step in docs/installation.md puts
 //! it. `cargo run` and `cargo test` find that library. A program that runs without Cargo needs its
 //! folder as an rpath, which `cli/build.rs` sets from `DEP_SMT_Z3_FOLDER`.

@@ -6,9 +6,9 @@ pub(crate) type GetVersion = unsafe extern "C" fn(*mut u32, *mut u32, *mut u32, 
 
 /// The release that the bindings describe. Other releases number their operators differently, so
 /// their terms would be misread.
-pub(crate) const REQUIRED: &str = "5.3.2";
+pub(crate) const REQUIRED: &str = "5.4.1";
 
-/// The release of the library that defines `get_version`, such as `5.3.2`.
+/// The release of the library that defines `get_version`, such as `5.4.1`.
 ///
 /// # Safety
 /// `get_version` is the function `Z3_get_version` of a loaded library.

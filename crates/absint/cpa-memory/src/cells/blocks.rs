@@ -369,7 +369,7 @@ impl State {
                     (length.coverage(start.offsets, place), Values::only(wild));
                 let is_elementwise = coverage != Coverage::Fragments || is_prefix;
                 for (origin, read) in sources.iter().zip(&read) {
-                    let elements = Some(place).filter(|_| is_elementwise);
+                    let elements = is_elementwise.then_some(place);
                     let (own, source) =
                         self.copied_values(heap, elements, start.offsets, *origin, *read);
                     Ownership::on_field_copy(heap, field, &own, source.filter(|_| is_prefix));

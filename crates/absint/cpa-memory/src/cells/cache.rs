@@ -30,7 +30,7 @@ const MAX_DETAILED_CELLS: usize = 128;
 const MAX_RUN: i64 = 1 << 16;
 
 /// Places in the order of their classes.
-pub(crate) type Places = SmallVec<[Place; 2]>;
+pub(crate) type Places = SmallVec<Place, 2>;
 
 /// Some bytes at a distance from the anchor of an object.
 #[derive(Clone, Copy, PartialEq, Debug)]

@@ -63,7 +63,7 @@ pub(crate) fn describe(states: &[&State], heap: &Heap, place: Span) -> Vec<Strin
         }
         quantities.extend(own.into_iter().filter(|quantity| !quantity.is_constant()));
     }
-    for (one, other) in quantities.iter().take(MAX_RELATED).tuple_combinations() {
+    for [one, other] in quantities.iter().take(MAX_RELATED).array_combinations() {
         lines.extend(cases.relations(one, other));
     }
     lines

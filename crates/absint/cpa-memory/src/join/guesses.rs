@@ -144,8 +144,8 @@ impl Join<'_> {
         // Each form of a join has at most one symbol, so a distance with two needs variable offsets.
         let values = self.matches.iter().map(|found| &found.cell.value);
         let pointers = values.filter(|it| it.object.is_some() && it.form.as_constant().is_none());
-        let pairs = pointers.tuple_combinations().filter(|(one, other)| one.object == other.object);
-        let distances = pairs.filter_map(|(one, other)| one.form.minus(&other.form));
+        let pairs = pointers.array_combinations().filter(|[one, other]| one.object == other.object);
+        let distances = pairs.filter_map(|[one, other]| one.form.minus(&other.form));
         distances.filter(|distance| distance.terms().len() > 1).take(MAX_DISTANCES).collect()
     }
 }

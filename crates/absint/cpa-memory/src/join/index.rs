@@ -10,9 +10,9 @@ use crate::state::{Cell, ObjectIndex, State};
 /// A list of the cells of each object, in their order in the state.
 pub(super) struct CellIndex {
     /// For each object, its first cell.
-    first: SmallVec<[u32; 64]>,
+    first: SmallVec<u32, 64>,
     /// For each cell, the next one in the same object.
-    next: SmallVec<[u32; 64]>,
+    next: SmallVec<u32, 64>,
 }
 
 /// The index that ends a list.
@@ -21,8 +21,8 @@ const NO_CELL: u32 = u32::MAX;
 impl CellIndex {
     pub(super) fn of(state: &State) -> Self {
         let mut index = Self {
-            first: SmallVec::from_elem(NO_CELL, state.objects.len()),
-            next: SmallVec::from_elem(NO_CELL, state.cells.len()),
+            first: SmallVec::from_iter(std::iter::repeat_n(NO_CELL, state.objects.len())),
+            next: SmallVec::from_iter(std::iter::repeat_n(NO_CELL, state.cells.len())),
         };
         for (at, cell) in state.cells.iter().enumerate().rev() {
             index.next[at] = std::mem::replace(&mut index.first[cell.object.index()], at as u32);

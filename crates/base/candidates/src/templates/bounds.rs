@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Templates for the values of one integer.
 
-use itertools::Itertools;
+use itertools::{AllEqualValueError, Itertools};
 use numeric::CmpOp;
 
 use super::{Instances, Origin};
@@ -81,7 +81,7 @@ impl<T: Copy + Eq> Instances<'_, T> {
     pub(super) fn congruences(&mut self) {
         for (origin, quantity) in integers(self.vocabulary) {
             let (atom, mut wanted) = (quantity.atom, Vec::from(COMMON_CONGRUENCES));
-            if let Err(Some((value, _))) = quantity.values().all_equal_value() {
+            if let Err(AllEqualValueError(Some([value, _]))) = quantity.values().all_equal_value() {
                 wanted.extend(SAMPLED_MODULI.map(|modulus| (modulus, value.rem_euclid(modulus))));
             }
             for (modulus, residue) in wanted.into_iter().unique() {

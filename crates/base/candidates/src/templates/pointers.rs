@@ -37,7 +37,7 @@ impl<T: Copy + Eq> Instances<'_, T> {
     }
 
     pub(super) fn same_objects(&mut self) {
-        for ((id, pointer), (other_id, other)) in pointers(self.vocabulary).tuple_combinations() {
+        for [(id, pointer), (other_id, other)] in pointers(self.vocabulary).array_combinations() {
             self.add(Origin::Pair(id, other_id), Formula::SameObject(pointer, other));
         }
     }

@@ -206,7 +206,7 @@ impl<'a> Builder<'a, '_> {
                 let parts = children(node);
                 let control = self.controlling_operand(parts[0])?;
                 let mut associations = Vec::new();
-                for pair in parts[1..].chunks_exact(2) {
+                for pair in parts[1..].as_chunks::<2>().0 {
                     let ty = (self.name(pair[0]) != "default").then(|| self.type_name(pair[0]));
                     associations.push((ty.transpose()?, self.expr(pair[1])?));
                 }

@@ -227,8 +227,8 @@ impl Scanner<'_> {
         let open = self.next_token(end);
         let mut depth = 0u32;
         let mut comma = None;
-        for at in open..close {
-            match self.src[at] {
+        for (at, byte) in (open..).zip(&self.src[open..close]) {
+            match byte {
                 b'(' | b'[' | b'{' => depth += 1,
                 b')' | b']' | b'}' => depth -= 1,
                 b',' if depth == 1 => comma = comma.or(Some(at)),

@@ -197,7 +197,7 @@ impl Context {
         };
         self.corpus.add(seed, kept.cost, &kept.counts, &self.importance);
         // An engine has no other workers.
-        self.records.kept.extend(Some(kept).filter(|_| !self.executor.is_modelled));
+        self.records.kept.extend((!self.executor.is_modelled).then_some(kept));
         for listener in &self.listeners {
             listener.borrow_mut().on_seed(case, process);
         }

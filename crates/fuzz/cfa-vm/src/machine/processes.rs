@@ -16,7 +16,11 @@ use crate::threads::Threads;
 /// The work of copying a process and of a change of processes, in instructions, apart from memory.
 const PROCESS_WORK: u64 = 1000;
 
-cfa::entity!(/** A place in which a machine keeps a process that is not running. */ ImageId, "image");
+cfa::entity!(
+    /** A place in which a machine keeps a process that is not running. */
+    ImageId,
+    "image"
+);
 
 /// A process that is not running.
 pub(super) struct Image {

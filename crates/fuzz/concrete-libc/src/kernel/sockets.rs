@@ -569,7 +569,7 @@ fn shutdown(call: &mut Call<'_>) -> Outcome {
         return error(ENOTCONN);
     }
     socket.is_shut |= how != libc::SHUT_RD;
-    let incoming = Some(socket.incoming).filter(|_| how != libc::SHUT_WR);
+    let incoming = (how != libc::SHUT_WR).then_some(socket.incoming);
     let outgoing = kernel.outgoing(Special::Socket(id)).filter(|_| how != libc::SHUT_RD);
     for queue in incoming.into_iter().chain(outgoing) {
         kernel.end_queue(queue);

@@ -66,7 +66,7 @@ impl Setting {
         let libraries = Libraries::new(self.linking.clone());
         let mut addresses = InstalledAddresses::new();
         for (symbol, export) in libraries.exports().unwrap() {
-            addresses.insert(symbol, Some(export.address).filter(|_| !export.is_glibc));
+            addresses.insert(symbol, (!export.is_glibc).then_some(export.address));
         }
         let text = fs::read_to_string(preprocessed).unwrap();
         let executable = cfa_c::load_executable_with(&text, concrete_libc::provides, &addresses);

@@ -9,7 +9,6 @@
 use cfa::ir::{BinOp, CmpOp, ExprKind, FloatTy, HavocOrigin, IntTy, Op, Region, ShortList};
 use cfa::{ExprId, Exprs, Module};
 use fixedbitset::FixedBitSet;
-use smallvec::smallvec;
 
 use crate::havoc::{Rewrite, rewrite_with_havocs};
 
@@ -76,16 +75,18 @@ pub(crate) fn havoc_observed(module: &mut Module, regions: &[Region]) {
 /// value matters.
 fn uses(module: &Module, observed: &Observed, op: &Op) -> ShortList<Use> {
     match op {
-        Op::Assign { var, .. } => smallvec![Use::of(observed.vars[var.index()])],
-        Op::Store { region, .. } => smallvec![Use::Bits, Use::of(observed.regions[region.index()])],
+        Op::Assign { var, .. } => ShortList::from([Use::of(observed.vars[var.index()])]),
+        Op::Store { region, .. } => {
+            ShortList::from([Use::Bits, Use::of(observed.regions[region.index()])])
+        }
         Op::Call { callee, .. } => {
             let params = &module.funcs[callee.index()].params;
             params.iter().map(|param| Use::of(observed.vars[param.index()])).collect()
         }
         Op::Object(op) if matches!(**op, cfa::ObjectOp::Check(cfa::Check::Initialised(_))) => {
-            smallvec![Use::Number]
+            ShortList::from([Use::Number])
         }
-        _ => smallvec![Use::Bits; op.operands().len()],
+        _ => ShortList::from_iter(std::iter::repeat_n(Use::Bits, op.operands().len())),
     }
 }
 
@@ -117,7 +118,7 @@ fn mark_vars(module: &Module, observed: &mut Observed, id: ExprId, used: Use) {
     if observed.visited[used as usize].contains(id.index()) {
         return;
     }
-    let mut todo: ShortList<_> = smallvec![(id, used)];
+    let mut todo: ShortList<_> = ShortList::from([(id, used)]);
     while let Some(next) = todo.pop() {
         if observed.visited[next.1 as usize].put(next.0.index()) {
             continue;
@@ -136,24 +137,30 @@ fn mark_vars(module: &Module, observed: &mut Observed, id: ExprId, used: Use) {
 fn operand_uses(module: &Module, id: ExprId, used: Use) -> ShortList<Use> {
     let expr = module.exprs.get(id);
     match expr.kind {
-        ExprKind::Float(..) | ExprKind::FloatCmp(..) => smallvec![Use::Number; 2],
-        ExprKind::FloatFn(..) | ExprKind::FloatToFloat(..) | ExprKind::FloatToInt(..) => {
-            smallvec![Use::Number]
+        ExprKind::Float(..) | ExprKind::FloatCmp(..) => {
+            ShortList::from_iter(std::iter::repeat_n(Use::Number, 2))
         }
-        ExprKind::Ite(..) => smallvec![Use::Bits, used, used],
-        ExprKind::Cast(a) if module.exprs.ty(a).bits == expr.ty.bits => smallvec![used],
+        ExprKind::FloatFn(..) | ExprKind::FloatToFloat(..) | ExprKind::FloatToInt(..) => {
+            ShortList::from([Use::Number])
+        }
+        ExprKind::Ite(..) => ShortList::from([Use::Bits, used, used]),
+        ExprKind::Cast(a) if module.exprs.ty(a).bits == expr.ty.bits => ShortList::from([used]),
         // Changing the sign of a NaN yields a NaN.
         ExprKind::Binary(BinOp::BitXor, _, b) if is_mask(module, b, |sign| sign) => {
-            smallvec![used; 2]
+            ShortList::from_iter(std::iter::repeat_n(used, 2))
         }
-        ExprKind::Binary(BinOp::BitAnd, ..) if is_magnitude(module, id) => smallvec![used; 2],
+        ExprKind::Binary(BinOp::BitAnd, ..) if is_magnitude(module, id) => {
+            ShortList::from_iter(std::iter::repeat_n(used, 2))
+        }
         // A classification: the magnitude bits of every NaN exceed those of all other values.
         ExprKind::Cmp(_, a, b) => {
             let number =
                 |side, other| is_magnitude(module, side) && is_at_most_infinity(module, other);
-            smallvec![Use::of(!number(a, b)), Use::of(!number(b, a))]
+            ShortList::from([Use::of(!number(a, b)), Use::of(!number(b, a))])
         }
-        _ => smallvec![Use::Bits; module.exprs.operands(id).count()],
+        _ => {
+            ShortList::from_iter(std::iter::repeat_n(Use::Bits, module.exprs.operands(id).count()))
+        }
     }
 }
 

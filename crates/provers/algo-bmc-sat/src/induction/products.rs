@@ -45,7 +45,7 @@ impl Abstraction {
         for (factor, others) in cofactors {
             let zero = circuit.constant(0, circuit.width(factor));
             let others = others.into_iter().take(MAX_PRODUCTS).chain([zero]);
-            for (a, b) in others.tuple_combinations() {
+            for [a, b] in others.array_combinations() {
                 lemmas.push(congruence(circuit, factor, a, b));
                 lemmas.push(monotonicity(circuit, factor, a, b));
                 lemmas.push(monotonicity(circuit, factor, b, a));

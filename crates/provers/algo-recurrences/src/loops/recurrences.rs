@@ -103,7 +103,7 @@ impl Executor<'_> {
         facts: &[CondId],
         writes: &[Write],
     ) -> Result<bool> {
-        try_all(writes.iter().tuple_combinations(), |(a, b)| match delay(b, a)? {
+        try_all(writes.iter().array_combinations(), |[a, b]| match delay(b, a)? {
             Some(delay) => Ok(delay > 0),
             None => Ok(self.disjoint(time, facts, a, b)? && self.disjoint(time, facts, b, a)?),
         })
@@ -241,7 +241,7 @@ impl Executor<'_> {
             return Ok(true);
         }
         if positions.iter().all(|index| !self.terms.depends(index, time)) {
-            for (index, other) in positions.iter().tuple_combinations() {
+            for [index, other] in positions.iter().array_combinations() {
                 let same = self.terms.equal(index, other)?;
                 if !self.excluded(&lp.before.facts, same)? {
                     return Ok(false);

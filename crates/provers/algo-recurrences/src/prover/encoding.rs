@@ -265,7 +265,7 @@ impl Query<'_> {
     /// Ackermann's reduction: equal arguments imply equal results.
     fn congruences(&mut self) -> Result<()> {
         let ground = applications(self.terms, self.seen.keys().copied());
-        for (a, b) in ground.iter().tuple_combinations().filter(|(a, b)| a.0 == b.0).take(PAIRS) {
+        for [a, b] in ground.iter().array_combinations().filter(|[a, b]| a.0 == b.0).take(PAIRS) {
             let same = self.terms.all_equal(&a.1, &b.1)?;
             if same != CondId::FALSE {
                 let (same, equal) =

@@ -24,16 +24,16 @@ fn mock(root: &tempfile::TempDir, [major, minor, patch]: [u32; 3]) -> PathBuf {
 #[test]
 fn the_first_folder_with_a_library_is_chosen() {
     let root = tempfile::tempdir().unwrap();
-    let folders = [root.path().to_owned(), mock(&root, [5, 3, 2]), mock(&root, [4, 8, 12])];
+    let folders = [root.path().to_owned(), mock(&root, [5, 4, 1]), mock(&root, [4, 8, 12])];
     assert_eq!(find(&folders), Ok(folders[1].as_path()));
 }
 
 #[test]
 fn another_release_is_refused() {
     let root = tempfile::tempdir().unwrap();
-    for (release, name) in [([4, 8, 12], "4.8.12"), ([5, 3, 1], "5.3.1")] {
+    for (release, name) in [([4, 8, 12], "4.8.12"), ([5, 4, 0], "5.4.0")] {
         let message = find(&[mock(&root, release)]).unwrap_err();
-        assert!(message.contains(&format!("is Z3 {name}, but Z3 5.3.2 is required")), "{message}");
+        assert!(message.contains(&format!("is Z3 {name}, but Z3 5.4.1 is required")), "{message}");
     }
 }
 
@@ -41,9 +41,9 @@ fn another_release_is_refused() {
 fn a_missing_or_broken_library_gets_the_step_that_installs_it() {
     let root = tempfile::tempdir().unwrap();
     let folders = [root.path().to_owned()];
-    let step = "pip install --upgrade --target ~/.local/lib/cpa-tools z3-solver==5.3.2.0";
+    let step = "pip install --upgrade --target ~/.local/lib/cpa-tools z3-solver==5.4.1.0";
     let message = find(&folders).unwrap_err();
-    assert!(message.starts_with("Z3 5.3.2 is missing") && message.contains(step), "{message}");
+    assert!(message.starts_with("Z3 5.4.1 is missing") && message.contains(step), "{message}");
     std::fs::write(root.path().join(FILE), "text").unwrap();
     let message = find(&folders).unwrap_err();
     assert!(message.starts_with("Z3 cannot be loaded") && message.contains(step), "{message}");

@@ -142,7 +142,7 @@ impl State {
         let offset = self.object(object).before.plus(1, &pointer.form)?;
         // The start of the block, in the terms of the cursor.
         let (start, base) = match (old.object, heap.divisions.of.get(&wholes[0])) {
-            (Some(own), _) => (Some(pointer.form).filter(|_| own == object)?, None),
+            (Some(own), _) => ((own == object).then_some(pointer.form)?, None),
             (None, Some(&Division::Carved(Arena { base, .. }))) => (offset.shifted(-base?), base),
             (None, _) => {
                 let base = self.numbers.bounds(&offset.minus(&old.form)?).low;
@@ -178,7 +178,7 @@ impl State {
             let arena = heap.arena_with(whole, place, base, extent)?;
             let bytes = Place::at(whole, Offsets::new(arena.extent, 1, 0)?, 1)?;
             contents |= self.values_at(heap, bytes).0.flags;
-            arenas.push(Some(arena).filter(|_| !bytes.overlaps(place))?);
+            arenas.push((!bytes.overlaps(place)).then_some(arena)?);
         }
         if !(Flags::ZERO | Flags::INDETERMINATE).contains(contents) {
             // It is rather a buffer that is read piece by piece.

@@ -40,7 +40,7 @@ struct Link {
     template: Template,
     bounds: Bounds,
     /// The lesser and the greater field, for each place of the location.
-    fields: SmallVec<[[FieldId; 2]; 2]>,
+    fields: SmallVec<[FieldId; 2], 2>,
 }
 
 /// Whether `field` counts elements for which a related pointer has room.
@@ -158,7 +158,7 @@ impl State {
                     other: partner,
                     template: relation.template,
                     bounds: relation.bounds,
-                    fields: SmallVec::from_slice(&[relation.fields]),
+                    fields: SmallVec::from([relation.fields]),
                 });
             }
             if let Some(common) = &common {
@@ -168,7 +168,7 @@ impl State {
                     };
                     let Some(known) = common.iter().find(is_same) else { return false };
                     link.bounds = link.bounds.join(known.bounds);
-                    link.fields.extend_from_slice(&known.fields);
+                    link.fields.extend(&known.fields);
                     true
                 });
             }
@@ -180,7 +180,7 @@ impl State {
     /// Loads the fields that are related to the valid location `first` into cells, transitively,
     /// and assumes the relations between the clean ones, such as `length <= capacity`.
     fn unpack(&mut self, heap: &mut Heap, first: Location) -> Result<(), Infeasible> {
-        let (mut locations, mut done) = (SmallVec::<[Location; 4]>::from_iter([first]), 0);
+        let (mut locations, mut done) = (SmallVec::<Location, 4>::from_iter([first]), 0);
         while let Some(&location) = locations.get(done) {
             done += 1;
             for link in self.links(heap, location) {
@@ -298,7 +298,7 @@ impl State {
 
     /// The relations of `field` that a write must be checked against. A relation proposed after the
     /// current analysis of the unit began has not been assumed, and is left to the next analysis.
-    fn checked_relations(heap: &mut Heap, field: FieldId) -> SmallVec<[RelationId; 4]> {
+    fn checked_relations(heap: &mut Heap, field: FieldId) -> SmallVec<RelationId, 4> {
         let mut relations = heap.relations_of(field);
         let unit = heap.schedule.current.index();
         let (all, first_new) = (relations.len(), heap.flags[unit].first_new_relation);
@@ -596,7 +596,7 @@ impl Fact for Relations {
             };
             let pair =
                 |&own: &Place| Some([own, place_of_other(own).filter(|it| is_valid(own, it))?]);
-            let pairs = SmallVec::<[[Place; 2]; 2]>::from_iter(places.iter().filter_map(pair));
+            let pairs = SmallVec::<[Place; 2], 2>::from_iter(places.iter().filter_map(pair));
             let Some(first) = pairs.first() else { continue };
             for side in 0..2 {
                 let (mut cells, greater) = ([*cell, other], first[1 - side]);

@@ -264,7 +264,7 @@ impl<'e> Experiments<'e> {
         values
             .into_iter()
             .rfind(|&it| is_extreme(it) && is_needed(it))
-            .or(Some(extreme).filter(|_| has_passed && self.is_zero_fatal()))
+            .or((has_passed && self.is_zero_fatal()).then_some(extreme))
     }
 
     /// Whether the failure is typical of a size that is 0: a division by it, or an access to an empty block.

@@ -308,7 +308,7 @@ impl Fit<'_, '_> {
 
     /// The simplest formula that bounds all samples, and that is exact for half of them.
     fn formula(&self) -> Option<Formula> {
-        let products = self.terms.iter().tuple_combinations().map(|(one, other)| Term {
+        let products = self.terms.iter().array_combinations().map(|[one, other]| Term {
             text: format!("(size_t){} * {}", one.text, other.text),
             values: one.values.iter().zip(&other.values).map(|(one, other)| one * other).collect(),
         });

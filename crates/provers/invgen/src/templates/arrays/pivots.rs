@@ -84,7 +84,7 @@ impl Templates<'_> {
             let (rest, simple): (Vec<_>, Vec<_>) =
                 orders.iter().partition(|x| x.1.contains(&Some(never)));
             facts.extend(simple.iter().map(|(pivot, _)| self.against_pivot(at, pivot, never)));
-            for (a, b) in rest.iter().filter(|x| pairs && x.0.end.is_none()).tuple_combinations() {
+            for [a, b] in rest.iter().filter(|x| pairs && x.0.end.is_none()).array_combinations() {
                 if a.1.iter().zip(&b.1).all(|(a, b)| *a != Some(never) || *b != Some(never)) {
                     let either = [a.0, b.0].map(|pivot| self.against_pivot(at, pivot, never));
                     facts.push(self.manager.terms.or_all(&either));
