@@ -14,7 +14,7 @@ fn stored_results_are_read_and_extended() {
     assert!(bench.succeeds(&["show", "results.jsonl"]).contains("solved 2 of 2"));
     bench.succeeds(&["export", "results.jsonl"]);
     let xml = bench.read("results.results.results.xml");
-    assert!(xml.contains(r#"tool="cpa-verify" version="0.1.0 (Z3 5.4.1)""#), "{xml}");
+    assert!(xml.contains(r#"tool="cpa-verify" version="0.1.0 (Z3 5.3.2)""#), "{xml}");
     bench.task("a/one", true, SAFE);
     let summary = bench.succeeds(&[&RUN[..], &["--resume", "--timelimit", "5s"]].concat());
     assert!(summary.contains("solved 3 of 3") && bench.read("results.jsonl").starts_with(STORED));
