@@ -2,7 +2,7 @@
 //! The files in which a git work tree and its submodules differ from a revision.
 
 use std::cmp::Reverse;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::OsStr;
 use std::fs;
 use std::os::unix::ffi::OsStrExt;
@@ -18,6 +18,8 @@ use crate::repository::{git, git_in_submodule, git_path, is_work_tree, listed_fi
 const MIN_SIMILARITY: usize = 50;
 /// The files by which the folder of a build is recognised.
 const BUILD_MARKERS: [&str; 3] = ["CMakeCache.txt", "meson-info", "config.status"];
+/// The start of the mode of an ordinary file.
+const ORDINARY: &[u8] = b"100";
 /// The modes of git for a symbolic link and for a submodule.
 const LINK: &[u8] = b"120000";
 const SUBMODULE: &[u8] = b"160000";
@@ -45,6 +47,8 @@ pub struct ChangedFile {
     pub(crate) was_link: bool,
     /// The repository that has it.
     tree: Tree,
+    /// The file of the work tree that has its old contents, as after a plain renaming.
+    copy: Option<PathBuf>,
 }
 
 impl ChangedFile {
@@ -119,6 +123,7 @@ impl Revision {
                     status: Status::Added,
                     was_link: false,
                     tree: tree.clone(),
+                    copy: None,
                 }),
             }
         }
@@ -133,7 +138,14 @@ impl Revision {
             self.git(tree, &[&options[..], &["--end-of-options", &tree.revision, "--"]].concat())?;
         let mut submodules = BTreeSet::new();
         // The fields are `:OLD-MODE NEW-MODE OLD-HASH NEW-HASH STATUS`.
-        for (fields, file) in listed.split(|&byte| byte == 0).tuples() {
+        let entries = listed.split(|&byte| byte == 0).tuples::<(_, _)>();
+        let field = |fields: &[u8], index: usize| {
+            fields.split(|&byte| byte == b' ').nth(index).map(<[u8]>::to_vec)
+        };
+        let ordinary = entries.clone().filter(|(fields, _)| fields.get(8..11) == Some(ORDINARY));
+        let by_new_hash =
+            BTreeMap::from_iter(ordinary.map(|(fields, file)| (field(fields, 3), file)));
+        for (fields, file) in entries {
             let name = tree.folder.join(OsStr::from_bytes(file));
             let (path, old_mode) = (self.root.join(&name), fields.get(1..7));
             let status = match fields.last() {
@@ -145,7 +157,12 @@ impl Revision {
                 submodules.insert(path);
             } else if status != Status::Added || fields.get(8..14) != Some(SUBMODULE) {
                 let (was_link, tree) = (old_mode == Some(LINK), tree.clone());
-                self.changes.push(ChangedFile { name, path, status, was_link, tree });
+                let copy = by_new_hash
+                    .get(&field(fields, 2))
+                    .filter(|_| status == Status::Deleted && !was_link);
+                let copy =
+                    copy.map(|file| self.root.join(&tree.folder).join(OsStr::from_bytes(file)));
+                self.changes.push(ChangedFile { name, path, status, was_link, tree, copy });
             }
         }
         // An entry is `MODE HASH STAGE`, a tab, and the path.
@@ -264,8 +281,11 @@ impl Revision {
     /// The contents of a `file` in the revision.
     pub(crate) fn contents(
         &self,
-        ChangedFile { name, tree, .. }: &ChangedFile,
+        ChangedFile { name, tree, copy, .. }: &ChangedFile,
     ) -> Result<Vec<u8>, String> {
+        if let Some(Ok(contents)) = copy.as_ref().map(fs::read) {
+            return Ok(contents);
+        }
         let name = from_os(name.strip_prefix(&tree.folder).unwrap_or(name));
         self.git(tree, &["cat-file", "--filters", &format!("{}:{name}", tree.revision)])
     }
@@ -281,15 +301,25 @@ impl Revision {
             let words = text.split(|byte| !byte.is_ascii_alphanumeric() && *byte != b'_');
             BTreeSet::from_iter(words.filter(|word| !word.is_empty()).map(<[u8]>::to_vec))
         };
+        let added = self
+            .sources_with(Status::Added)
+            .map(|it| (&*it.path, words(&fs::read(&it.path).unwrap_or_default())));
+        let added = Vec::from_iter(added);
+        let files_with = added
+            .iter()
+            .enumerate()
+            .flat_map(|(index, (_, words))| words.iter().map(move |word| (word, index)))
+            .into_group_map();
         let mut candidates = Vec::new();
         for old in self.sources_with(Status::Deleted) {
             let old_words = words(&self.contents(old)?);
-            for ChangedFile { path, .. } in self.sources_with(Status::Added) {
-                let new_words = words(&fs::read(path).unwrap_or_default());
-                let common = old_words.intersection(&new_words).count();
-                let percentage = 100 * common / old_words.union(&new_words).count().max(1);
+            let shared =
+                old_words.iter().filter_map(|word| files_with.get(word)).flatten().counts();
+            for (&index, common) in shared.into_iter().sorted() {
+                let (path, new_words) = &added[index];
+                let percentage = 100 * common / (old_words.len() + new_words.len() - common);
                 if percentage >= MIN_SIMILARITY {
-                    candidates.push((Reverse(percentage), old, &**path));
+                    candidates.push((Reverse(percentage), old, *path));
                 }
             }
         }
