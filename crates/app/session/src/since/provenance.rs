@@ -201,7 +201,11 @@ impl<'a> Provenance<'a> {
             {
                 "c" | "h" if self.read.contains(&file.path) => None,
                 "c" | "h" => {
-                    newest(instances().filter(|it| c_build::read(it) != c_build::read(&file.path)))
+                    // A namesake with other contents is no copy, as `config.h` is none of that for another platform.
+                    let is_old_copy = |it: &&PathBuf| {
+                        c_build::read(it).ok() == self.revision.old_text(&file.path)
+                    };
+                    newest(instances().filter(is_old_copy))
                 }
                 grammar if GRAMMARS.contains(&grammar) => {
                     let is_used =
