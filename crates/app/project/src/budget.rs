@@ -4,7 +4,7 @@
 //! 1. Each program whose code has changed makes a [`Claim`], and waits. If its claim can be estimated, it starts later.
 //! 2. The programs that are *needed* run in parallel: in the order of how much of the change their tests reach,
 //!    each one that has a part of the change which the earlier ones lack.
-//! 3. The others run one by one, if those have missed such a part, or if their tests reach the change and time is left.
+//! 3. The others run one by one, only if those have missed such a part.
 //!
 //! A strict comparison is always made, and has a limit of its own.
 
@@ -14,7 +14,6 @@ use std::sync::Mutex;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
 
-use baseline::Judgement;
 use itertools::{Either, Itertools};
 use report::change::Place;
 use serde::{Deserialize, Serialize};
@@ -29,8 +28,6 @@ use crate::runner::{Process, Runner, placed};
 const MAX_WAITING: usize = 32;
 /// A program whose tests reach the change gets so many times the share of another.
 const WEIGHT_OF_REACH: u32 = 3;
-/// A program that is not needed starts only if the limit divided by this number is left.
-const SPARE_DIVISOR: u32 = 2;
 /// The reading of many programs must not leave them without time, so it takes at most the limit divided by this number.
 const READING_DIVISOR: u32 = 3;
 /// In a smaller part of the limit, a program would hardly be loaded.
@@ -60,12 +57,15 @@ impl Claim {
 struct Cover {
     changed: BTreeSet<Place>,
     in_use: BTreeSet<Place>,
+    /// The changed lines that they contain, but do not analyse.
+    missed: BTreeSet<Place>,
 }
 
 impl Cover {
     /// Adds the lines of a `claim`, except the `missed` ones.
     fn add(&mut self, claim: &Claim, missed: &[Place]) {
         let is_seen = |line: &&Place| !missed.contains(line);
+        self.missed.extend(missed.iter().cloned());
         self.changed.extend(claim.changed.iter().filter(is_seen).cloned());
         self.in_use.extend(claim.in_use.iter().filter(is_seen).cloned());
     }
@@ -83,9 +83,10 @@ impl Cover {
 
     /// Whether the program with this `claim` may be left out. A change without lines is one of its settings.
     fn includes(&self, claim: &Claim) -> bool {
+        let is_missed_by_all = |line| claim.unused.contains(line) && self.missed.contains(line);
         !(claim.is_strict || claim.has_doubt || claim.changed.is_empty() && claim.in_use.is_empty())
-            && claim.changed.is_subset(&self.changed)
-            && claim.in_use.is_subset(&self.in_use)
+            && claim.changed.difference(&self.changed).all(is_missed_by_all)
+            && claim.in_use.difference(&self.in_use).all(is_missed_by_all)
     }
 }
 
@@ -189,17 +190,9 @@ pub(crate) fn compare<'p, 'r>(
     let mut finished = pool.map(needed, |it| &it.proof.name, |it| run(it, at_once));
     let mut spared = Vec::new();
     for mut claimant in others {
-        let has_time =
-            budget().left().zip(limit).is_none_or(|(left, all)| left >= all / SPARE_DIVISOR);
-        let has_failed = |(_, it): &(_, Outcome<'_>)| {
-            it.answer().is_some_and(|it| it.result > Judgement::Incomplete)
-        };
-        let is_wanted = |claim: &Claim| {
-            has_time && claim.reached > 0 && !finished.iter().any(has_failed)
-                || !Cover::of(finished.iter()).includes(claim)
-        };
+        let cover = Cover::of(finished.iter());
         // An estimate may have lines that the program does not compile.
-        if claimant.process.is_none() && is_wanted(&claimant.claim) {
+        if claimant.process.is_none() && !cover.includes(&claimant.claim) {
             match ask(claimant.proof, runner, estimates) {
                 Either::Left(outcome) => {
                     outcomes.push(outcome);
@@ -209,10 +202,10 @@ pub(crate) fn compare<'p, 'r>(
             }
             budget().taken += claimant.claim.used;
         }
-        if is_wanted(&claimant.claim) {
-            finished.push(run(claimant, 1));
-        } else {
+        if cover.includes(&claimant.claim) {
             spared.push(&*claimant.proof.name);
+        } else {
+            finished.push(run(claimant, 1));
         }
     }
     let lacks_time = |outcome: &Outcome<'_>| outcome.answer().is_some_and(|it| it.lacks_time);

@@ -24,7 +24,9 @@ pub struct Claim {
     pub changed: BTreeSet<Place>,
     /// The lines that may behave differently in the functions that it calls, or the changed declarations that they use.
     pub in_use: BTreeSet<Place>,
-    /// How many of those lines lie in functions that its test cases reach.
+    /// The changed lines of the functions that none of its code names.
+    pub unused: BTreeSet<Place>,
+    /// How many of the lines in use lie in functions that its test cases reach.
     pub reached: usize,
     /// Whether each new open check fails the comparison.
     pub is_strict: bool,
@@ -168,7 +170,8 @@ fn plain_edits(old: &str, new: &str) -> Option<Edits> {
     };
     let edit = |row: usize| {
         let name = bodies.get(&lines[row].number);
-        (name.is_some() || is_head_of_function(row))
+        let is_prototype = lines[row].text.ends_with(") ;") && !lines[row].text.contains('=');
+        (name.is_some() || is_prototype || is_head_of_function(row))
             .then(|| (lines[row].number, name.map(|it| it.to_string())))
     };
     let old = Baseline { lines: old_lines, ..Baseline::default() };

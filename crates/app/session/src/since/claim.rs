@@ -3,7 +3,7 @@
 
 use std::collections::BTreeSet;
 
-use baseline::{Baseline, Correspondence};
+use baseline::{Baseline, Correspondence, Line};
 use itertools::Itertools;
 use project::{Claim, Profile};
 use report::change::Place;
@@ -37,6 +37,12 @@ pub(super) fn of(session: &Session, profile: &Profile, old: &OldVersion) -> Clai
     let affected = session.affected_rows(&correspondence, old);
     let in_bodies = affected.iter().filter_map(|&row| Some((place(row), &**bodies.get(&row)?)));
     let mut claim = profile.claim(correspondence.changed_rows().map(place).collect(), in_bodies);
+    let functions = BTreeSet::from_iter(affected.iter().filter_map(|row| bodies.get(row)));
+    let unnamed =
+        BTreeSet::from_iter(functions.into_iter().filter(|name| !may_be_called(session, name)));
+    let unused =
+        affected.iter().filter(|row| bodies.get(row).is_some_and(|it| unnamed.contains(it)));
+    claim.unused = unused.map(|&row| place(row)).collect();
     // A changed declaration is analysed with any of its uses, so it stands for them all.
     let declared = correspondence.declared_names(|row| bodies.contains_key(&row));
     let declared = declared.map(|(row, name)| (name, row)).into_group_map();
@@ -50,4 +56,21 @@ pub(super) fn of(session: &Session, profile: &Profile, old: &OldVersion) -> Clai
         }
     }
     Claim { is_strict: claim.is_strict || session.request.strict, ..claim }
+}
+
+/// Whether the function with this `name` may be an entry, or is named outside its own declarations.
+fn may_be_called(session: &Session, name: &str) -> bool {
+    let (input, lines) = (&session.input, &session.code.listing.lines);
+    let has_use = |(row, line): (usize, &Line)| {
+        let is_code = session.code.bodies(input).contains_key(&row)
+            || line.text.starts_with('#')
+            || line.text.ends_with('\\');
+        let pairs = || line.tokens().chain([""]).tuple_windows();
+        line.text.contains(name)
+            && pairs().any(|(token, next)| token == name && (is_code || next != "("))
+    };
+    let is_entry = [&*input.options.entry, c_harness::FUZZ_TARGET].contains(&name);
+    is_entry
+        || input.driver.as_ref().is_some_and(|it| it.called.iter().any(|it| **it == *name))
+        || lines.iter().enumerate().any(has_use)
 }
