@@ -51,7 +51,9 @@ class Programs(BuildHookInterface[BuilderConfig]):
         if subprocess.call(["cargo", "xtask", "stage", stage], cwd=self.root, env=environment) != 0:
             sys.exit("error: the programs could not be built; see above")
         build_data["shared_scripts"] = {str(program): program.name for program in (stage / "bin").iterdir()}
-        build_data["shared_data"] = {str(stage / folder): folder for folder in ("include", "lib", "share")}
+        # With `bypass-selection`, Hatchling takes nothing from a folder, so each file is named.
+        data = [path for folder in ("include", "lib", "share") for path in (stage / folder).rglob("*") if path.is_file()]
+        build_data["shared_data"] = {str(path): str(path.relative_to(stage)) for path in data}
 
     def finalize(self, version: str, build_data: dict[str, Any], artifact_path: str) -> None:
         """Runs after the wheel is written."""
