@@ -150,7 +150,7 @@ impl Finder<'_> {
         find(Checkout::new(revision, build)?, &Built::new(), &why)
     }
 
-    /// Whether the change only edits documents, and C code that the program neither reads nor can have linked before.
+    /// Whether the change only edits C code that the program neither reads nor can have linked before.
     fn is_untouched(&self) -> bool {
         let keeps_definitions = |file: &Path| {
             let texts = self.revision.old_text(file).zip(c_build::read(file).ok());
@@ -158,18 +158,12 @@ impl Finder<'_> {
                 c_build::defined_names(&old) == c_build::defined_names(&new)
             })
         };
-        // The preprocessor does not list an embedded file.
-        let embeds =
-            || self.session.code.listing.lines.iter().any(|it| it.text.starts_with("# embed"));
         let is_apart = |file: &ChangedFile| {
-            let is_harmless = match (Role::of(&file.name), file.status) {
-                (Role::Code, Status::Modified) => keeps_definitions(&file.path),
-                (Role::Unbuilt, Status::Modified | Status::Added) => {
-                    !file.name.ends_with(project::FILE_NAME) && !embeds()
-                }
-                _ => false,
-            };
-            is_harmless && !file.is_link() && !self.files.contains(&file.path)
+            Role::of(&file.name) == Role::Code
+                && file.status == Status::Modified
+                && !file.is_link()
+                && !self.files.contains(&file.path)
+                && keeps_definitions(&file.path)
         };
         self.revision.missing_submodules().is_empty()
             && self.revision.changes().iter().all(is_apart)
