@@ -201,11 +201,14 @@ impl<'a> Provenance<'a> {
             {
                 "c" | "h" if self.read.contains(&file.path) => None,
                 "c" | "h" => {
-                    // A namesake with other contents is no copy, as `config.h` is none of that for another platform.
-                    let is_old_copy = |it: &&PathBuf| {
-                        c_build::read(it).ok() == self.revision.old_text(&file.path)
+                    let is_stale_copy = |it: &&PathBuf| {
+                        let text = c_build::read(it).ok();
+                        // A configured `config.h` is no copy of that for another platform.
+                        text != c_build::read(&file.path).ok()
+                            && (self.may_be_made_from_code(it)
+                                || text == self.revision.old_text(&file.path))
                     };
-                    newest(instances().filter(is_old_copy))
+                    newest(instances().filter(is_stale_copy))
                 }
                 grammar if GRAMMARS.contains(&grammar) => {
                     let is_used =
