@@ -208,6 +208,9 @@ faults! {
     NoProgress: Termination, "no-progress", 835, "iteration that a guessed ranking function does not allow";
     DataRace: DataRace, "data-race", 362, "data race";
     Deadlock: Deadlock, "deadlock", 833, "deadlock";
+    ShortFile: Memory, "short-file", 125, "mapping of a file that is not known to be long enough";
+    UncheckedAssembly: Memory, "unchecked-assembly", 119, "inline assembly whose accesses through pointers cannot be checked";
+    UncheckedInline: Memory, "unchecked-inline", 758, "use of a function whose inline definition may differ from the verified one";
 }
 
 impl Fault {
@@ -245,8 +248,16 @@ impl Fault {
         matches!(self, Self::UncheckedOutput | Self::OtherVariant)
     }
 
+    /// Whether the fault stands for an assumption that a real program may break. Its guard is where
+    /// the program relies on the assumption, and all executions go on as if that held.
+    pub fn is_premise(self) -> bool {
+        matches!(self, Self::ShortFile | Self::UncheckedAssembly | Self::UncheckedInline)
+    }
+
     fn is_unchecked(self) -> bool {
-        matches!(self, Self::UnknownPointer | Self::UncheckedCall) || self.is_reservation()
+        matches!(self, Self::UnknownPointer | Self::UncheckedCall)
+            || self.is_reservation()
+            || self.is_premise()
     }
 }
 

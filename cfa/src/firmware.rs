@@ -195,6 +195,15 @@ pub enum Origin {
     Linked,
     /// An assembly file names the function for an unknown purpose.
     Named,
+    /// Nothing names the function, and no vector table is known that might have it.
+    Uncalled,
+}
+
+impl Origin {
+    /// Whether the function may be no handler at all, so that only proofs take it for one.
+    pub fn is_guess(self) -> bool {
+        matches!(self, Self::Named | Self::Uncalled)
+    }
 }
 
 impl Handler {

@@ -157,6 +157,12 @@ impl Default for Options {
 }
 
 impl Options {
+    /// Whether all atomic operations count as sequentially consistent, as they do by the rules of
+    /// SV-COMP. Those are the only rules under which no allocation fails.
+    pub fn ignores_memory_orders(&self) -> bool {
+        self.allocation == Allocation::NeverFails
+    }
+
     /// A copy of the options to which the memory checks are added if the program has threads and
     /// data races are checked. The race checks need them, because what a library function reads
     /// appears only in its memory checks.

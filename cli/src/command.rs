@@ -205,7 +205,8 @@ fn exit_code_of(args: &Args, summary: &Summary) -> i32 {
     if let Some(change) = &summary.change {
         return change.exit_code().into();
     }
-    let is_strict = args.exit_code_verdict && summary.verdict != VerdictLine::True;
+    let is_strict =
+        args.exit_code_verdict && (summary.verdict != VerdictLine::True || summary.is_vacuous);
     match summary.unreviewed_severity() {
         // The rules of the competition count any other code as a failure of the tool.
         Some(Severity::Violated) if is_strict || !summary.has_property_file => EXIT_VIOLATED.into(),

@@ -49,6 +49,8 @@ pub struct Loops {
     memory: Vec<Result<Template, String>>,
     /// The further candidate invariants for each loop; empty unless they were asked for.
     proposals: Vec<Vec<Condition>>,
+    /// Whether the replacements of [`Strategy::Memory`] only serve to test the contracts of loops.
+    tests_contracts: bool,
 }
 
 impl Loops {
@@ -125,6 +127,7 @@ impl Loops {
             is_reachable,
             memory: Vec::new(),
             proposals: Vec::new(),
+            tests_contracts: false,
         }
     }
 
@@ -143,7 +146,21 @@ impl Loops {
         guesses: &Guesses,
     ) -> Self {
         let facts = Facts::new(program, targets, Purpose::Emission);
-        Self { memory: emit::memory::templates(&facts, dialect, guesses, &self.proposals), ..self }
+        let memory = emit::memory::templates(
+            &facts,
+            dialect,
+            self.tests_contracts,
+            guesses,
+            &self.proposals,
+        );
+        Self { memory, ..self }
+    }
+
+    /// Makes the later replacements by [`Self::with_memory`] tests of the contracts that their guesses
+    /// would make up. They skip iterations with opaque calls too, so they are not for output.
+    #[must_use]
+    pub fn testing_contracts(self) -> Self {
+        Self { tests_contracts: true, ..self }
     }
 
     /// The guesses that are emitted if each loop gets its strategy in `chosen`.

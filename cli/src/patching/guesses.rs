@@ -44,11 +44,11 @@ impl GuessSearch<'_> {
         if self.proves(&Guesses::Reliable)? {
             return Ok(Some(self.loops(dialect, &Guesses::Reliable)));
         }
-        let mut inductive = self.inductive()?;
+        let mut inductive = self.inductive(&Guesses::All)?;
         if let Some(obstacle) = self.obstacle(&Guesses::Only(inductive.clone()))? {
             let facts = self.head_facts()?;
             self.loops = self.loops.with_proposals(&self.job.program, &facts);
-            inductive = self.inductive()?;
+            inductive = self.inductive(&Guesses::All)?;
             let is_stronger = inductive.iter().any(|guess| guess.is_proposed);
             if !is_stronger || !self.proves(&Guesses::Only(inductive.clone()))? {
                 print(&format!("Strategy m leads to no proof: {obstacle}"))?;
@@ -56,6 +56,12 @@ impl GuessSearch<'_> {
             }
         }
         Ok(Some(self.loops(dialect, &Guesses::Only(self.necessary(inductive)?))))
+    }
+
+    /// The summaries with those of the reliable guesses that are proved to hold.
+    pub(super) fn keep_reliable(self) -> Result<Loops, Failure> {
+        let inductive = self.inductive(&Guesses::Reliable)?;
+        Ok(self.loops(self.job.args.dialect(), &Guesses::Only(inductive)))
     }
 
     /// What abstract interpretation of the original program knows at the heads of its loops.
@@ -73,9 +79,9 @@ impl GuessSearch<'_> {
         Ok(facts)
     }
 
-    /// The guesses on offer that are mutually inductive.
-    fn inductive(&self) -> Result<BTreeSet<GuessId>, Failure> {
-        let mut guesses = self.loops(self.dialect(), &Guesses::All).guesses(self.chosen);
+    /// Those of the `offered` guesses that are mutually inductive.
+    fn inductive(&self, offered: &Guesses) -> Result<BTreeSet<GuessId>, Failure> {
+        let mut guesses = self.loops(self.dialect(), offered).guesses(self.chosen);
         // The one verification condition is the emitted program, which assumes all guesses.
         let check = |(), guesses: &BTreeSet<GuessId>| self.refuted(guesses).map(Refuted::All);
         houdini::keep_inductive(&mut guesses, &[()], |(), _| true, check)?;

@@ -26,7 +26,7 @@ impl Job<'_> {
                 .to_owned())?;
         }
         let found = match &self.args.strategies {
-            Some(_) => Some((self.first_applicable(), self.loops.clone())),
+            Some(_) => Some(self.summaries_for(self.first_applicable())?),
             None => self.proving(reports)?,
         };
         let Some((strategies, loops)) = found else {

@@ -65,10 +65,24 @@ impl Job<'_> {
     }
 
     fn prove_with_guesses(&self, chosen: Vec<Strategy>) -> Result<Option<Abstraction>, Failure> {
-        let analysis = self.args.analysis("bmc-sat")?;
-        let loops = self.loops.clone();
-        let loops = GuessSearch { job: self, chosen: &chosen, analysis, loops }.run()?;
+        let loops = self.guess_search(&chosen)?.run()?;
         Ok(loops.map(|loops| (chosen, loops)))
+    }
+
+    /// The summaries for strategies that the user has `chosen`. A contract claims its invariant, so it
+    /// gets only what is proved.
+    pub(super) fn summaries_for(&self, chosen: Vec<Strategy>) -> Result<Abstraction, Failure> {
+        let loops = match self.args.annotate {
+            Some(_) => self.guess_search(&chosen)?.keep_reliable()?,
+            None => self.loops.clone(),
+        };
+        Ok((chosen, loops))
+    }
+
+    fn guess_search<'s>(&'s self, chosen: &'s [Strategy]) -> Result<GuessSearch<'s>, Failure> {
+        let loops = self.loops.clone();
+        let loops = if self.args.annotate.is_some() { loops.testing_contracts() } else { loops };
+        Ok(GuessSearch { job: self, chosen, analysis: self.args.analysis("bmc-sat")?, loops })
     }
 
     /// Searches for an abstraction that leads to a proof, among the strategies that can be inserted

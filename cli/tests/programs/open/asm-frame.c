@@ -1,4 +1,5 @@
 // expect: TRUE
+// run: --checks assertions
 // output: Assumed: inline assembly
 #include <assert.h>
 int main(void) {

@@ -1,5 +1,5 @@
 // expect: TRUE
-// output: weaker memory orders
+// no-output: some interleaving
 // ThreadSanitizer reports a race here.
 #include <assert.h>
 #include <pthread.h>

@@ -205,6 +205,11 @@ impl Input {
                 None => remarks.notes.extend(library.unused_headers()),
             }
         }
+        if purpose != Purpose::Rewriting && driver.is_none() {
+            let stubs = Vec::from_iter(given.replace_function.iter().map(|(_, new)| &*new.name));
+            let found = crate::uncalled_handlers::find(&sources, &options, &stubs);
+            options.firmware.vectors.extend(found);
+        }
         let substitutions = Substitutions {
             removed: given.remove_function_body.clone(),
             replaced: given.replace_function.clone(),

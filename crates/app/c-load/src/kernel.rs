@@ -6,7 +6,7 @@ use c_syntax::lazy_parsing::Skipped;
 use cfa::{Architecture, Source};
 use cfa_c::link::Kept;
 
-use crate::{Input, Parsed};
+use crate::{Input, Parsed, uncalled_handlers};
 
 /// The registers of a Cortex-M itself, which the macros of a kernel write.
 const SYSTEM_CONTROL_SPACE: std::ops::RangeInclusive<u64> = 0xe000_e000..=0xe000_efff;
@@ -45,6 +45,9 @@ impl Input {
                 return;
             }
         };
+        let own = model.kernel.units.iter().map(|&unit| &*self.sources[unit as usize].text);
+        let texts = Vec::from_iter(own.chain([&*text]));
+        uncalled_handlers::drop_named_in(&texts, &mut self.options.firmware.vectors);
         self.units.push(Unit { path: model.file.clone().into(), ..caller.clone() });
         self.substitutions.stubs.push(model.file.clone().into());
         self.sources.push(Source { name: model.file, text });

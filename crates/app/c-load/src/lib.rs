@@ -17,6 +17,7 @@
 //! | `input`, `included` | the preprocessed sources and the property; the files that they come from |
 //! | `invalid_code` | tells invalid C from unsupported C |
 //! | `entry`, `library`, `variation` | the generated harness of a function, the driver of a library, the varied calls of a test |
+//! | `uncalled_handlers` | the functions of firmware that may be handlers although nothing says so |
 //! | `kernel`, `libraries` | the model of a real-time kernel; the installed libraries |
 //! | `stated_assumptions` | the assumptions outside the harness |
 
@@ -32,6 +33,7 @@ mod library;
 mod options;
 mod stated_assumptions;
 mod task;
+mod uncalled_handlers;
 mod variation;
 
 pub use entry::{Caller, Entry, EntryOptions, HARNESS_FILE, Linkable, MARKER};

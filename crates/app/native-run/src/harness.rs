@@ -21,6 +21,7 @@ use report::harness::{EXHAUSTED, Harness, LABEL_REACHED, Purpose, REACHED, ZERO_
 use report::{baton, sanitizers};
 use verifier::PossibleViolation;
 
+use crate::miss::{Miss, excludes};
 use crate::place::ExpectedPlace;
 use crate::process::{LIMIT, WorkDir, run, run_until};
 use crate::sandbox::Sandbox;
@@ -42,22 +43,24 @@ pub fn confirm(
     counterexample: &Counterexample,
     place: &ExpectedPlace<'_>,
     harness: &Harness,
-) -> Result<String, String> {
+) -> Result<String, Miss> {
     let is_reported = |messages: &str| {
         harness
             .fault
             .is_some_and(|fault| sanitizers::report(fault, &place.reports(messages)).is_ok())
     };
     let run = execute(program, input, substituted, counterexample, harness, &is_reported)?;
+    let refutes = harness.caveats.is_empty() && excludes(harness.fault, run.status, &run.messages);
+    let miss = |why| Miss { why, refutes };
     if harness.fault.is_none() || is_hang(harness) {
-        return run.failure(harness);
+        return run.failure(harness).map_err(miss);
     }
     if !is_reported(&run.messages)
         && let Some(why) = place.mismatch(&run.messages)
     {
-        return Err(why + &caveat(harness));
+        return Err(miss(why + &caveat(harness)));
     }
-    NativeRun { messages: place.reports(&run.messages), ..run }.failure(harness)
+    NativeRun { messages: place.reports(&run.messages), ..run }.failure(harness).map_err(miss)
 }
 
 /// Tries to turn a possible violation of `check` into a real one, by running the compiled program

@@ -11,10 +11,12 @@
 //! |---|---|
 //! | `sanitizer_build` | runs a test case on a build with sanitizers |
 //! | `harness` | runs an error path with its harness |
+//! | `miss` | whether a run that does not fail refutes the violation |
 //! | `place` | whether a sanitizer's report is about the violation |
 //! | `toolchain`, `process`, `sandbox` | the compiler; limits and temporary folders; the confinement |
 
 mod harness;
+mod miss;
 mod place;
 mod process;
 mod sandbox;
@@ -22,5 +24,6 @@ mod sanitizer_build;
 mod toolchain;
 
 pub use harness::{build_notes, confirm, settle};
+pub use miss::Miss;
 pub use place::ExpectedPlace;
 pub use sanitizer_build::{SanitizerBuild, special_sanitizer};

@@ -25,6 +25,7 @@ use confined_libs::Linking;
 use report::{Violation, sanitizers};
 use test_case::{EntryKind, INPUT_FILE, PLAYER_BUILDS, TestCase, WORKING_DIRECTORY};
 
+use crate::miss::{Miss, excludes};
 use crate::place::ExpectedPlace;
 use crate::process::{LIMIT, WorkDir, run, run_until};
 use crate::sandbox::Sandbox;
@@ -204,7 +205,7 @@ impl SanitizerBuild {
         finding: &Finding,
         values: Option<&str>,
         violation: &Violation,
-    ) -> Result<String, String> {
+    ) -> Result<String, Miss> {
         let Failure { span, is_survived, .. } = finding.failure;
         let fault = fault_of(finding);
         let place = ExpectedPlace::new(checked, fault, span).with_allocation(checked, violation);
@@ -241,7 +242,7 @@ impl SanitizerBuild {
             &|messages| observed(messages).is_some(),
         )?;
         if let Some(what) = messages.lines().find_map(|line| line.strip_prefix(PLAYER_ERROR)) {
-            return Err(format!("the player of its peers cannot {what}"));
+            return Err(format!("the player of its peers cannot {what}").into());
         }
         let hangs = fault == Some(Fault::Deadlock) && status.is_none();
         if let Some(failure) = observed(&messages).or(hangs.then(|| "hangs".into())) {
@@ -261,14 +262,17 @@ impl SanitizerBuild {
         let mut why = place
             .mismatch(&messages)
             .unwrap_or_else(|| sanitizers::explain_silence(fault, &ending));
+        let mut refutes = finding.uninitialised_use.is_none() && excludes(fault, status, &messages);
         if finding.earlier_failure.is_some() {
+            refutes = false;
             why +=
                 "; it follows other undefined behaviour, which the compiler may treat differently";
         }
         if matches!(finding.schedule_need, ScheduleNeed::Particular | ScheduleNeed::Unknown) {
+            refutes = false;
             why += "; its threads were not forced to follow the schedule";
         }
-        Err(why)
+        Err(Miss { why, refutes })
     }
 }
 

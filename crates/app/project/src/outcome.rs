@@ -177,6 +177,7 @@ impl Outcome<'_> {
     pub(crate) fn verdict(&self) -> Verdict {
         let Ok(output) = &self.output else { return Verdict::Error };
         match VerdictLine::parse(&output.properties.verdict) {
+            Some(VerdictLine::True) if output.run["properties"]["vacuous"] == true => Verdict::Open,
             Some(VerdictLine::True) => Verdict::Proved,
             Some(VerdictLine::False { .. }) => Verdict::Violated,
             Some(VerdictLine::Unknown) | None => Verdict::Open,

@@ -201,11 +201,11 @@ impl Summary {
         findings.filter(|it| it.review.is_none()).map(|it| it.severity).max()
     }
 
-    /// A finding if the verdict is not TRUE, and no check says why.
+    /// A finding if the verdict is vacuous or not TRUE, and no check says why.
     pub(crate) fn finding_of_run(&self) -> Option<Finding> {
         let mut checks = self.checks.iter();
         let (severity, is_explained) = match self.verdict {
-            VerdictLine::True => return None,
+            VerdictLine::True => (Severity::Open, !self.is_vacuous),
             VerdictLine::False { .. } => (Severity::Violated, self.violation().is_some()),
             VerdictLine::Unknown => (Severity::Open, checks.any(|it| it.doubt().is_some())),
         };

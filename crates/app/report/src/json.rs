@@ -157,6 +157,7 @@ impl Summary {
             "compiler": self.dialect.map(|dialect| dialect.to_string()),
             "data_model": self.data_model.map(|model| model.to_string()),
             "signed_overflow_wraps": self.wraps,
+            "vacuous": self.is_vacuous,
             "warnings": self.warnings,
             "questions": Vec::from_iter(self.questions.iter().map(|it| it.json())),
             "reason": self.reason,

@@ -155,6 +155,9 @@ impl Summary {
                 "causes": Vec::from_iter(review.groups.iter().map(CauseEntry::new)),
             },
         });
+        if self.is_vacuous {
+            head["properties"]["vacuous"] = true.into();
+        }
         if !self.coverage.is_empty() {
             head["properties"]["coverage"] = json!(self.coverage);
         }

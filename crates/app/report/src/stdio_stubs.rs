@@ -31,6 +31,7 @@ int *__errno_location(void);
 #define __interfering __over_approximate
 #define __unspecified(what) ({ __over_approximate(what); 0; })
 #define __unknown_pointer(what) ({ __over_approximate(what); (void *)0; })
+#define __rely_on_long_file()
 #define __new_storage __new_object
 #define __new_read_only_storage __new_object
 #define __clear(start, size)

@@ -42,6 +42,9 @@ causes! {
          --list-open prints a draft if it takes a pointer. --replace-function OLD=NEW puts a stub in its place.";
     UNSUPPORTED: "unsupported", "an operation cannot be checked",
         "review it by hand, or replace its function by a stub with --replace-function OLD=NEW.";
+    SHORT_FILE: "short-file", "a mapped file may end before its mapping, where an access raises SIGBUS",
+        "map no more than the size that fstat or lseek has given for the descriptor, or that \
+         ftruncate has set.";
     INVALID_CALLEE: "invalid-callee", "a function pointer may be invalid",
         "check that the pointer is always set to a function of its type, and that the file which \
          defines that function is given.";
@@ -137,6 +140,8 @@ pub(crate) fn cause(
             ),
             _,
         ) => &UNSUPPORTED,
+        (CheckKind::Fault(Fault::ShortFile), _) => &SHORT_FILE,
+        (CheckKind::Fault(fault), _) if fault.is_premise() => &UNSUPPORTED,
         (CheckKind::Fault(Fault::OtherVariant), _) => &VARIANT,
         (CheckKind::Fault(Fault::UnwindingBound), _) => &UNWINDING,
         (_, Reason::Bounded(_) | Reason::BoundExceeded(_) | Reason::Skipped) => of_reason(reason),

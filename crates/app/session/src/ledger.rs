@@ -28,6 +28,9 @@ struct Site {
     function: Option<cfa::FunctionKey>,
 }
 
+/// What `--confirm` has observed for each violation that it has run.
+pub(crate) type Confirmations = BTreeMap<CheckId, Result<String, native_run::Miss>>;
+
 #[derive(Clone)]
 pub(crate) struct Ledger {
     pub(crate) loaded: Loaded,
@@ -48,6 +51,8 @@ pub(crate) struct Ledger {
     /// The result of `--confirm` for each check with a possible violation: the observed failure, or
     /// why the run decides nothing.
     pub(crate) settled: BTreeMap<CheckId, Result<String, String>>,
+    /// The same for each violation that still stands.
+    confirmations: BTreeMap<CheckId, Result<String, String>>,
     pub(crate) campaign: CampaignResults,
     /// How the entry function gets its arguments.
     pub(crate) caller: Caller,
@@ -108,6 +113,7 @@ impl Ledger {
             alarms: BTreeMap::new(),
             possible: BTreeMap::new(),
             settled: BTreeMap::new(),
+            confirmations: BTreeMap::new(),
             campaign: CampaignResults::default(),
             caller: Caller::Startup,
             driver: None,
@@ -234,6 +240,21 @@ impl Ledger {
             self.record([(id, &outcome)].into_iter());
         }
         self.settled.insert(id, result);
+    }
+
+    /// Records the `results` of running the compiled program on violations. A refuted one is open again.
+    pub(crate) fn confirm(&mut self, results: Confirmations) {
+        for (id, result) in results {
+            match result {
+                Err(native_run::Miss { why, refutes: true }) => {
+                    let why = format!("with its inputs, {why}");
+                    self.record([(id, &Outcome::unknown(Reason::Unconfirmed(why)))].into_iter());
+                    self.campaign.findings.remove(&id);
+                    self.possible.remove(&id);
+                }
+                _ => _ = self.confirmations.insert(id, result.map_err(|miss| miss.why)),
+            }
+        }
     }
 
     /// Whether the violation of the check `id` was shown by running the compiled program, rather

@@ -28,6 +28,9 @@ pub(crate) fn check(
     let for_branches = steps_of_proof.mul_f64(BRANCH_PART).max(LEAST_BRANCH_STEPS);
     let vacuity = session.verifier().vacuity(loaded, for_branches, &session.cancel)?;
     let checked = loaded.checked();
+    // Unlike an assumption on one branch of a harness, a contract that nothing satisfies is never meant.
+    let is_contract = |it: &Condition| matches!(it.mark, Mark::Precondition | Mark::ReplacedCall);
+    summary.is_vacuous |= vacuity.is_total || vacuity.unsatisfiable.iter().any(is_contract);
     if vacuity.is_total {
         let entry = &checked.func(checked.module.main).name;
         let subject = match &**entry {

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Proofs that an open check blocks: of code that is dead only because every execution that leads to
 //! it fails that check, and by searches that have not seen the effect of an access on the way.
-//! Dead code after a call of a skipped function is blocked too. What a search proves after a violation
-//! counts as dead code until an execution is found that gets there. An open check also blocks those
-//! that it may hide in another operand of its expression.
+//! Dead code after a call of a skipped function is blocked too. What a search proves after a violation,
+//! even a possible one, counts as dead code until an execution is found that gets there. After any
+//! other open check it is blocked if a search finds it dead. An open check also blocks those that it
+//! may hide in another operand of its expression.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap, VecDeque};
 
@@ -51,6 +52,8 @@ struct Blocker {
     cause: Cause,
     point: PointId,
     span: Span,
+    /// Whether it is a check that some execution of the model fails, so that all of them may.
+    has_failed: bool,
 }
 
 impl<'a> Run<'a> {
@@ -65,6 +68,8 @@ impl<'a> Run<'a> {
         let paths = Paths::new(checked, |point| self.may_reach(point));
         let after_blocker =
             paths.following(blockers.iter().map(|blocker| (blocker.point, blocker)));
+        let failed = blockers.iter().filter(|blocker| blocker.has_failed);
+        let after_failure = paths.following(failed.map(|blocker| (blocker.point, blocker.span)));
         let continuations = match self.reachable() {
             Some(reachable) => continuations(checked, reachable, &open),
             None => Vec::new(),
@@ -121,7 +126,7 @@ impl<'a> Run<'a> {
             } else if let Some(access) = searched.iter().find_map(|&&point| after_access.of(point))
             {
                 Some(access.span)
-            } else if let Some(&Blocker { cause: Cause::Violation, span, .. }) = earlier
+            } else if let Some(span) = check.tests.iter().find_map(|&test| after_failure.of(test))
                 && !check.targets.is_empty()
                 && check.kind.limitation().is_none()
                 && !check.tests.iter().any(|test| live.contains(test))
@@ -132,21 +137,27 @@ impl<'a> Run<'a> {
                 None
             };
             if let Some(span) = blocked_at {
-                let place = places
-                    .entry((span.file, span.start))
-                    .or_insert_with(|| checked.location(self.users_span(span)).to_string());
-                let outcome = Outcome::unknown(Reason::Blocked(place.clone()));
-                let current = &self.decisions.outcomes[&check.id];
-                if *current != outcome {
-                    self.decisions.blocked.entry(check.id).or_insert_with(|| current.clone());
-                    self.decisions.report(&[check], &outcome);
-                }
+                self.withdraw_proof(check, span, &mut places);
             } else if let Some(proof) = self.decisions.blocked.remove(&check.id) {
                 self.decisions.report(&[check], &proof);
             }
         }
         self.verifier.observer.interpreted(&self.dead, &self.interpreted.alarms, &self.facts);
         doubtful
+    }
+
+    /// Reports a proved `check` as blocked at `span`. `places` keeps the texts of such spans.
+    fn withdraw_proof(&mut self, check: &Check, span: Span, places: &mut BTreeMap<Span, String>) {
+        let checked = self.decisions.checked;
+        let place = places
+            .entry(span)
+            .or_insert_with(|| checked.location(self.users_span(span)).to_string());
+        let outcome = Outcome::unknown(Reason::Blocked(place.clone()));
+        let current = &self.decisions.outcomes[&check.id];
+        if *current != outcome {
+            self.decisions.blocked.entry(check.id).or_insert_with(|| current.clone());
+            self.decisions.report(&[check], &outcome);
+        }
     }
 
     /// Maps each `proved` check to an `open` one that may hide its failure in another operand. Only the
@@ -197,8 +208,8 @@ impl<'a> Run<'a> {
     }
 
     /// Finds the checks that a search has proved only because no execution gets to them. A search does
-    /// not tell why a check holds, so this takes another, short one. Returns the limit of the run, if it
-    /// has cut that search short.
+    /// not tell why a check holds, so this takes another, short one. Such a check is blocked if it follows
+    /// an open one, which may end all executions. Returns the limit of the run, if it has cut that search short.
     pub(crate) fn search_dead_code(&mut self, cx: &Cx) -> Result<Option<Stop>, Error> {
         let Some(program) = self.loaded.built_program() else { return Ok(None) };
         if !self.verifier.finds_dead_code {
@@ -231,9 +242,15 @@ impl<'a> Run<'a> {
         };
         let steps = (cx.steps() / DEAD_CODE_PART).clamp(LEAST_DEAD_CODE_STEPS, DEAD_CODE_STEPS);
         let outcomes = self.search_goals(&cx.share(steps), searched.iter().map(goal).collect())?;
-        for (check, outcome) in searched.iter().zip(&outcomes) {
-            if outcome.is_proof() {
-                self.dead.insert(check.id, DeadCode::IfChecksHold);
+        let mut blockers = self.blockers(&self.proved_and_open().1);
+        blockers.retain(|blocker| blocker.cause == Cause::Undecided);
+        let after_open = Paths::new(checked, |point| self.may_reach(point))
+            .following(blockers.iter().map(|blocker| (blocker.point, blocker.span)));
+        let mut places = BTreeMap::new();
+        for (check, _) in searched.iter().zip(&outcomes).filter(|(_, it)| it.is_proof()) {
+            match check.tests.iter().find_map(|&test| after_open.of(test)) {
+                Some(span) => self.withdraw_proof(check, span, &mut places),
+                None => _ = self.dead.insert(check.id, DeadCode::IfChecksHold),
             }
         }
         let is_open = |outcome: &Outcome| matches!(outcome.verdict(), Verdict::Unknown(_));
@@ -311,7 +328,8 @@ impl<'a> Run<'a> {
         let passed: BTreeSet<PointId> = passed.filter_map(|guard| guard.target).collect();
         let mut found = Vec::new();
         for check in open {
-            let cause = match (&check.kind, self.decisions.outcomes[&check.id].verdict()) {
+            let verdict = self.decisions.outcomes[&check.id].verdict();
+            let cause = match (&check.kind, verdict) {
                 (CheckKind::Unsupported(_), _) if self.is_passed(check) => Cause::Unsupported,
                 // Only undefined behaviour leads to it, such as a call through an uninitialised pointer.
                 (CheckKind::Unsupported(_), _) => Cause::Undecided,
@@ -319,17 +337,16 @@ impl<'a> Run<'a> {
                 (_, Verdict::False(_)) => Cause::Violation,
                 _ => Cause::Undecided,
             };
-            found.extend(check.tests.iter().map(|&point| Blocker {
-                cause,
-                point,
-                span: check.span,
-            }));
+            let has_failed = cause == Cause::Violation
+                || cause == Cause::Undecided && self.possible.contains_key(&check.id);
+            let blocker = |&point| Blocker { cause, point, span: check.span, has_failed };
+            found.extend(check.tests.iter().map(blocker));
         }
         let skipped: BTreeSet<&str> =
             self.verifier.skipped_functions.iter().map(String::as_str).collect();
         for &(ref name, point, span) in &checked.calls {
             if skipped.contains(&**name) && self.may_reach(point) {
-                found.push(Blocker { cause: Cause::Skipped, point, span });
+                found.push(Blocker { cause: Cause::Skipped, point, span, has_failed: false });
             }
         }
         found.sort_by_key(|blocker| blocker.cause);

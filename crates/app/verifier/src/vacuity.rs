@@ -71,15 +71,17 @@ fn conditions(program: &Program, marks: &[Mark]) -> Vec<Condition> {
     found.into_values().filter(|it| it.marked.iter().any(is_called)).collect()
 }
 
-/// The locations at which the program ends. If the entry function never returns, one of its loop
-/// heads stands for its exit.
+/// The locations at which the program ends. If a function never returns, one of its loop heads
+/// stands for its exit.
 fn ends(program: &Program) -> Vec<NodeId> {
-    let exit = program.func(program.main).body.map(|body| body.exit);
-    let exit = exit.filter(|&exit| !program.node(exit).entering.is_empty());
-    let mut heads = program.loops.heads.iter().copied();
-    let head = heads.rfind(|&head| program.node(head).func == program.main);
+    let exit = |func: FuncId| {
+        let exit = program.func(func).body.map(|body| body.exit);
+        exit.filter(|&exit| !program.node(exit).entering.is_empty())
+    };
+    let heads = program.loops.heads.iter().rev().map(|&head| (program.node(head).func, head));
+    let endless = heads.unique_by(|&(func, _)| func).filter(|&(func, _)| exit(func).is_none());
     let exits = program.calls.iter().filter(|call| &*call.0 == "exit").map(|call| call.1);
-    exit.or(head).into_iter().chain(exits).collect()
+    exit(program.main).into_iter().chain(endless.map(|(_, head)| head)).chain(exits).collect()
 }
 
 /// The kind of a check that asks whether a location is reached. Executions go on after it.

@@ -307,6 +307,14 @@ fn over_approximate<H: Host>(
         }
         return;
     }
+    let gets_pointer = |it: &Operand| {
+        matches!(it.value, Some(Val::Int(_, Type::Pointer(_)))) && !it.is_immediate()
+    };
+    if (assembly.clobbers_memory || template.accesses_memory())
+        && operands.all.iter().any(gets_pointer)
+    {
+        out.rely_on(Assumption::AssemblyAccesses);
+    }
     let mut exposed = if assembly.clobbers_memory { operands.inputs.clone() } else { Vec::new() };
     for (output, Operand { constraint, is_in_memory, .. }) in
         operands.outputs.iter().zip(&operands.all)

@@ -1,10 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Assumptions that are reported only if the code that relies on them is reachable in the CFA.
+//!
+//! Most state the scope of a verdict. One that an ordinary program may break has an open
+//! [check](Assumption::check) instead, at each place that relies on it.
 
 use std::collections::BTreeMap;
 use std::fmt;
 
-use cfa::{Function, NodeId, Op, RawGraph, Span};
+use cfa::{Fault, Function, NodeId, Op, RawGraph, Span};
 
 /// An unchecked premise of lowering on which a verdict may depend. `Display` gives the clause that
 /// the report shows to the user.
@@ -38,7 +41,7 @@ pub enum Assumption {
     /// Functions without a body write only what the frame of the enclosing contract permits.
     OpaqueFrame,
     /// A fault does not matter where a pragma disables its check.
-    DisabledCheck(cfa::Fault),
+    DisabledCheck(Fault),
     /// A variable that no file defines is a separate object of its declared type, and not a symbol
     /// that the linker defines.
     UndefinedObjects,
@@ -63,6 +66,10 @@ pub enum Assumption {
     NoRelease,
     /// Inline assembly does only what it declares.
     Assembly,
+    /// Inline assembly makes no invalid access through the pointers among its operands.
+    AssemblyAccesses,
+    /// A mapped file reaches into the last page of its mapping.
+    LongFile,
     /// A called pointer from the environment denotes a function without a body.
     ForeignCallee,
     /// Functions without a body initialise the non-`const` objects that they are given, and do not
@@ -75,6 +82,18 @@ pub enum Assumption {
     Interposed(&'static str),
     /// The named function has the results of glibc.
     GlibcResult(String),
+}
+
+impl Assumption {
+    /// The [premise](Fault::is_premise) that takes the place of the assumption wherever it is checked.
+    pub fn check(&self) -> Option<Fault> {
+        match self {
+            Self::LongFile => Some(Fault::ShortFile),
+            Self::AssemblyAccesses => Some(Fault::UncheckedAssembly),
+            Self::ExternalDefinition(_) => Some(Fault::UncheckedInline),
+            _ => None,
+        }
+    }
 }
 
 impl fmt::Display for Assumption {
@@ -122,9 +141,11 @@ impl fmt::Display for Assumption {
             ),
             Self::NoRelease => f.write_str("a library call whose arguments cannot be checked frees none of them"),
             Self::Assembly => f.write_str(
-                "inline assembly continues with the next statement, makes no invalid access, and \
-                 changes only its outputs and, if it clobbers memory, what its operands reach",
+                "inline assembly continues with the next statement, accesses only what its operands \
+                 reach, and changes only its outputs unless it clobbers memory",
             ),
+            Self::AssemblyAccesses => f.write_str("inline assembly makes no invalid access"),
+            Self::LongFile => f.write_str("a file that is mapped reaches into the last page of the mapping"),
             Self::ForeignCallee => f.write_str(
                 "a called pointer that matches no function of the program points to a function \
                  without a body",

@@ -118,7 +118,7 @@ pub trait Emitter {
     fn unmodelled(&mut self, what: &str, ty: &Type) -> Val;
 
     /// Records that the current construct relies on `assumption`, which the report lists if the
-    /// construct is reachable. No execution is excluded.
+    /// construct is reachable, or which gets its [check](Assumption::check). No execution is excluded.
     fn rely_on(&mut self, assumption: Assumption);
 
     /// Whether guards for `fault` are emitted here: the check is selected, and the current

@@ -2,11 +2,12 @@
 //! The builtins `__sync_*`, `__atomic_*` and clang's `__c11_atomic_*`, which are plain accesses. In a
 //! program with threads, primitives around them give their memory orders.
 
-use c_expand::{Assumption, Val};
+use c_expand::Val;
 use c_sema::types::{Type, int};
 use c_syntax::ast::Binary;
+use cfa::firmware::External;
 use cfa::threads::{MemoryOrder, Primitive};
-use cfa::{Architecture, BinOp, CmpOp, ExprId, Exprs, Fault, IntTy, UnOp};
+use cfa::{Architecture, BinOp, CmpOp, ExprId, Exprs, Fault, HavocOrigin, IntTy, UnOp};
 
 use crate::caller::{any_result, or_unsupported};
 use crate::members::check_element;
@@ -171,9 +172,6 @@ fn perform(out: &mut impl Caller, name: &str, access: &Access, values: &[Val]) -
     {
         return None;
     }
-    if machine.architecture != Architecture::X86 && is_weak(out.exprs(), name, values) {
-        out.rely_on(Assumption::Library("a weak compare-exchange does not fail spuriously"));
-    }
     // The argument at a position, if it points to an object like the atomic one.
     let pointer = |at: usize| match &values[at] {
         Val::Int(address, Type::Pointer(of))
@@ -257,7 +255,8 @@ fn perform(out: &mut impl Caller, name: &str, access: &Access, values: &[Val]) -
         Access::Swap(truth_wanted) => {
             let expected = out.scalar(values[1].clone(), ty);
             let expected = out.saved(expected);
-            let (old, equal) = swap(out, object, ty, expected, values[2].clone());
+            let always = out.exprs().truth_const(true);
+            let (old, equal) = swap(out, object, ty, [expected, always], values[2].clone());
             if *truth_wanted {
                 out.convert(Val::Int(equal, Type::Int(IntTy::INT)), &Type::Bool)
             } else {
@@ -271,6 +270,8 @@ fn perform(out: &mut impl Caller, name: &str, access: &Access, values: &[Val]) -
             let size = out.exprs().as_const(size).filter(|size| *size <= MAX_COMPARED)?;
             let (equal, old) =
                 (have_equal_bytes(out, [object, target], size), current(out, object, ty));
+            let is_tried = is_not_spurious(out, name, values);
+            let equal = out.exprs().and(equal, is_tried);
             let differs = out.exprs().not(equal);
             out.when(equal, |out| out.write(object, ty, new));
             out.when(differs, |out| out.write(target, of, old));
@@ -281,7 +282,8 @@ fn perform(out: &mut impl Caller, name: &str, access: &Access, values: &[Val]) -
             let expected = current(out, target, ty);
             let expected = out.scalar(expected, ty);
             let new = if *by_pointer { current(out, pointer(2)?, ty) } else { values[2].clone() };
-            let (old, equal) = swap(out, object, ty, expected, new);
+            let is_tried = is_not_spurious(out, name, values);
+            let (old, equal) = swap(out, object, ty, [expected, is_tried], new);
             let fails = out.exprs().not(equal);
             out.when(fails, |out| out.write(target, ty, old));
             out.convert(Val::Int(equal, Type::Int(IntTy::INT)), &Type::Bool)
@@ -307,6 +309,16 @@ fn have_equal_bytes(out: &mut impl Caller, objects: [ExprId; 2], size: i128) -> 
     out.saved(equal)
 }
 
+/// The condition that a compare-exchange does not fail spuriously, as a weak one may except on x86.
+fn is_not_spurious(out: &mut impl Caller, name: &str, values: &[Val]) -> ExprId {
+    if out.machine().architecture == Architecture::X86 || !is_weak(out.exprs(), name, values) {
+        return out.exprs().truth_const(true);
+    }
+    let fails = out.havoc(HavocOrigin::External(External::SpuriousFailure), &Type::Bool);
+    let fails = out.condition(fails);
+    out.exprs().not(fails)
+}
+
 /// Whether a call is a compare-exchange that may be weak.
 fn is_weak(exprs: &Exprs, name: &str, values: &[Val]) -> bool {
     let is_strong =
@@ -329,18 +341,19 @@ fn is_lock_free(out: &mut impl Caller, name: &str, size: Val) -> Val {
     }
 }
 
-/// Strong compare-and-swap, as on x86. Returns the old value and the condition of success, which
-/// depends only on temporaries if `expected` does.
+/// Compare-and-swap, which fails unless it `is_tried`. Returns the old value and the condition of
+/// success, which depends only on temporaries if `expected` does.
 fn swap(
     out: &mut impl Caller,
     object: ExprId,
     ty: &Type,
-    expected: ExprId,
+    [expected, is_tried]: [ExprId; 2],
     new: Val,
 ) -> (Val, ExprId) {
     let old = current(out, object, ty);
     let found = out.scalar(old.clone(), ty);
     let equal = out.exprs().cmp(CmpOp::Eq, found, expected);
+    let equal = out.exprs().and(equal, is_tried);
     out.when(equal, |out| out.write(object, ty, new));
     (old, equal)
 }

@@ -33,10 +33,11 @@
 //! | `__unknown_pointer("what")` | a pointer whose accesses stay open; like `__interfering` if accesses are not checked |
 //! | `__touch(buffer, size)` | nothing; a test harness contains the model, and reads the buffer so that a sanitizer checks it |
 //! | `__deadlock()`, `__invalid_argument()` | a check that fails wherever it is reached |
+//! | `__rely_on_long_file()` | the open check that a mapped file is long enough |
 //! | `__unsupported("what")` | an unsupported edge |
 //! | `__interfering("what")` | the same for a construct that may also change memory at any later time |
 
-use c_expand::Val;
+use c_expand::{Assumption, Val};
 use c_sema::types::Type;
 use c_spec::Fact;
 use cfa::firmware::External;
@@ -73,6 +74,7 @@ pub fn intrinsic(out: &mut impl Caller, call: &Call<'_>) -> Option<Val> {
         "__touch" => {}
         "__deadlock" => fail(out, Fault::Deadlock),
         "__invalid_argument" => fail(out, Fault::Precondition),
+        "__rely_on_long_file" => out.rely_on(Assumption::LongFile),
         "__clobber_errno" => clobber_errno(out),
         "__set_errno" => {
             let values = out.values(&[]);

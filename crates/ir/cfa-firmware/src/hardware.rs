@@ -333,7 +333,7 @@ fn find_systick(interrupts: &mut Interrupts, uses: &Uses) -> Option<String> {
     }
     let handlers = interrupts.handlers.iter_mut().map(|(_, handler)| handler);
     let lacks_number =
-        |it: &&mut Handler| it.irq.is_none() && !it.is_unmaskable && it.origin != Origin::Named;
+        |it: &&mut Handler| it.irq.is_none() && !it.is_unmaskable && !it.origin.is_guess();
     let handler = handlers.filter(lacks_number).exactly_one().ok()?;
     handler.irq = Some(Irq::SYSTICK);
     Some(format!(

@@ -19,6 +19,8 @@
 //! all sequentially consistent executions (Musuvathi and Qadeer, *Iterative Context Bounding for Systematic
 //! Testing of Multithreaded Programs*, 2007, section 3.1).
 //!
+//! Weaker memory orders may permit further executions. `robustness` tells whether they do.
+//!
 //! A thread that ends the process, or fails a fatal check, only stops: the others might have run first.
 
 mod fingerprint;
@@ -27,6 +29,7 @@ mod locksets;
 mod primitives;
 mod priorities;
 mod races;
+mod robustness;
 mod script;
 mod targets;
 mod world;
@@ -118,6 +121,10 @@ pub struct Runner<'p> {
     locksets: Locksets,
     /// Whether any execution has performed an atomic operation that is not sequentially consistent.
     has_weak_orders: bool,
+    /// Whether executions are tested for robustness, which starts once there are weak orders.
+    tests_robustness: bool,
+    /// The first atomic operation that may behave as in no interleaving.
+    reordered: Option<Span>,
     steps: u64,
 }
 
@@ -143,6 +150,8 @@ impl<'p> Runner<'p> {
             conflicts: FxHashSet::default(),
             locksets: Locksets::default(),
             has_weak_orders: false,
+            tests_robustness: false,
+            reordered: None,
             steps: 0,
         }
     }
@@ -161,10 +170,25 @@ impl<'p> Runner<'p> {
         std::mem::take(&mut self.locksets.has_changed) || self.switch_points.len() > known
     }
 
-    /// Whether any execution has performed an atomic operation that is not sequentially consistent. The
-    /// runner has only those of its behaviours that are interleavings.
-    pub fn has_weak_orders(&self) -> bool {
-        self.has_weak_orders
+    /// Starts to test for [reorderings](Self::reordering) if an execution has had a weak memory
+    /// order. Returns `true` if it starts now; earlier worlds, schedules and fingerprints are then invalid.
+    pub fn adopt_weak_orders(&mut self) -> bool {
+        let starts = self.ignores_weak_orders() && !self.program.options.ignores_memory_orders();
+        self.tests_robustness |= starts;
+        starts
+    }
+
+    /// Whether any execution has performed an atomic operation that is not sequentially consistent,
+    /// without a test of whether that matters.
+    pub fn ignores_weak_orders(&self) -> bool {
+        self.has_weak_orders && !self.tests_robustness
+    }
+
+    /// The first atomic operation found whose memory order permits an execution that is no interleaving.
+    pub fn reordering(&self) -> Option<Obstacle> {
+        let construct = "an atomic operation that weak memory orders may take out of order; \
+                         memory_order_seq_cst prevents that";
+        Some(Obstacle { construct: construct.into(), span: self.reordered? })
     }
 
     /// The steps of all executions so far.
@@ -483,6 +507,9 @@ impl<'p> Runner<'p> {
         }
         let site = self.site(world, at);
         let first = (i128::from(self.machine.objects.all[object].address) + offset) as u64;
+        if self.tests_robustness && world.may_be_reordered(first, kind) {
+            self.reordered = self.reordered.or(Some(self.span_of(site)));
+        }
         let is_atomic = world.begin_access(first, kind);
         if !is_atomic {
             world.record(self.span_of(site), Action::Accesses(kind), Some(object));

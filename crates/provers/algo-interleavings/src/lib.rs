@@ -183,7 +183,8 @@ impl<'p> Explorer<'p> {
             if let Some(run) = self.executor.violations.pop_front() {
                 return Ok(Progress::Violation(run));
             }
-            if self.executor.runner.adopt_switch_points() {
+            let runner = &mut self.executor.runner;
+            if runner.adopt_switch_points() | runner.adopt_weak_orders() {
                 self.search = Search::new(self.executor.runner.start());
             }
             if !self.search.is_over() {
@@ -206,7 +207,8 @@ impl<'p> Explorer<'p> {
 
     /// Why the search cannot end in a proof, if that is known.
     pub fn gap(&self) -> Option<Gap> {
-        let obstacle = self.executor.obstacle.clone().map(Gap::Obstacle);
+        let Executor { obstacle, runner, .. } = &self.executor;
+        let obstacle = obstacle.clone().or_else(|| runner.reordering()).map(Gap::Obstacle);
         let large = self.executor.has_large_objects.then_some(Gap::LargeObjects);
         obstacle.or_else(|| self.search.gap.clone()).or(large)
     }
@@ -227,7 +229,7 @@ impl<'p> Explorer<'p> {
         let runner = &self.executor.runner;
         let weak = "atomic operations with weaker memory orders behave as in some interleaving";
         let racing = "accesses that race behave as in some interleaving";
-        let all = [(runner.has_weak_orders(), weak), (runner.has_races(), racing)];
+        let all = [(runner.ignores_weak_orders(), weak), (runner.has_races(), racing)];
         all.into_iter().filter(|(applies, _)| *applies).map(|(_, text)| text.into()).collect()
     }
 

@@ -27,6 +27,8 @@ pub(super) struct Conjunct {
     pub(super) definition: Option<(VarId, String)>,
     /// The variables and cells whose current values it may read; empty for a proposed guess.
     pub(super) vars: Vec<VarId>,
+    /// Whether a contract has it with an exception for the entry of the loop.
+    pub(super) is_exempt_at_entry: bool,
 }
 
 /// The printer of the guesses for one loop.
@@ -87,7 +89,13 @@ impl<'a> Conditions<'a> {
             (self.guesser.guesses.len()..).zip(proposed).filter_map(|(index, condition)| {
                 let id = GuessId { site, index, is_basic: false, is_proposed: true };
                 let text = is_wanted(&id, false).then(|| self.proposal(condition))??;
-                Some(Conjunct { id, text, definition: None, vars: Vec::new() })
+                Some(Conjunct {
+                    id,
+                    text,
+                    definition: None,
+                    vars: Vec::new(),
+                    is_exempt_at_entry: false,
+                })
             });
         let mut found = Vec::<Conjunct>::new();
         for conjunct in own.chain(others) {
@@ -152,7 +160,8 @@ impl<'a> Conditions<'a> {
                 (self.readable(pointer, index)?, index.into_iter().chain([pointer]).collect())
             }
         };
-        Some(Conjunct { id, text, definition, vars })
+        let is_exempt_at_entry = matches!(fact, Fact::Bound(..));
+        Some(Conjunct { id, text, definition, vars, is_exempt_at_entry })
     }
 
     fn term(&self, id: ExprId) -> Term<'a> {
@@ -355,6 +364,10 @@ impl<'a> Conditions<'a> {
         } else {
             format!("{first} {sign} {moved}")
         };
+        // In ACSL too, a variable that may wrap around equals the sum only after the conversion.
+        if ty.bits < 32 || ty.bits == 32 && !ty.signed {
+            return Some(format!("({})({value})", ty.c_name()));
+        }
         Some(if ty == COUNT { value } else { format!("{}({value})", self.cast(ty.c_name())) })
     }
 

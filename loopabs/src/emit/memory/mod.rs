@@ -2,7 +2,8 @@
 //! Memory abstraction as C code, for loops that move pointers, write to memory or call functions.
 //!
 //! A loop is described by its frame, which is computed, and by an invariant, which is guessed. The
-//! other verifier checks the guesses, so a wrong one costs a proof, not soundness.
+//! other verifier checks the guesses, so a wrong one costs a proof, not soundness. A contract gets only
+//! guesses that have been proved on a replacement.
 //!
 //! | Module | Role |
 //! |---|---|
@@ -107,10 +108,12 @@ impl GuessId {
 const SIZE: &str = "__typeof__(sizeof 0)";
 
 /// For each loop of the program, the C code of its memory abstraction, or the reason why that
-/// strategy does not apply.
+/// strategy does not apply. If it `tests_contracts`, a replacement has the frame of the loop's contract,
+/// and checks its invariant where a contract must hold: at the entry, and after any iteration.
 pub(crate) fn templates(
     facts: &Facts<'_>,
     dialect: Dialect,
+    tests_contracts: bool,
     wanted: &Guesses,
     proposals: &[Vec<Condition>],
 ) -> Vec<Result<Template, String>> {
@@ -141,7 +144,7 @@ pub(crate) fn templates(
         let unit = model.unit(file, ast);
         let mut code = Code::of(&site, unit, &functions)?;
         // The other verifier checks the frame of a contract.
-        if matches!(dialect, Dialect::Cbmc | Dialect::Competition) {
+        if matches!(dialect, Dialect::Cbmc | Dialect::Competition) && !tests_contracts {
             code.exclude_opaque_calls(unit)?;
         }
         let stores = stores::checkable(&code, unit, &mut writes);
@@ -160,7 +163,7 @@ pub(crate) fn templates(
             conditions.conjuncts(index, wanted, proposals.get(index).map_or(&[], Vec::as_slice));
         match dialect {
             Dialect::Cbmc | Dialect::Competition => {
-                replacement::print(&code, &stores, &conditions, &conjuncts, wanted)
+                replacement::print(&code, &stores, &conditions, &conjuncts, wanted, tests_contracts)
             }
             Dialect::CbmcContract | Dialect::Acsl => contract::print(&code, &names, &conjuncts),
         }

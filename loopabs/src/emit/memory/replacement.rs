@@ -43,6 +43,7 @@ pub(super) fn print<'a>(
     conditions: &'a Conditions<'a>,
     conjuncts: &[Conjunct],
     wanted: &Guesses,
+    tests_contract: bool,
 ) -> Result<Template, String> {
     let (site, names) = (code.site, conditions.names);
     let line = site.program.location(site.statement.span).line;
@@ -90,7 +91,7 @@ pub(super) fn print<'a>(
         let any = this.out.nondet(ScalarType::Int(IntTy::INT))?;
         this.havocs.push(format!("*__errno_location() = {any};"));
     }
-    this.finish(conjuncts, wanted)
+    this.finish(conjuncts, wanted, tests_contract)
 }
 
 fn is_defined(conjuncts: &[Conjunct], var: VarId) -> bool {
@@ -477,11 +478,19 @@ impl Replacement<'_> {
         format!("if ({OPAQUE_CALLS} != {before}) {next_round};")
     }
 
-    fn finish(mut self, conjuncts: &[Conjunct], wanted: &Guesses) -> Result<Template, String> {
+    fn finish(
+        mut self,
+        conjuncts: &[Conjunct],
+        wanted: &Guesses,
+        tests_contract: bool,
+    ) -> Result<Template, String> {
         let (mut entry, skipping) = (self.separations()?, self.skipping(conjuncts, wanted));
+        let initial = conjuncts.iter().filter(|it| !it.is_exempt_at_entry);
         if let Guesses::OnTrial(_) = wanted {
-            // A proposed guess may become a part of a contract, which must hold initially.
-            entry.extend(self.trials(conjuncts.iter().filter(|it| it.id.is_proposed))?);
+            // The evaluation of a proposed guess must pass its checks at the entry too.
+            entry.extend(self.trials(initial.filter(|it| tests_contract || it.id.is_proposed))?);
+        } else if tests_contract {
+            entry.extend(initial.map(|it| format!("{}({});", self.assert, it.text)));
         }
         if !self.sweeps.is_empty() {
             entry.push(format!("long long {} = 0;", self.count));

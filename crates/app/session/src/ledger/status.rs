@@ -110,6 +110,9 @@ impl Ledger {
         if let Status::Violated(violation) = &mut result.status {
             let failed_call = self.finding(check.id).filter(|it| it.case.failure.is_some());
             let failed_call = failed_call.and_then(|finding| finding.failed_call);
+            if let Some(confirmation) = self.confirmations.get(&check.id) {
+                violation.confirmation = Some(confirmation.clone());
+            }
             violation.root_cause =
                 RootCause::of(checked, sources, check, &result.kind, failed_call);
         }

@@ -3,13 +3,13 @@
 
 use std::time::Duration;
 
-use cpa_core::{Check, Stop, Verdict};
+use cpa_core::{Check, CheckId, Counterexample, Stop, Verdict};
 use file_io::{Kind, shown};
 use native_run::{ExpectedPlace, build_notes, confirm, settle};
 use plain_text::encode;
-use report::checks::{CheckResult, Status};
-use report::harness::Purpose;
-use report::{Summary, harness};
+use report::checks::CheckResult;
+use report::harness::{Harness, Purpose};
+use report::{Summary, Violation, harness};
 
 use super::Results;
 use crate::fuzz_input::FuzzInput;
@@ -42,14 +42,61 @@ impl Results<'_> {
         ledger
     }
 
-    /// Writes and runs the harness of each violation, as requested.
-    pub(crate) fn execute(&self, summary: &mut Summary) -> Result<(), Failure> {
-        let Self { property, request, .. } = self;
+    /// Compiles and runs the program for each violation while time remains. Returns a copy of the
+    /// ledger with the results, in which the refuted violations are open again.
+    pub(crate) fn confirm(&self) -> Ledger {
+        let summary = self.summary_of_checks();
+        let mut results = self.confirm_test_cases(&summary);
+        for (violation, check, ref run) in self.executions(&summary) {
+            let is_test_case = self.ledger.finding(check.id).is_some();
+            if results.contains_key(&check.id) || !(is_test_case || self.is_replayed(run)) {
+                continue;
+            }
+            let harness = self.harness(check, run);
+            let place = ExpectedPlace::new(self.checked, harness.fault, check.span)
+                .with_allocation(self.checked, violation);
+            let result = match self.limits.has_time(Duration::ZERO) {
+                true => {
+                    confirm(self.program(), self.input, self.substituted, run, &place, &harness)
+                }
+                false => Err(Stop::Timeout.to_string().into()),
+            };
+            results.insert(check.id, result);
+        }
+        let mut ledger = self.ledger.clone();
+        ledger.confirm(results);
+        ledger
+    }
+
+    /// The violations whose inputs a harness can supply, each with its check and its execution.
+    fn executions<'s>(
+        &'s self,
+        summary: &'s Summary,
+    ) -> impl Iterator<Item = (&'s Violation, &'s Check, Counterexample)> {
+        summary.checks.iter().filter_map(|result| {
+            let violation = result.violation()?;
+            let check = self.ledger.checks.iter().find(|it| it.id == result.id)?;
+            let path = self.ledger.counterexample(check.id).or(self.paths.get(&check.id)).cloned();
+            Some((violation, check, path.or_else(|| self.ledger.choices_of_finding(check))?))
+        })
+    }
+
+    /// Whether a test case shows the violation of `check`, and no path has been found for it.
+    fn has_only_test_case(&self, check: CheckId) -> bool {
+        self.ledger.finding(check).is_some() && !self.paths.contains_key(&check)
+    }
+
+    fn harness(&self, check: &Check, run: &Counterexample) -> Harness {
+        let is_replayed = !self.has_only_test_case(check.id) && self.is_replayed(run);
+        let purpose = if is_replayed { Purpose::Reproduce } else { Purpose::Settle };
+        harness::harness(self.program(), self.property, run, purpose)
+    }
+
+    /// Writes the harness of each violation, if that is requested.
+    pub(crate) fn write_harnesses(&self, summary: &mut Summary) -> Result<(), Failure> {
+        let request = self.request;
         if request.harness.is_none() && !request.confirm {
             return Ok(());
-        }
-        if request.confirm {
-            self.confirm_test_cases(summary);
         }
         let lacks_harness = |check: &CheckResult| {
             check.violation().is_some_and(|it| it.reproducer.is_some())
@@ -59,43 +106,16 @@ impl Results<'_> {
             let note = "no harness has the arguments and files of a test case; --reproducers DIR writes them";
             summary.notes.push(note.into());
         }
-        let violations = summary.checks.iter_mut().filter_map(|check| match &mut check.status {
-            Status::Violated(violation) => {
-                let check = self.ledger.checks.iter().find(|it| it.id == check.id)?;
-                let path =
-                    self.ledger.counterexample(check.id).or(self.paths.get(&check.id)).cloned();
-                Some((violation, check, path.or_else(|| self.ledger.choices_of_finding(check))?))
-            }
-            _ => None,
-        });
-        for (number, (violation, check, ref run)) in (1..).zip(violations) {
-            // The test case of a violation with an additional path has been confirmed above.
-            let is_additional = self.paths.contains_key(&check.id);
-            let is_test_case = self.ledger.finding(check.id).is_some() && !is_additional;
-            let program = self.program();
-            let notes = build_notes(program, self.input, self.substituted);
-            let save = |text: &str| {
-                let path = places::harness(request, number);
-                path.map_or(Ok(()), |path| self.outputs.write(&path, Kind::C, &encode(text)))
+        for (number, (violation, check, ref run)) in (1..).zip(self.executions(summary)) {
+            let Some(path) = places::harness(request, number) else { break };
+            // The commands of a reproducer supply the other inputs.
+            let text = if self.has_only_test_case(check.id) && violation.reproducer.is_some() {
+                harness::values(self.program(), run)
+            } else {
+                self.harness(check, run).text
             };
-            // The commands of a reproducer supply the other inputs, and have been confirmed above.
-            if is_test_case && violation.reproducer.is_some() {
-                save(&(harness::values(program, run) + &notes))?;
-                continue;
-            }
-            let is_replayed = !is_test_case && self.is_replayed(run);
-            let purpose = if is_replayed { Purpose::Reproduce } else { Purpose::Settle };
-            let mut harness = harness::harness(program, property, run, purpose);
-            harness.text += &notes;
-            save(&harness.text)?;
-            if request.confirm && (is_replayed || is_test_case) && !is_additional {
-                let place = ExpectedPlace::new(self.checked, harness.fault, check.span)
-                    .with_allocation(self.checked, violation);
-                violation.confirmation = Some(match self.limits.has_time(Duration::ZERO) {
-                    true => confirm(program, self.input, self.substituted, run, &place, &harness),
-                    false => Err(Stop::Timeout.to_string()),
-                });
-            }
+            let notes = build_notes(self.program(), self.input, self.substituted);
+            self.outputs.write(&path, Kind::C, &encode(&(text + &notes)))?;
         }
         Ok(())
     }

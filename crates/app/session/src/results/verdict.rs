@@ -18,10 +18,7 @@ impl Results<'_> {
     /// Builds the summary and writes the requested witness.
     pub(crate) fn summary(&self) -> Result<Summary, Failure> {
         let outcome = &self.search.outcome;
-        let mut summary = self.ledger.summary(
-            self.input,
-            self.request.detail > Detail::Statuses || self.request.report.is_some(),
-        );
+        let mut summary = self.summary_of_checks();
         let notes: BTreeSet<&String> =
             self.search.stages.iter().flat_map(|stage| &stage.notes).collect();
         summary.notes.extend(notes.into_iter().cloned());
@@ -61,8 +58,14 @@ impl Results<'_> {
                     "no check fails, but it is open how much of the library the guessed driver reaches: {limit}"
                 ));
             }
+            Verdict::True if let Some(finding) = self.ledger.campaign.unlisted.first() => {
+                let place = self.checked.location(finding.failure.span);
+                summary.reason = Some(format!("a test case fails at {place}, which has no check"));
+            }
             Verdict::True => {
                 summary.verdict = VerdictLine::True;
+                summary.is_vacuous =
+                    self.request.input.spec.is_none() && is_vacuous(self.checked, self.property);
                 summary.warnings.extend(self.unchecked());
                 self.add_invariants(&mut summary);
                 self.write_witness(&mut summary, || self.correctness_witness());
@@ -97,6 +100,12 @@ impl Results<'_> {
             }
         }
         Ok(summary)
+    }
+
+    /// A summary that has only what the ledger knows.
+    pub(super) fn summary_of_checks(&self) -> Summary {
+        let explains = self.request.detail > Detail::Statuses || self.request.report.is_some();
+        self.ledger.summary(self.input, explains)
     }
 
     /// The contracts that are enforced, or that replace calls.

@@ -78,15 +78,18 @@ impl Session {
                 results.search = &reopened;
             }
         }
-        let (settled, confirmed);
+        let (settled, confirmed, changed);
         if request.confirm {
             self.begin_phase(Phase::Confirmation, "confirming the violations");
             settled = results.settle();
-            if settled.violations > results.ledger.violations {
-                confirmed = search_for(&settled, search);
-                results.search = &confirmed;
-            }
+            let has_more = settled.violations > results.ledger.violations;
             results.ledger = &settled;
+            confirmed = results.confirm();
+            if has_more || confirmed.violations < settled.violations {
+                changed = search_for(&confirmed, search);
+                results.search = &changed;
+            }
+            results.ledger = &confirmed;
         }
         let mut summary = results.summary()?;
         let of_objects = verifier::object_invariants(&ledger.facts).into_iter();
@@ -100,7 +103,7 @@ impl Session {
         let shared = verifier::shared_objects(&ledger.facts, is_race_free).into_iter();
         summary.shared_objects = shared.map(|object| (object.name, object.protections)).collect();
         results.add_runs(&self.samples, &mut summary)?;
-        results.execute(&mut summary)?;
+        results.write_harnesses(&mut summary)?;
         explain::advise(&results, self.limit_reached.get(), &mut summary);
         if cfa::Mark::Cover.points(checked).next().is_some() {
             self.begin_phase(Phase::Validation, "searching for the coverage goals");

@@ -24,6 +24,7 @@ use test_case::dictionary;
 use super::recorded::RECORDED_RUNS;
 use super::{Samples, findings};
 use crate::Failure;
+use crate::ledger::Confirmations;
 use crate::places;
 use crate::results::Results;
 
@@ -261,11 +262,12 @@ impl Results<'_> {
     }
 
     /// Runs the test case of each violation on a build with sanitizers.
-    pub(crate) fn confirm_test_cases(&self, summary: &mut Summary) {
+    pub(crate) fn confirm_test_cases(&self, summary: &Summary) -> Confirmations {
         let (mut builds, start) = (BTreeMap::new(), Instant::now());
-        for check in &mut summary.checks {
-            let (Some(finding), Status::Violated(violation)) =
-                (self.ledger.campaign.findings.get(&check.id), &mut check.status)
+        let mut results = Confirmations::new();
+        for check in &summary.checks {
+            let (Some(finding), Some(violation)) =
+                (self.ledger.campaign.findings.get(&check.id), check.violation())
             else {
                 continue;
             };
@@ -274,26 +276,27 @@ impl Results<'_> {
                 // A harness supplies all inputs.
                 continue;
             }
-            violation.confirmation = Some(
-                if self.limits.has_time(Duration::ZERO) && start.elapsed() < CONFIRMATION_TIME {
-                    let sanitizer = special_sanitizer(finding);
-                    let build = builds.entry(sanitizer).or_insert_with(|| {
-                        SanitizerBuild::new(
-                            self.checked,
-                            self.input,
-                            self.substituted,
-                            self.caller,
-                            sanitizer,
-                        )
-                    });
-                    build.as_ref().map_err(String::clone).and_then(|build| {
-                        build.confirm(self.checked, finding, values.as_deref(), violation)
-                    })
-                } else {
-                    Err(Stop::Timeout.to_string())
-                },
-            );
+            if !self.limits.has_time(Duration::ZERO) || start.elapsed() >= CONFIRMATION_TIME {
+                results.insert(check.id, Err(Stop::Timeout.to_string().into()));
+                continue;
+            }
+            let sanitizer = special_sanitizer(finding);
+            let build = builds.entry(sanitizer).or_insert_with(|| {
+                SanitizerBuild::new(
+                    self.checked,
+                    self.input,
+                    self.substituted,
+                    self.caller,
+                    sanitizer,
+                )
+            });
+            let result = match build {
+                Ok(build) => build.confirm(self.checked, finding, values.as_deref(), violation),
+                Err(why) => Err(why.clone().into()),
+            };
+            results.insert(check.id, result);
         }
+        results
     }
 }
 

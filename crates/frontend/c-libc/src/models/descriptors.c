@@ -129,6 +129,7 @@ void __expect_peer(int file) {
 // Records that the program holds a descriptor open or, with the entry 0, that it has closed it.
 void __set_descriptor_entry(int file, unsigned entry) {
   if (file < 0) return;
+  IF_USED(CreatesMapping) __forget_file_size(file);
   if (file >= 1024) *__high_descriptor() = file;
   __descriptor_entries()[file < 1024 ? file : 1024] = entry;
   unsigned long long bit = __descriptor_bit(file);
@@ -148,7 +149,10 @@ _Bool *__descriptors_changed(void) {
   return &have_changed;
 }
 
-void __descriptors_any(void) { *__descriptors_changed() = 1; }
+void __descriptors_any(void) {
+  *__descriptors_changed() = 1;
+  IF_USED(CreatesMapping) *__newer_file_size() = *__older_file_size() = 0;
+}
 
 // The position of the lowest bit that is 0. Unlike the builtins, this needs no multiplication.
 unsigned __lowest_absent(unsigned long long set) {
@@ -324,7 +328,11 @@ off_t lseek(int file, off_t offset, int whence) {
   if (whence != 0 && (whence != 2 || offset > 0)) __over_approximate("result of 'lseek' from the current position");
   // Positions in some files, such as /proc/self/mem, may be negative.
   if (whence == 1 && __is_unusual()) return -1 - __position();
-  if (whence != 0) return __position();
+  if (whence != 0) {
+    off_t position = __position();
+    IF_USED(CreatesMapping) if (whence == 2 && offset == 0) __note_file_size(file, position);
+    return position;
+  }
   if (__VERIFIER_nondet_bool()) {
     __over_approximate("result of 'lseek' on a device");
     return offset < 0 && __is_unusual() ? offset : __position();
@@ -339,6 +347,7 @@ int ftruncate(int file, off_t size) {
   if (__status_of(file)) return -1;
   IF_USED(socket) __expect_no_socket(file);
   if (__descriptor_entry(file) == 1) __over_approximate("whether a descriptor is open for writing");
+  IF_USED(CreatesMapping) __resize_file(file, size);
   return 0;
 }
 
@@ -432,6 +441,7 @@ int __any_stat(struct stat *status) {
 int fstat(int file, struct stat *status) {
   if (__status_of(file)) return -1;
   __any_stat(status);
+  IF_USED(CreatesMapping) __note_file_size(file, status->st_size);
   unsigned type = status->st_mode >> 12, kind = __descriptor_byte(file);
   _Bool is_socket = kind > 4, has_path = kind - 1 < 3, is_written = kind - 2 < 2;
   if (type == 10 | (type == 12 ? has_path : is_socket) | (type == 4 & is_written)) __over_approximate("whether a descriptor belongs to a file of this type");

@@ -36,6 +36,78 @@ _Bool __may_share_pages(_Bool writes_through) {
   return may_share;
 }
 
+// The two descriptors whose files have been measured last, each plus 1, and the sizes of those files.
+unsigned *__newer_measured_file(void) {
+  static unsigned file;
+  return &file;
+}
+
+unsigned *__older_measured_file(void) {
+  static unsigned file;
+  return &file;
+}
+
+uint64_t *__newer_file_size(void) {
+  static uint64_t size;
+  return &size;
+}
+
+uint64_t *__older_file_size(void) {
+  static uint64_t size;
+  return &size;
+}
+
+void __note_file_size(int file, uint64_t size) {
+  if (*__newer_measured_file() != file + 1u) {
+    *__older_measured_file() = *__newer_measured_file();
+    *__older_file_size() = *__newer_file_size();
+  }
+  *__newer_measured_file() = file + 1u;
+  *__newer_file_size() = size;
+}
+
+// The descriptor is closed, or belongs to another file from now on.
+void __forget_file_size(int file) {
+  if (*__newer_measured_file() == file + 1u) *__newer_file_size() = 0;
+  if (*__older_measured_file() == file + 1u) *__older_file_size() = 0;
+}
+
+// A size that the file of a descriptor is known to reach.
+uint64_t __known_file_size(int file) {
+  if (*__newer_measured_file() == file + 1u) return *__newer_file_size();
+  return *__older_measured_file() == file + 1u ? *__older_file_size() : 0;
+}
+
+// The offset of the last page of the latest mapping of a file plus 1, and the greatest such size that
+// an earlier mapping needs. Both are 0 without such a mapping.
+uint64_t *__size_for_latest_mapping(void) {
+  static uint64_t size;
+  return &size;
+}
+
+uint64_t *__size_for_earlier_mappings(void) {
+  static uint64_t size;
+  return &size;
+}
+
+void **__latest_mapping(void) {
+  static void *start;
+  return &start;
+}
+
+// An access to a page that lies wholly beyond the end of its file raises SIGBUS.
+void __note_mapped_file(void *start, int file, uint64_t offset, size_t length) {
+  uint64_t size = __known_file_size(file), needed = offset + ((length - 1) & -4096ull) + 1;
+  if (offset > size || length > size - offset && needed > size) __rely_on_long_file();
+  IF_USED(ftruncate) if (*__size_for_latest_mapping() > *__size_for_earlier_mappings()) *__size_for_earlier_mappings() = *__size_for_latest_mapping();
+  IF_USED(ftruncate) *__size_for_latest_mapping() = needed, *__latest_mapping() = start;
+}
+
+void __resize_file(int file, uint64_t size) {
+  if (size < *__size_for_latest_mapping() || size < *__size_for_earlier_mappings()) __rely_on_long_file();
+  __note_file_size(file, size);
+}
+
 // The protection has PROT_READ (1) and PROT_WRITE (2). The flags have MAP_SHARED (1) or MAP_PRIVATE (2),
 // MAP_ANONYMOUS (0x20), MAP_GROWSDOWN (0x100), MAP_HUGETLB (0x40000) and
 // MAP_FIXED_NOREPLACE (0x100000). The lowering refuses MAP_FIXED.
@@ -62,6 +134,7 @@ void *__map(size_t length, int protection, int flags, int file, int64_t offset) 
     if (access == 2 || (access == 1 && is_shared && is_writable)) __over_approximate("whether a descriptor permits the protection of a mapping");
     if (is_writable) start = __new_storage(size, 4096);
     else start = __new_read_only_storage(size, 4096);
+    __note_mapped_file(start, file, offset, length);
     IF_USED(WritesThroughDescriptor) if (access != 1) __add_changing_mapping(start);
     IF_USED(shm_open) if (is_shared) return __unknown_pointer("a shared mapping in a program that calls 'shm_open'");
     IF_USED(UNUSUAL_MAPPING) if (__may_share_pages(is_shared && is_writable)) return __unknown_pointer("a shared mapping that writes to a file, beside another mapping of a file");
@@ -90,6 +163,7 @@ int munmap(void *start, size_t length) {
     char last = ((char *)start)[length - 1];
     if (__VERIFIER_nondet_bool()) return 0;
   }
+  IF_USED(ftruncate) if (start == *__latest_mapping() && __is_whole_object(start, length + __rest_of_page(length))) *__size_for_latest_mapping() = 0, *__latest_mapping() = 0;
   __end_storage(start);
   return 0;
 }

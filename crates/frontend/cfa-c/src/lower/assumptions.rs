@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 
 pub(super) use c_expand::Assumption;
-use cfa::{NodeId, Span};
+use cfa::{NodeId, Operands, Span};
 
 use crate::ast::Range;
 
@@ -12,12 +12,18 @@ use super::Lower;
 
 impl Lower<'_> {
     /// Records that the construct being lowered relies on `assumption`, which the report lists if
-    /// the construct is reachable.
+    /// the construct is reachable: as an open check if it has one that is selected.
     pub(super) fn rely_on(&mut self, assumption: Assumption, range: Range) {
         let node = (!self.at_file_scope() && !self.before_start)
             .then_some(self.unevaluated_at.unwrap_or(self.cur));
         self.sites.assumption(self.span(range), &assumption);
-        self.assumption_uses.add(assumption, node, self.span(range));
+        match assumption.check().filter(|&fault| node.is_some() && self.checks.has(fault)) {
+            Some(fault) => {
+                let always = self.exprs.truth_const(true);
+                self.guard(fault, always, Operands::None, range);
+            }
+            None => self.assumption_uses.add(assumption, node, self.span(range)),
+        }
     }
 
     /// Reports `choice`, a behaviour in which compilers differ, as an assumption, unless the user's

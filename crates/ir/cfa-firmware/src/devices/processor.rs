@@ -203,7 +203,8 @@ impl Served {
     /// The interrupts that `handlers` serve; `None` if the user has declared the handlers, or the
     /// interrupt number of one is not known.
     pub(crate) fn of(handlers: &[(FuncId, Handler)]) -> Option<Self> {
-        let maskable = handlers.iter().filter(|(_, it)| !it.is_unmaskable);
+        let known = handlers.iter().filter(|(_, it)| it.origin != Origin::Uncalled);
+        let maskable = known.filter(|(_, it)| !it.is_unmaskable);
         let numbers = maskable.map(|(_, it)| it.irq.filter(|_| it.origin != Origin::Declared));
         numbers.collect::<Option<_>>().map(Self)
     }

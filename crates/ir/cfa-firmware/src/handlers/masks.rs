@@ -241,7 +241,7 @@ impl Masks {
         }
         let what = "whether a handler runs that the program is not seen to enable";
         let is_arm = module.machine.architecture == Architecture::Arm;
-        let is_in_table = handler.origin != Origin::Named;
+        let is_in_table = !handler.origin.is_guess();
         if is_arm && is_in_table && handler.irq.is_none() && !handler.is_unmaskable {
             let var = *self
                 .none_enabled

@@ -11,6 +11,7 @@ use steps::Cost;
 use twox_hash::XxHash3_128;
 
 use super::races::Record;
+use super::robustness::LatestAccess;
 use super::world::{Status, Thread, Wait};
 use super::{Runner, World};
 use crate::objects::{Kind, Object, Provenance, Value};
@@ -130,7 +131,8 @@ impl Writer<'_, '_> {
             }
         }
         (thread.creation, thread.sections, thread.enters_section, thread.atomic).hash(text);
-        (thread.steps == 0, thread.held.len(), thread.stack.frames.len()).hash(text);
+        (thread.passes_fence, thread.steps == 0, thread.held.len(), thread.stack.frames.len())
+            .hash(text);
         thread.held.iter().for_each(|lock| (lock.address, lock.is_shared).hash(text));
         thread.stack.globals.iter().for_each(|&value| self.value(value, text));
         let mut node = thread.node;
@@ -159,6 +161,20 @@ impl Writer<'_, '_> {
         following.for_each(|(channel, _)| channel.hash(&mut text));
         text.digest()
     }
+
+    /// The same for an atomic access that weak orders may still hide.
+    fn latest_access(&self, access: &LatestAccess) -> u128 {
+        let (mut text, detector) = (Text::default(), &self.world.detector);
+        steps::charge(FINGERPRINT_COST, 1);
+        access.state.hash(&mut text);
+        for clocks in &detector.threads {
+            let all = [&clocks.now, &clocks.at_fence, &clocks.unfenced];
+            all.map(|clock| access.is_known_to(clock)).hash(&mut text);
+        }
+        let knowing = detector.channels.iter().filter(|(_, clock)| access.is_known_to(clock));
+        knowing.for_each(|(channel, _)| channel.hash(&mut text));
+        text.digest()
+    }
 }
 
 impl<'p> Runner<'p> {
@@ -185,6 +201,7 @@ impl<'p> Runner<'p> {
                 records.iter().filter(|it| self.locksets.is_exposed(address, &it.access.bytes));
             accesses.extend(exposed.map(|record| writer.record(object, record)));
         }
+        accesses.extend(world.detector.latest.iter().map(|access| writer.latest_access(access)));
         accesses.sort_unstable();
         accesses.dedup();
         (sum, accesses).hash(&mut text);

@@ -40,6 +40,9 @@ impl<'p> Runner<'p> {
         if std::mem::take(&mut world.thread_mut().enters_section) {
             world.enter_section();
         }
+        if std::mem::take(&mut world.thread_mut().passes_fence) {
+            world.pass_sequential_fence();
+        }
         if let Some(span) = world.thread_mut().pending_event.take() {
             if world.thread().atomic.is_some() {
                 world.leave_gate();
@@ -181,6 +184,11 @@ impl<'p> Runner<'p> {
                     world.add_text_gate(TextGate::AfterAtomic(span));
                 }
             }
+            // The order of these fences matters to the test of robustness.
+            Primitive::Fence if self.tests_robustness && order(0)? == MemoryOrder::SEQUENTIAL => {
+                world.thread_mut().passes_fence = true;
+                status = dependent;
+            }
             Primitive::Fence => world.detector.fence(id, order(0)?),
             Primitive::BeginSection if world.thread().sections == 0 => {
                 world.thread_mut().enters_section = true;
@@ -195,6 +203,7 @@ impl<'p> Runner<'p> {
                 | Primitive::AwaitTurn
                 | Primitive::Spawn
                 | Primitive::BeginSection
+                | Primitive::Fence
         );
         if is_shown
             && !is_hidden

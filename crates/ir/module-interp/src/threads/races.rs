@@ -13,6 +13,8 @@ use cfa::NodeId;
 use cfa::threads::{AccessKind, MemoryOrder};
 use cpa_core::interleaving::ThreadId;
 
+use super::robustness::{Holder, LatestAccesses};
+
 /// An edge of the module, paired with the user's call that led there if the edge is in a library
 /// model.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
@@ -58,7 +60,7 @@ impl Access {
 pub(super) struct Clock(Rc<Vec<u32>>);
 
 impl Clock {
-    fn of(&self, thread: ThreadId) -> u32 {
+    pub(super) fn of(&self, thread: ThreadId) -> u32 {
         self.0.get(thread.index()).copied().unwrap_or(0)
     }
 
@@ -123,6 +125,8 @@ pub(super) struct Detector {
     pub(super) channels: BTreeMap<Channel, Clock>,
     /// The accesses that may still race, by the index of their object.
     pub(super) records: BTreeMap<usize, Rc<Vec<Record>>>,
+    /// The atomic accesses that weak orders may still hide from some thread.
+    pub(super) latest: LatestAccesses,
 }
 
 impl Detector {
@@ -130,30 +134,40 @@ impl Detector {
     pub(super) fn new() -> Self {
         let mut main = ThreadClocks::default();
         main.now.tick(ThreadId::MAIN);
-        Self { threads: vec![main], channels: BTreeMap::new(), records: BTreeMap::new() }
+        let (channels, records, latest) = Default::default();
+        Self { threads: vec![main], channels, records, latest }
     }
 
     /// Adds the vector clocks of a new thread. All that `parent` has done so far happens before the
     /// new thread's start.
     pub(super) fn spawn(&mut self, parent: ThreadId) {
         let mut now = self.threads[parent.index()].now.clone();
-        now.tick(ThreadId(self.threads.len() as u32));
+        let child = ThreadId(self.threads.len() as u32);
+        now.tick(child);
+        self.latest.synchronise(Holder::Thread(parent), Holder::Thread(child));
         self.threads[parent.index()].now.tick(parent);
         self.threads.push(ThreadClocks { now, ..ThreadClocks::default() });
     }
 
     pub(super) fn join(&mut self, thread: ThreadId, ended: ThreadId) {
+        self.latest.synchronise(Holder::Thread(ended), Holder::Thread(thread));
         let last = self.threads[ended.index()].now.clone();
         self.threads[thread.index()].now.join(&last);
     }
 
     pub(super) fn acquire(&mut self, thread: ThreadId, channel: Channel) {
+        self.latest.synchronise(Holder::Channel(channel), Holder::Thread(thread));
         if let Some(released) = self.channels.get(&channel) {
             self.threads[thread.index()].now.join(released);
         }
     }
 
     pub(super) fn release(&mut self, thread: ThreadId, channel: Channel) {
+        self.latest.synchronise(Holder::Thread(thread), Holder::Channel(channel));
+        self.publish(thread, channel);
+    }
+
+    fn publish(&mut self, thread: ThreadId, channel: Channel) {
         let now = &mut self.threads[thread.index()].now;
         self.channels.entry(channel).or_default().join(now);
         now.tick(thread);
@@ -188,7 +202,7 @@ impl Detector {
         }
         if order.releases() {
             self.channels.insert(sequence, self.threads[thread.index()].now.clone());
-            self.release(thread, channel);
+            self.publish(thread, channel);
         } else {
             self.channels.entry(channel).or_default().join(&self.threads[thread.index()].at_fence);
         }
@@ -253,6 +267,7 @@ impl Detector {
         let is_ordered = |record: &Record| {
             active.iter().all(|thread| self.threads[thread.index()].now.follows(record))
         };
+        self.latest.forget_known(active.iter().map(|thread| &self.threads[thread.index()].now));
         self.records.retain(|_, records| {
             if records.iter().any(is_ordered) {
                 Rc::make_mut(records).retain(|record| !is_ordered(record));

@@ -89,6 +89,8 @@ pub(super) struct Thread {
     pub(super) sections: u32,
     /// Whether the thread enters an atomic section when it is resumed.
     pub(super) enters_section: bool,
+    /// Whether the thread passes a sequentially consistent fence when it is resumed.
+    pub(super) passes_fence: bool,
     pub(super) atomic: Option<Atomic>,
     /// The operation that the thread performs when it is resumed, for the history.
     pub(super) pending_event: Option<Span>,
@@ -119,6 +121,7 @@ impl Thread {
             held: Vec::new(),
             sections: 0,
             enters_section: false,
+            passes_fence: false,
             atomic: None,
             pending_event: None,
             steps: 0,

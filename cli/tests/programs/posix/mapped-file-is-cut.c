@@ -1,0 +1,14 @@
+// expect: UNKNOWN
+// output: [short-file] `ftruncate(file, 10)`
+#include <fcntl.h>
+#include <sys/mman.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+int main(void) {
+  int file = open("out", O_RDWR | O_CREAT, 0600);
+  if (file < 0 || ftruncate(file, 8192)) return 1;
+  char *bytes = mmap(0, 8192, PROT_READ | PROT_WRITE, MAP_SHARED, file, 0);
+  if (bytes == MAP_FAILED || ftruncate(file, 10)) return 1;
+  return bytes[5000];
+}
