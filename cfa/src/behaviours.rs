@@ -44,6 +44,12 @@ pub enum Behaviour {
     InstallsHandler,
     /// It creates a thread or a task.
     CreatesThread,
+    /// It chooses the size of the stack of a thread. A model gets that size as its second argument.
+    SizesThreadStack,
+    /// It may change the limits of the process on its resources.
+    SetsLimits,
+    /// It calls the exit handlers, one after the other.
+    CallsExitHandlers,
     /// It writes state of the library without a lock.
     ThreadUnsafe,
     /// A test harness controls the schedule at its calls.

@@ -59,11 +59,13 @@ pub enum Category {
     DataRace,
     /// Threads that wait for ever.
     Deadlock,
+    /// Frames, recursions and arrays that do not fit on the stack.
+    Stack,
 }
 
 impl Category {
     /// All categories with their names on the command line.
-    pub const ALL: [(Self, &str); 20] = [
+    pub const ALL: [(Self, &str); 21] = [
         (Self::Assertions, "assertions"),
         (Self::Memory, "memory"),
         (Self::Overflow, "overflow"),
@@ -84,10 +86,11 @@ impl Category {
         (Self::Termination, "termination"),
         (Self::DataRace, "data-race"),
         (Self::Deadlock, "deadlock"),
+        (Self::Stack, "stack"),
     ];
 
     /// The categories that are checked unless the user selects others.
-    pub const DEFAULT: [Self; 7] = [
+    pub const DEFAULT: [Self; 8] = [
         Self::Assertions,
         Self::Memory,
         Self::Overflow,
@@ -95,6 +98,7 @@ impl Category {
         Self::Shift,
         Self::DataRace,
         Self::Deadlock,
+        Self::Stack,
     ];
 
     /// The faults that the category selects.
@@ -211,6 +215,8 @@ faults! {
     ShortFile: Memory, "short-file", 125, "mapping of a file that is not known to be long enough";
     UncheckedAssembly: Memory, "unchecked-assembly", 119, "inline assembly whose accesses through pointers cannot be checked";
     UncheckedInline: Memory, "unchecked-inline", 758, "use of a function whose inline definition may differ from the verified one";
+    StackOverflow: Stack, "stack-overflow", 770, "stack overflow";
+    UnboundedStack: Stack, "unbounded-stack", 770, "use of the stack that may exceed its size";
 }
 
 impl Fault {
@@ -228,13 +234,13 @@ impl Fault {
     pub fn is_fatal(self) -> bool {
         (Category::DEFAULT.contains(&self.category()) || self == Self::UninitializedRead)
             && !self.is_unchecked()
-            && self != Self::DataRace
+            && !matches!(self.category(), Category::DataRace | Category::Stack)
     }
 
     /// Whether reaching the target of a guard for this fault is an error. Otherwise reaching the
     /// target only shows that an operation cannot be checked.
     pub fn is_conclusive(self) -> bool {
-        !self.is_unchecked() && self != Self::UnwindingBound
+        !self.is_unchecked() && !matches!(self, Self::UnwindingBound | Self::UnboundedStack)
     }
 
     /// Whether the fault only marks operations that other proofs assume to be harmless. The guards

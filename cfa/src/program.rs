@@ -98,6 +98,8 @@ pub struct Options {
     pub faults: Faults,
     /// The bounds of loops.
     pub unwinding: Unwinding,
+    /// The size of the stack in bytes, if the user states it.
+    pub stack_size: Option<u64>,
     /// Whether floating-point operations need not follow IEEE 754, as with `-ffast-math`.
     pub has_fast_math: bool,
     /// Device memory and interrupt handlers.
@@ -140,6 +142,7 @@ impl Default for Options {
             ghost_variables: Vec::new(),
             faults: Faults::new(),
             unwinding: Unwinding::default(),
+            stack_size: None,
             has_fast_math: false,
             firmware: Firmware::default(),
             nondet_static: false,

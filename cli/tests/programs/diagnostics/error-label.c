@@ -1,5 +1,5 @@
 // expect: TRUE
-// output: Checked: assertions, memory, overflow, division, shift, data-race, deadlock
+// output: Checked: assertions, memory, overflow, division, shift, data-race, deadlock, stack
 int main(void) {
 ERROR:
   return 1;

@@ -154,6 +154,7 @@ impl Input {
                 (None, true) => Allocation::FailsIfTooLarge,
                 (None, false) => Allocation::MayFail,
             },
+            stack_size: given.stack_size,
             line_markers: false,
             has_fast_math: units.iter().any(|unit| unit.compiler.has_fast_math),
             cores: config.cores,

@@ -43,7 +43,7 @@ pub struct InputOptions {
     #[arg(long, value_name = "FILE", help_heading = "What to check")]
     pub spec: Option<PathBuf>,
     /// What to check, separated by commas: assertions, memory, overflow, division, shift, data-race,
-    /// deadlock (these seven by default), leaks, uninitialized, unsigned-overflow, conversion, cast,
+    /// deadlock, stack (these eight by default), leaks, uninitialized, unsigned-overflow, conversion, cast,
     /// float-overflow, nan, pointer-arithmetic, alignment, bool, pointer-primitive, cleanup, termination; also
     /// `default`, and `all` for all but the last two.
     #[arg(long, value_name = "LIST", value_delimiter = ',')]
@@ -189,6 +189,10 @@ pub struct InputOptions {
     /// requested. By default any allocation may fail; with --spec none does, as in SV-COMP.
     #[arg(long, help_heading = "Environment")]
     pub no_malloc_may_fail: bool,
+    /// The size of the stack in bytes, or with the suffix K, M or G. By default 8M on Linux, where threads get
+    /// the same unless they ask for another size.
+    #[arg(long, value_name = "SIZE", value_parser = stack_size, help_heading = "Environment")]
+    pub stack_size: Option<u64>,
     /// The hardware around the program.
     #[command(flatten)]
     pub firmware: FirmwareOptions,
@@ -200,6 +204,13 @@ impl InputOptions {
     pub(crate) fn validate(&self) -> Result<(), String> {
         let (ilp32, lp64) = (("--32", self.ilp32), ("--64", self.lp64));
         excludes(("--checks", !self.checks.is_empty()), &[("--spec", self.spec.is_some())])?;
+        excludes(("--stack-size", self.stack_size.is_some()), &[("--spec", self.spec.is_some())])?;
+        if self.stack_size.is_some()
+            && !self.checks.is_empty()
+            && !self.checks.iter().any(|item| item.contains(&Category::Stack))
+        {
+            Err("--stack-size has no effect unless the stack is checked; add 'stack' to --checks")?;
+        }
         excludes(("--target", self.target.is_some()), &[ilp32, lp64])?;
         excludes(ilp32, &[lp64])?;
         if self.firmware.priority_bits.is_some_and(|bits| !(2..=8).contains(&bits)) {
@@ -233,6 +244,22 @@ fn loop_bound(text: &str) -> Result<(String, u32, u32), &'static str> {
         Some((function.to_owned(), number.parse().ok()?, bound.parse().ok()?))
     });
     parts.ok_or("expected FUNCTION.LOOP:N, such as main.0:10")
+}
+
+/// Parses the value of `--stack-size` into bytes.
+fn stack_size(text: &str) -> Result<u64, &'static str> {
+    let (number, unit) =
+        text.split_at(text.find(|it: char| !it.is_ascii_digit()).unwrap_or(text.len()));
+    let shift = match unit.trim_start() {
+        "" | "B" => Some(0),
+        "k" | "K" | "KiB" => Some(10),
+        "M" | "MiB" => Some(20),
+        "G" | "GiB" => Some(30),
+        _ => None,
+    };
+    let bytes = shift.and_then(|shift| number.parse::<u64>().ok()?.checked_mul(1 << shift));
+    let bytes = bytes.filter(|bytes| (64..=1 << 40).contains(bytes));
+    bytes.ok_or("expected a size from 64 bytes to 1024G, such as 2048, 64K or 8M")
 }
 
 /// The categories that an item of `--checks` selects.

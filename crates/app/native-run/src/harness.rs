@@ -24,7 +24,7 @@ use verifier::PossibleViolation;
 use crate::miss::{Miss, excludes};
 use crate::place::ExpectedPlace;
 use crate::process::{LIMIT, WorkDir, run, run_until};
-use crate::sandbox::Sandbox;
+use crate::sandbox::{Sandbox, stack_size};
 use crate::toolchain::Toolchain;
 
 /// The wall-time limit of a compiled program that is expected to hang. The interpreter has seen the
@@ -172,7 +172,9 @@ fn execute(
     command.args((0..harness.arguments).map(|_| "")).env("MALLOC_PERTURB_", "255");
     command.env("TSAN_OPTIONS", "report_thread_leaks=0:detect_deadlocks=0");
     let readable = tools.iter().map(PathBuf::as_path).collect();
-    let sandbox = Sandbox { writable: vec![folder.path()], readable, has_private_network: false };
+    let stack_size = stack_size(harness.fault, &program.options);
+    let sandbox =
+        Sandbox { writable: vec![folder.path()], readable, has_private_network: false, stack_size };
     let limit = if is_hang(harness) { HANG } else { LIMIT };
     sandbox.confine(&mut command)?;
     let (status, messages) = run_until(command, Stdio::null(), &folder, limit, is_enough)?;

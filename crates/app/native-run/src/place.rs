@@ -114,6 +114,8 @@ impl<'a> ExpectedPlace<'a> {
                     .filter_map(|trace| self.innermost(trace))
                     .any(|place| allocation.contains(place))
             }),
+            // Whichever operation comes next finds the stack full.
+            Some(Fault::StackOverflow) => report.contains("stack-overflow") || is_here(report),
             // The trace of a call through an invalid pointer lacks the frame of the caller.
             Some(_) if is_outside_code(report) => self.may_be_call,
             Some(_) => is_here(report),

@@ -43,6 +43,13 @@ pub(crate) struct Sandbox<'a> {
     pub(crate) readable: Vec<&'a Path>,
     /// Whether it makes a private network, and starts nothing without one.
     pub(crate) has_private_network: bool,
+    /// The size of its stack in bytes, unless it inherits the limit of the verifier.
+    pub(crate) stack_size: Option<u64>,
+}
+
+/// The size that the stack must have for a run that is to show a `fault`, if that matters.
+pub(crate) fn stack_size(fault: Option<cfa::Fault>, options: &cfa::Options) -> Option<u64> {
+    cfa_stack::process_size(options).filter(|_| fault == Some(cfa::Fault::StackOverflow))
 }
 
 impl Sandbox<'_> {
@@ -54,7 +61,14 @@ impl Sandbox<'_> {
             Some(self.ruleset().ok_or("the kernel lacks Landlock, which confines the run")?);
         let filters = calls::filters(self.has_private_network)
             .map_err(|error| format!("seccomp cannot confine the run: {error}"))?;
+        let stack = self.stack_size.map(|bytes| libc::rlimit { rlim_cur: bytes, rlim_max: bytes });
         let restrict = move || {
+            // SAFETY: the argument points to a limit.
+            if stack
+                .is_some_and(|limit| unsafe { libc::setrlimit(libc::RLIMIT_STACK, &limit) } != 0)
+            {
+                return Err(io::Error::last_os_error());
+            }
             drop_capabilities()?;
             let status = ruleset.take().and_then(|it| it.restrict_self().ok());
             let is_confined = status.is_some_and(|it| it.ruleset != RulesetStatus::NotEnforced)

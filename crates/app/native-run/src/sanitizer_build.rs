@@ -28,7 +28,7 @@ use test_case::{EntryKind, INPUT_FILE, PLAYER_BUILDS, TestCase, WORKING_DIRECTOR
 use crate::miss::{Miss, excludes};
 use crate::place::ExpectedPlace;
 use crate::process::{LIMIT, WorkDir, run, run_until};
-use crate::sandbox::Sandbox;
+use crate::sandbox::{Sandbox, stack_size};
 use crate::toolchain::Toolchain;
 
 /// C code that is linked into each sanitizer build. The code sets the sanitizers' options and
@@ -55,6 +55,8 @@ const DETECT_LEAKS: [&[u8]; 2] = [
     b"ASAN_OPTIONS=detect_leaks=1",
     b"LSAN_OPTIONS=use_stacks=0:use_registers=0:fast_unwind_on_malloc=0",
 ];
+/// Keeps AddressSanitizer from moving locals off the stack.
+const KEEP_FRAMES: &[u8] = b"ASAN_OPTIONS=detect_stack_use_after_return=0";
 /// Makes AddressSanitizer report where the program aborts.
 const REPORT_ABORT: &[u8] = b"ASAN_OPTIONS=handle_abort=2";
 /// The wall-time limit of a native run. The interpreter has taken at most about as long for the
@@ -230,6 +232,7 @@ impl SanitizerBuild {
         match fault {
             Some(Fault::UnrelatedPointers) => case.environment.push(DETECT_PAIRS.into()),
             Some(fault) if fault.is_leak() => case.environment.extend(DETECT_LEAKS.map(Into::into)),
+            Some(Fault::StackOverflow) => case.environment.push(KEEP_FRAMES.into()),
             Some(_) => {}
             None => case.environment.push(REPORT_ABORT.into()),
         }
@@ -239,6 +242,7 @@ impl SanitizerBuild {
             &self.toolchain.compiler,
             libraries,
             &case,
+            stack_size(fault, &checked.options),
             &|messages| observed(messages).is_some(),
         )?;
         if let Some(what) = messages.lines().find_map(|line| line.strip_prefix(PLAYER_ERROR)) {
@@ -282,6 +286,7 @@ fn run_confined(
     compiler: &str,
     library_folders: &[PathBuf],
     case: &TestCase,
+    stack_size: Option<u64>,
     is_enough: &(dyn Fn(&str) -> bool + Sync),
 ) -> Result<(Option<ExitStatus>, String), String> {
     let folder = WorkDir::new()?;
@@ -313,7 +318,8 @@ fn run_confined(
     readable.extend(library_folders.iter().map(PathBuf::as_path));
     readable.extend(NAME_FILES.iter().filter(|_| case.acts.is_some()).map(Path::new));
     let writable = devices.iter().map(PathBuf::as_path).chain([folder.path()]).collect();
-    let sandbox = Sandbox { writable, readable, has_private_network: case.acts.is_some() };
+    let sandbox =
+        Sandbox { writable, readable, has_private_network: case.acts.is_some(), stack_size };
     sandbox.confine(&mut command)?;
     run_until(command, input.into(), &folder, RUN_LIMIT, is_enough)
 }

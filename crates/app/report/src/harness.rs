@@ -388,7 +388,8 @@ fn entry(program: &Program, inputs: &[Input], text: &mut String) {
         let ty = program.var(*param).ty;
         format!("({}){}", ty.c_name(), literal(given.map_or(0, |input| input.value), ty))
     };
-    let arguments: Vec<String> = main.params.iter().map(argument).collect();
+    let declared = main.params.iter().filter(|&&param| !program.var(param).ghost);
+    let arguments: Vec<String> = declared.map(argument).collect();
     let name = &main.name;
     let _ = writeln!(
         text,

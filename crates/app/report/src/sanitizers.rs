@@ -44,9 +44,11 @@ pub(crate) fn options(fault: Fault) -> String {
     let leaks = u8::from(fault.is_leak());
     // AddressSanitizer also reports some valid pairs of pointers.
     let halts = u8::from(fault != Fault::UnrelatedPointers);
+    // The option moves locals off the stack.
+    let moves = u8::from(fault != Fault::StackOverflow);
     format!(
         r#"const char *__asan_default_options(void) {{
-  return "detect_stack_use_after_return=1:allocator_may_return_null=1:detect_leaks={leaks}:"
+  return "detect_stack_use_after_return={moves}:allocator_may_return_null=1:detect_leaks={leaks}:"
          "malloc_fill_byte=0:max_malloc_fill_size=1048576:detect_invalid_pointer_pairs=2:"
          "halt_on_error={halts}";
 }}
@@ -70,6 +72,7 @@ fn phrases(fault: Fault) -> &'static [&'static str] {
         | Fault::UndeclaredMemory
         | Fault::OtherVariant
         | Fault::UnwindingBound
+        | Fault::UnboundedStack
         | Fault::OutsideFrame => &[],
         Fault::IncompatibleCall | Fault::IncompatibleObject | Fault::InvalidPrimitive => &[],
         Fault::ShortFile | Fault::UncheckedAssembly | Fault::UncheckedInline => &[],
@@ -97,6 +100,7 @@ fn phrases(fault: Fault) -> &'static [&'static str] {
         Fault::WriteToConstant => &["caused by a WRITE memory access"],
         Fault::InvalidFree => &["not malloc()-ed"],
         Fault::DoubleFree => &["double-free"],
+        Fault::StackOverflow => &["stack-overflow", "SEGV"],
         Fault::ArrayLength => &["variable length array bound"],
         Fault::OverlappingCopy => &["param-overlap"],
         Fault::Precondition => &["null pointer passed", "passing zero to", "invalid alignment"],

@@ -278,7 +278,10 @@ impl Harm {
                 _,
             ) => Self::Corruption,
             (_, Category::Memory | Category::DataRace) => Self::InvalidAccess,
-            (_, Category::Assertions | Category::Division | Category::Deadlock) => Self::Crash,
+            (
+                _,
+                Category::Assertions | Category::Division | Category::Deadlock | Category::Stack,
+            ) => Self::Crash,
             _ => Self::Other,
         }
     }

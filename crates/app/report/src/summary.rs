@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use cfa::{Fault, Location, MachineModel};
+use cfa::{Category, Fault, Location, MachineModel};
 use serde::{Deserialize, Serialize};
 
 use crate::checks::{CheckResult, Status};
@@ -192,6 +192,7 @@ impl Summary {
         checks.retain(|check| {
             check.kind.limitation().is_none() || is_unknown(check) || check.violation().is_some()
         });
+        merge_stack_checks(&mut checks);
         let has_proofs = checks.iter().any(|check| {
             matches!(
                 check.status,
@@ -211,7 +212,7 @@ impl Summary {
             has_proofs
                 && check.kind.limitation().is_some()
                 && is_unknown(check)
-                && check.kind.category() != Some(cfa::Category::Assertions)
+                && !matches!(check.kind.category(), Some(Category::Assertions | Category::Stack))
         });
         if let Some(first) = limitations.next() {
             let place = &first.source.location;
@@ -225,4 +226,24 @@ impl Summary {
         }
         self.checks = checks;
     }
+}
+
+/// Keeps one of the two checks that a use of the stack has: for an overflow, unless only the other is violated or
+/// only the other is open.
+fn merge_stack_checks(checks: &mut Vec<CheckResult>) {
+    let rank = |check: &CheckResult| match check.status {
+        Status::Violated(_) => 2,
+        Status::Proved | Status::Dead | Status::Unreachable => 0,
+        _ => 1,
+    };
+    checks.dedup_by(|later, earlier| {
+        let is_pair =
+            [&*later, &*earlier].iter().all(|it| it.kind.category() == Some(Category::Stack))
+                && later.id.0 == earlier.id.0 + 1
+                && later.source == earlier.source;
+        if is_pair && rank(later) > rank(earlier) {
+            std::mem::swap(later, earlier);
+        }
+        is_pair
+    });
 }

@@ -285,6 +285,13 @@ impl<'a> Explainer<'a> {
             (Fault::ArrayLength, Operands::Value(length)) => {
                 format!("the length is {}", self.value(length)?)
             }
+            (Fault::StackOverflow, Operands::Value(size)) => {
+                format!(
+                    "this takes {} bytes, which is more than the stack has left",
+                    self.value(size)?
+                )
+            }
+            (Fault::StackOverflow, _) => "the active calls take more than the stack has".into(),
             (_, Operands::Value(value)) => format!("the operand is {}", self.value(value)?),
             (_, Operands::Cycle(_)) => "its state repeats, so it goes on for ever".into(),
             (Fault::Deadlock, _) => "the only thread waits, and nothing will wake it".into(),

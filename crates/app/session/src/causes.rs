@@ -80,6 +80,9 @@ causes! {
     REACHABLE: "reachable", "an assertion or error call is not excluded",
         "verify its function alone with --function NAME, or assert the precondition that it \
          relies on in its callers.";
+    STACK: "stack", "a recursion, an array or a frame is not shown to fit on the stack",
+        "limit the depth by a counter that the recursion tests, or test the size of the array. \
+         If the stack is larger than assumed, state that with --stack-size.";
     NO_RANKING: "no-ranking", "a loop or recursion is not shown to end",
         "look for an iteration that makes no progress, or a counter that may wrap around. With \
          --checks default,termination, a proof may rely on the other checks. A clause \
@@ -145,6 +148,7 @@ pub(crate) fn cause(
         (CheckKind::Fault(Fault::OtherVariant), _) => &VARIANT,
         (CheckKind::Fault(Fault::UnwindingBound), _) => &UNWINDING,
         (_, Reason::Bounded(_) | Reason::BoundExceeded(_) | Reason::Skipped) => of_reason(reason),
+        (CheckKind::Fault(Fault::UnboundedStack | Fault::StackOverflow), _) => &STACK,
         (CheckKind::Fault(Fault::NonTermination), _) if waits() => &WAITS_FOR_INPUT,
         (CheckKind::Fault(Fault::NonTermination), _) if alarm.is_some() => &NO_RANKING,
         (CheckKind::Fault(Fault::DataRace), _) if alarm.is_some() => &UNPROTECTED,

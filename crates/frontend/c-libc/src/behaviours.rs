@@ -25,6 +25,8 @@ const IMPLIED: &[(Fact, Behaviour)] = &[
     (Fact::PrintsToBuffer, Behaviour::WritesText),
     (Fact::InstallsHandler, Behaviour::InstallsHandler),
     (Fact::CreatesThread, Behaviour::CreatesThread),
+    (Fact::SizesThreadStack, Behaviour::SizesThreadStack),
+    (Fact::SetsLimits, Behaviour::SetsLimits),
     (Fact::Gated, Behaviour::Gated),
 ];
 
@@ -44,6 +46,7 @@ pub fn behaviours_of(name: &str) -> Behaviours {
 fn behaviour_of_model(name: &str) -> Option<Behaviour> {
     match name {
         crate::getopt::OPTION_INVARIANT => Some(Behaviour::StatesInvariant),
+        "__at_exit" => Some(Behaviour::CallsExitHandlers),
         "__qsort_exchange" | "__qsort_exchange_bytes" => Some(Behaviour::ExchangesElements),
         EXPECT_ACCESS | EXPECT_ACCESS_THROUGH | EXPECT_MODE | "__expect_open" => {
             Some(Behaviour::FiltersCounterexamples)

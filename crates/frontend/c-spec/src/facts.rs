@@ -68,6 +68,10 @@ facts! {
     /// Has a model that installs a signal handler. Other functions that install one are
     /// unsupported.
     InstallsHandler,
+    /// May change the limits of the process on its resources, such as its stack.
+    SetsLimits,
+    /// Chooses the size of the stack of a thread.
+    SizesThreadStack,
     /// Starts a process that may share memory with this one.
     Forks,
 

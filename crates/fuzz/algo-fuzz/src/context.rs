@@ -76,6 +76,8 @@ pub(crate) struct Context {
     importance: Vec<f32>,
     prober: Prober,
     sample_arguments: FxHashSet<Vec<Bytes>>,
+    /// The latest mutant that was cut off while its stack was deep, with the call or allocation at its top.
+    pub(crate) deep_mutant: Option<(Rc<TestCase>, Span)>,
     /// The number of seeds that have been grown to a newly discovered buffer size.
     growths: u32,
     /// The shares of the further runs that a mutant of any strategy may get: with a higher
@@ -148,6 +150,7 @@ impl Context {
             listeners: Vec::new(),
             prober,
             sample_arguments: samples.map(|sample| sample.arguments.clone()).collect(),
+            deep_mutant: None,
             growths: 0,
             retries: Share::one_in(mutants::RETRY_SHARE),
             repairs: Share::one_in(repair::SHARE),

@@ -8,6 +8,7 @@ mod earlier_corpus;
 mod failing_calls;
 mod generated_runs;
 mod messages;
+mod nesting;
 mod preemptions;
 mod recorded;
 mod schedules;
@@ -38,6 +39,9 @@ pub(crate) fn for_campaign(context: &mut Context, plan: &Plan, is_first_worker: 
     if is_first_worker {
         scheduler.add(earlier_corpus::EarlierCorpus::new(plan));
         scheduler.add(recorded::Recorded::new(plan));
+    }
+    if let Some(nesting) = nesting::Nesting::new(context) {
+        scheduler.add(nesting);
     }
     scheduler.add(messages::Messages::new());
     scheduler.add(schedules::Schedules::new(context));

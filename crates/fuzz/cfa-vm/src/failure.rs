@@ -66,7 +66,7 @@ impl FailureKind {
     /// invalid accesses, traps and failed assertions end the run.
     pub fn is_survivable(self) -> bool {
         let Self::Fault(fault) = self else { return false };
-        !fault.is_fatal() && fault != Fault::NonTermination
+        !fault.is_fatal() && !matches!(fault, Fault::NonTermination | Fault::StackOverflow)
             || matches!(
                 fault,
                 Fault::OutOfBoundsPointer

@@ -135,6 +135,7 @@ impl Machine {
                         self.registers[callee + 1 + position] =
                             self.registers[first + argument.index()];
                     }
+                    self.count_frame()?;
                     code.function(function).entry
                 }
                 Instruction::Return { value } => {

@@ -2,6 +2,7 @@
 //! The state of an execution: its stack, its variables and its memory.
 
 mod processes;
+mod stack;
 
 use std::any::Any;
 use std::sync::Arc;
@@ -19,12 +20,11 @@ use crate::threads::{ThreadEvent, Threads};
 /// The maximum number of active calls. `MAX_REGISTERS` limits the total number of their registers.
 const MAX_DEPTH: usize = 20_000;
 const MAX_REGISTERS: usize = 1 << 21;
+/// Both limits are so many times higher if the stack is checked, so that a run can fill it.
+const CHECKED_STACK_FACTOR: usize = 32;
 /// The maximum nesting of calls from the library into the program, such as callbacks of `qsort`.
 /// Each uses the stack of the host.
 const MAX_NESTING: usize = 200;
-/// The maximum size of a local object in bytes. A larger one would overflow the usual stack of 8
-/// MiB.
-const MAX_LOCAL_SIZE: u64 = 8 << 20;
 /// The most calls that a failure lists.
 const MAX_CALLERS: usize = 16;
 /// The number of instructions between two checks of whether the execution should stop.
@@ -84,6 +84,8 @@ pub(crate) struct Frame {
     pub(crate) first_local: usize,
     /// The number of activations that this execution started before this one.
     pub(crate) serial: u64,
+    /// The fewest bytes of this frame and those of its callers, if the stack is checked.
+    stack_bytes: u64,
 }
 
 /// A live object on the stack.
@@ -91,6 +93,9 @@ pub(crate) struct Frame {
 pub(crate) struct Local {
     address: Address,
     slot: Register,
+    created_at: Pc,
+    /// The bytes that the object has added to the stack, beyond the fixed size of its frame.
+    counted: u64,
 }
 
 /// The execution state apart from memory and registers, such as the call stack, the global
@@ -107,6 +112,9 @@ pub(crate) struct State {
     pub(crate) work: u64,
     pub(crate) threads: Threads,
     activations: u64,
+    /// See [`Machine::deepest`].
+    deepest: (usize, Option<Pc>),
+    has_changed_stack_size: bool,
     failures: Vec<Failure>,
     /// The instructions at which the recorded failures occurred.
     failed_at: Vec<Pc>,
@@ -227,6 +235,7 @@ impl Machine {
                 Width::of(module.vars[param.index()].ty).wrap(value);
         }
         self.state.pc = Some(code.function(function).entry);
+        self.count_frame()?;
         let result = self.within_library(self.thread(), depth, |this| this.run_nested(library))?;
         (self.state.pc, self.memory.site) = (caller, caller);
         Ok(result)
@@ -285,11 +294,11 @@ impl Machine {
         function: FuncId,
         call: Option<Pc>,
     ) -> Result<usize, Stop> {
-        let (compiled, state) = (code.function(function), &mut self.state);
-        let first_register = state.frames.last().map_or(0, |frame| frame.end_of_registers);
-        if state.frames.len() == MAX_DEPTH || first_register > MAX_REGISTERS {
-            return Err(Stop::Exhausted(Resource::Stack));
+        let first_register = self.state.frames.last().map_or(0, |frame| frame.end_of_registers);
+        if self.state.frames.len() >= MAX_DEPTH || first_register > MAX_REGISTERS {
+            self.extend_registers(first_register)?;
         }
+        let (compiled, state) = (code.function(function), &mut self.state);
         state.activations += 1;
         state.frames.push(Frame {
             function,
@@ -298,6 +307,7 @@ impl Machine {
             call,
             first_local: state.locals.len(),
             serial: state.activations,
+            stack_bytes: 0,
         });
         if !self.memory.observers.is_empty() {
             let registers = first_register..first_register + compiled.frame_size;
@@ -314,6 +324,20 @@ impl Machine {
         let count = &mut state.counts[compiled.counter.index()];
         *count = count.saturating_add(1);
         Ok(first_register)
+    }
+
+    /// Makes room for an activation beyond the usual limits, if the stack is checked.
+    #[cold]
+    fn extend_registers(&mut self, first_register: usize) -> Result<(), Stop> {
+        if self.code.executable.observed.stack.is_none()
+            || self.state.frames.len() >= CHECKED_STACK_FACTOR * MAX_DEPTH
+            || first_register > CHECKED_STACK_FACTOR * MAX_REGISTERS
+        {
+            return Err(Stop::Exhausted(Resource::Stack));
+        }
+        let length = (first_register + Register::LIMIT).max(self.registers.len());
+        self.registers.resize(length, 0);
+        Ok(())
     }
 
     /// Ends the innermost activation.
@@ -341,18 +365,20 @@ impl Machine {
         align: u64,
         kind: Kind,
     ) -> Result<Address, Stop> {
-        if size > MAX_LOCAL_SIZE {
+        if size > cfa_stack::LINUX_SIZE && self.code.executable.observed.stack.is_none() {
             return Err(Stop::Exhausted(Resource::Stack));
         }
+        let counted = if kind == Kind::Stack(None) { self.count_local(size)? } else { 0 };
         let address = self.memory.allocate(size, align, kind, Contents::Uninitialised)?;
-        self.state.locals.push(Local { address, slot });
+        self.state.locals.push(Local { address, slot, created_at: self.pc(), counted });
         Ok(address)
     }
 
     /// Ends the objects that the innermost activation has created for a slot.
     pub(crate) fn end_locals(&mut self, slot: Register) {
-        let first = self.frame().first_local;
-        for local in self.state.locals.extract_if(first.., |local| local.slot == slot) {
+        let frame = self.state.frames.last_mut().expect("a function is active");
+        for local in self.state.locals.extract_if(frame.first_local.., |local| local.slot == slot) {
+            frame.stack_bytes -= local.counted;
             self.memory.release(local.address);
         }
     }
@@ -583,6 +609,8 @@ impl Machine {
         state.failures.clone_from(&saved.failures);
         state.failed_at.clone_from(&saved.failed_at);
         (state.pc, state.work, state.activations) = (saved.pc, saved.work, saved.activations);
+        (state.deepest, state.has_changed_stack_size) =
+            (saved.deepest, saved.has_changed_stack_size);
         self.jump = None;
         self.images.clear();
     }

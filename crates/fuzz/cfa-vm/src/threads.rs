@@ -170,6 +170,8 @@ struct Thread {
     priority: Option<Address>,
     /// The switch point at which the task or the handler was last chosen to run.
     chosen_at: u64,
+    /// The size of the stack in bytes, unless it is that of the process.
+    stack_size: Option<u64>,
     stack: Stack,
 }
 
@@ -218,6 +220,11 @@ impl Default for Threads {
 }
 
 impl Threads {
+    /// The size in bytes of the stack of the current thread, unless it is that of the process.
+    pub(crate) fn stack_size(&self) -> Option<u64> {
+        self.all[self.current.index()].stack_size
+    }
+
     fn own(&mut self) -> &mut Thread {
         &mut self.all[self.current.index()]
     }

@@ -79,6 +79,9 @@ fn setrlimit(call: &mut Call<'_>) -> Outcome {
     if limit.soft < least {
         return unsupported("a low limit on memory or time");
     }
+    if resource == libc::RLIMIT_STACK {
+        call.machine.forget_stack_size();
+    }
     if resource == libc::RLIMIT_NOFILE {
         call.libc.descriptors.changed_limit = Some(limit.soft);
     }

@@ -8,6 +8,9 @@ use crate::{Bytes, Entry, EntryKind, TestCase};
 
 /// A run of at least this many equal bytes is written by a shell command of its own.
 const LONG_RUN: usize = 48;
+/// So is a repetition of up to `MAX_UNIT` bytes that has at least `LONG_REPETITION` bytes.
+const MAX_UNIT: usize = 16;
+const LONG_REPETITION: usize = 1024;
 /// The maximum length of a shell command that creates files or directories. A longer command is
 /// replaced by a comment.
 const MAX_COMMAND: usize = 600;
@@ -86,13 +89,34 @@ impl TestCase {
     }
 }
 
-/// Some bytes as they are, or one byte that is repeated many times.
+/// Some bytes as they are, or a few that are repeated many times.
 enum Piece<'a> {
     Literal(&'a [u8]),
     Run(u8, usize),
+    Repetition(&'a [u8], usize),
 }
 
 fn pieces(bytes: &[u8]) -> Vec<Piece<'_>> {
+    let Some((start, unit, count)) = repetition(bytes) else { return runs(bytes) };
+    let mut pieces = runs(&bytes[..start]);
+    pieces.push(Piece::Repetition(unit, count));
+    pieces.extend(runs(&bytes[start + unit.len() * count..]));
+    pieces
+}
+
+/// The start, the unit and the count of a long repetition of several bytes in the middle of `bytes`.
+fn repetition(bytes: &[u8]) -> Option<(usize, &[u8], usize)> {
+    let middle = bytes.len() / 2;
+    let with_period = |period: usize| {
+        let repeats = |&at: &usize| bytes.get(at + period) == Some(&bytes[at]);
+        let start = middle - (0..middle).rev().take_while(repeats).count();
+        let length = middle - start + (middle..bytes.len()).take_while(repeats).count() + period;
+        (length >= LONG_REPETITION).then(|| (start, &bytes[start..][..period], length / period))
+    };
+    (1..=MAX_UNIT).find_map(with_period).filter(|(_, unit, _)| unit.len() > 1)
+}
+
+fn runs(bytes: &[u8]) -> Vec<Piece<'_>> {
     let (mut pieces, mut start, mut end) = (Vec::new(), 0, 0);
     for run in bytes.chunk_by(|one, other| one == other) {
         if run.len() >= LONG_RUN {
@@ -108,11 +132,14 @@ fn pieces(bytes: &[u8]) -> Vec<Piece<'_>> {
 
 /// The command that prints a piece.
 fn printing(piece: &Piece<'_>) -> String {
+    let printf = |bytes: &[u8], conversion| {
+        let dashes = if bytes.starts_with(b"-") { "-- " } else { "" };
+        format!("printf {dashes}'{}{conversion}'", escaped(bytes).replace('%', "%%"))
+    };
     match *piece {
-        Piece::Literal(bytes) => {
-            let dashes = if bytes.starts_with(b"-") { "-- " } else { "" };
-            format!("printf {dashes}'{}'", escaped(bytes).replace('%', "%%"))
-        }
+        Piece::Literal(bytes) => printf(bytes, ""),
+        // The format is used again for each argument, of which it prints nothing.
+        Piece::Repetition(unit, count) => format!("{} $(seq {count})", printf(unit, "%.0s")),
         Piece::Run(0, length) => format!("head -c {length} /dev/zero"),
         Piece::Run(byte, length) => {
             format!("head -c {length} /dev/zero | tr '\\0' '{}'", escaped(&[byte]))
@@ -155,7 +182,8 @@ pub(crate) fn word(bytes: &[u8]) -> String {
         Piece::Literal(bytes) => literal(bytes),
         // A substitution would drop these at its end.
         Piece::Run(b'\n', length) => literal(&vec![b'\n'; length]),
-        Piece::Run(..) => format!("\"$({})\"", printing(piece)),
+        Piece::Repetition(unit @ [.., b'\n'], count) => literal(&unit.repeat(count)),
+        Piece::Run(..) | Piece::Repetition(..) => format!("\"$({})\"", printing(piece)),
     };
     if bytes.is_empty() { "''".into() } else { pieces(bytes).iter().map(quoted).collect() }
 }

@@ -19,6 +19,8 @@ use crate::{
 pub struct Annotations {
     /// The source blocks in which locals are declared, which determine their lifetimes.
     pub scopes: Scopes,
+    /// What the source declares on the stack.
+    pub stack: cfa_stack::Declarations,
     /// The evaluations whose order is unspecified.
     pub sequencing: Sequencing,
     /// How the source uses hardware. The pass `hardware` consumes this field.

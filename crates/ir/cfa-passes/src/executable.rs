@@ -8,7 +8,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use cfa::{Fault, Faults, FuncId, Lvalues, Module, NodeId, ObjectId, Span, VarId};
+use cfa::{Fault, Faults, FuncId, Lvalues, Module, NodeId, ObjectId, Options, Span, VarId};
 
 use crate::{Annotations, InstalledSymbols, definite_assignment, lifetimes};
 
@@ -46,6 +46,16 @@ pub struct Observed {
     pub result_parts: BTreeSet<VarId>,
     /// The heads of the loops that must end, each with its span and the number of its edges.
     pub loops: BTreeMap<NodeId, (Span, u32)>,
+    /// `None` unless the machine checks the stack.
+    pub stack: Option<ObservedStack>,
+}
+
+/// What a machine needs to know to find an overflow of the stack.
+pub struct ObservedStack {
+    /// The size of the stack of the process, in bytes.
+    pub size: u64,
+    /// What the functions put on it.
+    pub frames: cfa_stack::Frames,
 }
 
 /// What stands for the library and the environment of a program that runs.
@@ -132,6 +142,7 @@ impl Executable {
         annotations: Annotations,
         symbols: LinkedSymbols,
         mut observed: Observed,
+        options: &Options,
     ) -> Self {
         let edges = 0..module.graph.edges.len();
         lifetimes::mark_ends(&mut module, &annotations.scopes, edges);
@@ -143,6 +154,11 @@ impl Executable {
         }
         if observed.faults.contains(&Fault::NonTermination) {
             observed.loops = cfa_termination::loops(&module);
+        }
+        if observed.faults.contains(&Fault::StackOverflow) {
+            let frames = cfa_stack::Frames::new(&module, &annotations.scopes, &annotations.stack);
+            observed.stack =
+                cfa_stack::process_size(options).map(|size| ObservedStack { size, frames });
         }
         observed.block_variables = annotations.scopes.block_variables;
         let functions = annotations.callbacks.functions.into_iter().collect();

@@ -13,8 +13,9 @@ use cfa::{Adjacency, ExprId, FuncId, Module, NodeId, VarId};
 use rustc_hash::FxHashSet;
 
 /// Turns functions whose self-calls are all tail calls into loops. Skips the entry function,
-/// functions with local objects in memory, and functions that compute only with integers.
-pub(crate) fn eliminate(module: &mut Module) {
+/// functions with local objects in memory, and functions that compute only with integers. If the
+/// module `checks_stack`, a marker stays in place of each call.
+pub(crate) fn eliminate(module: &mut Module, checks_stack: bool) {
     let main = module.main;
     let mut own_calls: BTreeMap<FuncId, Vec<usize>> = BTreeMap::new();
     let mut in_memory: FxHashSet<FuncId> = FxHashSet::default();
@@ -54,6 +55,10 @@ pub(crate) fn eliminate(module: &mut Module) {
         module.graph.edge(body.entry, start, Op::Skip, module.funcs[func.index()].span);
         for at in calls {
             jump_to_entry(module, func, at, start);
+            if checks_stack {
+                let span = module.graph.edges[at].span;
+                module.graph.edges[at].op = cfa_stack::tail_call_marker(module, span);
+            }
         }
     }
 }

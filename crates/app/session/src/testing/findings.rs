@@ -89,8 +89,11 @@ pub(crate) fn violation(
     related.retain(|&(span, _)| checked.is_users(span));
 
     let place = sources.excerpt(check.span);
+    let is_overflow = failure.kind == FailureKind::Fault(cfa::Fault::StackOverflow);
+    let stack_size = checked.options.stack_size.filter(|_| is_overflow);
+    let limit = stack_size.map(|bytes| format!("ulimit -s {}", bytes / 1024));
     let reproducer = Reproducer {
-        commands: commands(finding, caller),
+        commands: limit.into_iter().chain(commands(finding, caller)).collect(),
         failing_call: case
             .failure
             .as_ref()

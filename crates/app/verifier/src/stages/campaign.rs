@@ -13,7 +13,7 @@ use std::sync::Arc;
 use std::sync::mpsc::{self, Sender};
 
 use algo_fuzz::{Finding, Plan, Report};
-use cfa::{Fault, Span};
+use cfa::{Category, Fault, Span};
 use cfa_vm::{Failure, FailureKind};
 use cpa_core::{
     Assurance, Check, CheckId, CheckKind, Convergence, Counterexample, Cx, Outcome, Verdict,
@@ -287,7 +287,7 @@ fn accept(run: &mut Run<'_>, cx: &Cx, finding: Finding) {
     }
     let outcomes = &run.decisions.outcomes;
     let is_proved = |check: &Check| outcomes[&check.id].is_proof();
-    let Some(check) = check_of(run.decisions.checks, &finding.failure, is_proved) else {
+    let Some(check) = check_of(checked, run.decisions.checks, &finding.failure, is_proved) else {
         // Two workers may find the same failure before they hear of each other.
         let key = |it: &Finding| (it.failure.span, it.failure.kind, it.severity());
         let is_known = run.tested.unlisted.iter().any(|it| key(it) == key(&finding));
@@ -325,7 +325,9 @@ fn accept(run: &mut Run<'_>, cx: &Cx, finding: Finding) {
 fn path_of(run: &Run<'_>, cx: &Cx, finding: &Finding, check: &Check) -> Option<Counterexample> {
     let CampaignResults { takes_input, findings, .. } = &run.tested;
     let is_harness = finding.choices.needs_harness(*takes_input);
-    if !is_harness || *takes_input || findings.contains_key(&check.id) {
+    // A path would only show that the stack may overflow, or have a step for each of its frames.
+    let is_about_stack = check.kind.category() == Some(Category::Stack);
+    if !is_harness || is_about_stack || *takes_input || findings.contains_key(&check.id) {
         return None;
     }
     let program = run.loaded.program();

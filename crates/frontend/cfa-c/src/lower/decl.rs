@@ -277,6 +277,7 @@ impl<'a> Lower<'a> {
         let (binding, lifetime) =
             self.local_binding(name, ty.clone(), is_complete, taken, range.0, align);
         self.bind(id, binding.clone(), range.1);
+        self.note_declared_object(&binding, range);
         // `int x = x;`: the new variable has no value yet.
         let filled = is_complete && init.is_some_and(|init| !self.unit().mentions(init, name));
         self.start_lifetime(&lifetime, filled, range);

@@ -276,7 +276,7 @@ impl<'a> Lower<'a> {
         }
         module.graph.edge(at, body.exit, Op::Skip, span);
         (module.start, module.main) = (body.entry, func);
-        let mut executable = Executable::new(module, annotations, symbols, observed);
+        let mut executable = Executable::new(module, annotations, symbols, observed, self.options);
         if has_threads {
             executable.mark_for_threads(&bit_fields, &calls);
         }

@@ -131,6 +131,7 @@ impl<'a> Lower<'a> {
             self.cx.exit = self.graph.node(func, false);
         }
         self.annotations.scopes.returns.insert(self.cx.exit);
+        self.note_frame(func);
         self.cur = body.entry;
         self.cx.blocks.push(Block::of(pending.range));
         self.cx.start = pending.range.0;
@@ -233,6 +234,10 @@ impl<'a> Lower<'a> {
                     self.cx.start,
                     self.unit().requested_alignment(id),
                 );
+                // A small parameter counts as its variables.
+                if matches!(&binding, Binding::Place(_, ty) if self.is_large(ty)) {
+                    self.note_declared_object(&binding, range);
+                }
                 self.start_lifetime(&lifetime, true, range);
                 if let Binding::Place(place, ty) = &binding {
                     let from = match self.is_large(ty) {

@@ -24,6 +24,8 @@ use crate::mutation::switches::SwitchPoints;
 pub(super) const RETRY_SHARE: u32 = 8;
 /// With threads, one in so many mutants has another schedule.
 const SCHEDULE_SHARE: u32 = 3;
+/// A run with so many activations and local objects may be on its way to an overflow of the stack.
+const DEEP_STACK: usize = 200;
 
 impl Context {
     /// Takes a snapshot of the run of the seed `id`, so that mutants of its input and files can
@@ -136,6 +138,13 @@ impl Context {
             .focused
             .work_before_spinning(&ending)
             .filter(|_| self.executor.spins_without_input);
+        if matches!(ending, Ending::Exhausted(Resource::Work, _))
+            && machine.stack_depth() >= DEEP_STACK
+            && let (_, Some(top)) = machine.deepest()
+        {
+            self.deep_mutant =
+                Some((self.executor.focused.completed_case(), machine.code().span(top)));
+        }
         // The first valid input may take far longer than its seed, which the program has rejected.
         if matches!(ending, Ending::Exhausted(Resource::Work, _))
             && max_work < FIRST_WORK

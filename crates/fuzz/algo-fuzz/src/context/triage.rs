@@ -4,6 +4,8 @@
 use std::rc::Rc;
 
 use algo_concolic::INSTRUCTION_COST;
+use cfa::Fault;
+use cfa_vm::FailureKind;
 use steps::{Deadline, Steps, Stopwatch};
 use test_case::{Bytes, OldBehaviour, TestCase};
 
@@ -24,6 +26,8 @@ const USUAL_VARIABLES: [&str; 10] =
     ["DISPLAY", "EDITOR", "HOME", "LANG", "LOGNAME", "PATH", "PWD", "SHELL", "TERM", "USER"];
 /// The number of schedules under which a finding is tried, to see whether it needs its own.
 const TRIALS: usize = 32;
+/// The most bytes of a test case that is minimised although it overflows the stack.
+const MAX_PLAIN_OVERFLOW: usize = 4096;
 
 impl Context {
     /// Reports the new failures of `case`, whose run with all guards has just taken so much `work`.
@@ -106,7 +110,10 @@ impl Context {
         let steps = if is_short { SHORT_MINIMISATION_STEPS } else { MINIMISATION_STEPS };
         let max_work = if self.has_choices() { work + RUN_WORK } else { 2 * work + MUTANT_WORK };
         let (deadline, process) = (Deadline::after(steps), &mut self.executor.complete);
-        let is_worthwhile = INSTRUCTION_COST.of(work as usize) < steps;
+        // The surplus of a deep nesting lets it overflow the stack of an optimised build too.
+        let is_nesting = key.1 == FailureKind::Fault(Fault::StackOverflow)
+            && finding.case.size() > MAX_PLAIN_OVERFLOW;
+        let is_worthwhile = INSTRUCTION_COST.of(work as usize) < steps && !is_nesting;
         let (mut acts, mut size) = (finding.case.acts.take(), finding.case.size());
         finding.case = minimise(finding.case.clone(), |case| {
             let is_inherited = finding.old_behaviour == Some(OldBehaviour::FailsAlike);

@@ -175,7 +175,8 @@ impl Machine {
             instances.push(address);
         }
         let priority = self.state.threads.next_priority.take();
-        let mut thread = Thread { instances, priority, ..Thread::default() };
+        let stack_size = self.requested_stack_size()?;
+        let mut thread = Thread { instances, priority, stack_size, ..Thread::default() };
         if code.is_modelled() {
             // The state of the processor is inherited.
             thread

@@ -53,7 +53,8 @@ pub(super) const PASSES: &[Pass] = &[
     pass!(termination)
         .needs(&[AllControlFlow, TailLoops, BlockOperations])
         .gives(&[TerminationChecks]),
-    pass!(dynamic_locals).needs(&[EscapingLocals, TerminationChecks]).gives(&[DynamicLocals]),
+    pass!(stack).needs(&[AllControlFlow, TailLoops, TerminationChecks]).gives(&[StackChecks]),
+    pass!(dynamic_locals).needs(&[EscapingLocals, StackChecks]).gives(&[DynamicLocals]),
     pass!(atomic_sections).needs(&[AllControlFlow]).gives(&[AtomicSections]),
     pass!(races).needs(&[DynamicLocals, BlockOperations]).gives(&[RaceChecks]),
     pass!(unmapping).needs(&[DynamicLocals, BlockOperations]).gives(&[UnmappingGuards]),
@@ -151,7 +152,7 @@ fn overflows(State { module, .. }: &mut State<'_>) -> PassResult {
 fn tail_recursion(State { module, options, .. }: &mut State<'_>) -> PassResult {
     // Loop sites require each loop to be contained in its source statement.
     if !options.loop_sites {
-        tail_recursion::eliminate(module);
+        tail_recursion::eliminate(module, options.faults.contains(&Fault::StackOverflow));
     }
     Ok(())
 }
@@ -275,6 +276,16 @@ fn termination(
         results.valid_accesses.extend(added.loads);
         results.assumptions.extend(added.assumptions);
         results.cycles = added.cycles;
+    }
+    Ok(())
+}
+
+fn stack(State { module, annotations, sites, options, results }: &mut State<'_>) -> PassResult {
+    if options.faults.contains(&Fault::StackOverflow) {
+        let frames = cfa_stack::Frames::new(module, &annotations.scopes, &annotations.stack);
+        let surveyor = &mut |module: &_| results.surveys.of_pointers(module, annotations, options);
+        let assumptions = cfa_stack::instrument(module, &frames, sites, options, surveyor)?;
+        results.assumptions.extend(assumptions);
     }
     Ok(())
 }

@@ -63,6 +63,8 @@ pub(super) enum Property {
     EscapingLocals,
     /// Loops and recursions have their checks of termination.
     TerminationChecks,
+    /// Large frames, recursions and allocations on the stack have their checks.
+    StackChecks,
     /// The escaping locals are allocated dynamically.
     DynamicLocals,
     /// `munmap` of a variable or of an object on the stack is unsupported.

@@ -5,7 +5,7 @@
 //! specification of `strcpy(a, b)` may have its checks at the arguments, and may leave open what the concrete
 //! library knows exactly, as it does for a pointer of unknown origin.
 
-use cfa::{Fault, Span};
+use cfa::{Category, CheckedModule, Fault, Span};
 use cfa_vm::{Failure, FailureKind};
 use cpa_core::{Check, CheckKind};
 
@@ -26,6 +26,7 @@ fn fit(check: &Check, failure: FailureKind) -> Option<Fit> {
         (CheckKind::Fault(own), FailureKind::Fault(fault)) if *own == fault => Some(Fit::SameKind),
         // These are no faults of the operation at which they show.
         (_, FailureKind::Fault(fault)) if fault.is_leak() || fault == Fault::NonTermination => None,
+        (kind, _) if kind.category() == Some(Category::Stack) => None,
         (kind, FailureKind::Fault(_)) if kind.limitation().is_some() => Some(Fit::Limitation),
         (CheckKind::Fault(own), FailureKind::Fault(fault)) => {
             (own.category() == fault.category()).then_some(Fit::SameCategory)
@@ -58,10 +59,14 @@ fn contains(outer: Span, inner: Span) -> bool {
 /// operation, or else at the innermost call that leads to it. Among checks with the same span, one
 /// that `is_proved` is taken only if no other fits.
 pub(super) fn check_of<'c>(
+    checked: &CheckedModule,
     checks: &'c [Check],
     failure: &Failure,
     is_proved: impl Fn(&Check) -> bool,
 ) -> Option<&'c Check> {
+    if failure.kind == FailureKind::Fault(Fault::StackOverflow) {
+        return check_of_overflow(checked, checks, failure, is_proved);
+    }
     let best_at = |span: Span| {
         let near =
             checks.iter().filter(|check| contains(span, check.span) || contains(check.span, span));
@@ -96,6 +101,26 @@ pub(super) fn check_of<'c>(
     let found =
         std::iter::once(failure.span).chain(failure.callers.iter().copied()).find_map(best_at);
     found.or_else(|| check_after_return(checks, failure))
+}
+
+/// For an overflow of the stack, the open check that guards its operation, or else the innermost call that leads
+/// to it. One check guards several calls of a recursion.
+fn check_of_overflow<'c>(
+    checked: &CheckedModule,
+    checks: &'c [Check],
+    failure: &Failure,
+    is_proved: impl Fn(&Check) -> bool,
+) -> Option<&'c Check> {
+    let is_open =
+        |check: &&Check| check.kind.category() == Some(Category::Stack) && !is_proved(check);
+    let open = Vec::from_iter(checks.iter().filter(is_open));
+    let guards =
+        Vec::from_iter(checked.guards.iter().filter(|it| it.fault == Fault::UnboundedStack));
+    std::iter::once(&failure.span).chain(&failure.callers).find_map(|&span| {
+        let mut there =
+            guards.iter().filter(|it| it.span == span || checked.edge(it.edge).span == span);
+        there.find_map(|guard| open.iter().copied().find(|check| check.span == guard.span))
+    })
 }
 
 /// For a leak at the closing brace of a fuzz target, the check at that of its generated harness.

@@ -2,7 +2,7 @@
 //! Which checks are searched jointly, and for how long.
 //!
 //! All checks are first searched jointly. A group whose search is inconclusive is bisected (compare Apel,
-//! Beyer, Mordan, Mutilin, Stahlbauer, 2016). Leaks start in a group of their own, and limitations get
+//! Beyer, Mordan, Mutilin, Stahlbauer, 2016). Leaks and the stack start in a group of their own, and limitations get
 //! one as soon as a search is inconclusive, as do the checks with a possible violation.
 //!
 //! With many hard checks, bisection leads nowhere. So a [`Bisection`] has a budget, after which the
@@ -10,6 +10,7 @@
 
 use std::collections::VecDeque;
 
+use cfa::Category;
 use cpa_core::{Check, CheckKind, Reason, Stop};
 use itertools::Itertools;
 use steps::Steps;
@@ -42,7 +43,7 @@ pub(super) enum Division {
     /// All checks stay together. With threads, each search would try the same schedules again.
     #[default]
     Never,
-    /// Only leaks and limitations get groups of their own, since one violation ends the run.
+    /// Only leaks, the stack and limitations get groups of their own, since one violation ends the run.
     ByKind,
     /// Groups are halved until each check has been tried alone.
     ToSingleChecks,
@@ -58,8 +59,8 @@ pub(super) struct Bisection<'c> {
 impl<'c> Bisection<'c> {
     pub(super) fn new(checks: &[&'c Check], division: Division) -> Self {
         let mut bisection = Self { waiting: VecDeque::new(), division };
-        let is_leak = |check: &Check| matches!(check.kind, CheckKind::Fault(it) if it.is_leak());
-        if division == Division::Never || !bisection.split(checks, is_leak) {
+        let is_apart = |check: &Check| matches!(check.kind, CheckKind::Fault(it) if it.is_leak() || it.category() == Category::Stack);
+        if division == Division::Never || !bisection.split(checks, is_apart) {
             bisection.waiting.push_back(Group::new(checks.to_vec()));
         }
         bisection

@@ -10,6 +10,7 @@ mod member_bounds;
 mod pointers;
 mod preconditions;
 mod queries;
+mod stack;
 mod stored_bounds;
 mod subscripts;
 
