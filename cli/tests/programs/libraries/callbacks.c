@@ -1,5 +1,5 @@
 // expect: TRUE
-// output: 'allocate' of each 'struct heap' points to a function that allocates without failing
+// output: 'allocate' of each 'struct heap' points to a function that allocates or fails
 // output: 'release' of each 'struct heap' points to a function that frees
 // output: 'compare' points to a function that changes nothing and returns any value
 // output: 'from' is a second object
@@ -8,6 +8,7 @@ struct heap { void *(*allocate)(void *context, size_t size); void (*release)(voi
 typedef struct best { const struct heap *heap; void *item; } *best;
 best best_new(const struct heap *heap) {
   best b = heap->allocate(NULL, sizeof *b);
+  if (!b) return NULL;
   b->heap = heap;
   b->item = NULL;
   return b;

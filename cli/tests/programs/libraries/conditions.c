@@ -1,7 +1,7 @@
-// expect: TRUE
+// expect: UNKNOWN
 // output: calls of stack_push: 's->depth < 3' holds, as asserted
-// output: calls of stack_pop: '!stack_empty(s)' holds, as learnt from runs
-// output: 'i < stack_size(s)' holds, as learnt from runs
+// output: does `stack_pop` require `!stack_empty(s)`?
+// output: cpa_requires(0 <= i && i < stack_size(s));
 #include <assert.h>
 struct stack { int depth, items[3]; };
 void stack_init(struct stack *s) { *s = (struct stack){0}; }

@@ -1,5 +1,5 @@
 // expect: UNKNOWN
-// output: % of the library's code, in expand, codec_run
+// output: may the proof leave out `codec_run`, which the driver cannot call?
 // The function that is left out is short, but only it leads to most of the code.
 struct codec { int level, mode; };
 

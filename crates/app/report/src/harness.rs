@@ -334,6 +334,11 @@ fn other_functions(program: &Program, property: &Property, text: &mut String) {
     if cfa::Mark::Cover.sites(program).next().is_some() {
         text.push_str("void __CPROVER_cover(int condition) {}\n");
     }
+    // A generated stub assumes this of the memory that it writes, so it holds in a counterexample.
+    let test = "_Bool __CPROVER_w_ok(const void *written,";
+    if program.checked.sources.iter().any(|source| source.text.contains(test)) {
+        let _ = writeln!(text, "{test} __SIZE_TYPE__ size) {{ return 1; }}");
+    }
     for name in called.iter().filter(|name| missing(name) && !violation(name)) {
         let failure = match (violation(assertions::FAILURE), *name) {
             (true, _) => format!("_exit({REACHED});"),

@@ -19,7 +19,7 @@ pub struct OpenQuestion {
     pub file: String,
     /// The C code that says yes.
     pub yes: String,
-    /// The C code that says no.
+    /// The C code that says no; empty if only a driver of the user's own can.
     pub no: String,
 }
 
@@ -29,6 +29,12 @@ impl OpenQuestion {
         let Self { text, places, file, yes, no } = self;
         let mut lines = vec![format!("Question: {text}"), format!("  If so, add to {file}:")];
         lines.extend(yes.lines().map(|line| format!("    {line}")));
+        if no.is_empty() {
+            lines.push(
+                "  If not, add the calls to the driver that --write-harness FILE.c writes.".into(),
+            );
+            return lines;
+        }
         let places = Vec::from_iter(places.iter().map(String::as_str));
         let place = if places.is_empty() {
             String::new()

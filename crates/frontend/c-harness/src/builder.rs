@@ -7,6 +7,7 @@
 mod arrays;
 mod callbacks;
 mod context;
+mod exceptions;
 mod pointers;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -28,8 +29,10 @@ use crate::{Bounds, Unsupported, declared};
 
 /// The start of each assumption about an input.
 pub(crate) const INPUT: &str = "input: ";
-/// The greatest magnitude of a floating-point number that a driver passes.
+/// The greatest magnitude of a floating-point number in an ordinary call of a driver.
 const MAX_MAGNITUDE: u32 = 65_535;
+/// The number of addresses that a driver passes for opaque pointers.
+const ITEMS: usize = 256;
 
 /// The variable that holds a length, and how assumptions refer to it.
 #[derive(Clone)]
@@ -37,6 +40,7 @@ struct Length {
     variable: String,
     ty: IntTy,
     subject: String,
+    path: String,
 }
 
 /// The lengths and arrays that have been built so far for the parameters of one function or the
@@ -62,6 +66,8 @@ struct Built {
 pub(crate) struct Builder<'u, 'a> {
     /// The unit that declares the types of the inputs.
     pub(crate) unit: &'u Unit<'a>,
+    /// The units whose code may call the stubs.
+    pub(crate) callers: &'u [Unit<'a>],
     /// Set while the arguments of one of a driver's calls are built.
     pub(crate) context: Option<CallContext>,
     /// The name of the array whose elements a driver passes as opaque pointers, once it is defined.
@@ -98,6 +104,7 @@ impl<'u, 'a> Builder<'u, 'a> {
         let indexed = members.filter(|at| Usage::at(tokens, *at) == Usage::Indexed);
         Self {
             unit,
+            callers: std::slice::from_ref(unit),
             context: None,
             items: None,
             code,
@@ -126,7 +133,7 @@ impl<'u, 'a> Builder<'u, 'a> {
     pub(crate) fn fill_all(&mut self, places: &[Place], roles: &[Role]) -> Result<(), Unsupported> {
         let mut siblings = Siblings::default();
         for at in roles.iter().positions(|role| matches!(role, Role::Length | Role::Dimension)) {
-            siblings.lengths.insert(at, self.length(&places[at])?);
+            siblings.lengths.insert(at, self.length(&places[at], roles[at] == Role::Length)?);
             if roles[at] == Role::Dimension {
                 self.code.assume(format!("{} > 0", places[at].text));
                 self.state(&places[at], "is a length other than 0");
@@ -150,6 +157,11 @@ impl<'u, 'a> Builder<'u, 'a> {
             self.fill_as(place, role, at, &mut siblings)?;
             if place.may_be_null {
                 self.or_null(place)?;
+            } else if place.ty.is_pointer()
+                && !matches!(role, Role::End(_) | Role::Within(_))
+                && !roles.contains(&Role::End(at))
+            {
+                self.omit_if_optional(place)?;
             }
         }
         Ok(())
@@ -262,13 +274,17 @@ impl<'u, 'a> Builder<'u, 'a> {
             },
             Kind::Enum(_, enumerators) => {
                 let mut items = &enumerators[..];
+                let mut sentinel = None;
                 if let [valid @ .., Enumerator { name: last, .. }] = items
                     && valid.len() > 1
-                    && self.context.is_some()
+                    && self.is_guessed(place)
                     && Name::new(last).is_sentinel()
                 {
-                    self.state(place, &format!("is not {last}"));
-                    items = valid;
+                    if self.is_trial() {
+                        items = valid;
+                    } else {
+                        sentinel = Some(last);
+                    }
                 }
                 let is_dense =
                     items.iter().zip(0..).all(|(item, position)| item.value == Some(position));
@@ -288,13 +304,23 @@ impl<'u, 'a> Builder<'u, 'a> {
                     value,
                     Scalar::Integer(IntTy { bits: 64, signed: true }),
                 );
-                self.code.assume(match items.last().filter(|_| is_dense) {
-                    Some(last) => format!("{name} <= {}", last.name),
-                    None => {
-                        items.iter().map(|item| format!("{name} == {}", item.name)).join(" || ")
-                    }
+                let is_valid = |text: &str| match items.last().filter(|_| is_dense) {
+                    Some(last) => format!("{text} <= {}", last.name),
+                    None => items.iter().map(|it| format!("{text} == {}", it.name)).join(" || "),
+                };
+                let is_tested = self.context.as_ref().is_some_and(|it| {
+                    it.bounded.contains(&place.path) && !it.answered.names.contains(&place.path)
                 });
-                self.state(place, "is one of its enumerators");
+                if is_tested {
+                    self.usually(&place.path, &is_valid(&place.path), &is_valid(&name));
+                } else {
+                    self.code.assume(is_valid(&name));
+                    self.state(place, "is one of its enumerators");
+                }
+                if let Some(last) = sentinel {
+                    let differs = |text: &str| format!("{text} != {last}");
+                    self.usually(&place.path, &differs(&place.path), &differs(&name));
+                }
                 return self.store(place, &name);
             }
             _ => return self.aggregate(place),
@@ -306,12 +332,9 @@ impl<'u, 'a> Builder<'u, 'a> {
             _ => Scalar::Truth,
         };
         self.mark_input(place, value, ty);
-        if let (Scalar::Float(_), Some(context)) = (ty, &self.context)
-            && !context.answered.covers(&place.path)
-        {
-            let text = &place.text;
-            self.code.assume(format!("{text} >= -{MAX_MAGNITUDE} && {text} <= {MAX_MAGNITUDE}"));
-            self.state(place, &format!("is -{MAX_MAGNITUDE} to {MAX_MAGNITUDE}"));
+        if matches!(ty, Scalar::Float(_)) && self.is_guessed(place) {
+            let range = |it: &str| format!("-{MAX_MAGNITUDE} <= {it} && {it} <= {MAX_MAGNITUDE}");
+            self.usually(&place.path, &range(&place.path), &range(&place.text));
         }
         Ok(())
     }
@@ -319,7 +342,8 @@ impl<'u, 'a> Builder<'u, 'a> {
     /// Says that the latest line gives `place` the value that `call` chooses.
     fn mark_input(&mut self, place: &Place, call: String, ty: Scalar) {
         let (path, variable) = (place.path.clone(), place.is_new.then(|| place.text.clone()));
-        self.code.mark(LineKind::Input(Input { call, path, variable, ty, purpose: place.purpose }));
+        let (purpose, usual) = (place.purpose, String::new());
+        self.code.mark(LineKind::Input(Input { call, path, variable, ty, purpose, usual }));
     }
 
     fn aggregate(&mut self, place: &Place) -> Result<(), Unsupported> {

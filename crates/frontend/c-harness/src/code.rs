@@ -55,6 +55,11 @@ impl<'u, 'a> Code<'u, 'a> {
         }
     }
 
+    /// The unit to which the code is appended.
+    pub(crate) fn unit(&self) -> &'u Unit<'a> {
+        self.unit
+    }
+
     /// Reserves and returns an identifier that neither the unit's file scope nor the harness uses
     /// yet: `wanted`, or else `wanted_2`, `wanted_3` and so on.
     pub(crate) fn fresh(&mut self, wanted: &str) -> String {

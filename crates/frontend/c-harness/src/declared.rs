@@ -24,6 +24,14 @@ fn extents(promises: &Promises) -> impl Iterator<Item = (usize, &c_spec::Extent)
     })
 }
 
+/// Whether the promises exclude a null pointer for the parameter `at`, as `nonnull` does.
+pub(crate) fn forbids_null(promises: &Promises, at: usize) -> bool {
+    let pointer = Expr::Operand(Operand::Argument(Parameter(at)));
+    promises.clauses.iter().any(|clause| {
+        matches!(clause, Clause::Requires(Expr::Binary(Operator::NotEqual, left, _), _) if **left == pointer)
+    })
+}
+
 /// Adds the arrays and lengths that a function's promises name to the `roles` from its declarators.
 pub(crate) fn of_parameters(
     promises: &Promises,

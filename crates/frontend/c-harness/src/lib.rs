@@ -65,6 +65,9 @@ pub const FUZZ_INITIALISER: &str = "LLVMFuzzerInitialize";
 /// The file that generated code opens to get a `FILE *`. A run ends there unless the file exists.
 pub const STREAM_FILE: &str = "input";
 
+/// The declaration by which a stub asks whether it can write so many bytes. No compiler knows the function.
+pub const WRITABILITY_TEST: &str = "_Bool __CPROVER_w_ok(const void *written, size_t);";
+
 /// The parsed units of a program.
 #[derive(Clone, Copy)]
 pub struct Trees<'a> {

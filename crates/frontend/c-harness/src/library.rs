@@ -61,7 +61,7 @@ use cfa::Span;
 
 pub use self::answers::ANSWERS_SUFFIX;
 pub use self::demands::Demands;
-use self::execution::{Appendix, Compiler, Runner};
+use self::execution::{Appendix, Compiler, FailedCheck, Runner};
 use self::handles::Handle;
 pub use self::interface::Host;
 use self::interface::Interface;
@@ -72,11 +72,11 @@ use self::questions::Guesses;
 pub use self::questions::{Counterexample, Question};
 pub use self::replay::Event;
 use self::writer::Program;
-use crate::Trees;
 use crate::unit::Unit;
+use crate::{Trees, WRITABILITY_TEST};
 
-/// The greatest length of an array that a driver passes, unless the user chooses another.
-const DEFAULT_MAX_LENGTH: u32 = 65_535;
+/// The greatest length of an array in a trial, or in an ordinary call. A failure that needs more is a question.
+const USUAL_LENGTH: u32 = 65_535;
 
 /// The start of those [assumptions](Driver::assumptions) that state the order of calls.
 pub const PROTOCOL: &str = "protocol: ";
@@ -126,7 +126,7 @@ pub struct Driver {
     pub questions: Vec<Question>,
     /// The public functions that the driver calls.
     pub called: BTreeSet<String>,
-    /// The number of lines with code of each public function, and of each function that one may call.
+    /// The number of lines with code of each called function, and of each function that one may call.
     pub code: BTreeMap<String, usize>,
     /// The public functions that the driver does not call.
     pub left_out: Vec<LeftOut>,
@@ -179,22 +179,21 @@ impl Driver {
                 if called.is_empty() {
                     return Err(Refusal::NothingToCall(left_out));
                 }
-                let public = called.iter().chain(left_out.iter().map(|it| &it.function));
+                let unanswered = questions::unanswered(library, &left_out);
+                let mut proposed_answers = answers::write(protocol);
+                proposed_answers
+                    .extend((!unanswered.is_empty()).then(|| answers::exclusion(&unanswered)));
                 Ok(Self {
                     host,
                     used_clauses,
-                    assumptions: description::of(
-                        protocol,
-                        &program,
-                        max_length.unwrap_or(DEFAULT_MAX_LENGTH),
-                    ),
+                    assumptions: description::of(protocol, &program, max_length),
                     demands: Demands::of(protocol),
-                    proposed_answers: answers::write(protocol),
-                    questions: questions::about_omissions(library, protocol),
-                    code: extent::of(trees, public.map(String::as_str).collect()),
+                    proposed_answers,
+                    questions: questions::about_omissions(library, protocol, unanswered),
+                    code: extent::of(trees, called.iter().map(String::as_str).collect()),
                     called,
                     left_out,
-                    guesses: Guesses::new(protocol),
+                    guesses: Guesses::new(protocol, program.overlaps),
                     appendix: Appendix::new(interface, program.listing).into(),
                 })
             })
@@ -203,16 +202,7 @@ impl Driver {
 
     /// The driver in the vocabulary of `<cpa.h>`, for a file.
     pub fn text(&self) -> String {
-        let spell = |line: &str| {
-            let line = line
-                .replace("__VERIFIER_nondet_", "cpa_nondet_")
-                .replace("__VERIFIER_assume", "cpa_assume");
-            match line.strip_suffix("));").filter(|it| it.contains("cpa_assume(!!(")) {
-                Some(start) => start.replacen("(!!(", "(", 1) + ");\n",
-                None => line + "\n",
-            }
-        };
-        self.appendix.text.lines().map(spell).collect()
+        self.appendix.text.lines().map(spelled).collect()
     }
 
     /// The lines of a C program without choices that does what the driver does, given the `events`
@@ -229,6 +219,28 @@ impl Driver {
         runner: Option<&mut (dyn Runner + 'static)>,
     ) -> Option<Question> {
         self.guesses.question(&self.appendix, counterexample, runner)
+    }
+
+    /// The checks that a `runner` of this driver fails only with very long arrays, with their questions.
+    pub fn questions_about_long_arrays(
+        &self,
+        runner: &mut dyn Runner,
+    ) -> Vec<(FailedCheck, Question)> {
+        self.guesses.about_long_arrays(&self.appendix, runner)
+    }
+}
+
+/// A `line` of a driver in the vocabulary of `<cpa.h>`, with its line break.
+fn spelled(line: &str) -> String {
+    if line == WRITABILITY_TEST {
+        return "#ifndef __CPA_VERIFY__\n#define __CPROVER_w_ok(pointer, size) ((size) <= 1)\n#endif\n".into();
+    }
+    let line = line
+        .replace("__VERIFIER_nondet_", "cpa_nondet_")
+        .replace("__VERIFIER_assume", "cpa_assume");
+    match line.strip_suffix("));").filter(|it| it.contains("cpa_assume(!!(")) {
+        Some(start) => start.replacen("(!!(", "(", 1) + ");\n",
+        None => line + "\n",
     }
 }
 
@@ -265,7 +277,7 @@ fn with_plan<T>(
             let library =
                 Library { interface, knowledge: &knowledge, handles, max_length, is_trial };
             let protocol = Protocol::plan(&library);
-            match writer::write(&library, &protocol, max_length.unwrap_or(DEFAULT_MAX_LENGTH)) {
+            match writer::write(&library, &protocol) {
                 Ok(program) => return then(&library, &protocol, program),
                 Err(left_out) => left_out,
             }

@@ -39,6 +39,10 @@ pub(crate) enum LineKind {
     Read {
         path: Option<String>,
     },
+    /// Reads all of a string that the library has returned.
+    ReadString,
+    /// Starts a block that runs if the exception with this variable is taken.
+    When(String),
     /// Calls the library.
     Call,
     /// Calls the generated function with this name.
@@ -65,6 +69,8 @@ pub(crate) struct Input {
     pub(crate) variable: Option<String>,
     pub(crate) ty: Scalar,
     pub(crate) purpose: Purpose,
+    /// For [`Purpose::Unusual`], the precondition that would rule it out.
+    pub(crate) usual: String,
 }
 
 #[derive(Clone, Copy, PartialEq)]
@@ -92,6 +98,17 @@ pub(crate) enum Purpose {
     CallbackResult,
     /// Whether a callback stores to a pointer that may or may not be meant as an output.
     CallbackStores,
+    /// Whether an allocator that the driver passes fails.
+    AllocatorFails,
+    /// Whether a call may break a guessed precondition, as by a null pointer or a negative index.
+    Unusual,
+}
+
+impl Purpose {
+    /// Whether the choice is false in an ordinary call.
+    pub(crate) fn is_exception(self) -> bool {
+        matches!(self, Self::CallbackStores | Self::AllocatorFails | Self::Unusual)
+    }
 }
 
 #[derive(Default)]
@@ -111,6 +128,18 @@ impl Listing {
 
     pub(crate) fn lines(&self) -> impl Iterator<Item = (LineId, &Line)> {
         self.0.iter().enumerate().map(|(at, line)| (LineId(at), line))
+    }
+
+    /// Whether the definition of `name` serves the calls of a driver, as a stub does, and makes none.
+    pub(crate) fn is_helper(&self, name: &str) -> bool {
+        name != "main" && self.0.iter().all(|it| it.kind != LineKind::Scenario(name.into()))
+    }
+
+    /// The first line of the [helper](Self::is_helper) to which a line belongs.
+    pub(crate) fn helper_at(&self, LineId(line): LineId) -> Option<usize> {
+        let head = self.0[..line].iter().rposition(|it| it.depth == 0)?;
+        matches!(&self.0[head].kind, LineKind::Definition(name) if self.is_helper(name))
+            .then_some(head)
     }
 
     /// The positions of the lines within the block that starts at `head`. The closing brace follows them.

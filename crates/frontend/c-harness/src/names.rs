@@ -38,6 +38,10 @@ impl Name {
         self.has(words::LENGTHS) && !self.has(&["skip"]) || self.is_capacity()
     }
 
+    pub(crate) fn counts_bytes(&self) -> bool {
+        self.has(words::BYTE_COUNTS)
+    }
+
     pub(crate) fn is_capacity(&self) -> bool {
         self.has(words::CAPACITIES)
     }
@@ -59,13 +63,6 @@ impl Name {
     /// Whether the name suggests a [source](Self::is_source), and not a handler or a setter such as `on_receive`.
     pub(crate) fn is_plain_source(&self) -> bool {
         self.is_source() && !self.has(words::CONSUMERS)
-    }
-
-    /// Whether the name suggests a callback that only takes data.
-    pub(crate) fn is_sink(&self) -> bool {
-        // The word `send` is split like `s_end`.
-        let sends = self.0.windows(2).any(|pair| pair == ["s", "end"]);
-        (sends || self.has(words::SINKS)) && !self.is_source()
     }
 
     pub(crate) fn is_end(&self) -> bool {

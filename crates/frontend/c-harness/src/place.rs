@@ -72,6 +72,11 @@ impl Place {
         }
     }
 
+    /// The name of the parameter or member that the place is.
+    pub(crate) fn last_name(&self) -> &str {
+        last_name(&self.path)
+    }
+
     /// The text as an operand of a postfix operator.
     pub(crate) fn operand(&self) -> String {
         operand(&self.text)
@@ -119,6 +124,12 @@ impl Place {
 
 fn operand(lvalue: &str) -> String {
     if lvalue.starts_with('*') { format!("({lvalue})") } else { lvalue.into() }
+}
+
+/// The parameter or member with which a path ends: `items` for `(*list)->items`.
+pub(crate) fn last_name(path: &str) -> &str {
+    let last = path.rsplit(['.', '>']).next().unwrap_or_default();
+    root(last)
 }
 
 /// The parameter from which a path starts: `list` for `(*list)->items`.

@@ -174,6 +174,14 @@ impl<'a> Unit<'a> {
         renamed_text(self.within(self.ast.expr_range(expr)), renaming)
     }
 
+    /// The operand of any casts.
+    pub(crate) fn without_casts(&self, mut expr: ExprRef) -> ExprRef {
+        while let Expr::Cast(_, operand) = *self.ast.expr(expr) {
+            expr = operand;
+        }
+        expr
+    }
+
     /// The target's integer type for `size_t`.
     pub(crate) fn size_type(&self) -> IntTy {
         self.model.machine().size_type()

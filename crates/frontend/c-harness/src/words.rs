@@ -29,6 +29,8 @@ pub(crate) const LENGTHS: &[&str] = &[
 ];
 /// The number is the size of an array itself, and no count of things that may each have several elements.
 pub(crate) const ARRAY_SIZES: &[&str] = &["bytes", "len", "length", "size", "sz"];
+/// The number counts bytes, whatever the type of the elements is.
+pub(crate) const BYTE_COUNTS: &[&str] = &["byte", "bytes", "cb", "nbyte", "nbytes", "octets"];
 /// The number tells for how many elements an array has room.
 pub(crate) const CAPACITIES: &[&str] = &["alloc", "allocated", "cap", "capacity"];
 /// The number is a position in an array.
@@ -48,9 +50,6 @@ pub(crate) const TEXTS: &[&str] = &["filename", "fmt", "format", "mode", "name",
 /// The callback delivers data.
 pub(crate) const SOURCES: &[&str] =
     &["fetch", "fill", "get", "in", "input", "load", "read", "reader", "receive", "recv", "rx"];
-/// The callback takes data.
-pub(crate) const SINKS: &[&str] =
-    &["emit", "log", "out", "output", "print", "put", "tx", "write", "writer"];
 /// Despite a word of [`SOURCES`], the callback is a handler or a setter, as `on_receive` is.
 pub(crate) const CONSUMERS: &[&str] =
     &["complete", "done", "handle", "handler", "notify", "on", "process", "set"];
@@ -64,6 +63,8 @@ pub(crate) const SUFFIXES: [&str; 5] = ["length", "len", "size", "count", "end"]
 /// The function makes an object ready for use.
 pub(crate) const CREATING: &[&str] =
     &["alloc", "create", "init", "initialise", "initialize", "make", "new", "open", "setup"];
+/// The function prepares global state, and is called only once.
+pub(crate) const INITIALISING: &[&str] = &["init", "initialise", "initialize", "setup"];
 /// The function ends the life of an object, if it also releases something.
 pub(crate) const DESTROYING: &[&str] = &[
     "cleanup",

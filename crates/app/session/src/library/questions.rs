@@ -35,7 +35,7 @@ pub(crate) fn raise(ledger: &mut Ledger) {
             let start =
                 || DriverProcess::new(judge.executable.clone()?, Arc::clone(&driver.appendix));
             let runner = process.get_or_insert_with(start).as_mut().map(|it| it as &mut dyn Runner);
-            let fault = if let CheckKind::Fault(fault) = check.kind { Some(fault) } else { None };
+            let fault = fault_of(check);
             driver.question(
                 &Counterexample { span: check.span, fault, events: events.unwrap_or_default() },
                 runner,
@@ -47,13 +47,48 @@ pub(crate) fn raise(ledger: &mut Ledger) {
                 run: ledger.counterexample(check.id).cloned(),
                 old_behaviour: ledger.finding(check.id).and_then(|it| it.old_behaviour),
             };
-            ledger.questioned_failures.insert(check.id, failure);
-            ledger.campaign.findings.remove(&check.id);
-            ledger.possible.remove(&check.id);
-            let open = Outcome::unknown(Reason::NotPrecise(REASON.into()));
-            ledger.record([(check.id, &open)].into_iter());
+            reopen(ledger, check, failure);
         }
     }
+}
+
+/// Records a question for each open check of a `ledger` that fails with a very long array.
+pub(crate) fn try_long_arrays(ledger: &mut Ledger) {
+    let checks = Arc::clone(&ledger.checks);
+    let open = Vec::from_iter(checks.iter().filter(|check| {
+        let outcome = &ledger.outcomes[&check.id];
+        !outcome.is_proof()
+            && !outcome.is_violation()
+            && !ledger.questioned_failures.contains_key(&check.id)
+    }));
+    let (Some(driver), Some(executable), false) =
+        (ledger.driver.clone(), ledger.judge.executable.clone(), open.is_empty())
+    else {
+        return;
+    };
+    let Some(mut process) = DriverProcess::new(executable, Arc::clone(&driver.appendix)) else {
+        return;
+    };
+    for (failure, question) in driver.questions_about_long_arrays(&mut process) {
+        let is_failed = |it: &&&Check| it.span == failure.span && fault_of(it) == failure.fault;
+        for check in open.iter().filter(is_failed) {
+            let question = question.clone();
+            reopen(ledger, check, QuestionedFailure { question, run: None, old_behaviour: None });
+        }
+    }
+}
+
+fn fault_of(check: &Check) -> Option<cfa::Fault> {
+    if let CheckKind::Fault(fault) = check.kind { Some(fault) } else { None }
+}
+
+/// Leaves a `check` open until the question of its `failure` is answered.
+fn reopen(ledger: &mut Ledger, check: &Check, failure: QuestionedFailure) {
+    ledger.questioned_failures.insert(check.id, failure);
+    ledger.campaign.findings.remove(&check.id);
+    ledger.possible.remove(&check.id);
+    let open = Outcome::unknown(Reason::NotPrecise(REASON.into()));
+    ledger.record([(check.id, &open)].into_iter());
 }
 
 /// One question for each topic, with the checks that depend on it. Answers belong in `file`.

@@ -69,9 +69,12 @@ impl Session {
             substituted,
         };
         let (mut questioned, reopened);
-        if input.driver.is_some() && ledger.violations > 0 {
+        if input.driver.is_some() && !search.outcome.is_proof() {
             questioned = ledger.clone();
             library::questions::raise(&mut questioned);
+            if request.max_len.is_none() && !request.is_compared() && !self.cancel.is_cancelled() {
+                library::questions::try_long_arrays(&mut questioned);
+            }
             reopened = search_for(&questioned, search);
             results.ledger = &questioned;
             if !questioned.questioned_failures.is_empty() {

@@ -9,7 +9,8 @@ use cfa::IntTy;
 use cfa::types::{self, Kind, RecordType, Type};
 use itertools::Itertools;
 
-use super::{Builder, Built, Length, Siblings, spell, storage};
+use super::{Builder, Built, CallContext, Length, Siblings, spell, storage};
+use crate::code::mentions;
 use crate::listing::{Purpose, Scalar};
 use crate::names::Name;
 use crate::place::Place;
@@ -21,6 +22,8 @@ use crate::{Unsupported, declared};
 pub(crate) const UNKNOWN_LENGTH: u32 = 256;
 /// A size in bytes that no object reaches.
 const TOO_LARGE: &str = "(size_t)-1 / 2";
+/// A size in bytes that no object reaches on a target of 64 bits either.
+const TOO_LONG: &str = "1ull << 52";
 
 /// The number of elements of an array, without its terminator.
 struct Count {
@@ -62,12 +65,46 @@ impl<'a> Builder<'_, 'a> {
             self.value(variable)?;
         }
         let least = chosen.signed.then(|| format!("{name} >= 0"));
-        let most = most.map(|most| format!("{name} <= {most}"));
+        let most = most.map(|most| format!("{name} <= {most}")).or(self.limit_of_driver(name, ty));
         let limits = least.into_iter().chain(most).join(" && ");
         if !limits.is_empty() {
             self.code.assume(limits);
         }
-        Ok(Length { variable: name.clone(), ty, subject: variable.subject.clone() })
+        let (subject, path) = (variable.subject.clone(), variable.path.clone());
+        Ok(Length { variable: name.clone(), ty, subject, path })
+    }
+
+    /// The condition that keeps the sizes which a driver computes from a wide `length` from overflowing.
+    fn limit_of_driver(&self, length: &str, ty: IntTy) -> Option<String> {
+        let is_unbounded = self.context.is_some() && self.bounds.max_length.is_none();
+        (is_unbounded && ty.bits == 64).then(|| format!("{length} < {TOO_LONG}"))
+    }
+
+    /// Like [`Self::new_length`], but a driver may also pass a negative value, with an empty array.
+    fn signed_length(&mut self, variable: &Place) -> Result<Length, Unsupported> {
+        let ty = variable.ty.standard_integer().expect("lengths are integers").ty;
+        let is_stated = |context: &CallContext| {
+            let name = variable.last_name();
+            context.answered.names.contains(name)
+                || context.sizes.values().any(|it| mentions(it, name))
+        };
+        if !ty.signed || self.is_trial() || self.context.as_ref().is_none_or(is_stated) {
+            return self.new_length(variable);
+        }
+        self.has_lengths = true;
+        self.value(&Place { purpose: Purpose::Length, ..variable.clone() })?;
+        let (name, path) = (&variable.text, variable.path.clone());
+        self.usually(&path, &format!("{path} >= 0"), &format!("{name} >= 0"));
+        let count = self.code.fresh(&format!("{name}_or_0"));
+        self.store(
+            &Place::variable(&count, &variable.ty, String::new()),
+            &format!("{name} < 0 ? 0 : {name}"),
+        )?;
+        let most = self.bounds.max_length.map(|most| format!("{count} <= {most}"));
+        if let Some(limit) = most.or(self.limit_of_driver(&count, ty)) {
+            self.code.assume(limit);
+        }
+        Ok(Length { variable: count, ty, subject: variable.subject.clone(), path })
     }
 
     /// Emits a new `size_t` variable with an arbitrary length, for an `array` whose length no
@@ -82,21 +119,35 @@ impl<'a> Builder<'_, 'a> {
     }
 
     /// Fills a place that holds a length or points to one.
-    pub(super) fn length(&mut self, place: &Place) -> Result<Length, Unsupported> {
+    pub(super) fn length(
+        &mut self,
+        place: &Place,
+        may_be_negative: bool,
+    ) -> Result<Length, Unsupported> {
         if let Some(target) = place.ty.target() {
             let cell = self.allocate(place, target, None)?;
-            let length = self.length(&cell.target(&target.writable()))?;
+            let length = self.length(&cell.target(&target.writable()), may_be_negative)?;
             self.publish(place, &cell)?;
             return Ok(Length { subject: format!("'*{}", &place.subject[1..]), ..length });
         }
-        if place.is_new {
-            return self.new_length(place);
+        let mut variable = place.clone();
+        if !place.is_new {
+            let name = self.code.fresh(&place.stem);
+            let subject = place.subject.split(" of ").next().unwrap_or_default().to_owned();
+            variable = Place { width: place.width, ..Place::variable(&name, &place.ty, subject) };
+            variable = variable.at_path(&place.path);
         }
-        let name = self.code.fresh(&place.stem);
-        let subject = place.subject.split(" of ").next().unwrap_or_default().to_owned();
-        let variable = Place { width: place.width, ..Place::variable(&name, &place.ty, subject) };
-        let length = self.new_length(&variable.at_path(&place.path))?;
-        self.store(place, &name)?;
+        let length = match may_be_negative {
+            true => self.signed_length(&variable)?,
+            false => self.new_length(&variable)?,
+        };
+        if !place.is_new {
+            self.store(place, &variable.text)?;
+        }
+        if let Some(context) = self.context.as_mut().filter(|it| !it.is_trial) {
+            let cast = if length.ty.bits < 64 { "(long long)" } else { "" };
+            context.lengths.insert(place.path.clone(), format!("{cast}{}", length.variable));
+        }
         Ok(length)
     }
 
@@ -182,14 +233,15 @@ impl<'a> Builder<'_, 'a> {
             Extent::Unknown(_) => format!("{words} {unit}{terminator} (nothing tells the size)"),
             _ => format!("{words} {unit}{terminator}"),
         };
-        // The output buffer of a stream has room for something.
-        let is_unanswered =
-            self.context.as_ref().is_some_and(|it| !it.answered.covers(&pointer.path));
-        if is_unanswered && is_writable && !pointer.is_new && !array.is_terminated {
-            self.code.assume(format!("{count} > 0"));
-            self.state(pointer, &format!("points to {predicate}, but not to none"));
-        } else {
-            self.state(pointer, &format!("points to {predicate}"));
+        self.state(pointer, &format!("points to {predicate}"));
+        // The output buffer of a stream usually has room for something.
+        if self.is_guessed(pointer) && is_writable && !pointer.is_new && !array.is_terminated {
+            if let Extent::Length(at) = array.extent {
+                let Length { variable, path, .. } = &siblings.lengths[&at];
+                self.usually(path, &format!("{path} > 0"), &format!("{variable} > 0"));
+            } else if self.is_trial() {
+                self.code.assume(format!("{count} > 0"));
+            }
         }
 
         let each = spell(element, "", pointer)?;
@@ -275,17 +327,22 @@ impl<'a> Builder<'_, 'a> {
                 return Ok(Count { code: text.clone(), words: text.clone() });
             }
             Extent::Declared(text) => {
-                let in_c = self.context.as_ref().map_or(text.clone(), |it| it.translate(text));
+                let in_c = self.context.as_ref().map_or(text.clone(), |it| it.translate_size(text));
                 let code = format!("(size_t)({in_c})");
-                self.code.assume(format!("{code} < {limit}"));
+                // The conversion to `size_t` may cut off a size that a driver has computed with 64 bits.
+                let is_cut = self.context.is_some() && self.unit.size_type().bits < 64;
+                let whole =
+                    if is_cut { format!("(unsigned long long)({in_c})") } else { code.clone() };
+                self.code.assume(format!("{whole} < {limit}"));
                 return Ok(Count { code, words: format!("'{text}'") });
             }
         };
-        let (Length { variable, ty, subject }, word) = (length, self.unit.size_type());
+        let (Length { variable, ty, subject, .. }, word) = (length, self.unit.size_type());
         let is_unknown = matches!(array.extent, Extent::Unknown(_));
         let is_size =
             element.is_byte() && !array.is_terminated && !is_unknown && ty.bits <= word.bits;
-        let is_small = word.bits == 64 && self.bounds.max_length.is_some();
+        let is_small =
+            word.bits == 64 && (self.bounds.max_length.is_some() || self.context.is_some());
         if !is_size && !is_small {
             self.code.assume(format!("{variable} < {limit}"));
         }

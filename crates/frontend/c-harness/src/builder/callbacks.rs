@@ -1,13 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The functions that are passed for function pointers.
 
+mod outputs;
+mod sites;
+
+use cfa::Allocation;
 use cfa::types::{Function, Kind, Type};
 use itertools::Itertools;
 
 use super::{Builder, unnamed};
 use crate::Unsupported;
-use crate::listing::Purpose;
-use crate::names::{HeapFunction, Name};
+use crate::listing::{LineKind, Purpose};
+use crate::names::HeapFunction;
 use crate::place::Place;
 
 /// The name of a stub's parameter at a position.
@@ -60,63 +64,7 @@ fn length_of(function: &Function, at: usize) -> Option<usize> {
     (integer.is_size || target.is_number() && integer.ty.bits > 8).then_some(at + 1)
 }
 
-/// The name of the parameter or member that `place` is.
-fn last_name(place: &Place) -> &str {
-    place.path.rsplit(['.', '>']).next().unwrap_or_default()
-}
-
-/// What a callback may deliver through a pointer.
-enum Output<'t> {
-    /// One number of this type.
-    Number(&'t Type),
-    /// Bytes.
-    Buffer {
-        /// The number of the bytes, as an expression over the parameters of the stub.
-        length: String,
-        /// Whether the bytes are evidently input, which has no rules. Text may have to be terminated.
-        is_input: bool,
-    },
-}
-
-impl Output<'_> {
-    /// What a stub writes through its parameter `at`, in words.
-    fn description(&self, at: usize) -> String {
-        match self {
-            Self::Number(_) => format!("*{}", parameter(at)),
-            Self::Buffer { length, .. } => format!("{length} bytes at {}", parameter(at)),
-        }
-    }
-}
-
-/// The output to which the parameter `at` of the callback `name` points, if any. Programs often omit `const` for
-/// strings and for the data that they send, and a `void *` is mostly a context, so the name decides for those.
-fn output_at<'t>(name: &Name, function: &'t Function, at: usize) -> Option<Output<'t>> {
-    let target = function.params[at].target().filter(|target| !target.qualifiers.constant)?;
-    if !target.is_byte() {
-        return target.is_number().then_some(Output::Number(target));
-    }
-    let is_size = |at: usize| {
-        function.params.get(at).and_then(Type::standard_integer).is_some_and(|it| it.is_size)
-    };
-    match length_of(function, at) {
-        // The two sizes are those of `fread`. If the second is 0, it may rather be the offset of `pread`.
-        Some(size) if name.is_source() && !target.is_number() && is_size(size + 1) => {
-            let (size, count) = (parameter(size), parameter(size + 1));
-            let length = format!("{size} * ({count} ? {count} : 1)");
-            Some(Output::Buffer { length, is_input: false })
-        }
-        Some(length) if name.is_source() || target.is_number() && !name.is_sink() => {
-            // A first `void *` may be a context, as in `read_register(void *device, size_t number)`.
-            let may_be_context = at == 0 && !target.is_number();
-            let is_input = name.is_plain_source() && !target.is_character() && !may_be_context;
-            Some(Output::Buffer { length: parameter(length), is_input })
-        }
-        None if name.is_source() && target.is_number() => Some(Output::Number(target)),
-        _ => None,
-    }
-}
-
-impl<'a> Builder<'_, 'a> {
+impl Builder<'_, '_> {
     /// Lets a function pointer point to a stub.
     pub(super) fn callback(
         &mut self,
@@ -135,10 +83,7 @@ impl<'a> Builder<'_, 'a> {
             Some(behaviour) => behaviour.to_owned(),
             None => {
                 let reads = self.context.is_some() && self.read_arguments(place, function);
-                let mut outputs = Vec::new();
-                if self.context.is_some() {
-                    outputs = self.write_outputs(place, function)?;
-                }
+                let outputs = self.write_outputs(place, function)?;
                 let effect = match (reads, &outputs[..]) {
                     (true, []) => "only reads its arguments".into(),
                     (false, []) => "changes nothing".into(),
@@ -161,12 +106,9 @@ impl<'a> Builder<'_, 'a> {
         if function.result.target().is_some() {
             context.is_context_last = function.params.last().is_some_and(Type::is_void_pointer);
         }
-        let call = heap_call(last_name(place), function, context.is_context_last)?;
+        let call = heap_call(place.last_name(), function, context.is_context_last)?;
         if function.result.target().is_some() {
-            self.code.line(format!("void *memory = {call};"));
-            self.code.assume("memory != 0");
-            self.code.line("return memory;");
-            Some("allocates without failing")
+            Some(self.allocate_memory(place, &call))
         } else if frees {
             self.code.line(format!("{call};"));
             Some("frees")
@@ -175,16 +117,47 @@ impl<'a> Builder<'_, 'a> {
         }
     }
 
-    /// Emits a read of the last byte of each buffer, and of the first byte of each other input.
+    /// Emits the body of an allocator that makes this `call`, and returns what it does.
+    fn allocate_memory(&mut self, place: &Place, call: &str) -> &'static str {
+        // Trials make the call fail, to learn how the library reports that.
+        if self.is_trial() {
+            self.code.line(format!("return {call};"));
+            return "allocates";
+        }
+        let may_fail = self.unit.program.options.allocation == Allocation::MayFail;
+        if may_fail {
+            let flag = self.exception("fails", &place.path, Purpose::AllocatorFails, "");
+            self.open_exception(&flag);
+            self.code.line("return 0;");
+            self.code.close();
+        }
+        self.code.line(format!("void *memory = {call};"));
+        self.code.assume("memory != 0");
+        self.code.line("return memory;");
+        if may_fail { "allocates or fails" } else { "allocates without failing" }
+    }
+
+    /// Emits a read of the last byte of each buffer, of each string, and of the first byte of each other input.
     /// Returns whether there is any.
     fn read_arguments(&mut self, place: &Place, function: &Function) -> bool {
         let mut has_read = false;
+        let has_length =
+            function.params.iter().any(|it| it.standard_integer().is_some_and(|it| it.is_size));
         for (at, ty) in function.params.iter().enumerate() {
             let (Some(target), pointer) = (ty.target(), parameter(at)) else { continue };
             let is_data = target.is_number() || target.record().is_some();
             let (condition, offset) = match length_of(function, at).map(parameter) {
                 Some(length) if is_data || target.qualifiers.constant => {
                     (format!("{pointer} && {length} > 0"), format!("{length} - 1"))
+                }
+                None if target.is_character() && target.qualifiers.constant && !has_length => {
+                    self.read_string(
+                        &pointer,
+                        &pointer,
+                        LineKind::Read { path: Some(place.path.clone()) },
+                    );
+                    has_read = true;
+                    continue;
                 }
                 None if is_data => (pointer.clone(), "0".into()),
                 _ => continue,
@@ -193,56 +166,6 @@ impl<'a> Builder<'_, 'a> {
             has_read = true;
         }
         has_read
-    }
-
-    /// Emits stores of any values to the [outputs](output_at) of a stub. Returns their descriptions.
-    fn write_outputs(
-        &mut self,
-        place: &Place,
-        function: &Function,
-    ) -> Result<Vec<String>, Unsupported> {
-        let name = Name::new(last_name(place));
-        let mut written = Vec::new();
-        for at in 0..function.params.len() {
-            let Some(output) = output_at(&name, function, at) else { continue };
-            let pointer = parameter(at);
-            let part = |text: &str, ty: &Type, purpose| {
-                let variable = Place::variable(text, ty, format!("an output of {}", place.subject));
-                Place { purpose, stem: pointer.clone(), ..variable.at_path(&place.path) }
-            };
-            let target = |text: &str, ty: &Type| Place {
-                is_new: false,
-                ..part(text, ty, Purpose::Contents)
-            };
-            match output {
-                Output::Number(_) => self.code.open(&format!("if ({pointer})")),
-                Output::Buffer { ref length, .. } => {
-                    self.code.open(&format!("if ({pointer} && {length} > 0)"));
-                }
-            }
-            let is_input = matches!(output, Output::Buffer { is_input: true, .. });
-            if !is_input {
-                let stores = self.code.fresh("stores");
-                let boolean = Type { name: Some("_Bool".into()), ..Type::unnamed(Kind::Bool) };
-                self.value(&part(&stores, &boolean, Purpose::CallbackStores))?;
-                self.code.open(&format!("if ({stores})"));
-            }
-            match output {
-                Output::Number(ty) => self.value(&target(&format!("*{pointer}"), ty))?,
-                Output::Buffer { ref length, .. } => {
-                    let index = self.code.open_loop(&format!("(size_t){length}"));
-                    let byte = format!("((unsigned char *){pointer})[{index}]");
-                    self.value(&target(&byte, &Type::byte()))?;
-                    self.code.close_loop();
-                }
-            }
-            if !is_input {
-                self.code.close();
-            }
-            self.code.close();
-            written.push(output.description(at));
-        }
-        Ok(written)
     }
 
     /// Emits the `return` of a stub, and returns the end of the sentence that describes the stub.

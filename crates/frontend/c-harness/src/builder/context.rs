@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 //! What the arguments of a driver need beyond those of a harness, which makes only one call.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
+use cfa::IntTy;
 use cfa::types::Type;
 
-use super::Builder;
+use super::{Builder, ITEMS};
 use crate::Unsupported;
 use crate::code::substitute;
 use crate::library::Answered;
@@ -33,6 +34,14 @@ pub(crate) struct CallContext {
     pub(crate) values: BTreeMap<String, String>,
     /// The variable for each expression such as `strlen(name)`.
     pub(crate) string_lengths: BTreeMap<String, String>,
+    /// The value of each length in the size of an array, where that is not its variable.
+    pub(crate) lengths: BTreeMap<String, String>,
+    /// The variable that says whether null is passed, for each optional parameter.
+    pub(crate) omissions: BTreeMap<String, String>,
+    /// The names of the members that the library tests for null.
+    pub(crate) optional_members: BTreeSet<String>,
+    /// The parameters that the function compares with a bound, and so expects to exceed it.
+    pub(crate) bounded: BTreeSet<String>,
     /// How to release what has been built, in the order of creation.
     pub(crate) releases: Vec<Release>,
 }
@@ -45,19 +54,44 @@ pub(crate) struct Release {
 }
 
 impl CallContext {
-    /// Translates an expression over the parameters into one over the variables of the driver.
+    /// What is passed for a `parameter`, which may be null in place of its argument.
+    pub(crate) fn passed(&self, parameter: &str) -> String {
+        let argument = &self.arguments[parameter];
+        match self.omissions.get(parameter) {
+            Some(flag) => format!("{flag} ? 0 : {argument}"),
+            None => argument.clone(),
+        }
+    }
+
+    /// Translates an expression over the parameters into one over the variables of the driver. No pointer
+    /// in it is null.
     pub(crate) fn translate(&self, expression: &str) -> String {
+        self.translate_with(expression, |name| self.arguments.get(name).cloned())
+    }
+
+    /// Like [`Self::translate`], with the pointers that are [passed](Self::passed).
+    pub(crate) fn translate_as_passed(&self, expression: &str) -> String {
+        let passed = |name: &str| self.arguments.contains_key(name).then(|| self.passed(name));
+        self.translate_with(expression, passed)
+    }
+
+    /// Like [`Self::translate`], for a number of elements. No length in it is negative or overflows.
+    pub(super) fn translate_size(&self, expression: &str) -> String {
+        let mut text = expression.to_owned();
+        for (path, value) in self.lengths.iter().filter(|(path, _)| path.starts_with('*')) {
+            text = text.replace(path, value);
+        }
+        let value = |name: &str| self.lengths.get(name).or(self.arguments.get(name)).cloned();
+        self.translate_with(&text, value)
+    }
+
+    fn translate_with(&self, expression: &str, value: impl Fn(&str) -> Option<String>) -> String {
         let mut text = expression.to_owned();
         for (length, variable) in &self.string_lengths {
             text = text.replace(length, variable);
         }
         substitute(&text, |name| {
-            let argument = self.arguments.get(name)?;
-            Some(if root(argument) == argument {
-                argument.clone()
-            } else {
-                format!("({argument})")
-            })
+            value(name).map(|it| if root(&it) == it { it } else { format!("({it})") })
         })
     }
 }
@@ -65,6 +99,11 @@ impl CallContext {
 impl<'a> Builder<'_, 'a> {
     pub(super) fn is_trial(&self) -> bool {
         self.context.as_ref().is_some_and(|context| context.is_trial)
+    }
+
+    /// Whether a driver fills the `place`, and no answer speaks of it.
+    pub(super) fn is_guessed(&self, place: &Place) -> bool {
+        self.context.as_ref().is_some_and(|context| !context.answered.covers(&place.path))
     }
 
     /// The role of a member, whose size a contract may state.
@@ -105,15 +144,26 @@ impl<'a> Builder<'_, 'a> {
         }
         let items = self.items.clone().unwrap_or_else(|| {
             let name = self.code.fresh_global("driver_items");
-            self.code.define_at_file_scope(&name, &format!("static int {name}[2];"));
+            self.code.define_at_file_scope(&name, &format!("static int {name}[{ITEMS}];"));
             self.items.insert(name).clone()
         });
-        let choice = self.code.nondet("bool", "_Bool");
+        let byte = IntTy { bits: 8, signed: false };
+        let choice = self.code.nondet_integer(byte);
         self.store(place, &format!("&{items}[{choice}]"))?;
         let index = Place { is_new: false, purpose: Purpose::Item, ..place.clone() };
-        self.mark_input(&index, choice, Scalar::Truth);
-        self.state(place, "is one of two fixed addresses");
+        self.mark_input(&index, choice, Scalar::Integer(byte));
+        self.state(place, &format!("is one of {ITEMS} fixed addresses"));
         Ok(())
+    }
+
+    /// Emits a read of all of the string at `pointer`, if the `condition` holds.
+    pub(crate) fn read_string(&mut self, condition: &str, pointer: &str, kind: LineKind) {
+        self.code.import("strlen", "size_t strlen(const char *)");
+        let length = self.code.fresh("characters");
+        self.code.line(format!(
+            "if ({condition}) {{ size_t {length} = strlen({pointer}); (void){length}; }}"
+        ));
+        self.code.mark(kind);
     }
 
     /// Emits a read of the byte at `offset` from `pointer`, if the `condition` holds. The pointer is a

@@ -15,9 +15,10 @@ use cfa::Span;
 use cfa::types::Type;
 use itertools::Itertools;
 
+use super::LeftOut;
 use super::calls::{Call, Lifetime};
 use super::conditions::Condition;
-use super::interface::{Function, Interface};
+use super::interface::{Function, Interface, Parameter};
 use super::knowledge::{Basis, Facts, Knowledge, Order, Size, Step};
 use super::protocol::Protocol;
 use super::status::Failure;
@@ -29,6 +30,10 @@ use crate::unit::{Renaming, Unit};
 pub const ANSWERS_SUFFIX: &str = ".cpa.h";
 /// What the macros of `<cpa.h>` expand to.
 const PROTOCOL_VARIABLE: &str = "__CPROVER_protocol_";
+/// The starts of the protocols that only list functions: those that are not called, and those whose objects
+/// do not overlap.
+const NEVER: &str = "never:";
+const ONE_OBJECT: &str = "one object:";
 const TYPE_INVARIANT: &str = "__CPROVER_type_invariant_";
 const IS_FRESH: &str = "__CPROVER_is_fresh";
 const IS_KEPT: &str = "__CPROVER_is_kept";
@@ -53,7 +58,12 @@ pub(super) fn read(interface: &Interface<'_>) -> Result<(Knowledge, Vec<Span>), 
             let Some((name, (at, _))) = declarator.name() else { continue };
             let (location, params) = (interface.location(unit, at), declarator.params());
             let Some(function) = interface.function(name) else {
-                if location.file.ends_with(ANSWERS_SUFFIX) && !name.starts_with(TYPE_INVARIANT) {
+                let clauses = &unit.ast.clauses[contract.clauses.clone()];
+                if is_public(interface, name) && clauses.iter().any(|it| forbids_calls(unit, it)) {
+                    knowledge.about(name).exclude();
+                } else if location.file.ends_with(ANSWERS_SUFFIX)
+                    && !name.starts_with(TYPE_INVARIANT)
+                {
                     return Err(format!("{location}: {}", not_callable(interface, name)));
                 }
                 continue;
@@ -92,7 +102,20 @@ pub(super) fn read(interface: &Interface<'_>) -> Result<(Knowledge, Vec<Span>), 
             continue;
         };
         let location = interface.location(host, host.tokens[at].start as u32);
-        let order = order(interface, literal.text.trim_matches('"'));
+        let text = literal.text.trim_matches('"');
+        if let Some(start) = [NEVER, ONE_OBJECT].into_iter().find(|it| text.starts_with(it)) {
+            for name in text[start.len()..].split(',').map(str::trim) {
+                if !is_public(interface, name) {
+                    return Err(format!("{location}: {}", not_callable(interface, name)));
+                } else if start == NEVER {
+                    knowledge.about(name).exclude();
+                } else {
+                    knowledge.about(name).has_single_object = true;
+                }
+            }
+            continue;
+        }
+        let order = order(interface, text);
         let order = order.map_err(|error| format!("{location}: {error}"))?;
         for step in order.steps().filter(|step| step.failure.is_some()) {
             knowledge.about(&step.function).failure = step.failure;
@@ -100,6 +123,16 @@ pub(super) fn read(interface: &Interface<'_>) -> Result<(Knowledge, Vec<Span>), 
         knowledge.orders.push(order);
     }
     Ok((knowledge, used))
+}
+
+fn is_public(interface: &Interface<'_>, name: &str) -> bool {
+    interface.function(name).is_some() || interface.left_out.iter().any(|it| it.function == name)
+}
+
+/// Whether a clause is `cpa_requires(0)`.
+fn forbids_calls(unit: &Unit<'_>, clause: &Clause) -> bool {
+    matches!(clause.kind, ClauseKind::Requires)
+        && clause.operands.iter().any(|it| matches!(unit.ast.expr(it.value), Expr::Number("0")))
 }
 
 fn not_callable(interface: &Interface<'_>, name: &str) -> String {
@@ -187,8 +220,16 @@ impl Reader<'_, '_> {
                 self.require(left);
                 self.require(right);
             }
-            Expr::Number("0") => self.facts.objection = Some("its contract permits no call".into()),
+            Expr::Number("0") => self.facts.exclude(),
             Expr::Number(_) => self.facts.answered.is_complete = true,
+            Expr::Binary(Binary::Or, left, right)
+                if let Expr::Unary(Unary::Not, pointer) = *ast.expr(left)
+                    && self.text(right).starts_with(IS_FRESH) =>
+            {
+                self.facts.nullable.insert(self.text(pointer));
+                self.facts.answered.names.insert(self.text(pointer));
+                self.require(right);
+            }
             _ if let &[pointer, bytes] = operands_of(IS_FRESH) => {
                 let path = self.text(pointer);
                 let size = Size { elements: self.elements(&path, bytes), basis: Basis::Answer };
@@ -264,6 +305,16 @@ pub(super) fn protocol(order: &Order) -> String {
     format!("cpa_protocol({})", phases.join("; ").trim())
 }
 
+/// The statement that some functions are not called.
+pub(super) fn exclusion(functions: &[&LeftOut]) -> String {
+    format!("cpa_protocol({NEVER} {})", functions.iter().map(|it| &it.function).join(", "))
+}
+
+/// The statement that only one of the objects of a `function` is in use at a time.
+pub(super) fn single_object(function: &str) -> String {
+    format!("cpa_protocol({ONE_OBJECT} {function})")
+}
+
 /// The condition that the pointer `path` has so many `elements`, which may be bytes.
 pub(super) fn has_elements(path: &str, elements: &str, are_bytes: bool) -> String {
     if are_bytes {
@@ -284,14 +335,20 @@ pub(super) fn write(protocol: &Protocol<'_>) -> Vec<String> {
 }
 
 fn contract(call: &Call<'_>) -> Option<String> {
-    let guessed =
-        call.conditions.iter().filter(|it| ![Basis::Answer, Basis::Asserted].contains(&it.basis));
-    let mut conditions = Vec::from_iter(guessed.map(|it| it.text.clone()));
-    for (at, param) in call.function.params.iter().enumerate() {
-        if let Some(elements) = call.elements(at).filter(|_| call.is_size_guessed(at)) {
-            let are_bytes = param.ty.target().is_some_and(Type::is_byte);
-            conditions.push(has_elements(param.name, &elements, are_bytes));
-        }
+    let learnt = call.conditions.iter().filter(|it| matches!(it.basis, Basis::Runs | Basis::Bound));
+    let mut conditions = Vec::from_iter(learnt.map(|it| it.text.clone()));
+    for (at, Parameter { name, ty, .. }) in call.function.params.iter().enumerate() {
+        let elements = call.elements(at).filter(|_| call.is_size_guessed(at));
+        let size =
+            elements.map(|it| has_elements(name, &it, ty.target().is_some_and(Type::is_byte)));
+        let is_optional = call.optional.contains(&at);
+        conditions.extend(match size {
+            Some(size) if is_optional => Some(format!("(!{name} || {size})")),
+            None if is_optional && !call.facts.nullable.contains(*name) => {
+                Some(format!("(!{name} || {name})"))
+            }
+            size => size,
+        });
     }
     let prototype = call.function.prototype();
     (!conditions.is_empty())

@@ -20,9 +20,10 @@ use super::protocol::Library;
 use super::records;
 use super::status::Failure;
 use crate::builder::can_stub;
+use crate::code::mentions;
 use crate::names::{HeapFunction, Name};
 use crate::roles::Role;
-use crate::words;
+use crate::{declared, words};
 
 const TOO_MANY_OBJECTS: &str = "it takes more than two objects";
 
@@ -78,9 +79,11 @@ impl<'c, 'a> Context<'c, 'a> {
             uses: positions.clone().map(|at| self.uses(function, at)).collect(),
             roles: Vec::new(),
             guessed_sizes: BTreeSet::new(),
+            unterminated: BTreeSet::new(),
         };
         planner.decide_roles()?;
-        let arguments = positions.map(|at| planner.argument(at)).collect::<Result<_, _>>()?;
+        let arguments =
+            positions.clone().map(|at| planner.argument(at)).collect::<Result<_, _>>()?;
         let outcome = match creation {
             Some(creation) => Outcome::Creates(creation),
             None => planner.outcome()?,
@@ -93,6 +96,8 @@ impl<'c, 'a> Context<'c, 'a> {
             facts,
             arguments,
             conditions: [ranges, conditions].concat(),
+            optional: positions.clone().filter(|&at| planner.is_optional(at)).collect(),
+            element_sizes: positions.filter(|&at| planner.is_element_size(at)).collect(),
             outcome,
             failure: facts.failure.unwrap_or(function.effects.failure),
             must_succeed: creation.is_some(),
@@ -153,6 +158,8 @@ struct Planner<'p, 'a> {
     roles: Vec<Role>,
     /// The pointers that might need more memory than their roles give them.
     guessed_sizes: BTreeSet<usize>,
+    /// The arrays that have a length, and might need a terminator too.
+    unterminated: BTreeSet<usize>,
 }
 
 impl<'a> Planner<'_, 'a> {
@@ -163,6 +170,29 @@ impl<'a> Planner<'_, 'a> {
 
     fn is_handle(&self, ty: &Type) -> bool {
         self.context.handle.is_some_and(|handle| handle.is(ty))
+    }
+
+    /// Whether a parameter is a pointer that may be null.
+    fn is_optional(&self, at: usize) -> bool {
+        let (function, facts) = (self.function, self.facts);
+        let Parameter { name, ty, .. } = &function.params[at];
+        if !ty.is_pointer() || facts.nullable.contains(*name) {
+            return ty.is_pointer();
+        }
+        let promises = function.unit.promises(function.name);
+        let is_declared = promises.is_some_and(|it| it.nullable.contains(&c_spec::Parameter(at)));
+        let is_forbidden = promises.is_some_and(|it| declared::forbids_null(it, at))
+            || facts.speaks_of(name)
+            || facts.postconditions.iter().any(|it| mentions(it, name));
+        // What happens to a stored object or the end of an array says nothing about the argument.
+        let is_tested = match self.roles[at] {
+            Role::Given | Role::End(_) => function.uses(at, Use::NullTested),
+            _ => self.has(at, &[Use::NullTested]),
+        };
+        let is_asserted = function.preconditions.iter().any(|it| it.mentions(name));
+        (is_declared || is_tested && !is_asserted)
+            && !is_forbidden
+            && !self.context.library.is_trial
     }
 
     fn argument(&self, at: usize) -> Result<Argument<'a>, String> {
@@ -186,8 +216,8 @@ impl<'a> Planner<'_, 'a> {
         let is_named_handle = ty.name.is_some() && self.is_made_by_library(target, ty);
         let is_valid = match &self.roles[at] {
             _ if ty.target().is_some() && self.facts.values.contains_key(*name) => true,
-            Role::Value if let Some(value) = self.constant(at) => {
-                return Ok(Argument::Constant(value));
+            Role::Value if self.is_release_flag(at) && self.context.library.is_trial => {
+                return Ok(Argument::Constant(1));
             }
             Role::Object if let Some(output) = self.output(at) => return Ok(output),
             Role::Value | Role::Object if let Some(producer) = self.producer(target) => {
@@ -218,6 +248,7 @@ impl<'a> Planner<'_, 'a> {
             lifetime: self.lifetime(at),
             is_output: self.is_output(at),
             is_size_guessed: self.guessed_sizes.contains(&at),
+            may_need_terminator: self.unterminated.contains(&at),
         }))
     }
 

@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The plan of one call: its arguments, its conditions, and the fate of its result.
 
+use std::collections::BTreeSet;
+
 use super::conditions::Condition;
+use super::effects::Use;
 use super::handles::Creation;
 use super::interface::Function;
 use super::knowledge::{Facts, Step};
@@ -38,6 +41,8 @@ pub(super) struct Built {
     pub(super) is_output: bool,
     /// Whether a caller might have to pass more memory than the driver does.
     pub(super) is_size_guessed: bool,
+    /// Whether the array has a length and no terminator, although the function treats it as a string.
+    pub(super) may_need_terminator: bool,
 }
 
 /// What is passed for a parameter.
@@ -47,6 +52,7 @@ pub(super) enum Argument<'a> {
     Object,
     /// Another object of the same type.
     SecondObject,
+    /// The one value that trials pass.
     Constant(u32),
     /// The address of a zeroed pointer or structure. The function may store a new object there.
     Output {
@@ -76,6 +82,10 @@ pub(super) struct Call<'a> {
     pub(super) facts: &'a Facts,
     pub(super) arguments: Vec<Argument<'a>>,
     pub(super) conditions: Vec<Condition>,
+    /// The positions of the pointers that may be null, since the code tests for that or a contract says so.
+    pub(super) optional: BTreeSet<usize>,
+    /// The positions of the numbers that are the size of an element.
+    pub(super) element_sizes: BTreeSet<usize>,
     pub(super) outcome: Outcome<'a>,
     pub(super) failure: Failure,
     /// Whether no operation follows a failure of this call.
@@ -99,6 +109,17 @@ impl Call<'_> {
 
     pub(super) fn has_second_object(&self) -> bool {
         self.arguments.iter().any(|it| matches!(it, Argument::SecondObject))
+    }
+
+    /// Whether the library stores a pointer to an array of varying length, which stays the caller's.
+    pub(super) fn keeps_buffer(&self) -> bool {
+        (0..self.arguments.len()).any(|at| {
+            self.function.uses(at, Use::Kept)
+                && self.built(at).is_some_and(|built| {
+                    built.lifetime == Lifetime::Object
+                        && matches!(&built.role, Role::Array(it) if !matches!(it.extent, Extent::Declared(_)))
+                })
+        })
     }
 
     pub(super) fn is_size_guessed(&self, at: usize) -> bool {

@@ -7,6 +7,7 @@ use c_syntax::tokenize;
 use itertools::Itertools;
 
 use super::calls::Call;
+use super::effects::Origin;
 use super::knowledge::Basis;
 use super::protocol::Protocol;
 
@@ -73,11 +74,26 @@ fn demands(call: &Call<'_>) -> Vec<Demand> {
         basis: size.basis,
         text: format!("{} elements at '{array}'", size.elements),
     });
-    let conditions = call.conditions.iter().map(|condition| Demand {
+    let assumed = call.conditions.iter().filter(|it| !it.basis.has_exceptions());
+    let conditions = assumed.map(|condition| Demand {
         subject: by_position(&condition.text),
         elements: String::new(),
         basis: condition.basis,
         text: format!("'{}'", condition.text),
     });
-    sizes.chain(conditions).collect()
+    let params = call.function.params.iter().enumerate();
+    let required = params.filter(|(at, it)| it.ty.is_pointer() && !call.optional.contains(at));
+    let pointers = required.map(|(at, param)| {
+        // A pointer that the function ignores may as well be null.
+        let is_used = param.ty.signature().is_some()
+            || call.function.effects.uses(Origin::Parameter(at)).next().is_some();
+        let is_stated = call.facts.speaks_of(param.name);
+        Demand {
+            subject: format!("${at} is not null"),
+            elements: String::new(),
+            basis: if is_stated || !is_used { Basis::Answer } else { Basis::Guess },
+            text: format!("'{} != 0'", param.name),
+        }
+    });
+    sizes.chain(conditions).chain(pointers).collect()
 }

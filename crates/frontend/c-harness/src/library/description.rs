@@ -9,7 +9,11 @@ use super::protocol::{Lifecycle, Protocol};
 use super::writer::Program;
 
 /// The phrases that state a protocol: first the order of the calls, then their arguments.
-pub(super) fn of(protocol: &Protocol<'_>, program: &Program, max_length: u32) -> Vec<String> {
+pub(super) fn of(
+    protocol: &Protocol<'_>,
+    program: &Program,
+    max_length: Option<u32>,
+) -> Vec<String> {
     let (global, mut orders) = (&protocol.global, Vec::new());
     if !global.preparations.is_empty() {
         orders.push(format!("first {}", names(&global.preparations, ", ")));
@@ -17,6 +21,9 @@ pub(super) fn of(protocol: &Protocol<'_>, program: &Program, max_length: u32) ->
     orders.extend(protocol.lifecycles.iter().map(lifecycle));
     if protocol.has_several_lives() {
         orders.push("any number of objects, one after another".into());
+    }
+    for lifecycle in protocol.lifecycles.iter().filter(|it| it.may_overlap()) {
+        orders.push(format!("also two '{}' at the same time", lifecycle.name));
     }
     if !global.operations.is_empty() {
         orders.push(format!("any sequence of {}", names(&global.operations, ", ")));
@@ -33,9 +40,12 @@ pub(super) fn of(protocol: &Protocol<'_>, program: &Program, max_length: u32) ->
         let mut functions = rules.iter().filter(|(_, own)| own == text).map(|(name, _)| name);
         phrases.push(format!("calls of {}: {text}", functions.join(", ")));
     }
+    let bound = max_length.map(|most| {
+        format!(", and the length of a buffer or string is at most {most} (see --max-len)")
+    });
     phrases.push(format!(
-        "in all calls, pointers do not overlap and are not null unless a contract says so, and the length of a buffer or string \
-         is at most {max_length} (see --max-len)"
+        "in all calls, pointers do not overlap, and are null only if the code tests for that or a contract says so{}",
+        bound.unwrap_or_default()
     ));
     phrases
 }
@@ -76,7 +86,7 @@ fn rules(call: &Call<'_>, program: &Program) -> Vec<String> {
             None => {}
         }
     }
-    for condition in &call.conditions {
+    for condition in call.conditions.iter().filter(|it| !it.basis.has_exceptions()) {
         rules.push(format!("'{}' holds, {}", condition.text, condition.basis.phrase()));
     }
     rules.extend(call.facts.promises_nothing().then(|| "the result is not read".into()));
@@ -100,7 +110,7 @@ fn rules(call: &Call<'_>, program: &Program) -> Vec<String> {
 fn argument(call: &Call<'_>, at: usize) -> Option<String> {
     Some(match &call.arguments[at] {
         Argument::Object => return None,
-        Argument::SecondObject => "is a second object, which only such calls use".into(),
+        Argument::SecondObject => "is a second object".into(),
         Argument::Constant(value) => format!("is {value}"),
         Argument::Output { is_allocated: false } => "points to a zeroed variable".into(),
         Argument::Output { is_allocated: true } => "receives memory that goes to free".into(),

@@ -76,6 +76,8 @@ pub(super) enum Use<'a> {
     StoredIn(Cell<'a>),
     /// The analysis loses track of the value.
     Escapes,
+    /// The pointer, as it was passed or stored, is compared with null outside assertions.
+    NullTested,
     /// The number is compared by order or counted down, outside assertions.
     Tested,
     /// The number is compared by order with a constant greater than 1.
@@ -140,6 +142,16 @@ impl<'a> Effects<'a> {
     /// The number of cells whose contents are freed.
     pub(super) fn freed_cells(&self) -> usize {
         self.uses.keys().filter(|&&it| matches!(it, Origin::Cell(_)) && self.frees(it)).count()
+    }
+
+    /// The members and global variables that are tested for null.
+    pub(super) fn optional_cells(&self) -> impl Iterator<Item = &'a str> {
+        self.uses.iter().filter_map(|(origin, uses)| match origin {
+            Origin::Cell(Cell { name, dereferences: 0 }) if uses.contains(&Use::NullTested) => {
+                Some(*name)
+            }
+            _ => None,
+        })
     }
 
     /// Whether the value of some member or global variable has one of the `uses`.

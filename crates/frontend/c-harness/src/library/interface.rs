@@ -17,6 +17,9 @@ use super::{LeftOut, Public};
 use crate::names::Name;
 use crate::unit::Unit;
 
+/// One of the reasons why a function is left out.
+pub(super) const UNDEFINED: &str = "none of the files defines it";
+
 pub(super) struct Parameter<'a> {
     pub(super) name: &'a str,
     pub(super) ty: Type,
@@ -211,7 +214,7 @@ impl<'a> Interface<'a> {
         declared: &Declared<'a>,
         analysis: &mut Analysis<'a>,
     ) -> Result<(), String> {
-        let definition = declared.definition.ok_or("none of the files defines it")?;
+        let definition = declared.definition.ok_or(UNDEFINED)?;
         let function = Function::new(&units[definition.unit], definition, analysis)?;
         let host = &units[self.host];
         let is_visible = |it: &Condition| it.is_visible(&function, host);

@@ -24,9 +24,16 @@ pub(super) enum Basis {
     /// The library's own tests and examples.
     Tests,
     Guess,
+    /// The value of `--max-len`.
+    Bound,
 }
 
 impl Basis {
+    /// Whether a driver also makes the calls that break a condition with this basis.
+    pub(super) fn has_exceptions(self) -> bool {
+        matches!(self, Self::Runs | Self::Guess)
+    }
+
     /// The words that follow the precondition when it is printed.
     pub(super) fn phrase(self) -> &'static str {
         match self {
@@ -35,6 +42,7 @@ impl Basis {
             Self::Runs => "as learnt from runs",
             Self::Tests => "as in the tests",
             Self::Guess => "as a guess",
+            Self::Bound => "as --max-len says",
         }
     }
 }
@@ -53,7 +61,7 @@ pub(crate) struct Answered {
     /// Whether the contract has `cpa_requires(1)`, and so is complete.
     pub(super) is_complete: bool,
     /// The parameters and members that its conditions name.
-    pub(super) names: BTreeSet<String>,
+    pub(crate) names: BTreeSet<String>,
 }
 
 impl Answered {
@@ -109,11 +117,26 @@ pub(super) struct Facts {
     pub(super) examples: Examples,
     /// Whether the tests call the function before another, which crashes without it.
     pub(super) is_preparation: bool,
+    /// Whether an answer says that the function is not called.
+    pub(super) is_excluded: bool,
+    /// Whether an answer says that only one of its objects is in use at a time.
+    pub(super) has_single_object: bool,
     /// Why the function is not called.
     pub(super) objection: Option<String>,
 }
 
 impl Facts {
+    /// Follows an answer that forbids all calls.
+    pub(super) fn exclude(&mut self) {
+        (self.is_excluded, self.objection) = (true, Some("its contract permits no call".into()));
+    }
+
+    /// Whether a precondition of the contract says what a `pointer` may be.
+    pub(super) fn speaks_of(&self, pointer: &str) -> bool {
+        self.answered.names.contains(pointer)
+            || self.sizes.get(pointer).is_some_and(|it| it.basis == Basis::Answer)
+    }
+
     /// Whether the contract has `cpa_ensures(1)`, which says that the result need not be readable.
     pub(super) fn promises_nothing(&self) -> bool {
         self.postconditions.iter().any(|condition| condition == "1")

@@ -20,6 +20,8 @@ use crate::words;
 /// One of the reasons why a function is left out.
 pub(super) const MAY_END_LIFE: &str =
     "it may end the life of the object, but is not its destructor";
+/// Another of these reasons.
+pub(super) const UNLISTED: &str = "cpa_protocol does not list it";
 
 /// All from which a protocol is planned.
 pub(super) struct Library<'a> {
@@ -83,6 +85,16 @@ pub(super) struct Lifecycle<'a> {
 }
 
 impl Lifecycle<'_> {
+    /// Whether two objects that live at the same time may influence each other, and no answer forbids them.
+    pub(super) fn may_overlap(&self) -> bool {
+        (self.shares_globals() || self.phases.calls().any(Call::has_second_object))
+            && !self.phases.calls().any(|call| call.facts.has_single_object)
+    }
+
+    pub(super) fn shares_globals(&self) -> bool {
+        self.phases.calls().any(|call| call.function.writes_globals())
+    }
+
     /// Whether the object is zeroed first, because no constructor sets all that is read.
     pub(super) fn starts_zeroed(&self) -> bool {
         let reads_object = |call: &Call<'_>| match call.outcome {
@@ -199,7 +211,7 @@ impl<'a> Protocol<'a> {
 
     fn object_to_unlisted(&mut self, functions: &[&'a Function<'a>]) {
         for function in functions {
-            self.object_to(function, "cpa_protocol does not list it");
+            self.object_to(function, UNLISTED);
         }
     }
 
@@ -383,7 +395,7 @@ impl<'a> Protocol<'a> {
 
     fn guess_global(&mut self, context: &Context<'_, 'a>, functions: &[&'a Function<'a>]) {
         let sets_up = |it: &Function<'_>| {
-            it.writes_globals() && it.is_named(words::CREATING) && it.result.target().is_none()
+            it.writes_globals() && it.is_named(words::INITIALISING) && it.result.target().is_none()
         };
         let is_unprepared =
             functions.iter().find(|it| sets_up(it) && context.call(it, None).is_err());

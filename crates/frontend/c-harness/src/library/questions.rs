@@ -3,6 +3,8 @@
 //!
 //! | The failure | The question |
 //! |---|---|
+//! | needs an exception, such as null, a negative index or an allocator that fails | is that forbidden? |
+//! | needs a very long array, or two objects at a time | the same |
 //! | lies just beyond an array whose size is a guess | must it have more elements? |
 //! | lies beyond the target of a pointer that seemed not to be followed | what must it point to? |
 //! | concerns memory that the driver has freed | does the library keep it, or free it? |
@@ -10,32 +12,38 @@
 //! | is an assertion about an argument | the same |
 //! | needs particular results or stores of a callback | does the callback have rules? |
 //! | needs a failed allocation in a constructor that returns a structure | must callers test the object? |
-//! | has occurred in nearly all trials | must another call come first? |
+//! | has occurred in nearly all trials, or in those without some earlier call | must another call come first? |
 //! | follows an operation with a name such as `flush` or `deinit` | must that be the last one? |
 //!
 //! Nothing else excuses a failure. In particular, an input buffer may have any contents.
 
+mod exceptions;
 mod experiments;
+mod long_arrays;
+mod omissions;
+mod ordinary;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use cfa::types::Type;
 use cfa::{Fault, Span};
 use itertools::Itertools;
 
 use self::experiments::Experiments;
-use super::DEFAULT_MAX_LENGTH;
+pub(super) use self::omissions::{about_omissions, unanswered};
+use super::USUAL_LENGTH;
 use super::answers::{self, has_elements};
 use super::calls::{Call, Outcome};
 use super::effects::{Origin, Use};
 use super::execution::{Appendix, Runner};
 use super::handles::Creation;
 use super::knowledge::{Facts, Order};
-use super::protocol::{Library, MAY_END_LIFE, Phases, Protocol};
+use super::protocol::{Phases, Protocol};
 use super::replay::Event;
+use super::writer::Overlap;
 use crate::listing::{Input, Line, LineId, LineKind, Purpose, Scalar};
 use crate::place::root;
-use crate::roles::Role;
+use crate::roles::{Array, Extent, Role};
 use crate::words;
 
 /// The clause which says that a contract has no further precondition.
@@ -60,12 +68,15 @@ pub struct Question {
     pub text: String,
     /// The line for the file of answers that says yes.
     pub yes: String,
-    /// The line that says no.
+    /// The line that says no; empty if only a driver of the user's own can.
     pub no: String,
 }
 
 /// What is guessed about each function that the driver calls.
-pub(super) struct Guesses(BTreeMap<String, Subject>);
+pub(super) struct Guesses {
+    subjects: BTreeMap<String, Subject>,
+    overlaps: Vec<Overlap>,
+}
 
 struct Subject {
     name: String,
@@ -82,12 +93,22 @@ struct Subject {
     is_object_answered: bool,
     /// Whether the function, or one that it calls, has an assertion about one of its numbers.
     asserts_numbers: bool,
+    /// The parameter that points to the object.
+    object: Option<String>,
+    /// The members that the caller sets after this constructor.
+    later_members: BTreeSet<String>,
+    /// The numbers with which the function compares its arguments, their neighbours, and large ones.
+    constants: Vec<i128>,
     params: BTreeMap<String, Parameter>,
 }
 
 struct Parameter {
     elements: Option<String>,
+    /// The length that the driver takes for a number of bytes, although the elements are wider.
+    byte_count: Option<String>,
     has_bytes: bool,
+    is_optional: bool,
+    may_need_terminator: bool,
     is_size_guessed: bool,
     /// Whether the function relies on the range of the number without testing it.
     is_trusted: bool,
@@ -104,38 +125,6 @@ pub(super) fn is_overrun(fault: Option<Fault>) -> bool {
 
 fn overlap(one: Span, other: Span) -> bool {
     one.file == other.file && one.start < other.end && other.start < one.end
-}
-
-/// The questions about the calls that the driver omits because they have crashed in trials, which may be bugs.
-pub(super) fn about_omissions(library: &Library<'_>, protocol: &Protocol<'_>) -> Vec<Question> {
-    let mut questions = Vec::new();
-    for function in &library.interface.functions {
-        let (name, facts) = (function.name, library.knowledge.of(function.name));
-        let contract = |clause| format!("{} {clause};", function.prototype());
-        let is_omitted =
-            protocol.left_out.iter().any(|it| it.function == name && it.reason == MAY_END_LIFE);
-        let is_expected =
-            function.is_named(words::DESTROYING) || function.is_named(words::FINISHING);
-        if is_omitted && !is_expected && !facts.answered.is_complete {
-            let text = format!(
-                "does `{name}` end the life of its object? It frees memory that other calls need"
-            );
-            questions.push(Question {
-                topic: name.into(),
-                text,
-                yes: contract("cpa_requires(0)"),
-                no: contract(COMPLETE),
-            });
-        } else if let Some(constructor) = facts.incompatible.first() {
-            questions.push(Question {
-                topic: constructor.clone(),
-                text: format!("is `{name}` forbidden if only `{constructor}` has set up the object? It fails then"),
-                yes: protocol.guessed_orders().iter().map(answers::protocol).collect::<Vec<_>>().join("\n"),
-                no: contract(COMPLETE),
-            });
-        }
-    }
-    questions
 }
 
 /// Whether a `call` is an operation only by a guess, and its name suggests that no other may follow it.
@@ -160,15 +149,34 @@ impl Subject {
             let is_stored = uses(&[Use::Kept]) && !uses(&[Use::AllocationSize]);
             Parameter {
                 elements: call.elements(at),
+                byte_count: match call.built(at).map(|it| &it.role) {
+                    Some(&Role::Array(Array { extent: Extent::Bytes(length), .. })) => {
+                        Some(function.value_of(length))
+                    }
+                    _ => None,
+                },
+                is_optional: call.optional.contains(&at),
+                may_need_terminator: call.built(at).is_some_and(|it| it.may_need_terminator),
                 has_bytes: function.params[at].ty.target().is_some_and(Type::is_byte),
                 is_size_guessed: call.is_size_guessed(at),
-                is_trusted: !uses(&[Use::Tested])
-                    && (is_stored
-                        || uses(&[Use::Offset, Use::ShiftCount, Use::Divisor, Use::Arithmetic])),
+                is_trusted: call.element_sizes.contains(&at)
+                    || !uses(&[Use::Tested])
+                        && (is_stored
+                            || uses(&[
+                                Use::Offset,
+                                Use::ShiftCount,
+                                Use::Divisor,
+                                Use::Arithmetic,
+                            ])),
                 has_asserted_contents: function.effects.has(Origin::Inside(at), Use::Asserted),
             }
         };
+        let constants = function.effects.constants.iter().flat_map(|&it| [it - 1, it, it + 1]);
+        let constants = constants.filter(|it| (0..=USUAL_LENGTH.into()).contains(it));
         Self {
+            object: call.object().map(|at| function.params[at].name.into()),
+            later_members: BTreeSet::new(),
+            constants: constants.chain([USUAL_LENGTH.into(), i32::MAX.into()]).collect(),
             name: function.name.into(),
             prototype: function.prototype(),
             facts: call.facts.clone(),
@@ -208,6 +216,16 @@ impl Subject {
     /// Asks for a larger array, unless its size is evident. `bytes` are its size and what was needed.
     fn ask_size(&self, path: &str, bytes: Option<(u64, u64)>) -> Option<Question> {
         let (param, doubted) = (self.params.get(path), self.facts.doubted_sizes.get(path));
+        if let Some(length) =
+            param.filter(|it| it.may_need_terminator).and_then(|it| it.elements.as_ref())
+        {
+            let text =
+                format!("must `{path}` of `{}` have a terminator beyond its length?", self.name);
+            let room = has_elements(path, &format!("{length} + 1"), true);
+            return self.ask(path, text, &format!("cpa_requires({room} && {path}[{length}] == 0)"));
+        }
+        let doubted =
+            doubted.or(param.and_then(|it| it.byte_count.as_ref().filter(|_| it.is_size_guessed)));
         let is_guessed =
             param.map_or(!self.facts.sizes.contains_key(path), |it| it.is_size_guessed);
         if !is_guessed && doubted.is_none() {
@@ -223,11 +241,17 @@ impl Subject {
                 }
                 (.., Some((_, needed))) => (needed.to_string(), true),
                 (_, Some(given), None) => (format!("2 * ({given})"), has_bytes),
-                (None, None, None) => (DEFAULT_MAX_LENGTH.to_string(), true),
+                (None, None, None) => (USUAL_LENGTH.to_string(), true),
             };
         let unit = if has_bytes { "bytes" } else { "elements" };
         let text = format!("must `{path}` of `{}` have {elements} {unit}, or more?", self.name);
-        self.ask(path, text, &format!("cpa_requires({})", has_elements(path, &elements, has_bytes)))
+        let or_null = if param.is_some_and(|it| it.is_optional) {
+            format!("!{path} || ")
+        } else {
+            String::new()
+        };
+        let size = has_elements(path, &elements, has_bytes);
+        self.ask(path, text, &format!("cpa_requires({or_null}{size})"))
     }
 
     fn ask_ownership(&self, path: &str, fault: Option<Fault>) -> Option<Question> {
@@ -285,21 +309,56 @@ impl Subject {
 }
 
 impl Guesses {
-    pub(super) fn new(protocol: &Protocol<'_>) -> Self {
+    pub(super) fn new(protocol: &Protocol<'_>, overlaps: Vec<Overlap>) -> Self {
         let subjects = protocol
             .phases()
             .flat_map(|phases| phases.calls().map(|call| Subject::new(call, phases)));
-        Self(subjects.map(|subject| (subject.name.clone(), subject)).collect())
+        let mut subjects = BTreeMap::from_iter(subjects.map(|it| (it.name.clone(), it)));
+        for lifecycle in &protocol.lifecycles {
+            let Some(set) = &lifecycle.members else { continue };
+            let members = set.unit.members(&set.record);
+            let names = set.callbacks.iter().filter_map(|&at| members[at].name).map(String::from);
+            for call in &lifecycle.phases.constructors {
+                let subject =
+                    subjects.get_mut(call.function.name).expect("each call has a subject");
+                subject.later_members.extend(names.clone());
+            }
+        }
+        Self { subjects, overlaps }
     }
 
     pub(super) fn question(
         &self,
         driver: &Appendix,
         counterexample: &Counterexample,
-        runner: Option<&mut (dyn Runner + 'static)>,
+        mut runner: Option<&mut (dyn Runner + 'static)>,
     ) -> Option<Question> {
         let Counterexample { span, fault, .. } = *counterexample;
-        let mut experiments = Experiments::new(driver, counterexample, runner);
+        let line = driver.line_at(span).map(|line| &driver.listing[line]);
+        if let Some(question) = line.and_then(|line| self.about_driver(line, fault)) {
+            return Some(question);
+        }
+        let mut experiments = Experiments::new(driver, counterexample, runner.as_deref_mut());
+        if !self.is_wide(driver, &experiments) {
+            return self.about_ordinary(driver, experiments, counterexample);
+        }
+        match self.ordinary_failure(driver, &mut experiments) {
+            Some(other) => {
+                self.about_ordinary(driver, Experiments::new(driver, &other, runner), &other)
+            }
+            None => self
+                .about_width(driver, &mut experiments)
+                .or_else(|| self.about_ordinary(driver, experiments, counterexample)),
+        }
+    }
+
+    /// The question about a failure that does not need the wide case.
+    fn about_ordinary(
+        &self,
+        driver: &Appendix,
+        mut experiments: Experiments<'_>,
+        &Counterexample { span, fault, .. }: &Counterexample,
+    ) -> Option<Question> {
         let line = driver.line_at(span).map(|line| &driver.listing[line]);
         // If it is unknown which block is overrun, the arguments of the last call are more likely to
         // be the cause than the buffers of other calls.
@@ -307,8 +366,7 @@ impl Guesses {
             experiments.concerned_blocks().into_iter().partition(|&(line, bytes)| {
                 bytes.is_some() || !is_overrun(fault) || experiments.is_in_last_call(line)
             });
-        line.and_then(|line| self.about_driver(line, fault))
-            .or_else(|| self.about_memory(driver, &likely_blocks, fault))
+        self.about_memory(driver, &likely_blocks, fault)
             .or_else(|| self.about_item(driver, &experiments))
             .or_else(|| self.about_failed_constructor(&mut experiments))
             .or_else(|| self.about_habit(&experiments, span))
@@ -321,10 +379,17 @@ impl Guesses {
 
     /// The question about a failure in a `line` of the driver itself.
     fn about_driver(&self, line: &Line, fault: Option<Fault>) -> Option<Question> {
-        let subject = self.0.get(&line.function)?;
+        let subject = self.subjects.get(&line.function)?;
         let is_dangling = matches!(fault, Some(Fault::UseAfterFree | Fault::UseAfterScope));
         match &line.kind {
-            LineKind::Read { .. } if is_dangling => None,
+            LineKind::Read { .. } | LineKind::ReadString if is_dangling => None,
+            LineKind::ReadString => {
+                let text = format!(
+                    "may `{}` return something else than a terminated string?",
+                    subject.name
+                );
+                subject.ask("result", text, "cpa_ensures(1)")
+            }
             LineKind::Read { path: Some(path) } => subject.ask_callback(path),
             // The callback was not meant to write there.
             LineKind::Input(input) if fault == Some(Fault::WriteToConstant) => {
@@ -358,9 +423,9 @@ impl Guesses {
                 return None;
             };
             match fault {
-                _ if is_overrun(fault) => self.0[function].ask_size(path, bytes),
+                _ if is_overrun(fault) => self.subjects[function].ask_size(path, bytes),
                 Some(Fault::UseAfterFree | Fault::DoubleFree) => {
-                    self.0[function].ask_ownership(path, fault)
+                    self.subjects[function].ask_ownership(path, fault)
                 }
                 _ => None,
             }
@@ -376,7 +441,7 @@ impl Guesses {
             let Line { function, kind: LineKind::Input(input), .. } = &driver.listing[id] else {
                 return None;
             };
-            let (subject, path) = (&self.0[function], &input.path);
+            let (subject, path) = (&self.subjects[function], &input.path);
             let text = format!("what must `{path}` of `{}` point to? State its size", subject.name);
             let clause = format!("cpa_requires({})", has_elements(path, "YOUR_SIZE", true));
             subject.ask(path, text, &clause).filter(|_| input.purpose == Purpose::Item)
@@ -388,9 +453,9 @@ impl Guesses {
     fn about_failed_constructor(&self, experiments: &mut Experiments<'_>) -> Option<Question> {
         let functions = experiments.functions();
         let (last, earlier) = functions.split_last()?;
-        let subject = self.0.get(*last).filter(|it| !it.is_object_answered)?;
+        let subject = self.subjects.get(*last).filter(|it| !it.is_object_answered)?;
         let constructor = earlier.iter().unique().find(|&&name| {
-            self.0.get(name).is_some_and(|it| it.returns_object_by_value)
+            self.subjects.get(name).is_some_and(|it| it.returns_object_by_value)
                 && experiments.needs_failed_allocation_in(name)
         })?;
         subject.ask_order(None, &format!("It fails if `{constructor}` has got no memory"))
@@ -398,7 +463,7 @@ impl Guesses {
 
     fn about_habit(&self, experiments: &Experiments<'_>, span: Span) -> Option<Question> {
         experiments.functions().into_iter().rev().find_map(|function| {
-            let subject = self.0.get(function)?;
+            let subject = self.subjects.get(function)?;
             let habit = subject.facts.habitual_failures.iter().find(|it| overlap(it.span, span))?;
             subject.ask_order(habit.remedy.as_ref(), "It fails on nearly every input")
         })
@@ -406,7 +471,7 @@ impl Guesses {
 
     /// The question about an assertion that no single number satisfies.
     fn about_assertion(&self, experiments: &Experiments<'_>) -> Option<Question> {
-        let subject = self.0.get(*experiments.functions().last()?)?;
+        let subject = self.subjects.get(*experiments.functions().last()?)?;
         let may_concern_caller = subject.asserts_numbers && experiments.fault().is_none();
         subject
             .ask_order(None, "It asserts something about its arguments")
@@ -416,7 +481,7 @@ impl Guesses {
     /// The question about an earlier call, such as a flush, that may have to be the last.
     fn about_conclusion(&self, experiments: &Experiments<'_>) -> Option<Question> {
         let functions = experiments.functions();
-        let mut earlier = functions.split_last()?.1.iter().filter_map(|it| self.0.get(*it));
+        let mut earlier = functions.split_last()?.1.iter().filter_map(|it| self.subjects.get(*it));
         let subject = earlier.find(|it| it.may_conclude && !it.facts.answered.is_complete)?;
         let mut order = subject.order.clone();
         let last = order
@@ -433,7 +498,8 @@ impl Guesses {
     fn about_repetition(&self, experiments: &Experiments<'_>) -> Option<Question> {
         let functions = experiments.functions();
         let (last, earlier) = functions.split_last()?;
-        let subject = self.0.get(*last).filter(|it| it.is_blind && earlier.contains(last))?;
+        let subject =
+            self.subjects.get(*last).filter(|it| it.is_blind && earlier.contains(last))?;
         let is_unguarded = subject.facts.conditions.is_empty() && is_overrun(experiments.fault());
         subject
             .ask_order(None, "It tests nothing, and fails when it is repeated")
@@ -450,14 +516,9 @@ impl Guesses {
         let mut inputs = Vec::<(LineId, &Input, &Subject)>::new();
         for id in experiments.latest_lines() {
             if let Line { function, kind: LineKind::Input(input), .. } = &driver.listing[id]
-                && !self.0[function].facts.answered.covers(&input.path)
+                && !self.subjects[function].facts.answered.covers(&input.path)
             {
-                inputs.push((id, input, &self.0[function]));
-            }
-        }
-        for &(id, input, subject) in &inputs {
-            if input.purpose == Purpose::CallbackStores && experiments.needs_truth(id) {
-                return subject.ask_callback(&input.path);
+                inputs.push((id, input, &self.subjects[function]));
             }
         }
         for &(id, input, subject) in &inputs {
@@ -505,7 +566,7 @@ impl Guesses {
 fn is_extreme(input: &Input, value: i128) -> bool {
     match (input.purpose, input.ty) {
         (Purpose::Number, Scalar::Integer(ty)) => {
-            value < 0 && ty.bits > 8 || value > DEFAULT_MAX_LENGTH.into() || value == 0
+            value < 0 && ty.bits > 8 || value > USUAL_LENGTH.into() || value == 0
         }
         (Purpose::Length, _) => value == 0 && !input.path.starts_with("strlen"),
         (Purpose::CallbackResult, Scalar::Integer(_)) => !(-1..=1).contains(&value),

@@ -39,11 +39,7 @@ pub(super) fn program(listing: &Listing, events: &[Event]) -> Vec<String> {
         _ => None,
     });
     let definitions = BTreeMap::from_iter(definitions);
-    let is_scenario =
-        |name: &str| listing.0.iter().any(|it| it.kind == LineKind::Scenario(name.into()));
-    let helpers = Vec::from_iter(
-        definitions.iter().filter(|(name, _)| **name != "main" && !is_scenario(name)),
-    );
+    let helpers = Vec::from_iter(definitions.iter().filter(|(name, _)| listing.is_helper(name)));
     let bodies = Vec::from_iter(helpers.iter().map(|(_, at)| listing.body(**at)));
     let is_in_helper = |event: &Event| {
         event.line().is_some_and(|it| bodies.iter().any(|body| body.contains(&it.0)))
@@ -67,7 +63,7 @@ fn helper(listing: &Listing, head: usize, events: &[Event]) -> Vec<String> {
     let Some(start) = listing.0[head].text.strip_suffix('{') else {
         return vec![listing.0[head].text.clone()];
     };
-    let mut body = Vec::new();
+    let (mut body, mut tables) = (Vec::new(), 0);
     for (at, line) in listing.body(head).map(|at| (at, &listing.0[at])) {
         let indent = "  ".repeat(line.depth.saturating_sub(1));
         let text = format!("{indent}{}", line.text).trim_end().to_owned();
@@ -83,11 +79,13 @@ fn helper(listing: &Listing, head: usize, events: &[Event]) -> Vec<String> {
             body.push(text.replace(&input.call, results.first().map_or("0", String::as_str)));
         } else {
             let ty = if let Scalar::Float(_) = input.ty { "double" } else { "long long" };
+            tables += 1;
+            let number = if tables == 1 { String::new() } else { format!("_{tables}") };
             body.push(format!(
-                "{indent}static const {ty} results[] = {{{}}}, *next = results;",
+                "{indent}static const {ty} results{number}[] = {{{}}}, *next{number} = results{number};",
                 results.join(", ")
             ));
-            body.push(text.replace(&input.call, "*next++"));
+            body.push(text.replace(&input.call, &format!("*next{number}++")));
         }
     }
     braced(start, body)
@@ -150,7 +148,7 @@ impl Replay<'_> {
     /// What the statement that starts in the line `at` does. `None` if the execution has not got there.
     fn statement(&mut self, at: usize, body: Range<usize>) -> Option<Vec<String>> {
         let line = &self.listing.0[at];
-        let text = || substitute(&line.text, |name| self.constants.get(name).cloned());
+        let text = || decided(&substitute(&line.text, |name| self.constants.get(name).cloned()));
         Some(match &line.kind {
             LineKind::Assumption | LineKind::Counters(_) => Vec::new(),
             _ if line.text.is_empty() => Vec::new(),
@@ -163,6 +161,8 @@ impl Replay<'_> {
                 self.constants.insert(variable.clone(), value);
                 Vec::new()
             }
+            LineKind::When(flag) if self.constants[flag] == "0" => Vec::new(),
+            LineKind::When(_) => self.block(body),
             LineKind::Scenario(name) => self.function(name),
             LineKind::Switch(_) => {
                 let is_case = |&it: &usize| self.listing.0[it].kind == LineKind::Case;
@@ -245,6 +245,18 @@ impl Replay<'_> {
             format!(" // {}", plain_text::c_comment(&remarks.iter().unique().join(", ")))
         }
     }
+}
+
+/// A `statement` without its choices between null and an argument, whose conditions are constants by now.
+fn decided(statement: &str) -> String {
+    let mut text = statement.replace("(0 ? 0 : ", "(").replace(", 0 ? 0 : ", ", ");
+    while let Some(start) =
+        text.find("(1 ? 0 : ").map(|at| at + 1).or(text.find(", 1 ? 0 : ").map(|at| at + 2))
+        && let Some(length) = text[start..].find([',', ')'])
+    {
+        text.replace_range(start..start + length, "0");
+    }
+    text
 }
 
 fn braced(head: &str, body: Vec<String>) -> Vec<String> {

@@ -18,6 +18,7 @@ use std::sync::Arc;
 use itertools::Itertools;
 use rand::prelude::*;
 
+pub(super) use self::bench::draw;
 use self::bench::{Attempt, Bench, Invocation};
 use super::calls::{Call, Outcome};
 use super::effects::Origin;
@@ -77,6 +78,11 @@ type Repertoire<'a> = BTreeMap<&'a str, Vec<Attempt>>;
 fn nearly_always_crash(attempts: &[Attempt]) -> bool {
     let crashes = attempts.iter().filter(|attempt| attempt.crash.is_some()).count();
     crashes > 0 && crashes * 100 >= attempts.len() * NEARLY_ALL
+}
+
+/// Whether an attempt has crashed in a way that an earlier call may prevent, whatever the arguments are.
+fn lacks_preparation(attempt: &Attempt) -> bool {
+    attempt.crash.is_some_and(|crash| !is_overrun(crash.fault))
 }
 
 fn extended(script: &[Invocation], next: &Invocation) -> Script {
@@ -171,9 +177,13 @@ impl Trials<'_> {
         }
         for call in calls {
             let Some(attempts) = repertoire.get(call.function.name) else { continue };
-            if !self.learn_guard(call, &operations, &repertoire) && nearly_always_crash(attempts) {
+            let is_habit = nearly_always_crash(attempts);
+            if !self.learn_guard(call, &operations, &repertoire)
+                && (is_habit || attempts.iter().any(lacks_preparation))
+            {
                 let remedy = self.remedy(attempts, &operations, &repertoire);
                 match remedy {
+                    None if !is_habit => {}
                     Some(earlier)
                         if call.facts.examples.always_follow(&earlier) && !phases.is_stated =>
                     {
@@ -247,14 +257,14 @@ impl Trials<'_> {
         spoils
     }
 
-    /// An operation after which the last of some `attempts` passes.
+    /// An operation after which one of some crashed `attempts` passes.
     fn remedy(
         &mut self,
         attempts: &[Attempt],
         operations: &[&Call<'_>],
         repertoire: &Repertoire<'_>,
     ) -> Option<String> {
-        let failed = attempts.last()?;
+        let failed = attempts.iter().rfind(|it| lacks_preparation(it)).or(attempts.last())?;
         let mut candidates =
             operations.iter().flat_map(|it| repertoire[it.function.name].iter().take(FEW_RUNS));
         let found = candidates.find(|earlier| {

@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Turns a protocol into the lines of a driver.
 //!
-//! A *scenario* is the life of one object, or the calls that need none. The driver for trials has the
+//! A *scenario* is the life of one object, the overlapping lives of two, or the calls that need none. The driver for trials has the
 //! same calls as the real one, but each array has ample room and is never freed, no result is tested,
 //! and a destructor may be called like an operation.
 
 mod call;
+mod nulls;
+mod results;
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -13,17 +15,19 @@ use cfa::types::Type;
 use itertools::Itertools;
 
 use self::call::{OnFailure, Site};
-use super::LeftOut;
 use super::calls::Call;
+use super::effects::Origin;
 use super::handles::Memory;
 use super::protocol::{Library, Lifecycle, Protocol};
+use super::{LeftOut, USUAL_LENGTH};
 use crate::Bounds;
 use crate::builder::Builder;
 use crate::code::Code;
 use crate::listing::{LineKind, Listing};
 
 /// The names that drivers and their replays use, even if the unit does not declare them.
-const RESERVED: [&str; 7] = ["byte", "fclose", "fopen", "main", "memcpy", "memset", "times"];
+const RESERVED: [&str; 8] =
+    ["byte", "fclose", "fopen", "main", "memcpy", "memset", "strlen", "times"];
 /// The longest chain of structures in an argument.
 const MAX_DEPTH: u32 = 2;
 
@@ -32,28 +36,47 @@ pub(super) struct Program {
     pub(super) listing: Listing,
     /// The function of each lifecycle, and then that of the other calls, unless `main` is the only one.
     pub(super) scenarios: Vec<String>,
+    pub(super) overlaps: Vec<Overlap>,
     /// What the builder says about the arguments of each function.
     pub(super) inputs: BTreeMap<String, Vec<String>>,
+}
+
+/// A scenario in which the lives of two objects overlap.
+pub(super) struct Overlap {
+    /// The name of its function.
+    pub(super) scenario: String,
+    /// The type of the objects.
+    pub(super) ty: String,
+    /// The first function of their lives.
+    pub(super) function: String,
 }
 
 /// Writes the driver. Fails with a function whose arguments cannot be built.
 pub(super) fn write<'a>(
     library: &Library<'a>,
     protocol: &Protocol<'a>,
-    max_length: u32,
 ) -> Result<Program, LeftOut> {
-    let host = &library.interface.units[library.interface.host];
+    let (units, is_trial) = (library.interface.units, library.is_trial);
+    let host = &units[library.interface.host];
     let code = Code::new(host, BTreeSet::from(RESERVED.map(String::from)));
-    let bounds = Bounds { max_length: Some(max_length), ..Bounds::default() };
+    let max_length = if is_trial { Some(USUAL_LENGTH) } else { library.max_length };
+    let mut builder =
+        Builder::new(host, code, Bounds { max_length, ..Bounds::default() }, MAX_DEPTH);
+    builder.callers = units;
+    let functions = library.interface.functions.iter().filter(|_| !is_trial);
+    let optional = functions.flat_map(|it| it.effects.optional_cells());
     let mut writer = Writer {
-        builder: Builder::new(host, code, bounds, MAX_DEPTH),
+        builder,
         protocol,
-        is_trial: library.is_trial,
+        is_trial,
+        optional_members: optional.map(String::from).collect(),
         inputs: BTreeMap::new(),
+        overlaps: Vec::new(),
         kept: Vec::new(),
     };
     let scenarios = writer.main()?;
-    Ok(Program { listing: writer.builder.code.finish(), scenarios, inputs: writer.inputs })
+    let Writer { builder, inputs, overlaps, .. } = writer;
+    Ok(Program { listing: builder.code.finish(), scenarios, overlaps, inputs })
 }
 
 /// The variable that holds an object, or the pointer to it.
@@ -66,7 +89,10 @@ struct Writer<'w, 'a> {
     builder: Builder<'a, 'a>,
     protocol: &'w Protocol<'a>,
     is_trial: bool,
+    /// The names of the members that the library tests for null.
+    optional_members: BTreeSet<String>,
     inputs: BTreeMap<String, Vec<String>>,
+    overlaps: Vec<Overlap>,
     /// The statements that release what the current function keeps to its end, the last one first.
     kept: Vec<String>,
 }
@@ -84,14 +110,27 @@ impl<'w, 'a> Writer<'w, 'a> {
             subjects.push(None);
         }
         let repeats = self.protocol.has_several_lives() && !self.is_trial;
-        let is_single =
-            subjects.len() == 1 && !repeats && !self.is_trial && global.preparations.is_empty();
+        let paired =
+            Vec::from_iter(lifecycles.iter().filter(|it| it.may_overlap() && !self.is_trial));
+        let is_single = subjects.len() + paired.len() == 1
+            && !repeats
+            && !self.is_trial
+            && global.preparations.is_empty();
         let mut scenarios = Vec::new();
         for &subject in subjects.iter().filter(|_| !is_single) {
             let noun = subject.and_then(|it| it.name.rsplit(' ').next()).unwrap_or("functions");
             let name = self.code().fresh_global(&format!("use_{noun}"));
             self.function(&name, "static ", |writer| writer.scenario(subject))?;
             scenarios.push(name);
+        }
+        for lifecycle in paired {
+            let noun = lifecycle.name.rsplit(' ').next().unwrap_or_default();
+            let scenario = self.code().fresh_global(&format!("use_two_{noun}"));
+            self.function(&scenario, "static ", |writer| writer.overlapping_lives(lifecycle))?;
+            scenarios.push(scenario.clone());
+            let first = lifecycle.phases.calls().next().expect("a life has a call");
+            let (ty, function) = (lifecycle.name.clone(), first.function.name.into());
+            self.overlaps.push(Overlap { scenario, ty, function });
         }
         self.function("main", "", |writer| {
             for call in &global.preparations {
@@ -133,42 +172,97 @@ impl<'w, 'a> Writer<'w, 'a> {
         let outer = self.code().scope();
         self.code().begin();
         body(self)?;
-        while let Some(release) = self.kept.pop() {
-            self.code().line(release);
-        }
+        self.release_kept(0);
         self.code().line("return 0;");
         self.code().define(name, &format!("{storage}int {name}(void)"));
         self.code().end_scope(&outer);
         Ok(())
     }
 
+    /// Releases what has been kept, except for the first `count` things.
+    fn release_kept(&mut self, count: usize) {
+        for release in self.kept.split_off(count).into_iter().rev() {
+            self.code().line(release);
+        }
+    }
+
     /// The life of one object, or else the calls that need none.
     fn scenario(&mut self, lifecycle: Option<&'w Lifecycle<'a>>) -> Result<(), LeftOut> {
         let mut objects = Vec::new();
-        let mut operations: Vec<&Call<'a>> = Vec::new();
-        if let Some(lifecycle @ Lifecycle { phases, .. }) = lifecycle {
+        if let Some(lifecycle) = lifecycle {
             // The driver can simply return only as long as there is nothing to destroy.
             objects.push(self.create(lifecycle, lifecycle.variable, OnFailure::Return)?);
-            if phases.calls().any(Call::has_second_object) {
+            if lifecycle.phases.calls().any(Call::has_second_object) {
                 objects.push(self.create(lifecycle, "other", OnFailure::Discard)?);
             }
-            operations.extend(&phases.operations);
-            operations.extend(phases.destructors.iter().filter(|_| self.is_trial));
         }
-        let global = self.protocol.global.operations.iter();
-        operations.extend(global.filter(|it| lifecycle.is_none() || it.function.writes_globals()));
-        self.operate(operations.into_iter().unique_by(|it| it.function.name).collect(), &objects)?;
+        let (operations, objects) = (self.operations(lifecycle), Vec::from_iter(&objects));
+        let flag = self.failure_flag(&operations);
+        self.operate(&operations, &objects, Call::has_second_object, flag.as_ref())?;
         if self.is_trial {
             return Ok(());
         }
-        for object in &objects {
-            let destructors = object.lifecycle.phases.destructors.iter();
-            self.one_of(&Vec::from_iter(
-                destructors.map(|it| Site::new(it, &[object], OnFailure::Continue)),
-            ))?;
-            if object.lifecycle.needs_free {
-                self.code().line(format!("free({});", object.name));
-            }
+        objects.into_iter().try_for_each(|object| self.destroy(object))
+    }
+
+    /// The lives of two objects, both of which get all operations, and of which one outlives the other.
+    fn overlapping_lives(&mut self, lifecycle: &'w Lifecycle<'a>) -> Result<(), LeftOut> {
+        let operations = self.operations(Some(lifecycle));
+        let mut unary = operations.clone();
+        unary.retain(|call| !call.has_second_object());
+        let has_object = |call: &Call<'_>| call.object().is_some();
+        let first = self.create(lifecycle, lifecycle.variable, OnFailure::Return)?;
+        let flag = self.failure_flag(&operations);
+        // Without global state, it does not matter which object is the older one.
+        let orders = if lifecycle.shares_globals() { 2 } else { 1 };
+        if lifecycle.shares_globals() {
+            self.operate(&unary, &[&first], has_object, flag.as_ref())?;
+        }
+        let second = self.create(lifecycle, "other", OnFailure::Discard)?;
+        let objects = [&first, &second];
+        self.operate(&operations, &objects, has_object, flag.as_ref())?;
+        self.switch(vec![String::new(); orders], |writer, at| {
+            let (survivor, kept) = (objects[1 - at], writer.kept.len());
+            writer.destroy(objects[at])?;
+            writer.operate(&unary, &[survivor], has_object, flag.as_ref())?;
+            writer.destroy(survivor)?;
+            writer.release_kept(kept);
+            Ok(())
+        })
+    }
+
+    /// The calls in the loop of a scenario. Those without an object come along if they share state with it.
+    fn operations(&self, lifecycle: Option<&'w Lifecycle<'a>>) -> Vec<&'w Call<'a>> {
+        let mut operations = Vec::new();
+        if let Some(Lifecycle { phases, .. }) = lifecycle {
+            operations.extend(&phases.operations);
+            operations.extend(phases.destructors.iter().filter(|_| self.is_trial));
+        }
+        let is_observed = !self.is_trial && lifecycle.is_some_and(Lifecycle::shares_globals);
+        operations.extend(self.protocol.global.operations.iter().filter(|call| {
+            lifecycle.is_none()
+                || call.function.writes_globals()
+                || is_observed && call.function.effects.uses(Origin::Global).next().is_some()
+        }));
+        operations.into_iter().unique_by(|it| it.function.name).collect()
+    }
+
+    /// Declares the variable that ends all loops, if one of the `operations` must succeed.
+    fn failure_flag(&mut self, operations: &[&Call<'a>]) -> Option<String> {
+        operations.iter().any(|call| call.must_succeed).then(|| {
+            let flag = self.code().fresh("has_failed");
+            self.code().line(format!("int {flag} = 0;"));
+            flag
+        })
+    }
+
+    fn destroy(&mut self, object: &Object<'w, 'a>) -> Result<(), LeftOut> {
+        let destructors = object.lifecycle.phases.destructors.iter();
+        self.one_of(&Vec::from_iter(
+            destructors.map(|it| Site::new(it, &[object], OnFailure::Continue)),
+        ))?;
+        if object.lifecycle.needs_free {
+            self.code().line(format!("free({});", object.name));
         }
         Ok(())
     }
@@ -196,28 +290,32 @@ impl<'w, 'a> Writer<'w, 'a> {
         Ok(object)
     }
 
-    /// The loop over the `operations`. An operation on two objects gets them in both orders.
+    /// The loop over the `operations`, which ends once the `failure_flag` is set. An operation that
+    /// `is_swapped` gets two objects in both orders.
     fn operate(
         &mut self,
-        operations: Vec<&Call<'a>>,
-        objects: &[Object<'w, 'a>],
+        operations: &[&Call<'a>],
+        objects: &[&Object<'w, 'a>],
+        is_swapped: impl Fn(&Call<'a>) -> bool,
+        failure_flag: Option<&String>,
     ) -> Result<(), LeftOut> {
         if operations.is_empty() {
             return Ok(());
         }
-        let (mut guard, mut on_failure) = (String::new(), OnFailure::Continue);
-        if operations.iter().any(|call| call.must_succeed) {
-            let flag = self.code().fresh("has_failed");
-            self.code().line(format!("int {flag} = 0;"));
-            (guard, on_failure) = (format!("!{flag} && "), OnFailure::Set(flag));
-        }
+        let guard = failure_flag.map(|flag| format!("!{flag} && ")).unwrap_or_default();
         let mut sites = Vec::new();
         for call in operations {
-            let on_failure =
-                if call.must_succeed { on_failure.clone() } else { OnFailure::Continue };
-            sites.push(Site::new(call, &objects.iter().collect_vec(), on_failure.clone()));
-            if call.has_second_object() {
-                sites.push(Site::new(call, &objects.iter().rev().collect_vec(), on_failure));
+            let flag = failure_flag.filter(|_| call.must_succeed).cloned();
+            let on_failure = flag.map_or(OnFailure::Continue, OnFailure::Set);
+            sites.push(Site::new(call, objects, on_failure.clone()));
+            // Each site has its own buffer, so a second one lets the object change from one to another.
+            if call.keeps_buffer() && !self.is_trial {
+                sites.push(Site::new(call, objects, on_failure.clone()));
+            }
+            if let &[first, second] = objects
+                && is_swapped(call)
+            {
+                sites.push(Site::new(call, &[second, first], on_failure));
             }
         }
         let prepared: Vec<_> = sites.iter().map(|site| self.prepare(site)).try_collect()?;

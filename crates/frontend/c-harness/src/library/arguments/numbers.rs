@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The values of the numbers that measure no array. Most are unrestricted.
+//! The ranges in which numbers usually lie. Trials keep to them, and a proof does not.
 
 use itertools::Itertools;
 
 use super::Planner;
-use crate::library::DEFAULT_MAX_LENGTH;
+use crate::library::USUAL_LENGTH;
 use crate::library::conditions::Condition;
 use crate::library::effects::Use;
 use crate::library::knowledge::Basis;
@@ -12,47 +12,73 @@ use crate::names::Name;
 use crate::roles::Role;
 use crate::words;
 
-/// The size in bytes of the elements of a generic container.
-pub(super) const ELEMENT_SIZE: u32 = 4;
+/// The greatest size in bytes of the elements of a generic container in a trial.
+const MAX_ELEMENT_SIZE: u32 = 16;
 /// The greatest count by which the `int` 1 can be shifted to the left.
 const MAX_SHIFT: u32 = 30;
 
+/// The usual values of an integer.
+#[derive(Default)]
+struct Range {
+    least: Option<u32>,
+    most: Option<u32>,
+    /// Whether `--max-len` applies to it.
+    is_bounded: bool,
+}
+
 impl Planner<'_, '_> {
-    /// The one value of the size of an element, or of a flag that says whether to free.
-    pub(super) fn constant(&self, at: usize) -> Option<u32> {
+    /// Whether a number only says whether to free something.
+    pub(super) fn is_release_flag(&self, at: usize) -> bool {
         let param = &self.function.params[at];
-        let name = Name::new(param.name);
         let other_uses = [Use::Tested, Use::Offset, Use::Masked, Use::AllocationSize, Use::Kept];
-        if !param.ty.is_number() || self.facts.answered.names.contains(param.name) {
-            None
-        } else if self.has(at, &[Use::ReleaseFlag]) && !self.has(at, &other_uses) {
-            Some(1)
-        } else {
-            (name.has(words::ELEMENTS) && name.has(words::ELEMENT_SIZES)).then_some(ELEMENT_SIZE)
-        }
+        param.ty.is_number()
+            && !self.facts.answered.names.contains(param.name)
+            && self.has(at, &[Use::ReleaseFlag])
+            && !self.has(at, &other_uses)
     }
 
-    /// The guessed ranges of the numbers, given the `conditions` that are known.
+    /// Whether a number is named like the size of one element.
+    pub(super) fn is_element_size(&self, at: usize) -> bool {
+        let param = &self.function.params[at];
+        let name = Name::new(param.name);
+        param.ty.standard_integer().is_some()
+            && name.has(words::ELEMENTS)
+            && name.has(words::ELEMENT_SIZES)
+    }
+
+    /// The guessed ranges of the numbers and the user's bound on them, given the `conditions` that are known.
     pub(super) fn ranges(&self, conditions: &[Condition]) -> Vec<Condition> {
-        let mut texts = Vec::new();
+        let (mut guesses, mut bounds, library) = (Vec::new(), Vec::new(), self.context.library);
         for (at, param) in self.function.params.iter().enumerate() {
-            let Some(integer) = param.ty.standard_integer() else { continue };
-            if self.constant(at).is_some() || self.facts.answered.covers(param.name) {
+            let name = param.name;
+            if self.is_release_flag(at) {
+                guesses.extend((!library.is_trial).then(|| format!("{name} != 0")));
                 continue;
             }
-            let (name, is_stated) =
-                (param.name, conditions.iter().any(|it| it.mentions(param.name)));
-            texts.extend(self.prefix_bound(at).filter(|_| !is_stated));
-            let (least, most) = self.range(at, is_stated);
+            let Some(integer) = param.ty.standard_integer() else { continue };
+            if self.facts.answered.covers(name) {
+                continue;
+            }
+            let is_stated = conditions.iter().any(|it| it.mentions(name));
+            guesses.extend(self.prefix_bound(at).filter(|_| !is_stated));
+            let Range { least, mut most, is_bounded } = self.range(at, is_stated);
+            if library.is_trial && self.is_element_size(at) {
+                most = Some(MAX_ELEMENT_SIZE);
+            }
+            let is_below_max = |most: &u32| i128::from(*most) < integer.ty.max();
+            let bound = library.max_length.filter(|_| is_bounded);
+            bounds.extend(bound.filter(is_below_max).map(|most| format!("{name} <= {most}")));
             let least = least.filter(|&least| i128::from(least) > integer.ty.min());
-            let most = most.filter(|&most| i128::from(most) < integer.ty.max());
-            texts.extend(match (least, most) {
+            guesses.extend(match (least, most.filter(|it| bound.is_none() && is_below_max(it))) {
                 (Some(least), Some(most)) => Some(format!("{least} <= {name} && {name} <= {most}")),
                 (Some(least), None) => Some(format!("{name} >= {least}")),
                 (None, most) => most.map(|most| format!("{name} <= {most}")),
             });
         }
-        texts.into_iter().map(|text| Condition { text, basis: Basis::Guess }).collect()
+        let guesses = guesses.into_iter().map(|text| Condition { text, basis: Basis::Guess });
+        guesses
+            .chain(bounds.into_iter().map(|text| Condition { text, basis: Basis::Bound }))
+            .collect()
     }
 
     /// The condition that keeps the length of a prefix within the only buffer of a function without an object.
@@ -72,13 +98,13 @@ impl Planner<'_, '_> {
         is_prefix.then(|| format!("{name} <= {}", self.function.value_of(length)))
     }
 
-    /// The least and the greatest value of an integer, of which a condition may be stated.
-    fn range(&self, at: usize, is_stated: bool) -> (Option<u32>, Option<u32>) {
+    /// The usual values of an integer, of which a condition may be stated.
+    fn range(&self, at: usize, is_stated: bool) -> Range {
         if self.roles[at] == Role::Length {
-            return (self.is_capacity(at).then_some(1), None);
+            return Range { least: self.is_capacity(at).then_some(1), ..Range::default() };
         }
         let param = &self.function.params[at];
-        let (name, max_length) = (Name::new(param.name), self.context.library.max_length);
+        let name = Name::new(param.name);
         let integer = param.ty.standard_integer().expect("the caller has tested it");
         let is_tested = is_stated || self.has(at, &[Use::Tested]);
         let is_quantity = integer.is_size
@@ -97,13 +123,13 @@ impl Planner<'_, '_> {
             && !self.has(at, &[Use::Bounded])
             && !is_bit_index
         {
-            (Some(1), Some(MAX_SHIFT))
+            Range { least: Some(1), most: Some(MAX_SHIFT), is_bounded: false }
         } else if is_quantity {
-            (Some(is_positive.into()), max_length)
+            Range { least: Some(is_positive.into()), most: None, is_bounded: true }
         } else if may_overflow && !is_tested || is_positive {
-            (Some(is_positive.into()), Some(max_length.unwrap_or(DEFAULT_MAX_LENGTH)))
+            Range { least: Some(is_positive.into()), most: Some(USUAL_LENGTH), is_bounded: true }
         } else {
-            (None, None)
+            Range::default()
         }
     }
 

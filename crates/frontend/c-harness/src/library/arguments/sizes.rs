@@ -5,7 +5,6 @@ use cfa::types::{Kind, Type};
 use itertools::Itertools;
 
 use super::Planner;
-use super::numbers::ELEMENT_SIZE;
 use crate::code::mentions;
 use crate::library::calls::{Lifetime, ample_room};
 use crate::library::effects::{Origin, Use};
@@ -18,6 +17,9 @@ use crate::{Unsupported, declared};
 
 /// The number of entries of a table that ends with an entry of zeros.
 const TABLE_LENGTH: u32 = 2;
+
+/// The size in bytes of an item that the library only stores and frees.
+const ITEM_SIZE: u32 = 4;
 
 const STRING: Role = Role::Array(Array { extent: Extent::Any, is_terminated: true });
 
@@ -45,7 +47,14 @@ impl<'a> Planner<'_, 'a> {
 
         let undeclared = positions.clone().filter(|&at| stated[at].is_none());
         for (at, (role, is_guess)) in Vec::from_iter(undeclared.map(|at| (at, self.refined(at)))) {
-            self.roles[at] = role;
+            // A length that evidently belongs to a text is no promise of a terminator.
+            let gains_terminator = matches!((&self.roles[at], &role), (Role::Array(old), Role::Array(new))
+                if matches!(new.extent, Extent::Length(_)) && new.is_terminated && !old.is_terminated);
+            if gains_terminator && !self.context.library.is_trial {
+                self.unterminated.insert(at);
+            } else {
+                self.roles[at] = role;
+            }
             self.guessed_sizes.extend(is_guess.then_some(at));
         }
         declared::terminate_strings(&promises, &mut self.roles);
@@ -72,7 +81,7 @@ impl<'a> Planner<'_, 'a> {
     fn evident_role(&self, at: usize) -> Option<Role> {
         let params = &self.function.params;
         let Some(target) = params[at].ty.target() else {
-            return self.constant(at).map(|_| Role::Value);
+            return (self.is_release_flag(at) || self.is_element_size(at)).then_some(Role::Value);
         };
         if self.object == Some(at) || self.is_handle(&params[at].ty) {
             return Some(Role::Given);
@@ -102,7 +111,7 @@ impl<'a> Planner<'_, 'a> {
     /// The arrays whose length is the parameter `length`.
     pub(super) fn measured_by(&self, length: usize) -> impl Iterator<Item = usize> {
         self.roles.iter().positions(move |role| {
-            matches!(role, Role::Array(array) | Role::Cursor(array) if array.extent == Extent::Length(length))
+            matches!(role, Role::Array(array) | Role::Cursor(array) if [Extent::Length(length), Extent::Bytes(length)].contains(&array.extent))
         })
     }
 
@@ -129,6 +138,14 @@ impl<'a> Planner<'_, 'a> {
                 let is_terminated = is_terminated && !is_written
                     || target.is_byte() && !is_written && self.has(at, &[Use::String]);
                 let slot = self.slot(length);
+                if slot.name.counts_bytes()
+                    && !is_shared
+                    && !target.is_byte()
+                    && slot.ty.is_number()
+                {
+                    let bytes = Array { extent: Extent::Bytes(length), is_terminated: false };
+                    return (Role::Array(bytes), true);
+                }
                 // A count of `frames` may not count elements, and storage for structures has a least size.
                 let counts_elements =
                     slot.is_length() && (slot.name.is_length() || target.is_byte());
@@ -159,7 +176,7 @@ impl<'a> Planner<'_, 'a> {
                 if self.has(at, &[Use::Read, Use::Written, Use::Array, Use::Escapes]) {
                     (self.roomy(is_written), true)
                 } else if self.lifetime(at) == Lifetime::Transferred {
-                    (array_of(ELEMENT_SIZE), true)
+                    (array_of(ITEM_SIZE), true)
                 } else {
                     (role, true)
                 }
@@ -194,7 +211,7 @@ impl<'a> Planner<'_, 'a> {
                 let ty = &function.params[other].ty;
                 function.value_of(other) == size.elements
                     && ty.target().unwrap_or(ty).standard_integer().is_some()
-                    && self.constant(other).is_none()
+                    && !self.is_release_flag(other)
             };
             self.roles[at] = match (0..self.roles.len()).find(is_length) {
                 Some(length) => {
@@ -203,6 +220,7 @@ impl<'a> Planner<'_, 'a> {
                 None if size.elements == format!("strlen({name}) + 1") => STRING,
                 None => array_of(&size.elements),
             };
+            self.unterminated.remove(&at);
             if size.basis == Basis::Answer {
                 self.guessed_sizes.remove(&at);
             } else {
@@ -221,7 +239,7 @@ impl<'a> Planner<'_, 'a> {
                 && is_quantity
         };
         let can_measure = self.roles[at] == Role::Length
-            || param.ty.standard_integer().is_some() && self.constant(at).is_none();
+            || param.ty.standard_integer().is_some() && !self.is_release_flag(at);
         if self.measured_by(at).next().is_some()
             || can_measure && self.roles.iter().enumerate().any(depends)
         {

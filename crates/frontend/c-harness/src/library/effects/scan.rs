@@ -31,11 +31,13 @@ pub(super) fn summarise<'a>(analysis: &mut Analysis<'a>, function: Definition<'a
         unread: BTreeSet::new(),
         values: BTreeMap::new(),
         locals: BTreeMap::new(),
+        changes: BTreeMap::new(),
         releases: Vec::new(),
         failures: BTreeMap::new(),
         effects: Effects::default(),
     };
     let evaluated = scan.evaluated(&body);
+    scan.find_changes(&body);
     for _ in 0..SCANS {
         for &at in &evaluated {
             let value = scan.expr(at);
@@ -69,6 +71,8 @@ struct Scan<'s, 'a> {
     values: BTreeMap<ExprRef, Origins<'a>>,
     /// What is assigned to each local variable, by the offset of its declaration.
     locals: BTreeMap<u32, Origins<'a>>,
+    /// The offset from which each local variable may have been assigned, by the offset of its declaration.
+    changes: BTreeMap<u32, u32>,
     /// The calls that free something.
     releases: Vec<Range>,
     /// How each call of a defined function reports failure.
@@ -92,6 +96,25 @@ impl<'a> Scan<'_, 'a> {
             }
         }
         body.exprs.iter().copied().filter(|&at| !self.lies_in(&skipped, at)).collect()
+    }
+
+    /// Finds the assignments to local variables. One in a loop precedes all of that loop.
+    fn find_changes(&mut self, body: &Body) {
+        let ast = self.unit.ast;
+        let is_loop = |at: &&_| {
+            matches!(ast.stmt(**at), Stmt::While(..) | Stmt::DoWhile(..) | Stmt::For { .. })
+        };
+        let loops = Vec::from_iter(body.stmts.iter().filter(is_loop).map(|&at| ast.stmt_range(at)));
+        for &at in &body.exprs {
+            if let Expr::Assign(None, target, _) = *ast.expr(at)
+                && let Some(local) = self.local(target)
+            {
+                let range = ast.expr_range(at);
+                let start =
+                    loops.iter().find(|&&it| contains(it, range)).map_or(range.1, |it| it.0);
+                self.changes.entry(local.at).or_insert(start);
+            }
+        }
     }
 
     fn lies_in(&self, ranges: &[Range], at: ExprRef) -> bool {
@@ -138,12 +161,39 @@ impl<'a> Scan<'_, 'a> {
         }
     }
 
+    /// Records that a `condition` is compared with 0, which for a pointer is a test for null.
+    fn test(&mut self, condition: ExprRef) {
+        let pointer = self.unit.without_casts(condition);
+        if matches!(self.unit.model.type_of(pointer), Type::Pointer(_))
+            && !self.lies_in(&self.assertions, pointer)
+            && self.is_original(pointer)
+        {
+            self.mark(pointer, Use::NullTested);
+        }
+    }
+
+    /// Whether an expression is a parameter, a member or a global variable, or a copy of one. The test of a
+    /// computed pointer, such as the result of a search, says nothing about those.
+    fn is_original(&self, at: ExprRef) -> bool {
+        let Some(local) = self.local(at) else {
+            return matches!(self.unit.ast.expr(at), Expr::Ident(_) | Expr::Member { .. });
+        };
+        let start = self.unit.ast.expr_range(at).0;
+        let is_copy = |value| {
+            self.unit.ast.expr_range(value).1 <= start
+                && self.is_original(self.unit.without_casts(value))
+        };
+        self.changes.get(&local.at).is_none_or(|&end| start < end)
+            && (local.kind == DeclarationKind::Parameter || local.initialiser.is_some_and(is_copy))
+    }
+
     fn stmt(&mut self, stmt: &Stmt<'a>) {
         let ast = self.unit.ast;
         match stmt {
             Stmt::Return(Some(result)) => self.effects.result.extend(self.value(*result)),
             Stmt::If(arms, _) => {
                 for &(condition, then) in arms {
+                    self.test(condition);
                     self.effects.has_branches |= !self.lies_in(&self.assertions, condition);
                     if self.releases.iter().any(|&call| contains(ast.stmt_range(then), call)) {
                         self.mark(condition, Use::ReleaseFlag);
@@ -154,7 +204,11 @@ impl<'a> Scan<'_, 'a> {
                 self.mark(*condition, Use::Tested);
                 self.effects.has_branches = true;
             }
-            Stmt::While(..) | Stmt::For { .. } => self.effects.has_branches = true,
+            &Stmt::While(condition, _) | &Stmt::For { cond: Some(condition), .. } => {
+                self.test(condition);
+                self.effects.has_branches = true;
+            }
+            Stmt::For { .. } => self.effects.has_branches = true,
             _ => {}
         }
     }
@@ -169,10 +223,14 @@ impl<'a> Scan<'_, 'a> {
                 self.load(at)
             }
             Expr::Unary(Unary::AddrOf, lvalue) => self.address(lvalue),
-            Expr::Unary(Unary::Not, _) => Origins::new(),
+            Expr::Unary(Unary::Not, operand) => {
+                self.test(operand);
+                Origins::new()
+            }
             Expr::Cast(_, operand) | Expr::Unary(_, operand) => self.value(operand),
             Expr::Binary(operator, left, right) => self.binary(operator, left, right),
             Expr::Cond(condition, yes, no) => {
+                self.test(condition);
                 self.effects.has_branches |= !self.lies_in(&self.assertions, condition);
                 &self.value(yes.unwrap_or(condition)) | &self.value(no)
             }
@@ -315,6 +373,10 @@ impl<'a> Scan<'_, 'a> {
             self.mark(left, Use::Arithmetic);
             self.mark(right, Use::Arithmetic);
         }
+        if matches!(operator, Binary::And | Binary::Or) {
+            self.test(left);
+            self.test(right);
+        }
         match operator {
             Binary::Or => return Origins::new(),
             // In `if (flag && item) free(item)`, the flag still decides.
@@ -351,6 +413,9 @@ impl<'a> Scan<'_, 'a> {
             .any(|it| matches!(it, Origin::Parameter(_) | Origin::Inside(_)))
         {
             self.effects.constants.extend(self.unit.model.constant_value(other));
+        }
+        if self.unit.model.is_null_pointer(other) == Some(true) {
+            self.test(operand);
         }
         if self.lies_in(&self.assertions, operand) {
             self.mark(operand, Use::Asserted);
@@ -469,11 +534,15 @@ impl<'a> Scan<'_, 'a> {
         };
         for (&origin, uses) in &summary.uses {
             let origins = translate(origin);
-            for &usage in uses {
+            let is_parameter = matches!(origin, Origin::Parameter(_));
+            for &usage in uses.iter().filter(|&&it| it != Use::NullTested || !is_parameter) {
                 self.record(&origins, usage);
             }
         }
         for (position, &arg) in args.iter().enumerate() {
+            if summary.has(Origin::Parameter(position), Use::NullTested) {
+                self.test(arg);
+            }
             if summary.has(Origin::Parameter(position), Use::ReceivesAllocation)
                 && let Expr::Unary(Unary::AddrOf, lvalue) = *self.unit.ast.expr(arg)
             {

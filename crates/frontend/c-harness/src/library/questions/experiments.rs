@@ -13,7 +13,7 @@ use itertools::Itertools;
 use cfa::Fault;
 
 use super::{Counterexample, is_overrun, overlap};
-use crate::library::DEFAULT_MAX_LENGTH;
+use crate::library::USUAL_LENGTH;
 use crate::library::execution::{Appendix, Choices, FailedCheck, Runner, Trace};
 use crate::library::replay::Event;
 use crate::listing::{Input, LineId, LineKind, Purpose, Scalar};
@@ -120,6 +120,28 @@ impl<'e> Experiments<'e> {
         trace.failures.iter().copied().find(|it| overlap(it.span, self.counterexample.span))
     }
 
+    pub(super) fn choices(&self) -> &Choices {
+        &self.choices
+    }
+
+    /// The values that a `line` chooses.
+    pub(super) fn values(&self, line: LineId) -> &[i128] {
+        &self.choices.values[&line]
+    }
+
+    /// The run with other `choices`, and whether it fails alike; `None` if the driver cannot be run. The
+    /// caller limits the work.
+    pub(super) fn try_choices(&mut self, choices: &Choices) -> Option<(Trace, bool)> {
+        let trace = self.runner.as_mut()?.run(choices, RUN_WORK);
+        let fails = self.failure_in(&trace).is_some_and(|it| it.fault == self.fault());
+        Some((trace, fails))
+    }
+
+    /// The failure of the same check in an execution with other `events`.
+    pub(super) fn counterexample_with(&self, events: Vec<Event>) -> Counterexample {
+        Counterexample { events, ..*self.counterexample }
+    }
+
     pub(super) fn fault(&self) -> Option<Fault> {
         self.counterexample.fault
     }
@@ -163,7 +185,7 @@ impl<'e> Experiments<'e> {
     }
 
     /// The functions for whose calls the counterexample makes choices, in their order.
-    fn chosen_functions(&self) -> Vec<&'e str> {
+    pub(super) fn chosen_functions(&self) -> Vec<&'e str> {
         let listing = &self.driver.listing;
         // The choices for one function within one iteration of a loop belong to one call.
         let mut iteration = 0;
@@ -275,10 +297,36 @@ impl<'e> Experiments<'e> {
         has_empty_block || self.fault() == Some(Fault::DivisionByZero)
     }
 
-    /// Whether the failure needs a `line` that chooses a Boolean to choose true at least once.
-    pub(super) fn needs_truth(&mut self, line: LineId) -> bool {
-        self.choices.values[&line].iter().any(|&value| value != 0)
-            && self.outcome(line, vec![0]) != Outcome::FailsAlike
+    /// Whether the failure needs the `exception` of a `line`. If not, later experiments do without it.
+    pub(super) fn needs_exception(&mut self, line: LineId, exception: &Input) -> bool {
+        if self.values(line).iter().all(|&value| value == 0) {
+            return false;
+        }
+        let (listing, given) = (&self.driver.listing, self.choices.clone());
+        self.choices.values.insert(line, vec![0]);
+        if self.outcome(line, vec![0]) == Outcome::FailsAlike {
+            return false;
+        }
+        // Without the exception, the number that it concerns needs an ordinary value.
+        let number =
+            listing.0[..line.0].iter().enumerate().rev().find_map(|(at, it)| match &it.kind {
+                LineKind::Input(own)
+                    if own.path == exception.path && !own.purpose.is_exception() =>
+                {
+                    (it.function == listing[line].function).then_some((LineId(at), own.ty))
+                }
+                _ => None,
+            });
+        if let Some((id, ty)) = number.filter(|_| exception.purpose == Purpose::Unusual) {
+            for value in ORDINARY.map(|it| ty.encode(it)) {
+                if self.outcome(id, vec![value]) == Outcome::FailsAlike {
+                    self.choices.values.insert(id, vec![value]);
+                    return false;
+                }
+            }
+        }
+        self.choices = given;
+        true
     }
 
     /// Whether the failure needs a callback whose results differ from call to call.
@@ -291,7 +339,7 @@ impl<'e> Experiments<'e> {
     /// A condition that excludes the extreme `value` of a `line`.
     pub(super) fn range(&mut self, line: LineId, input: &Input, value: i128) -> Option<String> {
         let Scalar::Integer(_) = input.ty else { return None };
-        let ordinary = || between(input, (value == 0).into(), DEFAULT_MAX_LENGTH.into());
+        let ordinary = || between(input, (value == 0).into(), USUAL_LENGTH.into());
         Some(self.passing_range(line, input).unwrap_or_else(ordinary))
     }
 
@@ -302,8 +350,8 @@ impl<'e> Experiments<'e> {
         let mut candidates = ORDINARY.into_iter().chain([0, b'0'.into(), b'A'.into(), b'a'.into()]);
         let mut outcome = |value| self.outcome(line, vec![input.ty.encode(value)]);
         let greatest = match input.ty {
-            Scalar::Integer(ty) => ty.max().min(DEFAULT_MAX_LENGTH.into()),
-            Scalar::Float(_) => DEFAULT_MAX_LENGTH.into(),
+            Scalar::Integer(ty) => ty.max().min(USUAL_LENGTH.into()),
+            Scalar::Float(_) => USUAL_LENGTH.into(),
             Scalar::Truth => 1,
         };
         let passing = candidates.find(|&it| it <= greatest && outcome(it) == Outcome::Passes)?;
@@ -353,7 +401,7 @@ fn between(Input { path, ty, purpose, .. }: &Input, least: i128, most: i128) -> 
         format!("{path} == {least}")
     } else if least == 0 && is_unsigned {
         format!("{path} <= {most}")
-    } else if *purpose == Purpose::Length && most == DEFAULT_MAX_LENGTH.into() {
+    } else if *purpose == Purpose::Length && most == USUAL_LENGTH.into() {
         format!("{path} >= {least}")
     } else {
         format!("{least} <= {path} && {path} <= {most}")

@@ -200,7 +200,11 @@ impl<'t> Bench<'t> {
 }
 
 /// Ordinary values for an `input`, given the `constants` with which its function compares.
-fn draw(input: &Input, constants: &[i128], random: &mut Pcg64Mcg) -> Vec<i128> {
+pub(in crate::library) fn draw(
+    input: &Input,
+    constants: &[i128],
+    random: &mut Pcg64Mcg,
+) -> Vec<i128> {
     let constant = constants.choose(random).copied().filter(|_| random.random_ratio(1, 3));
     let letters = |first: u8, last: u8| i128::from(first)..=i128::from(last);
     let (range, count) = match (input.purpose, random.random_range(0..8)) {
@@ -215,8 +219,8 @@ fn draw(input: &Input, constants: &[i128], random: &mut Pcg64Mcg) -> Vec<i128> {
         (Purpose::Number, 2..4) => (0..=1, 1),
         (Purpose::Number, _) => (1..=8, 1),
         (Purpose::Enumerator(count), _) => (0..=count as i128 - 1, 1),
-        (Purpose::CallbackStores, _) => (0..=0, 1),
-        (Purpose::CallbackResult | Purpose::Item, _) => (0..=1, 1),
+        (Purpose::CallbackStores | Purpose::AllocatorFails, _) => (0..=0, 1),
+        (Purpose::CallbackResult | Purpose::Item | Purpose::Unusual, _) => (0..=1, 1),
         (Purpose::Character | Purpose::Contents, 0) => (letters(b'0', b'9'), PERIOD),
         (Purpose::Character, 1..3) => (letters(b'A', b'Z'), PERIOD),
         (Purpose::Character, 3..7) => (letters(b'a', b'z'), PERIOD),

@@ -13,6 +13,7 @@ use super::constructors::result_of;
 use super::{Repertoire, Trials, WALK_LENGTH, WALKS};
 use crate::library::calls::Call;
 use crate::library::conditions::{Condition, is_untested_offset};
+use crate::library::interface::Function;
 use crate::library::knowledge::Basis;
 
 /// One call, after all queries.
@@ -51,10 +52,15 @@ impl Guard<'_> {
         }
     }
 
-    fn text(self, query: &str) -> String {
+    fn text(self, query: &str, function: &Function<'_>) -> String {
         match self {
             Self::Zero => format!("!{query}"),
             Self::NotZero => format!("{query} != 0"),
+            Self::Above(index)
+                if function.params.iter().any(|it| it.name == index && it.ty.is_signed()) =>
+            {
+                format!("0 <= {index} && {index} < {query}")
+            }
             Self::Above(index) => format!("{index} < {query}"),
         }
     }
@@ -105,7 +111,7 @@ impl Trials<'_> {
                 if permitted > most && !is_refuted {
                     let query =
                         format!("{}({})", query.function.name, function.params[object].name);
-                    (best, most) = (Some(guard.text(&query)), permitted);
+                    (best, most) = (Some(guard.text(&query, function)), permitted);
                 }
             }
         }

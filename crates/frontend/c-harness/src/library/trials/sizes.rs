@@ -2,7 +2,7 @@
 //! Takes the size and the lifetime of each argument from what the library does with it.
 //!
 //! If a function touches 6, 20 and 14 elements when `n` is 3, 10 and 7, its array needs `2 * n`. But
-//! `n + 1` for an array whose length is evidently `n` is more likely a bug, and is only asked about.
+//! more than `n` for an array whose length is evidently `n` may be a bug, and is only asked about.
 
 use std::collections::BTreeMap;
 
@@ -224,6 +224,8 @@ impl Fit<'_, '_> {
             Role::Array(Array { extent: Extent::Any, is_terminated: true }) => {
                 Some((format!("strlen({path})"), true))
             }
+            // The name of the length says what it counts.
+            Role::Array(Array { extent: Extent::Bytes(_), .. }) => return,
             Role::Array(Array { is_terminated: false, .. }) | Role::Opaque
                 if built.is_size_guessed =>
             {
@@ -266,6 +268,9 @@ impl Fit<'_, '_> {
                     && is_off_by_few;
             if overflows == 0 || is_declared || facts.answered.is_complete && !built.is_size_guessed
             {
+                return;
+            } else if (is_multiple || is_block) && !built.is_size_guessed {
+                facts.doubted_sizes.insert(path.into(), elements);
                 return;
             } else if !is_multiple && !is_block && (is_off_by_few || !built.is_size_guessed) {
                 let is_input =

@@ -4,19 +4,21 @@
 
 use std::collections::BTreeSet;
 
-use cfa::types::{Kind, Type};
+use c_syntax::tokenize;
+use cfa::types::Type;
 use itertools::Itertools;
 
 use super::{Object, Writer, declare};
 use crate::Unsupported;
 use crate::builder::{CallContext, INPUT, Release};
 use crate::call::statement_of_call;
-use crate::code::{mentions, substitute};
+use crate::code::mentions;
 use crate::library::LeftOut;
 use crate::library::answers::RESULT;
 use crate::library::calls::{Argument, Call, Lifetime, Outcome};
-use crate::library::effects::Origin;
+use crate::library::effects::Use;
 use crate::library::handles::{Creation, Memory};
+use crate::library::knowledge::Basis;
 use crate::library::records::CallerMembers;
 use crate::listing::LineKind;
 use crate::place::Place;
@@ -52,7 +54,7 @@ impl<'s, 'a> Site<'s, 'a> {
 }
 
 impl<'a> Writer<'_, 'a> {
-    fn context(&mut self) -> &mut CallContext {
+    pub(super) fn context(&mut self) -> &mut CallContext {
         self.builder.context.as_mut().expect("a call is being written")
     }
 
@@ -87,6 +89,11 @@ impl<'a> Writer<'_, 'a> {
                 .map(|(path, it)| (path.clone(), it.elements.clone()))
                 .collect(),
             values: facts.values.clone(),
+            optional_members: self.optional_members.clone(),
+            bounded: (0..function.params.len())
+                .filter(|&at| !self.is_trial && function.uses(at, Use::Bounded))
+                .map(|at| function.params[at].name.into())
+                .collect(),
             ..CallContext::default()
         };
         for (param, argument) in function.params.iter().zip(&site.call.arguments) {
@@ -148,11 +155,9 @@ impl<'a> Writer<'_, 'a> {
                 writer.set_members(site, |members| &members.buffers)?;
                 writer.set_starts(site.objects[0]);
             }
-            writer.pass_nulls(call)?;
-            for condition in &call.conditions {
-                let text = writer.context().translate(&condition.text);
-                writer.code().assume(format!("!!({text})"));
-            }
+            writer.choose_nulls(call);
+            writer.restrict(call);
+            writer.call_without_object(call);
             writer.invoke(site);
             if is_constructor {
                 writer.set_members(site, |members| &members.callbacks)?;
@@ -162,23 +167,24 @@ impl<'a> Writer<'_, 'a> {
         written.map(drop)
     }
 
-    /// Lets each built pointer that the contract permits to be null be null or not.
-    fn pass_nulls(&mut self, call: &Call<'a>) -> Result<(), Unsupported> {
-        for (at, param) in call.function.params.iter().enumerate() {
-            if call.facts.nullable.contains(param.name)
-                && param.ty.target().is_some()
-                && call.built(at).is_some()
-            {
-                let flag = self.code().fresh(&format!("has_{}", param.name));
-                let ty = Type { name: Some("_Bool".into()), ..Type::unnamed(Kind::Bool) };
-                let place = Place::variable(&flag, &ty, String::new())
-                    .at_path(&format!("!!{}", param.name));
-                self.builder.fill_all(&[place], &[Role::Value])?;
-                let argument = self.context().arguments.entry(param.name.into()).or_default();
-                *argument = format!("{flag} ? {argument} : 0");
+    /// Assumes the preconditions of a `call`. An exception may break those that are guessed.
+    fn restrict(&mut self, call: &Call<'a>) {
+        for condition in &call.conditions {
+            let text = match condition.basis {
+                Basis::Answer => self.context().translate_as_passed(&condition.text),
+                _ => self.context().translate(&condition.text),
+            };
+            if condition.basis.has_exceptions() {
+                let mut names = call.function.params.iter().map(|it| it.name);
+                let first = tokenize(&condition.text)
+                    .into_iter()
+                    .find(|it| names.clone().contains(&it.text));
+                let path = first.map(|it| it.text).or(names.next()).unwrap_or_default();
+                self.builder.usually(path, &condition.text, &text);
+            } else {
+                self.code().assume(format!("!!({text})"));
             }
         }
-        Ok(())
     }
 
     /// Declares the outputs, and the structures that other functions produce.
@@ -236,11 +242,11 @@ impl<'a> Writer<'_, 'a> {
     /// Writes the call itself, and what follows it.
     fn invoke(&mut self, site: &Site<'_, 'a>) {
         let call @ Call { function, outcome, facts, .. } = site.call;
-        let arguments = &self.context().arguments;
+        let context = self.context();
         let text = format!(
             "{}({})",
             function.name,
-            function.params.iter().map(|it| &arguments[it.name]).join(", ")
+            function.params.iter().map(|it| context.passed(it.name)).join(", ")
         );
         let is_tested = site.on_failure != OnFailure::Continue || call.transfers_ownership();
         let is_needed = function.result.target().is_some()
@@ -261,33 +267,8 @@ impl<'a> Writer<'_, 'a> {
             self.code().line(format!("if ({result}) {} = {result};", site.objects[0].name));
         }
         if !self.is_trial {
-            self.use_result(call, &result);
+            self.use_results(call, &result);
             self.clean_up(site, &result);
-        }
-    }
-
-    /// Asserts the postconditions, and reads what the `result` points to.
-    fn use_result(&mut self, call: &Call<'a>, result: &str) {
-        for condition in &call.facts.postconditions {
-            let text = self.context().translate(condition);
-            let text = substitute(&text, |name| (name == RESULT).then(|| result.into()));
-            let failure =
-                format!("__assert_fail({condition:?}, \"\", 0, \"{}\")", call.function.name);
-            self.code().line(format!("if (!({text})) {failure};"));
-        }
-        let Some(target) = call.function.result.target() else { return };
-        // A pointer into an argument may be its end.
-        let is_position =
-            call.function.effects.result.iter().any(|it| matches!(it, Origin::Parameter(_)));
-        let is_scalar = target.is_number() || target.target().is_some();
-        if !call.facts.promises_nothing()
-            && matches!(call.outcome, Outcome::Borrowed | Outcome::ReleasedBy(_))
-            && (is_scalar || target.record().is_some())
-            && !is_position
-        {
-            let is_wide = is_scalar && !target.is_byte();
-            let offset = if is_wide { format!("sizeof *{result} - 1") } else { "0".into() };
-            self.builder.read(result, result, &offset, None);
         }
     }
 
@@ -319,7 +300,14 @@ impl<'a> Writer<'_, 'a> {
             let built =
                 params.iter().position(|it| it.name == parameter).and_then(|at| call.built(at));
             if built.is_some_and(|it| it.lifetime == Lifetime::Transferred) {
-                on_failure.push(statement);
+                // The library has not got what null has replaced.
+                match self.context().omissions.get(&parameter).cloned() {
+                    Some(flag) => {
+                        self.when(&flag, std::slice::from_ref(&statement));
+                        on_failure.push(format!("if (!{flag}) {statement}"));
+                    }
+                    None => on_failure.push(statement),
+                }
             } else {
                 self.code().line(statement);
             }
@@ -351,7 +339,7 @@ fn kept_arguments(call: &Call<'_>) -> BTreeSet<usize> {
     let depends = |array: usize, other: usize| match call.built(array).map(|built| &built.role) {
         Some(Role::Array(array) | Role::Cursor(array)) => match &array.extent {
             Extent::Declared(size) => mentions(size, call.function.params[other].name),
-            extent => *extent == Extent::Length(other),
+            extent => [Extent::Length(other), Extent::Bytes(other)].contains(extent),
         },
         role => role == Some(&Role::End(other)),
     };

@@ -1,0 +1,68 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The questions about the calls that a driver does not make. Each of them prevents TRUE.
+
+use itertools::Itertools;
+
+use super::{COMPLETE, Question};
+use crate::library::interface::UNDEFINED;
+use crate::library::protocol::{Library, MAY_END_LIFE, Protocol, UNLISTED};
+use crate::library::{LeftOut, answers};
+use crate::words;
+
+/// The functions among those `left_out` that have code, and that no answer excludes.
+pub(in crate::library) fn unanswered<'l>(
+    library: &Library<'_>,
+    left_out: &'l [LeftOut],
+) -> Vec<&'l LeftOut> {
+    let is_settled = |it: &LeftOut| {
+        [UNDEFINED, UNLISTED].contains(&it.reason.as_str())
+            || library.knowledge.of(&it.function).is_excluded
+    };
+    left_out.iter().filter(|it| !is_settled(it)).collect()
+}
+
+/// The questions about the `unanswered` functions, and about the calls that have crashed in trials.
+pub(in crate::library) fn about_omissions(
+    library: &Library<'_>,
+    protocol: &Protocol<'_>,
+    mut unanswered: Vec<&LeftOut>,
+) -> Vec<Question> {
+    let mut questions = Vec::new();
+    for function in &library.interface.functions {
+        let (name, facts) = (function.name, library.knowledge.of(function.name));
+        let contract = |clause| format!("{} {clause};", function.prototype());
+        let is_omitted =
+            unanswered.iter().any(|it| it.function == name && it.reason == MAY_END_LIFE);
+        let is_expected =
+            function.is_named(words::DESTROYING) || function.is_named(words::FINISHING);
+        if is_omitted && !is_expected && !facts.answered.is_complete {
+            unanswered.retain(|it| it.function != name);
+            let text = format!(
+                "does `{name}` end the life of its object? It frees memory that other calls need"
+            );
+            questions.push(Question {
+                topic: name.into(),
+                text,
+                yes: contract("cpa_requires(0)"),
+                no: contract(COMPLETE),
+            });
+        } else if let Some(constructor) = facts.incompatible.first() {
+            questions.push(Question {
+                topic: constructor.clone(),
+                text: format!("is `{name}` forbidden if only `{constructor}` has set up the object? It fails then"),
+                yes: protocol.guessed_orders().iter().map(answers::protocol).join("\n"),
+                no: contract(COMPLETE),
+            });
+        }
+    }
+    if !unanswered.is_empty() {
+        let names = unanswered.iter().map(|it| format!("`{}`", it.function)).join(", ");
+        questions.push(Question {
+            topic: String::new(),
+            text: format!("may the proof leave out {names}, which the driver cannot call?"),
+            yes: answers::exclusion(&unanswered),
+            no: String::new(),
+        });
+    }
+    questions
+}
