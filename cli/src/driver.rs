@@ -49,8 +49,7 @@ pub fn main(arguments: impl Iterator<Item = String>) -> ExitCode {
             }
             Err(ref refusal)
                 if error.kind() == ErrorKind::MissingRequiredArgument
-                    && refusal.kind() == ErrorKind::UnknownArgument
-                    && let Some(option) = refusal.get(ContextKind::InvalidArg) =>
+                    && let Some(option) = option_of_one_program(refusal, &arguments) =>
             {
                 let message = format!(
                     "{option} is for one program, so name its C files; `cpa-verify --list` prints the arguments \
@@ -124,4 +123,16 @@ fn run(args: &Args) -> Result<i32, Failure> {
         return command::verify(args);
     };
     print(text.trim_end()).map(|()| 0)
+}
+
+/// The option among the `arguments` for which a project gives this `refusal`, although a single program accepts it.
+fn option_of_one_program(refusal: &clap::Error, arguments: &[String]) -> Option<String> {
+    match refusal.kind() {
+        ErrorKind::UnknownArgument => refusal.get(ContextKind::InvalidArg).map(ToString::to_string),
+        // A project takes it only with `--since`.
+        ErrorKind::MissingRequiredArgument => {
+            arguments.iter().find(|it| *it == "--list-open").cloned()
+        }
+        _ => None,
+    }
 }

@@ -172,7 +172,10 @@ impl Checkout {
         let mut files = build.generated.clone();
         if let Some(database) = &build.database {
             // Through a link, `..` would lead to the work tree.
-            database.directories.iter().try_for_each(|folder| self.mirror.open(folder))?;
+            let searched = database.searched.iter().filter(|folder| self.mirror.covers(folder));
+            for folder in Vec::from_iter(database.directories.iter().chain(searched)) {
+                self.mirror.open(folder)?;
+            }
             let sources = database.sources.iter().filter(|file| !revision.is_tracked(file));
             files.extend(sources.chain(&database.response_files).chain([&database.path]).cloned());
         }

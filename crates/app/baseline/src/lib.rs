@@ -6,7 +6,7 @@
 //! checks of two versions are the same, and the comparison tells whether there is evidence that the change broke one.
 //!
 //! ```
-//! use baseline::{Baseline, Effort, Finding, Line, Severity, Standing, Strictness};
+//! use baseline::{Baseline, Effort, Finding, Influence, Line, Severity, Standing, Strictness};
 //!
 //! let version = |limit: &str, findings| {
 //!     let texts = [&format!("if ( i < {limit} )"), "table [ i ] = 1 ;"];
@@ -15,9 +15,10 @@
 //! };
 //! let alarm = Finding { row: Some(1), tokens: [0, 4], has_alarm: true, ..Finding::of_run(Severity::Open) };
 //! let (old, new) = (version("8", vec![]), version("9", vec![alarm]));
-//! let standings = |is_influenced| old.compare(&new, Strictness::Evidence, &|_| is_influenced).standings;
-//! assert_eq!(standings(true), [Standing::LostProof { old_row: 1 }]);
-//! assert_eq!(standings(false), [Standing::Accepted]);
+//! let standings = |influence| old.compare(&new, Strictness::Evidence, &|_, _| influence).standings;
+//! assert_eq!(standings(Influence::Direct), [Standing::LostProof { old_row: 1 }]);
+//! assert!(matches!(standings(Influence::Indirect)[..], [Standing::Worse(_)]));
+//! assert_eq!(standings(Influence::None), [Standing::Accepted]);
 //! ```
 //!
 //! | Module | Contents |
@@ -48,14 +49,14 @@ use serde::{Deserialize, Serialize};
 
 pub use crate::checkout::{BuildFiles, Checkout, Database, names_file};
 pub use crate::comparison::{
-    Comparison, Correspondence, Judgement, Precedent, Standing, Strictness,
+    Comparison, Correspondence, Influence, Judgement, Precedent, Standing, Strictness,
 };
 pub use crate::file::BaselineFile;
 pub use crate::finding::{Basis, Finding, Severity, Site};
 pub use crate::line::{Effort, Line};
 pub use crate::ranges::{Quantity, Ranges};
 pub use crate::revision::{ChangedFile, Revision, Status};
-pub use crate::role::{Role, has_word, is_auxiliary};
+pub use crate::role::{Role, has_word, is_auxiliary, is_document};
 
 /// The result of a run on one version of a program, as later versions are compared with it.
 #[derive(Clone, Default, Debug, Serialize, Deserialize)]

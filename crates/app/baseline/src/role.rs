@@ -55,25 +55,36 @@ impl Role {
     pub fn of(file: &Path) -> Self {
         let name = file.file_name().unwrap_or_default().to_string_lossy().to_lowercase();
         let parts = Vec::from_iter(name.split('.'));
-        let is_document = |part: &&str| DOCUMENTS.split(' ').contains(part);
-        let is_manual = |part: &&str| matches!(part.as_bytes(), [b'1'..=b'9']);
         match parts[..] {
             [_, .., "c" | "h"] => Self::Code,
             ["" | "cpa", ..] if name != ".config" && !name.ends_with("version") => Self::Unbuilt,
             _ if file.iter().any(|it| it == ".github" || it == ".cpa") => Self::Unbuilt,
             // The template of a manual page is no input of the compiler.
-            _ if parts[1..].iter().any(|it| is_document(it) || is_manual(it)) => Self::Unbuilt,
+            _ if parts[1..].iter().any(|it| marks_document(it)) => Self::Unbuilt,
             [first, ..]
                 if first == "meson_options"
                     || parts.iter().any(|it| BUILD.split(' ').contains(it)) =>
             {
                 Self::Build
             }
-            [first, ..] if is_document(&first) => Self::Unbuilt,
+            [first, ..] if DOCUMENTS.split(' ').contains(&first) => Self::Unbuilt,
             _ if file.parent().is_some_and(is_auxiliary) => Self::Unbuilt,
             _ => Self::Other,
         }
     }
+}
+
+/// Whether a `part` of a name is that of a document, or the section of a manual.
+fn marks_document(part: &str) -> bool {
+    DOCUMENTS.split(' ').contains(&part) || matches!(part.as_bytes(), [b'1'..=b'9'])
+}
+
+/// Whether a `file` is a document or a workflow. Unlike the data of tests, it is in no format that the verifier reads.
+pub fn is_document(file: &Path) -> bool {
+    let name = file.file_name().unwrap_or_default().to_string_lossy().to_lowercase();
+    Role::of(file) == Role::Unbuilt
+        && (name.rsplit('.').next().is_some_and(marks_document)
+            || file.starts_with(".github/workflows"))
 }
 
 /// Whether the path of a `file` in its repository suggests a test or an example.

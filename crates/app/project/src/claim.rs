@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-//! What a change means for one program. The verifier tells that after reading the program. For a plain edit of
-//! functions it is estimated from the last run, so a program that others spare is not even read.
+//! What a change means for one program. The verifier tells that after reading the program. For an edit without
+//! directives it is estimated from the last run, so a program that others spare is not even read.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
@@ -71,7 +71,8 @@ impl Profile {
     }
 }
 
-/// The numbers of the changed lines of a file. Those in a body have the name of their function.
+/// The numbers of the changed lines of a file. Those in a body have the name of their function, and those of other
+/// declarations the empty name, since any function may use them.
 type Edits = Vec<(u32, Option<String>)>;
 
 /// Estimates the claims for one change.
@@ -145,7 +146,7 @@ impl Estimates {
     }
 }
 
-/// The edits from the `old` to the `new` text of a file, if they concern no directive and no data.
+/// The edits from the `old` to the `new` text of a file, if they concern no directive.
 fn plain_edits(old: &str, new: &str) -> Option<Edits> {
     let [old_lines, lines] = [old, new].map(|text| {
         let mut listing = Listing::default();
@@ -171,11 +172,11 @@ fn plain_edits(old: &str, new: &str) -> Option<Edits> {
     let edit = |row: usize| {
         let name = bodies.get(&lines[row].number);
         let is_prototype = lines[row].text.ends_with(") ;") && !lines[row].text.contains('=');
-        (name.is_some() || is_prototype || is_head_of_function(row))
-            .then(|| (lines[row].number, name.map(|it| it.to_string())))
+        let other = || (!is_prototype && !is_head_of_function(row)).then(String::new);
+        (lines[row].number, name.map(|it| it.to_string()).or_else(other))
     };
     let old = Baseline { lines: old_lines, ..Baseline::default() };
-    Correspondence::between(&old, &lines).changed_rows().map(edit).collect()
+    Some(Correspondence::between(&old, &lines).changed_rows().map(edit).collect())
 }
 
 fn directives(lines: &[Line]) -> impl Iterator<Item = &str> {
@@ -192,11 +193,13 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_edits_of_functions_are_plain() {
+    fn only_edits_of_directives_are_not_plain() {
         let old = "#define N 1\nint table[] = {\n  2,\n};\nint\nf(int a)\n{\n  return 3;\n}\n";
         let edits = |from, to| plain_edits(old, &old.replace(from, to));
         assert_eq!(edits("3", "4"), Some(vec![(8, Some("f".into()))]));
         assert_eq!(edits("int a", "long a"), Some(vec![(6, None)]));
-        assert_eq!([edits("1", "4"), edits("2", "4"), edits("table", "list")], [None, None, None]);
+        assert_eq!(edits("2", "4"), Some(vec![(3, Some(String::new()))]));
+        assert_eq!(edits("table", "list"), Some(vec![(2, Some(String::new()))]));
+        assert_eq!(edits("1", "4"), None);
     }
 }

@@ -131,6 +131,7 @@ pub(crate) fn cause(
     reason: &Reason,
     alarm: Option<AlarmCause>,
 ) -> &'static Cause {
+    let is_asserted = alarm == Some(AlarmCause::Reachable);
     let alarm = alarm.and_then(of_alarm);
     let waits = || checked.cycles.waiting.contains(&check.span);
     match (&check.kind, reason) {
@@ -151,6 +152,10 @@ pub(crate) fn cause(
         (CheckKind::Fault(Fault::UnboundedStack | Fault::StackOverflow), _) => &STACK,
         (CheckKind::Fault(Fault::NonTermination), _) if waits() => &WAITS_FOR_INPUT,
         (CheckKind::Fault(Fault::NonTermination), _) if alarm.is_some() => &NO_RANKING,
+        // A model tests its arguments as an assertion does.
+        (CheckKind::Fault(Fault::NullDereference | Fault::ForbiddenNull), _) if is_asserted => {
+            &NULL
+        }
         (CheckKind::Fault(Fault::DataRace), _) if alarm.is_some() => &UNPROTECTED,
         (CheckKind::Fault(Fault::Deadlock), _) if alarm.is_some() => &MAY_WAIT,
         _ => alarm.unwrap_or(of_reason(reason)),

@@ -28,11 +28,13 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use baseline::{BuildFiles, ChangedFile, Checkout, Database, Revision, Role, Status};
+use baseline::{
+    BuildFiles, ChangedFile, Checkout, Database, Line, Revision, Role, Status, is_document,
+};
 use build_system::ExistingBuild;
 use c_load::{Input, defines};
 use cpa_core::Stop;
-use plain_text::to_path;
+use plain_text::{from_os, to_path};
 use project::{Claim, Profile, Share};
 
 pub(crate) use self::claim::profile_of;
@@ -150,7 +152,7 @@ impl Finder<'_> {
         find(Checkout::new(revision, build)?, &Built::new(), &why)
     }
 
-    /// Whether the change only edits C code that the program neither reads nor can have linked before.
+    /// Whether the change has only documents and edits of C code, which the program neither reads nor can have linked before.
     fn is_untouched(&self) -> bool {
         let keeps_definitions = |file: &Path| {
             let texts = self.revision.old_text(file).zip(c_build::read(file).ok());
@@ -158,15 +160,31 @@ impl Finder<'_> {
                 c_build::defined_names(&old) == c_build::defined_names(&new)
             })
         };
+        // An option may name a file of any kind.
+        let is_named = |file: &Path| {
+            let response_files = self.build.database.iter().flat_map(|it| &it.response_files);
+            let name = from_os(file.file_name().unwrap_or_default());
+            self.runner
+                .named_files()
+                .iter()
+                .chain(response_files)
+                .any(|it| from_os(it).ends_with(&name))
+        };
         let is_apart = |file: &ChangedFile| {
-            Role::of(&file.name) == Role::Code
-                && file.status == Status::Modified
+            file.status == Status::Modified
                 && !file.is_link()
                 && !self.files.contains(&file.path)
-                && keeps_definitions(&file.path)
+                && match Role::of(&file.name) {
+                    Role::Code => keeps_definitions(&file.path),
+                    _ => is_document(&file.name) && !is_named(&file.path),
+                }
         };
+        // An embedded file leaves no line marker.
+        let embeds =
+            |line: &Line| line.text.starts_with("# embed") || line.text.contains("__has_embed");
         self.revision.missing_submodules().is_empty()
             && self.revision.changes().iter().all(is_apart)
+            && !self.session.code.listing.lines.iter().any(embeds)
     }
 
     /// Finds the old version with the `built` files in the `first` checkout, or else in one with new files.

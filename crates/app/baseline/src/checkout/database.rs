@@ -8,6 +8,9 @@ use std::path::{Path, PathBuf};
 use plain_text::to_path;
 use serde_json::Value;
 
+/// The options that name a folder of headers, in the same word or in the next.
+const SEARCH_OPTIONS: [&str; 3] = ["-I", "-iquote", "-isystem"];
+
 /// The files and folders that a compilation database names, by their absolute paths.
 pub struct Database {
     /// The database itself.
@@ -16,6 +19,8 @@ pub struct Database {
     pub sources: BTreeSet<PathBuf>,
     /// The folders in which its commands run.
     pub(super) directories: BTreeSet<PathBuf>,
+    /// The folders in which they search for headers.
+    pub(super) searched: BTreeSet<PathBuf>,
     /// The files from which its commands read options.
     pub response_files: BTreeSet<PathBuf>,
 }
@@ -26,8 +31,8 @@ impl Database {
         let path = if path.is_dir() { path.join("compile_commands.json") } else { path.into() };
         let path = path.canonicalize().ok()?;
         let entries = entries(&file_io::read_text(&path).ok()?).unwrap_or_default();
-        let (sources, directories, response_files) = Default::default();
-        let mut this = Self { path, sources, directories, response_files };
+        let (sources, directories, searched, response_files) = Default::default();
+        let mut this = Self { path, sources, directories, searched, response_files };
         for entry in entries {
             let directory = to_path(entry["directory"].as_str().unwrap_or_default());
             let Ok(directory) = this.path.with_file_name(directory).canonicalize() else {
@@ -38,7 +43,13 @@ impl Database {
             let arguments = entry["arguments"].as_array().into_iter().flatten();
             let mut words =
                 Vec::from_iter(arguments.filter_map(|it| Some(it.as_str()?.to_owned())));
+            let mut next = String::new();
             while let Some(word) = words.pop() {
+                let searched = SEARCH_OPTIONS.iter().find_map(|option| word.strip_prefix(option));
+                let searched = searched.map(|name| if name.is_empty() { &next } else { name });
+                let searched =
+                    searched.and_then(|it| directory.join(to_path(it)).canonicalize().ok());
+                this.searched.extend(searched.filter(|it| it.is_dir()));
                 if let Some(name) = word.strip_prefix('@')
                     && let Ok(file) = directory.join(to_path(name)).canonicalize()
                     && this.response_files.insert(file.clone())
@@ -46,6 +57,7 @@ impl Database {
                     let text = file_io::read_text(&file).unwrap_or_default();
                     words.extend(shlex::split(&text).unwrap_or_default());
                 }
+                next = word;
             }
             this.directories.insert(directory);
         }
