@@ -187,6 +187,14 @@ impl CheckedModule {
         &self.sources[span.file as usize].text[span.start as usize..span.end as usize]
     }
 
+    /// The name of a function without a body that the call at `span` may call.
+    pub fn callee_without_body(&self, span: Span) -> Option<&Arc<str>> {
+        let mut callees = self.calls.iter().filter(|call| call.2 == span).map(|(name, ..)| name);
+        let lacks_body =
+            |name: &str| self.find_func(name).is_some_and(|it| self.func(it).body.is_none());
+        callees.find(|name| lacks_body(name))
+    }
+
     /// Whether the module was loaded with guards for more than assertions.
     pub fn checks_run_time_errors(&self) -> bool {
         self.options.faults.iter().any(|fault| fault.category() != Category::Assertions)

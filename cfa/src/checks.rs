@@ -105,6 +105,7 @@ impl Category {
     pub fn faults(self) -> impl Iterator<Item = Fault> {
         Fault::ALL.iter().copied().filter(move |&fault| match fault {
             Fault::UnwindingBound | Fault::OutsideFrame | Fault::NoProgress => false,
+            Fault::MissingCode => false,
             Fault::DivisionOverflow if self == Self::Overflow => true,
             _ => fault.category() == self,
         })
@@ -166,6 +167,7 @@ faults! {
     UnreachableReached: Assertions, "unreachable-reached", 617, "execution of code marked unreachable";
     UnwindingBound: Assertions, "unwinding-bound", 834, "loop that exceeds its unwinding bound";
     OutsideFrame: Assertions, "outside-frame", 573, "write or free that the contract does not list";
+    MissingCode: Assertions, "missing-code", 628, "call of a function that a header declares and no file defines";
     NullDereference: Memory, "null-dereference", 476, "null pointer dereference";
     InvalidPointer: Memory, "invalid-pointer", 824, "access through an invalid pointer";
     UnknownPointer: Memory, "unknown-pointer", 822, "use of a pointer whose object is unknown";
@@ -261,7 +263,7 @@ impl Fault {
     }
 
     fn is_unchecked(self) -> bool {
-        matches!(self, Self::UnknownPointer | Self::UncheckedCall)
+        matches!(self, Self::UnknownPointer | Self::UncheckedCall | Self::MissingCode)
             || self.is_reservation()
             || self.is_premise()
     }

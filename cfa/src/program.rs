@@ -79,6 +79,9 @@ pub struct Options {
     pub entry: String,
     /// What a call of a function without body means.
     pub undefined_functions: UndefinedFunctions,
+    /// The functions that the user has deliberately left without a body. Their calls are no
+    /// [missing code](crate::Fault::MissingCode), even if a header declares them.
+    pub deliberate_stubs: Vec<String>,
     /// The files with the user's specifications of functions without a body.
     pub specifications: Vec<Source>,
     /// When allocation fails.
@@ -134,6 +137,7 @@ impl Default for Options {
             dialect: Dialect::default(),
             entry: "main".to_owned(),
             undefined_functions: UndefinedFunctions::default(),
+            deliberate_stubs: Vec::new(),
             specifications: Vec::new(),
             allocation: Allocation::default(),
             line_markers: false,

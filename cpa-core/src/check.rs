@@ -76,6 +76,20 @@ pub struct Check {
 }
 
 impl Check {
+    /// Like [`CheckKind::limitation`], but names the function of a call of missing code.
+    pub fn limitation(&self, checked: &CheckedModule) -> Option<cfa::Construct> {
+        if self.kind != CheckKind::Fault(cfa::Fault::MissingCode) {
+            return self.kind.limitation();
+        }
+        // The call may be in a model of the library, as that of the routine of a thread is.
+        let is_own = |target| self.targets.contains(&target);
+        let mut guards = checked.guards.iter().filter(|guard| guard.target.is_some_and(is_own));
+        match guards.find_map(|guard| checked.callee_without_body(checked.edge(guard.edge).span)) {
+            Some(name) => Some(cfa::Construct::UndefinedCall(name.clone())),
+            None => self.kind.limitation(),
+        }
+    }
+
     /// The checks of a property in the functions that the entry function may call, in source order.
     pub fn all(checked: &CheckedModule, property: &Property) -> Vec<Check> {
         let called = CallGraph::of_checked(checked).reachable([checked.module.main]);

@@ -4,7 +4,7 @@
 // run: --function length --max-len 4
 // run: --function skip --max-len 4
 // run: --function trace --max-len 2
-// run: --function count
+// run: --function count --max-len 6
 // run: --function push --max-len 4 --checks default,leaks,uninitialized
 // run: --function final --max-len 4
 // run: --function name_of

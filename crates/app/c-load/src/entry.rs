@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Entry functions that need a harness: fuzz targets, and functions with pointers or preconditions.
+//! Entry functions that need a harness: fuzz targets, and functions with pointers, preconditions or
+//! state that outlives a call.
 
 use std::borrow::Cow;
 use std::path::Path;
 
 use c_build::REPLACES;
 pub use c_harness::execution::MARKER;
-use c_harness::{Bounds, FUZZ_TARGET, Harness, Trees};
+use c_harness::{Bounds, Calls, FUZZ_TARGET, Harness, Trees};
 use c_sema::Decisions;
 use cfa::{Options, Source};
 use cfa_c::link::{Kept, Linked};
@@ -39,7 +40,7 @@ pub struct EntryOptions {
     pub is_named: bool,
     /// The greatest length of a built array or string.
     pub max_len: Option<u32>,
-    /// The longest chain of built structures.
+    /// How many structures of a chain are built one by one.
     pub max_depth: Option<u32>,
     /// Whether its harness is to be written.
     pub writes_harness: bool,
@@ -53,6 +54,8 @@ pub struct Entry<'a> {
     input: &'a Input,
     parsed: Parsed<'a>,
     harness: Option<Harness>,
+    /// What is assumed about the calls of the function, as text for the report.
+    assumptions: Vec<String>,
 }
 
 impl<'a> Entry<'a> {
@@ -74,22 +77,23 @@ impl<'a> Entry<'a> {
             max_length: wanted.max_len,
             max_depth: wanted.max_depth,
             keeps_objects: options.faults.iter().any(|fault| fault.is_leak()),
+            is_called_once: is_called_once(input, options),
+            // Without checks of memory, a pointer can be any pointer, also one to a global.
+            passes_any_pointers: options.entry != FUZZ_TARGET
+                && !options.faults.contains(&cfa::Fault::OutOfBoundsRead)
+                && !wanted.writes_harness
+                && wanted.max_len.is_none(),
         };
         let harness = match options.entry.as_str() {
             "main" => None,
-            // Without checks of memory, a pointer can be any pointer, also one to a global.
-            name if name != FUZZ_TARGET
-                && !options.faults.contains(&cfa::Fault::OutOfBoundsRead)
-                && !wanted.writes_harness
-                && wanted.max_len.is_none() =>
-            {
-                None
-            }
             _ => c_harness::generate(Trees { sources, asts, options }, bounds)
                 .map_err(|error| Failure::Input(error.to_string()))?,
         };
-        let harness = harness.filter(|harness| harness.is_needed || wanted.writes_harness);
-        Self { input, parsed, harness }.reject_unused_options(wanted)
+        let is_used = |harness: &Harness| harness.is_needed || wanted.writes_harness;
+        let stated = harness.iter().filter(|it| is_used(it) || it.calls == Calls::OnceAsHarness);
+        let assumptions = stated.flat_map(|harness| &harness.assumptions).cloned().collect();
+        let harness = harness.filter(is_used);
+        Self { input, parsed, harness, assumptions }.reject_unused_options(wanted)
     }
 
     fn reject_unused_options(self, wanted: EntryOptions) -> Result<Self, Failure> {
@@ -129,6 +133,11 @@ impl<'a> Entry<'a> {
         }
     }
 
+    /// Whether the entry function is called again and again, because it may keep state.
+    pub fn is_repeated(&self) -> bool {
+        self.harness.as_ref().is_some_and(|harness| harness.calls == Calls::Repeatedly)
+    }
+
     /// Appends the harness to its translation unit, and links the program. If `proceed` returns
     /// true, lowers the program for verification and, if `is_tested`, also for concrete execution.
     /// Otherwise returns `None`.
@@ -142,12 +151,12 @@ impl<'a> Entry<'a> {
             input,
             parsed: Parsed { sources: given, asts, mut options, decisions },
             harness,
+            assumptions,
         } = self;
-        let (mut sources, mut assumptions) = (Cow::Borrowed(given), Vec::new());
+        let mut sources = Cow::Borrowed(given);
         if let Some(harness) = &harness {
             sources.to_mut()[harness.unit].text.extend([MARKER, &harness.text]);
             (options.entry, options.line_markers) = (harness.entry.clone(), true);
-            assumptions.clone_from(&harness.assumptions);
         }
         // The trees may now borrow from the harness too.
         let mut asts = asts;
@@ -197,6 +206,17 @@ impl<'a> Entry<'a> {
         let path = shown(path);
         Ok(format!("Wrote {path}. To verify it, add it to the files and pass --function {entry}."))
     }
+}
+
+/// Whether the entry function runs once whatever it does: it starts a firmware or a proof written for
+/// another tool, or the state before the call is arbitrary already.
+fn is_called_once(input: &Input, options: &Options) -> bool {
+    let firmware = &options.firmware;
+    let starts_firmware =
+        firmware.reset.as_ref() == Some(&options.entry) || firmware.kernel.is_some();
+    let covers_all_states = options.nondet_static && options.initialised_statics.is_empty()
+        || !input.contracts.enforced.is_empty();
+    starts_firmware || covers_all_states || options.links_as_goto_cc || input.spec.is_some()
 }
 
 /// The path by which the file `harness` includes `file`.

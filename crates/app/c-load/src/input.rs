@@ -246,6 +246,16 @@ impl Input {
         property
             .faults
             .extend((options.unwinding != Default::default()).then_some(Fault::UnwindingBound));
+        // An option that says what functions without a body do makes stubs of them all.
+        if given.spec.is_none()
+            && given.undefined_functions.is_none()
+            && purpose != Purpose::Rewriting
+        {
+            property.faults.insert(Fault::MissingCode);
+            let replacements = substitutions.replaced.iter().map(|(_, new)| new);
+            let stubs = substitutions.removed.iter().chain(replacements);
+            options.deliberate_stubs = stubs.map(|it| it.name.to_string()).collect();
+        }
         options.faults = property.faults.clone();
         let mut contracts = c_contracts::Selection {
             enforced: given.enforce_contract.clone(),

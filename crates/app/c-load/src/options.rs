@@ -178,7 +178,8 @@ pub struct InputOptions {
     #[arg(long, value_name = "WHEN", default_value = "auto", help_heading = "Compiling")]
     pub preprocess: Preprocess,
     /// The semantics of calls to undefined functions. cpa-loopabs abstracts loops with such calls
-    /// only with `skip`. The default is `havoc`, and with --spec the convention of SV-COMP.
+    /// only with `skip`. The default is `havoc`, except that the call of a function from a header of
+    /// the project is an open check. With --spec, it is the convention of SV-COMP.
     #[arg(long, value_name = "MEANING", help_heading = "Environment")]
     pub undefined_functions: Option<Undefined>,
     /// A file that specifies functions without a body: what each reads, writes and returns. May be

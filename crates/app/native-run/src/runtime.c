@@ -34,16 +34,29 @@ __attribute__((weak)) FILE *tmpfile64(void) { return tmpfile(); }
 
 typedef int fuzz_target(const unsigned char *data, size_t size);
 
-/* Calls a fuzz target once, on the contents of standard input. */
-__attribute__((weak)) int LLVMFuzzerRunDriver(int *argc, char ***argv, fuzz_target *target) {
-  size_t size = syscall(SYS_lseek, 0, 0L, SEEK_END);
+/* Calls a fuzz target on the contents of an open file. */
+static void call_on(fuzz_target *target, long file) {
+  size_t size = syscall(SYS_lseek, file, 0L, SEEK_END);
   /* AddressSanitizer lets a program use one byte of an empty block, so the data lie at the end of a longer one. */
   size_t padding = size == 0 ? 8 : 0;
   /* MemorySanitizer does not see that the system call initialises the block. */
   unsigned char *block = __interceptor_calloc(padding + size, 1);
-  if (syscall(SYS_pread64, 0, block + padding, size, 0L) != size) abort();
+  if (syscall(SYS_pread64, file, block + padding, size, 0L) != size) abort();
+  if (file != 0) syscall(SYS_close, file);
   target(block + padding, size);
   free(block);
+}
+
+/* Calls a fuzz target on the earlier inputs of the test case, and then on standard input. */
+__attribute__((weak)) int LLVMFuzzerRunDriver(int *argc, char ***argv, fuzz_target *target) {
+  for (unsigned number = 1;; number++) {
+    char name[sizeof folder + 32];
+    snprintf(name, sizeof name, "%s/../input.call%u", folder, number);
+    long file = syscall(SYS_open, name, 0L);
+    if (file < 0) break;
+    call_on(target, file);
+  }
+  call_on(target, 0);
   exit(0);
 }
 

@@ -86,6 +86,18 @@ pub(crate) fn conditions(
     groups.into_iter().map(condition).collect()
 }
 
+/// A function of the user's that has no body, and on whose behaviour a possible violation depends.
+pub fn undefined_function<'p>(
+    program: &'p Program,
+    possible: &PossibleViolation,
+) -> Option<&'p str> {
+    let checked = &*program.checked;
+    let callee = |need| checked.callee_without_body(site(program, need));
+    let mut callees = possible.needs.iter().filter_map(callee);
+    let is_users = |name: &str| c_libc::installed::header_of(checked, name).is_none();
+    callees.find(|name| checked.undefined.contains(name) && is_users(name)).map(|name| &**name)
+}
+
 /// Why a run with the real library would not settle a possible violation, if there is a reason.
 ///
 /// A harness simulates the functions that deliver inputs. A real function must not see their state:
@@ -100,6 +112,9 @@ pub fn obstacle(program: &Program, possible: &PossibleViolation) -> Option<Strin
     let mut stubs = checked.undefined.iter();
     if let Some(name) = stubs.find(|name| c_libc::installed::header_of(checked, name).is_some()) {
         return Some(format!("the harness has only a stub for '{name}', not its real library"));
+    }
+    if let Some(name) = undefined_function(program, possible) {
+        return Some(format!("no file defines '{name}'"));
     }
     let is_simulated = inputs(program, &possible.run).iter().any(|input| {
         matches!(input.origin, Origin::Function(_)) && input.called(program).is_none()

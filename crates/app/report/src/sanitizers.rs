@@ -68,6 +68,7 @@ fn phrases(fault: Fault) -> &'static [&'static str] {
         Fault::InvalidPointer => &["SEGV"],
         Fault::UnknownPointer
         | Fault::UncheckedCall
+        | Fault::MissingCode
         | Fault::UncheckedOutput
         | Fault::UndeclaredMemory
         | Fault::OtherVariant

@@ -146,6 +146,7 @@ pub(crate) fn cause(
         ) => &UNSUPPORTED,
         (CheckKind::Fault(Fault::ShortFile), _) => &SHORT_FILE,
         (CheckKind::Fault(fault), _) if fault.is_premise() => &UNSUPPORTED,
+        (CheckKind::Fault(Fault::MissingCode), _) => &UNDEFINED_FUNCTION,
         (CheckKind::Fault(Fault::OtherVariant), _) => &VARIANT,
         (CheckKind::Fault(Fault::UnwindingBound), _) => &UNWINDING,
         (_, Reason::Bounded(_) | Reason::BoundExceeded(_) | Reason::Skipped) => of_reason(reason),
@@ -165,6 +166,11 @@ pub(crate) fn cause(
 /// The cause of an open check that has a possible violation.
 pub(crate) fn of_possible_violation() -> &'static Cause {
     &POSSIBLE_VIOLATION
+}
+
+/// The cause of a possible violation that only the definition of a function would settle.
+pub(crate) fn of_undefined_function() -> &'static Cause {
+    &UNDEFINED_FUNCTION
 }
 
 /// The cause of an unknown verdict.

@@ -79,6 +79,16 @@ fn existing(request: &Request, series: fn(&Request, usize) -> Option<PathBuf>) -
     series(request, 1).into_iter().chain(later).collect()
 }
 
+/// The [existing] inputs of a fuzz target, with those of their earlier calls.
+fn existing_crash_files(request: &Request) -> Vec<PathBuf> {
+    let mut paths = existing(request, crash_file);
+    for last in paths.clone() {
+        let earlier = (1..).map(|number| test_case::earlier_input_file(&last, number));
+        paths.extend(earlier.take_while(|path| path.exists()));
+    }
+    paths
+}
+
 /// The files that a run reads, as far as one could be taken for an earlier output or is empty.
 fn inputs(request: &Request, input: Option<&Input>) -> Vec<PathBuf> {
     let Request { programs, tests, input: options, .. } = request;
@@ -111,7 +121,7 @@ pub(crate) fn plan(
         Vec::from_iter(existing(request, harness).into_iter().map(|path| (path, Kind::C)));
     let in_directory =
         output_path.iter().flat_map(|folder| ARTEFACTS.map(|name| folder.join(name)));
-    let listed = existing(request, crash_file).into_iter().chain(in_directory);
+    let listed = existing_crash_files(request).into_iter().chain(in_directory);
     files.extend(listed.map(|path| (path, Kind::Listed)));
     let given = |(path, kind): (&Option<PathBuf>, Kind)| Some((path.clone()?, kind));
     let results = [
@@ -186,7 +196,7 @@ fn remove_stale(outputs: &Outputs, request: &Request, summary: &Summary) -> Resu
     let mut kept = Vec::new();
     if summary.reason.is_some() || summary.checks.iter().any(|check| check.doubt().is_some()) {
         kept.extend(request.tests.reproducers.clone());
-        kept.extend(request.crash_file.iter().flat_map(|_| existing(request, crash_file)));
+        kept.extend(request.crash_file.iter().flat_map(|_| existing_crash_files(request)));
     }
     Ok(outputs.remove_stale(&kept)?)
 }

@@ -161,8 +161,8 @@ pub struct Request {
     /// or index, by default 65535.
     #[arg(long, value_name = "N", help_heading = "What to check")]
     pub max_len: Option<u32>,
-    /// The longest chain of structures that is built for --function. By default 3, or less if that
-    /// needs more than 32 objects.
+    /// How many structures of a chain are built one by one for --function. By default 3, or less if
+    /// that needs more than 32 objects.
     #[arg(long, value_name = "N", help_heading = "What to check")]
     pub max_depth: Option<u32>,
     /// Write the proof harness that builds the arguments of the entry function, or the driver of a

@@ -78,6 +78,8 @@ pub struct Session {
     samples: Samples,
     /// How the entry function gets its arguments. Set once the sources are parsed.
     caller: OnceLock<Caller>,
+    /// Whether the entry function is called again and again. Set with `caller`.
+    is_repeated: OnceLock<bool>,
     substituted: OnceLock<Decisions>,
     /// The program lowered for concrete execution. Set during loading, if the program is run on
     /// test cases.
@@ -146,6 +148,8 @@ impl Session {
         let Self { request, input, .. } = self;
         let executable = Arc::clone(self.executable.get()?);
         let mut testing = self.samples.testing(executable, request, input, self.caller());
+        testing.plan.has_lasting_state =
+            self.caller() == Caller::Fuzzer && self.is_repeated.get() == Some(&true);
         // Beside the test cases of the cache, recorded runs would reach no new code, and be dropped.
         if let (Some(cache), None) = (&request.cache, &request.tests.write_recorded) {
             // The names of the files may have changed since the old version.

@@ -39,8 +39,8 @@ enum Cause {
     Violation,
     /// An unsupported call may keep a pointer, as `fmemopen` does, and write through it at any time.
     Unsupported,
-    /// A call is skipped because of `--undefined-functions skip`, so the analysis lacks its
-    /// effects.
+    /// The called function is missing, or skipped because of `--undefined-functions skip`, so the
+    /// analysis lacks its effects.
     Skipped,
     /// A check may fail. What follows it is not blocked, but only proved instead of unreachable.
     Undecided,
@@ -333,6 +333,7 @@ impl<'a> Run<'a> {
                 (CheckKind::Unsupported(_), _) if self.is_passed(check) => Cause::Unsupported,
                 // Only undefined behaviour leads to it, such as a call through an uninitialised pointer.
                 (CheckKind::Unsupported(_), _) => Cause::Undecided,
+                (CheckKind::Fault(Fault::MissingCode), _) => Cause::Skipped,
                 _ if check.targets.iter().all(|target| passed.contains(target)) => continue,
                 (_, Verdict::False(_)) => Cause::Violation,
                 _ => Cause::Undecided,

@@ -211,7 +211,7 @@ impl<'a> Decisions<'a> {
 
 /// Why a check is unknown when an execution reaches its target; `None` if that is a violation.
 pub(crate) fn limitation_reached(checked: &CheckedModule, check: &Check) -> Option<Reason> {
-    let (construct, place) = (check.kind.limitation()?, checked.location(check.span).to_string());
+    let (construct, place) = (check.limitation(checked)?, checked.location(check.span).to_string());
     Some(if is_bound(check) {
         Reason::BoundExceeded(place)
     } else {

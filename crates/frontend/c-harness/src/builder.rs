@@ -6,6 +6,7 @@
 
 mod arrays;
 mod callbacks;
+mod chains;
 mod context;
 mod exceptions;
 mod pointers;
@@ -18,6 +19,7 @@ use itertools::Itertools;
 
 pub(crate) use self::arrays::UNKNOWN_LENGTH;
 pub(crate) use self::callbacks::can_stub;
+pub(crate) use self::chains::Chains;
 pub(crate) use self::context::{CallContext, Release, TRIAL_ROOM};
 use crate::code::Code;
 use crate::listing::{Input, LineKind, Purpose, Scalar};
@@ -75,6 +77,10 @@ pub(crate) struct Builder<'u, 'a> {
     pub(crate) code: Code<'u, 'a>,
     bounds: Bounds,
     max_depth: u32,
+    /// How a recursive data structure goes on at that depth.
+    pub(crate) chains: Chains,
+    /// Whether the statements may run again while their earlier objects are still in use.
+    pub(crate) is_in_loop: bool,
     /// The names of the structure members that are indexed (`s->p[i]`) or advanced (`s->p++`)
     /// somewhere in the unit, which suggests that they point to arrays.
     indexed: BTreeSet<&'a str>,
@@ -110,6 +116,8 @@ impl<'u, 'a> Builder<'u, 'a> {
             code,
             bounds,
             max_depth,
+            chains: Chains::Cut,
+            is_in_loop: false,
             indexed: indexed.map(|at| tokens[at].text).collect(),
             records: Vec::new(),
             depth: 0,

@@ -9,11 +9,12 @@ use c_syntax::tokenize;
 use cfa::types::{Kind, Length, Type};
 use itertools::Itertools;
 
-use crate::builder::Builder;
+use crate::builder::{Builder, Chains};
 use crate::code::Code;
 use crate::names::Name;
 use crate::place::Place;
 use crate::preconditions::{self, Precondition};
+use crate::repetition::{Calls, Shape};
 use crate::roles::{self, Array, Extent, Role, Slot, Usage};
 use crate::unit::{Renaming, Unit, renamed_type};
 use crate::{Bounds, FUZZ_INITIALISER, Harness, Unsupported, declared};
@@ -94,8 +95,13 @@ impl<'u, 'a> Callee<'u, 'a> {
         })
     }
 
-    pub(crate) fn has_parameters(&self) -> bool {
-        !self.params.is_empty()
+    pub(crate) fn shape(&self) -> Shape {
+        let has_pointer = |param: &Parameter<'_>| self.unit.has_pointer(&param.declared.adjusted());
+        Shape {
+            has_parameters: !self.params.is_empty(),
+            has_pointers: self.params.iter().any(has_pointer),
+            has_result: !matches!(self.result.kind, Kind::Void),
+        }
     }
 
     /// Starts a harness that builds chains of at most `depth` structures. Returns its builder and a
@@ -122,20 +128,27 @@ impl<'u, 'a> Callee<'u, 'a> {
         format!("{}({})", self.name, places.iter().map(|place| &place.text).join(", "))
     }
 
-    fn finish(&self, mut builder: Builder<'_, '_>, unit: usize, is_needed: bool) -> Harness {
+    fn finish(
+        &self,
+        mut builder: Builder<'_, '_>,
+        unit: usize,
+        is_needed: bool,
+        calls: Calls,
+    ) -> Harness {
         let entry = builder.code.fresh("cpa_harness");
         builder.code.define(&entry, &format!("void {entry}(void)"));
         let (text, assumptions) = (builder.code.finish().text(), builder.assumptions);
-        Harness { unit, text, entry, assumptions, is_needed }
+        Harness { unit, text, entry, assumptions, is_needed, calls }
     }
 
-    /// Generates a harness that calls the fuzz target once as libFuzzer does: on a heap object of
+    /// Generates a harness that calls the fuzz target as libFuzzer does: on a heap object of
     /// exactly the size of the input. With `has_initialiser`, `LLVMFuzzerInitialize` is called
     /// first. `unit` is the index of the source to which the harness is appended.
     pub(crate) fn fuzz_harness(
         &self,
         unit: usize,
         bounds: Bounds,
+        calls: Calls,
         has_initialiser: bool,
     ) -> Result<Harness, Unsupported> {
         let (mut builder, places) = self.begin(Bounds { keeps_objects: false, ..bounds }, 1);
@@ -156,11 +169,14 @@ impl<'u, 'a> Callee<'u, 'a> {
             code.line(format!("{FUZZ_INITIALISER}(&{argc}, &{argv});"));
             code.paragraph();
         }
+        calls.open(code, self.unit);
         let data = Array { extent: Extent::Length(1), is_terminated: false };
         builder.fill_all(&places, &[Role::Array(data), Role::Length])?;
         builder.code.line(format!("{};", self.call(&places)));
         builder.code.import("free", "void free(void *)");
         builder.code.line(format!("free({});", places[0].text));
+        calls.close(&mut builder.code);
+        let times = if calls == Calls::Repeatedly { "again and again" } else { "once" };
         let size = match bounds.max_length {
             Some(most) => format!("0 to {most} bytes"),
             None => "any size that can be allocated".into(),
@@ -170,27 +186,32 @@ impl<'u, 'a> Callee<'u, 'a> {
             false => String::new(),
         };
         builder.assumptions = vec![format!(
-            "'{}' is called once{first}, on a heap object of {size}, with any contents",
+            "'{}' is called {times}{first}, on a heap object of {size}, with any contents",
             self.name
         )];
-        Ok(self.finish(builder, unit, true))
+        Ok(self.finish(builder, unit, true, calls))
     }
 
     /// Generates the harness for a function that is not a fuzz target.
-    pub(crate) fn harness(&self, unit: usize, bounds: Bounds) -> Result<Harness, Unsupported> {
-        let has_pointers =
-            self.params.iter().any(|it| self.unit.has_pointer(&it.declared.adjusted()));
+    pub(crate) fn harness(
+        &self,
+        unit: usize,
+        bounds: Bounds,
+        calls: Calls,
+    ) -> Result<Harness, Unsupported> {
+        let has_pointers = self.shape().has_pointers;
         // A function from numbers to nothing is taken for a proof harness, whose assertions are
         // goals.
         let preconditions = match (has_pointers, &self.result.kind) {
             (false, Kind::Void) => Vec::new(),
+            _ if bounds.passes_any_pointers => Vec::new(),
             _ => {
                 let names = Vec::from_iter(self.variables.keys().copied());
                 preconditions::find(self.unit, self.body, &names, &[])
             }
         };
         let roles = self.roles(&self.begin(bounds, 1).1)?;
-        let build = |depth| self.build(bounds, depth, &roles, &preconditions);
+        let build = |depth| self.build(bounds, depth, calls, &roles, &preconditions);
         let mut builder = build(bounds.max_depth.unwrap_or(1))?;
         for depth in (2..=DEFAULT_DEPTH).filter(|_| bounds.max_depth.is_none()) {
             match build(depth) {
@@ -198,7 +219,19 @@ impl<'u, 'a> Callee<'u, 'a> {
                 _ => break,
             }
         }
-        Ok(self.finish(builder, unit, has_pointers || !preconditions.is_empty()))
+        let is_needed = has_pointers || !preconditions.is_empty() || calls == Calls::Repeatedly;
+        Ok(self.finish(builder, unit, is_needed, calls))
+    }
+
+    /// Whether the function may follow a chain of any length: it has a loop, or calls a function of
+    /// the program.
+    fn may_iterate(&self) -> bool {
+        let mut words = self.unit.identifiers(self.unit.ast.stmt_range(self.body));
+        words.any(|word| {
+            matches!(word, "for" | "while" | "goto")
+                || self.unit.function(word).is_some()
+                    && crate::defines(self.unit.program.asts, word)
+        })
     }
 
     fn roles(&self, places: &[Place]) -> Result<Vec<Role>, Unsupported> {
@@ -247,11 +280,21 @@ impl<'u, 'a> Callee<'u, 'a> {
         &self,
         bounds: Bounds,
         depth: u32,
+        calls: Calls,
         roles: &[Role],
         preconditions: &[Precondition],
     ) -> Result<Builder<'u, 'a>, Unsupported> {
         let (mut builder, places) = self.begin(bounds, depth);
-        builder.fill_all(&places, roles)?;
+        builder.chains = if self.may_iterate() { Chains::Lists } else { Chains::Open };
+        builder.is_in_loop = calls == Calls::Repeatedly;
+        calls.open(&mut builder.code, self.unit);
+        if bounds.passes_any_pointers {
+            for place in &places {
+                builder.any_argument(place)?;
+            }
+        } else {
+            builder.fill_all(&places, roles)?;
+        }
         builder.code.paragraph();
         for precondition in preconditions {
             builder.code.assume(precondition.code(self.unit, &self.variables));
@@ -268,9 +311,14 @@ impl<'u, 'a> Callee<'u, 'a> {
         } else {
             builder.code.line(statement_of_call(&self.call(&places), &self.result));
         }
+        calls.close(&mut builder.code);
 
-        let mut clauses =
-            vec![format!("inputs: '{}' is called once, in the initial state", self.name)];
+        let times = match calls {
+            Calls::Once => "once, in the initial state",
+            Calls::OnceAsHarness => "once, in the initial state, since it looks like a harness",
+            Calls::Repeatedly => "again and again from the initial state, and nothing else is",
+        };
+        let mut clauses = vec![format!("inputs: '{}' is called {times}", self.name)];
         if self.is_variadic {
             clauses.push("there are no variable arguments".into());
         }
@@ -285,7 +333,9 @@ impl<'u, 'a> Callee<'u, 'a> {
                 bounds.max_length.map_or("what can be allocated".into(), |most| most.to_string());
             clauses.push(format!("lengths range from 0 to {most}"));
         }
-        clauses.push("all other values are arbitrary".into());
+        if !self.params.is_empty() {
+            clauses.push("all other values are arbitrary".into());
+        }
         builder.assumptions.push(clauses.join("; "));
         Ok(builder)
     }

@@ -157,8 +157,13 @@ impl<'u, 'a> Code<'u, 'a> {
     }
 
     pub(crate) fn close(&mut self) {
+        self.close_with("");
+    }
+
+    /// Ends a block, and continues its last line with `rest`.
+    pub(crate) fn close_with(&mut self, rest: &str) {
         self.body().depth -= 1;
-        self.line("}");
+        self.line(format!("}}{rest}"));
     }
 
     /// Starts a loop with `count` iterations and returns its counter; [`Code::close_loop`] ends it.

@@ -25,12 +25,14 @@
 //! | `preconditions`, `purity` | the leading assertions; the functions that they may call |
 //! | `builder`, `place`, `code`, `listing` | the statements that build the inputs of harnesses and drivers, and their assumptions |
 //! | `call` | the harness function |
+//! | `repetition`, `lasting_state` | how often it calls the function; whether a call leaves state for the next |
 //! | [`library`] | the driver of a whole library, which calls its functions in any order |
 
 mod builder;
 mod call;
 mod code;
 mod declared;
+mod lasting_state;
 pub mod library;
 mod listing;
 mod names;
@@ -38,6 +40,7 @@ mod place;
 mod preconditions;
 mod purity;
 mod record_names;
+mod repetition;
 mod roles;
 mod unit;
 mod words;
@@ -56,6 +59,7 @@ use c_syntax::ast::{Ast, Item, Storage};
 use cfa::{Options, Source};
 
 use call::Callee;
+pub use repetition::Calls;
 use unit::Unit;
 
 /// The function that libFuzzer calls with each input.
@@ -93,11 +97,16 @@ pub struct Bounds {
     /// The greatest length of an array or string, in elements; by default whatever can be
     /// allocated.
     pub max_length: Option<u32>,
-    /// The longest chain of structures from a parameter, at least 1. By default it is 3, or less if
-    /// that needs more than 32 objects.
+    /// How many structures of a chain from a parameter are built one by one, at least 1. By default
+    /// it is 3, or less if that needs more than 32 objects.
     pub max_depth: Option<u32>,
     /// Whether inputs and the result stay reachable from static storage, so that they do not leak.
     pub keeps_objects: bool,
+    /// Whether the function is called only once, even if it leaves state for a later call.
+    pub is_called_once: bool,
+    /// Whether a pointer parameter may point anywhere instead of to a built object, and no
+    /// precondition is assumed.
+    pub passes_any_pointers: bool,
 }
 
 /// A generated harness.
@@ -114,6 +123,8 @@ pub struct Harness {
     /// Whether the harness restricts anything. If not, the called function is as good an entry
     /// function as the harness.
     pub is_needed: bool,
+    /// How often the harness calls the function.
+    pub calls: Calls,
 }
 
 /// Why no harness can be generated for a function.
@@ -130,8 +141,8 @@ struct Unsupported(String);
 
 /// The harness of [`Options::entry`], which for [`FUZZ_TARGET`] does what libFuzzer does.
 ///
-/// Returns `None` if the function has no parameters, and if the program does not define it uniquely,
-/// which is for the front end to report.
+/// Returns `None` if there is nothing to build and one call stands for all, and if the program does
+/// not define the function uniquely, which is for the front end to report.
 ///
 /// # Errors
 ///
@@ -150,9 +161,14 @@ pub fn generate(program: Trees<'_>, bounds: Bounds) -> Result<Option<Harness>, E
     let (source, ast, model) = (&sources[*index], &asts[*index], program.model(*index));
     let unit = Unit::new(model.unit(0, ast), program);
     let Some(callee) = Callee::new(&unit, &ast.items[*item]) else { return Ok(None) };
+    let calls = match bounds.is_called_once {
+        true => Calls::Once,
+        false => Calls::of(&unit, *index, name, callee.shape()),
+    };
+    let builds = callee.shape().has_parameters && !bounds.passes_any_pointers;
     let harness = match name {
-        FUZZ_TARGET => callee.fuzz_harness(*index, bounds, defines(asts, FUZZ_INITIALISER)),
-        _ if callee.has_parameters() => callee.harness(*index, bounds),
+        FUZZ_TARGET => callee.fuzz_harness(*index, bounds, calls, defines(asts, FUZZ_INITIALISER)),
+        _ if builds || calls != Calls::Once => callee.harness(*index, bounds, calls),
         _ => return Ok(None),
     };
     harness.map(Some).map_err(|Unsupported(reason)| {

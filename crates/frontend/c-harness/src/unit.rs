@@ -182,6 +182,11 @@ impl<'a> Unit<'a> {
         expr
     }
 
+    /// Whether termination is checked, so that the loops of a harness must end.
+    pub(crate) fn checks_termination(&self) -> bool {
+        self.program.options.faults.contains(&cfa::Fault::NonTermination)
+    }
+
     /// The target's integer type for `size_t`.
     pub(crate) fn size_type(&self) -> IntTy {
         self.model.machine().size_type()

@@ -61,6 +61,8 @@ facts! {
     ReadsVariable,
     /// Changes one environment variable.
     ChangesVariable,
+    /// Changes state in the library that the program can observe after the caller has returned.
+    KeepsState,
     /// Is a spelling of `setjmp` that may save the set of blocked signals.
     SavesSignalMask,
     /// Lets a program wait for some time, or learn that time has passed.

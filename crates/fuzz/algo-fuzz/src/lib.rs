@@ -105,6 +105,8 @@ pub struct Plan {
     pub dictionary: Vec<Bytes>,
     /// The approximate maximum length of a run on generated values, in iterations of loops.
     pub max_length: u64,
+    /// Whether the program is a fuzz target that may keep state from one call to the next.
+    pub has_lasting_state: bool,
     /// The seed of the random generator of the first worker.
     pub seed: u64,
 }
@@ -124,6 +126,7 @@ impl Plan {
             change: None,
             dictionary: Vec::new(),
             max_length: Self::MAX_LENGTH,
+            has_lasting_state: false,
             seed: 0,
         }
     }

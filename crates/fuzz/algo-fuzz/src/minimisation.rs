@@ -8,6 +8,8 @@
 mod iterations;
 mod peers;
 
+use std::collections::BTreeSet;
+
 use test_case::{Bytes, EntryKind, Part, Source, Stream, TestCase};
 
 pub use self::iterations::minimise_iterations;
@@ -181,7 +183,35 @@ impl<F: FnMut(&TestCase) -> Verdict> Minimiser<TestCase, F> {
         }
     }
 
+    /// Removes earlier calls of a fuzz target, and bytes from the inputs of the others. Equal inputs
+    /// stay equal.
+    fn shrink_earlier_inputs(&mut self) {
+        // The failure may be in an earlier call.
+        loop {
+            let mut shorter = self.case.clone();
+            let Some(input) = shorter.earlier_inputs.pop() else { break };
+            if !self.attempt(TestCase { input, ..shorter }) {
+                break;
+            }
+        }
+        let whole = self.case.clone();
+        self.reduce(whole.earlier_inputs.clone(), |kept| TestCase {
+            earlier_inputs: kept.to_vec(),
+            ..whole.clone()
+        });
+        for input in BTreeSet::from_iter(self.case.earlier_inputs.clone()) {
+            let whole = self.case.clone();
+            self.reduce(input.to_vec(), |kept| {
+                let mut case = whole.clone();
+                let equal = case.earlier_inputs.iter_mut().filter(|it| **it == input);
+                equal.for_each(|it| *it = kept.into());
+                case
+            });
+        }
+    }
+
     fn shrink(&mut self) {
+        self.shrink_earlier_inputs();
         self.shrink_streams();
         self.shrink_peers();
         let whole = self.case.clone();

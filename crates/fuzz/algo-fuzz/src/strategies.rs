@@ -13,6 +13,7 @@ mod preemptions;
 mod recorded;
 mod schedules;
 mod seeds;
+mod sequences;
 mod setting;
 mod split_samples;
 mod targeted;
@@ -42,6 +43,9 @@ pub(crate) fn for_campaign(context: &mut Context, plan: &Plan, is_first_worker: 
     }
     if let Some(nesting) = nesting::Nesting::new(context) {
         scheduler.add(nesting);
+    }
+    if plan.has_lasting_state {
+        scheduler.add(sequences::Sequences::new());
     }
     scheduler.add(messages::Messages::new());
     scheduler.add(schedules::Schedules::new(context));

@@ -4,8 +4,10 @@
 //! libFuzzer calls `LLVMFuzzerTestOneInput`, or the function that `LLVMFuzzerRunDriver` is given. The macros
 //! of AFL++ read standard input when the fuzzer is absent, and their loop then runs once.
 
+use std::rc::Rc;
+
 use cfa::FuncId;
-use cfa_vm::{Contents, Event, Kind, Stop};
+use cfa_vm::{Contents, Event, InputId, Kind, Stop};
 use test_case::Part;
 
 use crate::call::{Call, Outcome, unsupported};
@@ -45,14 +47,29 @@ impl Call<'_> {
         Ok(())
     }
 
-    /// Calls a fuzz target on a block of the heap with the input.
+    /// Calls a fuzz target on each of the earlier inputs of the test case, and then on its input.
     pub(crate) fn run_fuzz_target(&mut self, target: FuncId) -> Result<(), Stop> {
-        let bytes = self.libc.case.input.clone();
+        let case = Rc::clone(&self.libc.case);
         let input = self.libc.note_contents(Part::Input);
+        for bytes in &case.earlier_inputs {
+            self.call_fuzz_target(target, bytes, None)?;
+        }
+        self.call_fuzz_target(target, &case.input, Some(input))
+    }
+
+    /// Calls a fuzz target on a block of the heap with `bytes`. Observers learn that these are `input`.
+    fn call_fuzz_target(
+        &mut self,
+        target: FuncId,
+        bytes: &[u8],
+        input: Option<InputId>,
+    ) -> Result<(), Stop> {
         let to =
             self.machine.memory.allocate(bytes.len() as u64, 16, Kind::Heap, Contents::Zeroed)?;
-        self.machine.memory.write(to, &bytes)?;
-        self.machine.notify(Event::Read { input, offset: 0, bytes: &bytes, to });
+        self.machine.memory.write(to, bytes)?;
+        if let Some(input) = input {
+            self.machine.notify(Event::Read { input, offset: 0, bytes, to });
+        }
         self.libc.kept.push(to);
         self.machine.call(self.libc, target, &[to, bytes.len() as u64])?;
         if self.machine.memory.extent(to).is_some() {

@@ -52,7 +52,7 @@ pub enum Entry {
     /// The program starts at `main`, or at the entry function of its executable.
     #[default]
     Main,
-    /// `LLVMFuzzerTestOneInput` is called once, with the input as its data.
+    /// `LLVMFuzzerTestOneInput` is called with each of the earlier inputs, and then with the input.
     FuzzTarget,
 }
 

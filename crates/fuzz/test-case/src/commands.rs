@@ -55,11 +55,6 @@ impl TestCase {
         commands
     }
 
-    /// The command that writes the input to a file.
-    pub fn input_command(&self, file: &str) -> String {
-        writing(&self.input, file)
-    }
-
     fn entry_commands(&self) -> Vec<String> {
         let name = |path: &[u8]| {
             if path.starts_with(b"-") { word(&[b"./", path].concat()) } else { word(path) }

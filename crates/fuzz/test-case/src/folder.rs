@@ -29,7 +29,7 @@ impl TestCase {
         let directory = folder.join(WORKING_DIRECTORY);
         fs::create_dir_all(folder)?;
         fs::create_dir(&directory)?;
-        fs::write(folder.join(INPUT_FILE), &*self.input)?;
+        self.write_inputs(folder)?;
         File::open(folder.join(INPUT_FILE))?.set_modified(time(self.input_modified))?;
         fs::write(folder.join(SCRIPT), self.script())?;
         fs::set_permissions(folder.join(SCRIPT), Permissions::from_mode(0o755))?;

@@ -18,6 +18,7 @@
 //! |---|---|
 //! | `sample` | from a command line, and the files that it names, to a test case |
 //! | `commands`, `folder` | from a test case to shell commands, and to real files |
+//! | `fuzzer_calls` | the same for the calls of a fuzz target |
 //! | `peers`, `player` | clients, the terminal and other programs; how a real run gets them |
 //! | `schedule` | the changes of threads, and the signal from outside |
 //! | `streams` | the nondeterministic values that a harness or a model chooses |
@@ -28,6 +29,7 @@ mod bytes;
 mod commands;
 pub mod dictionary;
 mod folder;
+mod fuzzer_calls;
 mod old_behaviour;
 mod peers;
 mod player;
@@ -42,6 +44,7 @@ use serde::{Deserialize, Serialize};
 
 pub use bytes::Bytes;
 pub use folder::{INPUT_FILE, WORKING_DIRECTORY};
+pub use fuzzer_calls::{earlier_input_file, fuzzer_arguments};
 pub use old_behaviour::OldBehaviour;
 pub use peers::{Act, Endpoint, Message, PeerId, Peers, ProgramResult, Transport};
 pub use player::{PLAYER_BUILDS, PLAYER_FILE};
@@ -63,6 +66,9 @@ pub struct TestCase {
     pub environment: Vec<Bytes>,
     /// Standard input, which is a regular file. For a fuzz target, its data.
     pub input: Bytes,
+    /// The data of the earlier calls of a fuzz target in the same process, in order.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub earlier_inputs: Vec<Bytes>,
     /// The nondeterministic values, in the order of the names of their streams.
     #[serde(default)]
     pub streams: Arc<Vec<Stream>>,
@@ -161,6 +167,7 @@ impl Default for TestCase {
             arguments: vec![b"./program"[..].into()],
             environment: Vec::new(),
             input: Bytes::default(),
+            earlier_inputs: Vec::new(),
             streams: Arc::default(),
             files: Arc::default(),
             system_files: Arc::default(),
@@ -265,6 +272,8 @@ impl TestCase {
         let strings = self.arguments.iter().chain(&self.environment).map(|string| string.len() + 1);
         let files = self.files.iter().map(|(path, entry)| path.len() + entry.contents.len() + 1);
         let streams = self.streams.iter().map(|stream| stream.bytes.len());
-        self.input.len() + self.peers.size() + strings.chain(files).chain(streams).sum::<usize>()
+        let calls = self.earlier_inputs.iter().map(|input| input.len() + 1);
+        let parts = strings.chain(files).chain(streams).chain(calls);
+        self.input.len() + self.peers.size() + parts.sum::<usize>()
     }
 }

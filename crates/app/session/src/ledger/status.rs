@@ -76,8 +76,13 @@ impl Ledger {
                     })
                 }
                 Verdict::Unknown(why) if self.possible.contains_key(&check.id) => {
+                    let (program, possible) = (self.loaded.program(), &self.possible[&check.id]);
+                    let cause = match report::needs::undefined_function(program, possible) {
+                        Some(_) => causes::of_undefined_function(),
+                        None => causes::of_possible_violation(),
+                    };
                     Status::Unknown(Doubt {
-                        cause: causes::of_possible_violation(),
+                        cause,
                         possible: Some(self.describe_possible(sources, check)),
                         ..self.doubt(sources, check, why)
                     })
@@ -159,6 +164,10 @@ impl Ledger {
         let known = match (&check.kind, reason) {
             (CheckKind::Unsupported(_), Reason::Unsupported { .. }) => None,
             (CheckKind::Unsupported(construct), _) => Some(construct.to_string()),
+            (CheckKind::Fault(cfa::Fault::MissingCode), Reason::Unsupported { .. }) => None,
+            (CheckKind::Fault(cfa::Fault::MissingCode), _) => {
+                check.limitation(self.loaded.checked()).map(|call| call.to_string())
+            }
             // Its operand is the address of a function, whose range says nothing.
             (CheckKind::Fault(cfa::Fault::IncompatibleCall), _) => None,
             _ => alarm.map(|alarm| alarm.known.clone()).filter(|known| !known.is_empty()),

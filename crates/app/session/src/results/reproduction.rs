@@ -10,6 +10,7 @@ use plain_text::encode;
 use report::checks::CheckResult;
 use report::harness::{Harness, Purpose};
 use report::{Summary, Violation, harness};
+use test_case::{earlier_input_file, fuzzer_arguments};
 
 use super::Results;
 use crate::fuzz_input::FuzzInput;
@@ -133,13 +134,22 @@ impl Results<'_> {
         };
         let inputs = violations.filter_map(|check| Some((check, input(check.id)?)));
         let paths = (1..).map_while(|number| places::crash_file(self.request, number));
-        for (path, (check, FuzzInput { bytes, caveat })) in paths.zip(inputs) {
+        for (path, (check, FuzzInput { earlier, bytes, caveat })) in paths.zip(inputs) {
             self.outputs.write(&path, Kind::Listed, &bytes)?;
+            for (number, input) in (1..).zip(&earlier) {
+                self.outputs.write(&earlier_input_file(&path, number), Kind::Listed, input)?;
+            }
             let caveat = caveat.map(|caveat| format!("; {caveat}")).unwrap_or_default();
             let (path, place) = (shown(path), &check.source.location);
-            summary
-                .notes
-                .push(format!("{path} holds the input for the violation at {place}{caveat}"));
+            let calls = match earlier.len() {
+                0 => String::new(),
+                count => {
+                    format!("; it needs earlier calls: ./fuzzer {}", fuzzer_arguments(&path, count))
+                }
+            };
+            let note =
+                format!("{path} holds the input for the violation at {place}{calls}{caveat}");
+            summary.notes.push(note);
         }
         Ok(())
     }

@@ -91,7 +91,7 @@ impl Session {
             if let Some(path) = &request.write_harness {
                 return Ok(ControlFlow::Break(entry.write(&self.outputs, path)?));
             }
-            let caller = entry.caller();
+            let (caller, is_repeated) = (entry.caller(), entry.is_repeated());
             let is_tested = self.samples.applies(request, config, entry.options(), caller)?;
             let lowered = entry.load(kept, is_tested, |linkable| {
                 std::mem::replace(&mut is_announced, true)
@@ -103,6 +103,7 @@ impl Session {
                     ))
             })?;
             self.caller.get_or_init(|| caller);
+            self.is_repeated.get_or_init(|| is_repeated);
             self.substituted.get_or_init(|| decisions.clone());
             let Some((loaded, executable)) = lowered else {
                 return Ok(ControlFlow::Break(String::new()));

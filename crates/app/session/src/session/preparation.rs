@@ -82,6 +82,7 @@ impl Session {
             doubt: None,
             samples,
             caller: OnceLock::new(),
+            is_repeated: OnceLock::new(),
             executable: OnceLock::new(),
             substituted: OnceLock::new(),
             self_check: OnceLock::new(),

@@ -41,7 +41,7 @@ pub(crate) fn priority(finding: &Finding) -> Priority {
 /// The shell commands with which the user can reproduce `finding`.
 pub(super) fn commands(finding: &Finding, caller: Caller) -> Vec<String> {
     match caller {
-        Caller::Fuzzer => vec![finding.case.input_command("input"), "./fuzzer input".into()],
+        Caller::Fuzzer => finding.case.fuzzer_commands(),
         Caller::Startup | Caller::Harness => finding.case.commands(&finding.unset_variables),
     }
 }

@@ -304,7 +304,7 @@ impl Results<'_> {
 /// call.
 fn write_finding(folder: &Path, finding: &Finding, caller: Caller) -> io::Result<()> {
     if caller == Caller::Fuzzer {
-        fs::write(folder.join(test_case::INPUT_FILE), &*finding.case.input)?;
+        finding.case.write_inputs(folder)?;
     } else {
         finding.case.write_to(folder)?;
     }

@@ -338,7 +338,9 @@ fn path_of(run: &Run<'_>, cx: &Cx, finding: &Finding, check: &Check) -> Option<C
 /// happened earlier, and the input is not too long.
 fn is_within_proofs(run: &Run<'_>, finding: &Finding) -> bool {
     let bound = run.verifier.testing.as_ref().and_then(|testing| testing.max_proved_input);
-    finding.earlier_failure.is_none() && bound.is_none_or(|bound| finding.case.input.len() <= bound)
+    let mut inputs = finding.case.earlier_inputs.iter().chain([&finding.case.input]);
+    finding.earlier_failure.is_none()
+        && bound.is_none_or(|bound| inputs.all(|it| it.len() <= bound))
 }
 
 /// Whether abstract interpretation contradicts the `failure` of a test case: `check` forbids

@@ -1,18 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Pointers to single objects, and to what is unknown.
 
-use cfa::types::{Kind, RecordType, Type};
+use cfa::types::{Kind, Type};
 
 use super::{Builder, TRIAL_ROOM, spell, storage};
 use crate::listing::LineKind;
 use crate::place::Place;
-use crate::unit::Member;
 use crate::{STREAM_FILE, Unsupported};
 
 /// The most allocation sites of a harness.
 const MAX_OBJECTS: usize = 4096;
 
-impl<'a> Builder<'_, 'a> {
+impl Builder<'_, '_> {
     /// Emits a `malloc`, assumed to succeed, of `size` bytes or else of one `element`. Returns the
     /// variable that points to the object, which [`Builder::publish`] later stores in `pointer`.
     pub(super) fn allocate(
@@ -52,12 +51,34 @@ impl<'a> Builder<'_, 'a> {
 
     /// Copies a variable to static storage if what it points to would otherwise count as leaked.
     pub(crate) fn keep(&mut self, variable: &Place) -> Result<(), Unsupported> {
-        if self.bounds.keeps_objects {
-            let name = self.code.fresh(&format!("kept_{}", variable.stem));
-            self.code.line(format!("static {};", spell(&variable.ty.writable(), &name, variable)?));
-            self.code.line(format!("{name} = {};", variable.text));
+        if !self.bounds.keeps_objects {
+            return Ok(());
+        }
+        let name = self.code.fresh(&format!("kept_{}", variable.stem));
+        let (ty, value) = (variable.ty.writable(), &variable.text);
+        if self.is_in_loop {
+            // The values of the earlier iterations stay in a list.
+            let (member, new) = (spell(&ty, "value", variable)?, self.code.fresh("kept"));
+            self.code.import("malloc", "void *malloc(size_t)");
+            self.code.line(format!("static struct {name} {{ {member}; void *earlier; }} *{name};"));
+            self.code.line(format!("struct {name} *{new} = malloc(sizeof *{new});"));
+            self.code.assume(format!("{new} != 0"));
+            self.code
+                .line(format!("{new}->value = {value}, {new}->earlier = {name}, {name} = {new};"));
+        } else {
+            self.code.line(format!("static {};", spell(&ty, &name, variable)?));
+            self.code.line(format!("{name} = {value};"));
         }
         Ok(())
+    }
+
+    /// Emits code that gives any value to the parameter `place`. A pointer gets no object of its own.
+    pub(crate) fn any_argument(&mut self, place: &Place) -> Result<(), Unsupported> {
+        if place.ty.target().is_none() {
+            return self.fill(place);
+        }
+        let value = self.code.nondet("pointer", "void *");
+        self.store(place, &value)
     }
 
     /// Emits code that allocates and fills one object of type `ty`, and stores its address in
@@ -82,34 +103,6 @@ impl<'a> Builder<'_, 'a> {
         };
         self.depth -= u32::from(is_structure);
         self.publish(pointer, &variable)
-    }
-
-    /// Whether `record` is a recursive structure, such as a list node: it is already being filled,
-    /// or has a member that points to its own type.
-    pub(super) fn is_recursive(&self, record: &RecordType) -> bool {
-        let links_back = |member: &Member<'a>| {
-            let target = member.ty.target().map(|target| &target.kind);
-            matches!(target, Some(Kind::Record(other)) if other.id == record.id)
-        };
-        self.records.contains(&record.id) || self.unit.members(record).iter().any(links_back)
-    }
-
-    /// Emits code that sets `place`, a pointer to a node of a recursive data structure, to null or
-    /// to a new node of type `ty`. At the maximum depth, the pointer is always null.
-    pub(super) fn link(&mut self, place: &Place, ty: &Type) -> Result<(), Unsupported> {
-        let (name, most) = (spell(&ty.writable(), "", place)?, self.max_depth);
-        self.state(
-            place,
-            &format!("is null or points to one '{name}', in a chain of at most {most} structures"),
-        );
-        self.store(place, "0")?;
-        if self.depth < self.max_depth {
-            let choice = self.code.nondet("bool", "_Bool");
-            self.code.open(&format!("if ({choice})"));
-            self.object(place, ty)?;
-            self.code.close();
-        }
-        Ok(())
     }
 
     /// Emits code that nondeterministically overwrites the already filled pointer `place` with

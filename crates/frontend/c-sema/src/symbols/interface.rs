@@ -165,9 +165,24 @@ fn unused_inline_bodies(ast: &Ast<'_>, unit: &Unit<'_>) -> Vec<Range> {
 /// subfolders, as the options from `pkg-config` do.
 const SYSTEM_FOLDERS: [&str; 3] = ["/usr/include/", "/usr/local/include/", "/usr/lib/"];
 
+/// The extensions of the files that count as headers.
+const HEADER_EXTENSIONS: [&str; 7] = ["h", "H", "hh", "hpp", "inc", "inl", "def"];
+
 /// The path in the last line marker before an offset, if the marker has the flag 3 of system headers
 /// (The C Preprocessor, "Preprocessor Output"), or the path lies in a folder of the system.
 pub fn system_header_at(text: &str, at: u32) -> Option<&str> {
+    file_at(text, at).and_then(|(path, is_of_system)| is_of_system.then_some(path))
+}
+
+/// Whether an offset lies in a header that is no [system header](system_header_at).
+pub fn is_in_project_header(text: &str, at: u32) -> bool {
+    file_at(text, at).is_some_and(|(path, is_of_system)| {
+        !is_of_system && path.rsplit_once('.').is_some_and(|it| HEADER_EXTENSIONS.contains(&it.1))
+    })
+}
+
+/// The path in the last line marker before an offset, and whether it is that of a system header.
+fn file_at(text: &str, at: u32) -> Option<(&str, bool)> {
     // A file may have no markers, so the search skips from one `#` to the next instead of reading each line.
     let text = text.get(..at as usize)?;
     let is_marker = |&start: &usize| {
@@ -176,7 +191,7 @@ pub fn system_header_at(text: &str, at: u32) -> Option<&str> {
     let start = text.rmatch_indices('#').map(|(start, _)| start).find(is_marker)?;
     let (path, flags) = text[start..].lines().next()?.split_once('"')?.1.rsplit_once('"')?;
     let is_in_system_folder = SYSTEM_FOLDERS.iter().any(|folder| path.starts_with(folder));
-    (flags.contains('3') || is_in_system_folder).then_some(path)
+    Some((path, flags.contains('3') || is_in_system_folder))
 }
 
 #[cfg(test)]

@@ -22,7 +22,9 @@ use rustc_hash::{FxBuildHasher, FxHashMap, FxHashSet};
 use c_syntax::ast::{Ast, Expr, Item, Range, Stmt, Unary};
 use c_syntax::error::LoadError;
 
-pub use interface::{Binding, Interface, Reference, make_common, system_header_at};
+pub use interface::{
+    Binding, Interface, Reference, is_in_project_header, make_common, system_header_at,
+};
 use unit::{Entry, Unit};
 
 /// The identity of an object or function with linkage.

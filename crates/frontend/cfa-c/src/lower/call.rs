@@ -563,6 +563,7 @@ impl<'a> Lower<'a> {
             if let Some(promises) = promises {
                 self.check_arguments(call, &promises, &values);
             }
+            self.check_missing_code(call);
             if name == "__builtin_unreachable" {
                 let always = self.exprs.truth_const(true);
                 self.guard(Fault::UnreachableReached, always, Operands::None, range);

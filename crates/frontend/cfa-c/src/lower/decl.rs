@@ -139,6 +139,15 @@ impl<'a> Lower<'a> {
                 lower.set_by_library(name, &place, &ty, range);
                 lower.normalise_booleans(&place, &ty, range);
             }
+            // A volatile object that no file defines is a source of inputs, such as a register.
+            _ if rank == Rank::Declared
+                && !declaration.spelling.qualifiers().volatile
+                && lower.declares_missing_code(range) =>
+            {
+                let what = format!("value of '{name}', which no file defines");
+                lower.set_unmodelled(name, what.into(), &place, &ty, range);
+                lower.normalise_booleans(&place, &ty, range);
+            }
             // An undefined external object has an arbitrary value, as all memory has initially.
             _ if is_arbitrary || rank == Rank::Declared => {
                 if let Place::Vars(slots, _) = &place {

@@ -139,7 +139,19 @@ impl Lower<'_> {
 
     /// Gives the variable `name` of a library any contents, on which no counterexample may depend.
     pub(super) fn set_by_library(&mut self, name: &str, place: &Place, ty: &Type, range: Range) {
-        let what: Arc<str> = format!("value that its library gives '{name}'").into();
+        let what = format!("value that its library gives '{name}'");
+        self.set_unmodelled(name, what.into(), place, ty, range);
+    }
+
+    /// Gives the variable `name` unmodelled contents, which the noun phrase `what` describes.
+    pub(super) fn set_unmodelled(
+        &mut self,
+        name: &str,
+        what: Arc<str>,
+        place: &Place,
+        ty: &Type,
+        range: Range,
+    ) {
         let origin = HavocOrigin::Unmodelled { what: what.clone() };
         match (place, leaves(ty, self.records, self.machine, PARTS)) {
             (Place::Vars(slots, _), _) => {

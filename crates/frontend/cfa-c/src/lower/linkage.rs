@@ -100,6 +100,9 @@ impl<'a> Lower<'a> {
         self.bind_symbol(key, Binding::Func(func));
         self.view_result(func, ty.ret.clone());
         self.note_promises(func, id);
+        if linkage == Linkage::External && self.declares_missing_code(range) {
+            self.declared_in_headers.insert(func);
+        }
         self.declared.function(self.file, name, func, ty, range.0);
         if declaration.has_file_scope() {
             self.bindings[self.file][id.index()] = Some(Binding::Func(func));

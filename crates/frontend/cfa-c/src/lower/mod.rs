@@ -40,6 +40,7 @@ mod linker_symbols;
 mod loop_contracts;
 mod loop_sites;
 mod lvalue;
+mod missing_code;
 mod multiword;
 mod object;
 mod ops;
@@ -249,6 +250,8 @@ struct Lower<'a> {
     /// What the passes must know about the source.
     annotations: Annotations,
     undefined_variables: undefined_variables::UndefinedVariables,
+    /// The functions that a header of the project declares, if missing code is checked.
+    declared_in_headers: rustc_hash::FxHashSet<FuncId>,
     /// The number of groups of unsequenced operands so far, from which each new group gets its
     /// number.
     groups: usize,
@@ -388,6 +391,7 @@ fn begin<'a>(
         evaluation_order: None,
         annotations: Annotations::default(),
         undefined_variables: Default::default(),
+        declared_in_headers: Default::default(),
         groups: 0,
         externals_in_memory,
         inlined: c_expand::InlinedEffects::default(),

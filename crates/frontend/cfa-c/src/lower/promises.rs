@@ -220,7 +220,7 @@ impl<'a> Lower<'a> {
     }
 
     /// Whether a function belongs to the library or has an entry.
-    fn is_described(&self, name: &str) -> bool {
+    pub(super) fn is_described(&self, name: &str) -> bool {
         names::is_function(name) || self.libc.specifications.describes(name)
     }
 

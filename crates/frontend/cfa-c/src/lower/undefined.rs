@@ -76,6 +76,7 @@ impl<'a> Lower<'a> {
         };
         self.check_arguments(call, &promises, values);
         if follows_declarations {
+            self.doubt_call(call);
             self.may_take_ownership(call, &promises, values);
         }
         if let Treatment::Installed(_) = treatment {

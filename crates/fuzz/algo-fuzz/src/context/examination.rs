@@ -97,6 +97,7 @@ impl Context {
         }
         let work = work_before_spinning.unwrap_or(self.executor.complete.work_from_start());
         if !case.is_disturbed()
+            && case.earlier_inputs.is_empty()
             && !is_redundant
             && (ends_well || is_sample || origin == Origin::Start)
         {

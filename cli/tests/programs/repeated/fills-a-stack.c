@@ -1,0 +1,6 @@
+// expect: FALSE
+// run: --function push --confirm
+// output: 'push' is called again and again
+// output: Confirmed:
+static int stack[4], top;
+void push(int value) { stack[top++] = value; }

@@ -1,0 +1,141 @@
+// SPDX-License-Identifier: Apache-2.0
+//! How often a harness calls its function, and the loop that repeats the call.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use c_sema::symbols::is_in_project_header;
+use cfa::assertions::AssertionFunction;
+
+use crate::code::Code;
+use crate::lasting_state::{Definition, Mention, Mentions, Use};
+use crate::unit::Unit;
+
+/// How often the entry function is called.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Calls {
+    /// Once, which stands for any number of calls unless repetition is not wanted.
+    Once,
+    /// Once, although a second call might differ, since the function looks like a proof harness.
+    OnceAsHarness,
+    /// Any number of times, since a call may leave state for the next one.
+    Repeatedly,
+}
+
+/// What the type of a function says about its purpose.
+#[derive(Clone, Copy)]
+pub(crate) struct Shape {
+    pub(crate) has_parameters: bool,
+    pub(crate) has_pointers: bool,
+    pub(crate) has_result: bool,
+}
+
+impl Calls {
+    /// Decides for the function `name` of the `unit` with this `index`.
+    pub(crate) fn of(unit: &Unit<'_>, index: usize, name: &str, shape: Shape) -> Self {
+        let mentions = Mentions::new(unit.program);
+        let mut bodies = mentions.definitions(name, Some(index)).into_iter();
+        let Some(body) = bodies.find(|it| it.unit == index) else { return Self::Once };
+        let checks_leaks = unit.program.options.faults.iter().any(|fault| fault.is_leak());
+        if !shape.has_pointers && creates_inputs(&mentions, body)
+            || !mentions.has_lasting_state(body, checks_leaks)
+        {
+            Self::Once
+        } else if !is_in_header(unit, name) && looks_like_harness(&mentions, body, shape) {
+            Self::OnceAsHarness
+        } else {
+            Self::Repeatedly
+        }
+    }
+
+    /// Starts the code of one call; [`Self::close`] ends it.
+    pub(crate) fn open(self, code: &mut Code<'_, '_>, unit: &Unit<'_>) {
+        if self != Self::Repeatedly {
+            return;
+        }
+        if !unit.checks_termination() {
+            return code.open("do");
+        }
+        let (left, any) = (code.fresh("calls_left"), code.nondet("size_t", "size_t"));
+        code.line(format!("size_t {left} = {any};"));
+        code.open("do");
+        code.line(format!("if ({left} == 0) break;"));
+        code.line(format!("{left}--;"));
+    }
+
+    pub(crate) fn close(self, code: &mut Code<'_, '_>) {
+        if self == Self::Repeatedly {
+            let goes_on = code.nondet("bool", "_Bool");
+            code.close_with(&format!(" while ({goes_on});"));
+        }
+    }
+}
+
+/// Whether a header of the project declares the function `name`, as it does for callers.
+fn is_in_header(unit: &Unit<'_>, name: &str) -> bool {
+    let model = unit.model;
+    let mut history = model.at_file_scope(name).into_iter().flat_map(|it| model.history(it));
+    history.any(|id| is_in_project_header(model.text(), model.declaration(id).at))
+}
+
+/// Whether the function with this `body`, or a helper in its unit, takes inputs from the verifier
+/// or restricts them, as only a harness does.
+fn creates_inputs(mentions: &Mentions<'_>, body: Definition) -> bool {
+    const PREFIXES: [&str; 6] = [
+        "__VERIFIER_nondet_",
+        "nondet_",
+        "__VERIFIER_assume",
+        "__CPROVER_assume",
+        "__CPROVER_havoc_",
+        "__ESBMC_assume",
+    ];
+    let (mut open, mut seen) = (vec![body], BTreeSet::from([body]));
+    while let Some(definition) = open.pop() {
+        for (_, mention) in mentions.within(definition) {
+            let Mention::Function(name) = mention else { continue };
+            if PREFIXES.iter().any(|prefix| name.starts_with(prefix)) {
+                return true;
+            }
+            let callees = mentions.definitions(name, Some(body.unit)).into_iter();
+            open.extend(callees.filter(|it| it.unit == body.unit && seen.insert(*it)));
+        }
+    }
+    false
+}
+
+/// Whether a function without pointer parameters sets up a scenario or tests its outcome, rather
+/// than advances a state of its own.
+fn looks_like_harness(mentions: &Mentions<'_>, body: Definition, shape: Shape) -> bool {
+    let (mut has_called, mut asserts, mut asserts_after_call) = (false, false, false);
+    // For each object, where the first read starts and where the first assignment ends.
+    let (mut reads, mut writes) = (BTreeMap::new(), BTreeMap::new());
+    for (at, mention) in mentions.within(body) {
+        match mention {
+            Mention::Function(name)
+                if AssertionFunction::named(name).is_some() || name == "reach_error" =>
+            {
+                (asserts, asserts_after_call) = (true, has_called);
+            }
+            Mention::Function(name) => {
+                has_called |= !mentions.definitions(name, Some(body.unit)).is_empty();
+            }
+            Mention::Object { object, used, .. } => {
+                if let Use::Read | Use::Update = used {
+                    reads.entry(object).or_insert(at);
+                }
+                match used {
+                    Use::Write(end) => _ = writes.entry(object).or_insert(end),
+                    Use::Update => _ = writes.entry(object).or_insert(at + 1),
+                    Use::Nothing | Use::Read | Use::Escape => {}
+                }
+            }
+        }
+    }
+    let advances = writes.iter().any(|(object, end)| reads.get(object).is_some_and(|at| at < end));
+    match shape {
+        Shape { has_pointers: true, .. } | Shape { has_parameters: true, has_result: true, .. } => {
+            false
+        }
+        Shape { has_parameters: false, has_result: false, .. } => asserts || !advances,
+        Shape { .. } => asserts_after_call && !advances,
+    }
+}
