@@ -219,6 +219,8 @@ faults! {
     UncheckedInline: Memory, "unchecked-inline", 758, "use of a function whose inline definition may differ from the verified one";
     StackOverflow: Stack, "stack-overflow", 770, "stack overflow";
     UnboundedStack: Stack, "unbounded-stack", 770, "use of the stack that may exceed its size";
+    UnsequencedChange: Memory, "unsequenced-change", 758, "change of an object that the same expression also uses, with no sequence point between them";
+    UncheckedOrder: Memory, "unchecked-order", 758, "operands that change what others use, in more orders of evaluation than are analysed";
 }
 
 impl Fault {
@@ -237,6 +239,7 @@ impl Fault {
         (Category::DEFAULT.contains(&self.category()) || self == Self::UninitializedRead)
             && !self.is_unchecked()
             && !matches!(self.category(), Category::DataRace | Category::Stack)
+            && self != Self::UnsequencedChange
     }
 
     /// Whether reaching the target of a guard for this fault is an error. Otherwise reaching the
@@ -248,7 +251,13 @@ impl Fault {
     /// Whether the fault only marks operations that other proofs assume to be harmless. The guards
     /// for such a fault fail whenever they are reached, so only abstract interpretation can prove them.
     pub fn is_reservation(self) -> bool {
-        matches!(self, Self::UncheckedOutput | Self::UndeclaredMemory | Self::OtherVariant)
+        matches!(
+            self,
+            Self::UncheckedOutput
+                | Self::UndeclaredMemory
+                | Self::OtherVariant
+                | Self::UncheckedOrder
+        )
     }
 
     /// Whether the fault is a reservation that the memory domain can prove although its guard is reached.

@@ -131,6 +131,9 @@ pub enum HavocOrigin {
     /// From which member array a pointer in memory is derived, if any. A proof covers every value. A counterexample
     /// is replayed with 0, for which only its object bounds the pointer.
     Derivation,
+    /// Whether an operand is evaluated before one to its left that may end the process. A proof covers every value.
+    /// A counterexample is replayed with 0, that is, from left to right.
+    EarlyOperand,
     /// The padding that the assignment or initialisation of a structure leaves unspecified. A proof
     /// covers every value. A counterexample may copy it, but must not depend on it.
     Padding,
@@ -167,6 +170,9 @@ impl HavocOrigin {
             HavocOrigin::NanBits => Some("bits of a NaN result"),
             HavocOrigin::Placement => Some("bits of an address"),
             HavocOrigin::Derivation => Some("which member array a stored pointer is derived from"),
+            HavocOrigin::EarlyOperand => {
+                Some("whether an operand precedes one that may end the process")
+            }
             HavocOrigin::Padding => Some("padding of a structure"),
             HavocOrigin::LeakedObject(_) => Some("leaked object"),
         }
@@ -174,7 +180,7 @@ impl HavocOrigin {
 
     /// Whether a counterexample is replayed with 0 for the value, whatever an analysis has chosen.
     pub fn is_replayed_as_zero(&self) -> bool {
-        matches!(self, HavocOrigin::Placement | HavocOrigin::Derivation | HavocOrigin::Padding)
+        matches!(self, Self::Placement | Self::Derivation | Self::EarlyOperand | Self::Padding)
     }
 }
 

@@ -429,8 +429,11 @@ impl Dialect {
 pub enum FlexibleArrays {
     /// Arrays of any length.
     AnyLength,
-    /// Trailing arrays declared with `[]`, `[0]` or `[1]` are flexible.
+    /// No level is stated. It is like level 1, but a longer array is flexible too where the program puts its
+    /// structure into a larger block.
     #[default]
+    Unstated,
+    /// Trailing arrays declared with `[]`, `[0]` or `[1]` are flexible.
     ZeroOrOne,
     /// Trailing arrays declared with `[]` or `[0]` are flexible.
     Zero,
@@ -439,12 +442,12 @@ pub enum FlexibleArrays {
 }
 
 impl FlexibleArrays {
-    /// Whether an array of this declared length at the end of a structure counts as a flexible
-    /// array member.
+    /// Whether an array of this declared length at the end of a structure always counts as a
+    /// flexible array member.
     pub fn include(self, length: u64) -> bool {
         match self {
             Self::AnyLength => true,
-            Self::ZeroOrOne => length <= 1,
+            Self::Unstated | Self::ZeroOrOne => length <= 1,
             Self::Zero => length == 0,
             Self::Incomplete => false,
         }

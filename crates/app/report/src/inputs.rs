@@ -79,6 +79,7 @@ fn input(program: &Program, edge: EdgeId, step: Option<usize>, value: i128) -> O
         | HavocOrigin::NanBits
         | HavocOrigin::Placement
         | HavocOrigin::Derivation
+        | HavocOrigin::EarlyOperand
         | HavocOrigin::Padding
         | HavocOrigin::LeakedObject(_) => {
             return None;

@@ -77,6 +77,7 @@ fn phrases(fault: Fault) -> &'static [&'static str] {
         | Fault::OutsideFrame => &[],
         Fault::IncompatibleCall | Fault::IncompatibleObject | Fault::InvalidPrimitive => &[],
         Fault::ShortFile | Fault::UncheckedAssembly | Fault::UncheckedInline => &[],
+        Fault::UnsequencedChange | Fault::UncheckedOrder => &[],
         Fault::LossyCast | Fault::FloatOverflow | Fault::NotANumber => &[],
         Fault::NonTermination | Fault::NoProgress | Fault::Deadlock => &[],
         Fault::DataRace => &["data race", "heap-use-after-free"],

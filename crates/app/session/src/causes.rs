@@ -45,6 +45,8 @@ causes! {
     SHORT_FILE: "short-file", "a mapped file may end before its mapping, where an access raises SIGBUS",
         "map no more than the size that fstat or lseek has given for the descriptor, or that \
          ftruncate has set.";
+    ORDER: "order", "the result of an expression may depend on its order of evaluation",
+        "give each call or change its own statement.";
     INVALID_CALLEE: "invalid-callee", "a function pointer may be invalid",
         "check that the pointer is always set to a function of its type, and that the file which \
          defines that function is given.";
@@ -148,6 +150,7 @@ pub(crate) fn cause(
         (CheckKind::Fault(fault), _) if fault.is_premise() => &UNSUPPORTED,
         (CheckKind::Fault(Fault::MissingCode), _) => &UNDEFINED_FUNCTION,
         (CheckKind::Fault(Fault::OtherVariant), _) => &VARIANT,
+        (CheckKind::Fault(Fault::UncheckedOrder), _) => &ORDER,
         (CheckKind::Fault(Fault::UnwindingBound), _) => &UNWINDING,
         (_, Reason::Bounded(_) | Reason::BoundExceeded(_) | Reason::Skipped) => of_reason(reason),
         (CheckKind::Fault(Fault::UnboundedStack | Fault::StackOverflow), _) => &STACK,

@@ -4,7 +4,7 @@
 use c_sema::initialisers::{self, Step};
 use c_sema::types::{FunctionType, Type};
 use c_sema::{DeclarationKind, UnitModel};
-use c_syntax::ast::{Binary, Expr, ExprRef, Item, Stmt, Storage, Unary};
+use c_syntax::ast::{Binary, Expr, ExprRef, Item, Storage, Unary};
 use rustc_hash::FxHashSet;
 
 use crate::derivation::{is_data_pointer, is_distance_to_header, pointer_operand};
@@ -13,6 +13,7 @@ use crate::holders::{
     untyped_pointer,
 };
 use crate::library::{IndirectAccess, LibraryCall, Source, Transfer};
+use crate::references::returned_values;
 use crate::signatures::{Signature, called_type};
 
 /// A holder gets the value of an expression.
@@ -382,29 +383,22 @@ impl<'a> Assignments<'a> {
     /// Adds the results of the functions of the unit `file`, and the parameters that indirect calls assign.
     fn add_functions(&mut self, program: &Program<'_, 'a>, file: usize) {
         let unit = program.units[file];
-        let mut returns =
-            Vec::from_iter(unit.ast().stmts.iter().filter_map(|(statement, range)| {
-                let &Stmt::Return(Some(value)) = statement else { return None };
-                Some((range.0, value))
-            }));
-        returns.sort_by_key(|&(start, _)| start);
         for item in &unit.ast().items {
-            let Item::Function { declarator, range, .. } = item else { continue };
+            let Item::Function { declarator, .. } = item else { continue };
             let Some((name, _)) = declarator.name() else { continue };
-            let callee = program.function(file, name);
-            if let Callee::Indirect(signature) = callee {
+            if let Callee::Indirect(signature) = program.function(file, name) {
                 for (position, param) in declarator.params().into_iter().flatten().enumerate() {
                     if let Some(id) = unit.declared_by(&param.declarator) {
                         self.add_indirect_parameter(program, (file, id), signature, position);
                     }
                 }
             }
+        }
+        for (name, value) in returned_values(unit) {
             let declaration = unit.top_level(name, DeclarationKind::Function);
-            let Some(Type::Function(function)) = declaration.map(|it| &it.ty) else { continue };
-            let Some(target) = program.result(&callee, &function.ret) else { continue };
-            let [first, end] = [range.0, range.1]
-                .map(|offset| returns.partition_point(|&(start, _)| start < offset));
-            for &(_, value) in &returns[first..end] {
+            if let Some(Type::Function(function)) = declaration.map(|it| &it.ty)
+                && let Some(target) = program.result(&program.function(file, name), &function.ret)
+            {
                 let ty = function.ret.clone();
                 self.add(program, Assignment { target, file, value, ty, is_static: false });
             }

@@ -1,20 +1,23 @@
 // SPDX-License-Identifier: Apache-2.0
 //! What the value of a pointer expression is computed from.
 //!
-//! The bounds follow a pointer through sums, conversions, conditional expressions, and searches such as `strchr`. All
-//! rows of a member with several dimensions have the bounds of that member.
+//! The bounds follow a pointer through sums, conversions, conditional expressions, and searches such as `strchr`. A
+//! row that does not bound its pointers has the bounds of its table.
 
+use c_sema::UnitModel;
 use c_sema::compatibility::interchangeable;
-use c_sema::layout::{find_member, size_align};
 use c_sema::types::Type;
-use c_sema::{DeclarationKind, UnitModel};
 use c_spec::Fact;
-use c_syntax::ast::{Ast, Binary, Expr, ExprRef, Stmt, Storage, Unary};
+use c_syntax::ast::{Ast, Binary, Expr, ExprRef, Stmt, Unary};
+use rustc_hash::{FxHashMap, FxHashSet};
+
+use crate::holders::Program;
+use crate::reaches::{Reach, Reaches};
 
 /// What a pointer is computed from by additions and conversions.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub enum Derivation {
-    /// An expression that selects a member array, and the size of that array in bytes.
+    /// An expression that selects a member array or a row, and the size of that array in bytes.
     Member(ExprRef, u64),
     /// An lvalue or a call, which yields the pointer that some holder has.
     Held(ExprRef),
@@ -27,117 +30,204 @@ pub enum Derivation {
     },
 }
 
-/// What the expression `pointer` is derived from, if that may bound it more tightly than its object.
-pub fn derivation(unit: UnitModel<'_>, pointer: ExprRef) -> Option<Derivation> {
-    let (ast, pointer) = (unit.ast(), unit.chosen(pointer));
-    let of_sum = |left, right| derivation(unit, pointer_operand(unit, left, right));
-    match *ast.expr(pointer) {
-        Expr::Call(..) if let Some(start) = returned_argument(unit, pointer) => {
-            derivation(unit, start)
-        }
-        Expr::Unary(Unary::AddrOf, lvalue)
-            if let Expr::Unary(Unary::Deref, operand) = *ast.expr(lvalue) =>
-        {
-            derivation(unit, operand)
-        }
-        Expr::Block(ref statements) if let Stmt::Expr(last) = *ast.stmt(*statements.last()?) => {
-            derivation(unit, last)
-        }
-        // The initialiser of a pointer may stand in braces.
-        Expr::Init(ref items) => derivation(unit, items.first()?.value),
-        Expr::Ident(_)
-        | Expr::Member { .. }
-        | Expr::Compound(..)
-        | Expr::Index(..)
-        | Expr::Unary(Unary::Deref, _)
-        | Expr::Call(..)
-            if is_data_pointer(&unit.type_of(pointer)) =>
-        {
-            Some(Derivation::Held(pointer))
-        }
-        Expr::Member { .. } => {
-            Some(Derivation::Member(pointer, size_of_bounded_member(unit, pointer)?))
-        }
-        Expr::Update { target, .. } | Expr::Assign(_, target, _) => derivation(unit, target),
-        Expr::Comma(ref parts) => derivation(unit, *parts.last()?),
-        _ if steps_back_to_header(ast, pointer) || is_generic_container_of(unit, pointer) => None,
-        Expr::Binary(Binary::Add | Binary::Sub, left, right)
-            if let ty = unit.type_of(pointer)
-                && (ty.is_pointer_like() || matches!(ty, Type::Unknown(_))) =>
-        {
-            of_sum(left, right)
-        }
-        Expr::Unary(Unary::AddrOf, element)
-            if let Expr::Index(array, index) = *ast.expr(element) =>
-        {
-            of_sum(array, index)
-        }
-        Expr::Index(array, index) if matches!(unit.type_of(pointer), Type::Array(..)) => {
-            of_sum(array, index)
-        }
-        Expr::Unary(Unary::Deref, rows) if matches!(unit.type_of(pointer), Type::Array(..)) => {
-            match *ast.expr(rows) {
-                Expr::Unary(Unary::AddrOf, array) => derivation(unit, array),
-                _ => derivation(unit, rows),
+/// What the derivations in one unit depend on, besides its syntax.
+#[derive(Default)]
+pub(crate) struct UnitFacts {
+    reaches: FxHashMap<ExprRef, Reaches>,
+    /// The calls of the library that return a pointer into their first argument. A function of the user is none, whatever its name.
+    searches: FxHashSet<ExprRef>,
+}
+
+impl UnitFacts {
+    pub(crate) fn new(
+        program: &Program<'_, '_>,
+        file: usize,
+        reaches: FxHashMap<ExprRef, Reaches>,
+    ) -> Self {
+        let unit = program.units[file];
+        let calls = (0..).map(ExprRef).zip(&unit.ast().exprs).filter(|&(at, (expr, _))| {
+            matches!(*expr, Expr::Call(callee, _) if is_search(unit, at) && program.defined(file, callee).is_none())
+        });
+        UnitFacts { reaches, searches: calls.map(|(at, _)| at).collect() }
+    }
+}
+
+/// The derivations of the pointers in one unit.
+#[derive(Clone, Copy)]
+pub struct Derivations<'d> {
+    pub(crate) unit: UnitModel<'d>,
+    /// `None` for a model of the library, and if bounds are not checked.
+    pub(crate) facts: Option<&'d UnitFacts>,
+}
+
+impl Derivations<'_> {
+    fn reaches(self, array: ExprRef) -> Option<Reaches> {
+        self.facts?.reaches.get(&array).copied()
+    }
+
+    /// The reach of a subscript that is applied to the expression `array`.
+    pub fn reach_of_subscript(self, array: ExprRef) -> Reach {
+        self.reaches(array).map_or(Reach::Array, |it| it.subscript)
+    }
+
+    /// The reach of the pointers that are derived from the expression `array`.
+    pub fn reach_of_pointers(self, array: ExprRef) -> Reach {
+        self.reaches(array).map_or(Reach::Beyond, |it| it.pointers)
+    }
+
+    /// If `at` is a call of the library that returns a pointer into one of its arguments, such as `strchr(text, ':')`
+    /// or `strcpy(to, from)`, possibly with a cast: that argument. The result may be null.
+    pub fn returned_argument(self, at: ExprRef) -> Option<ExprRef> {
+        let at = self.unit.chosen(at);
+        match *self.unit.ast().expr(at) {
+            Expr::Cast(_, operand) | Expr::Assign(None, _, operand) => {
+                self.returned_argument(operand)
             }
+            Expr::Call(_, ref args) if self.facts?.searches.contains(&at) => args.first().copied(),
+            _ => None,
         }
-        Expr::Cond(condition, yes, no) => {
-            let yes = yes.unwrap_or(condition);
-            let is_derived = derivation(unit, yes).or_else(|| derivation(unit, no)).is_some();
-            is_derived.then_some(Derivation::Choice { condition, arms: [yes, no] })
+    }
+
+    /// What the expression `pointer` is derived from, if that may bound it more tightly than its object.
+    pub fn of(self, pointer: ExprRef) -> Option<Derivation> {
+        let unit = self.unit;
+        let (ast, pointer) = (unit.ast(), unit.chosen(pointer));
+        if let Some(reaches) = self.reaches(pointer).filter(|it| it.pointers != Reach::Beyond) {
+            return Some(Derivation::Member(pointer, reaches.size));
         }
-        // A converted pointer to the first member points to the structure (C17 6.7.2.1p15).
-        Expr::Cast(_, operand) if !is_first_member(unit, operand) => {
-            converted_derivation(unit, operand, &unit.type_of(pointer))
+        let of_sum = |left, right| self.of(pointer_operand(unit, left, right));
+        match *ast.expr(pointer) {
+            Expr::Call(..) if let Some(start) = self.returned_argument(pointer) => self.of(start),
+            Expr::Unary(Unary::AddrOf, lvalue)
+                if let Expr::Unary(Unary::Deref, operand) = *ast.expr(lvalue) =>
+            {
+                self.of(operand)
+            }
+            Expr::Block(ref statements)
+                if let Stmt::Expr(last) = *ast.stmt(*statements.last()?) =>
+            {
+                self.of(last)
+            }
+            // The initialiser of a pointer may stand in braces.
+            Expr::Init(ref items) => self.of(items.first()?.value),
+            Expr::Ident(_)
+            | Expr::Member { .. }
+            | Expr::Compound(..)
+            | Expr::Index(..)
+            | Expr::Unary(Unary::Deref, _)
+            | Expr::Call(..)
+                if is_data_pointer(&unit.type_of(pointer)) =>
+            {
+                Some(Derivation::Held(pointer))
+            }
+            Expr::Unary(Unary::AddrOf, array) if matches!(unit.type_of(array), Type::Array(..)) => {
+                self.of(array)
+            }
+            Expr::Update { target, .. } | Expr::Assign(_, target, _) => self.of(target),
+            Expr::Comma(ref parts) => self.of(*parts.last()?),
+            _ if steps_back_to_header(ast, pointer) || is_generic_container_of(unit, pointer) => {
+                None
+            }
+            Expr::Binary(Binary::Add | Binary::Sub, left, right)
+                if let ty = unit.type_of(pointer)
+                    && (ty.is_pointer_like() || matches!(ty, Type::Unknown(_))) =>
+            {
+                of_sum(left, right)
+            }
+            Expr::Unary(Unary::AddrOf, element)
+                if let Expr::Index(array, index) = *ast.expr(element) =>
+            {
+                of_sum(array, index)
+            }
+            Expr::Index(array, index) if matches!(unit.type_of(pointer), Type::Array(..)) => {
+                of_sum(array, index)
+            }
+            Expr::Unary(Unary::Deref, rows) if matches!(unit.type_of(pointer), Type::Array(..)) => {
+                self.of(rows)
+            }
+            Expr::Cond(condition, yes, no) => {
+                let yes = yes.unwrap_or(condition);
+                let is_derived = self.of(yes).or_else(|| self.of(no)).is_some();
+                is_derived.then_some(Derivation::Choice { condition, arms: [yes, no] })
+            }
+            Expr::Cast(_, operand) => self.converted(operand, &unit.type_of(pointer)),
+            _ => None,
         }
-        _ => None,
+    }
+
+    /// The [derivation](Self::of) of `pointer` after its conversion to `ty`. A pointer that becomes one to a structure may be
+    /// meant to reach all of that structure.
+    pub fn converted(self, pointer: ExprRef, ty: &Type) -> Option<Derivation> {
+        let Type::Pointer(target) = ty else { return None };
+        let unit = self.unit;
+        let derivation = self.of(pointer)?;
+        let is_same =
+            || interchangeable(target, &unit.accessed_type(pointer, true), unit.records());
+        (!matches!(**target, Type::Record(_)) || is_same()).then_some(derivation)
+    }
+
+    /// Whether the lvalue `element`, such as `s.m[i]` or `*p`, may be an element of a member array.
+    pub fn may_be_element_of_member(self, element: ExprRef) -> bool {
+        let unit = self.unit;
+        let pointer = match *unit.ast().expr(unit.chosen(element)) {
+            Expr::Index(left, right) => pointer_operand(unit, left, right),
+            Expr::Unary(Unary::Deref, pointer) => pointer,
+            _ => return false,
+        };
+        is_named_array(unit, pointer) || self.of(pointer).is_some()
+    }
+
+    /// The members and holders from which `value` may be derived after its conversion to `ty`, if any, each with the
+    /// expression that is derived from it. None of them is a [`Derivation::Choice`].
+    pub(crate) fn sources(self, value: ExprRef, ty: Option<&Type>) -> Vec<(ExprRef, Derivation)> {
+        let derive = |value| match ty {
+            Some(ty) => self.converted(value, ty),
+            None => self.of(value),
+        };
+        match derive(value) {
+            Some(Derivation::Choice { arms, .. }) => {
+                arms.into_iter().flat_map(|arm| self.sources(arm, ty)).collect()
+            }
+            other => Vec::from_iter(other.map(|derivation| (value, derivation))),
+        }
+    }
+
+    /// Whether `value` has the very address of the member or holder from which it is derived.
+    pub(crate) fn keeps_address(self, value: ExprRef) -> bool {
+        let unit = self.unit;
+        let value = unit.chosen(value);
+        match *unit.ast().expr(value) {
+            Expr::Cast(_, operand) | Expr::Assign(None, operand, _) => self.keeps_address(operand),
+            Expr::Cond(condition, yes, no) => [yes.unwrap_or(condition), no]
+                .into_iter()
+                .all(|it| self.of(it).is_none() || self.keeps_address(it)),
+            _ => matches!(
+                self.of(value),
+                Some(Derivation::Member(source, _) | Derivation::Held(source)) if source == value
+            ),
+        }
     }
 }
 
-/// The [`derivation`] of `pointer` after its conversion to `ty`. A pointer that becomes one to a structure may be
-/// meant to reach all of that structure.
-pub fn converted_derivation(
-    unit: UnitModel<'_>,
-    pointer: ExprRef,
-    ty: &Type,
-) -> Option<Derivation> {
-    let Type::Pointer(target) = ty else { return None };
-    if **target == Type::Void && is_first_member(unit, pointer) {
-        return None;
-    }
-    let derivation = derivation(unit, pointer)?;
-    let is_same = || interchangeable(target, &unit.accessed_type(pointer, true), unit.records());
-    (!matches!(**target, Type::Record(_)) || is_same()).then_some(derivation)
+/// Whether `call` names a function with the name of one of the library that returns a pointer into its first argument.
+pub(crate) fn is_search(unit: UnitModel<'_>, call: ExprRef) -> bool {
+    let Expr::Call(callee, _) = *unit.ast().expr(call) else { return false };
+    matches!(*unit.ast().expr(callee), Expr::Ident(name) if Fact::ReturnsIntoFirstArgument.holds_for(cfa::plain_name(name)))
+        && !matches!(unit.type_of(callee), Type::Pointer(_))
 }
 
-/// If `at` is a call of the library that returns a pointer into one of its arguments, such as `strchr(text, ':')`
-/// or `strcpy(to, from)`, possibly with a cast: that argument. The result may be null.
-pub fn returned_argument(unit: UnitModel<'_>, at: ExprRef) -> Option<ExprRef> {
-    match *unit.ast().expr(unit.chosen(at)) {
-        Expr::Cast(_, operand) | Expr::Assign(None, _, operand) => returned_argument(unit, operand),
-        Expr::Call(callee, ref args) if let Expr::Ident(name) = *unit.ast().expr(callee) => {
-            let is_derived = Fact::ReturnsIntoFirstArgument.holds_for(cfa::plain_name(name))
-                && is_external_function(unit, callee);
-            args.first().copied().filter(|_| is_derived)
-        }
-        _ => None,
+/// The operand of the casts with which `at` starts.
+pub fn without_casts(ast: &Ast<'_>, mut at: ExprRef) -> ExprRef {
+    while let Expr::Cast(_, operand) = *ast.expr(at) {
+        at = operand;
     }
-}
-
-/// Whether the identifier `callee` names a function with external linkage. Only then does C reserve a name of the
-/// library for that function (C17 7.1.3).
-fn is_external_function(unit: UnitModel<'_>, callee: ExprRef) -> bool {
-    let ids = unit.resolve(callee).into_iter().flat_map(|id| unit.history(id));
-    ids.map(|id| unit.declaration(id))
-        .all(|it| it.kind == DeclarationKind::Function && it.storage != Storage::Static)
+    at
 }
 
 /// The member expression `s.m` in an argument of the form `s.m`, `s.m + i` or `&s.m[i]`, possibly
 /// with a cast. The test is syntactic, so the member need not be an array.
-pub fn named_member(ast: &Ast<'_>, mut argument: ExprRef) -> Option<ExprRef> {
-    while let Expr::Cast(_, inner) = ast.expr(argument) {
-        argument = *inner;
-    }
+pub fn named_member(ast: &Ast<'_>, argument: ExprRef) -> Option<ExprRef> {
+    let mut argument = without_casts(ast, argument);
     loop {
         argument = match *ast.expr(argument) {
             Expr::Member { .. } => return Some(argument),
@@ -152,16 +242,6 @@ pub fn named_member(ast: &Ast<'_>, mut argument: ExprRef) -> Option<ExprRef> {
     }
 }
 
-/// Whether the lvalue `element`, such as `s.m[i]` or `*p`, may be an element of a member array.
-pub fn may_be_element_of_member(unit: UnitModel<'_>, element: ExprRef) -> bool {
-    let pointer = match *unit.ast().expr(unit.chosen(element)) {
-        Expr::Index(left, right) => pointer_operand(unit, left, right),
-        Expr::Unary(Unary::Deref, pointer) => pointer,
-        _ => return false,
-    };
-    is_named_array(unit, pointer) || derivation(unit, pointer).is_some()
-}
-
 /// Whether `pointer` is a member array or one of its rows, as `s.m` and `s.m[i]` are. The check of a subscript then
 /// keeps each access through `pointer` within that member.
 pub fn is_named_array(unit: UnitModel<'_>, pointer: ExprRef) -> bool {
@@ -169,40 +249,6 @@ pub fn is_named_array(unit: UnitModel<'_>, pointer: ExprRef) -> bool {
         Expr::Member { .. } => true,
         Expr::Index(left, right) => is_named_array(unit, pointer_operand(unit, left, right)),
         _ => false,
-    }
-}
-
-/// The members and holders from which `value` may be derived after its conversion to `ty`, if any, each with the
-/// expression that is derived from it. None of them is a [`Derivation::Choice`].
-pub(crate) fn sources(
-    unit: UnitModel<'_>,
-    value: ExprRef,
-    ty: Option<&Type>,
-) -> Vec<(ExprRef, Derivation)> {
-    let derive = |value| match ty {
-        Some(ty) => converted_derivation(unit, value, ty),
-        None => derivation(unit, value),
-    };
-    match derive(value) {
-        Some(Derivation::Choice { arms, .. }) => {
-            arms.into_iter().flat_map(|arm| sources(unit, arm, ty)).collect()
-        }
-        other => Vec::from_iter(other.map(|derivation| (value, derivation))),
-    }
-}
-
-/// Whether `value` has the very address of the member or holder from which it is derived.
-pub(crate) fn keeps_address(unit: UnitModel<'_>, value: ExprRef) -> bool {
-    let value = unit.chosen(value);
-    match *unit.ast().expr(value) {
-        Expr::Cast(_, operand) | Expr::Assign(None, operand, _) => keeps_address(unit, operand),
-        Expr::Cond(condition, yes, no) => [yes.unwrap_or(condition), no]
-            .into_iter()
-            .all(|it| derivation(unit, it).is_none() || keeps_address(unit, it)),
-        _ => matches!(
-            derivation(unit, value),
-            Some(Derivation::Member(source, _) | Derivation::Held(source)) if source == value
-        ),
     }
 }
 
@@ -247,26 +293,4 @@ pub(crate) fn is_distance_to_header(ast: &Ast<'_>, at: ExprRef) -> bool {
         | Expr::Unary(Unary::AddrOf, _) => true,
         _ => false,
     }
-}
-
-/// Whether `at` selects an array at the start of its structure. A choice between such an array and another bounded
-/// pointer is a choice between arrays, and not between structures.
-fn is_first_member(unit: UnitModel<'_>, at: ExprRef) -> bool {
-    if let Expr::Cond(_, Some(yes), no) = *unit.ast().expr(at) {
-        return [yes, no]
-            .into_iter()
-            .all(|arm| is_first_member(unit, arm) || derivation(unit, arm).is_none());
-    }
-    let Expr::Member { object, field, arrow } = *unit.ast().expr(at) else { return false };
-    let Type::Record(record) = unit.accessed_type(object, arrow) else { return false };
-    find_member(unit.records(), record, field)
-        .is_some_and(|(bit, member)| bit == 0 && matches!(member.ty, Type::Array(..)))
-}
-
-/// The size in bytes of the member array `at`, unless programs customarily go beyond such an array: a
-/// trailing one, a part of a union, or one of a single element that marks where other members start.
-fn size_of_bounded_member(unit: UnitModel<'_>, at: ExprRef) -> Option<u64> {
-    let ty @ Type::Array(_, Some(2..)) = unit.type_of(at) else { return None };
-    let (size, _) = size_align(&ty, unit.records(), unit.machine())?;
-    (!unit.is_last_member(at) && unit.enclosing_unions(at).is_empty()).then_some(size)
 }

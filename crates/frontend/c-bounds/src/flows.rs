@@ -13,13 +13,11 @@ use rustc_hash::{FxHashMap, FxHashSet};
 
 use crate::aliases::{AliasSet, Aliases};
 use crate::assignments::{Assignment, Assignments};
-use crate::derivation::{Derivation, derivation, is_named_array, keeps_address, sources};
-use crate::holders::{Holder, Program, Site, Variable, untyped_pointer};
+use crate::derivation::{Derivation, Derivations, UnitFacts, is_named_array};
+use crate::holders::{Expression, Holder, Program, Site, Variable, untyped_pointer};
 use crate::library::{Access, Source, Transfer};
+use crate::reaches::{Reach, reaches};
 use crate::signatures::Pointee;
-
-/// An expression, with the index of its translation unit.
-type Expression = (usize, ExprRef);
 
 /// A class of holders.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
@@ -29,7 +27,7 @@ pub struct ClassId(pub usize);
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub struct OriginId(pub usize);
 
-/// A member array from which pointers are derived. All numbers count bytes.
+/// A member array or a row from which pointers are derived. All numbers count bytes.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct Origin {
     /// The name of the member.
@@ -40,6 +38,8 @@ pub struct Origin {
     pub offset: u64,
     /// The size of that structure.
     pub structure_size: u64,
+    /// Whether the pointers may be meant to leave the array.
+    pub is_doubtful: bool,
     /// The expression that selects the array, if it stands in the initialiser of a static object. Each such
     /// expression is an origin of its own.
     pub static_selection: Option<Expression>,
@@ -52,6 +52,27 @@ pub struct Candidate {
     pub origin: OriginId,
     /// Whether a pointer may have moved away from the start of the array.
     pub is_displaced: bool,
+}
+
+/// What the arrays that may bound a pointer have in common.
+#[derive(Clone, Debug)]
+pub struct Arrays {
+    /// The least and the greatest of their sizes in bytes.
+    pub sizes: RangeInclusive<u64>,
+    /// Whether the pointer may be meant to leave one of them.
+    pub is_doubtful: bool,
+}
+
+impl Arrays {
+    fn one(size: u64, is_doubtful: bool) -> Self {
+        Arrays { sizes: size..=size, is_doubtful }
+    }
+
+    fn join(self, other: Self) -> Self {
+        let (a, b) = (self.sizes, other.sizes);
+        let sizes = *a.start().min(b.start())..=*a.end().max(b.end());
+        Arrays { sizes, is_doubtful: self.is_doubtful || other.is_doubtful }
+    }
 }
 
 /// An expression whose value goes to a bounded class, or to an alias of one.
@@ -83,6 +104,7 @@ struct Flow {
 /// The bounded holders of a program, and the expressions that read and write them.
 #[derive(Default)]
 pub struct Flows {
+    units: Vec<UnitFacts>,
     origins: Vec<Origin>,
     /// The candidates of each bounded vertex.
     candidates: FxHashMap<Vertex, Vec<Candidate>>,
@@ -106,21 +128,33 @@ pub struct Flows {
 
 impl Flows {
     /// Analyses the user's `units`, which call a library with these `specifications`. `has_unseen_calls` tells
-    /// by the name of a function whether anything but a direct call may enter it.
+    /// by the name of a function whether anything but a direct call may enter it. Unless it `follows_pointers`, no holder is bounded.
     pub fn new<'a>(
         units: &[UnitModel<'a>],
         symbols: &Symbols<'a>,
         specifications: &Specifications,
         has_unseen_calls: impl Fn(&str) -> bool,
+        follows_pointers: bool,
     ) -> Self {
         let program = Program::new(units, symbols, specifications, has_unseen_calls);
         let assignments = Assignments::of(&program);
-        let mut graph = Graph::new(&program, &assignments);
+        let reaches = reaches(&program, &assignments).into_iter().enumerate();
+        let units = Vec::from_iter(reaches.map(|(file, it)| UnitFacts::new(&program, file, it)));
+        if !follows_pointers {
+            return Flows { units, ..Flows::default() };
+        }
+        let mut graph = Graph::new(&program, &assignments, &units);
         graph.add_flows();
         graph.add_accesses();
         graph.remove_unused_flows();
         graph.propagate();
-        graph.finish()
+        let flows = graph.finish();
+        Flows { units, ..flows }
+    }
+
+    /// The derivations of the pointers in `unit`, which has the index `file`.
+    pub fn derivations<'d>(&'d self, file: usize, unit: UnitModel<'d>) -> Derivations<'d> {
+        Derivations { unit, facts: self.units.get(file) }
     }
 
     /// Whether a class is bounded.
@@ -204,32 +238,33 @@ impl Flows {
         self.sets[class.0]
     }
 
-    /// The least and the greatest size in bytes of the member arrays that may bound the pointers of the bounded `class`.
-    pub fn sizes_of_class(&self, class: ClassId) -> RangeInclusive<u64> {
-        self.sizes_of_vertex(Vertex::Class(class))
+    /// The arrays that may bound the pointers of the bounded `class`.
+    pub fn arrays_of_class(&self, class: ClassId) -> Arrays {
+        self.arrays_of_vertex(Vertex::Class(class))
     }
 
-    fn sizes_of_vertex(&self, bounded: Vertex) -> RangeInclusive<u64> {
-        let sizes = self.candidates[&bounded].iter().map(|it| self.origins[it.origin.0].size);
-        let (least, greatest) = sizes
-            .fold((u64::MAX, 0), |(least, greatest), size| (least.min(size), greatest.max(size)));
-        least..=greatest
+    fn arrays_of_vertex(&self, bounded: Vertex) -> Arrays {
+        let origins = self.candidates[&bounded].iter().map(|it| &self.origins[it.origin.0]);
+        let arrays = origins.map(|it| Arrays::one(it.size, it.is_doubtful));
+        arrays.reduce(Arrays::join).expect("a bounded vertex has a candidate")
     }
 
-    /// The least and the greatest size in bytes of the member arrays that may bound a pointer with this
-    /// `derivation` in the unit `file`; `None` if no member array does.
-    pub fn sizes(
+    /// The arrays that may bound a pointer with the derivation `source` in the unit `file`; `None` if none does.
+    pub fn arrays(
         &self,
         (file, unit): (usize, UnitModel<'_>),
         source: Derivation,
-    ) -> Option<RangeInclusive<u64>> {
+    ) -> Option<Arrays> {
+        let derivations = self.derivations(file, unit);
         match source {
-            Derivation::Member(_, size) => Some(size..=size),
-            Derivation::Held(at) => Some(self.sizes_of_vertex(*self.readers.get(&(file, at))?)),
+            Derivation::Member(array, size) => {
+                Some(Arrays::one(size, derivations.reach_of_pointers(array) == Reach::Doubtful))
+            }
+            Derivation::Held(at) => Some(self.arrays_of_vertex(*self.readers.get(&(file, at))?)),
             Derivation::Choice { arms, .. } => {
-                let ranges =
-                    arms.iter().filter_map(|&arm| self.sizes((file, unit), derivation(unit, arm)?));
-                ranges.reduce(|a, b| *a.start().min(b.start())..=*a.end().max(b.end()))
+                let arms =
+                    arms.iter().filter_map(|&arm| self.arrays((file, unit), derivations.of(arm)?));
+                arms.reduce(Arrays::join)
             }
         }
     }
@@ -254,6 +289,7 @@ struct Read {
 struct Graph<'g, 'a> {
     program: &'g Program<'g, 'a>,
     assignments: &'g Assignments<'a>,
+    units: &'g [UnitFacts],
     aliases: Aliases<'a>,
     /// The class of each set of aliases. A pointer loses its bounds when it is converted to one to another
     /// structure, so the pointers to each structure form a class of their own.
@@ -267,7 +303,11 @@ struct Graph<'g, 'a> {
 
 impl<'g, 'a> Graph<'g, 'a> {
     /// A graph without edges, whose classes unite the holders that are aliases.
-    fn new(program: &'g Program<'g, 'a>, assignments: &'g Assignments<'a>) -> Self {
+    fn new(
+        program: &'g Program<'g, 'a>,
+        assignments: &'g Assignments<'a>,
+        units: &'g [UnitFacts],
+    ) -> Self {
         // A parameter that is no plain variable is the same memory as the arguments.
         let parameters = assignments.indirect_parameters.iter();
         let parameters = parameters
@@ -276,6 +316,7 @@ impl<'g, 'a> Graph<'g, 'a> {
         Graph {
             program,
             assignments,
+            units,
             aliases: Aliases::new(assignments.aliases.iter().copied().chain(parameters)),
             class_ids: FxHashMap::default(),
             origins: FxHashMap::default(),
@@ -284,6 +325,10 @@ impl<'g, 'a> Graph<'g, 'a> {
             reads: Vec::new(),
             result: Flows::default(),
         }
+    }
+
+    fn derivations(&self, file: usize) -> Derivations<'g> {
+        Derivations { unit: self.program.units[file], facts: Some(&self.units[file]) }
     }
 
     /// The vertex of the pointers of type `ty` in `holder`.
@@ -315,7 +360,7 @@ impl<'g, 'a> Graph<'g, 'a> {
     fn add_flows(&mut self) {
         let all = self.assignments;
         for &Assignment { target, file, value, ref ty, is_static } in &all.assignments {
-            let displaces = !keeps_address(self.program.units[file], value);
+            let displaces = !self.derivations(file).keeps_address(value);
             let flow = Flow { target: self.vertex(target, ty), displaces };
             self.add_value((file, value), ty, flow, is_static);
         }
@@ -323,7 +368,7 @@ impl<'g, 'a> Graph<'g, 'a> {
             let flow = Flow { target: self.vertex(target, ty), displaces };
             match *source {
                 Source::Value(file, value) => {
-                    let displaces = displaces || !keeps_address(self.program.units[file], value);
+                    let displaces = displaces || !self.derivations(file).keeps_address(value);
                     self.add_value((file, value), ty, Flow { displaces, ..flow }, false);
                 }
                 Source::Held(holder) => {
@@ -363,12 +408,14 @@ impl<'g, 'a> Graph<'g, 'a> {
     /// Adds the `flow` of `value`, which is converted to `ty`.
     fn add_value(&mut self, (file, value): Expression, ty: &Type, flow: Flow, is_static: bool) {
         let unit = self.program.units[file];
-        for (derived, source) in sources(unit, value, Some(ty)) {
+        for (derived, source) in self.derivations(file).sources(value, Some(ty)) {
             match source {
                 Derivation::Member(member, size) => {
                     let static_selection = is_static.then_some((file, member));
+                    let is_doubtful =
+                        self.derivations(file).reach_of_pointers(member) == Reach::Doubtful;
                     let Some(origin) = origin_of(unit, member, size) else { continue };
-                    let origin = self.intern(Origin { static_selection, ..origin });
+                    let origin = self.intern(Origin { static_selection, is_doubtful, ..origin });
                     self.selections.push(Selection { member: (file, member), origin, flow });
                     if member != derived {
                         self.result.displaced.insert((file, member));
@@ -396,7 +443,7 @@ impl<'g, 'a> Graph<'g, 'a> {
         self.result.displaced.extend(&self.assignments.displaced_in_arguments);
         for &(file, pointer) in &self.assignments.accessed {
             let unit = self.program.units[file];
-            for (_, source) in sources(unit, pointer, None) {
+            for (_, source) in self.derivations(file).sources(pointer, None) {
                 match source {
                     Derivation::Held(at) if !self.selections.is_empty() => {
                         self.add_read((file, at), None);
@@ -531,12 +578,20 @@ impl<'g, 'a> Graph<'g, 'a> {
     }
 }
 
-/// The origin that the expression `member` selects, an array of `size` bytes.
-fn origin_of(unit: UnitModel<'_>, member: ExprRef, size: u64) -> Option<Origin> {
-    let Expr::Member { object, field, arrow } = *unit.ast().expr(member) else { return None };
+/// The origin that the expression `array` selects, which has `size` bytes. A row counts as a structure of its own.
+fn origin_of(unit: UnitModel<'_>, array: ExprRef, size: u64) -> Option<Origin> {
+    let name = "a row".to_owned();
+    let row = Origin {
+        name,
+        size,
+        offset: 0,
+        structure_size: size,
+        is_doubtful: false,
+        static_selection: None,
+    };
+    let Expr::Member { object, field, arrow } = *unit.ast().expr(array) else { return Some(row) };
     let structure @ Type::Record(index) = unit.accessed_type(object, arrow) else { return None };
     let (bit, _) = find_member(unit.records(), index, field)?;
     let (structure_size, _) = size_align(&structure, unit.records(), unit.machine())?;
-    let name = field.to_owned();
-    Some(Origin { name, size, offset: bit / 8, structure_size, static_selection: None })
+    Some(Origin { name: field.to_owned(), offset: bit / 8, structure_size, ..row })
 }

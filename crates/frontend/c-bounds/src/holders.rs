@@ -19,6 +19,9 @@ use crate::signatures::{Pointee, Signature};
 /// A declaration, with the index of its translation unit.
 pub(crate) type Variable = (usize, DeclarationId);
 
+/// An expression, with the index of its translation unit.
+pub(crate) type Expression = (usize, ExprRef);
+
 /// Where a program keeps pointers.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub(crate) enum Site<'a> {
@@ -208,6 +211,18 @@ impl<'p, 'a> Program<'p, 'a> {
                 _ => Signature::without_prototype(args.len()),
             }),
         }
+    }
+
+    /// The user's function that the expression `callee` names in the unit `file`.
+    pub(crate) fn defined(
+        &self,
+        file: usize,
+        callee: ExprRef,
+    ) -> Option<(SymbolKey<'a>, &Function)> {
+        let declaration = self.units[file].referent(callee)?;
+        let key = (declaration.kind == DeclarationKind::Function)
+            .then(|| self.symbols.key(file, declaration.name))?;
+        Some((key, self.functions.get(&key)?))
     }
 
     /// The function that `name` denotes in the unit `file`.

@@ -14,8 +14,18 @@
 //! the results of functions, and the arguments of functions that are called through pointers. A holder is *bounded* if
 //! a pointer into a member array may get there, and may go on from there to an access. The analysis ignores the order of statements.
 //!
+//! C programs customarily leave a member on purpose. So each expression that selects a member array or a row first gets
+//! a [`Reach`], which is read from the lengths and strides that go with it.
+//!
 //! | Module | Contents |
 //! |---|---|
+//! | `structures` | layouts, and the place of a member in them |
+//! | `references` | the definitions and the readers of variables |
+//! | `measures` | what a length, a stride or an end is made from |
+//! | `blocks` | what may follow a structure in its block of memory |
+//! | `uses` | the uses of the address of an array, with their measures |
+//! | `evidence` | whether those measures point beyond the array |
+//! | `reaches` | the [`Reach`] of each member array and row |
 //! | `derivation` | what the value of one expression is computed from |
 //! | `signatures` | the types of pointers and functions by which holders are told apart |
 //! | `holders` | the holder that an expression denotes |
@@ -26,16 +36,23 @@
 
 mod aliases;
 mod assignments;
+mod blocks;
 mod derivation;
+mod evidence;
 mod flows;
 mod holders;
 mod library;
+mod measures;
+mod reaches;
+mod references;
 mod signatures;
+mod structures;
+mod uses;
 
 pub use aliases::AliasSet;
 pub use derivation::{
-    Derivation, converted_derivation, derivation, is_named_array, may_be_element_of_member,
-    named_member, pointer_operand, returned_argument,
+    Derivation, Derivations, is_named_array, named_member, pointer_operand, without_casts,
 };
-pub use flows::{Candidate, ClassId, Flows, Origin, OriginId, Store};
+pub use flows::{Arrays, Candidate, ClassId, Flows, Origin, OriginId, Store};
 pub use library::Access;
+pub use reaches::Reach;

@@ -13,7 +13,7 @@ use c_spec::{Clause, Entry, Extent, Keeping, Operand, Parameter, Place, Timing, 
 use c_syntax::ast::ExprRef;
 
 use crate::assignments::Assignments;
-use crate::derivation::{is_data_pointer, named_member, returned_argument};
+use crate::derivation::{is_data_pointer, is_search, named_member};
 use crate::holders::{Holder, Program, Site, untyped_pointer};
 use crate::signatures::called_type;
 
@@ -103,7 +103,7 @@ impl<'c, 'a> LibraryCall<'c, 'a> {
                 }
                 Clause::Prints(_) => self.add_list(found, Access::Read),
                 Clause::Scans(_) => self.add_list(found, Access::Write),
-                Clause::Returns(values) if returned_argument(unit, self.at).is_none() => {
+                Clause::Returns(values) if !is_search(unit, self.at) => {
                     self.add_result(found, values);
                 }
                 Clause::Stores { values, target, member: None, .. } => {

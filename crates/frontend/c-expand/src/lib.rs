@@ -46,7 +46,7 @@ pub use goto_loops::{GotoLoop, goto_loops};
 pub use initialisers::static_initialiser;
 pub use scopes::{Alive, Declarations};
 pub use sites::{Header, Sites};
-pub use unsequenced::{Code, InlinedEffects};
+pub use unsequenced::{Code, Conflict, InlinedEffects};
 pub use value::{Place, Slot, Val};
 
 /// The interface through which helper crates emit CFA code for the source construct that is being

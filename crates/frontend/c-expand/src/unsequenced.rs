@@ -31,8 +31,17 @@ pub struct InlinedEffects {
     pub scans: Vec<Edges<usize>>,
 }
 
+/// Through what an inlined builtin and another operand may affect each other.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub enum Conflict {
+    /// Both access memory, which need not be the same.
+    Memory,
+    /// Both use one variable.
+    Variable,
+}
+
 impl InlinedEffects {
-    /// Whether inlined builtins make the order of two unsequenced operands matter. Each operand is
+    /// How inlined builtins make the order of two unsequenced operands matter, if they do. Each operand is
     /// given by its edges and values. The conflicts are two uses of `va_arg`, an atomic and another
     /// memory access, and a `scanf` and a use of its destination.
     pub fn conflict(
@@ -40,7 +49,7 @@ impl InlinedEffects {
         Code { edges, exprs, vars: all }: Code<'_>,
         (left, left_values): (&Edges<usize>, &[Val]),
         (right, right_values): (&Edges<usize>, &[Val]),
-    ) -> bool {
+    ) -> Option<Conflict> {
         let among = |found: &[usize], part: &Edges<usize>| {
             found.iter().any(|at| part.start < *at && *at <= part.end)
         };
@@ -64,17 +73,19 @@ impl InlinedEffects {
         let scanned = |one: &Edges<usize>, other: &Edges<usize>, values: &[Val]| {
             let scans =
                 self.scans.iter().filter(|scan| one.start <= scan.start && scan.end <= one.end);
-            scans.into_iter().any(|scan| {
+            let conflicts = scans.filter_map(|scan| {
                 let written = edges[scan.clone()].iter().filter_map(|edge| edge.op.written());
                 let vars: BTreeSet<VarId> =
                     written.filter(|var| !all[var.index()].temporary).collect();
-                touches(scan) && touches(other) || uses(other, values, &vars)
-            })
+                let in_memory = (touches(scan) && touches(other)).then_some(Conflict::Memory);
+                uses(other, values, &vars).then_some(Conflict::Variable).or(in_memory)
+            });
+            conflicts.max()
         };
-        (among(&self.lists_read, left) && among(&self.lists_read, right))
-            || atomic(left, right)
-            || atomic(right, left)
-            || scanned(left, right, right_values)
-            || scanned(right, left, left_values)
+        let lists = among(&self.lists_read, left) && among(&self.lists_read, right);
+        (lists.then_some(Conflict::Variable))
+            .max((atomic(left, right) || atomic(right, left)).then_some(Conflict::Memory))
+            .max(scanned(left, right, right_values))
+            .max(scanned(right, left, left_values))
     }
 }

@@ -394,14 +394,19 @@ impl<'a> UnitModel<'a> {
     }
 
     /// Whether a trailing array of `length` elements, declared at the source offset `member`,
-    /// counts as a flexible array member. Its `strict_flex_array` attribute decides, or else
-    /// `-fstrict-flex-arrays`.
+    /// counts as a flexible array member.
     pub fn is_flexible_length(self, member: u32, length: u64) -> bool {
+        self.flexible_arrays(member).include(length)
+    }
+
+    /// The rule for a trailing array that is declared at the source offset `member`: that of its
+    /// `strict_flex_array` attribute, or else of `-fstrict-flex-arrays`.
+    pub fn flexible_arrays(self, member: u32) -> cfa::FlexibleArrays {
         let own = self.ast.promises(member).find_map(|promise| match promise {
             Promise::StrictFlexArray(level) => Some(*level),
             _ => None,
         });
-        own.unwrap_or(self.options.dialect.flexible_arrays).include(length)
+        own.unwrap_or(self.options.dialect.flexible_arrays)
     }
 
     /// Whether an array of `length` elements stands for a flexible array member.

@@ -22,6 +22,7 @@
 //! | `recovery` | syntax errors in function bodies; the [`ParseTree`], which can be kept |
 //! | `repair` | resolution of the typedef-name ambiguity |
 //! | `builder`, [`ast`], `contracts`, `prefix_notation` | AST construction, definition and printing |
+//! | `parents` | the operands of an expression, and the expression of an operand |
 //! | `literal_lists` | long initialisers of literals, which bypass tree-sitter |
 //! | [`strings`], `embed` | escape sequences and encodings; the data of `#embed` |
 //! | [`lazy_parsing`], [`unused_declarations`] | function bodies and declarations that need not be parsed |
@@ -49,6 +50,7 @@ pub mod lines;
 mod literal_lists;
 mod mangling;
 pub mod parallel;
+mod parents;
 mod parse;
 mod prefix_notation;
 mod prepass;
@@ -75,6 +77,7 @@ pub use check_pragmas::CheckPragmas;
 pub use contracts::{Clause, ClauseKind, Contract, Operand, Owner};
 pub use embed::expand_embedded_data;
 pub use mangling::{MANGLED, mangled_name};
+pub use parents::Parents;
 pub use promises::{AccessMode, Count, Position, Promise, is_promise};
 pub use recovery::{ParseTree, parse_with_recovery};
 pub use sites::{Site, SiteKind, sites};

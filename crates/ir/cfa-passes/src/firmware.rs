@@ -114,7 +114,7 @@ impl cfa_firmware::Host for Host<'_> {
                 group: groups + pair.group,
                 left: copied_operand(renaming, &pair.left)?,
                 right: copied_operand(renaming, &pair.right)?,
-                span: pair.span,
+                ..*pair
             })
         });
     }

@@ -67,7 +67,7 @@ pub use literals::{Literal, OVERLAP_OF_LITERALS};
 pub use loaded::Loaded;
 pub use long_jumps::{JumpCall, LongJumps};
 pub use lowered::Lowered;
-pub use orders::{Operand, Sequencing, UNSPECIFIED_ORDER, Unsequenced, is_shared};
+pub use orders::{Operand, Sequencing, UNSPECIFIED_ORDER, Unsequenced, checks_orders, is_shared};
 pub use pipeline::Dump;
 pub use regions::ArgumentVector;
 pub use sections::Linker;

@@ -96,6 +96,10 @@ impl Lowered {
                     .into(),
             );
         }
+        if let Some(first) = results.orders.whole_operands {
+            assumptions
+                .push(format!("the compiler does not interleave two operands ({})", place(first)));
+        }
         assumptions.extend(results.assumptions);
         if !options.machine.has_glibc() && sources.len() > library {
             assumptions.push(

@@ -43,6 +43,7 @@ impl Source {
             HavocOrigin::External(External::Interrupt(_) | External::SignalArrives)
             | HavocOrigin::Placement
             | HavocOrigin::Derivation
+            | HavocOrigin::EarlyOperand
             | HavocOrigin::ForeignTarget => Self::Reference,
             HavocOrigin::Uninitialised => Self::Uninitialised,
             _ if origin.unmodelled().is_some() => Self::Unmodelled,

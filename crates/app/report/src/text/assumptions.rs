@@ -6,12 +6,13 @@
 //! code. An assumption that is not listed here is always printed.
 
 /// The first words of each standing assumption.
-const STANDING: [&str; 19] = [
+const STANDING: [&str; 20] = [
     // Addresses.
     "all objects of an execution, also the freed ones, fit into the address space",
     "a pointer past the end of an object never equals ",
     // The compiler.
     "an operand that ends the process is evaluated before ",
+    "the compiler does not interleave two operands",
     "operands that may call 'longjmp' are evaluated from left to right",
     "'longjmp' keeps the values of local arrays",
     "accesses to what handlers share happen as written",

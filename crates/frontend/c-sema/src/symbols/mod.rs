@@ -218,7 +218,8 @@ impl<'a> Symbols<'a> {
             is_returned: false,
         };
         let symbol = self.symbols.entry(key).or_insert(symbol);
-        symbol.noreturn |= entry.noreturn;
+        // A second name may serve only the calls that do not return, as `__error_noreturn` does.
+        symbol.noreturn |= entry.noreturn && (key.name == name || definition.is_some());
         symbol.weak |= entry.weak;
         let Some(old) = symbol.definition else {
             symbol.definition = definition;

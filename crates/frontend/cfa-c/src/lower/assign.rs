@@ -112,7 +112,7 @@ impl Lower<'_> {
         right: ExprRef,
         range: Range,
     ) -> (Lvalue, Val, std::ops::Range<usize>) {
-        let begin = self.begin();
+        let begin = self.begin().of_assignment();
         self.mark_use(left, Use::Write);
         let mut target = self.lvalue(left);
         self.note_assignment(left, &target);

@@ -27,6 +27,7 @@ impl<'a> Lower<'a> {
 
     /// The value of an expression that is only subscripted, which does not expose an array.
     pub(super) fn subscripted_value(&mut self, at: ExprRef) -> Val {
+        self.check_sequence_point(at);
         let value = self.evaluate(at);
         self.memory.note_type(&value);
         self.note_access(at, &value);
@@ -138,6 +139,7 @@ impl<'a> Lower<'a> {
         self.mark_unread(at);
         match self.ast().expr(at) {
             Expr::Update { increment, prefix, target } => {
+                self.check_sequence_point(at);
                 self.update(*increment, *prefix, *target, self.expr_range(at), false);
                 self.note_access(at, &Val::Void);
             }
@@ -466,7 +468,10 @@ impl<'a> Lower<'a> {
                 continue;
             }
             // The effects of calls are analysed once all functions are lowered.
-            if self.evaluation_order.is_none() && !self.graph.has_call(edges.clone()) {
+            if self.evaluation_order.is_none()
+                && !self.checks.has(cfa::Fault::UnsequencedChange)
+                && !self.graph.has_call(edges.clone())
+            {
                 self.evaluation_order = Some(self.span(range));
             }
             match value {

@@ -87,6 +87,7 @@ impl<'a> Lower<'a> {
             && self.is_checked(cfa::Fault::OutOfBoundsPointer)
             && self.unit().is_variant_number(at);
         self.note_lvalue(at, &lvalue);
+        self.check_unsequenced_aliases(at, &lvalue);
         lvalue
     }
 
@@ -169,6 +170,7 @@ impl<'a> Lower<'a> {
                             false,
                         );
                         self.check_member_bounds(subscripted, addr, &element, range);
+                        self.note_row(at, subscripted, addr, &element);
                         Lvalue::new(Place::Memory(addr), (*element).clone())
                     }
                     Val::Opaque(Type::Pointer(element), why) => {

@@ -37,12 +37,16 @@ fn optional(parameter: Parameter) -> Pointer {
 impl<'a> Lower<'a> {
     /// Adds the promises of a declaration to those of its function.
     pub(super) fn note_promises(&mut self, func: FuncId, id: DeclarationId) {
+        let name = self.unit().declaration(id).name;
         // The stubs of a proof for CBMC need not obey the headers of the library.
-        let is_stub =
-            self.options.links_as_goto_cc && names::is_function(self.unit().declaration(id).name);
+        let is_stub = self.options.links_as_goto_cc && names::is_function(name);
+        // What a header promises under a second name, such as `__error_noreturn`, concerns only the calls by that name.
+        let is_second_name = self.symbols.label(self.file, name).is_some()
+            && self.symbols.definition(self.file, name).is_some_and(|it| it.identifier != name);
         if let Some(promises) = self.unit().promises(id)
             && self.file < self.library
             && !is_stub
+            && !is_second_name
         {
             Rc::make_mut(self.promises.entry(func).or_default()).merge(promises);
         }

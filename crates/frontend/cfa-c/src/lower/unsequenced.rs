@@ -4,8 +4,8 @@
 
 use std::ops::Range as Edges;
 
-use c_expand::Code;
-use cfa::{NodeId, Op, Span};
+use c_expand::{Code, Conflict};
+use cfa::{Fault, NodeId, Op};
 use cfa_passes::{Operand, UNSPECIFIED_ORDER, Unsequenced, is_shared};
 
 use crate::ast::Range;
@@ -20,6 +20,14 @@ pub(super) struct OperandStart {
     edge: usize,
     /// Identifies the operator, call or operator chain that the operand belongs to.
     group: usize,
+    is_assignment: bool,
+}
+
+impl OperandStart {
+    /// Marks the operands as the two sides of an assignment.
+    pub(super) fn of_assignment(self) -> Self {
+        OperandStart { is_assignment: true, ..self }
+    }
 }
 
 /// The boundary between two operands.
@@ -37,7 +45,12 @@ impl Lower<'_> {
     /// current node.
     pub(super) fn begin(&mut self) -> OperandStart {
         self.groups += 1;
-        OperandStart { node: self.cur, edge: self.graph.edges.len(), group: self.groups }
+        OperandStart {
+            node: self.cur,
+            edge: self.graph.edges.len(),
+            group: self.groups,
+            is_assignment: false,
+        }
     }
 
     /// Reads an operand's `value` into a temporary if a call in an earlier operand, before the edge
@@ -59,13 +72,26 @@ impl Lower<'_> {
         }
     }
 
-    /// Records that only one evaluation order of the expression at `span` is analysed. If the
-    /// options require all orders or loop sites, returns an unsupported operation for the caller to
-    /// emit.
-    pub(super) fn assume_one_order(&mut self, span: Span) -> Option<Op> {
+    /// Whether an expression of the user stays open unless its orders of evaluation are analysed.
+    fn checks_orders(&self) -> bool {
+        self.is_checked(Fault::UncheckedOrder) && cfa_passes::checks_orders(self.options)
+    }
+
+    /// Accounts for analysing only one evaluation order of the expression at `range`: by an open check, or else by an
+    /// assumption. If the options require all orders or loop sites, the expression is unsupported.
+    pub(super) fn keep_one_order(&mut self, range: Range) {
+        if self.checks_orders() {
+            if self.execution.is_none() {
+                let always = self.exprs.truth_const(true);
+                self.survivable_guard(Fault::UncheckedOrder, always, range);
+            }
+            return;
+        }
+        let span = self.span(range);
         self.evaluation_order.get_or_insert(span);
-        (self.options.require_all_orders || self.options.loop_sites)
-            .then(|| Op::Unsupported { construct: UNSPECIFIED_ORDER.into() })
+        if self.options.require_all_orders || self.options.loop_sites {
+            self.emit(Op::Unsupported { construct: UNSPECIFIED_ORDER.into() }, range);
+        }
     }
 
     /// Records that the operands since `begin`, with the values `left`, and those that have
@@ -79,23 +105,32 @@ impl Lower<'_> {
     ) {
         let left_edges = begin.edge..between.right.start;
         let code = Code { edges: &self.graph.edges, exprs: &self.exprs, vars: &self.vars };
-        if (self.inlined.conflict(code, (&left_edges, left), (&between.right, right))
-            || self.inlined.conflict(code, (&between.saves, &[]), (&between.right, &[])))
-            && let Some(op) = self.assume_one_order(self.span(range))
-        {
-            self.emit(op, range);
+        let conflict = (self.inlined.conflict(code, (&left_edges, left), (&between.right, right)))
+            .max(self.inlined.conflict(code, (&between.saves, &[]), (&between.right, &[])));
+        // The pass knows which memory the operands share.
+        let has_inlined_call = conflict == Some(Conflict::Memory) && self.checks_orders();
+        if conflict.is_some() && !has_inlined_call {
+            self.keep_one_order(range);
         }
         if self.before_start || self.at_file_scope() {
             return;
         }
         self.annotations.sequencing.note_edges(left_edges.clone(), between.right.clone());
-        if !self.graph.has_call(begin.edge..between.right.end) {
+        if !has_inlined_call && !self.graph.has_call(begin.edge..between.right.end) {
             return;
         }
         let left = Operand { saves: between.saves, ..self.operand(left_edges, between.node, left) };
         let right = self.operand(between.right, self.cur, right);
         let (node, group, span) = (begin.node, begin.group, self.span(range));
-        self.annotations.sequencing.pairs.push(Unsequenced { node, group, left, right, span });
+        self.annotations.sequencing.pairs.push(Unsequenced {
+            node,
+            group,
+            left,
+            right,
+            span,
+            is_assignment: begin.is_assignment,
+            has_inlined_call,
+        });
     }
 
     fn operand(&self, edges: Edges<usize>, end: NodeId, values: &[Val]) -> Operand {

@@ -2,14 +2,15 @@
 //! Conflicts between operands with unspecified evaluation order (C11 6.5).
 //!
 //! The front end evaluates operands from left to right. If a call in one operand writes something that
-//! another accesses, all orders are encoded (`permutations`). Where that fails, the order is kept and
-//! reported as an assumption.
+//! another accesses, all orders are encoded (`permutations`). Where that fails, the expression is an open
+//! check; without that check, its order is reported as an assumption.
 //!
 //! Calls are summarised by mod/ref sets over globals and memory regions. Inputs and allocations
 //! commute, being nondeterministic in either order. A function's accesses to its own fresh objects are
 //! ignored: another operand must first read their address, which is a conflict.
 
 mod comparators;
+mod exits;
 mod permutations;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -17,14 +18,14 @@ use std::ops::Range;
 use std::sync::Arc;
 
 use cfa::{
-    FuncId, Module, NodeId, Object, ObjectId, Op, Options, Region, RegionId, Scope, Sites, Span,
-    VarId,
+    Check, Fault, FuncId, Module, NodeId, Object, ObjectId, Op, Operands, Options, Region,
+    RegionId, Scope, Sites, Span, VarId,
 };
 use cfa_analysis::{Effects, ModRef, Objects, TrackedVariables};
 use indexmap::IndexMap;
 use rustc_hash::{FxHashMap, FxHashSet};
 
-use self::permutations::Neighbours;
+use self::permutations::{Coverage, Neighbours};
 use crate::pipeline::Results;
 
 /// The edges that each expanded copy or fill has become.
@@ -78,6 +79,11 @@ pub struct Unsequenced {
     pub right: Operand,
     /// The source span of the expression to which the operands belong.
     pub span: Span,
+    /// Whether the operands are the sides of an assignment. gcc evaluates the left one between the arguments of a call
+    /// on the right and that call.
+    pub is_assignment: bool,
+    /// Whether an operand has a call that is expanded in place, such as an atomic builtin.
+    pub has_inlined_call: bool,
 }
 
 /// The evaluation of one operand, or of all that precede another.
@@ -122,6 +128,9 @@ struct Orders<'m> {
     /// How each conflict of evaluation orders was resolved, keyed by the edges of the right operand
     /// of a pair.
     resolutions: FxHashMap<Range<usize>, Resolution>,
+    /// Whether the operands' own accesses in the current group count like those of a callee.
+    has_inlined_call: bool,
+    assumed: Assumed,
 }
 
 /// The evaluation orders that the pass has left unexplored, and on which the results therefore rest
@@ -130,6 +139,8 @@ struct Orders<'m> {
 pub(crate) struct Assumed {
     /// The first expression of which only one order is analysed.
     pub one_order: Option<Span>,
+    /// The first expression whose operands are analysed in all orders, but not interleaved.
+    pub whole_operands: Option<Span>,
     /// Whether an operand may end the process before a later one is checked.
     pub exits_come_first: bool,
     /// The operands that are not analysed in both orders.
@@ -144,6 +155,13 @@ enum Resolution {
     /// The right operand never comes first, but no order that is left out changes a result.
     Permuted,
     LeftToRight,
+}
+
+/// Whether an expression whose orders of evaluation are not covered is an open check, and not an assumption or unsupported.
+pub fn checks_orders(options: &Options) -> bool {
+    options.faults.contains(&Fault::UncheckedOrder)
+        && !options.require_all_orders
+        && !options.loop_sites
 }
 
 /// Where the evaluation order of operands matters, as it may in `f() + g()`, adds a
@@ -198,11 +216,9 @@ pub(crate) fn resolve(
         summaries: FxHashMap::default(),
         neighbours: Neighbours::default(),
         resolutions: FxHashMap::default(),
+        has_inlined_call: false,
+        assumed: Assumed::default(),
     };
-    let exits_come_first = sequencing.pairs.iter().any(|pair| {
-        !pair.right.edges.is_empty()
-            && !pass.operand(&pair.left).called.callees.is_disjoint(&sequencing.exiting)
-    });
     pass.choose_sorting_models(provenance);
     // A group is complete at its last operand, after any nested groups.
     let mut groups: IndexMap<usize, (usize, Vec<&Unsequenced>)> = IndexMap::new();
@@ -212,10 +228,12 @@ pub(crate) fn resolve(
         pairs.push(pair);
     }
     groups.sort_by_cached_key(|_, (last, _)| *last);
-    let mut one_order = None;
     for (_, group) in groups.values() {
-        let assumed = pass.resolve_group(group, options);
-        one_order = one_order.or(assumed);
+        let func = pass.module.graph.func(group[0].node);
+        let is_checked = checks_orders(options) && !pass.module.is_model(func);
+        pass.has_inlined_call = group.iter().any(|pair| pair.has_inlined_call);
+        pass.resolve_group(group, options, is_checked);
+        group.iter().for_each(|pair| pass.resolve_exit(pair, is_checked));
     }
     let mut unsequenced = sequencing.edges.clone();
     unsequenced.retain_mut(|operands| {
@@ -223,7 +241,7 @@ pub(crate) fn resolve(
         operands.is_order_assumed = resolution == Some(Resolution::LeftToRight);
         resolution != Some(Resolution::RightFirst)
     });
-    Assumed { one_order, exits_come_first, unsequenced }
+    Assumed { unsequenced, ..pass.assumed }
 }
 
 /// Whether a variable is visible to other functions. Temporaries that pass structures are consumed
@@ -233,33 +251,52 @@ pub fn is_shared(var: &cfa::Var) -> bool {
 }
 
 impl Orders<'_> {
-    /// Resolves the evaluation orders of one group of operands. Returns the span of the group if
-    /// only one of its orders is kept.
-    fn resolve_group(&mut self, group: &[&Unsequenced], options: &Options) -> Option<Span> {
+    /// Resolves the evaluation orders of one group of operands. If the group `is_checked`, the orders that are left
+    /// out leave a check open.
+    fn resolve_group(&mut self, group: &[&Unsequenced], options: &Options, is_checked: bool) {
         let matters = Vec::from_iter(group.iter().map(|pair| self.order_matters(pair)));
-        let last = matters.iter().rposition(|&matters| matters)?;
-        let span = group[matters.iter().position(|&matters| matters)?].span;
+        let Some(last) = matters.iter().rposition(|&matters| matters) else { return };
+        let span = group[matters.iter().position(|&matters| matters).unwrap_or(last)].span;
         let begin = group[0].node;
         let next = self.neighbours.split(&mut self.module.graph, begin);
         let pairs = &group[..=last];
-        let explored = if options.loop_sites { None } else { self.explore_orders(pairs, next) };
+        let explored =
+            if options.loop_sites { None } else { self.explore_orders(pairs, next, is_checked) };
         for (position, pair) in (1..).zip(pairs) {
             let resolution = match &explored {
-                Some(leaders) if leaders.contains(&position) => Resolution::RightFirst,
+                Some((_, leaders)) if leaders.contains(&position) => Resolution::RightFirst,
                 Some(_) => Resolution::Permuted,
                 None => Resolution::LeftToRight,
             };
             self.resolutions.insert(pair.right.edges.clone(), resolution);
         }
-        if explored.is_some() {
-            return None;
+        match explored {
+            Some((Coverage::All, _)) => {}
+            Some((Coverage::WholeOperands, _)) => {
+                _ = self.assumed.whole_operands.get_or_insert(span)
+            }
+            Some((Coverage::Partial, _)) => self.leave_open(begin, span),
+            None => {
+                let op = match options.require_all_orders || options.loop_sites {
+                    true => Op::Unsupported { construct: UNSPECIFIED_ORDER.into() },
+                    false => Op::Skip,
+                };
+                self.module.graph.edge(begin, next, op, span);
+                if is_checked {
+                    self.leave_open(begin, span);
+                } else {
+                    self.assumed.one_order.get_or_insert(span);
+                }
+            }
         }
-        let op = match options.require_all_orders || options.loop_sites {
-            true => Op::Unsupported { construct: UNSPECIFIED_ORDER.into() },
-            false => Op::Skip,
-        };
-        self.module.graph.edge(begin, next, op, span);
-        Some(span)
+    }
+
+    /// Inserts the open check of the expression at `span`, which starts at `node`.
+    fn leave_open(&mut self, node: NodeId, span: Span) {
+        let next = self.neighbours.split(&mut self.module.graph, node);
+        let (fault, cond) = (Fault::UncheckedOrder, self.module.exprs.truth_const(true));
+        let guard = Check::Guard { fault, span, cond, operands: Operands::None, is_fatal: false };
+        self.module.graph.edge(node, next, guard.into(), span);
     }
 
     fn order_matters(&mut self, pair: &Unsequenced) -> bool {
@@ -320,6 +357,11 @@ impl Orders<'_> {
     /// Whether the order of two evaluations matters because one changes what the other accesses,
     /// with at least one of the two accesses inside a called function.
     fn conflict(&self, left: &Footprint, right: &Footprint) -> bool {
+        self.changes(left, right) || self.changes(right, left)
+    }
+
+    /// Whether `left` changes what `right` accesses, with at least one of the two accesses inside a called function.
+    fn changes(&self, left: &Footprint, right: &Footprint) -> bool {
         // A callee's locals live for one call only.
         let is_private = |region: RegionId| {
             self.has_only(region, |id, object| match object.scope {
@@ -330,12 +372,10 @@ impl Orders<'_> {
                 Scope::Global => false,
             })
         };
-        let interfere = |a: &Effects, b: &Effects| {
-            self.disturbs(a, b, &is_private) || self.disturbs(b, a, &is_private)
-        };
-        interfere(&left.called, &right.called)
-            || interfere(&left.called, &right.own)
-            || interfere(&left.own, &right.called)
+        self.disturbs(&left.called, &right.called, &is_private)
+            || self.disturbs(&left.called, &right.own, &is_private)
+            || self.disturbs(&left.own, &right.called, &is_private)
+            || self.has_inlined_call && self.disturbs(&left.own, &right.own, &is_private)
     }
 
     /// The variable `errno`, if `effects` include a call that sets it to an arbitrary value.

@@ -4,9 +4,9 @@
 //! Calls do not interleave (C11 6.5.2.2), but the other steps of operands may. Permuting whole
 //! operands is exact if every path through an operand has at most one conflicting step, since all
 //! other steps commute. Independent operands and the glue code between operands are moved to the
-//! end, provided that this preserves their effect.
+//! end, provided that this preserves their effect. The orders that have evaluated the same set of operands go on together.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use cfa::ir::ShortList;
 use cfa::{
@@ -19,16 +19,43 @@ use rustc_hash::{FxHashMap, FxHashSet};
 use super::{Footprint, Operand, Orders, UNSPECIFIED_ORDER, Unsequenced};
 
 /// The maximum number of conflicting operands to permute.
-const MAX_OPERANDS: usize = 4;
+const MAX_OPERANDS: usize = 5;
+
+/// The same, if one of them has several conflicting steps. Such conflicts are mostly due to coarse regions.
+const MAX_COMPOUND_OPERANDS: usize = 3;
 
 /// The maximum number of edges to copy for one operand group.
 const MAX_COPIED: usize = 3000;
 
+/// Which of the orders that C allows are encoded. The order is that of decreasing coverage.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Coverage {
+    All,
+    /// All but those that interleave the reads of an operand, and its one change, with another operand.
+    WholeOperands,
+    /// At least the two from left to right and from right to left.
+    Partial,
+}
+
+/// For each set of operands that have been evaluated, those that may come next.
+type Lattice = BTreeMap<BTreeSet<usize>, BTreeSet<usize>>;
+
+fn lattice_of(orders: &[Vec<usize>]) -> Lattice {
+    let mut lattice = Lattice::new();
+    for order in orders {
+        for count in 0..=order.len() {
+            let done = BTreeSet::from_iter(order[..count].iter().copied());
+            lattice.entry(done).or_default().extend(order.get(count));
+        }
+    }
+    lattice
+}
+
 /// A single-entry, single-exit subgraph.
-struct Subgraph {
+pub(super) struct Subgraph {
     entry: NodeId,
     exit: NodeId,
-    edges: Vec<usize>,
+    pub(super) edges: Vec<usize>,
     nodes: FxHashSet<NodeId>,
 }
 
@@ -51,7 +78,7 @@ pub(super) struct Neighbours {
 
 impl Neighbours {
     /// Adds the nodes and edges that are new.
-    fn update(&mut self, graph: &RawGraph) {
+    pub(super) fn update(&mut self, graph: &RawGraph) {
         self.leaving.resize(graph.len(), ShortList::new());
         self.entering.resize(graph.len(), ShortList::new());
         for (at, edge) in graph.edges.iter().enumerate().skip(self.edges) {
@@ -71,18 +98,23 @@ impl Neighbours {
     }
 }
 
+fn unspecified_order() -> HavocOrigin {
+    HavocOrigin::Unmodelled { what: UNSPECIFIED_ORDER.into() }
+}
+
 impl Orders<'_> {
     /// Emits a nondeterministic choice among the permutations of a group's conflicting operands.
     /// The outgoing edges of the group's start node must have been moved to `first` by
-    /// [`Neighbours::split`]. Returns `None`, and emits nothing, if permuting whole operands would
-    /// miss an order or copy too much code.
+    /// [`Neighbours::split`]. Returns `None`, and emits nothing, if the operands cannot be moved, or if
+    /// permuting them would miss an order unless `is_partial_tolerated`.
     ///
-    /// Otherwise returns the positions of the operands that come first in some order.
+    /// Otherwise returns which orders are covered, and the positions of the operands that come first in some order.
     pub(super) fn explore_orders(
         &mut self,
         group: &[&Unsequenced],
         first: NodeId,
-    ) -> Option<BTreeSet<usize>> {
+        is_partial_tolerated: bool,
+    ) -> Option<(Coverage, BTreeSet<usize>)> {
         let begin = group.first()?.node;
         let func = self.module.graph.func(begin);
         let exit = self.module.funcs[func.index()].body.map(|body| body.exit);
@@ -108,55 +140,74 @@ impl Orders<'_> {
             }
         }
         let involved: Vec<usize> = involved.into_iter().collect();
-        let single = involved.iter().all(|at| {
+        let of_operands = involved.iter().map(|at| {
             let others: Vec<&OperandGraph> =
                 involved.iter().filter(|to| *to != at).map(|to| &atoms[*to]).collect();
-            self.conflicts_once(&atoms[*at].piece, &others)
+            self.coverage(&atoms[*at].piece, &others, group[0].is_assignment && *at == 1)
         });
-        if involved.is_empty()
-            || involved.len() > MAX_OPERANDS
-            || !single
+        let mut coverage = of_operands.max()?;
+        let pieces = || atoms.iter().map(|atom| &atom.piece).chain(&glue);
+        let size: usize = pieces().map(|piece| piece.edges.len() + 1).sum();
+        let most = if coverage == Coverage::All { MAX_OPERANDS } else { MAX_COMPOUND_OPERANDS };
+        // The code for the first permutation exists already. In the others, an operand follows each set of the rest.
+        let mut orders =
+            if involved.len() <= most && size * ((1 << (involved.len() - 1)) - 1) <= MAX_COPIED {
+                Vec::from_iter(involved.iter().copied().permutations(involved.len()).skip(1))
+            } else {
+                coverage = Coverage::Partial;
+                vec![Vec::from_iter(involved.iter().rev().copied())]
+            };
+        if coverage != Coverage::All && !is_partial_tolerated
+            || size > MAX_COPIED
             || !self.may_move(&atoms, &glue, &involved)
         {
-            return None;
-        }
-        // The code for the first permutation exists already.
-        let mut orders =
-            Vec::from_iter(involved.iter().copied().permutations(involved.len()).skip(1));
-        let size: usize = atoms
-            .iter()
-            .map(|atom| &atom.piece)
-            .chain(&glue)
-            .map(|piece| piece.edges.len() + 1)
-            .sum();
-        if size * orders.len() > MAX_COPIED {
             return None;
         }
         let leaders =
             self.add_orders_for_calls(&mut orders, MAX_COPIED / size, (&atoms, &glue), &involved);
         let span = group[group.len() - 1].span;
-        let end = moved(from);
-        let mut choice = begin;
+        let (other, original) = self.choice(begin, func, unspecified_order(), span);
         let pieces: Vec<Subgraph> = atoms.into_iter().map(|atom| atom.piece).collect();
-        for order in orders {
-            let (yes, no) = self.choice(choice, func, span);
-            let mut at = yes;
-            for &operand in &order {
-                at = self.copy_of(&pieces[operand], at, func, span);
-            }
-            for position in 0..pieces.len() {
-                if position > 0 {
-                    at = self.copy_of(&glue[position - 1], at, func, span);
+        self.emit_lattice(&lattice_of(&orders), (&pieces, &glue), [other, moved(from)], span);
+        self.module.graph.edge(original, first, Op::Skip, span);
+        Some((coverage, leaders))
+    }
+
+    /// Emits the orders of a `lattice` between two nodes. Each order ends with the glue and the other operands.
+    fn emit_lattice(
+        &mut self,
+        lattice: &Lattice,
+        (pieces, glue): (&[Subgraph], &[Subgraph]),
+        [start, end]: [NodeId; 2],
+        span: Span,
+    ) {
+        let func = self.module.graph.func(start);
+        let nodes = BTreeMap::from_iter(lattice.keys().map(|done| {
+            (done, if done.is_empty() { start } else { self.module.graph.node(func, false) })
+        }));
+        for (done, successors) in lattice {
+            let mut at = nodes[done];
+            for (count, &operand) in (1..).zip(successors) {
+                let mut from = at;
+                if count < successors.len() {
+                    (from, at) = self.choice(at, func, unspecified_order(), span);
                 }
-                if !order.contains(&position) {
-                    at = self.copy_of(&pieces[position], at, func, span);
-                }
+                let exit = self.copy_of(&pieces[operand], from, func, span);
+                let more = BTreeSet::from_iter(done.iter().copied().chain([operand]));
+                self.module.graph.edge(exit, nodes[&more], Op::Skip, span);
             }
-            self.module.graph.edge(at, end, Op::Skip, span);
-            choice = no;
+            if successors.is_empty() {
+                for position in 0..pieces.len() {
+                    if position > 0 {
+                        at = self.copy_of(&glue[position - 1], at, func, span);
+                    }
+                    if !done.contains(&position) {
+                        at = self.copy_of(&pieces[position], at, func, span);
+                    }
+                }
+                self.module.graph.edge(at, end, Op::Skip, span);
+            }
         }
-        self.module.graph.edge(choice, first, Op::Skip, span);
-        Some(leaders)
     }
 
     /// Extends the `orders` of the operands `involved`, to at `most` so many, so that each operand with
@@ -189,7 +240,12 @@ impl Orders<'_> {
     /// The subgraph from `entry` to `exit`, if it is small enough to copy and has no other entry,
     /// and no other exit except program termination. `end` is the function's exit node, which must
     /// not lie inside.
-    fn piece(&self, entry: NodeId, exit: NodeId, end: Option<NodeId>) -> Option<Subgraph> {
+    pub(super) fn piece(
+        &self,
+        entry: NodeId,
+        exit: NodeId,
+        end: Option<NodeId>,
+    ) -> Option<Subgraph> {
         let mut piece = Subgraph { entry, exit, edges: Vec::new(), nodes: FxHashSet::default() };
         if entry == exit {
             return Some(piece);
@@ -253,47 +309,73 @@ impl Orders<'_> {
         count
     }
 
-    /// Whether every path through an operand has at most one step that conflicts with `others`.
-    fn conflicts_once(&mut self, piece: &Subgraph, others: &[&OperandGraph]) -> bool {
+    /// Which orders of an operand and `others` are covered if the operand is not divided. Compilers do divide one
+    /// that `is_assigned`.
+    fn coverage(
+        &mut self,
+        piece: &Subgraph,
+        others: &[&OperandGraph],
+        is_assigned: bool,
+    ) -> Coverage {
         let mut called_by_others = Effects::default();
         others.iter().for_each(|other| called_by_others.add(&other.effects.called));
-        let mut events = BTreeSet::new();
+        let (mut events, mut changes, mut has_compound_step) = (Vec::new(), Vec::new(), false);
         for &at in &piece.edges {
             let Footprint { own, called } = self.footprint(&[at]);
             let parts = [
                 Footprint { own, called: Effects::default() },
                 Footprint { own: Effects::default(), called },
             ];
+            if parts
+                .iter()
+                .any(|part| others.iter().any(|other| self.changes(part, &other.effects)))
+            {
+                changes.push(at);
+            }
             let [own, called] =
                 parts.map(|part| others.iter().any(|other| self.conflict(&part, &other.effects)));
             // A call may come between two reads of one edge, as in `g + g`.
             let op = &self.module.graph.edges[at].op;
-            if own && (called || self.conflicting_reads(op, &called_by_others) > 1) {
-                return false;
-            }
+            has_compound_step |=
+                own && (called || self.conflicting_reads(op, &called_by_others) > 1);
             if own || called {
-                events.insert(at);
+                events.push(at);
             }
         }
-        // No conflicting step may be reachable from another.
-        let mut after: FxHashSet<NodeId> = FxHashSet::default();
-        let mut todo: Vec<NodeId> =
-            events.iter().map(|at| self.module.graph.edges[*at].dst).collect();
-        while let Some(node) = todo.pop() {
-            if node != piece.exit && after.insert(node) {
-                let from =
-                    piece.edges.iter().filter(|at| self.module.graph.edges[**at].src == node);
-                todo.extend(from.map(|at| self.module.graph.edges[*at].dst));
-            }
+        let whole = self.footprint(&piece.edges);
+        let is_disturbed = || others.iter().any(|other| self.changes(&other.effects, &whole));
+        if !has_compound_step && !self.has_sequence(piece, &events) {
+            Coverage::All
+        } else if self.has_sequence(piece, &changes) && is_disturbed()
+            || is_assigned && !whole.own.callees.is_empty() && is_disturbed()
+        {
+            Coverage::Partial
+        } else {
+            Coverage::WholeOperands
         }
-        events.iter().all(|at| !after.contains(&self.module.graph.edges[*at].src))
+    }
+
+    /// Whether one of the edges `steps` is reachable from another within `piece`.
+    fn has_sequence(&self, piece: &Subgraph, steps: &[usize]) -> bool {
+        let edges = &self.module.graph.edges;
+        let successors = |node: NodeId| {
+            let leaving = if node == piece.exit {
+                &[][..]
+            } else {
+                &self.neighbours.leaving[node.index()][..]
+            };
+            leaving.iter().map(|&at| edges[at].dst)
+        };
+        let after = cfa::reachable(steps.iter().map(|&at| edges[at].dst), successors);
+        steps.iter().any(|&at| after.contains(&edges[at].src))
     }
 
     /// Whether the operands `atoms` may be reordered: none writes a variable that another uses, and
     /// the code between them (`glue`) can be moved past the conflicting operands, whose indices are
     /// `involved`.
     fn may_move(&mut self, atoms: &[OperandGraph], glue: &[Subgraph], involved: &[usize]) -> bool {
-        let variables: Vec<_> = atoms.iter().map(|atom| self.variables(&atom.piece)).collect();
+        let variables: Vec<_> =
+            atoms.iter().map(|atom| self.variables(&atom.piece.edges)).collect();
         let apart = |(reads, writes): &(BTreeSet<VarId>, BTreeSet<VarId>),
                      other: &(BTreeSet<VarId>, BTreeSet<VarId>)| {
             writes.is_disjoint(&other.0)
@@ -306,7 +388,7 @@ impl Orders<'_> {
         }
         // The glue after operand `at` moves past the following operands.
         glue.iter().enumerate().all(|(at, piece)| {
-            let own_variables = self.variables(piece);
+            let own_variables = self.variables(&piece.edges);
             let own = self.footprint(&piece.edges).own;
             involved.iter().filter(|to| **to > at).all(|to| {
                 let mut all = atoms[*to].effects.own.clone();
@@ -318,10 +400,10 @@ impl Orders<'_> {
         })
     }
 
-    /// The variables that a subgraph reads and writes directly.
-    fn variables(&self, piece: &Subgraph) -> (BTreeSet<VarId>, BTreeSet<VarId>) {
+    /// The variables that some edges read and write directly.
+    pub(super) fn variables(&self, edges: &[usize]) -> (BTreeSet<VarId>, BTreeSet<VarId>) {
         let (mut reads, mut writes) = (BTreeSet::new(), BTreeSet::new());
-        for at in &piece.edges {
+        for at in edges {
             let op = &self.module.graph.edges[*at].op;
             reads.extend(read_variables(&self.module.exprs, op));
             writes.extend(op.written().filter(|var| !self.scratch.contains(var)));
@@ -329,8 +411,14 @@ impl Orders<'_> {
         (reads, writes)
     }
 
-    /// Emits a nondeterministic branch and returns its successors.
-    fn choice(&mut self, node: NodeId, func: FuncId, span: Span) -> (NodeId, NodeId) {
+    /// Emits a nondeterministic branch on a value from `origin`, and returns its successors.
+    pub(super) fn choice(
+        &mut self,
+        node: NodeId,
+        func: FuncId,
+        origin: HavocOrigin,
+        span: Span,
+    ) -> (NodeId, NodeId) {
         let ty = IntTy { bits: 8, signed: false };
         let var = self.module.temporary("order", ty, Scope::Local(func));
         self.module.vars[var.index()].truth = true;
@@ -341,7 +429,6 @@ impl Orders<'_> {
         );
         let value = self.module.read(var);
         let cond = self.module.exprs.equals(value, 0);
-        let origin = HavocOrigin::Unmodelled { what: UNSPECIFIED_ORDER.into() };
         self.module.graph.edge(node, branch, Op::Havoc { var, origin }, span);
         // Choice 0 is the left-to-right order.
         self.module.graph.edge(branch, no, Op::Assume { cond, truth: true }, span);
@@ -350,7 +437,13 @@ impl Orders<'_> {
     }
 
     /// Appends a copy of a subgraph and returns its exit.
-    fn copy_of(&mut self, piece: &Subgraph, from: NodeId, func: FuncId, span: Span) -> NodeId {
+    pub(super) fn copy_of(
+        &mut self,
+        piece: &Subgraph,
+        from: NodeId,
+        func: FuncId,
+        span: Span,
+    ) -> NodeId {
         let mut map: FxHashMap<NodeId, NodeId> = FxHashMap::default();
         let mut nodes: Vec<NodeId> = piece.nodes.iter().copied().collect();
         nodes.sort_unstable();

@@ -126,13 +126,15 @@ impl Interpreter {
         use HavocOrigin::*;
         let ty = program.var(var).ty;
         let number = match origin {
-            Uninitialised | Placement | Derivation | Padding if self.storage == Storage::Poison => {
+            Uninitialised | Placement | Derivation | EarlyOperand | Padding
+                if self.storage == Storage::Poison =>
+            {
                 None
             }
             Unmodelled { .. } if !self.chooses_unmodelled => None,
             ForeignTarget => None,
             NanBits => self.nans.map(|sign| i128::from(sign == NanSign::Negative) << (ty.bits - 1)),
-            Placement | Derivation | Padding => Some(0),
+            Placement | Derivation | EarlyOperand | Padding => Some(0),
             LeakedObject(roots) => {
                 let (before, leaked) = (self.work, self.find_leak(program, *roots));
                 // A search may take long, so the run must pause sooner.

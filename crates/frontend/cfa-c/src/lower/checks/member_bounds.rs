@@ -7,16 +7,13 @@
 //! pointers that come from elsewhere.
 
 use std::cell::OnceCell;
-use std::ops::RangeInclusive;
 use std::rc::Rc;
 
-use c_bounds::{
-    Derivation, Flows, converted_derivation, derivation, is_named_array, returned_argument,
-};
+use c_bounds::{Arrays, Derivation, Derivations, Flows, Reach, is_named_array};
 use c_sema::DeclarationId;
 use cfa::{BinOp, CmpOp, ExprId, Fault, FuncId, IntTy, Op, Operands, Role, Scope, VarId};
 use itertools::Itertools;
-use rustc_hash::FxHashMap;
+use rustc_hash::{FxHashMap, FxHashSet};
 
 use super::Use;
 use super::stored_bounds::StoredBounds;
@@ -38,6 +35,8 @@ pub(super) struct Bounds {
     is_bounded: ExprId,
     offset: ExprId,
     size: ExprId,
+    /// Whether the pointer may be meant to leave the array.
+    is_doubtful: bool,
 }
 
 /// The ghost variables of a bounded variable.
@@ -65,26 +64,32 @@ pub(in crate::lower) struct MemberBounds {
     /// The last value of each member array, of each expression that reads a bounded class and of each argument that
     /// goes to one. With it is a copy, if the rest of the expression may change a variable of that value before it is needed.
     pub(super) starts: FxHashMap<(usize, ExprRef), [ExprId; 2]>,
+    /// The variables that hold the room in an array which the library may be meant to leave.
+    pub(super) doubtful_rooms: FxHashSet<VarId>,
 }
 
 impl<'a> Lower<'a> {
     /// Finds the bounded variables of the program. There are none with contracts, which could not speak of
     /// the ghost variables. The flows of pointers may be `known` from an earlier lowering.
     pub(in crate::lower) fn find_bounded_variables(&mut self, known: &OnceCell<Rc<Flows>>) {
-        if self.checks.has(Fault::OutOfBoundsPointer)
-            && !self.options.has_frames
-            && self.options.stand_ins.is_empty()
-        {
+        if self.checks.has(Fault::OutOfBoundsPointer) {
             let units = Vec::from_iter(
                 (0..self.library).map(|file| self.model.unit(file, &self.asts[file])),
             );
-            self.checks.members.is_enabled = true;
+            let is_enabled = !self.options.has_frames && self.options.stand_ins.is_empty();
+            self.checks.members.is_enabled = is_enabled;
             let (specifications, has_unseen_calls) =
                 (&self.libc.specifications, |name: &str| self.has_unseen_calls(name));
-            let analyse =
-                || Flows::new(&units, self.symbols, specifications, has_unseen_calls).into();
+            let analyse = || {
+                Flows::new(&units, self.symbols, specifications, has_unseen_calls, is_enabled)
+                    .into()
+            };
             self.checks.members.flows = Rc::clone(known.get_or_init(analyse));
         }
+    }
+
+    pub(super) fn derivations(&self) -> Derivations<'_> {
+        self.checks.members.flows.derivations(self.file, self.unit())
     }
 
     fn has_unseen_calls(&self, function: &str) -> bool {
@@ -257,7 +262,7 @@ impl<'a> Lower<'a> {
         range: Range,
     ) {
         let (unit, ty) = (self.unit(), &self.unit().declaration(id).ty);
-        let is_step = || matches!(converted_derivation(unit, source, ty), Some(Derivation::Held(at)) if unit.resolve(at) == Some(id));
+        let is_step = || matches!(self.derivations().converted(source, ty), Some(Derivation::Held(at)) if unit.resolve(at) == Some(id));
         let Some((_, ghosts)) = self.bounded_variable(id).filter(|_| !is_step()) else {
             return self.store(var, value, range);
         };
@@ -274,7 +279,7 @@ impl<'a> Lower<'a> {
             && arms.iter().all(|&arm| {
                 unit.type_of(arm).is_pointer_like() || unit.is_null_pointer(arm) == Some(true)
             })
-            && self.sizes(Derivation::Choice { condition, arms }).is_some()
+            && self.arrays(Derivation::Choice { condition, arms }).is_some()
             && unit.constant_value(condition).is_none()
         {
             let position = self.position_variables();
@@ -348,9 +353,9 @@ impl<'a> Lower<'a> {
         self.checks.members.starts.insert((self.file, at), [pointer, copy]);
     }
 
-    /// The least and the greatest size in bytes of the member arrays that may bound a pointer with this `derivation`.
-    fn sizes(&self, derivation: Derivation) -> Option<RangeInclusive<u64>> {
-        self.checks.members.flows.sizes((self.file, self.unit()), derivation)
+    /// The arrays that may bound a pointer with this `derivation`.
+    fn arrays(&self, derivation: Derivation) -> Option<Arrays> {
+        self.checks.members.flows.arrays((self.file, self.unit()), derivation)
     }
 
     /// Sets `vars` to the [position that a variable receives](Self::received_position).
@@ -389,9 +394,8 @@ impl<'a> Lower<'a> {
 
     /// Whether `at` is a search in a string that a member array may bound. Its result may be null.
     fn is_bounded_search(&self, at: ExprRef) -> bool {
-        let unit = self.unit();
-        returned_argument(unit, at).is_some()
-            && derivation(unit, at).and_then(|it| self.sizes(it)).is_some()
+        self.derivations().returned_argument(at).is_some()
+            && self.derivations().of(at).and_then(|it| self.arrays(it)).is_some()
     }
 
     fn position_of_non_null(
@@ -401,7 +405,7 @@ impl<'a> Lower<'a> {
         ty: &Type,
     ) -> Position<ExprId> {
         let none = self.no_position();
-        let derivation = converted_derivation(self.unit(), source, ty);
+        let derivation = self.derivations().converted(source, ty);
         let Some(Position { mut offset, size }) = (match derivation {
             Some(Derivation::Member(member, size)) => self.position_in(member, size, source, value),
             Some(other) => self.position_from(other, value),
@@ -417,6 +421,7 @@ impl<'a> Lower<'a> {
     }
 
     /// The position of `value`, the result of the expression `source`, in the array `member` of `size` bytes.
+    /// In a concrete execution, a doubtful array bounds nothing.
     fn position_in(
         &mut self,
         member: ExprRef,
@@ -424,6 +429,11 @@ impl<'a> Lower<'a> {
         source: ExprRef,
         value: ExprId,
     ) -> Option<Position<ExprId>> {
+        if self.execution.is_some()
+            && self.derivations().reach_of_pointers(member) == Reach::Doubtful
+        {
+            return None;
+        }
         let size = self.exprs.constant(self.offset_type(), size.into());
         if member == source {
             return Some(Position { size, ..self.no_position() });
@@ -486,22 +496,19 @@ impl<'a> Lower<'a> {
         if !self.checks.members.is_enabled || !self.is_checked(Fault::OutOfBoundsPointer) {
             return None;
         }
-        let derivation = derivation(self.unit(), pointer)?;
-        let sizes = self.sizes(derivation)?;
+        let derivation = self.derivations().of(pointer)?;
+        let arrays = self.arrays(derivation)?;
         let position = match derivation {
             Derivation::Member(..) if is_named_array(self.unit(), pointer) => return None,
             Derivation::Member(member, size) => self.position_in(member, size, pointer, address)?,
             _ => self.position_from(derivation, address)?,
         };
-        Some(self.bounds_at(position, sizes))
+        Some(self.bounds_at(position, arrays))
     }
 
-    /// The bounds of a pointer at `position`, whose member array has one of the `sizes`.
-    pub(super) fn bounds_at(
-        &mut self,
-        position: Position<ExprId>,
-        sizes: RangeInclusive<u64>,
-    ) -> Bounds {
+    /// The bounds of a pointer at `position`, whose member array is one of `arrays`.
+    pub(super) fn bounds_at(&mut self, position: Position<ExprId>, arrays: Arrays) -> Bounds {
+        let (sizes, is_doubtful) = (arrays.sizes, arrays.is_doubtful && self.execution.is_none());
         let Position { offset, size: is_bounded } = position;
         // An interval of sizes that includes 0 includes the sizes below the least one too.
         let mut size = self.exprs.constant(self.offset_type(), (*sizes.start()).into());
@@ -509,7 +516,7 @@ impl<'a> Lower<'a> {
             let is_less = self.exprs.cmp(CmpOp::Lt, is_bounded, size);
             size = self.exprs.ite(is_less, size, is_bounded);
         }
-        Bounds { is_bounded, offset, size }
+        Bounds { is_bounded, offset, size, is_doubtful }
     }
 
     /// Guards the lvalue at `range`, which reaches an `element` at `address` through the expression `pointer`.
@@ -521,8 +528,29 @@ impl<'a> Lower<'a> {
         range: Range,
     ) {
         let usage = self.checks.uses.get(&self.span(range)).copied().unwrap_or(Use::Read);
-        if usage != Use::Address {
+        if usage != Use::Address && !matches!(element, Type::Array(..)) {
             self.check_element_of_member(pointer, address, element, usage, range);
+        }
+    }
+
+    /// Notes that the subscript `row` has been evaluated to an array of type `ty` at `address`, through the expression
+    /// `table`. A row with bounds of its own loses those of the table, so it must lie within them.
+    pub(in crate::lower) fn note_row(
+        &mut self,
+        row: ExprRef,
+        table: ExprRef,
+        address: ExprId,
+        ty: &Type,
+    ) {
+        if self.derivations().reach_of_pointers(row) != Reach::Beyond {
+            self.note_start_of_member(row, address);
+            self.check_element_of_member(
+                table,
+                address,
+                ty,
+                Use::AddressOfMember,
+                self.expr_range(row),
+            );
         }
     }
 
@@ -553,10 +581,11 @@ impl<'a> Lower<'a> {
         usage: Use,
         range: Range,
     ) {
-        if matches!(element, Type::Array(..) | Type::Void) {
+        if *element == Type::Void {
             return;
         }
-        let Some(Bounds { is_bounded, offset, size }) = self.bounds_through(pointer, address)
+        let Some(Bounds { is_bounded, offset, size, is_doubtful }) =
+            self.bounds_through(pointer, address)
         else {
             return;
         };
@@ -575,6 +604,7 @@ impl<'a> Lower<'a> {
         if usage == Use::AddressOfMember {
             self.doubt_element(cond, Operands::Index { index, length }, range);
         } else {
+            let cond = if is_doubtful { self.unless_meant(cond, range) } else { cond };
             self.guard(usage.fault(), cond, Operands::Index { index, length }, range);
         }
     }
@@ -593,7 +623,7 @@ impl<'a> Lower<'a> {
 
     /// The number of bytes from a pointer with these `bounds` to their end; the greatest size if they do not apply.
     pub(super) fn room_within(&mut self, bounds: Bounds, range: Range) -> ExprId {
-        let Bounds { is_bounded, offset, size } = bounds;
+        let Bounds { is_bounded, offset, size, is_doubtful } = bounds;
         let (word, exprs) = (self.machine.size_type(), &mut self.exprs);
         let [offset, size] = [offset, size].map(|it| exprs.cast(it, word));
         let [none, unlimited] = [0, word.max()].map(|it| exprs.constant(word, it));
@@ -601,6 +631,22 @@ impl<'a> Lower<'a> {
             (exprs.cmp(CmpOp::Le, offset, size), exprs.binary(BinOp::Sub, size, offset));
         let room = exprs.ite(is_inside, rest, none);
         let room = exprs.ite(is_bounded, room, unlimited);
-        self.saved(room, range)
+        self.saved_room(room, is_doubtful, range)
+    }
+
+    /// Saves the `room` that is left in an array. If it `is_doubtful`, an excess only leaves a check open.
+    pub(super) fn saved_room(&mut self, room: ExprId, is_doubtful: bool, range: Range) -> ExprId {
+        let room = self.saved(room, range);
+        if is_doubtful {
+            self.checks.members.doubtful_rooms.extend(self.exprs.vars(room));
+        }
+        room
+    }
+
+    /// The condition under which the library's access fails, if it `exceeds` the `room` in its array.
+    pub(super) fn excess_of_room(&mut self, exceeds: ExprId, room: ExprId, range: Range) -> ExprId {
+        let is_doubtful =
+            self.exprs.vars(room).iter().any(|it| self.checks.members.doubtful_rooms.contains(it));
+        if is_doubtful { self.unless_meant(exceeds, range) } else { exceeds }
     }
 }

@@ -10,6 +10,7 @@ mod member_bounds;
 mod pointers;
 mod preconditions;
 mod queries;
+mod sequence_points;
 mod stack;
 mod stored_bounds;
 mod subscripts;
@@ -39,6 +40,7 @@ pub(super) struct Checks {
     /// The counter of the member that was last selected.
     counter: Option<counts::Counter>,
     members: member_bounds::MemberBounds,
+    sequence_points: sequence_points::SequencePoints,
     /// The statement that was last begun.
     pub(super) statement: Range,
     /// The source offset of the last label or call of `setjmp`.
@@ -126,6 +128,10 @@ impl Lower<'_> {
     /// Emits a guard for a fault that occurs if `cond` is non-zero.
     pub(super) fn guard(&mut self, fault: Fault, cond: ExprId, operands: Operands, range: Range) {
         if self.checks.has(fault) {
+            let cond = match operands {
+                Operands::Room { room, .. } => self.excess_of_room(cond, room, range),
+                _ => cond,
+            };
             let (span, is_fatal) = (self.span(range), fault.is_fatal());
             self.check(Check::Guard { fault, span, cond, operands, is_fatal }, range);
         }

@@ -1,14 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The checks at calls of the library, whose requirements [`c_libc`] states.
 
-use c_bounds::{Derivation, derivation, named_member};
+use c_bounds::{Derivation, Reach, without_casts};
 use c_libc::names;
 use cfa::{BinOp, Check, CmpOp, ExprId, Fault, Operands, plain_name};
 
-use crate::ast::{Expr, ExprRef, Range, Unary};
+use crate::ast::{ExprRef, Range};
 use crate::lower::call::Call;
 use crate::lower::{Lower, Val};
-use crate::types::Type;
 
 impl<'a> Lower<'a> {
     /// Whether the requirements of a model imply that all its accesses are valid.
@@ -45,7 +44,7 @@ impl<'a> Lower<'a> {
         }
     }
 
-    /// The number of bytes from `pointer` to the end of the member array that `arg` names, if any.
+    /// The number of bytes from `pointer` to the end of the member array or row that `arg` names, if any.
     /// See [`c_libc::Caller::room_in_member`].
     pub(in crate::lower) fn room_in_member(
         &mut self,
@@ -57,50 +56,28 @@ impl<'a> Lower<'a> {
         if !self.is_checked(Fault::OutOfBoundsPointer) {
             return None;
         }
-        // The library is also held to a member that is named directly and bounds no variable, such as one of a union.
-        let is_array = |&member: &ExprRef| matches!(self.unit().type_of(member), Type::Array(..));
-        let named = named_member(self.ast(), arg).or_else(|| self.member_taken_as_text(call, arg));
-        let named = named.filter(is_array);
-        let member = match (named, derivation(self.unit(), arg)) {
-            (Some(member), _) | (None, Some(Derivation::Member(member, _))) => member,
-            (None, _) => return self.room_of_held_pointer(arg, pointer, range),
+        // The library is also held to an array that is cast to a pointer to a structure.
+        let Some(Derivation::Member(array, size)) =
+            self.derivations().of(without_casts(self.ast(), arg))
+        else {
+            return self.room_of_held_pointer(arg, pointer, range);
         };
-        let ty @ Type::Array(_, Some(length)) = self.unit().type_of(member) else { return None };
-        // A short array before other members often only marks where they start.
-        let is_marker = length < 2 && !self.unit().is_last_member(member);
-        if is_marker || self.unit().is_flexible(member, length) {
+        let is_doubtful = self.derivations().reach_of_pointers(array) == Reach::Doubtful;
+        if is_doubtful && self.execution.is_some() {
             return None;
         }
-        let size = self.size_of(&ty)?;
-        if member == arg {
-            return Some(size);
-        }
         let size_type = self.machine.size_type();
-        let offset = self.offset_in_member(member, pointer)?;
-        let offset = self.exprs.cast(offset, size_type);
-        let is_inside = self.exprs.cmp(CmpOp::Le, offset, size);
-        let (rest, none) =
-            (self.exprs.binary(BinOp::Sub, size, offset), self.exprs.constant(size_type, 0));
-        let room = self.exprs.ite(is_inside, rest, none);
-        Some(self.saved(room, range))
-    }
-
-    /// The member `s.m`, if `arg` is `&s.m`, possibly with a cast, and `call` takes it as text. Where a function takes
-    /// plain memory, as `memset` does, that address customarily stands for the rest of the structure.
-    fn member_taken_as_text(&self, call: &Call<'_, 'a>, arg: ExprRef) -> Option<ExprRef> {
-        let mut address = arg;
-        while let Expr::Cast(_, operand) = *self.ast().expr(address) {
-            address = operand;
+        let mut room = self.exprs.constant(size_type, size.into());
+        if array != arg {
+            let offset = self.offset_in_member(array, pointer)?;
+            let offset = self.exprs.cast(offset, size_type);
+            let is_inside = self.exprs.cmp(CmpOp::Le, offset, room);
+            let (rest, none) =
+                (self.exprs.binary(BinOp::Sub, room, offset), self.exprs.constant(size_type, 0));
+            room = self.exprs.ite(is_inside, rest, none);
         }
-        let Expr::Unary(Unary::AddrOf, member) = *self.ast().expr(address) else { return None };
-        let (declared, position) =
-            (self.declared_type(call)?, call.args.iter().position(|&it| it == arg)?);
-        let is_text = match declared.params.get(position) {
-            Some(Type::Pointer(character)) => matches!(**character, Type::Int(_)),
-            Some(_) => false,
-            None => declared.variadic,
-        };
-        (is_text && matches!(self.ast().expr(member), Expr::Member { .. })).then_some(member)
+        let is_plain = self.exprs.as_const(room).is_some() && !is_doubtful;
+        Some(if is_plain { room } else { self.saved_room(room, is_doubtful, range) })
     }
 
     /// Emits a guard that the argument of a `<ctype.h>` macro lies in -128..=255, the range of

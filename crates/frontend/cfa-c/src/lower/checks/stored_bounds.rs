@@ -185,7 +185,7 @@ impl Lower<'_> {
         let mut least = None;
         for (class, _) in self.checks.members.flows.loaded_through(self.file, arg).to_vec() {
             let position = self.stored_position(class, pointer, range);
-            let bounds = self.bounds_at(position, self.checks.members.flows.sizes_of_class(class));
+            let bounds = self.bounds_at(position, self.checks.members.flows.arrays_of_class(class));
             let room = self.room_within(bounds, range);
             least = Some(least.map_or(room, |other| {
                 let is_less = self.exprs.cmp(CmpOp::Lt, room, other);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Guards that need C types: array subscripts, the scaling of indices, and array lengths.
 
+use c_bounds::Reach;
 use cfa::{Check, CmpOp, ExprId, Fault, HavocOrigin, IntTy, Op, Operands, Scope};
 
 use crate::ast::{Expr, ExprRef, Range};
@@ -11,6 +12,17 @@ use crate::types::Type;
 /// The unmodelled value on which the check of an address such as `&s.m[length].x` depends.
 const MISSING_ELEMENT: &str =
     "whether the program accesses a member of the element after the last one";
+
+/// The unmodelled value on which the check of an access depends, if the program may mean to leave the array.
+const INTENTION: &str =
+    "whether the program means to go beyond an array within its structure or table";
+
+/// The number of elements of an array that is subscripted, and what it means to exceed it.
+#[derive(Clone, Copy)]
+pub(in crate::lower) struct Length {
+    count: ExprId,
+    reach: Reach,
+}
 
 /// Whether an lvalue is read, is written or only has its address taken, which determines the fault
 /// of an invalid subscript.
@@ -43,7 +55,7 @@ impl Lower<'_> {
             let Some(enclosing) = self.unit().enclosing(at) else { return };
             if usage == Use::Address
                 && matches!(self.ast().expr(at), Expr::Member { .. })
-                && c_bounds::may_be_element_of_member(self.unit(), enclosing)
+                && self.derivations().may_be_element_of_member(enclosing)
             {
                 usage = Use::AddressOfMember;
             }
@@ -53,10 +65,8 @@ impl Lower<'_> {
 
     /// Notes that the value of `at` is only compared, subtracted or stored. Programs write `rows[COUNT]` or
     /// `table[COUNT].name` in such a place for the end of an iteration, and the subscript is then no access.
-    pub(in crate::lower) fn mark_end_pointer(&mut self, mut at: ExprRef) {
-        while let Expr::Cast(_, operand) = *self.ast().expr(at) {
-            at = operand;
-        }
+    pub(in crate::lower) fn mark_end_pointer(&mut self, at: ExprRef) {
+        let at = c_bounds::without_casts(self.ast(), at);
         let (unit, mut element) = (self.unit(), at);
         while let Expr::Member { object, arrow: false, .. } = *self.ast().expr(element) {
             element = object;
@@ -98,13 +108,14 @@ impl Lower<'_> {
     }
 
     /// The length of the expression just evaluated, if it is an array. A flexible array member has none.
-    pub(in crate::lower) fn array_length(&mut self, at: ExprRef) -> Option<ExprId> {
+    pub(in crate::lower) fn array_length(&mut self, at: ExprRef) -> Option<Length> {
         let (range, length) = self.checks.decayed.take()?;
         let is_flexible = self
             .exprs
             .as_const(length)
             .is_some_and(|count| self.unit().is_flexible(at, count as u64));
-        (range == self.expr_range(at) && !is_flexible).then_some(length)
+        (range == self.expr_range(at) && !is_flexible)
+            .then(|| Length { count: length, reach: self.derivations().reach_of_subscript(at) })
     }
 
     /// Emits the bounds guard of a subscript if the array's `length` is known. Otherwise guards
@@ -112,22 +123,30 @@ impl Lower<'_> {
     pub(in crate::lower) fn check_subscript(
         &mut self,
         index: &Val,
-        length: Option<ExprId>,
+        length: Option<Length>,
         of: &Type,
         range: Range,
     ) {
         if self.before_start
             && let (Some(length), &Val::Int(index, _)) = (length, index)
         {
-            return self.doubt_static_subscript(index, length, range);
+            return self.doubt_static_subscript(index, length.count, range);
         }
         if !self.is_checked(Fault::OutOfBoundsRead) {
             return;
         }
         let usage = *self.checks.uses.entry(self.span(range)).or_insert(Use::Read);
-        let (Some(length), &Val::Int(index, Type::Int(_) | Type::Bool)) = (length, index) else {
+        let (
+            Some(Length { count: length, reach }),
+            value @ &Val::Int(index, Type::Int(_) | Type::Bool),
+        ) = (length, index)
+        else {
             return self.check_scaling(index, of, range);
         };
+        if reach != Reach::Array {
+            self.check_extensible_subscript(index, Length { count: length, reach }, usage, range);
+            return self.check_scaling(value, of, range);
+        }
         c_expand::arith::check_index(&mut self.emitter(range), index, length, usage.fault());
         if usage == Use::AddressOfMember {
             let position = self.exprs.cast(index, self.exprs.ty(length));
@@ -136,22 +155,59 @@ impl Lower<'_> {
         }
     }
 
+    /// Guards a subscript of an array that may be longer than it is declared, but does not start earlier.
+    fn check_extensible_subscript(
+        &mut self,
+        index: ExprId,
+        length: Length,
+        usage: Use,
+        range: Range,
+    ) {
+        let operands = Operands::Index { index, length: length.count };
+        let position =
+            self.exprs.cast(index, IntTy { signed: true, ..self.exprs.ty(length.count) });
+        let is_negative = self.exprs.outside(position, 0, i128::MAX);
+        self.guard_if_possible(usage.fault(), is_negative, operands, range);
+        if length.reach == Reach::Doubtful && self.execution.is_none() {
+            let position = self.exprs.cast(index, self.exprs.ty(length.count));
+            let is_beyond = self.exprs.cmp(
+                if usage == Use::Address { CmpOp::Lt } else { CmpOp::Le },
+                length.count,
+                position,
+            );
+            let cond = self.unless_meant(is_beyond, range);
+            self.guard_if_possible(usage.fault(), cond, operands, range);
+        }
+    }
+
+    /// The condition of a guard that stays open, but never fails in an execution, if an access `leaves` its array.
+    pub(super) fn unless_meant(&mut self, leaves: ExprId, range: Range) -> ExprId {
+        self.in_doubt(leaves, INTENTION, range)
+    }
+
+    /// The conjunction of `cond` and the unmodelled truth value `what`.
+    fn in_doubt(&mut self, cond: ExprId, what: &str, range: Range) -> ExprId {
+        if self.exprs.as_truth(cond) == Some(false) {
+            return cond;
+        }
+        let var = self.ghost_temporary(&Type::Int(IntTy::INT));
+        self.emit_unchecked(
+            Op::Havoc { var, origin: HavocOrigin::Unmodelled { what: what.into() } },
+            range,
+        );
+        let holds = self.read_variable(var);
+        self.exprs.and(cond, holds)
+    }
+
     /// Leaves the lvalue at `range` open if the element of whose member it takes the address `is_missing`.
     ///
     /// C defines no such address, and it no longer has the bounds of the array. But programs customarily compute
     /// `&s.m[count].x` as an end, or as a link that they overwrite, so no execution fails here.
     pub(super) fn doubt_element(&mut self, is_missing: ExprId, operands: Operands, range: Range) {
-        if self.execution.is_some() || self.exprs.as_truth(is_missing) == Some(false) {
-            return;
+        if self.execution.is_none() {
+            let cond = self.in_doubt(is_missing, MISSING_ELEMENT, range);
+            self.guard_if_possible(Fault::OutOfBoundsPointer, cond, operands, range);
         }
-        let var = self.ghost_temporary(&Type::Int(IntTy::INT));
-        self.emit_unchecked(
-            Op::Havoc { var, origin: HavocOrigin::Unmodelled { what: MISSING_ELEMENT.into() } },
-            range,
-        );
-        let is_accessed = self.read_variable(var);
-        let cond = self.exprs.and(is_missing, is_accessed);
-        self.guard(Fault::OutOfBoundsPointer, cond, operands, range);
     }
 
     /// Like [`Self::doubt_element`], for a subscript in a static initialiser, which has no other checks.
@@ -205,7 +261,7 @@ impl Lower<'_> {
     pub(in crate::lower) fn check_array_sum(
         &mut self,
         array: &Val,
-        length: ExprId,
+        length: Length,
         index: &Val,
         range: Range,
     ) {
