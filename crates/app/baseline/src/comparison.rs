@@ -14,6 +14,7 @@ use crate::line::is_name;
 use crate::{Baseline, Effort, Finding, Line, Severity, Site};
 
 const DATA_RACE: &str = "data-race";
+const NULL_DEREFERENCE: &str = "null-dereference";
 const FURTHER_CHECK: &str = "its operation has a further open check";
 const INHERITED_ALARM: &str = "it was proved only behind an open check with the same cause";
 const QUESTIONED_REGRESSION: &str =
@@ -259,7 +260,9 @@ impl Baseline {
                 && let Some(index) =
                     self.inherited_alarm(new, finding, old_row, &successors, &settled)
             {
-                if finding.origin.is_none() {
+                if finding.origin.is_none()
+                    || finding.origin != self.findings[index].origin && settled.contains(&index)
+                {
                     // Nothing else ties the two alarms together, so the old one explains no further.
                     successors.entry(index).or_insert(finding);
                 }
@@ -450,7 +453,10 @@ impl Baseline {
                 && old.is_unresolved()
                 && old.severity >= finding.severity
                 && old.kind() == finding.kind()
-                && (old.origin == finding.origin || old.is_unexplained_violation())
+                && (old.origin == finding.origin
+                    || old.is_unexplained_violation()
+                    // The origin of a null pointer may be its first use.
+                    || has_passed_on && old.kind() == NULL_DEREFERENCE)
                 && remains.is_none_or(|it| {
                     finding.origin.is_some() && new.operands(it).is_superset(&operands)
                 })

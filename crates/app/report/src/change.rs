@@ -189,7 +189,9 @@ impl Summary {
         for (index, assumption) in self.stated_assumptions.iter().enumerate() {
             findings.push((Subject::Assumption(index), assumption.finding.clone()));
         }
-        findings.extend(self.finding_of_run().map(|finding| (Subject::Run, finding)));
+        // A program without checks has to stay proved like any other.
+        let is_plain = self.verdict == VerdictLine::True && self.checks.is_empty();
+        findings.extend(self.finding_of_run().filter(|_| !is_plain).map(|it| (Subject::Run, it)));
         findings.sort_by_key(|(_, finding)| finding.row);
         findings
     }
