@@ -116,7 +116,7 @@ impl<'u, 'a> Builder<'u, 'a> {
             code,
             bounds,
             max_depth,
-            chains: Chains::Cut,
+            chains: Chains::Open,
             is_in_loop: false,
             indexed: indexed.map(|at| tokens[at].text).collect(),
             records: Vec::new(),

@@ -175,7 +175,7 @@ impl<'u, 'a> Callee<'u, 'a> {
         builder.code.line(format!("{};", self.call(&places)));
         builder.code.import("free", "void free(void *)");
         builder.code.line(format!("free({});", places[0].text));
-        calls.close(&mut builder.code);
+        calls.close(&mut builder.code, self.unit);
         let times = if calls == Calls::Repeatedly { "again and again" } else { "once" };
         let size = match bounds.max_length {
             Some(most) => format!("0 to {most} bytes"),
@@ -311,7 +311,7 @@ impl<'u, 'a> Callee<'u, 'a> {
         } else {
             builder.code.line(statement_of_call(&self.call(&places), &self.result));
         }
-        calls.close(&mut builder.code);
+        calls.close(&mut builder.code, self.unit);
 
         let times = match calls {
             Calls::Once => "once, in the initial state",

@@ -52,22 +52,36 @@ impl Calls {
         if self != Self::Repeatedly {
             return;
         }
-        if !unit.checks_termination() {
-            return code.open("do");
+        let left = unit.checks_termination().then(|| code.fresh("calls_left"));
+        if let Some(left) = &left {
+            let any = code.nondet("size_t", "size_t");
+            code.line(format!("size_t {left} = {any};"));
         }
-        let (left, any) = (code.fresh("calls_left"), code.nondet("size_t", "size_t"));
-        code.line(format!("size_t {left} = {any};"));
-        code.open("do");
-        code.line(format!("if ({left} == 0) break;"));
-        code.line(format!("{left}--;"));
+        code.open(if has_unwinding_bound(unit) { "again:" } else { "do" });
+        if let Some(left) = &left {
+            code.line(format!("if ({left} == 0) return;"));
+            code.line(format!("{left}--;"));
+        }
     }
 
-    pub(crate) fn close(self, code: &mut Code<'_, '_>) {
-        if self == Self::Repeatedly {
-            let goes_on = code.nondet("bool", "_Bool");
+    pub(crate) fn close(self, code: &mut Code<'_, '_>, unit: &Unit<'_>) {
+        if self != Self::Repeatedly {
+            return;
+        }
+        let goes_on = code.nondet("bool", "_Bool");
+        if has_unwinding_bound(unit) {
+            code.close();
+            code.line(format!("if ({goes_on}) goto again;"));
+        } else {
             code.close_with(&format!(" while ({goes_on});"));
         }
     }
+}
+
+/// Whether all loop statements have a bound. That is meant for the program, not for the number of its
+/// calls, which then repeat by `goto`.
+fn has_unwinding_bound(unit: &Unit<'_>) -> bool {
+    unit.program.options.unwinding.default.is_some()
 }
 
 /// Whether a header of the project declares the function `name`, as it does for callers.

@@ -14,8 +14,6 @@ use crate::unit::Member;
 /// What a link at the greatest depth is, if it is not null.
 #[derive(Clone, PartialEq, Eq)]
 pub(crate) enum Chains {
-    /// Nothing: it is always null.
-    Cut,
     /// An unknown object, so that a check which follows the link stays open.
     Open,
     /// In a list, any number of further nodes; otherwise as for `Open`.
@@ -55,7 +53,6 @@ impl<'a> Builder<'_, 'a> {
             Chains::InList(id, rest) if is_next && Some(*id) == list => {
                 return self.store(place, &rest.clone());
             }
-            Chains::Cut => format!("in a chain of at most {most} structures"),
             Chains::Lists if list.is_some() => match self.bounds.max_length {
                 Some(length) => format!("in a list of at most {} structures", length.max(most)),
                 None => "in a list of any length".into(),
@@ -65,10 +62,11 @@ impl<'a> Builder<'_, 'a> {
         self.state(place, &format!("is null or points to one '{name}', {rest}"));
         self.store(place, "0")?;
         if self.depth >= self.max_depth {
-            match (&self.chains, list) {
-                (Chains::Cut, _) => return Ok(()),
-                (Chains::Lists, Some(id)) => return self.rest_of_list(place, ty, id),
-                _ => {}
+            if let (Chains::Lists, Some(id)) = (&self.chains, list) {
+                return self.rest_of_list(place, ty, id);
+            } else if self.is_trial() {
+                // A trial proves nothing, and cannot run on an unknown object.
+                return Ok(());
             }
         }
         let choice = self.code.nondet("bool", "_Bool");

@@ -141,29 +141,29 @@ fn members_are_built_like_parameters() {
         "",
         &definitions,
         expect![[r#"
-        struct s { char *data; size_t len, cap; }; void f(struct s value) {}
-          input: 'data' of each 'struct s' points to 'cap' bytes and a terminating 0
-          input: 'len' of each 'struct s' is between 0 and 'cap'
-        struct s { struct s *next; const char *name; }; void f(struct s *list) {}
-          input: 'list' points to one 'struct s'
-          input: 'next' of each 'struct s' is null or points to one 'struct s', in a chain of at most 3 structures
-          input: 'name' of each 'struct s' points to a string
-        struct s { struct hidden *rest; int (*get)(void); }; void f(struct s *p) {}
-          input: 'p' points to one 'struct s'
-          input: 'rest' of each 'struct s' is not null; accesses through it are not decided
-          input: 'get' of each 'struct s' points to a function that changes nothing and returns any value
-        struct s { union { int number; char *text; } as; }; void f(struct s *p) {}
-          input: 'p' points to one 'struct s'
-          input: 'as' of each 'struct s' consists of any bytes, so no pointer in it points to an object
-        struct s { int count; long items[]; }; void f(struct s *p) {}
-          input: 'p' points to one 'struct s'
-          input: 'items' of each 'struct s' has 'count' elements if the structure is a separate object
-        struct d { int x; }; struct c { struct d *d; }; struct b { struct c *c; }; struct a { struct b *b; }; void f(struct a *a) {}
-          input: 'a' points to one 'struct a'
-          input: 'b' of each 'struct a' points to one 'struct b'
-          input: 'c' of each 'struct b' points to one 'struct c'
-          input: 'd' of each 'struct c' at the end of a chain of 3 structures is not null; accesses through it are not decided
-    "#]],
+            struct s { char *data; size_t len, cap; }; void f(struct s value) {}
+              input: 'data' of each 'struct s' points to 'cap' bytes and a terminating 0
+              input: 'len' of each 'struct s' is between 0 and 'cap'
+            struct s { struct s *next; const char *name; }; void f(struct s *list) {}
+              input: 'list' points to one 'struct s'
+              input: 'next' of each 'struct s' is null or points to one 'struct s', and accesses beyond a chain of 3 structures are not decided
+              input: 'name' of each 'struct s' points to a string
+            struct s { struct hidden *rest; int (*get)(void); }; void f(struct s *p) {}
+              input: 'p' points to one 'struct s'
+              input: 'rest' of each 'struct s' is not null; accesses through it are not decided
+              input: 'get' of each 'struct s' points to a function that changes nothing and returns any value
+            struct s { union { int number; char *text; } as; }; void f(struct s *p) {}
+              input: 'p' points to one 'struct s'
+              input: 'as' of each 'struct s' consists of any bytes, so no pointer in it points to an object
+            struct s { int count; long items[]; }; void f(struct s *p) {}
+              input: 'p' points to one 'struct s'
+              input: 'items' of each 'struct s' has 'count' elements if the structure is a separate object
+            struct d { int x; }; struct c { struct d *d; }; struct b { struct c *c; }; struct a { struct b *b; }; void f(struct a *a) {}
+              input: 'a' points to one 'struct a'
+              input: 'b' of each 'struct a' points to one 'struct b'
+              input: 'c' of each 'struct b' points to one 'struct c'
+              input: 'd' of each 'struct c' at the end of a chain of 3 structures is not null; accesses through it are not decided
+        "#]],
     );
 }
 
