@@ -70,7 +70,7 @@ pub(crate) fn try_long_arrays(ledger: &mut Ledger) {
         return;
     };
     for (failure, question) in driver.questions_about_long_arrays(&mut process) {
-        let is_failed = |it: &&&Check| it.span == failure.span && fault_of(it) == failure.fault;
+        let is_failed = |it: &&&Check| failure.is_at(it.span) && fault_of(it) == failure.fault;
         for check in open.iter().filter(is_failed) {
             let question = question.clone();
             reopen(ledger, check, QuestionedFailure { question, run: None, old_behaviour: None });

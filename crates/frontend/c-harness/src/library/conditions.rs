@@ -11,6 +11,9 @@ use crate::code::mentions;
 use crate::preconditions;
 use crate::unit::{Renaming, Unit, is_member};
 
+/// The guessed precondition of a second call of a function that may be meant to be called once.
+pub(super) const REPEATED: &str = "0";
+
 /// A C expression over the parameters of a function.
 #[derive(Clone)]
 pub(super) struct Condition {

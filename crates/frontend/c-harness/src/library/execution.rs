@@ -169,6 +169,13 @@ pub struct FailedCheck {
     pub concerns_item: bool,
 }
 
+impl FailedCheck {
+    /// Whether the operation overlaps a `span`. The check of an argument has only a part of the call.
+    pub fn is_at(&self, span: Span) -> bool {
+        self.span.file == span.file && self.span.start < span.end && span.start < self.span.end
+    }
+}
+
 impl Trace {
     /// The failed check that has ended the run.
     pub(super) fn crash(&self) -> Option<FailedCheck> {

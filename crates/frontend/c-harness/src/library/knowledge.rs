@@ -7,11 +7,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::LazyLock;
 
 use c_syntax::tokenize;
-use cfa::Span;
 
 use super::calls::Lifetime;
 use super::conditions::Condition;
 use super::examples::Examples;
+use super::execution::FailedCheck;
 use super::status::Failure;
 
 /// Where a precondition comes from.
@@ -79,7 +79,7 @@ impl Answered {
 /// A check that a function fails on nearly every input.
 #[derive(Clone)]
 pub(super) struct HabitualFailure {
-    pub(super) span: Span,
+    pub(super) check: FailedCheck,
     /// A function after which the call succeeds.
     pub(super) remedy: Option<String>,
 }

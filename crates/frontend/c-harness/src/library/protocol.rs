@@ -9,10 +9,11 @@ use itertools::Itertools;
 use super::LeftOut;
 use super::arguments::Context;
 use super::calls::{Call, Outcome};
+use super::conditions::{Condition, REPEATED};
 use super::effects::{Origin, Use};
 use super::handles::{Creation, Handle, Memory};
 use super::interface::{Function, Interface};
-use super::knowledge::{Knowledge, Order, Step};
+use super::knowledge::{Basis, Knowledge, Order, Step};
 use super::records::CallerMembers;
 use super::status::Failure;
 use crate::words;
@@ -171,7 +172,7 @@ impl<'a> Protocol<'a> {
             protocol.object_to_unlisted(&others);
         }
         if orders.is_empty() {
-            protocol.guess_global(&context, &others);
+            protocol.guess_global(&context, &others, library.is_trial);
         }
 
         let called = BTreeSet::from_iter(protocol.calls().map(|call| call.function.name));
@@ -393,9 +394,14 @@ impl<'a> Protocol<'a> {
         });
     }
 
-    fn guess_global(&mut self, context: &Context<'_, 'a>, functions: &[&'a Function<'a>]) {
+    fn guess_global(
+        &mut self,
+        context: &Context<'_, 'a>,
+        functions: &[&'a Function<'a>],
+        is_trial: bool,
+    ) {
         let sets_up = |it: &Function<'_>| {
-            it.writes_globals() && it.is_named(words::INITIALISING) && it.result.target().is_none()
+            it.writes_globals() && it.is_named(words::CREATING) && it.result.target().is_none()
         };
         let is_unprepared =
             functions.iter().find(|it| sets_up(it) && context.call(it, None).is_err());
@@ -408,6 +414,12 @@ impl<'a> Protocol<'a> {
             {
                 self.object_to(function, format!("it may need '{}'", setup.name));
             } else if sets_up(function) {
+                // A function such as `timer_create` may be meant to be called again.
+                if !function.is_named(words::INITIALISING) && !is_trial {
+                    let mut again = call.clone();
+                    again.conditions.push(Condition { text: REPEATED.into(), basis: Basis::Guess });
+                    self.global.operations.push(again);
+                }
                 self.global.preparations.push(Call { must_succeed: true, ..call });
             } else if tears_down {
                 self.global.destructors.push(call);

@@ -123,10 +123,6 @@ pub(super) fn is_overrun(fault: Option<Fault>) -> bool {
     )
 }
 
-fn overlap(one: Span, other: Span) -> bool {
-    one.file == other.file && one.start < other.end && other.start < one.end
-}
-
 /// Whether a `call` is an operation only by a guess, and its name suggests that no other may follow it.
 fn may_conclude(call: &Call<'_>, phases: &Phases<'_>) -> bool {
     let function = call.function;
@@ -464,7 +460,7 @@ impl Guesses {
     fn about_habit(&self, experiments: &Experiments<'_>, span: Span) -> Option<Question> {
         experiments.functions().into_iter().rev().find_map(|function| {
             let subject = self.subjects.get(function)?;
-            let habit = subject.facts.habitual_failures.iter().find(|it| overlap(it.span, span))?;
+            let habit = subject.facts.habitual_failures.iter().find(|it| it.check.is_at(span))?;
             subject.ask_order(habit.remedy.as_ref(), "It fails on nearly every input")
         })
     }

@@ -285,9 +285,8 @@ impl Trials<'_> {
         let excusable =
             crashes.filter(|it| !(has_array && is_overrun(it.fault) && remedy.is_none()));
         let habits = excusable
-            .map(|it| it.span)
-            .unique()
-            .map(|span| HabitualFailure { span, remedy: remedy.clone() });
+            .unique_by(|it| it.span)
+            .map(|check| HabitualFailure { check, remedy: remedy.clone() });
         self.knowledge.about(call.function.name).habitual_failures.extend(habits);
     }
 

@@ -119,7 +119,7 @@ impl Callback<'_, '_> {
             (Some(length), _) if ty.is_byte() && (!is_void || is_buffer) => {
                 Reach::Elements(parameter(length))
             }
-            (_, Some(Target::Sized(bytes))) if self.is_single(&ty, bytes) => Reach::One,
+            (_, Some(Target::Sized(bytes))) if width(&ty) == Some(bytes) => Reach::One,
             (Some(length), _) if ty.is_number() && !ty.is_byte() => {
                 let counts_bytes = self.sites.iter().any(|site| site.counts_bytes(length));
                 let unit =
@@ -134,7 +134,7 @@ impl Callback<'_, '_> {
             _ => Reach::Rest,
         };
         let is_input = self.name.is_plain_source()
-            && length.is_some()
+            && length.is_some_and(|it| self.is_certain(at, it, &ty))
             && matches!(reach, Reach::Elements(_))
             && !target.is_character()
             && !may_be_context
@@ -142,14 +142,25 @@ impl Callback<'_, '_> {
         Some(Output { ty, reach, is_input, may_be_constant })
     }
 
-    /// Whether so many `bytes` hold just one number of a type.
-    fn is_single(&self, ty: &Type, bytes: u64) -> bool {
-        let bits = match ty.kind {
-            Kind::Float(format) => Some(format.bits().bits),
-            _ => ty.integer().map(|it| it.bits),
+    /// Whether the parameter `length` can hardly be anything but the number of the `elements` at `at`.
+    fn is_certain(&self, at: usize, length: usize, elements: &Type) -> bool {
+        let width = width(elements).unwrap_or(u64::MAX);
+        let fits = |site: &Site<'_, '_>| match (site.target(at), site.constant(length)) {
+            (Target::Sized(bytes), Some(count)) => count <= (bytes / width).into(),
+            _ => false,
         };
-        bits.is_some_and(|bits| u64::from(bits) == 8 * bytes)
+        self.is_size(length) && elements.is_byte()
+            || !self.sites.is_empty() && self.sites.iter().all(fits)
     }
+}
+
+/// The bytes of a number.
+fn width(ty: &Type) -> Option<u64> {
+    let bits = match ty.kind {
+        Kind::Float(format) => Some(format.bits().bits),
+        _ => ty.integer().map(|it| it.bits),
+    };
+    bits.map(|bits| bits.div_ceil(8).into())
 }
 
 impl Builder<'_, '_> {

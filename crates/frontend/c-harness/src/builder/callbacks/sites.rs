@@ -126,11 +126,14 @@ impl Site<'_, '_> {
         }
     }
 
+    pub(super) fn constant(&self, at: usize) -> Option<i128> {
+        self.unit.model.constant_value(self.arguments[at])
+    }
+
     /// Whether a number is evidently something else than a length, such as an offset. A number that
     /// `is_size` is a length unless its name says otherwise.
     pub(super) fn is_no_length(&self, at: usize, is_size: bool) -> bool {
-        let is_constant = self.unit.model.constant_value(self.arguments[at]).is_some();
-        !is_constant
+        self.constant(at).is_none()
             && self
                 .name(at)
                 .is_some_and(|it| if is_size { it.is_position() } else { !it.is_length() })

@@ -152,6 +152,9 @@ impl<'a> Planner<'_, 'a> {
                 let holds_structures = self.has(at, &[Use::Kept])
                     && target.is_byte()
                     && self.has(at, &[Use::Structure]);
+                let has_elements =
+                    (0..self.roles.len()).any(|it| it != length && self.is_element_size(it));
+                let counts_elements = counts_elements && !has_elements;
                 let is_evident = counts_elements && !holds_structures && !(is_shared && is_written);
                 (Role::Array(Array { extent: Extent::Length(length), is_terminated }), !is_evident)
             }

@@ -7,6 +7,7 @@
 use super::experiments::Experiments;
 use super::{Guesses, Question, Subject};
 use crate::code::substitute;
+use crate::library::conditions::REPEATED;
 use crate::library::execution::Appendix;
 use crate::library::{USUAL_LENGTH, answers};
 use crate::listing::{Input, LineId, LineKind, Listing, Purpose};
@@ -72,6 +73,15 @@ impl Guesses {
         input: &Input,
         experiments: &Experiments<'_>,
     ) -> Option<Question> {
+        if input.usual == REPEATED {
+            let mut order = subject.order.clone();
+            order.operations.retain(|it| it.function != subject.name);
+            let text = format!("must `{}` be called only once?", subject.name);
+            return Some(Question {
+                yes: answers::protocol(&order),
+                ..subject.ask("again", text, "")?
+            });
+        }
         let member = last_name(&input.path);
         // The caller sets such a member after the constructor, so it is a matter of the later call.
         if root(&input.path) != member

@@ -12,7 +12,7 @@ use itertools::Itertools;
 
 use cfa::Fault;
 
-use super::{Counterexample, is_overrun, overlap};
+use super::{Counterexample, is_overrun};
 use crate::library::USUAL_LENGTH;
 use crate::library::execution::{Appendix, Choices, FailedCheck, Runner, Trace};
 use crate::library::replay::Event;
@@ -117,7 +117,7 @@ impl<'e> Experiments<'e> {
     }
 
     fn failure_in(&self, trace: &Trace) -> Option<FailedCheck> {
-        trace.failures.iter().copied().find(|it| overlap(it.span, self.counterexample.span))
+        trace.failures.iter().copied().find(|it| it.is_at(self.counterexample.span))
     }
 
     pub(super) fn choices(&self) -> &Choices {

@@ -5,7 +5,7 @@
 use std::collections::BTreeMap;
 
 use super::ordinary::Search;
-use super::{Guesses, Question, overlap};
+use super::{Guesses, Question};
 use crate::library::USUAL_LENGTH;
 use crate::library::execution::{Appendix, Choices, FailedCheck, Runner};
 use crate::listing::{LineId, Purpose, Scalar};
@@ -14,10 +14,10 @@ use crate::listing::{LineId, Purpose, Scalar};
 const SHORT_RUNS: usize = 64;
 const SHORT_WORK: u64 = 50_000;
 /// The instructions of one run with a long array, and of all.
-const LONG_WORK: u64 = 6_000_000;
-const TOTAL_WORK: u64 = 16_000_000;
-/// The lengths that are tried: the least that needs 17 bits, and one well beyond it.
-const LENGTHS: [u32; 2] = [USUAL_LENGTH + 1, 200_000];
+const LONG_WORK: u64 = 10_000_000;
+const TOTAL_WORK: u64 = 32_000_000;
+/// The lengths that are tried: one just beyond 64 KiB, whose lower 16 bits are small, and a larger one.
+const LENGTHS: [u32; 2] = [USUAL_LENGTH + 9, 100_000];
 
 impl Guesses {
     /// The checks that fail with a long array but not with one of the usual length, with their questions.
@@ -39,7 +39,7 @@ impl Guesses {
                 let Some(long) = failures(length) else { return found };
                 let Some(&failure) = long.first() else { continue };
                 let passes_otherwise = failures(USUAL_LENGTH)
-                    .is_some_and(|usual| usual.iter().all(|it| !overlap(it.span, failure.span)));
+                    .is_some_and(|usual| usual.iter().all(|it| !it.is_at(failure.span)));
                 let question =
                     self.unanswered(driver, id).and_then(|(it, subject)| subject.ask_length(it));
                 found.extend(question.filter(|_| passes_otherwise).map(|it| (failure, it)));

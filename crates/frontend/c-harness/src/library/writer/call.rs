@@ -175,11 +175,10 @@ impl<'a> Writer<'_, 'a> {
                 _ => self.context().translate(&condition.text),
             };
             if condition.basis.has_exceptions() {
-                let mut names = call.function.params.iter().map(|it| it.name);
-                let first = tokenize(&condition.text)
-                    .into_iter()
-                    .find(|it| names.clone().contains(&it.text));
-                let path = first.map(|it| it.text).or(names.next()).unwrap_or_default();
+                let is_parameter =
+                    |name: &&str| call.function.params.iter().any(|it| it.name == *name);
+                let mut names = tokenize(&condition.text).into_iter().map(|it| it.text);
+                let path = names.find(is_parameter).unwrap_or_default();
                 self.builder.usually(path, &condition.text, &text);
             } else {
                 self.code().assume(format!("!!({text})"));
