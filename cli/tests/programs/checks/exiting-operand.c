@@ -1,5 +1,8 @@
-// expect: TRUE
-// output: evaluated before those
+// expect: UNKNOWN
+// run: --steplimit 500M
+// output: `10 / d`
+// no-output: evaluated before those
+// gcc divides before `f` can end the process.
 #include <stdlib.h>
 int input(void);
 int f(int d) {

@@ -1,5 +1,5 @@
 // expect: TRUE
-// output: evaluated from left to right
+// no-output: evaluated from left to right
 // The main of a unit test adds the failure counts of five test functions that share a counter.
 #include <assert.h>
 static int runs;

@@ -30,7 +30,7 @@ pub(crate) enum Block {
     Overlaid,
     /// It comes from a `void *` of unknown origin.
     Untyped,
-    /// It is part of a larger union, or is followed by an array like the one in which it ends.
+    /// It is part of a larger union, or is followed by bytes or by an array like the one in which it ends.
     Continued,
     /// It is followed by another element or member.
     HasNeighbour,
@@ -91,7 +91,7 @@ impl Blocks {
                 self.add(clues, Some(inner), Block::HasNeighbour);
                 if let (Some(Type::Array(own, _)), Type::Array(other, _)) =
                     (structures.members(inner).last().map(|it| &it.ty), &next.ty)
-                    && structures.size_of(own) == structures.size_of(other)
+                    && [1, structures.size_of(own)].contains(&structures.size_of(other))
                 {
                     self.add(clues, Some(inner), Block::Continued);
                 }
@@ -103,6 +103,12 @@ impl Blocks {
         let unit = clues.program.units[file];
         let stepped = match *unit.ast().expr(at) {
             Expr::Cast(_, operand) => {
+                // A function may return a block through `(void **)&pointer`.
+                if let Type::Pointer(target) = unit.type_of(operand)
+                    && matches!(*target, Type::Pointer(_))
+                {
+                    self.add(clues, clues.structures.pointed_to(&target), Block::Untyped);
+                }
                 return self.add_conversion(clues, (file, operand), &unit.type_of(at));
             }
             Expr::Index(_, index) if unit.constant_value(index) == Some(0) => return,

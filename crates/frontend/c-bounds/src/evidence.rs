@@ -1,13 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Whether the lengths and strides that go with a pointer show that it is meant to leave its array.
 
-use c_syntax::ast::Expr;
+use c_sema::literals::string_of;
 
-use crate::holders::Expression;
 use crate::measures::{Clues, Ingredient, Measure, Part};
 use crate::reaches::Reach;
 use crate::structures::{Place, Structures};
-use crate::uses::{Action, Use, Uses};
+use crate::uses::{Action, Use, Uses, literal_of};
 
 /// How strongly a use points beyond its array.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -46,20 +45,19 @@ impl<'a> Layout<'_, 'a> {
     pub(crate) fn reach(&self, clues: &Clues<'_, 'a>, uses: &Uses<'a>) -> Reach {
         let mut evidence: Vec<Evidence> = Vec::new();
         for one in &uses.all {
+            let literal =
+                one.call.and_then(|(file, call)| literal_of(clues.program.units[file], call));
             let own = match (one.action, self.evidence(one)) {
-                (Action::Text { .. }, own)
-                    if own == Evidence::Certain || self.fills_text_record(clues, one, own) =>
+                (Action::Text { is_written: true }, own)
+                    if !self.may_write_fields(clues, literal, own) =>
                 {
-                    Evidence::Possible
+                    Evidence::None
                 }
-                (Action::Text { .. }, _) => Evidence::None,
-                (Action::Call { may_write_text: true, .. }, own) => own.min(Evidence::Possible),
-                (_, own)
-                    if one.is_distant
-                        || one.call.is_some_and(|it| literal_of(clues, it).is_some()) =>
-                {
+                (Action::Text { is_written: true }, _) => Evidence::Possible,
+                (Action::Text { .. } | Action::Call { may_write_text: true, .. }, own) => {
                     own.min(Evidence::Possible)
                 }
+                (_, own) if one.is_distant || literal.is_some() => own.min(Evidence::Possible),
                 (_, own) => own,
             };
             // A length also covers what the callee does with the pointer, unless that is a string.
@@ -101,6 +99,15 @@ impl<'a> Layout<'_, 'a> {
         });
         let offsets = one.offsets.iter().flat_map(|it| it.iter()).map(|it| match it.part {
             Part::Factor(factor) if !one.is_distant && self.is_stride(factor) => Evidence::Possible,
+            // The end of a member is the start of what follows it.
+            Part::Constant(count)
+                if one.action == Action::Bytes
+                    && one.offsets.len() == 1
+                    && it.is_certain
+                    && count.saturating_mul(self.unit) == self.size =>
+            {
+                Evidence::Possible
+            }
             _ => self.of_structure(it),
         });
         lengths.chain(offsets).max().unwrap_or(Evidence::None)
@@ -201,33 +208,42 @@ impl<'a> Layout<'_, 'a> {
             })
     }
 
-    /// Whether `count` bytes or elements lead to the same array in another structure, or to another row.
+    /// Whether `count` bytes or elements lead to the same array in another structure, to a like member, or to another row.
     fn is_stride(&self, count: u64) -> bool {
         [count, count.saturating_mul(self.unit)].into_iter().any(|bytes| match self.place {
-            Some(place) => place.levels.iter().any(|&(id, _)| self.structures.size(id) == bytes),
+            Some(place) => {
+                place.levels.iter().any(|&(id, _)| self.structures.size(id) == bytes)
+                    || bytes == self.size
+                        && self.size > self.unit
+                        && self
+                            .structures
+                            .with_next(place)
+                            .is_some_and(|[own, next]| own.ty == next.ty)
+            }
             None => bytes.is_multiple_of(self.size),
         })
     }
 
-    /// Whether `one` may write several fields of a text record at once, or a terminator that the next field overwrites,
-    /// as `sprintf(header.mode, "%08o", mode)` does. `own` is the evidence of its lengths.
-    fn fills_text_record(&self, clues: &Clues<'_, 'a>, one: &Use<'a>, own: Evidence) -> bool {
+    /// Whether a call of the library may be meant to write text to several members. `literal` is among its arguments,
+    /// and `own` is the evidence of its lengths. In a text record, the next field may also overwrite a terminator, as
+    /// after `sprintf(header.mode, "%08o", mode)`.
+    fn may_write_fields(
+        &self,
+        clues: &Clues<'_, 'a>,
+        literal: Option<&str>,
+        own: Evidence,
+    ) -> bool {
+        let is_record =
+            self.place.is_some_and(|it| self.structures.is_text_record(it.innermost().0));
         let is_fixed = |text: &str| {
+            let units = string_of(text, clues.program.units[0].options());
             text.contains('%') && !text.contains("%s")
-                || c_sema::literals::string_of(text, clues.program.units[0].options())
-                    .is_some_and(|(units, _)| self.is_extent(units.len() as u64 + 1))
+                || units.is_some_and(|(units, _)| self.is_extent(units.len() as u64 + 1))
         };
-        self.place.is_some_and(|it| self.structures.is_text_record(it.innermost().0))
-            && (own != Evidence::None
-                || one.action == Action::Text { is_written: true }
-                    && one.call.and_then(|it| literal_of(clues, it)).is_some_and(is_fixed))
+        match own {
+            Evidence::Certain => true,
+            Evidence::Possible => is_record || literal.is_some_and(|it| !it.contains('%')),
+            Evidence::None => is_record && literal.is_some_and(is_fixed),
+        }
     }
-}
-
-/// The spelling of the first string literal among the arguments of `call`.
-fn literal_of<'a>(clues: &Clues<'_, 'a>, (file, call): Expression) -> Option<&'a str> {
-    let ast = clues.program.units[file].ast();
-    ast.expr(call)
-        .operands()
-        .find_map(|it| if let Expr::Str(text) = *ast.expr(it) { Some(text) } else { None })
 }

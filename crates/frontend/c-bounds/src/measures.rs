@@ -219,6 +219,23 @@ impl<'a> Tracer<'_, 'a> {
                 let measures_text = ty.integer().is_some() && args.first().is_some_and(is_text);
                 self.add(measures_text.then_some(Part::Text), context);
             }
+            Expr::Member { object, field, .. } => {
+                self.visit_site(Site::Member(field), context);
+                // Any item of the structure's initialiser may be that of the member.
+                let initialiser = unit
+                    .referent(object)
+                    .and_then(|it| it.initialiser)
+                    .map(|it| unit.ast().expr(it));
+                if let Some(Expr::Init(items)) = initialiser {
+                    for item in items
+                        .iter()
+                        .take(MAX_VISITS)
+                        .filter(|it| unit.type_of(it.value).integer().is_some())
+                    {
+                        self.visit((file, item.value), Context::DISTANT);
+                    }
+                }
+            }
             _ if let Some(site) = site_of(self.clues.program, (file, at)) => {
                 self.visit_site(site, context)
             }

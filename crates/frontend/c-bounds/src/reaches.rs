@@ -16,8 +16,8 @@ use rustc_hash::FxHashMap;
 
 use crate::assignments::Assignments;
 use crate::blocks::{Block, Blocks};
-use crate::derivation::without_casts;
-use crate::evidence::{Evidence, Layout};
+use crate::derivation::{is_named_array, without_casts};
+use crate::evidence::{Evidence, Layout, is_constant};
 use crate::holders::{Expression, Program};
 use crate::measures::Clues;
 use crate::structures::{Place, Root};
@@ -151,7 +151,7 @@ impl<'a> Judge<'_, 'a> {
         let level = unit.member_declaration(at).map(|it| unit.flexible_arrays(it));
         let (inner, outer) = (place.innermost().0, place.outermost().0);
         let members = self.clues.structures.members(inner);
-        let next = members.iter().skip_while(|it| it.name.as_deref() != Some(place.name)).nth(1);
+        let next = self.clues.structures.with_next(place).map(|[_, next]| next);
         let has = |block| self.blocks.has(outer, block);
         let is_at_end = unit.is_last_member(at) && place.root == Root::Pointer;
         let ends_structure =
@@ -183,7 +183,7 @@ impl<'a> Judge<'_, 'a> {
     }
 
     /// Whether the pointer has a form in which programs customarily pass all that follows the member: its address,
-    /// a converted first member (C17 6.7.2.1p15), or the first of many coordinates.
+    /// a converted first member (C17 6.7.2.1p15), or the first of many coordinates, bytes or registers.
     fn is_way_to_structure(
         &self,
         array: &Array<'_, 'a>,
@@ -191,8 +191,12 @@ impl<'a> Judge<'_, 'a> {
         uses: &Uses<'a>,
     ) -> bool {
         let scalar = array.element.innermost_element();
-        let is_series = scalar.is_float()
-            || place.root == Root::Element { is_first: true } && !is_only_text(uses);
+        let is_first = place.outermost().1 == 0;
+        let is_series = match *scalar {
+            Type::Int(own) if own == array.unit.machine().plain_char() => false,
+            Type::Int(own) if !own.signed && is_first => true,
+            _ => scalar.is_float() || place.root == Root::Element { is_first: true },
+        };
         uses.is_addressed
             || uses.is_converted && place.innermost().1 == 0
             || is_series && self.clues.structures.consists_of(place.outermost().0, scalar)
@@ -203,7 +207,7 @@ impl<'a> Judge<'_, 'a> {
         let (outer, offset) = place.outermost();
         let is_sent = |it: &Use<'a>| {
             matches!(it.action, Action::Bytes | Action::Call { .. })
-                && it.lengths.iter().any(|it| !crate::evidence::is_constant(it))
+                && it.lengths.iter().any(|it| !is_constant(it))
         };
         offset == 0
             && place.root == Root::Pointer
@@ -217,13 +221,11 @@ impl<'a> Judge<'_, 'a> {
         let (unit, at) = (array.unit, array.at.1);
         let Expr::Index(table, index) = *unit.ast().expr(at) else { return None };
         let (is_first, layout) = (unit.constant_value(index) == Some(0), self.layout(array, None));
-        let parent = self.clues.references.parent(array.at)?;
-        let is_subscripted = matches!(unit.ast().expr(parent), Expr::Index(..))
-            && !self
-                .clues
-                .references
-                .parent((array.at.0, parent))
-                .is_some_and(|it| matches!(unit.ast().expr(it), Expr::Unary(Unary::AddrOf, _)));
+        let parent = |at| self.clues.references.parent((array.at.0, at));
+        let is_address = |at| matches!(unit.ast().expr(at), Expr::Unary(Unary::AddrOf, _));
+        let is_subscripted = parent(at).is_some_and(|it| {
+            matches!(unit.ast().expr(it), Expr::Index(..)) && !parent(it).is_some_and(is_address)
+        });
         if is_subscripted && !is_first
             || matches!(array.element, Type::Array(..))
             || layout.size == 0
@@ -232,9 +234,10 @@ impl<'a> Judge<'_, 'a> {
         }
         let uses = Uses::of(&self.clues, array.at);
         let near = || uses.all.iter().filter(|it| !it.is_distant);
-        let spans_rows = near().any(|it| layout.evidence(it) != Evidence::None);
+        let may_span = |it: &&Use<'a>| is_first || it.action != Action::Text { is_written: true };
+        let spans_rows = near().filter(may_span).any(|it| layout.evidence(it) != Evidence::None);
         let is_plain = *array.element == Type::Int(unit.machine().plain_char());
-        let is_member = crate::derivation::is_named_array(unit, table);
+        let is_member = is_named_array(unit, table);
         let texts = Vec::from_iter(near().filter(|it| matches!(it.action, Action::Text { .. })));
         let pointers = if is_subscripted
             || unit.spelling_of(at).qualifiers().constant && !has_full_row(array, table)

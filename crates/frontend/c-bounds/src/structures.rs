@@ -93,6 +93,12 @@ impl<'a> Structures<'a> {
             })
     }
 
+    /// The member at `place` and the one that follows it.
+    pub(crate) fn with_next(&self, place: &Place<'_>) -> Option<&'a [Member; 2]> {
+        let mut pairs = self.members(place.innermost().0).array_windows();
+        pairs.find(|[own, _]| own.name.as_deref() == Some(place.name))
+    }
+
     /// Whether all scalars of the structure have the type `scalar`.
     pub(crate) fn consists_of(&self, id: StructureId, scalar: &Type) -> bool {
         self.members(id).iter().map(|it| it.ty.innermost_element()).all(|part| {

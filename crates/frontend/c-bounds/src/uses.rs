@@ -161,13 +161,15 @@ impl<'a> Search<'_, 'a> {
                 Expr::Index(left, right) if pointer_operand(unit, left, right) == at => {
                     self.offsets.push(other(left, right));
                     if !matches!(ty, Type::Array(..)) && !is_addressed() {
-                        return self.add_access(reader);
+                        return self.add_access(reader, &ty);
                     }
                 }
-                Expr::Unary(Unary::Deref, _) if matches!(ty, Type::Array(..)) || is_addressed() => {
+                Expr::Unary(Unary::Deref, _) if matches!(ty, Type::Array(..)) => {
+                    self.uses.is_addressed &= !self.sites.is_empty() || !self.offsets.is_empty();
                 }
+                Expr::Unary(Unary::Deref, _) if is_addressed() => {}
                 Expr::Unary(Unary::Deref, _) | Expr::Member { arrow: true, .. } => {
-                    return self.add_access(reader);
+                    return self.add_access(reader, &ty);
                 }
                 Expr::Cond(condition, yes, no) if condition != at || yes.is_none() => {
                     let place =
@@ -221,9 +223,9 @@ impl<'a> Search<'_, 'a> {
         self.uses.is_converted |= self.notes_conversions && *ty == untyped_pointer();
     }
 
-    /// Adds an access, with the limits of the loops that move it: those that test a variable of its offsets, or else
+    /// Adds an access to a `ty`, with the limits of the loops that move it: those that test a variable of its offsets, or else
     /// the innermost one.
-    fn add_access(&mut self, reader: Reader) {
+    fn add_access(&mut self, reader: Reader, ty: &Type) {
         let ((file, at), unit) = (reader.at, self.clues.program.units[reader.at.0]);
         let variables = Vec::from_iter(
             self.offsets
@@ -253,7 +255,11 @@ impl<'a> Search<'_, 'a> {
                 }
             }
         }
-        let lengths = self.measures(file, limits.into_iter());
+        let mut lengths = self.measures(file, limits.into_iter());
+        // One word may cover several short members.
+        if self.notes_conversions && self.uses.is_converted && self.offsets.is_empty() {
+            lengths.push(possible_constant(self.clues.structures.size_of(ty)));
+        }
         self.add(reader, Action::Access, lengths, None);
     }
 
@@ -326,9 +332,10 @@ impl<'a> Search<'_, 'a> {
                     .zip(unit.constant_value(other))
                     .and_then(|(a, b)| u64::try_from(a.checked_mul(b)?).ok())
             {
-                lengths
-                    .push([Ingredient { part: Part::Constant(product), is_certain: false }].into());
+                lengths.push(possible_constant(product));
             }
+            let format = literal_of(unit, call.1).filter(|_| position >= parameters.len());
+            lengths.extend(format.into_iter().flat_map(precisions).map(possible_constant));
             let is_wide = position < parameters.len()
                 && ty == Type::Pointer(Type::Int(unit.machine().wchar).into());
             let has_length_of_text = lengths
@@ -361,6 +368,23 @@ impl<'a> Search<'_, 'a> {
             None => self.add(Reader { within, ..reader }, Action::Escape, Vec::new(), None),
         }
     }
+}
+
+fn possible_constant<'a>(value: u64) -> Measure<'a> {
+    [Ingredient { part: Part::Constant(value), is_certain: false }].into()
+}
+
+/// The spelling of the first string literal among the arguments of `call`.
+pub(crate) fn literal_of<'a>(unit: UnitModel<'a>, call: ExprRef) -> Option<&'a str> {
+    let ast = unit.ast();
+    ast.expr(call)
+        .operands()
+        .find_map(|it| if let Expr::Str(text) = *ast.expr(it) { Some(text) } else { None })
+}
+
+/// The precisions of the strings in `format`, such as 6 for `%.6s`.
+fn precisions(format: &str) -> impl Iterator<Item = u64> {
+    format.split("%.").skip(1).filter_map(|rest| rest.split_once('s')?.0.parse().ok())
 }
 
 /// `at` and all operands within it.

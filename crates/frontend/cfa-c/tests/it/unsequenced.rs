@@ -156,7 +156,7 @@ fn orders_that_are_assumed() {
         "x = set(g) + set(g + 1)",
         "x = (i ? next() + 1 : next()) + (next(), next())",
         "while (i < 3 && ({ while (get() < i) next(); 1; }) + get()) i++",
-        "x = next() + next() + next() + next() + next()",
+        "x = next() + next() + next() + next() + next() + next()",
         "g = 1; x = 10 * (get() ? get() : 7) + set(0)",
         // Atomic builtins count as calls.
         "x = __sync_fetch_and_add(p, 1) - __sync_fetch_and_add(p, 2)",
@@ -182,7 +182,8 @@ fn orders_of_accesses() {
         ("x = 1 + (2 - deep(1)) * next()", 1),
         ("x = next() + next() + next()", 5),
         ("a[next()] += next()", 1),
-        ("x = (next() + next()) * next() + two(next(), 1)", 23),
+        ("x = (next() + next()) * next() + two(next(), 1)", 18),
+        ("x = next() + next() + next() + next() + next()", 50),
     ] {
         check(&[statement], (0, choices));
     }
