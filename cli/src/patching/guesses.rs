@@ -6,7 +6,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use cfa::{Program, Property, Span};
+use cfa::{FuncId, Program, Property, Span};
 use cpa_core::{CancelToken, Check, CheckKind, Reason, Verdict};
 use houdini::Refuted;
 use loopabs::{Dialect, Emitter, GuessId, Guesses, HeadFacts, Loops, Strategy};
@@ -32,6 +32,8 @@ pub(super) struct GuessSearch<'a> {
     pub(super) analysis: Config,
     /// The loops, with the guesses that are on offer.
     pub(super) loops: Loops,
+    /// In a library, the function whose loops are tested, for any arguments and static data.
+    pub(super) function: Option<FuncId>,
 }
 
 impl GuessSearch<'_> {
@@ -59,8 +61,14 @@ impl GuessSearch<'_> {
     }
 
     /// The summaries with those of the reliable guesses that are proved to hold.
-    pub(super) fn keep_reliable(self) -> Result<Loops, Failure> {
-        let inductive = self.inductive(&Guesses::Reliable)?;
+    pub(super) fn keep_reliable(mut self) -> Result<Loops, Failure> {
+        let sites = self.job.program.loop_sites.sites.iter();
+        let functions = sites.map(|site| self.job.is_library().then_some(site.func));
+        let mut inductive = BTreeSet::new();
+        for function in BTreeSet::from_iter(functions) {
+            self.function = function;
+            inductive.extend(self.inductive(&Guesses::Reliable)?);
+        }
         Ok(self.loops(self.job.args.dialect(), &Guesses::Only(inductive)))
     }
 
@@ -81,7 +89,13 @@ impl GuessSearch<'_> {
 
     /// Those of the `offered` guesses that are mutually inductive.
     fn inductive(&self, offered: &Guesses) -> Result<BTreeSet<GuessId>, Failure> {
-        let mut guesses = self.loops(self.dialect(), offered).guesses(self.chosen);
+        let mut tested = self.chosen.to_vec();
+        for (strategy, site) in tested.iter_mut().zip(&self.job.program.loop_sites.sites) {
+            if self.function.is_some_and(|function| function != site.func) {
+                *strategy = Strategy::Base;
+            }
+        }
+        let mut guesses = self.loops(self.dialect(), offered).guesses(&tested);
         // The one verification condition is the emitted program, which assumes all guesses.
         let check = |(), guesses: &BTreeSet<GuessId>| self.refuted(guesses).map(Refuted::All);
         houdini::keep_inductive(&mut guesses, &[()], |(), _| true, check)?;
@@ -183,7 +197,15 @@ impl GuessSearch<'_> {
             let emitter = Emitter::new(program, &loops, file, |site| self.chosen[site]);
             source.text = emitter.checked_by(&input.property).preprocessed().ok()?;
         }
-        self.job.load_emitted(&sources).ok()
+        let Some(function) = self.function else { return self.job.load_emitted(&sources).ok() };
+        // Without the checks of memory, a proof allows for stores through the arguments.
+        let options = cfa::Options {
+            entry: program.func(function).name.to_string(),
+            nondet_static: true,
+            faults: cfa::Faults::new(),
+            ..input.options.clone()
+        };
+        c_load::load(&sources, &options).ok()
     }
 }
 

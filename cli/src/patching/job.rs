@@ -95,6 +95,11 @@ impl<'a> Job<'a> {
         Ok(Self { args, input, config, clock, wanted, program, originals, loops })
     }
 
+    /// Whether the files have no entry function, so that one stands for their client.
+    pub(super) fn is_library(&self) -> bool {
+        self.program.options.entry != self.input.options.entry
+    }
+
     /// The names of the checks that the abstractions preserve.
     pub(super) fn checks(&self) -> String {
         match self.args.input.spec {

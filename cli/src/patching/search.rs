@@ -65,7 +65,7 @@ impl Job<'_> {
     }
 
     fn prove_with_guesses(&self, chosen: Vec<Strategy>) -> Result<Option<Abstraction>, Failure> {
-        let loops = self.guess_search(&chosen)?.run()?;
+        let loops = self.guess_search(&chosen, "bmc-sat")?.run()?;
         Ok(loops.map(|loops| (chosen, loops)))
     }
 
@@ -73,16 +73,27 @@ impl Job<'_> {
     /// gets only what is proved.
     pub(super) fn summaries_for(&self, chosen: Vec<Strategy>) -> Result<Abstraction, Failure> {
         let loops = match self.args.annotate {
-            Some(_) => self.guess_search(&chosen)?.keep_reliable()?,
+            // The objects of a library's arguments have any size, so that no bound would suffice.
+            Some(_) => self.guess_search(&chosen, "default")?.keep_reliable()?,
             None => self.loops.clone(),
         };
         Ok((chosen, loops))
     }
 
-    fn guess_search<'s>(&'s self, chosen: &'s [Strategy]) -> Result<GuessSearch<'s>, Failure> {
+    fn guess_search<'s>(
+        &'s self,
+        chosen: &'s [Strategy],
+        preset: &str,
+    ) -> Result<GuessSearch<'s>, Failure> {
         let loops = self.loops.clone();
         let loops = if self.args.annotate.is_some() { loops.testing_contracts() } else { loops };
-        Ok(GuessSearch { job: self, chosen, analysis: self.args.analysis("bmc-sat")?, loops })
+        Ok(GuessSearch {
+            job: self,
+            chosen,
+            analysis: self.args.analysis(preset)?,
+            loops,
+            function: None,
+        })
     }
 
     /// Searches for an abstraction that leads to a proof, among the strategies that can be inserted

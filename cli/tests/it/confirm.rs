@@ -256,6 +256,20 @@ fn uninitialised_values_are_not_confirmed() {
     );
 }
 
+/// gcc evaluates the last argument first, so the inputs of the counterexample change places.
+#[test]
+fn a_violation_that_the_compiled_program_refutes_is_open() {
+    let text = "void reach_error(void); int __VERIFIER_nondet_int(void);
+        int is_above(int a, int b) { return a > b; }
+        int main(void) { if (is_above(__VERIFIER_nondet_int(), __VERIFIER_nondet_int())) reach_error(); }";
+    let lines = verify(text, &[]);
+    assert!(
+        lines.contains("with its inputs, the compiled program ends with exit code 0")
+            && lines.contains("Verification result: UNKNOWN"),
+        "{lines}"
+    );
+}
+
 /// The harness also supplies inputs that are read through the standard library.
 #[test]
 fn library_inputs_are_fed() {

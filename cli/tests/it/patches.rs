@@ -608,6 +608,22 @@ fn annotations_have_the_guesses_that_the_search_needs() {
 }
 
 #[test]
+fn annotations_have_only_invariants_that_hold() {
+    let bisection = "unsigned choice(void); char s[1000];
+        int main(void) { char *q = s, *p = s + 999;
+          while (p - q > 1) { char *m = q + (p - q) / 2; if (*m || choice()) q = m; else p = m; }
+          return q[1] + p[-1]; }";
+    let acsl = emitted_with(bisection, &["--checks", "default", "--annotate", "acsl"]);
+    assert!(acsl.contains("invariant p <= \\at(p, LoopEntry);"), "{acsl}");
+    assert!(!acsl.contains("invariant q <= \\at(q, LoopEntry);"), "{acsl}");
+
+    let library = "void fill(char *s, int n) {
+          unsigned char c = 0; for (int i = 0; i < n; i++) s[i] = c++; }";
+    let acsl = emitted_with(library, &["--annotate", "acsl", "--strategies", "m"]);
+    assert!(acsl.contains("invariant c == (unsigned char)(i);"), "{acsl}");
+}
+
+#[test]
 fn the_time_limit_ends_a_run_that_is_still_loading() {
     // Nothing writes to the pipe, so loading never ends.
     let folder = Folder::new("limit");

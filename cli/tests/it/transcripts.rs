@@ -177,6 +177,11 @@ fn input_that_is_not_c() {
 }
 
 #[test]
+fn a_vacuous_proof_does_not_pass() {
+    check(include_str!("vacuity.md"));
+}
+
+#[test]
 fn the_guide_for_cbmc() {
     check(include_str!("../../../docs/guides/from-cbmc.md"));
 }

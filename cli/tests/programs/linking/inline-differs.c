@@ -1,5 +1,5 @@
 // expect: TRUE
-// run: --64
+// run: --64 --checks assertions
 // output: calls of 'f' use its external definition
 void reach_error(void);
 static void check(int holds) { if (!holds) reach_error(); }

@@ -6,6 +6,7 @@
 #include <unistd.h>
 int main(void) {
   int file = open("data", O_RDWR);
+  if (lseek(file, 0, SEEK_END) < 1) return 0;
   unsigned char *bytes = mmap(0, 1, PROT_READ, MAP_SHARED, file, 0);
   if (bytes == MAP_FAILED) return 0;
   char seen[256];

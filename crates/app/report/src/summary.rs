@@ -26,7 +26,7 @@ pub struct Summary {
     pub dialect: Option<cfa::Dialect>,
     /// Why the verdict may mean less than the user expects.
     pub warnings: Vec<String>,
-    /// Whether the verdict is TRUE only because there is no check, or no execution that the
+    /// Whether the verdict is TRUE only because there is no assertion, or no execution that the
     /// assumptions admit. It then passes no more than UNKNOWN does.
     pub is_vacuous: bool,
     /// What the user has to say about the use of a library.

@@ -251,6 +251,7 @@ impl Ledger {
                     self.record([(id, &Outcome::unknown(Reason::Unconfirmed(why)))].into_iter());
                     self.campaign.findings.remove(&id);
                     self.possible.remove(&id);
+                    self.alarms.remove(&id);
                 }
                 _ => _ = self.confirmations.insert(id, result.map_err(|miss| miss.why)),
             }

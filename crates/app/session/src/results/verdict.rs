@@ -64,8 +64,10 @@ impl Results<'_> {
             }
             Verdict::True => {
                 summary.verdict = VerdictLine::True;
-                summary.is_vacuous =
-                    self.request.input.spec.is_none() && is_vacuous(self.checked, self.property);
+                // That a program has no operation which could fail at run time is a result.
+                summary.is_vacuous = self.request.input.spec.is_none()
+                    && !self.checked.checks_run_time_errors()
+                    && is_vacuous(self.checked, self.property);
                 summary.warnings.extend(self.unchecked());
                 self.add_invariants(&mut summary);
                 self.write_witness(&mut summary, || self.correctness_witness());

@@ -18,6 +18,8 @@ impl Lower<'_> {
             .then_some(self.unevaluated_at.unwrap_or(self.cur));
         self.sites.assumption(self.span(range), &assumption);
         match assumption.check().filter(|&fault| node.is_some() && self.checks.has(fault)) {
+            // A run of the program would take the guard for a violation.
+            Some(_) if self.execution.is_some() => {}
             Some(fault) => {
                 let always = self.exprs.truth_const(true);
                 self.guard(fault, always, Operands::None, range);

@@ -1,0 +1,1 @@
+int slot(void) { return 3; }
