@@ -1,5 +1,5 @@
 // expect: TRUE
-// run: --preset absint
+// run: --preset absint --checks assertions,memory,overflow,division,shift
 // A return ends no block of a caller, and neither does the end of a compound statement.
 int __VERIFIER_nondet_int(void);
 static char *latest;

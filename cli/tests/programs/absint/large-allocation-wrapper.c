@@ -1,5 +1,5 @@
 // expect: TRUE
-// run: --preset absint
+// run: --preset absint --checks assertions,memory,overflow,division,shift
 // The allocation wrapper is too large to be inlined, and yet numbers and nodes are different classes of objects.
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,6 +1,6 @@
 // expect: TRUE
-// run: -fwrapv
-// run: -fwrapv --value-bam
+// run: -fwrapv --checks assertions,overflow
+// run: -fwrapv --checks assertions,overflow --value-bam
 int __VERIFIER_nondet_int(void);
 int zero(int n) { return n == 0 ? 0 : 2 * zero(n - 1); }
 int main(void) {

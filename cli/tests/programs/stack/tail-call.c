@@ -1,6 +1,6 @@
 // expect: UNKNOWN
-// run: --checks stack --steplimit 3G
-// output: [unbounded-stack] `skip(count)`
+// run: --checks stack --steplimit 300M
+// output: [unbounded-stack] `return skip(count)`
 #include <stdio.h>
 
 static unsigned skip(unsigned *count) {

@@ -25,10 +25,16 @@ const SMALL_MODEL: u64 = 60;
 /// [limit on inlining](crate::Precision::inlined).
 pub(crate) type Costs = FxHashMap<(FuncId, u64), u64>;
 
-/// Whether `op` adds to the estimate. A check of initialisation does not, so that it changes no other
-/// proof.
+/// Whether `op` adds to the estimate. A check of initialisation or of the stack does not, so that it changes no
+/// other proof.
 fn is_counted(op: &Op) -> bool {
-    *op != Op::Skip && !matches!(op.as_object(), Some(ObjectOp::Check(Check::Initialised(_))))
+    match op.as_object() {
+        Some(ObjectOp::Check(Check::Initialised(_))) => false,
+        Some(ObjectOp::Check(Check::Guard { fault, .. })) => {
+            fault.category() != cfa::Category::Stack
+        }
+        _ => *op != Op::Skip,
+    }
 }
 
 impl Pass<'_> {

@@ -290,7 +290,7 @@ impl Domain for MemoryDomain {
                 || level == Level::Flags && heap.tables.is_pointer[var.index()]
                 // The tail of a list is null only while its head is, also at the head of a loop.
                 || heap.tables.list_heads.contains(&var);
-            if !is_relevant {
+            if !is_relevant || heap.tables.roles[var.index()] == mem_tables::Role::StackUse {
                 continue;
             }
             // The key of a saved loop invariant must survive an edit, which changes the ids.

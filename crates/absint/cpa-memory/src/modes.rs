@@ -44,6 +44,7 @@ impl State {
         for &(var, value) in self.frames[1..].iter().flatten() {
             let is_relevant = match heap.tables.roles[var.index()] {
                 Role::Selector => true,
+                Role::StackUse => false,
                 _ if heap.module().vars[var.index()].temporary => level < Level::Modes,
                 Role::Flag => level == Level::Flags,
                 Role::Subject | Role::Condition | Role::Data => false,

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Guesses from the syntax which variables are worth telling states apart by. Any guess is sound.
 
-use cfa::{BinOp, CmpOp, EdgeId, ExprId, ExprKind, Module, Op, PointerExpr, VarId};
+use cfa::{
+    BinOp, Check, CmpOp, EdgeId, ExprId, ExprKind, Fault, Module, ObjectOp, Op, PointerExpr, VarId,
+};
 use rustc_hash::{FxHashMap, FxHashSet};
 
 /// The number of constants with which a variable must be compared for equality to count as the
@@ -23,6 +25,8 @@ pub enum Role {
     /// The variable is a stride, or holds the state of a state machine: it is the subject of a
     /// `switch` and is assigned constants.
     Selector,
+    /// The variable only serves the checks of the stack, and must not divide the states of other proofs.
+    StackUse,
 }
 
 pub(crate) fn roles(module: &Module, edges: &[usize]) -> Vec<Role> {
@@ -74,7 +78,33 @@ pub(crate) fn roles(module: &Module, edges: &[usize]) -> Vec<Role> {
         (false, _) if is_tested[index] => Role::Condition,
         (false, _) => Role::Data,
     };
-    (0..module.vars.len()).map(role).collect()
+    let mut roles = Vec::from_iter((0..module.vars.len()).map(role));
+    stack_ghosts(module, edges).into_iter().for_each(|var| roles[var.index()] = Role::StackUse);
+    roles
+}
+
+/// The ghost variables that the guards of the stack read, and the parameters to which they are passed.
+fn stack_ghosts(module: &Module, edges: &[usize]) -> Vec<VarId> {
+    let ops = || edges.iter().map(|&at| &module.graph.edges[at].op);
+    let ghosts =
+        |id| module.exprs.vars(id).into_iter().filter(|var| module.vars[var.index()].ghost);
+    let conditions = ops().filter_map(|op| match op.as_object()? {
+        &ObjectOp::Check(Check::Guard { fault: Fault::UnboundedStack, cond, .. }) => Some(cond),
+        _ => None,
+    });
+    let tested = Vec::from_iter(conditions.flat_map(ghosts));
+    let mut receivers = FxHashMap::<VarId, Vec<VarId>>::default();
+    for op in ops().filter(|_| !tested.is_empty()) {
+        if let Op::Call { callee, args, .. } = op
+            && let Some((&arg, &param)) =
+                args.last().zip(module.funcs[callee.index()].params.last())
+            && module.vars[param.index()].ghost
+        {
+            ghosts(arg).for_each(|var| receivers.entry(var).or_default().push(param));
+        }
+    }
+    let passed = |var| receivers.get(&var).into_iter().flatten().copied();
+    cfa::reachable(tested, passed).into_iter().collect()
 }
 
 /// The variables that one of the `edges` moves within their objects.

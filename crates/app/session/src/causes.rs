@@ -176,6 +176,11 @@ pub(crate) fn of_undefined_function() -> &'static Cause {
     &UNDEFINED_FUNCTION
 }
 
+/// The cause of an open check of the stack.
+pub(crate) fn of_stack() -> &'static Cause {
+    &STACK
+}
+
 /// The cause of an unknown verdict.
 pub(crate) fn of_reason(reason: &Reason) -> &'static Cause {
     match reason {

@@ -134,6 +134,7 @@ impl<'a> Decisions<'a> {
     pub(crate) fn reached(&mut self, check: &Check, violation: &Outcome) {
         self.settle(&[check]);
         let Some(reason) = limitation_reached(self.checked, check) else {
+            self.give_up_doubt(check);
             return self.report(&[check], violation);
         };
         if let CheckKind::Unsupported(_) = check.kind {
@@ -142,11 +143,27 @@ impl<'a> Decisions<'a> {
         self.report(&[check], &Outcome::unknown(reason));
     }
 
+    /// If a `violated` check is an overflow of the stack, ends the search for the check that it may overflow there.
+    fn give_up_doubt(&mut self, violated: &Check) {
+        let is_doubt = |other: &&Check| {
+            other.span == violated.span && other.kind == CheckKind::Fault(Fault::UnboundedStack)
+        };
+        let is_overflow = violated.kind == CheckKind::Fault(Fault::StackOverflow);
+        let doubt = is_overflow.then(|| self.open().find(is_doubt)).flatten();
+        if let Some(doubt) = doubt
+            && let Some(reason) = limitation_reached(self.checked, doubt)
+        {
+            self.settle(&[doubt]);
+            self.report(&[doubt], &Outcome::unknown(reason));
+        }
+    }
+
     /// Records that a test case fails a check, whatever was known about the check before.
     pub(crate) fn refuted(&mut self, check: &Check, violation: &Outcome) {
         self.settle(&[check]);
         self.blocked.remove(&check.id);
         self.withheld.retain(|(other, _)| other.id != check.id);
+        self.give_up_doubt(check);
         self.report(&[check], violation);
     }
 

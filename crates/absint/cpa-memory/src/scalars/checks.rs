@@ -417,6 +417,12 @@ impl State {
             {
                 self.check_alignment(heap, pointer, alignment, alarms)?;
             }
+            // The limits of the stack are of no use to other checks, so they leave no landmarks.
+            Check::Guard { fault, cond, operands, .. }
+                if fault.category() == cfa::Category::Stack =>
+            {
+                self.clone().guard(heap, fault, (cond, operands), false, alarms)?;
+            }
             Check::Guard { fault, cond, operands, is_fatal, .. } => {
                 self.guard(heap, fault, (cond, operands), is_fatal, alarms)?;
             }

@@ -22,6 +22,8 @@ use crate::testing::findings;
 /// The reason that is shown for an open check with an alarm, where naming the time limit would be
 /// less informative.
 const ALARM: &str = "abstract interpretation does not exclude it, and no violation was found";
+/// The reason for an open check of the stack that an execution has reached.
+const CROWDED: &str = "an execution may need more of the stack than is certainly there";
 
 /// Why the verdict is unknown, as the user is told.
 pub(crate) struct Explanation {
@@ -196,7 +198,11 @@ impl Ledger {
             && alarm.and_then(causes::of_alarm).is_some();
         Doubt {
             cause: cause(self.loaded.checked(), check, reason, alarm),
-            reason: if is_alarm_the_reason { ALARM.into() } else { reason.to_string() },
+            reason: match reason {
+                _ if is_alarm_the_reason => ALARM.into(),
+                _ if crowded_place(reason).is_some() => CROWDED.into(),
+                _ => reason.to_string(),
+            },
             known,
             origin,
             blocker: match reason {
@@ -217,6 +223,10 @@ impl Ledger {
     pub(crate) fn explain(&self, reason: &Reason, summary: &Summary) -> Explanation {
         if !summary.questions.is_empty() {
             let (text, cause) = (questions::REASON.into(), causes::of_question());
+            return Explanation { text, cause, is_from_checks: true };
+        }
+        if let Some(place) = crowded_place(reason) {
+            let (text, cause) = (format!("{place}: {CROWDED}"), causes::of_stack());
             return Explanation { text, cause, is_from_checks: true };
         }
         let (text, cause) = (reason.to_string(), causes::of_reason(reason));
@@ -252,6 +262,12 @@ impl Ledger {
         }
         Explanation { text, cause, is_from_checks: false }
     }
+}
+
+/// Where an execution may need more of the stack than is certainly there, if that is the `reason` for an open check.
+fn crowded_place(reason: &Reason) -> Option<&str> {
+    let Reason::Unsupported { construct, place } = reason else { return None };
+    (*construct == cfa::Fault::UnboundedStack.description().into()).then_some(place)
 }
 
 /// Whether more time or more steps would have let the search go on.
