@@ -7,7 +7,7 @@
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
-use cfa::{FuncId, Module, Operands, Span};
+use cfa::{FuncId, Module, Operands};
 use itertools::Itertools;
 
 use crate::calls::{Call, Calls};
@@ -199,7 +199,7 @@ impl<'c> Budget<'c> {
         for &root in &self.crowded_roots {
             let (frame, cfa::Function { body, span, .. }) =
                 (frames.of(root), module.funcs[root.index()].clone());
-            let span = frame.largest.unwrap_or(Span { end: span.start + 1, ..span });
+            let span = frame.largest.unwrap_or(span);
             let ops = guards(module, span, frame.least, self.most_left(root));
             entries.entry(body.expect("it is called").entry).or_default().extend(ops);
         }
