@@ -244,6 +244,24 @@ impl<'a> Mentions<'a> {
         false
     }
 
+    /// Whether the function `name` of a `unit` leads to an assignment to a static object, even through a
+    /// table of functions. The `innocent` definitions lead to none, and those found here are added.
+    pub(crate) fn assigns_statics(
+        &self,
+        name: &str,
+        unit: usize,
+        innocent: &mut BTreeSet<Definition>,
+    ) -> bool {
+        let mut seen = innocent.clone();
+        let assigns = self.search(self.definitions(name, Some(unit)), &mut seen, |mention| {
+            matches!(mention, Mention::Object { used: Use::Write(_) | Use::Update, .. })
+        });
+        if !assigns {
+            *innocent = seen;
+        }
+        assigns
+    }
+
     /// Whether a call of the function with this `body` may depend on an earlier call. With
     /// `checks_leaks`, so does one that overwrites a pointer.
     pub(crate) fn has_lasting_state(&self, body: Definition, checks_leaks: bool) -> bool {

@@ -119,7 +119,7 @@ fn creates_inputs(mentions: &Mentions<'_>, body: Definition) -> bool {
 /// Whether a function without pointer parameters sets up a scenario or tests its outcome, rather
 /// than advances a state of its own.
 fn looks_like_harness(mentions: &Mentions<'_>, body: Definition, shape: Shape) -> bool {
-    let (mut has_called, mut asserts, mut asserts_after_call) = (false, false, false);
+    let (mut has_called, mut last_assertion, mut asserts_after_call) = (false, 0, false);
     // For each object, where the first read starts and where the first assignment ends.
     let (mut reads, mut writes) = (BTreeMap::new(), BTreeMap::new());
     for (at, mention) in mentions.within(body) {
@@ -127,7 +127,7 @@ fn looks_like_harness(mentions: &Mentions<'_>, body: Definition, shape: Shape) -
             Mention::Function(name)
                 if AssertionFunction::named(name).is_some() || name == "reach_error" =>
             {
-                (asserts, asserts_after_call) = (true, has_called);
+                (last_assertion, asserts_after_call) = (at, has_called);
             }
             Mention::Function(name) => {
                 has_called |= !mentions.definitions(name, Some(body.unit)).is_empty();
@@ -144,12 +144,15 @@ fn looks_like_harness(mentions: &Mentions<'_>, body: Definition, shape: Shape) -
             }
         }
     }
-    let advances = writes.iter().any(|(object, end)| reads.get(object).is_some_and(|at| at < end));
+    writes.retain(|object, end| reads.get(object).is_some_and(|at| at < end));
+    let advances = !writes.is_empty();
+    // An assertion that precedes all changes guards the state, and tests no outcome.
+    let tests_outcome = asserts_after_call || writes.values().any(|&end| end <= last_assertion);
     match shape {
         Shape { has_pointers: true, .. } | Shape { has_parameters: true, has_result: true, .. } => {
             false
         }
-        Shape { has_parameters: false, has_result: false, .. } => asserts || !advances,
+        Shape { has_parameters: false, has_result: false, .. } => tests_outcome || !advances,
         Shape { .. } => asserts_after_call && !advances,
     }
 }

@@ -30,10 +30,11 @@ use crate::unit::{Renaming, Unit};
 pub const ANSWERS_SUFFIX: &str = ".cpa.h";
 /// What the macros of `<cpa.h>` expand to.
 const PROTOCOL_VARIABLE: &str = "__CPROVER_protocol_";
-/// The starts of the protocols that only list functions: those that are not called, and those whose objects
-/// do not overlap.
+/// The starts of the protocols that only list functions: those that are not called, those whose objects
+/// do not overlap, and those whose callbacks do not call the library.
 const NEVER: &str = "never:";
 const ONE_OBJECT: &str = "one object:";
+const NO_REENTRY: &str = "no reentry:";
 const TYPE_INVARIANT: &str = "__CPROVER_type_invariant_";
 const IS_FRESH: &str = "__CPROVER_is_fresh";
 const IS_KEPT: &str = "__CPROVER_is_kept";
@@ -103,12 +104,16 @@ pub(super) fn read(interface: &Interface<'_>) -> Result<(Knowledge, Vec<Span>), 
         };
         let location = interface.location(host, host.tokens[at].start as u32);
         let text = literal.text.trim_matches('"');
-        if let Some(start) = [NEVER, ONE_OBJECT].into_iter().find(|it| text.starts_with(it)) {
+        if let Some(start) =
+            [NEVER, ONE_OBJECT, NO_REENTRY].into_iter().find(|it| text.starts_with(it))
+        {
             for name in text[start.len()..].split(',').map(str::trim) {
                 if !is_public(interface, name) {
                     return Err(format!("{location}: {}", not_callable(interface, name)));
                 } else if start == NEVER {
                     knowledge.about(name).exclude();
+                } else if start == NO_REENTRY {
+                    knowledge.about(name).forbids_reentry = true;
                 } else {
                     knowledge.about(name).has_single_object = true;
                 }
@@ -313,6 +318,11 @@ pub(super) fn exclusion(functions: &[&LeftOut]) -> String {
 /// The statement that only one of the objects of a `function` is in use at a time.
 pub(super) fn single_object(function: &str) -> String {
     format!("cpa_protocol({ONE_OBJECT} {function})")
+}
+
+/// The statement that the callbacks of a `function` do not call the library.
+pub(super) fn no_reentry(function: &str) -> String {
+    format!("cpa_protocol({NO_REENTRY} {function})")
 }
 
 /// The condition that the pointer `path` has so many `elements`, which may be bytes.

@@ -3,6 +3,8 @@
 
 use std::collections::BTreeSet;
 
+use cfa::types::Type;
+
 use super::conditions::Condition;
 use super::effects::Use;
 use super::handles::Creation;
@@ -109,6 +111,15 @@ impl Call<'_> {
 
     pub(super) fn has_second_object(&self) -> bool {
         self.arguments.iter().any(|it| matches!(it, Argument::SecondObject))
+    }
+
+    /// The condition that the two objects differ, if the call gets pointers to two.
+    pub(super) fn distinct_objects(&self) -> Option<String> {
+        let second = self.arguments.iter().position(|it| matches!(it, Argument::SecondObject))?;
+        let [first, second] = [self.object()?, second].map(|at| &self.function.params[at]);
+        let is_direct = |ty: &Type| ty.target().is_some_and(|it| it.target().is_none());
+        (is_direct(&first.ty) && is_direct(&second.ty))
+            .then(|| format!("{} != {}", first.name, second.name))
     }
 
     /// Whether the library stores a pointer to an array of varying length, which stays the caller's.

@@ -13,6 +13,8 @@ use crate::unit::{Renaming, Unit, is_member};
 
 /// The guessed precondition of a second call of a function that may be meant to be called once.
 pub(super) const REPEATED: &str = "0";
+/// What stands for the guessed precondition of a call after the global state has been released.
+pub(super) const RESTARTED: &str = "!1";
 
 /// A C expression over the parameters of a function.
 #[derive(Clone)]

@@ -23,7 +23,8 @@ pub(super) fn of(
         orders.push("any number of objects, one after another".into());
     }
     for lifecycle in protocol.lifecycles.iter().filter(|it| it.may_overlap()) {
-        orders.push(format!("also two '{}' at the same time", lifecycle.name));
+        let idle = if lifecycle.is_registered() { ", and any number of idle ones" } else { "" };
+        orders.push(format!("also two '{}' at the same time{idle}", lifecycle.name));
     }
     if !global.operations.is_empty() {
         orders.push(format!("any sequence of {}", names(&global.operations, ", ")));
@@ -31,6 +32,7 @@ pub(super) fn of(
     if !global.destructors.is_empty() {
         orders.push(format!("last {}", names(&global.destructors, " or ")));
     }
+    orders.extend(protocol.may_restart().then(|| "then all of this again".into()));
     let mut phrases = Vec::from_iter(orders.iter().map(|order| format!("{PROTOCOL}{order}")));
 
     let calls = protocol.calls().unique_by(|call| call.function.name);
@@ -44,7 +46,7 @@ pub(super) fn of(
         format!(", and the length of a buffer or string is at most {most} (see --max-len)")
     });
     phrases.push(format!(
-        "in all calls, pointers do not overlap, and are null only if the code tests for that or a contract says so{}",
+        "in all calls, pointers to data do not overlap, and are null only if the code tests for that or a contract says so{}",
         bound.unwrap_or_default()
     ));
     phrases
@@ -110,6 +112,9 @@ fn rules(call: &Call<'_>, program: &Program) -> Vec<String> {
 fn argument(call: &Call<'_>, at: usize) -> Option<String> {
     Some(match &call.arguments[at] {
         Argument::Object => return None,
+        Argument::SecondObject if call.distinct_objects().is_some() => {
+            "is a second object, or the same".into()
+        }
         Argument::SecondObject => "is a second object".into(),
         Argument::Constant(value) => format!("is {value}"),
         Argument::Output { is_allocated: false } => "points to a zeroed variable".into(),

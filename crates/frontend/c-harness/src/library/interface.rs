@@ -14,6 +14,7 @@ use itertools::Itertools;
 use super::conditions::{self, Condition};
 use super::effects::{Analysis, Definition, Effects, Origin, Use};
 use super::{LeftOut, Public};
+use crate::lasting_state::Mentions;
 use crate::names::Name;
 use crate::unit::Unit;
 
@@ -36,6 +37,8 @@ pub(super) struct Function<'a> {
     pub(super) result: Type,
     pub(super) effects: Rc<Effects<'a>>,
     pub(super) preconditions: Vec<Condition>,
+    /// Whether it may assign to a static object, also by indirect calls, which its effects omit.
+    assigns_statics: bool,
 }
 
 impl<'a> Function<'a> {
@@ -44,6 +47,7 @@ impl<'a> Function<'a> {
         unit: &'a Unit<'a>,
         definition: Definition<'a>,
         analysis: &mut Analysis<'a>,
+        assigns_statics: bool,
     ) -> Result<Self, String> {
         let signature = unit.signature(definition.declarator).ok_or("its type is unknown")?;
         if signature.is_variadic && !signature.params.is_empty()
@@ -86,6 +90,7 @@ impl<'a> Function<'a> {
             params,
             result: signature.result.clone(),
             effects: analysis.effects(definition),
+            assigns_statics,
         })
     }
 
@@ -135,6 +140,11 @@ impl<'a> Function<'a> {
     pub(super) fn writes_globals(&self) -> bool {
         self.effects.has(Origin::Global, Use::Written) || self.effects.frees(Origin::Global)
     }
+
+    /// Whether a call may matter to other objects than its own.
+    pub(super) fn may_write_globals(&self) -> bool {
+        self.assigns_statics || self.writes_globals()
+    }
 }
 
 pub(super) struct Interface<'a> {
@@ -181,8 +191,12 @@ impl<'a> Interface<'a> {
             has_headers: matches!(public, Public::DeclaredIn(_)),
             lines: units.iter().map(|unit| LineTable::new(unit.model.text(), true)).collect(),
         };
+        let (mentions, mut innocent) = (Mentions::new(units[host].program), BTreeSet::new());
         for declared in all_declared(units, public, &analysis) {
-            if let Err(reason) = interface.add(units, &declared, &mut analysis) {
+            let assigns_statics = declared
+                .definition
+                .is_some_and(|it| mentions.assigns_statics(it.name, it.unit, &mut innocent));
+            if let Err(reason) = interface.add(units, &declared, &mut analysis, assigns_statics) {
                 interface.left_out.push(LeftOut { function: declared.name.into(), reason });
             }
         }
@@ -213,9 +227,11 @@ impl<'a> Interface<'a> {
         units: &'a [Unit<'a>],
         declared: &Declared<'a>,
         analysis: &mut Analysis<'a>,
+        assigns_statics: bool,
     ) -> Result<(), String> {
         let definition = declared.definition.ok_or(UNDEFINED)?;
-        let function = Function::new(&units[definition.unit], definition, analysis)?;
+        let function =
+            Function::new(&units[definition.unit], definition, analysis, assigns_statics)?;
         let host = &units[self.host];
         let is_visible = |it: &Condition| it.is_visible(&function, host);
         if definition.unit != self.host && !function.preconditions.iter().all(is_visible) {

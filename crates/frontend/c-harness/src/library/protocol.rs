@@ -92,8 +92,19 @@ impl Lifecycle<'_> {
             && !self.phases.calls().any(|call| call.facts.has_single_object)
     }
 
+    /// Whether the global state may tell how many objects exist.
+    pub(super) fn is_registered(&self) -> bool {
+        let mut first = self.phases.constructors.iter().chain(&self.phases.preparations);
+        first.any(|call| call.function.may_write_globals())
+    }
+
+    /// The type of the variable that holds the object, or the pointer to it.
+    pub(super) fn stored_type(&self) -> &Type {
+        self.ty.target().filter(|_| self.memory == Memory::Caller).unwrap_or(&self.ty)
+    }
+
     pub(super) fn shares_globals(&self) -> bool {
-        self.phases.calls().any(|call| call.function.writes_globals())
+        self.phases.calls().any(|call| call.function.may_write_globals())
     }
 
     /// Whether the object is zeroed first, because no constructor sets all that is read.
@@ -203,7 +214,14 @@ impl<'a> Protocol<'a> {
     pub(super) fn has_several_lives(&self) -> bool {
         let on_objects = self.lifecycles.iter().flat_map(|lifecycle| lifecycle.phases.calls());
         !self.lifecycles.is_empty()
-            && on_objects.chain(&self.global.operations).any(|call| call.function.writes_globals())
+            && on_objects
+                .chain(&self.global.operations)
+                .any(|call| call.function.may_write_globals())
+    }
+
+    /// Whether only a guess says that no call follows the release of the global state.
+    pub(super) fn may_restart(&self) -> bool {
+        !self.global.is_stated && !self.global.destructors.is_empty()
     }
 
     fn object_to(&mut self, function: &Function<'a>, reason: impl Into<String>) {

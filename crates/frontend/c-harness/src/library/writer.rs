@@ -6,6 +6,7 @@
 //! and a destructor may be called like an operation.
 
 mod call;
+mod lives;
 mod nulls;
 mod results;
 
@@ -115,7 +116,8 @@ impl<'w, 'a> Writer<'w, 'a> {
         let is_single = subjects.len() + paired.len() == 1
             && !repeats
             && !self.is_trial
-            && global.preparations.is_empty();
+            && global.preparations.is_empty()
+            && !self.protocol.may_restart();
         let mut scenarios = Vec::new();
         for &subject in subjects.iter().filter(|_| !is_single) {
             let noun = subject.and_then(|it| it.name.rsplit(' ').next()).unwrap_or("functions");
@@ -133,17 +135,21 @@ impl<'w, 'a> Writer<'w, 'a> {
             self.overlaps.push(Overlap { scenario, ty, function });
         }
         self.function("main", "", |writer| {
-            for call in &global.preparations {
-                writer.one_of(&[Site::new(call, &[], OnFailure::Discard)])?;
-            }
-            if is_single {
-                writer.scenario(subjects[0])?;
-            } else {
-                writer.call_scenarios(&scenarios, repeats)?;
-            }
-            let last = global.destructors.iter().filter(|_| !writer.is_trial);
-            writer
-                .one_of(&Vec::from_iter(last.map(|call| Site::new(call, &[], OnFailure::Continue))))
+            let life = |writer: &mut Self| {
+                for call in &global.preparations {
+                    writer.one_of(&[Site::new(call, &[], OnFailure::Discard)])?;
+                }
+                if is_single {
+                    writer.scenario(subjects[0])?;
+                } else {
+                    writer.call_scenarios(&scenarios, repeats)?;
+                }
+                let last = global.destructors.iter().filter(|_| !writer.is_trial);
+                let last = last.map(|call| Site::new(call, &[], OnFailure::Continue));
+                writer.one_of(&Vec::from_iter(last))
+            };
+            life(writer)?;
+            writer.restart(life)
         })?;
         Ok(scenarios)
     }
@@ -205,32 +211,6 @@ impl<'w, 'a> Writer<'w, 'a> {
         objects.into_iter().try_for_each(|object| self.destroy(object))
     }
 
-    /// The lives of two objects, both of which get all operations, and of which one outlives the other.
-    fn overlapping_lives(&mut self, lifecycle: &'w Lifecycle<'a>) -> Result<(), LeftOut> {
-        let operations = self.operations(Some(lifecycle));
-        let mut unary = operations.clone();
-        unary.retain(|call| !call.has_second_object());
-        let has_object = |call: &Call<'_>| call.object().is_some();
-        let first = self.create(lifecycle, lifecycle.variable, OnFailure::Return)?;
-        let flag = self.failure_flag(&operations);
-        // Without global state, it does not matter which object is the older one.
-        let orders = if lifecycle.shares_globals() { 2 } else { 1 };
-        if lifecycle.shares_globals() {
-            self.operate(&unary, &[&first], has_object, flag.as_ref())?;
-        }
-        let second = self.create(lifecycle, "other", OnFailure::Discard)?;
-        let objects = [&first, &second];
-        self.operate(&operations, &objects, has_object, flag.as_ref())?;
-        self.switch(vec![String::new(); orders], |writer, at| {
-            let (survivor, kept) = (objects[1 - at], writer.kept.len());
-            writer.destroy(objects[at])?;
-            writer.operate(&unary, &[survivor], has_object, flag.as_ref())?;
-            writer.destroy(survivor)?;
-            writer.release_kept(kept);
-            Ok(())
-        })
-    }
-
     /// The calls in the loop of a scenario. Those without an object come along if they share state with it.
     fn operations(&self, lifecycle: Option<&'w Lifecycle<'a>>) -> Vec<&'w Call<'a>> {
         let mut operations = Vec::new();
@@ -241,7 +221,7 @@ impl<'w, 'a> Writer<'w, 'a> {
         let is_observed = !self.is_trial && lifecycle.is_some_and(Lifecycle::shares_globals);
         operations.extend(self.protocol.global.operations.iter().filter(|call| {
             lifecycle.is_none()
-                || call.function.writes_globals()
+                || call.function.may_write_globals()
                 || is_observed && call.function.effects.uses(Origin::Global).next().is_some()
         }));
         operations.into_iter().unique_by(|it| it.function.name).collect()
@@ -274,20 +254,32 @@ impl<'w, 'a> Writer<'w, 'a> {
         on_failure: OnFailure,
     ) -> Result<Object<'w, 'a>, LeftOut> {
         let object = Object { name: self.code().fresh(name), lifecycle };
-        let (ty, initialiser) = match (lifecycle.memory, lifecycle.ty.target()) {
-            (Memory::Caller, Some(structure)) if lifecycle.starts_zeroed() => (structure, " = {0}"),
-            (Memory::Caller, Some(structure)) => (structure, ""),
-            _ => (&lifecycle.ty, " = 0"),
+        let initialiser = match lifecycle.memory {
+            Memory::Caller if lifecycle.starts_zeroed() => " = {0}",
+            Memory::Caller => "",
+            Memory::Library => " = 0",
         };
-        self.code().line(format!("{}{initialiser};", declare(ty, &object.name)));
-        let constructors = lifecycle.phases.constructors.iter();
-        self.one_of(&Vec::from_iter(
-            constructors.map(|it| Site::new(it, &[&object], on_failure.clone())),
-        ))?;
-        for call in &lifecycle.phases.preparations {
-            self.one_of(&[Site::new(call, &[&object], OnFailure::Discard)])?;
-        }
+        let variable = declare(lifecycle.stored_type(), &object.name);
+        self.code().line(format!("{variable}{initialiser};"));
+        self.construct(&object, &on_failure)?;
         Ok(object)
+    }
+
+    /// Calls a constructor and the preparations of a declared `object`.
+    fn construct(
+        &mut self,
+        object: &Object<'w, 'a>,
+        on_failure: &OnFailure,
+    ) -> Result<(), LeftOut> {
+        let phases = &object.lifecycle.phases;
+        let constructors = phases.constructors.iter();
+        self.one_of(&Vec::from_iter(
+            constructors.map(|it| Site::new(it, &[object], on_failure.clone())),
+        ))?;
+        for call in &phases.preparations {
+            self.one_of(&[Site::new(call, &[object], OnFailure::Discard)])?;
+        }
+        Ok(())
     }
 
     /// The loop over the `operations`, which ends once the `failure_flag` is set. An operation that
@@ -311,6 +303,9 @@ impl<'w, 'a> Writer<'w, 'a> {
             // Each site has its own buffer, so a second one lets the object change from one to another.
             if call.keeps_buffer() && !self.is_trial {
                 sites.push(Site::new(call, objects, on_failure.clone()));
+            }
+            if call.distinct_objects().is_some() && !self.is_trial {
+                sites.push(Site::new(call, &[objects[0], objects[0]], on_failure.clone()));
             }
             if let &[first, second] = objects
                 && is_swapped(call)

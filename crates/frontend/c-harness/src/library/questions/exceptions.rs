@@ -7,7 +7,7 @@
 use super::experiments::Experiments;
 use super::{Guesses, Question, Subject};
 use crate::code::substitute;
-use crate::library::conditions::REPEATED;
+use crate::library::conditions::{REPEATED, RESTARTED};
 use crate::library::execution::Appendix;
 use crate::library::{USUAL_LENGTH, answers};
 use crate::listing::{Input, LineId, LineKind, Listing, Purpose};
@@ -82,6 +82,11 @@ impl Guesses {
                 ..subject.ask("again", text, "")?
             });
         }
+        if input.usual == RESTARTED {
+            let text = format!("is the library never used again after `{}`?", subject.name);
+            let yes = answers::protocol(&subject.order);
+            return Some(Question { yes, ..subject.ask(&input.path, text, "")? });
+        }
         let member = last_name(&input.path);
         // The caller sets such a member after the constructor, so it is a matter of the later call.
         if root(&input.path) != member
@@ -108,7 +113,7 @@ impl Guesses {
         let chosen = experiments.chosen_functions();
         let overlap = self.overlaps.iter().find(|it| chosen.contains(&it.scenario.as_str()))?;
         let text = format!(
-            "is only one `{}` in use at a time? It fails if the lives of two overlap",
+            "is only one `{}` in use at a time? It fails if the lives of several overlap",
             overlap.ty
         );
         let question = self.subjects[&overlap.function].ask("overlap", text, "")?;

@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The questions about the calls that a driver does not make. Each of them prevents TRUE.
 
+use cfa::types::Type;
 use itertools::Itertools;
 
 use super::{COMPLETE, Question};
 use crate::library::interface::UNDEFINED;
-use crate::library::protocol::{Library, MAY_END_LIFE, Protocol, UNLISTED};
+use crate::library::protocol::{Library, Lifecycle, MAY_END_LIFE, Protocol, UNLISTED};
 use crate::library::{LeftOut, answers};
 use crate::words;
 
@@ -64,5 +65,33 @@ pub(in crate::library) fn about_omissions(
             no: String::new(),
         });
     }
+    questions.extend(protocol.lifecycles.iter().flat_map(about_reentry));
     questions
+}
+
+/// The questions about the callbacks that get the object, and so could free a part that is in use.
+fn about_reentry(lifecycle: &Lifecycle<'_>) -> impl Iterator<Item = Question> {
+    let phases = &lifecycle.phases;
+    let freeing = phases.operations.iter().find(|it| it.function.effects.freed_cells() > 0);
+    let is_object = |ty: &Type| {
+        let target = ty.target().filter(|it| !it.qualifiers.constant);
+        let id = |ty: Option<&Type>| Some(ty?.record()?.id);
+        id(target).is_some_and(|it| Some(it) == id(lifecycle.ty.target()))
+    };
+    phases.calls().filter(|call| !call.facts.forbids_reentry).filter_map(move |call| {
+        let (name, freeing) = (call.function.name, freeing?.function.name);
+        let callback = call.function.params.iter().find(|param| {
+            param.ty.signature().is_some_and(|it| it.params.iter().any(is_object))
+                && !call.facts.values.contains_key(param.name)
+        })?;
+        Some(Question {
+            topic: format!("{name} reentry"),
+            text: format!(
+                "is `{}` of `{name}` forbidden to call functions such as `{freeing}` on the object that it gets?",
+                callback.name
+            ),
+            yes: answers::no_reentry(name),
+            no: String::new(),
+        })
+    })
 }

@@ -51,6 +51,11 @@ impl<'s, 'a> Site<'s, 'a> {
     ) -> Self {
         Self { call, objects: objects.to_vec(), on_failure }
     }
+
+    /// Whether the second object is the first one.
+    pub(super) fn is_aliased(&self) -> bool {
+        matches!(self.objects[..], [first, second] if first.name == second.name)
+    }
 }
 
 impl<'a> Writer<'_, 'a> {
@@ -147,6 +152,7 @@ impl<'a> Writer<'_, 'a> {
         let rest = call.function.params.iter().positions(|it| is_missing(it.name)).collect();
         let is_constructor = matches!(call.outcome, Outcome::Creates(_));
         let written = self.within(call, prepared, |writer| {
+            let is_exceptional = writer.open_if_aliased(site);
             writer.declare_variables(site);
             writer.build(call, &rest)?;
             if is_constructor {
@@ -161,6 +167,9 @@ impl<'a> Writer<'_, 'a> {
             writer.invoke(site);
             if is_constructor {
                 writer.set_members(site, |members| &members.callbacks)?;
+            }
+            if is_exceptional {
+                writer.code().close();
             }
             Ok(())
         });

@@ -33,14 +33,17 @@ impl<'a> Writer<'_, 'a> {
             self.read_result(call, result, target);
         }
         for (param, argument) in call.function.params.iter().zip(&call.arguments) {
-            if matches!(argument, Argument::Output { is_allocated: true })
-                && param.ty.target().and_then(Type::target).is_some_and(Type::is_character)
-                && told_lengths(call).next().is_none()
-            {
-                let text = self.context().arguments[param.name].trim_start_matches('&').to_owned();
-                let failed = call.failure.test(result).filter(|_| !result.is_empty());
-                let condition = failed.map_or(text.clone(), |it| format!("!({it}) && {text}"));
+            let Some(target) = param.ty.target().and_then(Type::target) else { continue };
+            if !matches!(argument, Argument::Output { is_allocated: true }) {
+                continue;
+            }
+            let text = self.context().arguments[param.name].trim_start_matches('&').to_owned();
+            let failed = call.failure.test(result).filter(|_| !result.is_empty());
+            let condition = failed.map_or(text.clone(), |it| format!("!({it}) && {text}"));
+            if target.is_character() && told_lengths(call).next().is_none() {
                 self.builder.read_string(&condition, &text, LineKind::ReadString);
+            } else {
+                self.read_end(call, &condition, &text, target);
             }
         }
     }
@@ -55,22 +58,31 @@ impl<'a> Writer<'_, 'a> {
             return;
         }
         let is_scalar = target.is_number() || target.is_pointer();
-        let is_output =
-            |at: usize| call.built(at).is_some_and(|it| it.is_output && it.role == Role::Object);
-        if let Ok((at, param)) = told_lengths(call).exactly_one()
-            && is_output(at)
-            && (is_scalar || target.is_byte())
+        if !self.read_end(call, result, result, target) && (is_scalar || target.record().is_some())
         {
-            let length = self.context().translate(&format!("*{}", param.name));
-            let is_wide = !target.is_byte() && !Name::new(param.name).counts_bytes();
-            let unit = if is_wide { format!(" * sizeof *{result}") } else { String::new() };
-            let condition = format!("{result} && {length} > 0");
-            self.builder.read(&condition, result, &format!("{length}{unit} - 1"), None);
-        } else if is_scalar || target.record().is_some() {
             let is_wide = is_scalar && !target.is_byte();
             let offset = if is_wide { format!("sizeof *{result} - 1") } else { "0".into() };
             self.builder.read(result, result, &offset, None);
         }
+    }
+
+    /// Under a `condition`, reads the last byte of an `array` of scalars whose length the call tells.
+    /// Returns whether it tells one.
+    fn read_end(&mut self, call: &Call<'a>, condition: &str, array: &str, element: &Type) -> bool {
+        let Ok((at, param)) = told_lengths(call).exactly_one() else { return false };
+        if !(element.is_number() || element.is_pointer() || element.is_byte())
+            || call.built(at).is_none_or(|it| it.role != Role::Object)
+        {
+            return false;
+        }
+        let length = self.context().translate(&format!("*{}", param.name));
+        let is_wide = !element.is_byte() && !Name::new(param.name).counts_bytes();
+        let unit = if is_wide { format!(" * sizeof *{array}") } else { String::new() };
+        let omission = self.context().omissions.get(param.name);
+        let is_told = omission.map(|flag| format!("!{flag} && ")).unwrap_or_default();
+        let condition = format!("{condition} && {is_told}{length} > 0");
+        self.builder.read(&condition, array, &format!("{length}{unit} - 1"), None);
+        true
     }
 }
 
