@@ -11,7 +11,7 @@ use std::thread;
 
 use c_build::{REPLACES, Unit};
 use c_harness::execution::MARKER;
-use c_harness::library::{ANSWERS_SUFFIX, Driver, Host, LeftOut, Public, Refusal};
+use c_harness::library::{ANSWERS_SUFFIX, Documentation, Driver, Host, LeftOut, Public, Refusal};
 use c_harness::{FUZZ_TARGET, Trees};
 use cfa::{Options, Source};
 use file_io::{Format, Kind, Outputs, shown};
@@ -183,6 +183,7 @@ impl<'a> Library<'a> {
             trees,
             public,
             host,
+            self.documentation(&sources),
             self.max_length,
             &trials::Lowering { trees, programs },
         ) {
@@ -194,6 +195,16 @@ impl<'a> Library<'a> {
                 reasons(&left_out).join("\n  ")
             )),
         }
+    }
+
+    /// What the comments in the user's headers say, and those in the files if no header is named.
+    fn documentation(&self, sources: &[Source]) -> Documentation {
+        let used = sources.iter().flat_map(|it| crate::users_files(&it.text)).unique().map(to_path);
+        let files = used.filter(|it| self.headers.is_empty() || has_extension(it, "h"));
+        // A line marker may name what is no file.
+        Documentation::read(
+            files.filter(|it| it.is_file()).filter_map(|it| c_build::read(&it).ok()),
+        )
     }
 
     /// Whether the user has asked for a file, which is not just needed by another.

@@ -14,6 +14,7 @@ use c_sema::{Declaration, DeclarationKind, SemanticModel, UnitModel};
 use c_spec::Fact;
 use c_syntax::Annotation;
 use c_syntax::ast::{Ast, Expr, ExprRef, Item, Range, Storage, Unary};
+use cfa::types::Kind;
 
 use crate::{FUZZ_INITIALISER, Trees};
 
@@ -158,6 +159,29 @@ impl<'a> Mentions<'a> {
             Some(Mention::Object { object, has_pointer: has_pointer(model, &declared.ty), used })
         };
         leaves.filter_map(|leaf| Some((leaf.0, mention(leaf)?))).collect()
+    }
+
+    /// Whether some code reads a local variable that nothing sets, which is an input in a harness for CBMC.
+    pub(crate) fn reads_unset_local(&self, Definition { unit, code, .. }: Definition) -> bool {
+        let analysed = self.analysed(unit);
+        let model = analysed.model.unit(0, &self.program.asts[unit]);
+        let first = analysed.leaves.partition_point(|&(start, _)| start < code.0);
+        let mut is_only_read = BTreeMap::new();
+        for &(_, at) in analysed.leaves[first..].iter().take_while(|it| it.0 < code.1) {
+            if let Expr::Ident(_) = model.ast().expr(at)
+                && let Some(declared) = model.referent(at)
+                && declared.kind == DeclarationKind::Object
+                && !declared.has_linkage()
+                && declared.storage != Storage::Static
+                && declared.initialiser.is_none()
+                && !matches!(model.kept_types().of_declaration(declared).kind, Kind::VaList)
+                && let used = self.use_of(unit, at, declared)
+                && used != Use::Nothing
+            {
+                *is_only_read.entry(declared.at).or_insert(true) &= used == Use::Read;
+            }
+        }
+        is_only_read.into_values().any(|it| it)
     }
 
     fn analysed(&self, unit: usize) -> &Analysed<'a> {

@@ -25,6 +25,7 @@
 //! |---|---|
 //! | `interface`, `extent`, `conditions` | the public functions; the code behind them; what they assert |
 //! | `effects`, `status`, `words` | what a body does; how it reports failure; what a name suggests |
+//! | `documentation` | the pointers that comments permit to be null |
 //! | `knowledge`, `answers` | what is known beyond the source text; the contracts that state it |
 //! | `execution`, `trials`, `examples` | the interface to a machine; the runs that test guesses; those of the library's tests |
 //! | `handles`, `records`, `calls`, `arguments` | the types of objects; other structures; what is passed |
@@ -38,6 +39,7 @@ mod calls;
 mod conditions;
 mod demands;
 mod description;
+mod documentation;
 mod effects;
 mod examples;
 pub(crate) mod execution;
@@ -61,6 +63,7 @@ use cfa::Span;
 
 pub use self::answers::ANSWERS_SUFFIX;
 pub use self::demands::Demands;
+pub use self::documentation::Documentation;
 use self::execution::{Appendix, Compiler, FailedCheck, Runner};
 use self::handles::Handle;
 pub use self::interface::Host;
@@ -159,11 +162,12 @@ impl Driver {
         trees: Trees<'_>,
         public: Public<'_>,
         host: Host,
+        documentation: Documentation,
         max_length: Option<u32>,
         compiler: &dyn Compiler,
     ) -> Result<Self, Refusal> {
         with_units(trees, |units| {
-            let interface = &Interface::new(units, public, host.unit);
+            let interface = &Interface::new(units, public, host.unit, documentation);
             let (answers, used_clauses) =
                 answers::read(interface).map_err(Refusal::InvalidAnswer)?;
             let knowledge = learn(interface, answers, compiler);

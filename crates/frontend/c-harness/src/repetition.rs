@@ -36,11 +36,14 @@ impl Calls {
         let mut bodies = mentions.definitions(name, Some(index)).into_iter();
         let Some(body) = bodies.find(|it| it.unit == index) else { return Self::Once };
         let checks_leaks = unit.program.options.faults.iter().any(|fault| fault.is_leak());
-        if !shape.has_pointers && creates_inputs(&mentions, body)
+        if !shape.has_pointers
+            && with_callees(&mentions, body, false)
+                .into_iter()
+                .any(|it| creates_inputs(&mentions, it))
             || !mentions.has_lasting_state(body, checks_leaks)
         {
             Self::Once
-        } else if !is_in_header(unit, name) && looks_like_harness(&mentions, body, shape) {
+        } else if !is_in_header(unit, name) && looks_like_harness(unit, &mentions, body, shape) {
             Self::OnceAsHarness
         } else {
             Self::Repeatedly
@@ -91,8 +94,26 @@ fn is_in_header(unit: &Unit<'_>, name: &str) -> bool {
     history.any(|id| is_in_project_header(model.text(), model.declaration(id).at))
 }
 
-/// Whether the function with this `body`, or a helper in its unit, takes inputs from the verifier
-/// or restricts them, as only a harness does.
+/// The function with this `body` and those that it leads to, in all units or only in its own.
+fn with_callees(
+    mentions: &Mentions<'_>,
+    body: Definition,
+    in_all_units: bool,
+) -> BTreeSet<Definition> {
+    let (mut open, mut seen) = (vec![body], BTreeSet::from([body]));
+    while let Some(definition) = open.pop() {
+        for (_, mention) in mentions.within(definition) {
+            let Mention::Function(name) = mention else { continue };
+            let callees = mentions.definitions(name, Some(definition.unit)).into_iter();
+            open.extend(
+                callees.filter(|it| (in_all_units || it.unit == body.unit) && seen.insert(*it)),
+            );
+        }
+    }
+    seen
+}
+
+/// Whether this `body` takes inputs from the verifier or restricts them, as only a harness does.
 fn creates_inputs(mentions: &Mentions<'_>, body: Definition) -> bool {
     const PREFIXES: [&str; 6] = [
         "__VERIFIER_nondet_",
@@ -102,24 +123,21 @@ fn creates_inputs(mentions: &Mentions<'_>, body: Definition) -> bool {
         "__CPROVER_havoc_",
         "__ESBMC_assume",
     ];
-    let (mut open, mut seen) = (vec![body], BTreeSet::from([body]));
-    while let Some(definition) = open.pop() {
-        for (_, mention) in mentions.within(definition) {
-            let Mention::Function(name) = mention else { continue };
-            if PREFIXES.iter().any(|prefix| name.starts_with(prefix)) {
-                return true;
-            }
-            let callees = mentions.definitions(name, Some(body.unit)).into_iter();
-            open.extend(callees.filter(|it| it.unit == body.unit && seen.insert(*it)));
-        }
-    }
-    false
+    mentions.within(body).into_iter().any(|(_, mention)| {
+        matches!(mention, Mention::Function(name) if PREFIXES.iter().any(|it| name.starts_with(it)))
+    })
 }
 
-/// Whether a function without pointer parameters sets up a scenario or tests its outcome, rather
+/// Whether a function without pointer parameters has inputs of its own or tests an outcome, rather
 /// than advances a state of its own.
-fn looks_like_harness(mentions: &Mentions<'_>, body: Definition, shape: Shape) -> bool {
+fn looks_like_harness(
+    unit: &Unit<'_>,
+    mentions: &Mentions<'_>,
+    body: Definition,
+    shape: Shape,
+) -> bool {
     let (mut has_called, mut last_assertion, mut asserts_after_call) = (false, 0, false);
+    let (mut assertion_end, mut asserts_about_call) = (0, false);
     // For each object, where the first read starts and where the first assignment ends.
     let (mut reads, mut writes) = (BTreeMap::new(), BTreeMap::new());
     for (at, mention) in mentions.within(body) {
@@ -128,9 +146,13 @@ fn looks_like_harness(mentions: &Mentions<'_>, body: Definition, shape: Shape) -
                 if AssertionFunction::named(name).is_some() || name == "reach_error" =>
             {
                 (last_assertion, asserts_after_call) = (at, has_called);
+                let rest = &unit.model.text()[at as usize..];
+                assertion_end = at as usize + rest.find(';').unwrap_or(0);
             }
             Mention::Function(name) => {
-                has_called |= !mentions.definitions(name, Some(body.unit)).is_empty();
+                let is_defined = !mentions.definitions(name, Some(body.unit)).is_empty();
+                has_called |= is_defined;
+                asserts_about_call |= is_defined && (at as usize) < assertion_end;
             }
             Mention::Object { object, used, .. } => {
                 if let Use::Read | Use::Update = used {
@@ -152,7 +174,13 @@ fn looks_like_harness(mentions: &Mentions<'_>, body: Definition, shape: Shape) -
         Shape { has_pointers: true, .. } | Shape { has_parameters: true, has_result: true, .. } => {
             false
         }
-        Shape { has_parameters: false, has_result: false, .. } => tests_outcome || !advances,
+        Shape { has_parameters: false, has_result: false, .. } => {
+            let has_inputs = |it| creates_inputs(mentions, it) || mentions.reads_unset_local(it);
+            tests_outcome
+                || !advances
+                    && (asserts_about_call
+                        || with_callees(mentions, body, true).into_iter().any(has_inputs))
+        }
         Shape { .. } => asserts_after_call && !advances,
     }
 }

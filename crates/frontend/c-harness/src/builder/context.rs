@@ -38,7 +38,7 @@ pub(crate) struct CallContext {
     pub(crate) lengths: BTreeMap<String, String>,
     /// The variable that says whether null is passed, for each optional parameter.
     pub(crate) omissions: BTreeMap<String, String>,
-    /// The names of the members that the library tests for null.
+    /// The names of the members that the library tests for null, or documents as optional.
     pub(crate) optional_members: BTreeSet<String>,
     /// The parameters that the function compares with a bound, and so expects to exceed it.
     pub(crate) bounded: BTreeSet<String>,

@@ -56,7 +56,7 @@ impl Builder<'_, '_> {
         self.exception(&name, &format!("!{path}"), Purpose::Unusual, &usual)
     }
 
-    /// Lets a filled member be null if the library tests it for that.
+    /// Lets a filled member be null if the library tests it for that, or documents it.
     pub(super) fn omit_if_optional(&mut self, member: &Place) -> Result<(), Unsupported> {
         let is_optional = self.context.as_ref().is_some_and(|context| {
             context.optional_members.contains(member.last_name())
@@ -65,7 +65,12 @@ impl Builder<'_, '_> {
         });
         // A loop releases the members of its elements through them, and a stream is closed through its place.
         let is_stream = matches!(member.ty.target(), Some(Type { kind: Kind::Stream, .. }));
-        if !is_optional || member.is_new || is_stream || !self.code.loop_heads().is_empty() {
+        if !is_optional
+            || !member.ty.is_pointer()
+            || member.is_new
+            || is_stream
+            || !self.code.loop_heads().is_empty()
+        {
             return Ok(());
         }
         let flag = self.omission(member.last_name(), &member.path);

@@ -190,7 +190,9 @@ impl<'a> Planner<'_, 'a> {
             _ => self.has(at, &[Use::NullTested]),
         };
         let is_asserted = function.preconditions.iter().any(|it| it.mentions(name));
-        (is_declared || is_tested && !is_asserted)
+        let is_documented =
+            self.context.library.interface.documentation.permits_null(function.name, at);
+        (is_declared || is_documented || is_tested && !is_asserted)
             && !is_forbidden
             && !self.context.library.is_trial
     }

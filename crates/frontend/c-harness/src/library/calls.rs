@@ -84,7 +84,7 @@ pub(super) struct Call<'a> {
     pub(super) facts: &'a Facts,
     pub(super) arguments: Vec<Argument<'a>>,
     pub(super) conditions: Vec<Condition>,
-    /// The positions of the pointers that may be null, since the code tests for that or a contract says so.
+    /// The positions of the pointers that may be null, since the code tests for that or a comment or contract says so.
     pub(super) optional: BTreeSet<usize>,
     /// The positions of the numbers that are the size of an element.
     pub(super) element_sizes: BTreeSet<usize>,

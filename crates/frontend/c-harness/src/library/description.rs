@@ -46,7 +46,7 @@ pub(super) fn of(
         format!(", and the length of a buffer or string is at most {most} (see --max-len)")
     });
     phrases.push(format!(
-        "in all calls, pointers to data do not overlap, and are null only if the code tests for that or a contract says so{}",
+        "in all calls, pointers to data do not overlap, and are null only if the code tests for that or a comment or contract says so{}",
         bound.unwrap_or_default()
     ));
     phrases

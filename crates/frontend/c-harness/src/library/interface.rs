@@ -13,7 +13,7 @@ use itertools::Itertools;
 
 use super::conditions::{self, Condition};
 use super::effects::{Analysis, Definition, Effects, Origin, Use};
-use super::{LeftOut, Public};
+use super::{Documentation, LeftOut, Public};
 use crate::lasting_state::Mentions;
 use crate::names::Name;
 use crate::unit::Unit;
@@ -154,6 +154,7 @@ pub(super) struct Interface<'a> {
     pub(super) units: &'a [Unit<'a>],
     /// The index of the unit to which the driver is appended.
     pub(super) host: usize,
+    pub(super) documentation: Documentation,
     has_headers: bool,
     /// The lines of each unit.
     lines: Vec<LineTable>,
@@ -181,13 +182,19 @@ impl Host {
 }
 
 impl<'a> Interface<'a> {
-    pub(super) fn new(units: &'a [Unit<'a>], public: Public<'_>, host: usize) -> Self {
+    pub(super) fn new(
+        units: &'a [Unit<'a>],
+        public: Public<'_>,
+        host: usize,
+        documentation: Documentation,
+    ) -> Self {
         let mut analysis = Analysis::new(units);
         let mut interface = Self {
             functions: Vec::new(),
             left_out: Vec::new(),
             units,
             host,
+            documentation,
             has_headers: matches!(public, Public::DeclaredIn(_)),
             lines: units.iter().map(|unit| LineTable::new(unit.model.text(), true)).collect(),
         };

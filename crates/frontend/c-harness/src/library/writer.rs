@@ -65,12 +65,13 @@ pub(super) fn write<'a>(
         Builder::new(host, code, Bounds { max_length, ..Bounds::default() }, MAX_DEPTH);
     builder.callers = units;
     let functions = library.interface.functions.iter().filter(|_| !is_trial);
-    let optional = functions.flat_map(|it| it.effects.optional_cells());
+    let documented = library.interface.documentation.optional_members().filter(|_| !is_trial);
+    let tested = functions.flat_map(|it| it.effects.optional_cells()).map(String::from);
     let mut writer = Writer {
         builder,
         protocol,
         is_trial,
-        optional_members: optional.map(String::from).collect(),
+        optional_members: tested.chain(documented.map(String::from)).collect(),
         inputs: BTreeMap::new(),
         overlaps: Vec::new(),
         kept: Vec::new(),
@@ -90,7 +91,7 @@ struct Writer<'w, 'a> {
     builder: Builder<'a, 'a>,
     protocol: &'w Protocol<'a>,
     is_trial: bool,
-    /// The names of the members that the library tests for null.
+    /// The names of the members that the library tests for null, or documents as optional.
     optional_members: BTreeSet<String>,
     inputs: BTreeMap<String, Vec<String>>,
     overlaps: Vec<Overlap>,
