@@ -14,12 +14,10 @@ use crate::line::is_name;
 use crate::{Baseline, Effort, Finding, Line, Severity, Site};
 
 const DATA_RACE: &str = "data-race";
-const NULL_DEREFERENCE: &str = "null-dereference";
 const FURTHER_CHECK: &str = "its operation has a further open check";
 const INHERITED_ALARM: &str = "it was proved only behind an open check with the same cause";
 const QUESTIONED_REGRESSION: &str =
     "it fails on calls that pass in the old version, unless the library forbids them";
-const REMOTE_LOSS: &str = "it was proved, and none of its values comes from a changed line";
 const UNTRACKED_POINTER: &str = "it was proved, and the analysis now loses track of a pointer";
 const UNTRIED_VIOLATION: &str =
     "it is now violated, by an input that cannot be tried on the old version";
@@ -31,17 +29,6 @@ pub enum Strictness {
     Evidence,
     /// Any finding that is new or worse.
     Strict,
-}
-
-/// How a change may affect a check.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Influence {
-    /// No execution gets from the change to the check, so its old proof still holds.
-    None,
-    /// The change can at most decide whether the check is executed.
-    Indirect,
-    /// Values may flow from the change to the check.
-    Direct,
 }
 
 /// What the old version says about a check of the new one.
@@ -153,20 +140,11 @@ impl<'b> Correspondence<'b> {
         self.diff.changed.union(&self.diff.beside_deletions).copied()
     }
 
-    /// The rows that are not changed themselves, but next to a deletion.
-    pub fn rows_beside_deletions(&self) -> impl Iterator<Item = usize> {
-        self.diff.beside_deletions.difference(&self.diff.changed).copied()
-    }
-
-    /// The old rows that are edited or deleted.
-    pub fn removed_rows(&self) -> impl Iterator<Item = usize> {
-        (0..self.old.lines.len()).filter(|&row| !self.diff.keeps(row))
-    }
-
     /// Whether the head of a function, or an old line outside the analysed ones, is edited or deleted.
     pub fn removes_declaration(&self) -> bool {
-        let mut lines = self.removed_rows().map(|row| &self.old.lines[row]);
-        lines.any(|line| line.starts_function || !line.is_in_function)
+        self.old.lines.iter().enumerate().any(|(row, line)| {
+            (line.starts_function || !line.is_in_function) && !self.diff.keeps(row)
+        })
     }
 
     /// The old row from which the line with this `row` descends, if it has kept any token.
@@ -237,12 +215,12 @@ fn declared_names(line: &Line) -> Vec<&str> {
 
 impl Baseline {
     /// Compares the result of a `new` version with this one. Each old finding matches at most one new finding.
-    /// Whether a proof is lost depends on the `influence` of the change on its finding, which also gets the old row.
+    /// A proof is lost only in a row that `is_influenced` by the change.
     pub fn compare(
         &self,
         new: &Self,
         strictness: Strictness,
-        influence: &dyn Fn(&Finding, usize) -> Influence,
+        is_influenced: &dyn Fn(usize) -> bool,
     ) -> Comparison {
         let correspondence = Correspondence::between(self, &new.lines);
         let (counterparts, mut unmatched) = self.match_findings(new, &correspondence);
@@ -252,37 +230,28 @@ impl Baseline {
         let successors = counterparts.iter().zip(&new.findings);
         let mut successors =
             HashMap::from_iter(successors.filter_map(|(&old, new)| Some((old?, new))));
-        let settled = self.settled_alarms(new, &correspondence, &unmatched);
         for (finding, &counterpart) in new.findings.iter().zip(&counterparts) {
             let counterpart = counterpart.map(|index| &self.findings[index]);
             let mut standing = standing(new, finding, counterpart, &correspondence);
             if let Standing::LostProof { old_row } = standing
-                && let Some(index) =
-                    self.inherited_alarm(new, finding, old_row, &successors, &settled)
+                && let Some(index) = self.inherited_alarm(new, finding, old_row, &successors)
             {
-                if finding.origin.is_none()
-                    || finding.origin != self.findings[index].origin && settled.contains(&index)
-                {
+                if finding.origin.is_none() {
                     // Nothing else ties the two alarms together, so the old one explains no further.
                     successors.entry(index).or_insert(finding);
                 }
                 unmatched.remove(&index);
                 standing = Standing::Worse(INHERITED_ALARM.into());
             }
-            if let Standing::LostProof { old_row } = standing {
-                standing = match influence(finding, old_row) {
-                    Influence::None => Standing::Accepted,
-                    _ if is_strict => standing,
-                    // That says what the analysis cannot follow, and nothing about the values of the program.
-                    _ if finding.is_untracked => Standing::Worse(UNTRACKED_POINTER.into()),
-                    Influence::Indirect
-                        if finding.severity < Severity::Suspect
-                            && !finding.known.bounds_position() =>
-                    {
-                        Standing::Worse(REMOTE_LOSS.into())
-                    }
-                    Influence::Indirect | Influence::Direct => standing,
-                };
+            if matches!(standing, Standing::LostProof { .. })
+                && !finding.row.is_some_and(is_influenced)
+            {
+                standing = Standing::Accepted;
+            }
+            // That says what the analysis cannot follow, and nothing about the values of the program.
+            if matches!(standing, Standing::LostProof { .. }) && finding.is_untracked && !is_strict
+            {
+                standing = Standing::Worse(UNTRACKED_POINTER.into());
             }
             // Both an open check and a violation may stand for an old one whose line is rewritten.
             let is_rewritten = || {
@@ -408,30 +377,11 @@ impl Baseline {
         (counterparts, unmatched)
     }
 
-    /// The `unmatched` old findings on edited lines, if no edited line of the `new` version has one of their kind.
-    fn settled_alarms(
-        &self,
-        new: &Self,
-        correspondence: &Correspondence<'_>,
-        unmatched: &BTreeSet<usize>,
-    ) -> BTreeSet<usize> {
-        let diff = &correspondence.diff;
-        let is_at_edit = |it: &&Finding| it.row.is_some_and(|row| diff.changed.contains(&row));
-        let open = new.findings.iter().filter(is_at_edit).filter(|it| it.is_unresolved());
-        let kinds = BTreeSet::from_iter(open.map(Finding::kind));
-        let is_settled = |&index: &usize| {
-            let old = &self.findings[index];
-            old.row.is_some_and(|row| !diff.keeps(row)) && !kinds.contains(old.kind())
-        };
-        unmatched.iter().copied().filter(is_settled).collect()
-    }
-
     /// The old alarm that explains why the check of `finding`, which was proved at `old_row`, is now open.
     ///
     /// In `if (p->kind) ...; p->size = 0;` only the first access is open, since the second is proved for the executions
     /// that pass the first. If the `if` is deleted, skipped or left behind in a caller, the second access is open and no
-    /// worse. Such an alarm lies in the same function, or the change has `settled` it, as by a test for null that lets the
-    /// pointer pass on to the caller. It is at least as severe, and has the same kind and origin. If it is
+    /// worse. Such an alarm lies in the same function, is at least as severe, and has the same kind and origin. If it is
     /// still in that function, by its `successors` in the `new` run, it must also have all operands of `finding`.
     fn inherited_alarm(
         &self,
@@ -439,7 +389,6 @@ impl Baseline {
         finding: &Finding,
         old_row: usize,
         successors: &HashMap<usize, &Finding>,
-        settled: &BTreeSet<usize>,
     ) -> Option<usize> {
         let (old_function, new_function) =
             (self.rows_of_function(old_row), new.rows_of_function(finding.row?));
@@ -448,15 +397,11 @@ impl Baseline {
             let remains = successors
                 .get(&index)
                 .filter(|it| it.row.is_some_and(|row| new_function.contains(&row)));
-            let has_passed_on = settled.contains(&index) && !successors.contains_key(&index);
-            (has_passed_on || old.row.is_some_and(|row| old_function.contains(&row)))
+            old.row.is_some_and(|row| old_function.contains(&row))
                 && old.is_unresolved()
                 && old.severity >= finding.severity
                 && old.kind() == finding.kind()
-                && (old.origin == finding.origin
-                    || old.is_unexplained_violation()
-                    // The origin of a null pointer may be its first use.
-                    || has_passed_on && old.kind() == NULL_DEREFERENCE)
+                && (old.origin == finding.origin || old.is_unexplained_violation())
                 && remains.is_none_or(|it| {
                     finding.origin.is_some() && new.operands(it).is_superset(&operands)
                 })

@@ -6,7 +6,7 @@
 //! checks of two versions are the same, and the comparison tells whether there is evidence that the change broke one.
 //!
 //! ```
-//! use baseline::{Baseline, Effort, Finding, Influence, Line, Severity, Standing, Strictness};
+//! use baseline::{Baseline, Effort, Finding, Line, Severity, Standing, Strictness};
 //!
 //! let version = |limit: &str, findings| {
 //!     let texts = [&format!("if ( i < {limit} )"), "table [ i ] = 1 ;"];
@@ -15,10 +15,9 @@
 //! };
 //! let alarm = Finding { row: Some(1), tokens: [0, 4], has_alarm: true, ..Finding::of_run(Severity::Open) };
 //! let (old, new) = (version("8", vec![]), version("9", vec![alarm]));
-//! let standings = |influence| old.compare(&new, Strictness::Evidence, &|_, _| influence).standings;
-//! assert_eq!(standings(Influence::Direct), [Standing::LostProof { old_row: 1 }]);
-//! assert!(matches!(standings(Influence::Indirect)[..], [Standing::Worse(_)]));
-//! assert_eq!(standings(Influence::None), [Standing::Accepted]);
+//! let standings = |is_influenced| old.compare(&new, Strictness::Evidence, &|_| is_influenced).standings;
+//! assert_eq!(standings(true), [Standing::LostProof { old_row: 1 }]);
+//! assert_eq!(standings(false), [Standing::Accepted]);
 //! ```
 //!
 //! | Module | Contents |
@@ -49,7 +48,7 @@ use serde::{Deserialize, Serialize};
 
 pub use crate::checkout::{BuildFiles, Checkout, Database, names_file};
 pub use crate::comparison::{
-    Comparison, Correspondence, Influence, Judgement, Precedent, Standing, Strictness,
+    Comparison, Correspondence, Judgement, Precedent, Standing, Strictness,
 };
 pub use crate::file::BaselineFile;
 pub use crate::finding::{Basis, Finding, Severity, Site};

@@ -118,12 +118,6 @@ impl Ranges {
         self.0.is_empty()
     }
 
-    /// Whether the position of an access has both bounds, so that the alarm is about values of the program.
-    pub(crate) fn bounds_position(&self) -> bool {
-        let positions = [Quantity::Index, Quantity::Offset].map(|it| self.0.get(&it));
-        positions.into_iter().flatten().any(|it| -UNBOUNDED < it.low && it.high < UNBOUNDED)
-    }
-
     /// Whether the size of the object has a bound.
     pub fn has_size(&self) -> bool {
         self.capacity().is_some()

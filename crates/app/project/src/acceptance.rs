@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use baseline::{Baseline, BaselineFile, Influence, Judgement, Standing, Strictness};
+use baseline::{Baseline, BaselineFile, Judgement, Standing, Strictness};
 
 use crate::file::Proof;
 use crate::outcome::{Outcome, Problem, Verdict};
@@ -49,8 +49,7 @@ impl Acceptance {
             match (&outcome.output, file) {
                 (Ok(output), Some(file)) => {
                     let old = file.0.get(&outcome.proof.name).unwrap_or(&none);
-                    let comparison =
-                        old.compare(&output.baseline, strictness, &|_, _| Influence::Direct);
+                    let comparison = old.compare(&output.baseline, strictness, &|_| true);
                     acceptance.obsolete += comparison.obsolete.len();
                     problems.retain_mut(|problem| {
                         let Some(index) = problem.finding else { return true };

@@ -4,9 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
-use baseline::{
-    Baseline, Comparison, Finding, Influence, Judgement, Severity, Standing, Strictness, gist,
-};
+use baseline::{Baseline, Comparison, Finding, Judgement, Severity, Standing, Strictness, gist};
 use cfa::Location;
 use cpa_core::CheckId;
 use itertools::Itertools;
@@ -247,10 +245,10 @@ impl Summary {
         old: &Baseline,
         new: &Baseline,
         strictness: Strictness,
-        influence: &dyn Fn(&Finding, usize) -> Influence,
+        is_influenced: &dyn Fn(usize) -> bool,
     ) -> &mut Change {
         let Comparison { standings, judgements, obsolete, changed, edited, deleted } =
-            old.compare(new, strictness, influence);
+            old.compare(new, strictness, is_influenced);
         let is_violation = |&&index: &&usize| old.findings[index].severity == Severity::Violated;
         let mut change = Change {
             judgement: judgements.iter().copied().max().unwrap_or_default(),

@@ -3,27 +3,22 @@
 
 mod gaps;
 mod influence;
-mod slice;
 
 use std::cell::LazyCell;
 use std::collections::{BTreeMap, BTreeSet};
-use std::ops::Range;
 use std::path::Path;
 use std::sync::Arc;
 
-use baseline::{
-    Baseline, Correspondence, Effort, Finding, Influence, Judgement, Severity, Standing, Strictness,
-};
-use cfa::{CheckedModule, Span};
+use baseline::{Baseline, Correspondence, Effort, Judgement, Severity, Standing, Strictness};
+use cfa::Span;
 use cpa_core::{Check, CheckId};
 use itertools::Itertools;
+use report::Summary;
 use report::change::{Change, Difference};
 use report::checks::CheckResult;
-use report::{Listing, Summary};
 use test_case::OldBehaviour;
 use verifier::{Earlier, Precedent, Purpose, Record, Testing};
 
-use self::influence::Reach;
 use crate::ledger::Ledger;
 use crate::old_version::{OldProgram, OldVersion, Since};
 use crate::patience::stall;
@@ -35,12 +30,6 @@ const MAX_LINES_OF_OPERATION: usize = 8;
 const MAX_CASES: usize = 2;
 /// The most facts of each such case.
 const MAX_FACTS: usize = 3;
-
-/// The rows on which a change affects the operation at `span`.
-fn own_rows(checked: &CheckedModule, listing: &Listing, span: Span) -> Range<usize> {
-    let rows = listing.rows_of(checked, span);
-    if rows.len() > MAX_LINES_OF_OPERATION { rows.start..rows.start + 1 } else { rows }
-}
 
 /// The precedent of each check of `ledger` in the baseline of `correspondence`, whose run had this `depth`.
 fn precedents(
@@ -121,8 +110,12 @@ impl Session {
         let old_rows =
             Vec::from_iter((0..listing.lines.len()).map(|row| correspondence.old_row(row)));
         let affected = self.affected_rows(&correspondence, old);
-        let is_affected =
-            |&span: &Span| affected.range(own_rows(checked, listing, span)).next().is_some();
+        let is_affected = |&span: &Span| {
+            let rows = listing.rows_of(checked, span);
+            let own =
+                if rows.len() > MAX_LINES_OF_OPERATION { rows.start..rows.start + 1 } else { rows };
+            affected.range(own).next().is_some()
+        };
         let edges = testing.plan.executable.module.graph.edges.iter();
         let spans = edges.map(|edge| edge.span).dedup().filter(|&span| checked.is_users(span));
         let old_version = Arc::new(OldProgram {
@@ -140,11 +133,6 @@ impl Session {
 
     /// Makes an intermediate `summary` one about the change, if the run is compared with an old version.
     pub(crate) fn compare_so_far(&self, summary: &mut Summary) {
-        self.compare_findings(summary, false);
-    }
-
-    /// Only a comparison that `is_final` takes the time to lower the old version.
-    fn compare_findings(&self, summary: &mut Summary, is_final: bool) {
         let mut new = summary.baseline();
         let none = Baseline::default();
         let old = match (&self.baseline, &self.since) {
@@ -164,14 +152,12 @@ impl Session {
                 new.search_steps = u64::MAX;
             }
         }
-        let reach = LazyCell::new(|| {
+        let influence = LazyCell::new(|| {
             let ledger = self.monitor.ledger().clone()?;
-            Some(Reach::new(self, self.since.as_ref()?.old_version()?, &ledger))
+            self.influence(self.since.as_ref()?.old_version()?, &ledger)
         });
-        let influence = |finding: &Finding, old_row| {
-            reach.as_ref().map_or(Influence::Direct, |it| it.on(finding, old_row, is_final))
-        };
-        let change = summary.compare_with(old, &new, self.strictness(), &influence);
+        let is_influenced = |row| influence.as_ref().is_none_or(|rows| rows.contains(&row));
+        let change = summary.compare_with(old, &new, self.strictness(), &is_influenced);
         change.revision.clone_from(&self.request.since);
         change.lists_all = self.request.list_open;
     }
@@ -190,7 +176,7 @@ impl Session {
                 self.replay_on_old_version(old, ledger, result);
             }
         }
-        self.compare_findings(summary, true);
+        self.compare_so_far(summary);
         let before = old.and_then(|old| self.fact_before_first_loss(old, summary));
         let Some(change) = &mut summary.change else { return };
         if let Some((check, fact)) = before {

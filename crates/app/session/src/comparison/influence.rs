@@ -1,90 +1,40 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The lines on which a change may have an effect. Elsewhere the proofs of the old version still hold, so only the
-//! heuristics of an analysis can lose them. Among these lines, the [slices](super::slice) of both versions tell those
-//! that the changed values reach.
+//! heuristics of an analysis can lose them.
 
-use std::cell::OnceCell;
 use std::collections::{BTreeSet, HashSet};
 use std::ops::Range;
 
-use baseline::{Correspondence, Finding, Influence, Line};
-use cfa::{Behaviour, Category, CheckedModule, Fault, FuncId, PointId, Span};
+use baseline::{Correspondence, Line};
+use cfa::{Behaviour, Category, CheckedModule, FuncId, PointId, Span};
 use cfa_analysis::CallGraph;
 use itertools::Itertools;
 use report::Listing;
 
-use super::slice::Slice;
 use crate::ledger::Ledger;
 use crate::old_version::OldVersion;
 use crate::session::Session;
 use crate::version;
 
-/// The faults that depend on the release of an object.
-const OF_LIFETIME: [Fault; 3] = [Fault::UseAfterFree, Fault::DoubleFree, Fault::InvalidFree];
-
-/// How far the effects of a change reach. In each field, `None` stands for all rows.
-pub(super) struct Reach<'a> {
-    /// The rows that the change may influence.
-    possible: Option<BTreeSet<usize>>,
-    slice: Option<Slice>,
-    old: &'a OldVersion,
-    /// The rows of the old version that are edited or deleted, or expand otherwise.
-    old_changed: BTreeSet<usize>,
-    old_slice: OnceCell<Option<Slice>>,
-}
-
-impl<'a> Reach<'a> {
-    /// That of the change from the `old` version to the one that the `session` has in its `ledger`.
-    pub(super) fn new(session: &Session, old: &'a OldVersion, ledger: &Ledger) -> Self {
+impl Session {
+    /// The rows that the change since the `old` version may influence; `None` if that may be any.
+    pub(super) fn influence(&self, old: &OldVersion, ledger: &Ledger) -> Option<BTreeSet<usize>> {
         let (checked, listing) = (ledger.loaded.checked(), &*ledger.listing);
-        let Session { request, input, config, .. } = session;
         let correspondence = Correspondence::between(&old.result.baseline, &listing.lines);
-        let changed = session.affected_rows(&correspondence, old);
+        let changed = self.affected_rows(&correspondence, old);
         // A leak is charged to its allocation, which may precede the change.
-        let is_local = !changed.is_empty()
-            && input.property.faults.iter().all(|it| it.category() != Category::Leaks)
-            && old.settings == version::settings(request, input, config);
+        if changed.is_empty()
+            || self.input.property.faults.iter().any(|it| it.category() == Category::Leaks)
+            || correspondence.removes_declaration()
+            || old.settings != version::settings(&self.request, &self.input, &self.config)
+        {
+            return None;
+        }
         let is_reworded = without_strings(&old.result.baseline.lines)
             .eq(without_strings(&listing.lines))
             && correspondence.changed_rows().eq(changed.iter().copied());
-        let possible = || {
-            let messages = is_reworded.then(|| messages(checked, listing, &changed)).flatten();
-            messages.or_else(|| rows_after(checked, listing, &changed))
-        };
-        // The old version shows what a deletion has removed.
-        let mut seeds = changed.clone();
-        correspondence.rows_beside_deletions().for_each(|row| _ = seeds.remove(&row));
-        let ancestors = seeds.iter().filter_map(|&row| correspondence.old_row(row));
-        let old_changed = correspondence.removed_rows().chain(ancestors);
-        Self {
-            possible: (is_local && !correspondence.removes_declaration()).then(possible).flatten(),
-            slice: is_local.then(|| Slice::of(checked, listing, &seeds)).flatten(),
-            old,
-            old_changed: old_changed.filter(|&row| row < old.code.listing.lines.len()).collect(),
-            old_slice: OnceCell::new(),
-        }
-    }
-
-    /// The influence on the check of a `finding`, which was proved at `old_row`. Without `may_lower`, the slice of the
-    /// old version is taken to contain it.
-    pub(super) fn on(&self, finding: &Finding, old_row: usize, may_lower: bool) -> Influence {
-        let Some(row) = finding.row else { return Influence::Direct };
-        if self.possible.as_ref().is_some_and(|rows| !rows.contains(&row)) {
-            return Influence::None;
-        }
-        let is_of_lifetime = OF_LIFETIME.iter().any(|fault| fault.name() == finding.rule);
-        let contains = |slice: &Option<Slice>, row: usize| {
-            slice.as_ref().is_none_or(|it| it.rows.contains(&row) || it.releases && is_of_lifetime)
-        };
-        let old_slice =
-            || Slice::of(self.old.loaded()?.checked(), &self.old.code.listing, &self.old_changed);
-        if contains(&self.slice, row)
-            || !may_lower
-            || contains(self.old_slice.get_or_init(old_slice), old_row)
-        {
-            return Influence::Direct;
-        }
-        Influence::Indirect
+        let messages = is_reworded.then(|| messages(checked, listing, &changed)).flatten();
+        messages.or_else(|| rows_after(checked, listing, &changed))
     }
 }
 
