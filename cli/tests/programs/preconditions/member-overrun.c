@@ -6,6 +6,6 @@ int main(void) {
     char a[8];
     void *p;
   } s;
-  memcpy(s.a, "0123456789abcdef", sizeof s);
+  memcpy(s.a, "0123456789abcdef", 10);
   return 0;
 }

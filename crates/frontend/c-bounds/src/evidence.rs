@@ -95,16 +95,23 @@ impl<'a> Layout<'_, 'a> {
                     Evidence::Possible
                 }
             }
+            Evidence::Certain
+                if (is_library || one.call.is_some() && one.lengths.len() == 1)
+                    && self.ignores_offset(length) =>
+            {
+                Evidence::Possible
+            }
             other => other,
         });
         let offsets = one.offsets.iter().flat_map(|it| it.iter()).map(|it| match it.part {
             Part::Factor(factor) if !one.is_distant && self.is_stride(factor) => Evidence::Possible,
-            // The end of a member is the start of what follows it.
+            // The end of a member of bytes is the start of what follows it.
             Part::Constant(count)
                 if one.action == Action::Bytes
                     && one.offsets.len() == 1
                     && it.is_certain
-                    && count.saturating_mul(self.unit) == self.size =>
+                    && self.unit == 1
+                    && count == self.size =>
             {
                 Evidence::Possible
             }
@@ -195,6 +202,24 @@ impl<'a> Layout<'_, 'a> {
             && !levels.any(|&(id, offset)| {
                 offset == 0 && constant(length) == Some(self.structures.size(id))
             })
+    }
+
+    /// Whether `length` is made from a structure in which the member is not the first one, and nothing makes up for that.
+    fn ignores_offset(&self, length: &Measure<'a>) -> bool {
+        let is_subtracted = |it: &Ingredient<'a>| {
+            !it.is_certain && matches!(it.part, Part::Structure(_) | Part::Member(..))
+        };
+        let may_overrun = |id| {
+            let exceeds = |offset: u64| {
+                constant(length)
+                    .is_none_or(|it| it.saturating_add(offset) > self.structures.size(id))
+            };
+            self.place.and_then(|it| it.offset_in(id)).is_some_and(|it| it > 0 && exceeds(it))
+        };
+        let is_too_long = |it: &Ingredient<'a>| {
+            it.is_certain && matches!(it.part, Part::Structure(id) if may_overrun(id))
+        };
+        !length.iter().any(is_subtracted) && length.iter().any(is_too_long)
     }
 
     /// Whether `bytes` from the start of the array end with a later member, structure or row. One byte too many is

@@ -170,7 +170,8 @@ impl<'a> Judge<'_, 'a> {
                 .any(has)
             || ends_structure
                 && is_embedded
-                && (array.length == 1 || self.blocks.has(inner, Block::Continued))
+                && (array.length == 1 && place.root == Root::Pointer
+                    || self.blocks.has(inner, Block::Continued))
             || array.length == 1
                 && next.is_some_and(
                     |it| matches!(&it.ty, Type::Array(own, _) if **own == *array.element),
