@@ -8,7 +8,7 @@
 //! gcc reads the table before `checked` can call `exit`. So the right operand is also evaluated first, on a branch that
 //! ends after it. The operands do not affect each other, so the other branch covers all that follows.
 
-use cfa::HavocOrigin;
+use cfa::{HavocOrigin, Op};
 
 use super::{Orders, Resolution, Unsequenced};
 
@@ -30,6 +30,7 @@ impl Orders<'_> {
         let resolution = self.resolutions.get(&right.edges);
         if resolution.is_some_and(|&it| it != Resolution::Permuted)
             || !self.dead[right.edges.clone()].contains(&false)
+            || only_allocates(self.module.graph.edges[right.edges.clone()].iter().map(|it| &it.op))
         {
             return;
         }
@@ -45,7 +46,17 @@ impl Orders<'_> {
         let next = self.neighbours.split(&mut self.module.graph, node);
         let (early, original) = self.choice(node, func, HavocOrigin::EarlyOperand, span);
         self.copy_of(&piece, early, func, span);
-        self.module.graph.edge(original, next, cfa::Op::Skip, span);
+        self.module.graph.edge(original, next, Op::Skip, span);
         self.resolutions.insert(right.edges.clone(), Resolution::RightFirst);
     }
+}
+
+/// Whether the `operations` of an operand are a call such as `malloc(8)`, which has no check.
+fn only_allocates<'o>(mut operations: impl Iterator<Item = &'o Op> + Clone) -> bool {
+    let is_allocation = |op: &Op| matches!(op, Op::Alloc { .. });
+    operations.clone().any(is_allocation)
+        && operations.all(|op| {
+            is_allocation(op)
+                || matches!(op, Op::Skip | Op::Assume { .. } | Op::Assign { .. } | Op::Havoc { .. })
+        })
 }
