@@ -1,5 +1,6 @@
 // expect: TRUE
-// The handler ends the process by its own signal.
+// run: --checks assertions,memory,overflow,division,shift,data-race,deadlock
+// The handler ends the process by its own signal. For the stack, that is a recursion without a known bound.
 #include <assert.h>
 #include <signal.h>
 

@@ -171,7 +171,8 @@ impl<'a> Tracer<'_, 'a> {
                     self.add(known(operand).map(Part::Prefix), context);
                     self.visit((file, operand), context.part());
                 }
-                for Ingredient { part, is_certain } in self.found[first..].to_vec() {
+                for index in first..self.found.len() {
+                    let Ingredient { part, is_certain } = self.found[index];
                     if let Part::Structure(id) = part {
                         self.found.push(Ingredient { part: Part::Extended(id), is_certain });
                     }

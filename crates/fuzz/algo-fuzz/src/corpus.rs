@@ -119,7 +119,7 @@ pub(crate) enum Probe {
     },
     /// Overwrites individual bytes with values that concolic execution has suggested.
     Bytes(Candidate),
-    Case(TestCase),
+    Case(Box<TestCase>),
 }
 
 impl Probe {
@@ -154,7 +154,7 @@ impl Probe {
     /// The changed test case.
     pub(crate) fn apply(self, case: &TestCase) -> TestCase {
         match self {
-            Self::Case(changed) => changed,
+            Self::Case(changed) => *changed,
             Self::Bytes(candidate) => candidate.apply(case),
             Self::Splice { part, offset, length, bytes } => {
                 let old = case.part(&part).expect("the probe is made for this test case");

@@ -62,7 +62,10 @@ fn three_workers() -> Workers {
 }
 
 fn lines_left_by(program: &Program, analyser: &Analyser<MemoryDomain>) -> BTreeSet<u32> {
-    let (reachable, property) = (analyser.reachable(), Property::of(&Category::DEFAULT));
+    // A parser of trees may overflow the stack, which says nothing about the domain.
+    let categories =
+        Vec::from_iter(Category::DEFAULT.into_iter().filter(|&it| it != Category::Stack));
+    let (reachable, property) = (analyser.reachable(), Property::of(&categories));
     let is_open = |check: &Check| check.targets.iter().any(|&it| reachable.reaches(it));
     let open = Check::all(&program.checked, &property).into_iter().filter(is_open);
     open.map(|check| program.location(check.span).line).collect()

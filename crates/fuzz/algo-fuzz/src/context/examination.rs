@@ -190,7 +190,7 @@ impl Context {
             },
         };
         let seed = Seed {
-            probes: variants.into_iter().map(Probe::Case).collect(),
+            probes: variants.into_iter().map(|it| Probe::Case(it.into())).collect(),
             failing_calls: if is_sample { Vec::new() } else { failing_calls },
             is_explored: !self.executor.takes_input && !self.has_choices(),
             is_adopted: false,

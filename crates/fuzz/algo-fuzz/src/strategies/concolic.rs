@@ -97,7 +97,7 @@ impl Concolic {
             let probe = if Rc::ptr_eq(case, &context.corpus[id].case) {
                 Probe::Bytes(candidate)
             } else {
-                Probe::Case(candidate.apply(case))
+                Probe::Case(candidate.apply(case).into())
             };
             if deadline.is_over() || context.corpus[id].work > SLOW_WORK {
                 waiting.push_back(probe);

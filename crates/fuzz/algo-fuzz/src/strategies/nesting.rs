@@ -44,12 +44,15 @@ const ATTEMPTS: u32 = 2;
 /// The most seeds that wait.
 const MAX_WAITING: usize = 256;
 
+/// Some bytes of a test case.
+type Piece = (Part, Range<usize>);
+
 pub(super) struct Nesting {
     share: Share,
     waiting: Rc<RefCell<Waiting>>,
     stack_size: u64,
     /// The seed whose pieces are being tried, and those that are left, the last first.
-    current: Option<(Recursing, Vec<(Part, Range<usize>)>)>,
+    current: Option<(Recursing, Vec<Piece>)>,
     /// The pieces that have been tried, each with the byte before it.
     tried: FxHashSet<Vec<u8>>,
     /// The attempts to fill the stack, by the operation at its top.
@@ -125,7 +128,7 @@ impl Nesting {
     }
 
     /// The smallest seed that waits, with its new pieces.
-    fn next_seed(&mut self) -> Option<(Recursing, Vec<(Part, Range<usize>)>)> {
+    fn next_seed(&mut self) -> Option<(Recursing, Vec<Piece>)> {
         let seeds = &mut self.waiting.borrow_mut().seeds;
         let seed = seeds.swap_remove((0..seeds.len()).min_by_key(|&at| seeds[at].case.size())?);
         let all =
