@@ -20,6 +20,18 @@ pub const WORKING_DIRECTORY: &str = "files";
 const SCRIPT: &str = "run.sh";
 
 impl TestCase {
+    /// Writes the input, and those of the earlier calls of a fuzz target, into a folder.
+    ///
+    /// # Errors
+    /// If a file cannot be written.
+    pub fn write_inputs(&self, folder: &Path) -> io::Result<()> {
+        let last = folder.join(INPUT_FILE);
+        for (number, input) in (1..).zip(&self.earlier_inputs) {
+            fs::write(crate::earlier_input_file(&last, number), &**input)?;
+        }
+        fs::write(last, &*self.input)
+    }
+
     /// Writes standard input, the working directory and a script `run.sh` into a folder, which must not
     /// have a working directory yet.
     ///

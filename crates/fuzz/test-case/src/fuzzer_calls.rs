@@ -5,7 +5,6 @@
 use std::ffi::OsString;
 use std::fmt::Display;
 use std::path::{Path, PathBuf};
-use std::{fs, io};
 
 use crate::commands::writing;
 use crate::{INPUT_FILE, TestCase};
@@ -48,17 +47,5 @@ impl TestCase {
         commands.push(writing(&self.input, INPUT_FILE));
         commands.push(format!("./fuzzer {}", fuzzer_arguments(INPUT_FILE, first - 1)));
         commands
-    }
-
-    /// Writes the input, and those of the earlier calls of a fuzz target, into a folder.
-    ///
-    /// # Errors
-    /// If a file cannot be written.
-    pub fn write_inputs(&self, folder: &Path) -> io::Result<()> {
-        let last = folder.join(INPUT_FILE);
-        for (number, input) in (1..).zip(&self.earlier_inputs) {
-            fs::write(earlier_input_file(&last, number), &**input)?;
-        }
-        fs::write(last, &*self.input)
     }
 }
