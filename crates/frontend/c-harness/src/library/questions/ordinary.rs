@@ -18,7 +18,7 @@ use crate::library::replay::Event;
 use crate::library::trials::draw;
 use crate::listing::{Input, Line, LineId, LineKind, Purpose};
 
-/// The most runs of one search, and their instructions.
+/// The most runs of one search, and their instructions and values.
 const RUNS: usize = 400;
 const WORK: u64 = 6_000_000;
 /// The most iterations of a loop, and the number of different values for a line, in a new sequence.
@@ -52,7 +52,8 @@ impl Guesses {
             if fails {
                 return Some(experiments.counterexample_with(events(driver, &choices, &trace)));
             }
-            work += trace.work;
+            // A counterexample may have millions of values, which each run copies.
+            work += trace.work + choices.values.values().map(Vec::len).sum::<usize>() as u64;
             if work > WORK {
                 break;
             }
