@@ -138,6 +138,8 @@ fn looks_like_harness(
 ) -> bool {
     let (mut has_called, mut last_assertion, mut asserts_after_call) = (false, 0, false);
     let (mut assertion_end, mut asserts_about_call) = (0, false);
+    // A function that registers an exit handler or calls `main` sets up a whole process.
+    let mut sets_up_process = false;
     // For each object, where the first read starts and where the first assignment ends.
     let (mut reads, mut writes) = (BTreeMap::new(), BTreeMap::new());
     for (at, mention) in mentions.within(body) {
@@ -152,6 +154,7 @@ fn looks_like_harness(
             Mention::Function(name) => {
                 let is_defined = !mentions.definitions(name, Some(body.unit)).is_empty();
                 has_called |= is_defined;
+                sets_up_process |= name == "atexit" || name == "main";
                 asserts_about_call |= is_defined && (at as usize) < assertion_end;
             }
             Mention::Object { object, used, .. } => {
@@ -179,6 +182,7 @@ fn looks_like_harness(
             tests_outcome
                 || !advances
                     && (asserts_about_call
+                        || sets_up_process
                         || with_callees(mentions, body, true).into_iter().any(has_inputs))
         }
         Shape { .. } => asserts_after_call && !advances,
