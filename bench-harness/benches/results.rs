@@ -48,6 +48,7 @@ fn records(tasks: usize, seed: usize) -> Vec<Record> {
             validation: None,
             checksum: None,
             planned: None,
+            position: None,
             log: None,
             files: None,
             started_unix_s: None,

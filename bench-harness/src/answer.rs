@@ -131,6 +131,9 @@ pub struct Answer {
     pub statistics: BTreeMap<String, f64>,
 }
 
+/// The reason that goes with [`Cause::AbstractViolation`].
+pub(crate) const ABSTRACT_VIOLATION: &str = "violation in the abstracted program";
+
 /// Reasons are truncated to this many characters.
 const MAX_LINE: usize = 300;
 const LOG_LEVELS: [&str; 3] = [", INFO)", ", WARNING)", ", SEVERE)"];
@@ -174,7 +177,10 @@ impl Answer {
         if let Some((groups, VerdictRule { verdict, violated, cause, .. })) = matched {
             let group = groups.get(1).map(|group| group.as_str().to_string());
             if *verdict == Verdict::Unknown {
-                self.reason = group.clone().or(Some(shortened(line)));
+                // The line would suggest that the program itself has a violation.
+                let is_abstract = *cause == Some(Cause::AbstractViolation);
+                let text = if is_abstract { ABSTRACT_VIOLATION } else { line };
+                self.reason = Some(shortened(group.as_deref().unwrap_or(text)));
                 self.cause = *cause;
             }
             self.result(

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Configurations (a tool with options and limits), jobs, and command-line overrides.
 
+use std::iter::once;
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
@@ -13,19 +14,21 @@ use plain_text::{from_os, to_path};
 use serde::Deserialize;
 use tempfile::TempDir;
 
+use crate::answer::Answer;
+use crate::console::note;
 use crate::experiment::Scale;
 use crate::limits::{Limits, Termination};
 use crate::result::{Key, Parameter};
 use crate::task::{Task, UNREACH_CALL, is_selected};
-use crate::tool::{Description, Tool};
+use crate::tool::{DEFAULT_TOOL, Description, Tool};
 use crate::units::{parse_bytes, parse_duration};
-use crate::{arguments, result};
+use crate::{arguments, files, provenance, result};
 
 /// Command-line settings that take precedence over an experiment file.
 #[derive(Debug, Default, Args)]
 pub(crate) struct Overrides {
-    /// The verifier, or NAME=PROGRAM for a tool of an experiment [default: cpa-verify next to this
-    /// program or in PATH]
+    /// The verifier, or NAME=PROGRAM for a known tool or one of an experiment. Known are cpa-verify,
+    /// cpa-loopabs, cbmc, esbmc and cpachecker [default: cpa-verify next to this program or in PATH]
     #[arg(long, value_name = "PROGRAM", value_parser = arguments::lossless())]
     tool: Vec<String>,
     /// CPU time per run, over all processes [default: 20s, or the experiment's limit]
@@ -89,13 +92,31 @@ impl Overrides {
         flags.into_iter().flatten().map(String::from).chain(values)
     }
 
+    /// The names and executables of the tools that `--tool` gives, the last first. An executable
+    /// alone is the known tool of its file name, or else has the interface of `cpa-verify`.
+    fn tools(&self) -> impl Iterator<Item = (&str, PathBuf)> {
+        self.tool.iter().rev().map(|text| {
+            let named = text.split_once('=').filter(|(tool, _)| !tool.contains('/'));
+            let known = text.rsplit('/').next().filter(|it| Description::known().contains_key(*it));
+            let (tool, program) = named.unwrap_or((known.unwrap_or(DEFAULT_TOOL), text));
+            (tool, to_path(program))
+        })
+    }
+
     /// The executable that `--tool` gives for the tool `name`, if any. The last such option wins.
     pub(crate) fn program(&self, name: &str) -> Option<PathBuf> {
-        self.tool.iter().rev().find_map(|text| {
-            let named = text.split_once('=').filter(|(tool, _)| !tool.contains('/'));
-            let (tool, program) = named.unwrap_or(("cpa-verify", text));
-            (tool == name).then(|| to_path(program))
-        })
+        self.tools().find_map(|(tool, program)| (tool == name).then_some(program))
+    }
+
+    /// The tool for runs without an experiment: that of the last `--tool`, or `cpa-verify`.
+    pub(crate) fn single_tool(&self) -> Result<Arc<Tool>> {
+        let (name, program) = self.tools().next().unzip();
+        let (name, known) = (name.unwrap_or(DEFAULT_TOOL), Description::known());
+        let description = known.get(name).with_context(|| {
+            let known = known.keys().join(", ");
+            format!("--tool: '{name}' is none of {known}; describe it in an experiment")
+        })?;
+        Tool::find(description.clone(), program.as_deref(), &[])
     }
 
     /// The directory that contains the categories of tasks, from `--tasks` or `CPA_TASKS`; `None`
@@ -179,6 +200,12 @@ impl Configuration {
         result::column(self.name.as_deref(), self.parameter.as_ref()).unwrap_or_default()
     }
 
+    /// The options that the tool needs for a verdict, and that this configuration lacks.
+    pub(crate) fn verdict_options(&self) -> Vec<String> {
+        let needed = &self.tool.description.verdict_options;
+        if needed.iter().all(|it| self.options.contains(it)) { Vec::new() } else { needed.clone() }
+    }
+
     /// Expands the placeholders of a command-line template; `extra` is appended to `{options}`.
     pub(crate) fn arguments(
         &self,
@@ -209,8 +236,24 @@ impl Configuration {
         template.iter().flat_map(expand).collect()
     }
 
-    /// Runs the tool on an empty program. Fails with its message if it rejects the options.
+    /// Runs the tools on an empty program. Fails with the message of one that rejects its options.
     pub(crate) fn smoke_test(&self) -> Result<()> {
+        // Drop the advice that follows a semicolon.
+        let brief = |text: &str| text.split(';').next().unwrap_or(text).to_owned();
+        // A step may fail for finding nothing to abstract, so only an error message counts.
+        if let Some(step) = &self.abstraction
+            && let (Answer { error: Some(error), .. }, Termination::Exited(1..)) = step.probe(&[])?
+        {
+            bail!("{}: {}", files::name(&step.tool.program), brief(&error));
+        }
+        let (answer, end) = self.probe(&self.verdict_options())?;
+        if let (None, Termination::Exited(code @ 1..)) = (answer.verdict, end) {
+            bail!(answer.explanation().map_or(format!("exit code {code}"), brief));
+        }
+        Ok(())
+    }
+
+    fn probe(&self, extra: &[String]) -> Result<(Answer, Termination)> {
         let scratch = tempfile::tempdir()?;
         let task = Task {
             inputs: vec![scratch.path().join("nothing.c")],
@@ -221,14 +264,7 @@ impl Configuration {
         fs::write(&task.inputs[0], "int main(void) { return 0; }\n")?;
         fs::write(&task.property_file, UNREACH_CALL)?;
         let probe = Self::new(&self.tool, self.options.clone(), LimitTexts::new("10s", "4GB"))?;
-        let arguments = probe.arguments(&self.tool.description.command[1..], &[], &task, 1);
-        let (answer, end) = self.tool.probe(&arguments)?;
-        if let (None, Termination::Exited(code @ 1..)) = (answer.verdict, end) {
-            // Drop the advice that follows a semicolon.
-            let message = answer.explanation().and_then(|text| text.split(';').next());
-            bail!(message.map_or(format!("exit code {code}"), String::from));
-        }
-        Ok(())
+        self.tool.probe(&probe.arguments(&self.tool.description.command[1..], extra, &task, 1))
     }
 }
 
@@ -237,6 +273,9 @@ impl Configuration {
 pub(crate) struct Job {
     pub configuration: Arc<Configuration>,
     pub task: Task,
+    /// The position among all runs, including those that this machine cannot execute. It decides
+    /// the shard, on which all machines must agree.
+    pub position: usize,
 }
 
 impl Job {
@@ -244,6 +283,19 @@ impl Job {
     pub(crate) fn cpu_limit(&self) -> Duration {
         let step = self.configuration.abstraction.as_ref();
         self.configuration.limits.cpu + step.map_or(Duration::ZERO, |step| step.limits.cpu)
+    }
+
+    /// The most wall time of the run, with its abstraction step and its validation.
+    pub(crate) fn wall_limit(&self, is_validated: bool) -> Duration {
+        let steps = u32::from(self.configuration.abstraction.is_some()) + u32::from(is_validated);
+        self.configuration.limits.wall.saturating_mul(1 + steps)
+    }
+
+    /// The checksum of what a record does not state: the task, and the abstraction step.
+    pub(crate) fn checksum(&self) -> String {
+        let step = self.configuration.abstraction.iter();
+        let settings = step.flat_map(|step| once(&step.tool.name).chain(&step.options));
+        provenance::checksum([&self.task], settings)
     }
 
     /// The key that identifies the record of this job in a result file.
@@ -260,6 +312,8 @@ pub(crate) struct Workload {
     pub columns: Vec<String>,
     /// Configurations that cannot run on this machine, with the reason.
     pub unavailable: Vec<(String, String)>,
+    /// The number of runs of those configurations.
+    pub skipped: usize,
     /// Processor cores per run.
     pub cores: Option<usize>,
     /// The directory of generated programs, which must outlive the jobs.
@@ -271,7 +325,7 @@ pub(crate) struct Workload {
 impl Workload {
     /// The files that no output may replace.
     pub(crate) fn inputs(&self) -> Vec<PathBuf> {
-        let files = self.jobs.iter().flat_map(|Job { configuration, task }| {
+        let files = self.jobs.iter().flat_map(|Job { configuration, task, .. }| {
             let others = [&task.definition, &task.property_file, &configuration.tool.program];
             task.inputs.iter().chain(others)
         });
@@ -282,7 +336,22 @@ impl Workload {
     pub(crate) fn add(&mut self, configuration: Configuration, tasks: impl Iterator<Item = Task>) {
         self.cores = configuration.texts.cores;
         let configuration = Arc::new(configuration);
-        self.jobs.extend(tasks.map(|task| Job { configuration: Arc::clone(&configuration), task }));
+        let job =
+            |(task, position)| Job { configuration: Arc::clone(&configuration), task, position };
+        self.jobs.extend(tasks.zip(self.jobs.len() + self.skipped..).map(job));
+    }
+
+    /// Records that a configuration with this number of runs is unavailable.
+    pub(crate) fn skip(&mut self, column: String, reason: String, runs: usize) {
+        self.unavailable.push((column, reason));
+        self.skipped += runs;
+    }
+
+    /// Tells the user about the unavailable configurations.
+    pub(crate) fn note_unavailable(&self) {
+        for (column, reason) in &self.unavailable {
+            note(&format!("not run: {column}: {reason}"));
+        }
     }
 }
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Table rendering as aligned text, Markdown, LaTeX and CSV.
 
-use std::iter::once;
+use std::iter::{once, repeat_n};
 
 use clap::ValueEnum;
 use itertools::Itertools;
@@ -34,6 +34,8 @@ pub struct Grid {
     pub rows: Vec<Vec<String>>,
     /// The summary under the body.
     pub footer: Vec<Vec<String>>,
+    /// Lines below the table, to which cells refer.
+    pub notes: Vec<String>,
 }
 
 /// A row consisting of a heading and cells.
@@ -44,7 +46,7 @@ pub(crate) fn row(name: &str, cells: impl IntoIterator<Item: ToString>) -> Vec<S
 impl Grid {
     /// A table with only a header.
     pub(crate) fn new(header: Vec<String>) -> Self {
-        Grid { header, rows: Vec::new(), footer: Vec::new() }
+        Grid { header, ..Grid::default() }
     }
 
     /// Renders the table, with all columns but the first right-aligned. HTML falls back to text.
@@ -57,14 +59,19 @@ impl Grid {
                 let rows = self.all().map(|row| row.iter().map(|c| latex(c)).join(" & ") + r" \\");
                 let body = self.with_rules(rows.collect(), r"\midrule");
                 let begin = format!("\\begin{{tabular}}{{l{}}}", "r".repeat(right));
-                format!("{begin}\n\\toprule\n{body}\\bottomrule\n\\end{{tabular}}\n")
+                let span = format!(r"\multicolumn{{{}}}{{p{{0.9\linewidth}}}}", right + 1);
+                let note = |note: &String| format!("{span}{{{}}} \\\\\n", latex(note));
+                let notes = String::from_iter(self.notes.iter().map(note));
+                format!("{begin}\n\\toprule\n{body}\\bottomrule\n{notes}\\end{{tabular}}\n")
             }
             Format::Csv => {
                 let mut csv = csv::WriterBuilder::new().flexible(true).from_writer(Vec::new());
                 // A dash alone marks a missing value, and is no formula.
                 let grid =
                     self.map(|cell| if cell == "-" { cell.into() } else { csv_cell(cell).into() });
-                grid.all().try_for_each(|row| csv.write_record(row)).expect("writing to memory");
+                let notes = grid.notes.iter().map(|note| row(note, repeat_n("", right)));
+                let mut rows = grid.all().cloned().chain(notes);
+                rows.try_for_each(|row| csv.write_record(row)).expect("writing to memory");
                 String::from_utf8_lossy(&csv.into_inner().expect("writing to memory")).into()
             }
         }
@@ -74,7 +81,7 @@ impl Grid {
     fn map(&self, convert: impl Fn(&str) -> String) -> Self {
         let cells = |row: &Vec<String>| row.iter().map(|cell| convert(cell)).collect_vec();
         let [rows, footer] = [&self.rows, &self.footer].map(|it| it.iter().map(cells).collect());
-        Grid { header: cells(&self.header), rows, footer }
+        Grid { header: cells(&self.header), rows, footer, notes: cells(&self.notes) }
     }
 
     /// Renders a table whose cells are Markdown already. `alignment` is Markdown's notation for all
@@ -85,7 +92,13 @@ impl Grid {
         let mut lines = rows.map(|row| format!("| {row} |\n")).collect_vec();
         let others = format!(" {alignment} |").repeat(self.header.len().saturating_sub(1));
         lines.insert(1, format!("| :-- |{others}\n"));
-        lines.concat()
+        lines.concat() + &self.paragraph_of_notes("- ")
+    }
+
+    /// An empty line and the notes, each after a `bullet`; nothing if there are none.
+    fn paragraph_of_notes(&self, bullet: &str) -> String {
+        let lines = String::from_iter(self.notes.iter().map(|note| format!("{bullet}{note}\n")));
+        if lines.is_empty() { lines } else { format!("\n{lines}") }
     }
 
     fn all(&self) -> impl Iterator<Item = &Vec<String>> {
@@ -103,7 +116,7 @@ impl Grid {
         }
         let lines = table.lines().collect_vec();
         let rule = "-".repeat(lines[0].chars().count());
-        self.with_rules(lines, &rule)
+        self.with_rules(lines, &rule) + &self.paragraph_of_notes("")
     }
 
     /// Joins the rendered rows, with rules between header, body and footer.
@@ -146,6 +159,7 @@ mod tests {
             header: row(["task", "a_1"]),
             rows: vec![row(["x|y", ">20"]), row(["z", "1,5"])],
             footer: vec![row(["all", "2"])],
+            notes: Vec::new(),
         }
     }
 
@@ -181,6 +195,25 @@ mod tests {
             \end{tabular}
         "#]]
         .assert_eq(&grid().render(Format::Latex));
+    }
+
+    #[test]
+    fn notes_follow_the_table() {
+        let grid = Grid { notes: vec!["(1) a_b, <c>".into()], ..grid() };
+        let end = |format| {
+            grid.render(format).lines().skip_while(|line| !line.contains("all")).skip(1).join("\n")
+        };
+        let ends = [Format::Text, Format::Markdown, Format::Latex, Format::Csv].map(end);
+        expect![[r#"
+
+            (1) a_b, <c>
+
+            - (1) a_b, \<c>
+            \bottomrule
+            \multicolumn{2}{p{0.9\linewidth}}{(1) a\_b, $<$c$>$} \\
+            \end{tabular}
+            "(1) a_b, <c>","#]]
+        .assert_eq(&ends.join("\n"));
     }
 
     #[test]

@@ -20,7 +20,7 @@
 //! | Inputs | `task`, `pattern`, `tool`, `configuration`, `experiment`, `benchexec` |
 //! | Execution | `runner`, `limits`, `cgroup`, `sys`, `sweeper`, `logs`, `provenance` |
 //! | Classification | `answer`, `result`, `validation` |
-//! | Reports | `summary`, [`compare`], `matrix`, [`table`], `grid`, [`html`], `plot`, `markdown`, `outputs` |
+//! | Reports | `summary`, `reasons`, [`compare`], `matrix`, [`table`], `grid`, [`html`], `plot`, `markdown`, `outputs` |
 //! | Reproduction | `claims`, `published`, `aggregate`, `reproduction` |
 //!
 //! Paths and options of tools are [lossless text](plain_text). Names, such as those of tasks, are
@@ -53,6 +53,7 @@ mod pattern;
 mod plot;
 mod provenance;
 mod published;
+mod reasons;
 mod reproduction;
 mod result;
 mod runner;

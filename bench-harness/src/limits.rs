@@ -41,6 +41,8 @@ const GRACE_PERIOD: Duration = Duration::from_millis(400);
 const OUTPUT_LIMIT: u64 = 100_000_000;
 /// The maximum polling interval.
 const MAX_POLL_INTERVAL: Duration = Duration::from_millis(50);
+/// A longer time between two polls means that the harness was suspended.
+const STALL: Duration = Duration::from_secs(1);
 /// Polls between two full scans of `/proc`, which are expensive.
 const POLLS_PER_SCAN: u32 = 8;
 
@@ -53,6 +55,8 @@ pub(crate) enum Termination {
     Signal(i32),
     /// Out of CPU or wall time.
     Time,
+    /// Out of wall time only because the harness was suspended, alone or with its machine.
+    Suspended,
     /// Killed, out of memory.
     Memory,
     /// Killed for exceeding the output limit.
@@ -67,6 +71,11 @@ impl Termination {
     pub(crate) fn is_cancellation(self) -> bool {
         let signals = [libc::SIGHUP, libc::SIGINT, libc::SIGTERM, libc::SIGKILL];
         signals.iter().any(|&it| self == Self::Signal(it) || self == Self::Exited(128 + it))
+    }
+
+    /// Whether the end says nothing about the tool.
+    pub(crate) fn is_cut_short(self) -> bool {
+        self == Self::Suspended || self.is_cancellation()
     }
 }
 
@@ -130,6 +139,13 @@ impl Supervisor<'_> {
         if let Some(total) = group.cgroup.as_ref().and_then(Cgroup::usage) {
             (outcome.cpu, outcome.memory) = (total.cpu, total.peak.unwrap_or(outcome.memory));
         }
+        let is_in_time = outcome.cpu <= limits.cpu && wall - usage.suspended <= limits.wall;
+        if matches!(end, Termination::Time | Termination::Exited(_))
+            && wall > limits.wall
+            && is_in_time
+        {
+            outcome.end = Termination::Suspended;
+        }
         Ok(outcome)
     }
 
@@ -147,10 +163,15 @@ impl Supervisor<'_> {
         group.leader.set_limits(limits.cpu.saturating_add(Duration::from_secs(5)))?;
         let mut usage = Usage::default();
         let mut pause = Duration::from_millis(1);
-        let mut terminated_at = None;
+        let (mut terminated_at, mut polled_at) = (None, started);
         for poll in 0_u32.. {
             // Back off, keeping the wall time error below 5 % and 50 ms.
             thread::sleep(pause);
+            let now = Instant::now();
+            if now - polled_at > STALL {
+                usage.suspended += now - polled_at;
+            }
+            polled_at = now;
             pause = (started.elapsed() / 20).clamp(Duration::from_millis(1), MAX_POLL_INTERVAL);
             if group.leader.has_ended()? {
                 group.search();
@@ -198,6 +219,8 @@ struct Usage {
     left_over: Duration,
     /// The maximum total resident memory observed, in bytes.
     peak: u64,
+    /// The wall time during which nothing was observed.
+    suspended: Duration,
 }
 
 /// The known processes of a run.

@@ -73,7 +73,7 @@ impl Logs {
     }
 
     /// The place of one of the logs of a job.
-    pub(crate) fn path(&self, Job { configuration, task }: &Job, log: &str) -> PathBuf {
+    pub(crate) fn path(&self, Job { configuration, task, .. }: &Job, log: &str) -> PathBuf {
         // No name may lead out of the folder.
         let column = configuration.column().replace(['/', ' '], "_");
         let column = if column == ".." { "__" } else { &column };

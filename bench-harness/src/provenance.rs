@@ -100,7 +100,7 @@ pub(crate) fn unix_seconds(time: SystemTime) -> u64 {
 fn setup(jobs: &[Job], plan: &RunSettings) -> Value {
     let mut configurations = BTreeMap::new();
     let mut tasks = BTreeMap::new();
-    for Job { configuration, task } in jobs {
+    for Job { configuration, task, .. } in jobs {
         configurations.entry(configuration.column()).or_insert_with(|| {
             json!({
                 "tool": configuration.tool.name,
@@ -124,13 +124,16 @@ fn setup(jobs: &[Job], plan: &RunSettings) -> Value {
         "why_not_by_cgroup": plan.cgroups.reason(),
         "configurations": configurations,
         "tasks": tasks.len(),
-        "tasks_fnv1a": checksum(tasks.into_values()),
+        "tasks_fnv1a": checksum(tasks.into_values(), []),
     })
 }
 
 /// The FNV-1a hash of tasks: their definitions, their files, and the headers that these include by a
-/// relative path in quotes.
-pub(crate) fn checksum<'t>(tasks: impl IntoIterator<Item = &'t Task>) -> String {
+/// relative path in quotes. It also covers the `settings`.
+pub(crate) fn checksum<'t>(
+    tasks: impl IntoIterator<Item = &'t Task>,
+    settings: impl IntoIterator<Item = &'t String>,
+) -> String {
     let mut hash = fnv::FnvHasher::default();
     // The length delimits each field.
     let mut add = |bytes: &[u8]| hash.write(&[bytes, &(bytes.len() as u64).to_le_bytes()].concat());
@@ -152,6 +155,7 @@ pub(crate) fn checksum<'t>(tasks: impl IntoIterator<Item = &'t Task>) -> String 
             }
         }
     }
+    settings.into_iter().for_each(|text| add(text.as_bytes()));
     format!("{:016x}", hash.finish())
 }
 

@@ -12,6 +12,7 @@ use serde::Deserialize;
 use crate::aggregate::Aggregate;
 use crate::grid::{Grid, row};
 use crate::matrix::{Matrix, Metric};
+use crate::reasons::Reasons;
 use crate::table::Style;
 use crate::task::is_selected;
 use crate::units::show_number;
@@ -103,11 +104,12 @@ impl TableSpec {
     fn tasks(&self, layout: &Layout, matrix: &Matrix) -> Grid {
         let mut grid = Grid::new(row("task", &layout.labels));
         let published = layout.rows.keys().filter(|task| is_selected(task, &self.select));
+        let mut reasons = Reasons::default();
         for task in published.clone().chain(matrix.rows.iter().map(|row| &row.task)).unique() {
             let theirs = layout.rows.get(task).map_or(&[][..], Vec::as_slice);
             let cells = layout.cells(matrix, theirs, |column| {
                 let record = matrix.records(column).find(|record| record.task == *task)?;
-                Some(table::show(record, Style::Thesis, &self.metric))
+                Some(reasons.annotate(table::show(record, Style::Thesis, &self.metric), record))
             });
             grid.rows.push(row(task.rsplit('/').next().unwrap_or_default(), cells));
         }
@@ -118,6 +120,7 @@ impl TableSpec {
             Some(format!("{} of {}", counts.solved(), counts.tasks))
         });
         grid.footer.push(row("solved", totals));
+        grid.notes = reasons.notes();
         grid
     }
 }
@@ -128,10 +131,10 @@ impl Layout {
         &self,
         matrix: &Matrix,
         theirs: &[String],
-        ours: impl Fn(usize) -> Option<String>,
+        mut ours: impl FnMut(usize) -> Option<String>,
     ) -> Vec<String> {
         let cell = |(index, label): (usize, &String)| {
-            let ours = matrix.column(label).and_then(&ours).unwrap_or(NOT_RUN.into());
+            let ours = matrix.column(label).and_then(&mut ours).unwrap_or(NOT_RUN.into());
             match theirs.get(index).filter(|published| !published.is_empty()) {
                 Some(published) => format!("{ours} | {published}"),
                 None => ours,

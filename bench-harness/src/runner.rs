@@ -17,7 +17,7 @@ use serde_json::json;
 use signal_hook::consts::{SIGHUP, SIGINT, SIGTERM};
 use signal_hook::flag;
 
-use crate::answer::{Answer, Cause, Verdict};
+use crate::answer::{ABSTRACT_VIOLATION, Answer, Cause, Verdict};
 use crate::budget::Budget;
 use crate::cgroup::Cgroups;
 use crate::configuration::{ABSTRACTED, Configuration, Job};
@@ -74,12 +74,24 @@ pub(crate) fn run(
     let mut records = Vec::new();
     let output = Mutex::new((writer, &mut records, Counts::default()));
     let process = |job: &Job| -> Result<()> {
-        let scratch = tempfile::tempdir()?;
-        let record = run_one(plan, job, scratch.path(), &stop)?;
+        let attempt = || -> Result<_> {
+            let scratch = tempfile::tempdir()?;
+            let record = run_one(plan, job, scratch.path(), &stop)?;
+            // After a take-over, the logs too belong to the successor.
+            output.lock().expect("workers do not panic").0.require_current()?;
+            Ok((scratch, record))
+        };
+        let was_suspended = |it: &Record| it.status == Status::Timeout && it.is_cut_short();
+        let (scratch, record) = match attempt()? {
+            (_, Some(record)) if was_suspended(&record) => attempt()?,
+            first => first,
+        };
         let kept = logs.map_or(Ok(()), |logs| logs.keep(job, scratch.path()));
         let Some(mut record) = record else { return kept };
         // A measurement is recorded even if its log is lost.
-        let log = logs.filter(|_| kept.is_ok()).map(|logs| logs.path(job, logs::MAIN));
+        let has_main = scratch.path().join(logs::MAIN).exists();
+        let log = if has_main { logs::MAIN } else { logs::ABSTRACTION };
+        let log = logs.filter(|_| kept.is_ok()).map(|logs| logs.path(job, log));
         record.log = log.map(|log| from_os(relative(&log, &plan.results)));
         budget.charge(job.cpu_limit(), total_cpu(&record));
         let (writer, records, counts) = &mut *output.lock().expect("workers do not panic");
@@ -126,9 +138,9 @@ fn run_one(
     scratch: &Path,
     stop: &dyn Fn() -> bool,
 ) -> Result<Option<Record>> {
-    let Job { configuration, task } = job;
+    let Job { configuration, task, .. } = job;
     let Configuration { tool, limits, .. } = &**configuration;
-    let checksum = provenance::checksum([task]);
+    let checksum = job.checksum();
     let started = provenance::unix_seconds(SystemTime::now());
     // Each run gets an empty working directory.
     let work = scratch.join("work");
@@ -137,8 +149,9 @@ fn run_one(
     let check = tool.description.validation.as_ref().filter(|_| plan.validate);
     let evidence = check.map_or(&[][..], |check| &check.options);
     let supervisor = Supervisor { limits: *limits, cgroups: &plan.cgroups, stop };
+    let extra = [evidence, &configuration.verdict_options()].concat();
     let run_on = |task: &Task, template, log: &Path| {
-        let arguments = configuration.arguments(template, evidence, task, plan.cores);
+        let arguments = configuration.arguments(template, &extra, task, plan.cores);
         tool.run(&arguments, &work, log, &supervisor)
     };
     let run = |template, log: &Path| run_on(task, template, log);
@@ -148,13 +161,14 @@ fn run_one(
         Some(step) => {
             let arguments = step.arguments(&step.tool.description.command[1..], &[], task, 1);
             let log = scratch.join(logs::ABSTRACTION);
-            let (_, first) = step.tool.run(&arguments, &work, &log, &supervisor)?;
-            let abstracted = Task { inputs: vec![work.join(ABSTRACTED)], ..task.clone() };
-            after_abstraction(first, || run_on(&abstracted, command, &path))?
+            let first = step.tool.run(&arguments, &work, &log, &supervisor)?;
+            let program = work.join(ABSTRACTED);
+            let abstracted = Task { inputs: vec![program.clone()], ..task.clone() };
+            after_abstraction(first, &program, || run_on(&abstracted, command, &path))?
         }
     };
-    let mut is_cancelled = outcome.end.is_cancellation();
-    if outcome.end == Termination::Interrupted || (is_cancelled && stop()) {
+    let mut is_cut_short = outcome.end.is_cut_short();
+    if outcome.end == Termination::Interrupted || (is_cut_short && stop()) {
         return Ok(None);
     }
     let (status, reason) = result::judge(task.expected.as_ref(), &answer, &outcome, limits);
@@ -164,7 +178,7 @@ fn run_one(
         if outcome.end == Termination::Interrupted {
             return Ok(None);
         }
-        is_cancelled |= outcome.end.is_cancellation();
+        is_cut_short |= outcome.end.is_cut_short();
         checked = Some(validation::judge(&answer, &second, &outcome, seconds(outcome.cpu)));
     }
     let recorded = |path: &PathBuf| from_os(relative(path, &plan.results));
@@ -194,8 +208,9 @@ fn run_one(
         measured_by: Some(plan.cgroups.name().into()),
         statistics: answer.statistics,
         validation: checked,
-        checksum: (!is_cancelled).then_some(checksum),
+        checksum: (!is_cut_short).then_some(checksum),
         planned: Some(plan.planned),
+        position: Some(job.position),
         log: None,
         files: Some(TaskFiles {
             definition: recorded(&task.definition),
@@ -215,30 +230,32 @@ pub(crate) fn total_cpu(record: &Record) -> Duration {
     Duration::try_from_secs_f64(record.cpu_s + step).unwrap_or_default()
 }
 
-/// Verifies an abstracted program if the step that writes it succeeded. A violation may be
-/// spurious, so it counts as unknown.
+/// Verifies the abstracted `program` if the step that writes it succeeded, and otherwise gives the
+/// step's reason. A violation may be spurious, so it counts as unknown.
 fn after_abstraction(
-    step: Outcome,
+    (said, step): (Answer, Outcome),
+    program: &Path,
     verify: impl FnOnce() -> Result<(Answer, Outcome)>,
 ) -> Result<(Answer, Outcome)> {
-    let unknown = |cause, reason: &str| Answer {
+    let unknown = |cause, reason: String| Answer {
         cause: Some(cause),
         verdict: Some(Verdict::Unknown),
-        reason: Some(reason.into()),
+        reason: Some(reason),
         ..Answer::default()
     };
-    let time = seconds(step.cpu);
-    let (mut answer, outcome) = match step.end {
-        Termination::Exited(0) => verify()?,
-        _ => {
-            let nothing = Outcome { cpu: Duration::ZERO, wall: Duration::ZERO, ..step };
-            (unknown(Cause::NoAbstraction, "no abstracted program"), nothing)
-        }
+    let (mut answer, outcome) = if step.end == Termination::Exited(0) && program.is_file() {
+        verify()?
+    } else {
+        let reason = ["no abstracted program"].into_iter().chain(said.explanation()).join(": ");
+        let limit = said.cause.filter(|it| matches!(it, Cause::TimeLimit | Cause::MemoryLimit));
+        let answer = unknown(limit.unwrap_or(Cause::NoAbstraction), reason);
+        let nothing = Outcome { cpu: Duration::ZERO, wall: Duration::ZERO, ..step };
+        (Answer { panic: said.panic, ..answer }, nothing)
     };
     if answer.verdict == Some(Verdict::False) {
-        answer = unknown(Cause::AbstractViolation, "violation in the abstracted program");
+        answer = unknown(Cause::AbstractViolation, ABSTRACT_VIOLATION.into());
     }
-    answer.statistics.insert(ABSTRACTION_TIME.into(), time);
+    answer.statistics.insert(ABSTRACTION_TIME.into(), seconds(step.cpu));
     Ok((answer, outcome))
 }
 
@@ -270,9 +287,8 @@ pub(crate) fn remaining(
     let (by_key, all) =
         (BTreeMap::from_iter(jobs.iter().map(|job| (job.key(), job))), records.len());
     records.retain(|record| {
-        by_key.get(&record.key()).is_none_or(|Job { configuration, task }| {
-            record.tool == configuration.tool.name
-                && record.checksum == Some(provenance::checksum([task]))
+        by_key.get(&record.key()).is_none_or(|job| {
+            record.tool == job.configuration.tool.name && record.checksum == Some(job.checksum())
         })
     });
     if records.len() < all {

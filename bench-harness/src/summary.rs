@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The text summary of a result file: wrong verdicts, totals, failure reasons and categories.
 
-use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
 use std::iter::once;
@@ -9,6 +8,7 @@ use std::iter::once;
 use itertools::Itertools;
 
 use crate::grid::{Format, Grid, row};
+use crate::reasons::Reasons;
 use crate::result::{Record, Status};
 use crate::units::{show_bytes, show_seconds};
 use crate::validation::ValidationStatus;
@@ -188,75 +188,20 @@ pub(crate) fn median(values: &mut [f64]) -> Option<f64> {
 }
 
 fn reasons(text: &mut String, records: &[Record]) {
-    let unsolved = [Status::Unknown, Status::Error, Status::Crash];
-    let mut groups: BTreeMap<(Status, String), Reason> = BTreeMap::new();
-    for record in records.iter().filter(|record| unsolved.contains(&record.status)) {
-        let (general, name) = generalise(record.reason.as_deref().unwrap_or("no reason given"));
-        let group = groups.entry((record.status, general)).or_default();
-        group.count += 1;
-        *group.names.entry(name).or_default() += 1;
-    }
+    let mut reasons = Reasons::default();
+    records.iter().for_each(|record| _ = reasons.add(record));
+    let groups = reasons.by_frequency();
     if groups.is_empty() {
         return;
     }
-    let mut groups: Vec<_> = groups.into_iter().collect();
-    // Stable, so that equal counts stay in the order of the text.
-    groups.sort_by_key(|(_, group)| Reverse(group.count));
     line(text, "\nreasons");
-    for ((status, general), group) in groups.iter().take(MAX_REASONS) {
-        line(text, format!("{:>6}  {}: {}", group.count, status.name(), group.show(general)));
+    for (count, reason) in groups.iter().take(MAX_REASONS) {
+        line(text, format!("{count:>6}  {reason}"));
     }
     if groups.len() > MAX_REASONS {
-        let rest: usize = groups[MAX_REASONS..].iter().map(|(_, group)| group.count).sum();
+        let rest: usize = groups[MAX_REASONS..].iter().map(|(count, _)| count).sum();
         line(text, format!("{rest:>6}  {} other reasons", groups.len() - MAX_REASONS));
     }
-}
-
-/// A group of reasons that differ only in source locations and identifiers.
-#[derive(Default)]
-struct Reason {
-    count: usize,
-    /// The frequency of each identifier.
-    names: BTreeMap<String, usize>,
-}
-
-impl Reason {
-    /// Formats the normalised reason `general`. A single identifier is put back in place of its
-    /// placeholder; if there are several, the most frequent ones are appended.
-    fn show(&self, general: &str) -> String {
-        let mut names: Vec<_> = self.names.iter().collect();
-        names.sort_by_key(|(_, count)| Reverse(**count));
-        match names[..] {
-            [(name, _)] => general.replacen(NAME, name, 1),
-            _ => {
-                let shown: Vec<_> =
-                    names.iter().take(3).map(|(name, count)| format!("{name} {count}")).collect();
-                let rest = if names.len() > 3 { ", ..." } else { "" };
-                format!("{general} ({}{rest})", shown.join(", "))
-            }
-        }
-    }
-}
-
-/// Placeholder for an identifier.
-const NAME: &str = "'_'";
-
-/// Normalises a reason for grouping: replaces source locations and the first quoted identifier by
-/// placeholders. Also returns that identifier.
-fn generalise(reason: &str) -> (String, String) {
-    let is_location = |word: &str| {
-        word.split_once(':').is_some_and(|(file, rest)| {
-            file.contains('.') && rest.starts_with(|c: char| c.is_ascii_digit())
-        })
-    };
-    let words: Vec<_> =
-        reason.split(' ').map(|word| if is_location(word) { "FILE:LINE" } else { word }).collect();
-    let text = words.join(" ");
-    let quoted = text.split_once('\'').and_then(|(before, rest)| {
-        let (name, after) = rest.split_once('\'')?;
-        Some((format!("{before}{NAME}{after}"), format!("'{name}'")))
-    });
-    quoted.unwrap_or((text, String::new()))
 }
 
 fn table(text: &mut String, records: &[Record], total: &Counts) {
@@ -277,7 +222,7 @@ fn table(text: &mut String, records: &[Record], total: &Counts) {
         row(name, numbers.map(|n| n.to_string()).chain([show_seconds(counts.cpu_all)]))
     };
     let (rows, footer) = (categories.iter().map(cells).collect(), vec![cells((&"total", total))]);
-    *text += &format!("\n{}", Grid { header, rows, footer }.render(Format::Text));
+    *text += &format!("\n{}", Grid { rows, footer, ..Grid::new(header) }.render(Format::Text));
 }
 
 #[cfg(test)]
@@ -289,20 +234,5 @@ mod tests {
         assert_eq!(median(&mut []), None);
         assert_eq!(median(&mut [3.0, 1.0, 2.0]), Some(2.0));
         assert_eq!(median(&mut [4.0, 1.0]), Some(2.5));
-    }
-
-    #[test]
-    fn reasons_are_generalised() {
-        let check = |reason, general: &str, name: &str| {
-            assert_eq!(generalise(reason), (general.into(), name.into()))
-        };
-        check("pointer at a/b.c:12:3 in f", "pointer at FILE:LINE in f", "");
-        check("recursion of f: gave up", "recursion of f: gave up", "");
-        check(
-            "a.c:1:2 not supported: array 'x', 'y'",
-            "FILE:LINE not supported: array '_', 'y'",
-            "'x'",
-        );
-        check("it's unknown", "it's unknown", "");
     }
 }

@@ -8,9 +8,10 @@ use clap::ValueEnum;
 use itertools::Itertools;
 
 use crate::aggregate::{Aggregate, mean, sum};
-use crate::answer::Verdict;
+use crate::answer::{Cause, Verdict};
 use crate::grid::{Grid, row};
 use crate::matrix::{Matrix, Metric, Row, VerdictFilter};
+use crate::reasons::Reasons;
 use crate::result::{Record, Status};
 use crate::summary::{Counts, count};
 use crate::units::{show_number, significant, thesis_seconds};
@@ -18,7 +19,8 @@ use crate::units::{show_number, significant, thesis_seconds};
 /// The cell style.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ValueEnum)]
 pub enum Style {
-    /// The value for solved tasks; `>LIMIT` for a timeout, `MO` for out of memory, `?` for unknown.
+    /// The value for solved tasks; `>LIMIT` for a timeout, `MO` for out of memory, `?` for unknown,
+    /// with the number of a note that gives the reason.
     #[default]
     Thesis,
     /// The verdict or status, followed by the value.
@@ -37,17 +39,21 @@ pub enum Rows {
     None,
 }
 
-/// The table of tasks and configurations, the summary below it.
+/// The table of tasks and configurations, with the summary and the reasons for missing verdicts.
 pub fn table(matrix: &Matrix, style: Style, rows: Rows, metric: &Metric) -> Grid {
     let mut grid = Grid::new(row("task", matrix.labels()));
     let one_property = matrix.rows.iter().map(|row| &row.property).all_equal();
     let shown = |row: &&Row| rows == Rows::All || rows == Rows::Different && row.differs();
-    let text = |cell: &Option<Record>| cell.as_ref().map_or("-".into(), |r| show(r, style, metric));
+    let mut reasons = Reasons::default();
+    let mut text = |cell: &Option<Record>| match cell {
+        Some(record) => reasons.annotate(show(record, style, metric), record),
+        None => "-".into(),
+    };
     for Row { task, property, cells, .. } in matrix.rows.iter().filter(shown) {
         let name = if one_property { task } else { &format!("{task} ({property})") };
-        grid.rows.push(row(name, cells.iter().map(text)));
+        grid.rows.push(row(name, cells.iter().map(&mut text)));
     }
-    grid.footer = summary(matrix);
+    (grid.footer, grid.notes) = (summary(matrix), reasons.notes());
     grid
 }
 
@@ -135,7 +141,8 @@ fn hours(seconds: f64) -> String {
     }
 }
 
-/// A table with the status, verdict, resource usage and statistics of every run.
+/// A table with the status, verdict, resource usage and statistics of every run. Causes and reasons
+/// come last, since they are long.
 pub(crate) fn raw(matrix: &Matrix) -> Grid {
     let labels = matrix.statistics();
     let mut grid = Grid::new(row("task", ["property", "expected"]));
@@ -143,6 +150,8 @@ pub(crate) fn raw(matrix: &Matrix) -> Grid {
         let fields = ["status", "verdict", "cpu_s", "wall_s", "memory_bytes"].iter().chain(&labels);
         grid.header.extend(fields.map(|field| format!("{label}: {field}")));
     }
+    let explanations = |label| ["cause", "reason"].map(|field| format!("{label}: {field}"));
+    grid.header.extend(matrix.labels().flat_map(explanations));
     for Row { task, property, expected, cells, .. } in &matrix.rows {
         let mut line = row(task, [property, expected.as_deref().unwrap_or_default()]);
         for cell in cells {
@@ -155,6 +164,10 @@ pub(crate) fn raw(matrix: &Matrix) -> Grid {
             line.extend([record.wall_s.to_string(), record.memory_bytes.to_string()]);
             let values = labels.iter().map(|&label| record.statistics.get(label));
             line.extend(values.map(|value| value.map_or(String::new(), f64::to_string)));
+        }
+        for record in cells.iter().map(Option::as_ref) {
+            line.push(record.and_then(|it| it.cause).map(Cause::name).unwrap_or_default());
+            line.push(record.and_then(|it| it.reason.clone()).unwrap_or_default());
         }
         grid.rows.push(line);
     }

@@ -6,7 +6,7 @@ use std::fs::File;
 use std::io::{BufReader, Seek, SeekFrom};
 use std::path::{Path, PathBuf};
 use std::process::Command;
-use std::sync::Arc;
+use std::sync::{Arc, LazyLock};
 use std::time::Duration;
 use std::{env, fs};
 
@@ -22,6 +22,18 @@ use crate::files;
 use crate::files::parent;
 use crate::limits::{Limits, Outcome, Supervisor, Termination};
 use crate::task::DataModel;
+
+/// The name of the tool that runs unless another is chosen.
+pub(crate) const DEFAULT_TOOL: &str = "cpa-verify";
+
+/// A TOML file that contains only tool descriptions (`[tools.NAME]`).
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct ToolFile {
+    #[serde(rename = "version")]
+    _version: Option<u32>,
+    pub tools: BTreeMap<String, Description>,
+}
 
 /// How to run a verifier and parse its output, as given by a `[tools.NAME]` table.
 #[derive(Clone, Debug, Deserialize)]
@@ -40,6 +52,10 @@ pub(crate) struct Description {
     /// Expansions of `{property_options}`, by property name.
     #[serde(default)]
     pub property_options: BTreeMap<String, Vec<String>>,
+    /// Options that make the tool give a verdict. They are added to `{options}` unless the tool is
+    /// the abstraction step of another.
+    #[serde(default)]
+    pub verdict_options: Vec<String>,
     /// Verdict patterns; if empty, those of `cpa-verify`.
     #[serde(default)]
     pub verdict: Vec<VerdictPattern>,
@@ -89,9 +105,20 @@ pub(crate) struct Tool {
 }
 
 impl Description {
+    /// The built-in descriptions, by the names of their tools.
+    pub(crate) fn known() -> &'static BTreeMap<String, Description> {
+        static KNOWN: LazyLock<BTreeMap<String, Description>> = LazyLock::new(|| {
+            let file = toml::from_str::<ToolFile>(include_str!("../../contrib/tools.toml"));
+            let mut tools = file.expect("each test of an experiment reads it").tools;
+            tools.insert(DEFAULT_TOOL.into(), Description::cpa_verify());
+            tools
+        });
+        &KNOWN
+    }
+
     /// The built-in description of `cpa-verify`, which also suits tools that have the same
     /// interface.
-    pub(crate) fn cpa_verify() -> Description {
+    fn cpa_verify() -> Description {
         let words = |text: &str| text.split(' ').map(String::from).collect::<Vec<_>>();
         let common =
             "--spec {property_file} {data_model} --timelimit {timelimit} --memlimit {memlimit}";
@@ -102,6 +129,7 @@ impl Description {
             data_model: [(DataModel::Ilp32, words("--32")), (DataModel::Lp64, words("--64"))]
                 .into(),
             property_options: BTreeMap::new(),
+            verdict_options: Vec::new(),
             verdict: Vec::new(),
             statistics: BTreeMap::new(),
             validation: Some(Validation {
@@ -136,10 +164,10 @@ impl Tool {
         for (label, pattern) in &description.statistics {
             patterns.statistics.push((label.clone(), regex(pattern)?));
         }
-        let bundled = program.is_none() && ["cpa-verify", "cpa-loopabs"].contains(&first.as_str());
+        let is_named = program.is_some();
         let program = program.unwrap_or(Path::new(first));
         let context = format!("cannot run {}", shown(program));
-        let program = find_program(program, bundled).context(context.clone())?;
+        let program = find_program(program, is_named).context(context.clone())?;
         let name = files::name(&program);
         let mut tool = Tool { name, program, patterns, description };
         match tool.probe(&tool.description.version)? {
@@ -185,17 +213,19 @@ impl Tool {
     }
 }
 
-/// Resolves a program to an absolute path. A bare name is looked up in `PATH`; if `bundled`, the
-/// directory of this executable comes first. Symbolic links are kept, since some programs dispatch
-/// on their name.
-fn find_program(name: &Path, bundled: bool) -> Result<PathBuf> {
+/// Resolves a program to an absolute path. A bare name is looked up in `PATH`. Our own tools are
+/// also looked up beside this executable: first, unless the user has named the program. Symbolic
+/// links are kept, since some programs dispatch on their name.
+fn find_program(name: &Path, is_named: bool) -> Result<PathBuf> {
     if name.components().count() > 1 {
         ensure!(name.is_file(), "no such file");
         return Ok(std::path::absolute(name)?);
     }
-    let own = env::current_exe().ok().filter(|_| bundled).map(|exe| parent(&exe).to_path_buf());
+    let is_ours = name == DEFAULT_TOOL || name == "cpa-loopabs";
+    let own = env::current_exe().ok().filter(|_| is_ours).map(|exe| parent(&exe).to_path_buf());
     let path = env::var_os("PATH").unwrap_or_default();
-    let folders = own.into_iter().chain(env::split_paths(&path));
+    let folders =
+        own.clone().filter(|_| !is_named).into_iter().chain(env::split_paths(&path)).chain(own);
     let found = folders.map(|folder| folder.join(name)).find(|file| file.is_file());
     Ok(std::path::absolute(found.context("no such program in PATH; name it with --tool")?)?)
 }

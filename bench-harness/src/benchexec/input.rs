@@ -8,19 +8,19 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::sync::Arc;
 
-use anyhow::{Context, Result, bail, ensure};
+use anyhow::{Context, Result, ensure};
 use itertools::Itertools;
 use roxmltree::{Document, Node, ParsingOptions};
 
 use crate::configuration::{Configuration, LimitTexts, Overrides, Workload};
 use crate::files::{parent, stem};
 use crate::task::Task;
-use crate::tool::{Description, Tool};
+use crate::tool::{DEFAULT_TOOL, Description, Tool};
 use crate::{pattern, task};
 
 /// Builds the jobs of the BenchExec benchmark definition `text`, which was read from `path`. Each
-/// pair of run definition and task set becomes a configuration. `tools` describes tools other than
-/// `cpa-verify`.
+/// pair of run definition and task set becomes a configuration. `tools` takes precedence over
+/// the built-in descriptions.
 pub(crate) fn workload(
     text: &str,
     path: &Path,
@@ -74,11 +74,14 @@ fn find_tool(
     let short = name.rsplit('.').next().unwrap_or(name).replace('_', "-");
     let description = match tools.get(name).or(tools.get(&short)) {
         Some(description) => description.clone(),
-        None if short == "cpa-verify" || short == "cpachecker" => Description::cpa_verify(),
-        None => bail!("the tool '{name}' is not described; name a file with --describe"),
+        // The options of such definitions suit `cpa-verify` too.
+        None if short == "cpachecker" => Description::known()[DEFAULT_TOOL].clone(),
+        None => Description::known().get(&short).cloned().with_context(|| {
+            format!("the tool '{name}' is not described; name a file with --describe")
+        })?,
     };
     let labels = elements(root, "columns").flat_map(|columns| texts(columns, "column"));
-    let program = overrides.program(name).or(overrides.program("cpa-verify"));
+    let program = [name, &short, DEFAULT_TOOL].into_iter().find_map(|it| overrides.program(it));
     Tool::find(description, program.as_deref(), &labels.map_into().collect_vec())
 }
 

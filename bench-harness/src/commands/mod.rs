@@ -17,7 +17,7 @@ use crate::compare::compare;
 use crate::console::{note, print};
 use crate::files::parent;
 use crate::provenance::{Setup, SetupFile};
-use crate::result::{Existing, Record, ResultFile, Writer};
+use crate::result::{Existing, ResultFile, Writer};
 use crate::{result, summary};
 use report::{ExportArgs, PlotArgs, ScoreArgs, TableArgs};
 use reproduce::ReproduceArgs;
@@ -52,7 +52,7 @@ enum Cmd {
     Reproduce(Box<ReproduceArgs>),
 }
 
-/// Merge result files; the last result for each run wins.
+/// Merge result files; the last complete result for each run wins.
 #[derive(Debug, Args)]
 struct MergeArgs {
     /// Result files
@@ -129,20 +129,22 @@ fn merge(args: &MergeArgs) -> Result<u8> {
     let records = sources.into_iter().flat_map(|ResultFile { folder, records, .. }| {
         records.into_iter().map(move |record| record.moved(&folder, target))
     });
-    let records = result::deduplicate(records);
+    let records = result::combine(records);
     writer.start(&records)?;
     setup.write_merged(&setups)?;
-    writer.finish()?;
     let planned = records.iter().filter_map(|record| record.planned).max().unwrap_or(0);
-    let is_killed = |record: &&Record| record.planned.is_some() && record.checksum.is_none();
-    let (count, killed) = (records.len(), records.iter().filter(is_killed).count());
-    if killed > 0 {
-        note(&format!("{killed} runs were killed from outside; --resume repeats them"));
+    let (count, cut_short) = (records.len(), records.iter().filter(|it| it.is_cut_short()).count());
+    if cut_short > 0 {
+        note(&format!(
+            "{cut_short} runs were killed from outside or suspended; resume their shards"
+        ));
     }
     if count < planned {
         note(&format!(
             "only {count} of {planned} runs have a result; add the other shards, or resume them"
         ));
+    }
+    if cut_short > 0 || count < planned {
         return Ok(2);
     }
     note(&format!("merged {count} results"));

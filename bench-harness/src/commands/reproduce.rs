@@ -100,9 +100,7 @@ pub(crate) fn reproduce(mut args: ReproduceArgs) -> Result<u8> {
     let (mut code, mut sections) = (0, Vec::new());
     for (name, work, experiment) in planned {
         note(&format!("{name}: {} runs", work.jobs.len()));
-        for (column, reason) in &work.unavailable {
-            note(&format!("not run: {column}: {reason}"));
-        }
+        work.note_unavailable();
         let (section, worst) = args.run(name, experiment, work, &budget, &outputs)?;
         if section.left > 0 {
             // The other experiments only report the results that they have.

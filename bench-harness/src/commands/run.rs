@@ -10,7 +10,7 @@ use cluster::Shard;
 
 use crate::budget::Budget;
 use crate::cgroup::Cgroups;
-use crate::configuration::{Configuration, LimitTexts, Overrides, Workload};
+use crate::configuration::{Configuration, Job, LimitTexts, Overrides, Workload};
 use crate::console::{note, print};
 use crate::experiment::Experiment;
 use crate::files::parent;
@@ -21,7 +21,6 @@ use crate::provenance::SetupFile;
 use crate::result::{Existing, Record, ResultFile, Status, Writer};
 use crate::runner::RunSettings;
 use crate::table::{Rows, Style};
-use crate::tool::{Description, Tool};
 use crate::{arguments, benchexec, experiment, files, runner, summary, sys, table, task};
 
 /// Run tools on tasks, append one JSON line per run to a result file, and print a summary.
@@ -75,6 +74,10 @@ pub(crate) struct RunOptions {
     /// Skip runs that are already in the result file, unless their task or tool has changed
     #[arg(long, conflicts_with = "overwrite")]
     pub(crate) resume: bool,
+    /// With --resume: continue a result file that another process still holds, as on a lost node.
+    /// That process can then no longer write to it
+    #[arg(long, requires = "resume", conflicts_with = "overwrite")]
+    pub(crate) take_over: bool,
     /// Replace an existing result file
     #[arg(long)]
     pub(crate) overwrite: bool,
@@ -98,9 +101,7 @@ pub(super) fn exit_code(records: &[Record]) -> u8 {
 /// Executes `cpa-bench run` and returns the exit code.
 pub(crate) fn run(args: RunArgs) -> Result<u8> {
     let (work, experiment) = args.workload()?;
-    for (column, reason) in &work.unavailable {
-        note(&format!("not run: {column}: {reason}"));
-    }
+    work.note_unavailable();
     let name = experiment.unwrap_or(Path::new("results"));
     let (records, left) = args.common.run(work, name, &Budget::new(Duration::MAX))?;
     if left > 0 {
@@ -164,8 +165,7 @@ impl RunArgs {
         tasks.retain(|task| overrides.selects_task(task));
         tasks.truncate(self.limit.unwrap_or(usize::MAX));
         ensure!(!tasks.is_empty(), "no task is left to run");
-        let program = overrides.program("cpa-verify");
-        let tool = Tool::find(Description::cpa_verify(), program.as_deref(), &[])?;
+        let tool = overrides.single_tool()?;
         let limits = overrides.limits(LimitTexts::new("20s", "4GB"));
         let mut work = Workload { definitions: files, ..Workload::default() };
         work.add(Configuration::new(&tool, self.options.clone(), limits)?, tasks.into_iter());
@@ -184,9 +184,9 @@ impl RunOptions {
     ) -> Result<(Vec<Record>, usize)> {
         let output = Path::new(name.file_stem().unwrap_or_default()).with_extension("jsonl");
         let (output, inputs) = (self.output.clone().unwrap_or(output), work.inputs());
-        let Workload { jobs, cores, generated: _generated, .. } = work;
+        let Workload { mut jobs, cores, generated: _generated, .. } = work;
         let planned = jobs.len();
-        let mut jobs = Vec::from_iter(self.shard.unwrap_or(Shard::ALL).select(jobs));
+        jobs.retain(|job| self.shard.unwrap_or(Shard::ALL).contains(job.position));
         // Task by task, so that a change in the load of the machine affects all configurations alike.
         let tasks =
             indexmap::IndexSet::<_>::from_iter(jobs.iter().map(|job| job.task.name.clone()));
@@ -195,6 +195,7 @@ impl RunOptions {
             ensure!(tool.description.validation.is_some(), "{} has no validator", tool.name);
         }
         let existing = match (self.resume, self.overwrite) {
+            (true, _) if self.take_over => Existing::TakeOver,
             (true, _) => Existing::Resume,
             (false, true) => Existing::Overwrite,
             (false, false) => Existing::Keep,
@@ -206,6 +207,7 @@ impl RunOptions {
         let logs = logs.transpose()?;
         // Nothing is replaced until all places are checked.
         let plan = self.plan(cores, &output, planned);
+        writer.repeat(jobs.iter().map(Job::key));
         writer.start(&[])?;
         setup.write(&all, &plan)?;
         logs.iter().try_for_each(|logs| logs.remove_stale(&jobs, !earlier.is_empty()))?;
@@ -213,7 +215,7 @@ impl RunOptions {
             note(&format!("{} of {} tasks are done already", all.len() - jobs.len(), all.len()));
         }
         let ran = runner::run(&plan, &jobs, budget, &mut writer, logs.as_ref());
-        writer.finish()?;
+        writer.sync()?;
         let records = ran?;
         let left = jobs.len() - records.len();
         Ok(([earlier, records].concat(), left))

@@ -11,6 +11,7 @@ use plain_text::to_os;
 
 use super::run::RunArgs;
 use crate::arguments;
+use crate::configuration::Job;
 use crate::console::{note, print};
 use crate::units::show_rough;
 
@@ -61,20 +62,33 @@ pub(crate) fn submit(args: &SubmitArgs) -> Result<()> {
     if run.common.output.is_some() || run.common.shard.is_some() {
         bail!("--output and --shard are chosen for each part");
     }
+    if run.common.resume || run.common.overwrite {
+        bail!(
+            "each part resumes; leave out --resume and --overwrite, and name another --folder to \
+             start again"
+        );
+    }
     let (work, _) = run.workload()?;
+    work.note_unavailable();
     let jobs = &work.jobs;
     ensure!(!jobs.is_empty(), "no run is left");
-    let limits = || jobs.iter().map(|job| job.configuration.limits);
+    let mut times = vec![Duration::ZERO; jobs.len() + work.skipped];
+    for job in jobs {
+        times[job.position] = job.wall_limit(run.common.validate);
+    }
+    let folder = quoted_path(&args.folder);
+    // SLURM restarts an element only when it has given up the earlier attempt.
+    let resume = "--resume ${SLURM_RESTART_COUNT:+--take-over}";
     let array = ArrayJob {
         name: "cpa-bench",
         folder: &args.folder,
         parts: usize::from(args.parts).min(jobs.len()),
-        times: limits().map(|limits| limits.wall).collect(),
+        times,
         workers: usize::from(run.common.jobs),
         cores: work.cores.or(run.common.cores.map(usize::from)).unwrap_or(1),
-        memory: limits().map(|limits| limits.memory).max(),
+        memory: jobs.iter().map(|job| job.configuration.limits.memory).max(),
         options: &args.further,
-        before: format!("run --resume --output={}/part-\"$part\".jsonl", quoted_path(&args.folder)),
+        before: format!("run {resume} --output={folder}/part-\"$part\".jsonl"),
         after: &args.arguments,
     };
     let script = array.write().map_err(Error::msg)?;
@@ -83,9 +97,8 @@ pub(crate) fn submit(args: &SubmitArgs) -> Result<()> {
         jobs.len(),
         array.parts,
         show_rough(array.time()),
-        limits().map(|limits| limits.cpu).sum::<Duration>().as_secs_f64() / 3600.0
+        jobs.iter().map(Job::cpu_limit).sum::<Duration>().as_secs_f64() / 3600.0
     ))?;
-    let folder = quoted_path(&args.folder);
     if !args.dry_run {
         let submission = cluster::submit(&script).map_err(Error::msg)?;
         note(&submission.message);

@@ -20,13 +20,9 @@ use crate::matrix::{Metric, VerdictFilter};
 use crate::published::TableSpec;
 use crate::result::Parameter;
 use crate::task::{Task, is_selected};
-use crate::tool::{Description, Tool};
+use crate::tool::{DEFAULT_TOOL, Description, Tool, ToolFile};
 use crate::{files, pattern, result, task};
 use tasks::{Family, Group, sample_evenly};
-
-/// The built-in descriptions, in TOML, of tools other than `cpa-verify`. An experiment can use
-/// these tools without describing them.
-const KNOWN_TOOLS: &str = include_str!("../../../contrib/tools.toml");
 
 /// Placeholder for the task directory.
 const TASKS: &str = "{tasks}";
@@ -233,16 +229,7 @@ impl Run {
 }
 
 fn cpa_verify() -> String {
-    "cpa-verify".into()
-}
-
-/// A TOML file that contains only tool descriptions (`[tools.NAME]`).
-#[derive(Debug, Deserialize)]
-#[serde(deny_unknown_fields)]
-struct ToolFile {
-    #[serde(rename = "version")]
-    _version: Option<u32>,
-    tools: BTreeMap<String, Description>,
+    DEFAULT_TOOL.into()
 }
 
 /// Parses the TOML `text` of a file, after accepting its version.
@@ -268,8 +255,7 @@ impl Experiment {
         files::parse(path, |text| {
             let mut this: Experiment = parse(FORMAT, text)?;
             this.folder = parent(path).into();
-            let mut tools = toml::from_str::<ToolFile>(KNOWN_TOOLS)?.tools;
-            tools.insert(cpa_verify(), Description::cpa_verify());
+            let mut tools = Description::known().clone();
             tools.append(&mut this.tools);
             this.tools = tools;
             ensure!(!this.title.is_empty(), "has no title");
@@ -332,8 +318,11 @@ impl Experiment {
         for run in self.run.iter().filter(|run| overrides.selects_configuration(&run.name)) {
             let labels = run.labels(overrides.scale());
             work.columns.extend(labels.clone());
+            let chosen = || tasks.iter().filter(|task| run.selects(task, overrides.scale()));
             let mut skip = |error: &Error| {
-                work.unavailable.extend(labels.iter().map(|l| (l.clone(), format!("{error:#}"))));
+                for label in &labels {
+                    work.skip(label.clone(), format!("{error:#}"), chosen().count());
+                }
             };
             let abstractor = run.abstraction.as_ref().map(|step| find(&step.tool)).transpose();
             let Ok(abstractor) = abstractor.inspect_err(&mut skip) else { continue };
@@ -348,8 +337,7 @@ impl Experiment {
                 continue;
             }
             for configuration in sweep {
-                let chosen = tasks.iter().filter(|task| run.selects(task, overrides.scale()));
-                work.add(configuration, chosen.cloned());
+                work.add(configuration, chosen().cloned());
             }
         }
         Ok(work)

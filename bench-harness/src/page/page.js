@@ -73,6 +73,7 @@ function render() {
     line.append(element("td", data.properties > 1 ? row.task + " (" + row.property + ")" : row.task, "task"));
     row.cells.forEach((cell, column) => {
       const place = element("td", label(cell), cell ? cell.s : "missing");
+      if (cell?.r) place.title = cell.r;
       if (cell) place.addEventListener("click", () => detail(row, column));
       line.append(place);
     });

@@ -1,25 +1,29 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Result files: a record and the version of its format on each line, in JSON.
 
+use std::collections::BTreeSet;
 use std::fs::{self, File, TryLockError};
 use std::io::{self, Write};
 use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 
-use anyhow::{Context, Error, Result, bail};
-use file_io::{Format, Kind, Outputs, read_text, shown};
+use anyhow::{Context, Error, Result, bail, ensure};
+use file_io::{Format, Kind, Outputs, read_text, replace_own_file, shown};
 use indexmap::IndexMap;
 use itertools::Itertools;
 use plain_text::readable;
 use serde::Serialize;
 use serde::de::IgnoredAny;
 
-use super::Record;
+use super::{Key, Record};
 use crate::console::note;
 use crate::files::{cannot, parent, stem};
 use crate::outputs::is_special;
 
 const FORMAT: Format = Format { name: "result file", version: 1 };
+
+/// A run of fewer seconds is not worth a sync of its own: if its line is lost, it is repeated.
+const CHEAP_RUN_S: f64 = 1.0;
 
 const KIND: Kind = Kind::Document(|text| {
     let first =
@@ -52,7 +56,7 @@ impl ResultFile {
         if lines.is_torn {
             note(&format!("{}: the last line is incomplete and ignored", shown(path)));
         }
-        let records = lines.records(path)?;
+        let records = deduplicate(lines.records(path)?);
         Ok(ResultFile { name: stem(path), folder: parent(path).into(), records })
     }
 
@@ -92,13 +96,13 @@ impl<'t> Lines<'t> {
         })
     }
 
-    /// The last record of each run.
+    /// The record of each line.
     fn records(&self, path: &Path) -> Result<Vec<Record>> {
         let records = self.complete.iter().map(|(number, line)| {
             serde_json::from_str(line)
                 .with_context(|| format!("{}:{number}: not a result line", shown(path)))
         });
-        records.process_results(|records| deduplicate(records))
+        records.collect()
     }
 }
 
@@ -122,15 +126,34 @@ fn line_of(record: &Record) -> Result<String> {
 }
 
 /// Keeps the last record of each run, at the position of the first.
-pub(crate) fn deduplicate(records: impl Iterator<Item = Record>) -> Vec<Record> {
-    records.map(|record| (record.key(), record)).collect::<IndexMap<_, _>>().into_values().collect()
+fn deduplicate(records: Vec<Record>) -> Vec<Record> {
+    let by_key = IndexMap::<_, _>::from_iter(records.into_iter().map(|it| (it.key(), it)));
+    by_key.into_values().collect()
+}
+
+/// Combines the records of several files. Of each run it keeps the last record that is complete, or
+/// else the last one. The shards of one experiment are put into its order.
+pub(crate) fn combine(records: impl Iterator<Item = Record>) -> Vec<Record> {
+    let mut by_key = IndexMap::<Key, Record>::new();
+    for record in records {
+        if !record.is_cut_short() || by_key.get(&record.key()).is_none_or(Record::is_cut_short) {
+            by_key.insert(record.key(), record);
+        }
+    }
+    if by_key.values().map(|record| record.position).all_unique() {
+        by_key.sort_by_key(|_, record| record.position);
+    }
+    by_key.into_values().collect()
 }
 
 /// What to do with an existing result file.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Existing {
     Keep,
     Resume,
+    /// Resume, although an earlier writer may be alive or still hold its lock, as on a node that
+    /// has stopped answering. A copy replaces the file, so that this writer cannot reach it.
+    TakeOver,
     Overwrite,
 }
 
@@ -139,8 +162,9 @@ pub(crate) struct Writer {
     file: File,
     path: PathBuf,
     outputs: Outputs,
-    /// The earlier lines that stay, in UTF-8 and each with a line break.
-    kept: String,
+    existing: Existing,
+    /// The earlier lines that stay, in UTF-8. Those of runs that were cut short have their keys.
+    kept: Vec<(String, Option<Key>)>,
     length: u64,
 }
 
@@ -166,47 +190,78 @@ impl Writer {
     ) -> Result<(Writer, Vec<Record>)> {
         let outputs = Self::plan(path, inputs)?;
         let file = open(path)?;
-        lock(&file, path)?;
-        let (mut records, mut kept) = (Vec::new(), String::new());
+        if existing != Existing::TakeOver {
+            lock(&file, path)?;
+        }
+        let (mut records, mut kept) = (Vec::new(), Vec::new());
         if !is_special(path) && file.metadata()?.len() > 0 {
             match existing {
                 Existing::Keep => bail!("{} exists; use --resume or --overwrite", shown(path)),
-                Existing::Resume => {
+                Existing::Resume | Existing::TakeOver => {
                     let text = read_text(path)?;
                     let text = readable(&text);
                     let lines = Lines::of(&text);
                     records = lines.records(path)?;
-                    kept.extend(lines.complete.iter().flat_map(|(_, line)| [*line, "\n"]));
+                    kept.extend(lines.complete.iter().zip(&records).map(|((_, line), record)| {
+                        (format!("{line}\n"), record.is_cut_short().then(|| record.key()))
+                    }));
                 }
                 Existing::Overwrite => {}
             }
         }
-        Ok((Writer { file, path: path.into(), outputs, kept, length: 0 }, records))
+        let writer = Writer { file, path: path.into(), outputs, existing, kept, length: 0 };
+        Ok((writer, deduplicate(records)))
+    }
+
+    /// Drops the earlier lines of these runs that were cut short, since they are no measurements.
+    pub(crate) fn repeat(&mut self, runs: impl Iterator<Item = Key>) {
+        let runs = BTreeSet::from_iter(runs);
+        self.kept.retain(|(_, cut_short)| cut_short.as_ref().is_none_or(|key| !runs.contains(key)));
+    }
+
+    /// Fails if the file has been taken over, or otherwise replaced or removed, so that no reader
+    /// would see further lines.
+    pub(crate) fn require_current(&self) -> Result<()> {
+        let own = self.file.metadata().map_err(cannot("write", &self.path))?;
+        let is_named = || self.path.metadata().is_ok_and(|it| it.ino() == own.ino());
+        ensure!(
+            own.nlink() > 0 || is_named(),
+            "{} has been taken over or removed by another process",
+            shown(&self.path)
+        );
+        Ok(())
     }
 
     /// Replaces the file at once by the lines that stay and by `records`. Lines can be appended
     /// afterwards, however an editor or a killed writer has left the file.
     pub(crate) fn start(&mut self, records: &[Record]) -> Result<()> {
-        let mut text = std::mem::take(&mut self.kept);
+        let mut text = String::from_iter(self.kept.drain(..).map(|(line, _)| line));
         for record in records {
             text += &line_of(record)?;
         }
         if is_special(&self.path) {
             return self.write(&text);
         }
+        self.require_current()?;
         self.outputs.write(&self.path, KIND, text.as_bytes())?;
+        if self.existing == Existing::TakeOver {
+            // `Outputs` leaves a file in place whose contents are the same.
+            let real = self.path.canonicalize().map_err(cannot("write", &self.path))?;
+            replace_own_file(&real, text.as_bytes())?;
+        }
         let file = open(&self.path)?;
         if file.metadata()?.ino() != self.file.metadata()?.ino() {
             lock(&file, &self.path)?;
             self.file = file;
         }
         self.length = text.len() as u64;
-        Ok(())
+        self.sync()
     }
 
     /// Appends one line. On failure, a partial line is removed.
     pub(crate) fn append(&mut self, record: &Record) -> Result<()> {
-        self.write(&line_of(record)?)
+        self.write(&line_of(record)?)?;
+        if record.wall_s < CHEAP_RUN_S { Ok(()) } else { self.sync() }
     }
 
     fn write(&mut self, text: &str) -> Result<()> {
@@ -225,8 +280,9 @@ impl Writer {
         Ok(())
     }
 
-    /// Syncs the file; some file systems report a full disk only then.
-    pub(crate) fn finish(self) -> Result<()> {
+    /// Makes the lines survive the loss of this machine. Some file systems report a full disk only
+    /// then.
+    pub(crate) fn sync(&self) -> Result<()> {
         let result = self.file.sync_data();
         match result.as_ref().map_err(io::Error::raw_os_error) {
             // Not a regular file.

@@ -16,7 +16,7 @@ use crate::limits::{Limits, Outcome, Termination};
 use crate::task::Expected;
 use crate::validation::ValidationResult;
 pub use file::ResultFile;
-pub(crate) use file::{Existing, Writer, deduplicate};
+pub(crate) use file::{Existing, Writer, combine};
 
 /// The classification of a run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
@@ -122,13 +122,16 @@ pub struct Record {
     /// The validation result, with `--validate`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub validation: Option<ValidationResult>,
-    /// The checksum of the task when the run started. A run that was killed from outside has none, so
-    /// `--resume` repeats it.
+    /// The checksum of the task when the run started. A run that was killed from outside or
+    /// suspended has none, so `--resume` repeats it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub checksum: Option<String>,
     /// The number of runs in all shards of the experiment to which this run belongs.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub planned: Option<usize>,
+    /// The position of the run in its experiment, by which merging restores their order.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub position: Option<usize>,
     /// The output of the run, relative to the folder of the result file.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub log: Option<String>,
@@ -177,6 +180,12 @@ impl Record {
     /// Whether the run gave the expected verdict within its limits.
     pub(crate) fn is_solved(&self) -> bool {
         self.status == Status::Correct
+    }
+
+    /// Whether the run was killed from outside or suspended, so that it measures nothing.
+    pub(crate) fn is_cut_short(&self) -> bool {
+        // Records from before checksums have neither field.
+        self.planned.is_some() && self.checksum.is_none()
     }
 
     /// The SV-COMP score of the run: 2 for a correct TRUE, 1 for a correct FALSE, -32 for a wrong
@@ -249,6 +258,9 @@ pub(crate) fn judge(
             return (Status::Crash, Some(format!("killed by {}", signal_name(signal))));
         }
         Termination::Time => return (Status::Timeout, None),
+        Termination::Suspended => {
+            return (Status::Timeout, Some("suspended beyond the limit of wall time".into()));
+        }
         Termination::Memory => return (Status::Memory, None),
         Termination::Output => return (Status::Error, Some("output limit exceeded".into())),
         // A wrapper reports by its exit code that the tool was killed.

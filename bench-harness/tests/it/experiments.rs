@@ -3,8 +3,6 @@
 
 use std::fs;
 use std::os::unix::fs::PermissionsExt;
-use std::path::{Path, PathBuf};
-use std::process::Command;
 
 use expect_test::expect;
 
@@ -147,7 +145,8 @@ fn resume_shard_and_merge() {
     assert_eq!(count("two.jsonl"), 10);
     run(&["--shard", "1/2", "--output", "part1.jsonl"]);
     run(&["--shard", "2/2", "--output", "part2.jsonl"]);
-    assert_eq!((count("part1.jsonl"), count("part2.jsonl")), (5, 5));
+    // The three runs of `bad` keep their places in the shards.
+    assert_eq!((count("part1.jsonl"), count("part2.jsonl")), (6, 4));
     let merged = bench
         .command(&["merge", "part1.jsonl", "part2.jsonl", "--output", "all.jsonl"])
         .output()
@@ -203,81 +202,18 @@ fn an_array_job() {
     assert_eq!(lines, [4, 3, 3]);
 }
 
-/// A single-node SLURM cluster; stopped on drop.
-struct Slurm {
-    folder: PathBuf,
-    configuration: String,
-}
-
-impl Slurm {
-    /// Starts the cluster. Prints a message and returns `None` if the cluster cannot start.
-    fn start() -> Option<Slurm> {
-        // Names of sockets must be short.
-        let folder = std::env::temp_dir().join(format!("cpa-bench-slurm.{}", std::process::id()));
-        let output = Slurm::script("start", &folder).output().unwrap();
-        if !output.status.success() {
-            eprintln!("SKIPPED: {}", stderr(&output));
-            let _ = fs::remove_dir_all(&folder);
-            return None;
-        }
-        Some(Slurm { folder, configuration: stdout(&output).trim().to_string() })
-    }
-
-    fn script(what: &str, folder: &Path) -> Command {
-        let mut command =
-            Command::new(Path::new(env!("CARGO_MANIFEST_DIR")).join("../scripts/slurm"));
-        command.arg(what).arg(folder);
-        command
-    }
-}
-
-impl Drop for Slurm {
-    fn drop(&mut self) {
-        let _ = Slurm::script("stop", &self.folder).status();
-        let _ = fs::remove_dir_all(&self.folder);
-    }
-}
-
-/// Submits an array job to a real SLURM, if SLURM is installed.
 #[test]
-fn an_array_job_of_slurm() {
-    let Some(slurm) = Slurm::start() else { return };
-    let bench = bench("an_array_job_of_slurm");
-    // SLURM says how the parts ended, and a wrong verdict would be an error.
-    fs::write(bench.folder.join("all.set"), "a/t1.yml\na/t2.yml\n").unwrap();
-    let options = [
-        "submit",
-        "--engine",
-        "slurm",
-        "--parts",
-        "3",
-        "--sbatch=--partition=long",
-        "--sbatch=--wait",
-        "--",
-    ];
-    let submit = || {
-        let mut command = bench.command(&[&options[..], &ARGUMENTS[1..]].concat());
-        let output = command.env("SLURM_CONF", &slurm.configuration).output().unwrap();
-        assert_eq!(output.status.code(), Some(0), "{}", stderr(&output));
-        assert!(stderr(&output).contains("Submitted batch job"), "{}", stderr(&output));
+fn nodes_with_different_tools_agree_on_the_shards() {
+    let bench = bench("different_tools");
+    // The run of `ours` is the thirteenth, after nine of `checker` and three of `bad`.
+    let shard = |shard: &str, checker: &str| {
+        let further = ["--tool", checker, "--shard", shard, "--output", "results.jsonl"];
+        bench.command(&[&ARGUMENTS[..], &further, &["--overwrite"]].concat()).output().unwrap();
+        bench.results().iter().filter(|it| it["config"] == "ours").count()
     };
-    let parts = ["parts/part-1.jsonl", "parts/part-2.jsonl", "parts/part-3.jsonl"];
-    let lines =
-        || parts.map(|part| fs::read_to_string(bench.folder.join(part)).unwrap().lines().count());
-    submit();
-    assert_eq!(lines(), [3, 2, 2]);
-    // A truncated shard resumes; the others are complete.
-    let second = fs::read_to_string(bench.folder.join(parts[1])).unwrap();
-    fs::write(bench.folder.join(parts[1]), second.lines().next().unwrap().to_string() + "\n")
-        .unwrap();
-    submit();
-    assert_eq!(lines(), [3, 2, 2]);
-    let output = bench
-        .command(&[&["merge"], &parts[..], &["--output", "all.jsonl"]].concat())
-        .output()
-        .unwrap();
-    assert_eq!(output.status.code(), Some(0), "{}", stderr(&output));
-    assert_eq!(fs::read_to_string(bench.folder.join("all.jsonl")).unwrap().lines().count(), 7);
+    for checker in ["checker=./checker", "checker=./missing"] {
+        assert_eq!(["1/2", "2/2"].map(|it| shard(it, checker)), [1, 0], "{checker}");
+    }
 }
 
 #[test]

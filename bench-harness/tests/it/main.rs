@@ -6,6 +6,8 @@ mod experiments;
 mod files;
 mod input;
 mod limits;
+mod loopabs;
+mod lost_nodes;
 mod outputs;
 mod properties;
 mod reports;

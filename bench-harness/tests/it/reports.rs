@@ -56,8 +56,8 @@ fn the_table() {
         task                                         first         second
         -----------------------------------------------------------------
         a/1                                           .250           .250
-        a/2                                           .250              ?
-        b/3                                              ?          WRONG
+        a/2                                           .250          ? (1)
+        b/3                                          ? (1)          WRONG
         -----------------------------------------------------------------
         tasks                                            3              3
         correct results                                  2              1
@@ -108,6 +108,38 @@ fn the_table() {
     let none =
         output(&bench, &["table", "--with", "Number of CEGAR refinements=4..", "first.jsonl"]);
     assert!(!none.contains("a/1"));
+}
+
+#[test]
+fn a_table_says_why_a_verdict_is_missing() {
+    let bench = Bench::new("notes_of_a_table");
+    let unknown = |reason: &str| format!("echo \"Reason: {reason}\"; {UNKNOWN}");
+    bench
+        .task("a/1", true, &unknown("a.c:1:2 calls 'f'"))
+        .task("a/2", true, &unknown("recursion at c.c:7\nCause of UNKNOWN: unwinding"))
+        .task("a/3", true, &unknown("b.c:3:4 calls 'g'"))
+        .task("a/4", true, UNKNOWN)
+        .task("a/5", true, "echo 'Error: no main'; exit 1")
+        .task("a/6", true, "kill -SEGV $$");
+    bench.run(&[]);
+    let table = output(&bench, &["table", "results.jsonl"]);
+    let lines = table.lines().filter(|line| line.starts_with(['(']) || line.starts_with("a/"));
+    expect![[r#"
+        a/1                                 ? (1)
+        a/2                                 ? (2)
+        a/3                                 ? (1)
+        a/4                                 ? (3)
+        a/5                               ERR (4)
+        a/6                             CRASH (5)
+        (1) unknown: FILE:LINE calls '_' ('f' 1, 'g' 1) [2 runs]
+        (2) unknown: recursion at c.c:7
+        (3) unknown: no reason given
+        (4) error: exit code 1: no main
+        (5) crash: killed by SIGSEGV"#]]
+    .assert_eq(&Vec::from_iter(lines).join("\n"));
+    let raw = output(&bench, &["table", "--raw", "--format=csv", "--filter=2", "results.jsonl"]);
+    assert!(raw.contains(",results: cause,results: reason\n"), "{raw}");
+    assert!(raw.ends_with(",unwinding,recursion at c.c:7\n"), "{raw}");
 }
 
 #[test]

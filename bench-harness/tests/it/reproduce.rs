@@ -221,10 +221,12 @@ fn comparison_with_published_tables() {
         | task | ours | missing |
         | :-- | --: | --: |
         | 1 | 7 \| 9 | n/a \| >1800 |
-        | 2 | ? \| MO | n/a \| 2.5 |
+        | 2 | ? (1) \| MO | n/a \| 2.5 |
         | gone | n/a \| 1.5 | n/a \| 1.5 |
         | 3 | 7 | n/a |
         | solved | 2 of 3 \| 2 of 3 | n/a \| 2 of 3 |
+
+        - (1) unknown: no reason given
 
         **Table 2.**
 

@@ -26,7 +26,7 @@ fn a_cancelled_run_is_repeated() {
     bench.run(&[]);
     fs::write(flag, "").unwrap();
     bench.run(&["--resume"]);
-    assert_eq!(bench.results().last().unwrap()["status"], "correct");
+    assert_eq!(bench.statuses(), ["a/t: correct"]);
 }
 
 #[test]
@@ -37,4 +37,22 @@ fn merging_counts_missing_runs() {
     let output = bench.command(&["merge", "results.jsonl", "-o", "all.jsonl"]).output().unwrap();
     assert_eq!(output.status.code(), Some(2));
     assert!(stderr(&output).contains("only 2 of 3 runs"), "{}", stderr(&output));
+}
+
+#[test]
+fn a_killed_run_is_missing_and_replaces_no_result() {
+    let bench = Bench::new("merging_killed_runs");
+    let flag = bench.folder.join("kill");
+    bench.task("a/t", true, &format!("[ -e '{}' ] && kill -KILL $$\n{SAFE}", flag.display()));
+    bench.run(&["--output", "complete.jsonl"]);
+    fs::write(flag, "").unwrap();
+    bench.run(&["--output", "killed.jsonl"]);
+    let output = bench.command(&["merge", "killed.jsonl", "-o", "all.jsonl"]).output().unwrap();
+    assert_eq!(output.status.code(), Some(2));
+    assert!(stderr(&output).contains("1 runs were killed"), "{}", stderr(&output));
+    for [first, second] in [["complete.jsonl", "killed.jsonl"], ["killed.jsonl", "complete.jsonl"]]
+    {
+        bench.succeeds(&["merge", first, second, "-o", "results.jsonl", "--overwrite"]);
+        assert_eq!(bench.statuses(), ["a/t: correct"]);
+    }
 }

@@ -65,7 +65,7 @@ fn the_record() {
     for measured in ["cpu_s", "wall_s", "memory_bytes", "started_unix_s"] {
         record[measured] = 0.into();
     }
-    expect![[r#"{"task":"a/one","category":"a","property":"unreach-call","expected":"false","verdict":"false","status":"correct","reason":null,"cpu_s":0,"wall_s":0,"memory_bytes":0,"exit_code":0,"tool":"fake 1.0","options":["--option","a=b"],"timelimit_s":300.0,"memlimit_bytes":4000000000,"measured_by":"polling","checksum":"1865c3847ff3c65a","planned":1,"files":{"definition":"a/one.yml","inputs":["a/one.c"],"property":"props/unreach-call.prp"},"started_unix_s":0,"version":1}"#]]
+    expect![[r#"{"task":"a/one","category":"a","property":"unreach-call","expected":"false","verdict":"false","status":"correct","reason":null,"cpu_s":0,"wall_s":0,"memory_bytes":0,"exit_code":0,"tool":"fake 1.0","options":["--option","a=b"],"timelimit_s":300.0,"memlimit_bytes":4000000000,"measured_by":"polling","checksum":"1865c3847ff3c65a","planned":1,"position":0,"files":{"definition":"a/one.yml","inputs":["a/one.c"],"property":"props/unreach-call.prp"},"started_unix_s":0,"version":1}"#]]
     .assert_eq(&record.to_string());
 }
 

@@ -37,6 +37,11 @@ impl Shard {
     /// The shard `1/1`, which contains all items.
     pub const ALL: Self = Self { index: 0, count: 1 };
 
+    /// Whether the item at `position`, counted from 0, belongs to this shard.
+    pub fn contains(self, position: usize) -> bool {
+        position % self.count == self.index
+    }
+
     /// The `items` that belong to this shard.
     pub fn select<T>(self, items: impl IntoIterator<Item = T>) -> impl Iterator<Item = T> {
         items.into_iter().skip(self.index).step_by(self.count)
@@ -58,7 +63,8 @@ impl FromStr for Shard {
 }
 
 /// An array job. Each element runs the current executable in the current directory, with
-/// `--shard K/N`. The command must skip completed runs, so that submitting it again resumes.
+/// `--shard K/N`. The command must skip completed runs, so that submitting it again resumes. SLURM
+/// itself starts an element again if its node is lost.
 /// Options and arguments are [lossless text](plain_text).
 #[derive(Debug)]
 pub struct ArrayJob<'a> {
@@ -137,6 +143,8 @@ impl ArrayJob<'_> {
         // SLURM expands `%` in the name of a log.
         let logs = from_os(self.folder.join("")).replace('%', "%%") + "part-%a.out";
         options.push(format!("--output={}", quoted(&logs)));
+        // The log of a requeued element keeps what the earlier attempt has printed.
+        options.extend(["--requeue", "--open-mode=append"].map(String::from));
         options.extend_from_slice(self.options);
         // The options are comments for the shell, in which nothing quotes a line break.
         if let Some(option) = options.iter().find(|option| option.contains(['\n', '\r'])) {
