@@ -24,6 +24,7 @@ mod definite_assignment;
 mod endless_cycles;
 mod executable;
 mod firmware;
+mod first_page;
 mod floats;
 mod frames;
 mod fuzz_input;
@@ -47,6 +48,7 @@ mod stubs;
 mod survey;
 mod tail_recursion;
 mod threads;
+mod unknown_callees;
 mod unmapping;
 mod variants;
 

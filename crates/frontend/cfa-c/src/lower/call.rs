@@ -209,6 +209,16 @@ impl<'a> Lower<'a> {
             self.after_library_call(call);
         } else if self.may_call_installed_pointer() {
             self.call_installed_pointer(pointer, ty, &values, result.as_ref(), range);
+        } else if self.may_call_unknown_function() {
+            // The pass `unknown_callees` narrows the condition to the functions of other types.
+            let (known, unknown) = (self.fresh(), self.fresh());
+            self.assume(pointer, known, unknown, range);
+            self.cur = known;
+            self.refuse_callee(&values, range);
+            self.edge(self.cur, after, Op::Skip, range);
+            self.cur = unknown;
+            self.foreign_call(result.as_ref(), &ty.ret, range);
+            self.after_library_call(call);
         } else {
             self.annotations.firmware.interrupts.called_pointers.insert(self.cur, pointer);
             self.refuse_callee(&values, range);

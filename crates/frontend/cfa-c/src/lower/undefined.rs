@@ -277,6 +277,15 @@ impl<'a> Lower<'a> {
             && self.options.undefined_functions == UndefinedFunctions::Competition
     }
 
+    /// Whether a called pointer that selects no function of the program is taken to select one without a
+    /// body, as by the competition's convention. If memory is checked, such a call may be the violation.
+    pub(super) fn may_call_unknown_function(&self) -> bool {
+        self.options.undefined_functions == UndefinedFunctions::Competition
+            && !self.checks.has_memory()
+            && self.execution.is_none()
+            && self.file < self.library
+    }
+
     /// A call through a pointer from the environment, which no counterexample may execute.
     pub(super) fn foreign_call(&mut self, result: Option<&Place>, ty: &Type, range: Range) {
         self.rely_on(Assumption::ForeignCallee, range);

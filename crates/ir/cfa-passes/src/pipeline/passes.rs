@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The passes in their order. The functions below the list connect each to the pipeline's state.
 
-use cfa::{Edge, Fault, ObjectOp, Op, Query};
+use cfa::{Edge, Fault, ObjectOp, Op, Query, UndefinedFunctions};
 use cfa_analysis::memory::{self, NeedsExternalsInMemory};
 use cfa_firmware::Hardware;
 
@@ -10,8 +10,9 @@ use super::{Pass, PassResult, Results, State};
 use crate::firmware::Host;
 use crate::{
     arguments, assertions, byte_order, callbacks, copies, definite_assignment, endless_cycles,
-    floats, frames, fuzz_input, lifetimes, linker_symbols, literals, long_jumps, orders, overflows,
-    placement, poisoning, regions, sections, stubs, tail_recursion, threads, unmapping, variants,
+    first_page, floats, frames, fuzz_input, lifetimes, linker_symbols, literals, long_jumps,
+    orders, overflows, placement, poisoning, regions, sections, stubs, tail_recursion, threads,
+    unknown_callees, unmapping, variants,
 };
 
 /// Defines a `Pass` that runs the given function and is named after it.
@@ -103,6 +104,8 @@ pub(super) const PASSES: &[Pass] = &[
     pass!(argument_vector).needs(&[Regions]).gives(&[NonNullArguments]),
     pass!(literals).needs(&[Regions, ExpandedPrefixes]).gives(&[OverlappingLiterals]),
     pass!(linker_symbols).needs(&[Regions, ExpandedPrefixes]).gives(&[LinkerSymbolGuards]),
+    pass!(unknown_callees).needs(&[Regions, ExpandedPrefixes]).gives(&[UnknownCallees]),
+    pass!(first_page).needs(&[Regions, ExpandedPrefixes, AnyPlacement]).gives(&[AnyPage]),
     pass!(nans).needs(&[Regions, ExpandedPrefixes]).gives(&[ArbitraryNans]),
     pass!(definite_assignment).needs(&[EvaluationOrders, StubBodies]).gives(&[DefiniteAssignment]),
 ];
@@ -472,6 +475,20 @@ fn linker_symbols(State { module, annotations, results, .. }: &mut State<'_>) ->
         &results.valid_accesses,
         &results.block_ops,
     );
+    Ok(())
+}
+
+fn unknown_callees(State { module, options, results, .. }: &mut State<'_>) -> PassResult {
+    if options.undefined_functions == UndefinedFunctions::Competition {
+        unknown_callees::resolve(module, &results.partition, &mut results.provenance);
+    }
+    Ok(())
+}
+
+fn first_page(State { module, options, .. }: &mut State<'_>) -> PassResult {
+    if options.undefined_functions == UndefinedFunctions::Competition {
+        first_page::over_approximate(module);
+    }
     Ok(())
 }
 

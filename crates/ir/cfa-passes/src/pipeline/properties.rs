@@ -108,6 +108,11 @@ pub(super) enum Property {
     OverlappingLiterals,
     /// The uses of undefined objects to which only a linker gives a meaning are unsupported.
     LinkerSymbolGuards,
+    /// Under the rules of SV-COMP, a call through a pointer is unsupported only if it selects a function of
+    /// the program that has another type.
+    UnknownCallees,
+    /// Under the rules of SV-COMP, a proof also holds if objects lie in the first page.
+    AnyPage,
     /// The sign and the payload of a NaN are arbitrary where they can be observed.
     ArbitraryNans,
     /// Variables that are certainly initialised are not checked for it.

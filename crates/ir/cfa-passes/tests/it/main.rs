@@ -85,6 +85,7 @@ fn apply(options: &mut Options, word: &str) {
     match word {
         "frames" => (options.has_contracts, options.has_frames) = (true, true),
         "harness" => options.entry = word.into(),
+        "competition" => options.undefined_functions = cfa::UndefinedFunctions::Competition,
         "fast-math" => options.has_fast_math = true,
         "big-endian" => options.machine.big_endian = true,
         "device" => options.firmware.device_memory.push(0x4000..=0x4fff),
