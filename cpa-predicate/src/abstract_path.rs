@@ -5,7 +5,7 @@
 //! Dangl and Wendler, 2018, section 3.2.1). A block is the acyclic subgraph between two consecutive
 //! abstraction states.
 
-use cfa::{EdgeId, NodeId};
+use cfa::{EdgeId, NodeId, Program};
 use cpa_core::{Arg, ArgId, Handle, Step, Stop};
 use rustc_hash::FxHashMap;
 use smt::TermId;
@@ -69,15 +69,23 @@ impl<'a> ArgView<'a> {
     }
 
     /// The hints for interpolation at each abstraction state in `cuts`: its context, whether it is
-    /// at a loop head, and its tracked predicates.
+    /// at a loop head or a call, and its tracked predicates.
     pub(crate) fn hints(self, manager: &mut Manager, cuts: &[ArgId]) -> Hints {
         let contexts = self.contexts(manager, cuts);
         let hint = |(&node, location): (&ArgId, u32)| CutHint {
             location,
             is_loop_head: manager.encoder.program().loops.is_head(self.arg.location(node)),
+            is_at_call: self.is_at_call(manager.encoder.program(), node),
             known: self.state(node).tracked().iter().map(|&p| manager.predicates.atom(p)).collect(),
         };
         Hints { cuts: cuts.iter().zip(contexts).map(hint).collect() }
+    }
+
+    fn is_at_call(self, program: &Program, node: ArgId) -> bool {
+        let location = self.arg.location(node);
+        let body = program.func(program.node(location).func).body;
+        body.is_some_and(|body| body.exit == location)
+            || matches!(self.arg.parents(node), [(_, Step::Enter(_) | Step::Leave(_)), ..])
     }
 
     /// The blocks of an abstract path, preceded by an assumption of its first abstraction formula.

@@ -48,6 +48,10 @@ pub trait Tracker {
     /// The precisions of the ARG node `target`, extended to track `slots`, which are all lvalues of
     /// a refutation.
     fn track(&self, arg: &Arg, target: ArgId, slots: &SlotSet) -> Vec<ComponentPrecision>;
+    /// Whether to track a refutation that is likely to unroll a loop. If not, its path is left to the next refiner.
+    fn accepts_unrolling(&self) -> bool {
+        true
+    }
 }
 
 /// Refines the precision of a [`ValueCpa`].
@@ -167,7 +171,9 @@ impl Refiner for ValueRefiner {
     fn refine(&mut self, cx: &mut Cx, arg: &Arg, target: ArgId) -> Result<Refinement, Stop> {
         let path = arg.path_to(target);
         let found = refutations(cx, &self.transfer, &path.steps, &|slot| self.cost(slot))?;
-        let Some(refutation) = self.select(&found) else {
+        let is_accepted =
+            |it: &&Refutation| !self.may_unroll(it) || self.tracker.accepts_unrolling();
+        let Some(refutation) = self.select(&found).filter(is_accepted) else {
             return Ok(Refinement::Inconclusive);
         };
         let lacking = |position: &usize| {

@@ -41,6 +41,7 @@ presets! {
     "octagon-widening-lh" "predicate" "predicate-abelf" "predicate-bam" "predicate-bam-inplace"
     "predicate-la" "predicate-sbe" "shape" "shape-coarse" "shape-intervals" "summaries" "symexec"
     "ufo" "value" "value-bam" "value-bam-inplace" "value-la" "value-nocegar" "value-predicate"
+    "value-predicate-bam"
 }
 
 const FORMAT: Format = Format { name: "configuration", version: 1 };
@@ -154,6 +155,11 @@ impl Config {
     /// Whether `domain` is the only configured domain.
     pub(crate) fn uses_only(&self, domain: &str) -> bool {
         matches!(self.domains[..], [only] if only.name == domain)
+    }
+
+    /// Whether the domains are explicit values, and then predicates.
+    pub(crate) fn has_values_first(&self) -> bool {
+        self.domains.iter().map(|domain| domain.name).eq(["value", "predicate"])
     }
 
     /// Whether CPA++ or BAM runs the memory domain on the module, as in the presets `memory` and

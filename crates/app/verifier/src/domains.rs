@@ -9,6 +9,7 @@ pub(crate) mod memory;
 pub(crate) mod octagon;
 pub(crate) mod predicate;
 mod shape;
+mod shared_values;
 mod sign;
 mod value;
 
@@ -28,6 +29,7 @@ use cpa_interval::IntervalDomain;
 use cpa_octagon::OctagonCpa;
 use cpa_predicate::{Manager, PredicateCpa};
 
+pub(crate) use self::shared_values::SharedValues;
 use crate::config::{Traversal, value};
 use crate::{Config, Error, Task};
 
@@ -154,6 +156,7 @@ pub struct Assembly {
     pub(crate) forced_covering: Option<Box<dyn ForcedCovering>>,
     pub(crate) octagon: Option<Handle<OctagonCpa>>,
     pub(crate) predicate: Option<(Handle<PredicateCpa>, Rc<RefCell<Manager>>)>,
+    pub(crate) values: Option<Rc<SharedValues>>,
 }
 
 impl Assembly {
@@ -177,6 +180,7 @@ impl Assembly {
             forced_covering: None,
             octagon: None,
             predicate: None,
+            values: None,
         }
     }
 }

@@ -10,7 +10,9 @@ mod loop_phases;
 mod module;
 mod path_program;
 mod unrolling;
+mod values_first;
 mod without_memory;
+mod without_recursion;
 
 use algo_fuzz::Fuzzer;
 use algo_recurrences::Summaries;
@@ -57,6 +59,9 @@ pub fn build(task: &Task) -> Result<Box<dyn Engine>, Error> {
             Box::new(LoopAbstraction::new(task, loopabs::Purpose::Analysis)?)
         }
         _ if config.explores_module() => Box::new(module::ModuleAnalysis::new(task)),
+        Technique::Cegar | Technique::Bam if config.has_values_first() => {
+            Box::new(values_first::ValuesFirst::new(task)?)
+        }
         Technique::Cegar | Technique::Cpa => Box::new(CegarAnalysis::new(task, None)?),
         Technique::Bam => Box::new(bam(task)?),
         Technique::Bmc => Box::new(bmc(task)?),

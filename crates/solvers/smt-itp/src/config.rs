@@ -7,6 +7,8 @@ use steps::Steps;
 /// An algorithm that proposes interpolants for an infeasible path.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub enum EngineKind {
+    /// The values that explain the last of several contradictions with constants.
+    Constants,
     /// Invariants of the path program, by Houdini.
     Invariants,
     /// IC3/PDR on the path program.
@@ -18,13 +20,29 @@ pub enum EngineKind {
 }
 
 impl EngineKind {
-    /// All engines in their default order. [`EngineKind::Stepwise`] leads on paths without a loop.
-    pub(crate) const ALL: [EngineKind; 4] =
-        [EngineKind::Invariants, EngineKind::Ic3, EngineKind::Stepwise, EngineKind::Newton];
+    /// All engines in their default order.
+    pub(crate) const ALL: [EngineKind; 5] = [
+        EngineKind::Constants,
+        EngineKind::Stepwise,
+        EngineKind::Invariants,
+        EngineKind::Ic3,
+        EngineKind::Newton,
+    ];
+
+    /// Whether the engine takes a single pass over the path.
+    pub(crate) fn is_cheap(self) -> bool {
+        matches!(self, EngineKind::Constants | EngineKind::Stepwise)
+    }
+
+    /// Whether the engine works on the path program, and so generalises over the iterations of loops.
+    pub(crate) fn generalises(self) -> bool {
+        matches!(self, EngineKind::Invariants | EngineKind::Ic3)
+    }
 
     /// The name in statistics.
     pub fn name(self) -> &'static str {
         match self {
+            EngineKind::Constants => "constants",
             EngineKind::Invariants => "invariants",
             EngineKind::Ic3 => "ic3",
             EngineKind::Stepwise => "stepwise",

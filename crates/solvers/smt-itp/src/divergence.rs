@@ -27,6 +27,8 @@ pub(crate) struct Growth {
     /// New atoms that are unlikely to generalise: members of oversized families that do not occur
     /// in the program, and atoms with if-then-elses or extracts.
     pub(crate) diverging: usize,
+    /// New atoms that are not made of the program's own terms.
+    pub(crate) foreign: usize,
     /// New atoms, summed over the locations.
     pub(crate) atoms: usize,
     /// The DAG size of the interpolants.
@@ -52,6 +54,7 @@ pub(crate) fn growth(task: &mut Task<'_>, cuts: &[TermId], family: usize) -> Gro
     let mut growth = Growth {
         stuck: !known.is_empty(),
         diverging: 0,
+        foreign: 0,
         atoms: 0,
         size: task.terms.size_of_all(cuts),
     };
@@ -60,6 +63,8 @@ pub(crate) fn growth(task: &mut Task<'_>, cuts: &[TermId], family: usize) -> Gro
         atoms.retain(|atom| !old.contains(atom));
         growth.stuck &= atoms.is_empty();
         growth.atoms += atoms.len();
+        growth.foreign +=
+            atoms.iter().filter(|&&atom| !vocabulary.covers(task.terms, atom)).count();
         growth.diverging += atoms.iter().filter(|&&atom| !is_word_level(task.terms, atom)).count();
         let mut families: BTreeMap<usize, (usize, usize)> = BTreeMap::new();
         for (&atom, is_new) in old.iter().map(|a| (a, false)).chain(atoms.iter().map(|a| (a, true)))

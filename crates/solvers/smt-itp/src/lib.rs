@@ -22,7 +22,7 @@
 //! ```
 //!
 //! * Driver: `portfolio`, `feasibility`, `checker`, `simplify`, `divergence`, `budget`.
-//! * Engines: `path_invariants`, `ic3`, `stepwise`, `newton`.
+//! * Engines: `constants`, `stepwise`, `path_invariants`, `ic3`, `newton`.
 //! * Slicing: `graph`, `ssa`, `unsat_core`, `slice`.
 //! * Preconditions: `weakest_pre`, `quantifier_elimination`.
 //! * Abstraction: `hoare`, `generalise`.
@@ -33,6 +33,7 @@
 mod budget;
 mod checker;
 mod config;
+mod constants;
 mod divergence;
 mod feasibility;
 mod generalise;

@@ -4,13 +4,16 @@
 //!
 //! Houdini (Flanagan and Leino, 2001) finds the inductive subset of the candidates on the path
 //! program. If it is too weak to refute the path, IC3 continues from it.
+//!
+//! Most of Houdini's work is to refute candidates, and the paths of one program refute much the same
+//! ones. So a new path program is first tried without those that have failed at its locations before.
 
 use std::collections::VecDeque;
 use std::convert::Infallible;
 
 use houdini::Refuted;
 use itertools::Itertools;
-use rustc_hash::FxHashMap;
+use rustc_hash::{FxHashMap, FxHashSet};
 use smt::{PathFormula, TermId, Terms};
 use steps::Steps;
 
@@ -28,6 +31,8 @@ const NONLINEAR_STEPS: Steps = Steps::mega(40);
 #[derive(Default)]
 pub(crate) struct PathInvariants {
     known: FxHashMap<Key, Facts>,
+    /// The candidates that were no invariants of some path program, with their locations.
+    refuted: FxHashSet<(u32, TermId)>,
 }
 
 impl PathInvariants {
@@ -41,16 +46,42 @@ impl PathInvariants {
         let key = program.key();
         if !self.known.contains_key(&key) {
             let candidates = invariant_candidates(task, &program.transitions);
-            let invariants = inductive_subset(task, &program.transitions, candidates);
-            if task.attempt.interrupted() {
-                return Err("interrupted".into());
+            let mut promising = candidates.clone();
+            for (&location, facts) in &mut promising {
+                facts.retain(|&fact| !self.refuted.contains(&(location, fact)));
             }
+            if promising != candidates {
+                let invariants = self.houdini(task, &program.transitions, promising)?;
+                if let Some(proposal) = invariant_sequence(task, &invariants) {
+                    task.found.invariants = invariants;
+                    return Ok(proposal);
+                }
+            }
+            let invariants = self.houdini(task, &program.transitions, candidates)?;
             self.known.insert(program.key(), invariants);
         }
         let invariants = &self.known[&key];
         task.found.invariants = invariants.clone();
         invariant_sequence(task, invariants)
             .ok_or("the invariants of the path program are too weak".into())
+    }
+
+    /// The inductive subset of the candidates. The others are recorded as refuted.
+    fn houdini(
+        &mut self,
+        task: &mut Task<'_>,
+        transitions: &[Transition],
+        candidates: Facts,
+    ) -> Result<Facts, String> {
+        let invariants = inductive_subset(task, transitions, candidates.clone());
+        if task.attempt.interrupted() {
+            return Err("interrupted".into());
+        }
+        for (location, facts) in candidates {
+            let refuted = facts.into_iter().filter(|fact| !invariants[&location].contains(fact));
+            self.refuted.extend(refuted.map(|fact| (location, fact)));
+        }
+        Ok(invariants)
     }
 }
 

@@ -5,6 +5,10 @@
 //! sequence wins. The work of an engine whose sequence is not taken is charged to its [`Budget`], so
 //! the engines that work on a program get nearly all steps. If no engine succeeds within its
 //! budget, those that lacked steps run again with doubling limits.
+//!
+//! On a path with a loop, the engines that generalise over its iterations cost ten times as much as
+//! the others. So the cheap ones get a brief *trial* before them. Its sequence is taken at once if it
+//! does not diverge and is made of the program's own terms, as for the flags of a driver.
 
 use std::ops::ControlFlow;
 use std::time::Duration;
@@ -25,7 +29,7 @@ use crate::path_invariants::PathInvariants;
 use crate::query::{Hints, PathQuery, PathResult, Sequence, Witness};
 use crate::simplify::simplify;
 use crate::task::{Proposal, Task};
-use crate::{newton, stepwise};
+use crate::{constants, newton, stepwise};
 
 /// An engine may waste one part in this many of the run.
 const ENGINE_PARTS: u32 = 8;
@@ -68,17 +72,34 @@ struct Budgets {
     engines: Vec<Budget>,
     /// The shared budget of all engine runs that only look for a better interpolant sequence.
     alternatives: Budget,
+    trials: Budget,
+}
+
+/// Why an engine is run, which decides the budget that pays for it.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Purpose {
+    /// To save the work of the engines that generalise.
+    Trial,
+    /// To find a sequence.
+    Sequence,
+    /// To find a better sequence than one that is known.
+    Alternative,
 }
 
 impl Budgets {
     fn new(config: &PortfolioConfig) -> Self {
         let budget = |allowance| Budget::new(allowance, ENGINE_PARTS);
         let engines = vec![budget(config.engine_allowance); config.engines.len()];
-        Budgets { engines, alternatives: budget(config.engine_allowance / 4) }
+        let minor = budget(config.engine_allowance / 4);
+        Budgets { engines, alternatives: minor, trials: minor }
     }
 
-    fn of(&mut self, engine: usize, is_alternative: bool) -> &mut Budget {
-        if is_alternative { &mut self.alternatives } else { &mut self.engines[engine] }
+    fn of(&mut self, engine: usize, purpose: Purpose) -> &mut Budget {
+        match purpose {
+            Purpose::Trial => &mut self.trials,
+            Purpose::Sequence => &mut self.engines[engine],
+            Purpose::Alternative => &mut self.alternatives,
+        }
     }
 }
 
@@ -182,9 +203,7 @@ struct Selection<'a> {
 /// One invocation of an engine.
 struct Run {
     engine: usize,
-    /// Whether a valid interpolant sequence was already known, so that this run only looked for a
-    /// better one.
-    is_alternative: bool,
+    purpose: Purpose,
     attempt: Attempt,
     steps: Steps,
 }
@@ -205,19 +224,42 @@ impl Selection<'_> {
         let mut order = Vec::from_iter(0..engines.len());
         // The other engines generalise over visits of a location, which for calls only costs time.
         if task.hints.is_straight() {
-            order.sort_by_key(|&i| engines[i] != EngineKind::Stepwise);
+            order.sort_by_key(|&i| !engines[i].is_cheap());
+        }
+        let cheap = order.iter().take_while(|&&i| engines[i].is_cheap()).count();
+        let mut tried = Vec::new();
+        if !task.hints.is_straight()
+            && let Some(last) = order.iter().rposition(|&i| engines[i].generalises())
+        {
+            for &i in &order[..cheap] {
+                match self.trial(task, i) {
+                    Some(found) if is_good(found.growth) && found.growth.foreign == 0 => {
+                        self.best = Some(found);
+                        return ControlFlow::Continue(());
+                    }
+                    found => tried.extend(found),
+                }
+            }
+            // The cheap engines have their turns after those that generalise.
+            order[..=last].rotate_left(cheap);
         }
         let mut postponed = Vec::new();
         for i in order {
             if limits.interrupted() || self.best.as_ref().is_some_and(|best| is_good(best.growth)) {
                 break;
             }
-            let needs_check = matches!(engines[i], EngineKind::Newton | EngineKind::Stepwise);
+            if let Some(found) = tried.extract_if(.., |it| it.engine == i).next() {
+                self.keep_if_better(found);
+                continue;
+            }
+            let needs_check = !engines[i].generalises();
             if let Some(limits) = full_check.take_if(|_| needs_check && self.best.is_none()) {
                 self.decide(task, limits)?;
             }
-            match self.budgets.of(i, self.best.is_some()).attempt() {
-                Some(attempt) if self.run(task, i, attempt) => {}
+            let purpose =
+                if self.best.is_some() { Purpose::Alternative } else { Purpose::Sequence };
+            match self.budgets.of(i, purpose).attempt() {
+                Some(attempt) if self.run(task, i, purpose, attempt) => {}
                 _ => postponed.push(i),
             }
         }
@@ -227,9 +269,33 @@ impl Selection<'_> {
         let mut granted = task.config.engine_allowance.max(Steps::mega(1));
         while self.best.is_none() && !postponed.is_empty() && !limits.interrupted() {
             granted = granted * 2;
-            postponed.retain(|&i| self.best.is_none() && !self.run(task, i, Attempt::new(granted)));
+            postponed.retain(|&i| {
+                self.best.is_none() && !self.run(task, i, Purpose::Sequence, Attempt::new(granted))
+            });
         }
         ControlFlow::Continue(())
+    }
+
+    /// The sequence that a cheap engine finds within the budget of trials, if the path is known to be infeasible.
+    fn trial(&mut self, task: &mut Task<'_>, engine: usize) -> Option<Best> {
+        // Preconditions of the large blocks of a state machine cost more than its invariants, and need more refinements.
+        let suits_path = task.config.engines[engine] != EngineKind::Stepwise
+            || task.has_loop() && task.hints.has_many_calls();
+        let is_due = suits_path && self.undecided.is_none();
+        let attempt = self.budgets.trials.attempt().filter(|_| is_due)?;
+        self.run(task, engine, Purpose::Trial, attempt);
+        if self.best.is_none() {
+            // This is waste even if a later run of the engine succeeds.
+            let Run { steps, .. } = self.runs.pop().expect("the engine has run");
+            self.budgets.trials.waste(attempt, steps);
+        }
+        self.best.take()
+    }
+
+    fn keep_if_better(&mut self, found: Best) {
+        if self.best.as_ref().is_none_or(|best| found.growth < best.growth) {
+            self.best = Some(found);
+        }
     }
 
     fn decide(&mut self, task: &mut Task<'_>, limits: &Limits) -> ControlFlow<Witness> {
@@ -243,9 +309,9 @@ impl Selection<'_> {
 
     /// Charges the engines whose sequences are not taken, and returns the best sequence.
     fn finish(self, task: Task<'_>) -> PathResult {
-        for Run { engine, is_alternative, attempt, steps } in self.runs {
+        for Run { engine, purpose, attempt, steps } in self.runs {
             if self.best.as_ref().is_none_or(|best| best.engine != engine) {
-                self.budgets.of(engine, is_alternative).waste(attempt, steps);
+                self.budgets.of(engine, purpose).waste(attempt, steps);
             }
         }
         match (self.best, self.undecided) {
@@ -263,10 +329,16 @@ impl Selection<'_> {
     }
 
     /// Runs an engine. Returns `false` if it gave up for lack of steps.
-    fn run(&mut self, task: &mut Task<'_>, engine: usize, attempt: Attempt) -> bool {
-        let is_alternative = self.best.is_some();
+    fn run(
+        &mut self,
+        task: &mut Task<'_>,
+        engine: usize,
+        purpose: Purpose,
+        attempt: Attempt,
+    ) -> bool {
         task.limit(Some(&attempt.within(&task.outer)));
         let outcome = match task.config.engines[engine] {
+            EngineKind::Constants => constants::interpolate(task),
             EngineKind::Invariants => self.engines.invariants.interpolate(task),
             EngineKind::Ic3 => self.engines.ic3.interpolate(task),
             EngineKind::Stepwise => stepwise::interpolate(task),
@@ -285,7 +357,7 @@ impl Selection<'_> {
         }
         let steps = attempt.elapsed();
         self.stats[engine].steps += steps;
-        self.runs.push(Run { engine, is_alternative, attempt, steps });
+        self.runs.push(Run { engine, purpose, attempt, steps });
         had_steps
     }
 
@@ -315,10 +387,11 @@ impl Selection<'_> {
             growth(task, &sequence.interpolants, task.config.family)
         };
         stats.diverging += u64::from(!is_good(growth));
-        if self.best.as_ref().is_none_or(|best| growth < best.growth) {
-            self.best =
-                Some(Best { growth, engine, sequence: Sequence { is_invariant, ..sequence } });
-        }
+        self.keep_if_better(Best {
+            growth,
+            engine,
+            sequence: Sequence { is_invariant, ..sequence },
+        });
     }
 }
 

@@ -95,13 +95,15 @@ pub struct CutHint {
     pub location: u32,
     /// Whether the cut is at a loop head.
     pub is_loop_head: bool,
+    /// Whether the cut is at the entry or exit of a function, or right after a return.
+    pub is_at_call: bool,
     /// The predicates that are already tracked at the cut.
     pub known: Vec<TermId>,
 }
 
 impl Default for CutHint {
     fn default() -> Self {
-        CutHint { location: 0, is_loop_head: true, known: Vec::new() }
+        CutHint { location: 0, is_loop_head: true, is_at_call: false, known: Vec::new() }
     }
 }
 
@@ -113,6 +115,11 @@ pub struct Hints {
 }
 
 impl Hints {
+    /// Whether a third of the cuts or more are at calls, as under BAM. The blocks are then small, and have many locations.
+    pub(crate) fn has_many_calls(&self) -> bool {
+        self.cuts.iter().filter(|cut| cut.is_at_call).count() * 3 >= self.cuts.len().max(1)
+    }
+
     /// Whether some cut is not at a loop head, and no loop head is visited twice.
     pub(crate) fn is_straight(&self) -> bool {
         let heads = self.cuts.iter().filter(|cut| cut.is_loop_head);

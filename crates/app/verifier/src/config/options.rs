@@ -110,7 +110,8 @@ options! {
     /// The verification technique.
     "analysis.algorithm" in Analysis,
     algorithm: Technique = "CEGAR";
-    /// The abstract domains of CPA, CEGAR and BAM, in addition to locations and call stacks.
+    /// The abstract domains of CPA, CEGAR and BAM, in addition to locations and call stacks. With
+    /// `value, predicate`, predicates join when a path needs them; until then, CEGAR runs breadth first and restarts at the entry.
     "CompositeCPA.cpas" in Exploration,
     domains: Vec<Domain> = "predicate";
     /// The order in which states are explored.
@@ -219,6 +220,10 @@ options! {
     /// search gets a share of the steps.
     "cpa.predicate.refinement.unwindLoops" in Domain("predicate"),
     unwind_loops: bool = "false";
+    /// The interpolation engines, in the order in which they are asked until one has interpolants that
+    /// do not diverge. `stepwise` precedes `invariants` and `ic3` only if the blocks of a path end at calls, or if the path has no loop and its blocks do not all end at loop heads.
+    "cpa.predicate.refinement.engines" in Domain("predicate"),
+    interpolation: Vec<smt_itp::EngineKind> = "constants,stepwise,invariants,ic3,newton";
     /// The scope of a discovered predicate. The strategy BOTH shares at least by location.
     "cpa.predicate.precision.sharing" in Domain("predicate"),
     predicate_sharing: cpa_predicate::Sharing = "PATH";
@@ -266,12 +271,12 @@ options! {
     /// Let each load give any value. The analysis then proves a property of variables faster, and reports no violation.
     "analysis.ignoreMemory" in Refinement,
     ignores_memory: bool = "false";
-    /// If a program without run-time checks has unsupported accesses, try a proof with `analysis.ignoreMemory` before the analysis itself.
+    /// If a program without run-time checks has unsupported accesses, or recursion through a pointer, try a proof with `analysis.ignoreMemory` before the analysis itself.
     "analysis.ignoreMemoryFirst" in Proof,
     ignores_memory_first: bool = "true";
     /// Begin the attempts of `analysis.ignoreMemoryFirst` with one that uses BAM. A large or recursive program that accesses memory gets
-    /// this attempt even if all its accesses are supported, but then with at most 2G steps. Has an effect only for values alone or
-    /// predicates alone, and only if the other options allow BAM.
+    /// this attempt even if all its accesses are supported, but then with at most 2G steps. Has an effect only for values,
+    /// predicates or both, and only if the other options allow BAM.
     "analysis.ignoreMemoryWithBam" in Refinement,
     ignores_memory_with_bam: bool = "false";
     /// Leave the states that have exactly one successor out of the graph. Has no effect under BAM, beside other domains, or if states are merged.

@@ -92,7 +92,8 @@ impl Config {
 
     /// Whether `analysis.ignoreMemoryWithBam` is set, and applies to the domains.
     pub(crate) fn may_ignore_memory_with_bam(&self) -> bool {
-        self.ignores_memory_with_bam && (self.uses_only("value") || self.uses_only("predicate"))
+        self.ignores_memory_with_bam
+            && (self.uses_only("value") || self.uses_only("predicate") || self.has_values_first())
     }
 
     /// Whether `analysis.ignoreMemoryFirst` is set, and applies to the technique.

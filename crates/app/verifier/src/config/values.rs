@@ -228,4 +228,6 @@ choice!(cpa_predicate::Representation: Bdd = "BDD", Smt = "FORMULA");
 choice!(cpa_predicate::Sharing:
     Path = "PATH", Location = "LOCATION", Function = "FUNCTION", Global = "GLOBAL");
 choice!(cpa_predicate::Strategy: Predicate = "PREDICATE", Impact = "IMPACT", Both = "BOTH");
+choice!(smt_itp::EngineKind:
+    Constants = "constants", Stepwise = "stepwise", Invariants = "invariants", Ic3 = "ic3", Newton = "newton");
 choice!(cpa_value::Restart: Pivot = "PIVOT", Root = "ROOT");

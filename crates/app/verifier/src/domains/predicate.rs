@@ -17,17 +17,27 @@ use smt_itp::{Portfolio, PortfolioConfig};
 use super::Assembly;
 use crate::config::{ForcedCoverings, PredicateMerge, Technique, Traversal};
 use crate::error::require;
-use crate::{Error, Task};
+use crate::{Config, Error, Task};
+
+/// Fails if the predicate analysis does not support the configuration.
+pub(crate) fn check_options(config: &Config) -> Result<(), Error> {
+    let alone = config.uses_only("predicate");
+    require(!alone || config.algorithm != Technique::Cpa, "predicates need refinement")?;
+    let style = (config.strategy, config.predicate_sharing, config.formula_type);
+    let suits_bam = (alone || config.has_values_first())
+        && style == (Strategy::Predicate, Sharing::Path, Representation::Bdd);
+    require(
+        suits_bam || config.algorithm != Technique::Bam,
+        "BAM supports predicates only alone or after values, with BDDs and PATH sharing",
+    )?;
+    require(!config.interpolation.is_empty(), "cpa.predicate.refinement.engines names no engine")
+}
 
 pub(super) fn install(task: &Task, assembly: &mut Assembly) -> Result<(), Error> {
     let (program, config, manager) = (&task.program, &task.config, task.manager()?);
-    let alone = config.domains.len() == 1;
-    require(!alone || config.algorithm != Technique::Cpa, "predicates need refinement")?;
+    check_options(config)?;
     let handle;
     if let Some((blocks, reducers)) = &mut assembly.bam {
-        let style = (config.strategy, config.predicate_sharing, config.formula_type);
-        let supported = alone && style == (Strategy::Predicate, Sharing::Path, Representation::Bdd);
-        require(supported, "BAM supports predicates only alone, with BDDs and PATH sharing")?;
         let relevant = Rc::new(BlockPredicates::new(&mut manager.borrow_mut(), blocks.clone())?);
         let operator = block_operator(task).with_borders(blocks.borders(program));
         let cpa = PredicateCpa::new(manager.clone(), operator).over_blocks(relevant.clone());
@@ -45,6 +55,7 @@ pub(super) fn install(task: &Task, assembly: &mut Assembly) -> Result<(), Error>
     }
 
     let settings = PortfolioConfig {
+        engines: config.interpolation.clone(),
         logic: manager.borrow().encoder.interpolation_logic(),
         ..PortfolioConfig::default()
     };
@@ -63,7 +74,7 @@ pub(super) fn install(task: &Task, assembly: &mut Assembly) -> Result<(), Error>
         PredicateRefiner::new(program.clone(), manager.clone(), handle, itp.clone(), options);
     assembly.refiners.push(Box::new(refiner));
     // Forced covering ignores the states of other domains.
-    if alone && config.forced_covering == ForcedCoverings::Impact {
+    if config.uses_only("predicate") && config.forced_covering == ForcedCoverings::Impact {
         let covering = ImpactCovering::new(manager.clone(), handle, itp.clone());
         assembly.forced_covering = Some(Box::new(covering));
     }

@@ -5,10 +5,11 @@ use std::rc::Rc;
 
 use cpa_core::Statistics;
 use cpa_value::{
-    Precision, Restart, ValueCpa, ValueReducer, ValueRefiner, ValueTracker, ValueTransfer,
+    Precision, Restart, Tracker, ValueCpa, ValueReducer, ValueRefiner, ValueTracker, ValueTransfer,
 };
 
 use super::Assembly;
+use super::shared_values::{BeforePredicates, Recording};
 use crate::config::{Config, Technique};
 use crate::error::require;
 use crate::{Error, Task};
@@ -16,26 +17,32 @@ use crate::{Error, Task};
 pub(super) fn install(task: &Task, assembly: &mut Assembly) -> Result<(), Error> {
     let (program, config) = (task.program.clone(), &task.config);
     check_restart(config, assembly)?;
-    let mut values = ValueTransfer::new(program.clone());
-    if config.value_non_zero {
-        values = values.tracking_non_zero();
-    }
-    let values = Rc::new(values);
-    let initial = if config.algorithm == Technique::Cpa {
-        Precision::Full
-    } else {
-        Precision::Everywhere(Rc::default())
+    let (values, initial) = match &assembly.values {
+        Some(shared) => (shared.transfer.clone(), shared.precision()),
+        None if config.algorithm == Technique::Cpa => (transfer(task), Precision::Full),
+        None => (transfer(task), Precision::Everywhere(Rc::default())),
     };
     let handle = assembly.composite.add(ValueCpa::new(values.clone(), initial));
     if let Some((blocks, reducers)) = &mut assembly.bam {
         reducers.add(handle, ValueReducer::new(values.clone(), blocks.clone()));
     }
     let tracker = ValueTracker::new(handle, values.clone());
-    add_refiner(config, assembly, ValueRefiner::new(values, Box::new(tracker)));
+    let tracker: Box<dyn Tracker> = match assembly.values.clone() {
+        _ if config.has_values_first() => Box::new(BeforePredicates { tracker, handle }),
+        Some(shared) => Box::new(Recording { tracker, shared }),
+        None => Box::new(tracker),
+    };
+    add_refiner(config, assembly, ValueRefiner::new(values, tracker));
     assembly.exporters.push(Box::new(move |state, _, facts| {
         facts.values.extend(state.get(handle).known_vars(&program));
     }));
     Ok(())
+}
+
+/// The transfer relation with the options of `task`.
+pub(super) fn transfer(task: &Task) -> Rc<ValueTransfer> {
+    let values = ValueTransfer::new(task.program.clone());
+    Rc::new(if task.config.value_non_zero { values.tracking_non_zero() } else { values })
 }
 
 /// Fails if the analysis cannot continue where the value refiner is to restart it.

@@ -25,7 +25,7 @@ use steps::Steps;
 
 use super::loop_bounds::loop_bounds;
 use super::path_program::{ExecutionSearch, PathProgramCheck};
-use crate::domains::{Assembly, Exporter, Reporter, predicate, waitlist};
+use crate::domains::{Assembly, Exporter, Reporter, SharedValues, predicate, waitlist};
 use crate::{Error, Task};
 
 /// Installs the configured domains and returns their refiners, which end with an exact one.
@@ -57,9 +57,14 @@ fn search_steps(task: &Task, assembly: &Assembly) -> Option<Steps> {
 /// # Errors
 /// As for [`build`](super::build).
 pub fn bam(task: &Task) -> Result<Bam, Error> {
+    bam_sharing(task, None)
+}
+
+/// Like [`bam`], for a value analysis that may share its precision with another.
+pub(super) fn bam_sharing(task: &Task, values: Option<Rc<SharedValues>>) -> Result<Bam, Error> {
     let config = task.config.clone();
     let blocks = Rc::new(Blocks::find(&task.program, config.partitioning()));
-    let mut assembly = Assembly::new(task, Some(blocks));
+    let mut assembly = Assembly { values, ..Assembly::new(task, Some(blocks)) };
     let refiner = install(task, &mut assembly)?;
     let (blocks, reducers) = assembly.bam.expect("domains only add reducers");
     let settings = Settings {
@@ -105,7 +110,16 @@ impl CegarAnalysis {
     /// # Errors
     /// As for [`build`](super::build).
     pub fn new(task: &Task, strategies: Option<Strategies>) -> Result<Self, Error> {
-        let mut assembly = Assembly::new(task, None);
+        Self::sharing(task, strategies, None)
+    }
+
+    /// Like [`Self::new`], for a value analysis that may share its precision with another.
+    pub(super) fn sharing(
+        task: &Task,
+        strategies: Option<Strategies>,
+        values: Option<Rc<SharedValues>>,
+    ) -> Result<Self, Error> {
+        let mut assembly = Assembly { values, ..Assembly::new(task, None) };
         let strategies = strategies.map(|Strategies { augmented, order, allowed }| {
             (assembly.composite.add(StrategyCpa::new(augmented.clone(), order, allowed)), augmented)
         });

@@ -7,13 +7,16 @@
 //!
 //! With `analysis.ignoreMemoryFirst`, the abstraction is the first step of refinement: if it gives no proof, the analysis
 //! starts again on the program itself. With `analysis.ignoreMemoryWithBam`, an attempt with BAM precedes both.
+//! The other analyses cannot follow recursion, so their abstraction [summarises](super::without_recursion) what it can of it.
 
 use std::collections::VecDeque;
+use std::sync::Arc;
 
 use cfa::{Construct, HavocOrigin, NodeId, Op, Program};
 use cpa_core::{Arg, Cx, Engine, Invariants, Outcome, Reason, Statistics, Stop, Verdict};
 use steps::{Steps, Stopwatch};
 
+use super::without_recursion::{recurses_through_pointers, without_recursion};
 use crate::config::Technique;
 use crate::features::{Feature, features};
 use crate::verifier::SLICED_EDGE_COST;
@@ -47,6 +50,12 @@ pub(super) fn comes_first(task: &Task) -> bool {
     }
     has_unsupported_accesses(task)
         || task.config.may_ignore_memory_with_bam() && may_gain_from_bam(&task.program)
+        || meets_recursion(task)
+}
+
+/// Whether calls through pointers may lead to recursion, which the analysis cannot follow.
+fn meets_recursion(task: &Task) -> bool {
+    task.config.algorithm != Technique::Bam && recurses_through_pointers(&task.program)
 }
 
 /// Whether `program` accesses memory, and is large or recursive, as most drivers are.
@@ -72,14 +81,12 @@ impl WithoutMemory {
         // A search for violations of the abstraction would be in vain.
         let for_proofs =
             Config { continues_after_infeasible: false, cex_search_steps: None, ..config.clone() };
-        let abstraction = |config| Attempt {
-            task: Task {
-                program: program.clone(),
-                targets: targets.clone(),
-                config,
-                ..task.clone()
-            },
-            is_abstract: true,
+        let abstraction = |config: Config| {
+            let inlines = config.algorithm != Technique::Bam;
+            let summarised = inlines.then(|| without_recursion(&program, &targets)).flatten();
+            let program = summarised.map_or_else(|| program.clone(), Arc::new);
+            let task = Task { program, targets: targets.clone(), config, ..task.clone() };
+            Attempt { task, is_abstract: true }
         };
         let is_needed = task.config.ignores_memory || has_unsupported_accesses(task);
         let mut later = VecDeque::new();
@@ -93,10 +100,19 @@ impl WithoutMemory {
         // The other options may exclude BAM.
         if task.config.may_ignore_memory_with_bam()
             && !is_repetition
-            && let Ok(engine) = super::build(&abstraction(with_bam(for_proofs)).task)
+            && let Ok(engine) = super::build(&abstraction(with_bam(for_proofs.clone())).task)
         {
             let steps_left = (!is_needed).then_some(STEPS_OF_ATTEMPT);
             return Ok(Self { engine, is_abstract: true, later, steps_left });
+        }
+        if !is_needed && meets_recursion(task) {
+            let engine = super::build(&abstraction(for_proofs).task)?;
+            return Ok(Self {
+                engine,
+                is_abstract: true,
+                later,
+                steps_left: Some(STEPS_OF_ATTEMPT),
+            });
         }
         let Attempt { task, is_abstract } =
             later.pop_front().expect("there is an attempt with or without memory");

@@ -38,7 +38,7 @@ const PREDICATES: [&str; 2] = ["predicate-bam", "predicate-bam-inplace"];
 /// Asserts that every preset gives the `expected` verdict or UNKNOWN, and that the presets in
 /// `solved_by` give the expected verdict.
 fn check(text: &str, expected: &str, solved_by: &[&str]) {
-    for preset in VALUES.iter().chain(&PREDICATES).chain(&["octagon-bam"]) {
+    for preset in VALUES.iter().chain(&PREDICATES).chain(&["octagon-bam", "value-predicate-bam"]) {
         for min_size in ["0", "100"] {
             let found = run(text, preset, min_size).verdict;
             let allowed = found == expected || (found == "UNKNOWN" && !solved_by.contains(preset));
@@ -50,8 +50,14 @@ fn check(text: &str, expected: &str, solved_by: &[&str]) {
     }
 }
 
-const ALL: &[&str] =
-    &["value-bam", "value-bam-inplace", "predicate-bam", "predicate-bam-inplace", "octagon-bam"];
+const ALL: &[&str] = &[
+    "value-predicate-bam",
+    "value-bam",
+    "value-bam-inplace",
+    "predicate-bam",
+    "predicate-bam-inplace",
+    "octagon-bam",
+];
 
 #[test]
 fn writes_of_a_block_are_visible() {

@@ -148,7 +148,8 @@ fn stepwise_states_the_values_that_a_straight_path_fixes() {
     let blocks =
         [ctx.set_num("x", 1), ctx.inc("x", 2), ctx.assume(is_large)].map(|code| vec![code]);
     let query = ctx.query(&blocks);
-    let call = |location| CutHint { location, is_loop_head: false, known: Vec::new() };
+    let call =
+        |location| CutHint { location, is_loop_head: false, is_at_call: true, known: Vec::new() };
     let hints = Hints { cuts: vec![call(0), call(1)] };
     let result = Portfolio::new(untimed()).solve(&mut ctx.terms, &query, &hints, &Limits::none());
     let PathResult::Infeasible(sequence) = result else { panic!("{result:?}") };
@@ -171,4 +172,23 @@ fn no_engine_runs_on_feasible_paths() {
         assert!(matches!(result, PathResult::Feasible(_)));
     }
     assert_eq!(portfolio.stats()[0].given_up, 0);
+}
+
+/// The path contradicts `state` first, but only `lock` explains why it cannot reach its end.
+#[test]
+fn constants_explain_the_last_contradiction() {
+    let mut ctx = Ctx::new(Mode::Signed(32));
+    let [state, phase, lock] = ["state", "phase", "lock"].map(|name| ctx.is(name, 1));
+    let blocks = [
+        vec![ctx.set_num("state", 0), ctx.set_num("phase", 0), ctx.set_num("lock", 0)],
+        vec![ctx.assume(state)],
+        vec![ctx.assume(phase), ctx.assume(lock)],
+    ];
+    let query = ctx.query(&blocks);
+    let mut problem = Problem { name: "lock".into(), ctx, query };
+    let (PathResult::Infeasible(sequence), _) = solve(&mut problem, untimed().engines) else {
+        panic!("the path is infeasible")
+    };
+    assert_eq!(sequence.engine, "constants");
+    assert_eq!(sequence.interpolants, [problem.ctx.is("lock", 0); 2]);
 }
