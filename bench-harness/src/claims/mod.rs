@@ -66,6 +66,9 @@ pub struct Check {
     common: bool,
     /// Only tasks on which this statistic is in the range for all configurations that have it.
     range: Option<Range>,
+    /// Only tasks on which this statistic is positive in some configuration. The finding says how many
+    /// of the selected tasks those are.
+    having: Option<String>,
     #[serde(flatten)]
     kind: Predicate,
 }
@@ -201,8 +204,13 @@ impl Check {
     }
 
     fn evaluate(&self, matrix: &Matrix, unavailable: &[(String, String)]) -> Finding {
-        let scope = self.scope(matrix);
-        let view = View { matrix: &self.tasks(matrix, self.common), unavailable };
+        let (mut scope, mut selected) = (self.scope(matrix), self.tasks(matrix, self.common));
+        if let Some(label) = &self.having {
+            let all = selected.rows.len();
+            selected.rows.retain(|row| row.values(label).any(|value| value > 0.0));
+            scope += &format!("{} of {all} tasks have {label}; ", selected.rows.len());
+        }
+        let view = View { matrix: &selected, unavailable };
         let (outcome, observed) = self.kind.outcome(&view).unwrap_or_else(|why| {
             (Outcome::lacks(format!("measurements ({scope}{why})")), why.to_string())
         });

@@ -134,6 +134,8 @@ fn two_configurations() {
         check("kind = 'solves-all'\ncolumn = 'b'\nrange = { label = 'n', to = 8 }"),
         "holds"
     );
+    let solves_all = |label| format!("kind = 'solves-all'\ncolumn = 'b'\nhaving = '{label}'");
+    assert_eq!([check(&solves_all("n")), check(&solves_all("holes"))], ["fails", "unmeasured"]);
 }
 
 #[test]
