@@ -88,8 +88,13 @@ struct SharedCandidates(Facts);
 
 impl CandidateGenerator for SharedCandidates {
     fn generate(&mut self, _: &Cx, context: &mut LoopContext) -> Result<Candidates, Stop> {
-        let bounds = self.0.candidates();
-        Ok(bounds.map_or_else(Vec::new, |bounds| encode_bounds(&context.system, bounds)))
+        let mut bounds = self.0.candidates().cloned();
+        for published in self.0.results::<cpa_core::LoopBounds>() {
+            for (&head, more) in published.iter() {
+                bounds.get_or_insert_default().entry(head).or_default().extend_from_slice(more);
+            }
+        }
+        Ok(bounds.map_or_else(Vec::new, |bounds| encode_bounds(&context.system, &bounds)))
     }
 }
 

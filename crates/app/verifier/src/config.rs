@@ -40,6 +40,7 @@ presets! {
     "octagon-widening-cex" "octagon-widening-cex-float" "octagon-widening-float"
     "octagon-widening-lh" "predicate" "predicate-abelf" "predicate-bam" "predicate-bam-inplace"
     "predicate-la" "predicate-sbe" "shape" "shape-coarse" "shape-intervals" "summaries" "symexec"
+    "value-blocks"
     "ufo" "value" "value-bam" "value-bam-inplace" "value-la" "value-nocegar" "value-predicate"
     "value-predicate-bam"
 }

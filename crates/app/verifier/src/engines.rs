@@ -3,6 +3,7 @@
 
 mod cegar;
 mod invariant_export;
+mod large_blocks;
 mod loop_abstraction;
 mod loop_bounds;
 mod loop_invariants;
@@ -62,6 +63,10 @@ pub fn build(task: &Task) -> Result<Box<dyn Engine>, Error> {
         Technique::Cegar | Technique::Bam if config.has_values_first() => {
             Box::new(values_first::ValuesFirst::new(task)?)
         }
+        Technique::Cegar if large_blocks::apply_to(task) => {
+            Box::new(large_blocks::WithLargeBlocks::new(task)?)
+        }
+        Technique::Blocks => Box::new(algo_explicit::BlockSearch::new(program, targets)),
         Technique::Cegar | Technique::Cpa => Box::new(CegarAnalysis::new(task, None)?),
         Technique::Bam => Box::new(bam(task)?),
         Technique::Bmc => Box::new(bmc(task)?),

@@ -60,6 +60,9 @@ pub struct Stage {
     /// The steps without a result after which the stage begins to lose its share.
     #[serde(default = "default_patience", deserialize_with = "amount")]
     pub patience: Option<Steps>,
+    /// The steps after which convergence no longer enlarges the share of the stage.
+    #[serde(default, deserialize_with = "amount")]
+    pub max_bonus: Option<Steps>,
     /// The steps after which the stage is ended.
     #[serde(default, deserialize_with = "amount")]
     pub max_steps: Option<Steps>,

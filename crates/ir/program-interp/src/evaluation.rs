@@ -24,6 +24,7 @@ impl Value {
     }
 
     /// The number, if none of its bits is poison.
+    #[inline]
     pub(crate) fn as_known(self) -> Option<i128> {
         (self.poison == 0).then_some(self.number)
     }

@@ -2,6 +2,7 @@
 //! The interpreter: its state, and the control flow of a run.
 
 mod operations;
+mod steering;
 
 use cfa::{EdgeId, FuncId, IntTy, NodeId, Op, Program, Scope, Step, VarId};
 use rustc_hash::FxHashMap;

@@ -282,6 +282,10 @@ options! {
     /// Leave the states that have exactly one successor out of the graph. Has no effect under BAM, beside other domains, or if states are merged.
     "cpa.composite.aggregateBasicBlocks" in ValueRefinement,
     aggregates: bool = "false";
+    /// If the value analysis does not end soon on a program with loops and without memory, try the technique BLOCKS
+    /// before it goes on. Has an effect only for values alone, with CEGAR and without loop abstraction.
+    "cpa.value.largeBlocks" in Domain("value"),
+    value_large_blocks: bool = "false";
     /// Let the value analysis remember that a variable of unknown value is not zero.
     "cpa.value.trackNonZero" in Domain("value"),
     value_non_zero: bool = "false";

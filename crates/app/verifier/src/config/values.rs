@@ -142,6 +142,8 @@ choice! {
         Bmc = "BMC",
         /// Concrete execution and coverage-guided fuzzing.
         Execution = "EXECUTION",
+        /// Explicit-state model checking with large blocks.
+        Blocks = "BLOCKS",
         /// Branch and bound over input intervals.
         BranchAndBound = "BRANCH_AND_BOUND",
         /// Abstract interpretation with intervals and affine forms.

@@ -35,6 +35,7 @@ pub(crate) struct Account {
     has_probe: bool,
     time_slice: Option<Steps>,
     patience: Option<Steps>,
+    max_bonus: Option<Steps>,
     max_steps: Option<Steps>,
     /// Whether the stage is not to run again.
     pub(crate) has_ended: bool,
@@ -60,6 +61,7 @@ impl Account {
             has_probe: stage.probe.is_some() && stage.first_round == 0,
             time_slice: stage.time_slice,
             patience: stage.patience,
+            max_bonus: stage.max_bonus,
             max_steps: stage.max_steps,
             left_of_probe: stage.probe.unwrap_or_default(),
             rounds: stage.first_round.into(),
@@ -96,7 +98,11 @@ impl Account {
     /// Sets the convergence. If it has improved, past work is charged again at the new rate.
     pub(crate) fn expect(&mut self, convergence: Convergence) {
         let before = self.rounds_for(self.steps);
-        self.convergence = convergence;
+        let has_bonus = self.max_bonus.is_none_or(|most| self.steps < most);
+        self.convergence = match convergence {
+            Convergence::Converging if !has_bonus => Convergence::Unknown,
+            convergence => convergence,
+        };
         if self.rounds_for(self.steps) < before {
             self.rounds = self.rounds.min(self.rounds_for(self.steps));
         }
@@ -248,6 +254,21 @@ mod tests {
         let ratio =
             |index: usize| accounts[index].steps.count() as f64 / accounts[1].steps.count() as f64;
         assert!((0.2..0.3).contains(&ratio(0)) && (8.5..12.0).contains(&ratio(2)), "{accounts:?}");
+    }
+
+    #[test]
+    fn convergence_counts_only_until_the_bonus_is_used() {
+        let mut accounts = accounts(&[Convergence::Unknown; 2]);
+        accounts[1].max_bonus = Some(SLICE * 20);
+        let mut slices_of_second = |slices: usize| {
+            let run = |_: &usize| {
+                accounts[1].expect(Convergence::Converging);
+                run_slice(&mut accounts) == 1
+            };
+            (0..slices).filter(run).count()
+        };
+        assert!(slices_of_second(22) > 17);
+        assert!((48..=52).contains(&slices_of_second(100)));
     }
 
     #[test]

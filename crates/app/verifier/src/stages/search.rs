@@ -4,6 +4,7 @@
 //! A search is suspended while other stages run, and loses the checks that they settle meanwhile. All
 //! amounts in this module are steps of the search stage alone.
 
+mod branches;
 mod groups;
 mod obstacles;
 mod portfolio;
@@ -109,6 +110,7 @@ impl<'a> Schedulable<'a> for Search<'a> {
         }
         if self.attempt.is_none() {
             let now = search_steps(run);
+            self.is_open_ended |= self.bisection.is_at_last_branch(|| run.pending().count());
             let left =
                 if self.is_open_ended { Steps::MAX } else { self.restart_at.saturating_sub(now) };
             let group = self.bisection.next(left, |check| !run.decisions.is_settled(check));
@@ -172,7 +174,7 @@ impl<'a> Search<'a> {
     }
 
     /// Begins to search all pending checks, with more steps than before.
-    fn start_bisection(&mut self, run: &Run<'a>) {
+    fn start_bisection(&mut self, run: &mut Run<'a>) {
         let stage = &run.queue[Kind::Search].stage;
         let mut checks = run.searchable();
         let mut budget =
@@ -196,7 +198,14 @@ impl<'a> Search<'a> {
             Until::FirstViolation => Division::ByKind,
             Until::AllDecided => Division::ToSingleChecks,
         };
-        let (bisection, budget) = (Bisection::new(&checks, division), budget.max(set_up));
+        let (mut bisection, budget) = (Bisection::new(&checks, division), budget.max(set_up));
+        if division == Division::ByKind
+            && run.verifier.config.slice
+            && let Some(branches) = branches::checks_by_branch(run.program(), &checks)
+        {
+            run.log("The branches of the first choice are searched separately");
+            bisection.separate(branches);
+        }
         *self = Self {
             is_open_ended: bisection.is_indivisible()
                 && checks.len() == run.pending().count()

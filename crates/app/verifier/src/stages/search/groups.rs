@@ -3,7 +3,8 @@
 //!
 //! All checks are first searched jointly. A group whose search is inconclusive is bisected (compare Apel,
 //! Beyer, Mordan, Mutilin, Stahlbauer, 2016). Leaks and the stack start in a group of their own, and limitations get
-//! one as soon as a search is inconclusive, as do the checks with a possible violation.
+//! one as soon as a search is inconclusive, as do the checks with a possible violation. If one violation ends the run,
+//! the checks of [independent branches](super::branches) are never searched jointly.
 //!
 //! With many hard checks, bisection leads nowhere. So a [`Bisection`] has a budget, after which the
 //! search stage restarts with all open checks and a larger budget.
@@ -54,16 +55,30 @@ pub(super) enum Division {
 pub(super) struct Bisection<'c> {
     waiting: VecDeque<Group<'c>>,
     division: Division,
+    /// Whether the groups are those of [independent branches](super::branches).
+    has_branches: bool,
 }
 
 impl<'c> Bisection<'c> {
     pub(super) fn new(checks: &[&'c Check], division: Division) -> Self {
-        let mut bisection = Self { waiting: VecDeque::new(), division };
+        let mut bisection = Self { waiting: VecDeque::new(), division, has_branches: false };
         let is_apart = |check: &Check| matches!(check.kind, CheckKind::Fault(it) if it.is_leak() || it.category() == Category::Stack);
         if division == Division::Never || !bisection.split(checks, is_apart) {
             bisection.waiting.push_back(Group::new(checks.to_vec()));
         }
         bisection
+    }
+
+    /// Gives the checks of two independent branches a group each, unless they are divided already.
+    pub(super) fn separate(&mut self, branches: [Vec<&'c Check>; 2]) {
+        if self.waiting.len() == 1 {
+            (self.waiting, self.has_branches) = (branches.map(Group::new).into(), true);
+        }
+    }
+
+    /// Whether only one of the independent branches is left, and has all `pending` checks.
+    pub(super) fn is_at_last_branch(&self, pending: impl FnOnce() -> usize) -> bool {
+        self.has_branches && self.waiting.len() == 1 && self.waiting[0].size == pending()
     }
 
     pub(super) fn is_empty(&self) -> bool {
