@@ -17,12 +17,16 @@ use program_interp::{End, InputRequest, Inputs, Interpreter, Setup, Storage, is_
 use rand::prelude::*;
 use rand_pcg::Pcg64Mcg;
 use rustc_hash::FxHashMap;
+use steps::{Steps, Stopwatch};
 use test_case::{Bytes, StreamId, TestCase};
 
 /// The memory limit of a replay, in bytes.
 pub(crate) const MAX_BYTES: usize = 1 << 30;
-/// The back edges and calls between two checks of the budget.
-const SLICE: u64 = 1 << 16;
+/// The back edges and calls between two checks of the budget, and the work that they should take. One iteration
+/// of a circuit has thousands of edges.
+const MIN_SLICE: u64 = 1 << 6;
+const MAX_SLICE: u64 = 1 << 16;
+const STEPS_OF_SLICE: Steps = Steps::mega(10);
 /// A replay may take one back edge or call for each instruction of the run, and so many more.
 const EXTRA_FUEL: u64 = 1 << 13;
 
@@ -99,11 +103,14 @@ impl Transcript {
     ) -> Result<(Option<End>, RunInputs), Stop> {
         let mut playback = Playback::new(self, program, case);
         interpreter.reset(program);
-        let (mut end, mut fuel) = (None, self.work + EXTRA_FUEL);
+        let (mut end, mut fuel, mut slice) = (None, self.work + EXTRA_FUEL, MIN_SLICE);
         while end.is_none() && fuel > 0 {
             cx.check()?;
-            end = interpreter.run(program, &mut playback, fuel.min(SLICE));
-            fuel = fuel.saturating_sub(SLICE);
+            let watch = Stopwatch::start();
+            end = interpreter.run(program, &mut playback, fuel.min(slice));
+            fuel = fuel.saturating_sub(slice);
+            let fitting = slice * STEPS_OF_SLICE.count() / watch.elapsed().count().max(1);
+            slice = fitting.clamp(MIN_SLICE, MAX_SLICE);
         }
         Ok((end, playback.read))
     }
