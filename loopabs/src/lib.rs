@@ -51,7 +51,8 @@ mod updates;
 pub use augment::{Augmented, Choice, ChoiceId, Guess};
 pub use cpa::{StrategyCpa, StrategyPrecision, StrategyState};
 pub use emit::{
-    Dialect, EmitError, Emitter, GuessId, Guesses, HeadFacts, in_form_of, same_tokens, unified_diff,
+    Dialect, EmitError, Emitter, GuessId, Guesses, HeadFacts, Library, in_form_of, same_tokens,
+    unified_diff,
 };
 pub use loops::{Loops, Obligations, Purpose, Report};
 pub use order::Order;

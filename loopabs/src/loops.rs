@@ -3,13 +3,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use c_candidates::Condition;
 use cfa::{LoopSite, NodeId, Program, SiteKind};
 use cpa_core::Invariants;
 
 use crate::context::Site;
 use crate::effects::Facts;
-use crate::emit::{self, Dialect, GuessId, Guesses, HeadFacts, Template};
+use crate::emit::memory::proposals::Proposal;
+use crate::emit::{self, Dialect, GuessId, Guesses, HeadFacts, Library, Template};
 use crate::strategy::Strategy;
 use crate::summary::{Fidelity, Summary};
 
@@ -48,9 +48,11 @@ pub struct Loops {
     /// The code of [`Strategy::Memory`] for each loop; empty unless it was asked for.
     memory: Vec<Result<Template, String>>,
     /// The further candidate invariants for each loop; empty unless they were asked for.
-    proposals: Vec<Vec<Condition>>,
+    proposals: Vec<Vec<Proposal>>,
     /// Whether the replacements of [`Strategy::Memory`] only serve to test the contracts of loops.
     tests_contracts: bool,
+    /// The functions of the C library that emitted files define.
+    library: Library,
 }
 
 impl Loops {
@@ -128,6 +130,7 @@ impl Loops {
             memory: Vec::new(),
             proposals: Vec::new(),
             tests_contracts: false,
+            library: Library::default(),
         }
     }
 
@@ -135,6 +138,17 @@ impl Loops {
     /// [`Loops::with_memory`] chooses: those of its templates, and the `facts` that it has found.
     pub fn with_proposals(self, program: &Program, facts: &HeadFacts) -> Self {
         Self { proposals: emit::memory::proposals::of_all_loops(program, facts), ..self }
+    }
+
+    /// Lets emitted files define the functions of `library`.
+    #[must_use]
+    pub fn with_library(self, library: Library) -> Self {
+        Self { library, ..self }
+    }
+
+    /// The functions of the C library that emitted files define.
+    pub fn library(&self) -> &Library {
+        &self.library
     }
 
     /// Adds the C code of [`Strategy::Memory`] in a dialect, with the given guesses.
@@ -152,6 +166,7 @@ impl Loops {
             self.tests_contracts,
             guesses,
             &self.proposals,
+            &self.library,
         );
         Self { memory, ..self }
     }

@@ -49,6 +49,9 @@ const PERMITTED: &[&str] = &[
     "\"__\"",
     // `loopabs` has ruled out that this is a missing function of the user.
     "\"signal\"",
+    // These are names in the C files of `loopabs`, not in the program.
+    "SUMMARY_PREFIX",
+    "\"__CPROVER_havoc_object\"",
 ];
 
 /// Finds the comparisons in the code of the analysis crates, apart from tests.

@@ -12,7 +12,7 @@ use houdini::Refuted;
 use loopabs::{Dialect, Emitter, GuessId, Guesses, HeadFacts, Loops, Strategy};
 use session::Failure;
 use steps::Steps;
-use verifier::{Config, Lines, Selection, Until, Verifier};
+use verifier::{Config, Until, Verifier};
 
 use super::job::{Job, decide};
 use crate::output::print;
@@ -52,12 +52,24 @@ impl GuessSearch<'_> {
             self.loops = self.loops.with_proposals(&self.job.program, &facts);
             inductive = self.inductive(&Guesses::All)?;
             let is_stronger = inductive.iter().any(|guess| guess.is_proposed);
-            if !is_stronger || !self.proves(&Guesses::Only(inductive.clone()))? {
-                print(&format!("Strategy m leads to no proof: {obstacle}"))?;
+            let all = Guesses::Only(inductive.clone());
+            let remaining = if is_stronger { self.obstacle(&all)? } else { Some(obstacle) };
+            if let Some(obstacle) = remaining {
+                print(&format!("Strategy m{} leads to no proof: {obstacle}", self.aids()))?;
                 return Ok(None);
             }
         }
         Ok(Some(self.loops(dialect, &Guesses::Only(self.necessary(inductive)?))))
+    }
+
+    /// What the search uses besides the loops, as the rest of a phrase.
+    fn aids(&self) -> String {
+        let library = self.loops.library();
+        match Vec::from_iter(library.summarised()).join(", ") {
+            _ if library.has_marks() => " with marked terminators".to_owned(),
+            names if names.is_empty() => names,
+            names => format!(" with summaries of {names}"),
+        }
     }
 
     /// The summaries with those of the reliable guesses that are proved to hold.
@@ -77,14 +89,10 @@ impl GuessSearch<'_> {
         let Job { program, args, .. } = self.job;
         let statements = program.loop_sites.sites.iter();
         let files = BTreeSet::from_iter(statements.map(|it| program.location(it.span).file.into()));
-        let lines = Lines { files: files.into_iter().collect(), selection: Selection::LoopHeads };
         let verifier = Verifier::new(self.limit(&args.named_analysis("default")?));
-        let mut facts = HeadFacts::new();
         // If no pass ends in time, there are no facts, and the other candidates remain.
-        _ = verifier.states_at(&program.into(), lines, &CancelToken::new(), &mut |states| {
-            facts.extend(states.iter().map(|(line, cases)| (line.clone(), cases.concat())));
-        });
-        Ok(facts)
+        let files = files.into_iter().collect();
+        Ok(verifier.loop_invariants(&program.into(), files, &CancelToken::new()))
     }
 
     /// Those of the `offered` guesses that are mutually inductive.

@@ -48,7 +48,7 @@ impl Job<'_> {
         if is_patch {
             let (root, paths) = relative_paths(&self.input)?;
             for (file, source) in sources.iter_mut().enumerate() {
-                if self.replaced_in(file, &chosen).is_empty() {
+                if self.replaced_in(file, &chosen).is_empty() && !loops.library().changes(file) {
                     continue;
                 }
                 let emitted = self.emit_valid(&loops, file, &mut chosen, Destination::InPlace)?;
@@ -76,7 +76,8 @@ impl Job<'_> {
             format!("{} at {}:{}", chosen[site], location.file, location.line)
         };
         let replaced = reports.iter().filter(|report| chosen[&report.site] != Strategy::Base);
-        let listed = Vec::from_iter(replaced.map(used));
+        let mut listed = Vec::from_iter(replaced.map(used));
+        listed.extend(loops.library().summarised().map(|name| format!("m for {name}")));
         let listed =
             if listed.is_empty() { "no loop is replaced".to_owned() } else { listed.join(", ") };
         print(&format!("program {name}: {listed}"))?;

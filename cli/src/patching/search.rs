@@ -1,8 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The search for abstractions of all loops with which a program passes its checks.
 
+use std::collections::BTreeMap;
+
+use cfa::Program;
 use cpa_core::{Cx, Engine};
-use loopabs::{Loops, Purpose, Report, Strategy};
+use loopabs::{Dialect, Library, Loops, Purpose, Report, Strategy};
 use session::Failure;
 use steps::Steps;
 use verifier::engines::LoopAbstraction;
@@ -11,6 +14,7 @@ use verifier::{Config, Task};
 
 use super::guesses::GuessSearch;
 use super::job::Job;
+use super::validation::Destination;
 
 /// The step budget for the loop strategies that are tried before memory abstraction.
 const SHARE_BEFORE_MEMORY: Steps = Steps::giga(2);
@@ -24,7 +28,23 @@ impl Job<'_> {
     pub(super) fn proving(&self, reports: &[Report]) -> Result<Option<Abstraction>, Failure> {
         let chosen = self.with_memory(reports);
         if self.args.annotate.is_some() {
-            return self.prove_with_guesses(chosen);
+            return self.prove_with_guesses(chosen, Library::default());
+        }
+        // A proof here may unwind a loop of the library, which the other verifier would have to do too.
+        let library = self.called_functions();
+        let has_summaries = library.summarised().next().is_some();
+        if has_summaries
+            && let Some(found) = self.prove_with_guesses(chosen.clone(), library.clone())?
+        {
+            return Ok(Some(found));
+        }
+        // Marks change lines outside of the loops, so they are only added if they are needed.
+        let with_marks = || match self.library(Library::with_marks) {
+            Some(marked) => self.prove_with_guesses(chosen.clone(), marked),
+            None => Ok(None),
+        };
+        if has_summaries && let Some(found) = with_marks()? {
+            return Ok(Some(found));
         }
         let is_needed =
             |site: usize| chosen[site] == Strategy::Memory && self.loops.needs_memory(site);
@@ -38,7 +58,11 @@ impl Job<'_> {
             if let Some(found) = self.search(&simple, &mut context(&simple))? {
                 return Ok(Some(found));
             }
-            if let Some(found) = self.prove_with_guesses(chosen)? {
+            let exact = library.without_summaries();
+            if let Some(found) = self.prove_with_guesses(chosen.clone(), exact)? {
+                return Ok(Some(found));
+            }
+            if !has_summaries && let Some(found) = with_marks()? {
                 return Ok(Some(found));
             }
         }
@@ -64,8 +88,36 @@ impl Job<'_> {
         chosen
     }
 
-    fn prove_with_guesses(&self, chosen: Vec<Strategy>) -> Result<Option<Abstraction>, Failure> {
-        let loops = self.guess_search(&chosen, "bmc-sat")?.run()?;
+    /// The functions of the C library that go with memory abstraction. `None` if they do not
+    /// fit the declarations of the program.
+    fn library(&self, choose: fn(&Program) -> Option<Library>) -> Option<Library> {
+        if !self.wanted.contains(&Strategy::Memory)
+            || self.args.dialect() != Dialect::Cbmc
+            || !self.args.loops.is_empty()
+        {
+            return None;
+        }
+        let library = choose(&self.program)?;
+        let loops = self.loops.clone().with_library(library.clone());
+        let fits = |file| {
+            !library.changes(file)
+                || self.emit(&loops, file, &BTreeMap::new(), Destination::InPlace).is_ok()
+        };
+        (0..self.input.units.len()).all(fits).then_some(library)
+    }
+
+    /// The definitions for the functions of the C library that the program calls.
+    fn called_functions(&self) -> Library {
+        self.library(|program| Some(Library::of(program))).unwrap_or_default()
+    }
+
+    fn prove_with_guesses(
+        &self,
+        chosen: Vec<Strategy>,
+        library: Library,
+    ) -> Result<Option<Abstraction>, Failure> {
+        let search = self.guess_search(&chosen, "bmc-sat")?;
+        let loops = GuessSearch { loops: search.loops.with_library(library), ..search }.run()?;
         Ok(loops.map(|loops| (chosen, loops)))
     }
 
@@ -75,7 +127,7 @@ impl Job<'_> {
         let loops = match self.args.annotate {
             // The objects of a library's arguments have any size, so that no bound would suffice.
             Some(_) => self.guess_search(&chosen, "default")?.keep_reliable()?,
-            None => self.loops.clone(),
+            None => self.loops.clone().with_library(self.called_functions()),
         };
         Ok((chosen, loops))
     }

@@ -25,6 +25,7 @@ mod samples;
 mod slices;
 mod solver_release;
 mod stages;
+mod summaries;
 mod targets;
 mod transcripts;
 mod user_files;

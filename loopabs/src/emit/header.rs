@@ -8,11 +8,26 @@
 /// The number of columns of a comment.
 const WIDTH: usize = 100;
 
+/// What a havoc of bytes relies on, since a pointer may be among them.
+pub(super) const POINTERS_ASSUMPTION: &str = "the other verifier follows or reports each write through a \
+    havocked pointer; CBMC 6.6 can miss a write that is guarded by a comparison of that pointer";
+
 /// Makes a file invalid for all tools but CBMC and `cpa-verify`. An `#error` would also stop
 /// `goto-cc`, which does not define `__CPROVER__`.
 pub(super) const ONLY_FOR_CBMC: &str = "\
 #if !defined __CPROVER__ && !defined __CPA_VERIFY__
 typedef __CPROVER_bitvector[8] la_needs_cbmc; /* For other verifiers, use cpa-loopabs --sv-comp. */
+#endif
+";
+
+pub(super) const ONLY_FOR_CBMC_ADVICE: &str = "the file calls built-in functions of CBMC, so only CBMC and \
+    cpa-verify compile it; --sv-comp writes C for any verifier";
+
+/// Makes the <ctype.h> of glibc declare functions, as it does for `cpa-verify`. Its macros read tables that
+/// CBMC does not have.
+pub(super) const NO_CTYPE_MACROS: &str = "\
+#ifndef __NO_CTYPE
+#define __NO_CTYPE 1
 #endif
 ";
 

@@ -6,6 +6,7 @@
 //! preprocessor turns it into the tokens of the reference form ([`same_tokens`]).
 
 mod header;
+mod library;
 mod lines;
 pub(crate) mod memory;
 mod obligations;
@@ -26,6 +27,8 @@ use thiserror::Error;
 use crate::loops::Loops;
 use crate::strategy::Strategy;
 
+use library::Definition;
+pub use library::Library;
 pub use memory::proposals::HeadFacts;
 pub use memory::{Dialect, GuessId, Guesses};
 use obligations::Violation;
@@ -77,6 +80,12 @@ pub struct Emitter<'a> {
     /// The calls of that function, around the opaque calls of all replaced loops.
     counted: Vec<Wrapper>,
     violation: Option<Violation>,
+    /// The definitions of functions of the C library, and of what they need.
+    definitions: &'a [Definition],
+    /// The calls that mark the stores of terminators.
+    marks: &'a [Wrapper],
+    /// The index of the source.
+    index: u32,
     /// The first paragraphs of the comment with which a written file begins.
     description: &'a [String],
 }
@@ -121,6 +130,9 @@ impl<'a> Emitter<'a> {
             counter,
             counted,
             violation,
+            definitions: loops.library().of_file(file),
+            marks: loops.library().marks_of_file(file),
+            index: file as u32,
             description: &[],
         }
     }
@@ -185,7 +197,7 @@ impl<'a> Emitter<'a> {
         let file = File::new(original);
         let locate = |&(site, template)| Some((self.locate(&file, site)?, template));
         match self.plan.iter().map(locate).collect() {
-            Some(loops) if self.wrappers().next().is_none() && self.counted.is_empty() => {
+            Some(loops) if self.wrappers().next().is_none() && self.inserted_calls().is_empty() => {
                 let mut layout =
                     Layout { text: original, loops, name: self.name, pins: Pins::None };
                 let print = |pins| {
@@ -209,11 +221,13 @@ impl<'a> Emitter<'a> {
         let templates = || self.plan.iter().map(|(_, template)| template);
         let mut assumptions =
             BTreeSet::from_iter(templates().flat_map(|it| &it.assumptions).copied());
+        assumptions.extend(library::assumption(self.definitions));
         if !self.counted.is_empty() {
             assumptions.insert(COUNTING_ASSUMPTION);
         }
         let mut notes = Vec::from_iter(assumptions.iter().map(|text| format!("Assumed: {text}")));
-        let advice = BTreeSet::from_iter(templates().flat_map(|it| &it.advice));
+        let advice = templates().flat_map(|it| &it.advice).map(String::as_str);
+        let advice = BTreeSet::from_iter(advice.chain(library::advice(self.definitions)));
         notes.extend(advice.into_iter().map(|text| format!("Note: {text}")));
         notes
     }
@@ -222,7 +236,9 @@ impl<'a> Emitter<'a> {
     fn header(&self) -> String {
         let directives = self.plan.iter().flat_map(|(_, template)| &template.directives);
         let mut text = header::comment(&[self.description, &self.notes()].concat());
-        text.extend(BTreeSet::from_iter(directives.copied()));
+        text.extend(BTreeSet::from_iter(
+            directives.copied().chain(library::directives(self.definitions)),
+        ));
         text
     }
 
@@ -230,6 +246,11 @@ impl<'a> Emitter<'a> {
     fn appendix(&self) -> String {
         let contracts = self.plan.iter().flat_map(|(_, template)| &template.callee_contracts);
         BTreeSet::from_iter(contracts).into_iter().flat_map(|text| ["\n", text.as_str()]).collect()
+    }
+
+    /// The calls that are added anywhere in the file, whichever loop they are in.
+    fn inserted_calls(&self) -> Vec<&Wrapper> {
+        self.counted.iter().chain(self.marks).collect()
     }
 
     fn wrappers(&self) -> impl Iterator<Item = &Wrapper> {
@@ -251,7 +272,7 @@ impl<'a> Emitter<'a> {
 
     fn printed(&self, layout: &Layout<'_>, header: &str) -> String {
         let (notice, end) = (lines::leading_notice(layout.text), layout.text.len());
-        let code = layout.edited(&(0..end), &Vec::from_iter(&self.counted));
+        let code = layout.edited(&(0..end), &self.inserted_calls());
         let pin = layout.pin(Pins::Surroundings, notice.len());
         [notice, header, &self.prelude(), pin.trim_start(), &code[notice.len()..], &self.appendix()]
             .concat()
@@ -262,7 +283,7 @@ impl<'a> Emitter<'a> {
     /// line numbers. Returns `None` if the lines cannot be matched.
     fn expanded(&self, original: &File<'_>, pin_lines: bool) -> Option<String> {
         let layout = self.reference();
-        let (tokens, file) = (&self.file.tokens, self.plan.first()?.0.span.file);
+        let (tokens, file) = (&self.file.tokens, self.index);
         let line_of = |index: usize| {
             let start = u32::try_from(tokens.get(index)?.start).ok()?;
             let location = self.program.location(Span { file, start, end: start });
@@ -271,7 +292,7 @@ impl<'a> Emitter<'a> {
         // The tokens of whole lines, as ranges of indices.
         let mut regions: Vec<Range<usize>> = Vec::new();
         let mut edited = Vec::from_iter(layout.loops.iter().map(|(clauses, _)| &clauses.whole));
-        edited.extend(self.counted.iter().map(|call| &call.range));
+        edited.extend(self.inserted_calls().into_iter().map(|call| &call.range));
         edited.sort_by_key(|range| range.start);
         for whole in edited {
             let (mut start, mut end) =
@@ -309,8 +330,7 @@ impl<'a> Emitter<'a> {
             text += original.text.get(done..replaced.first()?.start)?;
             done = replaced.last().map(|token| token.start + token.text.len())?;
             let end = tokens[region.end - 1].start + tokens[region.end - 1].text.len();
-            let edited =
-                layout.edited(&(tokens[region.start].start..end), &Vec::from_iter(&self.counted));
+            let edited = layout.edited(&(tokens[region.start].start..end), &self.inserted_calls());
             text.extend(edited.split_inclusive('\n').filter(|line| !line.starts_with("# ")));
             text += &pin(last);
         }
@@ -366,6 +386,7 @@ impl<'a> Emitter<'a> {
         let prototypes: BTreeSet<&String> =
             self.plan.iter().flat_map(|(_, template)| &template.prototypes).collect();
         prelude.extend(prototypes.into_iter().map(String::as_str));
+        prelude.extend(self.definitions.iter().flat_map(|it| [it.text, "\n"]));
         if !self.counted.is_empty() {
             // Unlike increments, calls are sequenced if an expression has several.
             prelude += &format!("static unsigned long long {OPAQUE_CALLS};\n");

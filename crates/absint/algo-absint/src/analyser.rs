@@ -17,7 +17,7 @@ use crate::blocks::{Exceptions, Functions};
 use crate::erased::{AnyDomain, State};
 use crate::findings::{Findings, Log, Visit};
 use crate::iterator::{Pass, Watched};
-use crate::lines::{LineNodes, LineStates};
+use crate::lines::{Described, LineNodes};
 use crate::reachable::{Feasible, Reachable};
 use crate::saved::{AnyStore, FixpointStore};
 use crate::self_check::{Claims, SelfCheck};
@@ -39,7 +39,7 @@ const FEW_ALARMS: usize = 100;
 pub(crate) struct Exports {
     pub(crate) invariants: Invariants,
     /// The states at those requested lines that the pass has analysed.
-    pub(crate) described: LineStates,
+    pub(crate) described: Described,
     /// The states at loop heads, if all calls were followed. They are complete only on request.
     visits: Option<Vec<Visit<State>>>,
 }
@@ -48,7 +48,7 @@ impl Exports {
     /// The exports of a pass that provides no information: no invariants, no visits, and one
     /// unconstrained state as the description.
     pub(crate) fn nothing() -> Self {
-        Self { invariants: Invariants::new(), described: LineStates::new(), visits: None }
+        Self { invariants: Invariants::new(), described: Described::default(), visits: None }
     }
 }
 

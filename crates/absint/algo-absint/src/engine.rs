@@ -14,7 +14,7 @@ use steps::{Cost, Deadline, Steps, Stopwatch};
 
 use crate::analyser::Request;
 use crate::erased::AnyDomain;
-use crate::lines::{LineStates, Lines};
+use crate::lines::{Described, Lines};
 use crate::{Alarm, Analyser, Extent, FLOOR, PRECISIONS, Precision, Reachable};
 
 /// Publishing the result of a pass, for each node.
@@ -61,7 +61,7 @@ pub struct PassResult {
     /// The ranking functions that are proved, each with the place of its loop or recursion.
     pub rankings: Vec<(cfa::Span, cfa::termination::Ranking)>,
     /// The states at the [wanted lines](Wanted::lines).
-    pub states: LineStates,
+    pub lines: Described,
 }
 
 impl PassResult {
@@ -240,7 +240,7 @@ impl AbstractInterpreter {
         }
         self.analyser.domain.start_from(Arc::new(floor.domain.estimates()));
         self.analyser.adopt_floor(cx, floor.findings)?;
-        self.publish(cx, 0, false, Invariants::new(), LineStates::new());
+        self.publish(cx, 0, false, Invariants::new(), Described::default());
         Ok(true)
     }
 
@@ -272,19 +272,19 @@ impl AbstractInterpreter {
         };
         // No later pass would find code on the lines either.
         self.wanted.all_passes &= lines.is_none() || !request.described.is_empty();
-        let (invariants, mut states, ended) = match self.analyser.pass(cx, precision, &request) {
+        let (invariants, mut described, ended) = match self.analyser.pass(cx, precision, &request) {
             Ok(_) if self.analyser.is_paused(precision) => return Ok(()),
             Ok(exports) => (exports.invariants, exports.described, Ok(())),
             Err(stop) if precision.extent == Extent::Modular => {
-                (Invariants::new(), LineStates::new(), Err(stop))
+                (Invariants::new(), Described::default(), Err(stop))
             }
             Err(stop) => return Err(stop),
         };
         for line in request.described.into_keys() {
             // A line that was not analysed gets one state without facts.
-            states.entry(line).or_insert_with(|| vec![Vec::new()]);
+            described.states.entry(line).or_insert_with(|| vec![Vec::new()]);
         }
-        self.publish(cx, passes, ended.is_err(), invariants, states);
+        self.publish(cx, passes, ended.is_err(), invariants, described);
         ended
     }
 
@@ -295,7 +295,7 @@ impl AbstractInterpreter {
         passes: usize,
         is_cut_off: bool,
         invariants: Invariants,
-        states: LineStates,
+        lines: Described,
     ) {
         steps::charge(PUBLISHED_NODE_COST, self.analyser.functions.cfg.node_count());
         let analyser = &self.analyser;
@@ -316,7 +316,7 @@ impl AbstractInterpreter {
             invariants,
             object_invariants: analyser.findings.object_invariants.clone(),
             rankings,
-            states,
+            lines,
         });
         if let Some(report) = &self.report {
             report(analyser.domain(), &self.facts);

@@ -75,7 +75,7 @@ pub use configurable::{ModuleCpa, ModuleState};
 pub use cpa_core::domain::Cause;
 pub use engine::{AbstractInterpreter, HeadStart, INVARIANT_PASS, PassResult, Wanted};
 pub use findings::{Alarm, CallStatus, Visit};
-pub use lines::{LineStates, Lines, Selection};
+pub use lines::{Described, LineStates, Lines, Reader, Reading, Selection};
 pub use missing_facts::MissingFact;
 pub use precision::{
     COARSE, Extent, FLOOR, INLINING, MODES, MODULAR, Nesting, OPEN_FUNCTIONS, PRECISE, PRECISIONS,

@@ -10,8 +10,8 @@ use cfa::{
 use cfa_analysis::Damage;
 use cpa_core::PartitionKey;
 use cpa_core::domain::{Alarms, Cfg, Detail, Domain, Env, Estimates, Level, Passes, Unknowns};
-use mem_invariants::Heap;
 use mem_invariants::threads::SharedObject;
+use mem_invariants::{Heap, Statement};
 use mem_numbers::{Form, Infeasible, Purpose};
 use mem_tables::Tables;
 use mem_values::{Flags, Layers};
@@ -47,6 +47,11 @@ pub struct MemoryDomain {
 }
 
 impl MemoryDomain {
+    /// What holds in all of the `states` about what is in scope at a `place`.
+    pub fn statements(&self, states: &[&State], place: Span) -> Vec<Statement> {
+        crate::export::statements(states, &self.heap, place)
+    }
+
     /// Creates the domain for the module `checked`, with all layers.
     pub fn of(checked: &Arc<CheckedModule>) -> Self {
         let heap = Heap::new(Arc::clone(checked), Arc::new(Tables::new(checked)));

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! States in terms of the source: as text for a person, and as conditions for a witness.
+//! States in terms of the source: as statements, as text for a person, and as conditions for a witness.
 
 mod conditions;
 mod description;
@@ -13,7 +13,7 @@ use mem_numbers::Form;
 use mem_values::{Class, FieldId, Flags};
 use numeric::Interval;
 
-pub(crate) use self::description::describe;
+pub(crate) use self::description::{describe, statements};
 use crate::facts::ObjectFacts;
 use crate::state::{Cell, Sharing, State, Value};
 

@@ -76,6 +76,7 @@ mod units;
 mod visibility;
 
 pub use domain::{MemoryDomain, analyses_threads};
+pub use mem_invariants::Statement;
 pub use mem_invariants::threads::SharedObject;
 pub use mem_values::Layers;
 pub use state::State;

@@ -32,7 +32,7 @@
 //! | `entries`, `segments` | the flags at the entries of units, and of their segments |
 //! | `exposure`, `wild_accesses` | the objects that numbers may point to; what an access through one does |
 //! | `relations`, `variants`, `description` | invariants between two fields; tagged unions; their text |
-//! | `comparisons` | linear constraints as conditions in C |
+//! | `statements`, `comparisons` | the facts of a state as data; linear constraints as conditions in C |
 //! | `texts` | the arrays in which strings and vectors are expected |
 //! | `hypotheses` | the facts about one field whose lack may explain many alarms |
 //! | `owners` | the fields that hold the only pointers to their objects |
@@ -56,6 +56,7 @@ mod relations;
 mod saturation;
 mod saved;
 mod segments;
+mod statements;
 mod texts;
 pub mod threads;
 mod variants;
@@ -68,6 +69,7 @@ pub use entries::UnitFlags;
 pub use heap::{Field, Heap, Source};
 pub use relations::RelationId;
 pub use saved::{Restoration, SavedHeap};
+pub use statements::{Measure, Path, Quantity, Statement};
 pub use texts::MemberText;
 pub use variants::UNTRACKED;
 pub use wild_accesses::{Footprint, Reach, Release, WildAccess};

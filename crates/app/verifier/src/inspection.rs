@@ -1,14 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Looks into abstract interpretation: tests its passes, and shows its states.
 
+use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
+use std::path::PathBuf;
 use std::sync::Arc;
 
-use algo_absint::{LineStates, Lines, PassResult, SelfCheck};
+use algo_absint::{
+    Described, LineStates, Lines, PassResult, Reader, Reading, Selection, SelfCheck,
+};
 use algo_fuzz::FuzzerOptions;
-use cfa::Program;
+use cfa::{Program, Span};
 use cfa_passes::Loaded;
 use cpa_core::{CancelToken, Cx, Facts, Stop};
+use cpa_memory::{MemoryDomain, State, Statement};
 use steps::Steps;
 
 use crate::resources::Meter;
@@ -31,6 +36,17 @@ const SCHEDULING_STEPS: Steps = Steps::mega(100);
 /// the precise one and, in a small program, "modes".
 const DESCRIBING_PASSES: [(usize, Steps); 3] =
     [(2, Steps::MAX), (3, Steps::MAX), (7, Steps::mega(500))];
+
+/// What the memory domain knows at the head of a loop.
+struct Invariant(Vec<Statement>);
+
+impl Reading for Invariant {
+    type Domain = MemoryDomain;
+
+    fn of(domain: &MemoryDomain, states: &[&State], place: Span) -> Self {
+        Self(domain.statements(states, place))
+    }
+}
 
 impl Verifier {
     /// Creates the value for [`Verifier::self_check`], by fuzzing `program` briefly to collect
@@ -75,6 +91,34 @@ impl Verifier {
         cancel: &CancelToken,
         report: &mut dyn FnMut(&LineStates),
     ) -> Result<(), Stop> {
+        self.describe(loaded, lines, cancel, &mut |found| report(&found.states))
+    }
+
+    /// What holds at the heads of the loops in some `files`, by file name and line number. It comes
+    /// from the most precise pass that ends in time, and is empty if none does.
+    pub fn loop_invariants(
+        &self,
+        loaded: &Loaded,
+        files: Vec<PathBuf>,
+        cancel: &CancelToken,
+    ) -> BTreeMap<(String, u32), Vec<Statement>> {
+        let lines = Lines { files, selection: Selection::LoopHeads(Reader::of::<Invariant>()) };
+        let mut all = BTreeMap::new();
+        _ = self.describe(loaded, lines, cancel, &mut |found| {
+            all.extend(
+                found.readings().map(|(line, Invariant(known))| (line.clone(), known.clone())),
+            );
+        });
+        all
+    }
+
+    fn describe(
+        &self,
+        loaded: &Loaded,
+        lines: Lines,
+        cancel: &CancelToken,
+        report: &mut dyn FnMut(&Described),
+    ) -> Result<(), Stop> {
         let ((cx, meter), silent) = (self.start(cancel), self.silent());
         let internal = |error: Error| Stop::Internal(error.to_string());
         let run = Run::new(&silent, &meter, loaded, &[], &Facts::default()).map_err(internal)?;
@@ -84,8 +128,8 @@ impl Verifier {
             ended = passes::run_alone(&mut scheduler, &cx.share(budget), pass..=pass, Some(&lines));
             let latest = scheduler.run.facts.results::<PassResult>().last();
             let Some(result) = latest.filter(|result| result.passes >= pass) else { break };
-            report(&result.states);
-            if ended.is_err() || result.states.is_empty() || cx.check().is_err() {
+            report(&result.lines);
+            if ended.is_err() || result.lines.states.is_empty() || cx.check().is_err() {
                 break;
             }
         }

@@ -18,35 +18,18 @@ pub struct Condition {
     pub dereferenced: Vec<String>,
     /// The operand of `cpa_bytes_left`, if the condition has one.
     pub measured: Option<String>,
+    /// The variable `n`, if the condition is `n <= cpa_bytes_left(p)`.
+    pub count: Option<String>,
 }
 
 impl Condition {
-    /// The conjuncts of one line in the description of an abstract state. A comment has none.
-    pub fn of_fact(fact: &str) -> Vec<Self> {
-        if fact.starts_with("//") {
-            return Vec::new();
-        }
-        let conjuncts =
-            if fact.contains(" || ") { vec![fact] } else { fact.split(" && ").collect() };
-        let condition = |text: &str| Self {
-            text: text.to_owned(),
-            dereferenced: Vec::new(),
-            measured: measured_pointer(text).map(str::to_owned),
-        };
-        conjuncts.into_iter().map(condition).collect()
-    }
-
     /// For `n <= cpa_bytes_left(p)`: that the same holds, or holds with a byte to spare, unless `n`
     /// is 0. The last iteration of a loop over blocks may move `p` by more than is left of `n`.
     pub fn until_used_up(&self) -> Vec<Self> {
-        let Some(pointer) = &self.measured else { return Vec::new() };
-        let room = format!("{BYTES_LEFT}({pointer})");
-        let count = self.text.strip_suffix(&format!(" <= {room}"));
-        let Some(count) = count.filter(|count| self.variables().contains(count)) else {
-            return Vec::new();
-        };
+        let (Some(count), Some(pointer)) = (&self.count, &self.measured) else { return Vec::new() };
         let guarded = |operator| Self {
-            text: format!("{count} == 0 || {count} {operator} {room}"),
+            text: format!("{count} == 0 || {count} {operator} {BYTES_LEFT}({pointer})"),
+            count: None,
             ..self.clone()
         };
         ["<=", "<"].map(guarded).into()
@@ -83,30 +66,18 @@ impl Condition {
     }
 }
 
-/// The operand of the first `cpa_bytes_left` in `text`.
-fn measured_pointer(text: &str) -> Option<&str> {
-    let (_, rest) = text.split_once(&format!("{BYTES_LEFT}("))?;
-    let mut depth = 1;
-    let closes = |character: char| {
-        match character {
-            '(' => depth += 1,
-            ')' => depth -= 1,
-            _ => {}
-        }
-        depth == 0
-    };
-    Some(&rest[..rest.find(closes)?])
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
 
     #[test]
-    fn a_guarded_fact_stays_whole() {
-        let fact = "!(*rows)->cells || 4 * (long long)t->n <= cpa_bytes_left((*rows)->cells)";
-        let [condition] = &Condition::of_fact(fact)[..] else { panic!("it is one condition") };
-        assert_eq!(condition.measured.as_deref(), Some("(*rows)->cells"));
-        assert_eq!(condition.variables(), ["rows", "t"]);
+    fn members_are_no_variables() {
+        let condition = Condition {
+            text: "t->n <= cpa_bytes_left(rows.cells) / sizeof *rows.cells".to_owned(),
+            dereferenced: vec!["t".to_owned()],
+            measured: Some("rows.cells".to_owned()),
+            count: None,
+        };
+        assert_eq!(condition.variables(), ["t", "rows"]);
     }
 }

@@ -8,16 +8,19 @@
 //! ```
 //! use c_candidates::Condition;
 //!
-//! // The facts of an abstract state, as `--state-at` prints them.
-//! let facts = ["// p is not null", "0 <= i && i <= 8", "n - i <= cpa_bytes_left(p)"];
-//! let conditions = Vec::from_iter(facts.into_iter().flat_map(Condition::of_fact));
-//! assert_eq!(conditions[1].text, "i <= 8");
-//! assert_eq!(conditions[2].with_bytes_left(|it| format!("room({it})")), "n - i <= room(p)");
+//! let room = Condition {
+//!     text: "n <= cpa_bytes_left(p)".into(),
+//!     dereferenced: Vec::new(),
+//!     measured: Some("p".into()),
+//!     count: Some("n".into()),
+//! };
+//! assert_eq!(room.with_bytes_left(|it| format!("room({it})")), "n <= room(p)");
+//! assert_eq!(room.until_used_up()[1].text, "n == 0 || n < cpa_bytes_left(p)");
 //! ```
 //!
 //! | Module | Contents |
 //! |---|---|
-//! | `condition` | a condition, and its conversion from the facts of abstract interpretation |
+//! | `condition` | a condition, and its weaker forms |
 //! | `templates` | the [`Guesser`], which has the crate `candidates` compare the variables that a statement names |
 //! | `comparability` | which variables it makes sense to compare |
 //! | `sites` | the statements at which candidates are tried |

@@ -225,7 +225,10 @@ impl<'a> Scope<'a> {
 
     fn candidate(&self, text: String, terms: &[&Term<'a>]) -> Candidate {
         let dereferenced = terms.iter().flat_map(|it| &it.dereferenced).unique().cloned().collect();
-        Candidate { site: self.site, condition: Condition { text, dereferenced, measured: None } }
+        Candidate {
+            site: self.site,
+            condition: Condition { text, dereferenced, measured: None, count: None },
+        }
     }
 
     /// The candidate that `pointer` has room for `count` elements.
@@ -236,6 +239,8 @@ impl<'a> Scope<'a> {
         let text = format!("{} <= cpa_bytes_left({}){divisor}", count.text, pointer.text);
         let mut candidate = self.candidate(text, &[count, pointer]);
         candidate.condition.measured = Some(pointer.text.clone());
+        let is_variable = matches!(count.entity, Entity::Variable(_)) && !count.text.contains(' ');
+        candidate.condition.count = (size == 1 && is_variable).then(|| count.text.clone());
         Some(candidate)
     }
 

@@ -4,14 +4,16 @@
 
 use std::collections::BTreeMap;
 
-use c_candidates::Condition;
 use cfa::types::Type;
-use cfa::{ExprId, ExprKind, Name, Op, VarId};
+use cfa::{ExprId, ExprKind, IntTy, Name, Op, VarId};
+use mem_invariants::{Measure, Operand, Quantity, Shape, Statement};
 
 use super::code::Code;
 use super::guesses::{Fact, Guesser, base_of, place_of};
+use super::marks::TERMINATOR;
 use super::names::{Named, Names};
-use super::{Dialect, GuessId, Guesses, proposals};
+use super::proposals::Proposal;
+use super::{Dialect, GuessId, Guesses, SIZE};
 use crate::builder::{COUNT, Term};
 use crate::emit::subtraction::c_expression;
 use crate::strategy::memory::invariant::{Invariant, Sum};
@@ -61,9 +63,10 @@ impl<'a> Conditions<'a> {
         code: &'a Code<'a>,
         names: &'a Names<'a>,
         invariant: &'a Invariant<'a>,
+        has_marks: bool,
     ) -> Self {
-        let guesser =
-            Guesser::new(invariant, names.frame, &|var| current(names, invariant, var).is_some());
+        let is_named = |var| current(names, invariant, var).is_some();
+        let guesser = Guesser::new(invariant, names.frame, &is_named, has_marks);
         Self { code, names, invariant, guesser }
     }
 
@@ -73,7 +76,7 @@ impl<'a> Conditions<'a> {
         &self,
         site: usize,
         wanted: &Guesses,
-        proposed: &[Condition],
+        proposed: &[Proposal],
     ) -> Vec<Conjunct> {
         let is_wanted = |id: &GuessId, is_reliable: bool| match wanted {
             Guesses::Reliable => is_reliable,
@@ -86,9 +89,9 @@ impl<'a> Conditions<'a> {
             is_wanted(&id, guess.is_reliable).then(|| self.conjunct(id, &guess.fact))?
         });
         let others =
-            (self.guesser.guesses.len()..).zip(proposed).filter_map(|(index, condition)| {
+            (self.guesser.guesses.len()..).zip(proposed).filter_map(|(index, proposal)| {
                 let id = GuessId { site, index, is_basic: false, is_proposed: true };
-                let text = is_wanted(&id, false).then(|| self.proposal(condition))??;
+                let text = is_wanted(&id, false).then(|| self.proposal(proposal))??;
                 Some(Conjunct {
                     id,
                     text,
@@ -111,23 +114,93 @@ impl<'a> Conditions<'a> {
         found
     }
 
-    /// The text of a proposed condition; `None` if it is of no use, or the dialect cannot express it.
-    fn proposal(&self, condition: &Condition) -> Option<String> {
-        let dialect = self.names.dialect;
-        if !proposals::is_relevant(condition, self.names.site, self.names.frame)
-            || dialect == Dialect::Competition && condition.measured.is_some()
-        {
+    /// The text of a proposal; `None` if it is of no use, or the dialect cannot express it.
+    fn proposal(&self, proposal: &Proposal) -> Option<String> {
+        let Names { site, frame, .. } = self.names;
+        if !proposal.is_relevant(site, frame) {
             return None;
         }
-        let text = condition.with_bytes_left(|pointer| {
-            let is_pointer = |&var: &VarId| self.named(var).is_some_and(|it| it.text == pointer);
-            let moved = self.invariant.carried.keys().copied().find(is_pointer);
-            let size = moved.and_then(|var| self.object_size(var));
-            let size = size.or_else(|| self.names.object_size(pointer)).unwrap_or_default();
-            format!("({size} - {})", self.names.offset(pointer))
-        });
-        let unless_null = condition.dereferenced.iter().map(|pointer| format!("!{pointer} || "));
-        Some(unless_null.chain([text]).collect())
+        match proposal {
+            Proposal::Guessed(condition) => {
+                let left = match &condition.measured {
+                    Some(pointer) => self.bytes_left(pointer)?,
+                    None => String::new(),
+                };
+                let unless_null = condition.dereferenced.iter().map(|it| format!("!{it} || "));
+                Some(unless_null.chain([condition.with_bytes_left(|_| left)]).collect())
+            }
+            Proposal::Known(Statement::Terminated(pointer)) => {
+                self.ends_with_zero(&self.anchor(&pointer.text))
+            }
+            Proposal::UntilUsedUp(count, statement) => {
+                let holds = statement.condition(site.program.machine, |it| self.operand(it))?;
+                Some(format!("{} == 0 || {holds}", count.text))
+            }
+            Proposal::Known(statement) => {
+                statement.condition(site.program.machine, |quantity| self.operand(quantity))
+            }
+        }
+    }
+
+    /// A quantity of abstract interpretation. Its evaluation is defined even for a havocked pointer.
+    fn operand(&self, quantity: &Quantity) -> Option<Operand> {
+        let (names, machine) = (self.names, self.names.site.program.machine);
+        match &quantity.measure {
+            Measure::BytesLeft(pointer) => {
+                Some(quantity.spelled(self.bytes_left(&pointer.text)?, Shape::BytesLeft))
+            }
+            Measure::Offset(_) if names.dialect == Dialect::Competition => None,
+            Measure::Offset(pointer) => {
+                Some(quantity.spelled(names.offset(&pointer.text), Shape::Lvalue))
+            }
+            Measure::Distance { to, from, .. } if names.dialect != Dialect::Acsl => {
+                let [to, from] = [to, from].map(|pointer| names.offset(&pointer.text));
+                let ty = IntTy { signed: true, ..machine.size_type() }.c_name();
+                Some(quantity.spelled(format!("({ty})({to} - {from})"), Shape::Lvalue))
+            }
+            Measure::Integer(_) | Measure::Distance { .. } => quantity.in_source(machine),
+        }
+    }
+
+    /// A pointer into the object of `pointer` that the loop does not move.
+    fn anchor(&self, pointer: &str) -> String {
+        let is_pointer = |&var: &VarId| self.named(var).is_some_and(|it| it.text == pointer);
+        let moved = self.invariant.carried.keys().copied().find(is_pointer);
+        moved.and_then(|var| self.first_pointer(var)).unwrap_or_else(|| pointer.to_owned())
+    }
+
+    fn bytes_left(&self, pointer: &str) -> Option<String> {
+        let size = self.names.object_size(&self.anchor(pointer))?;
+        Some(format!("({size} - {})", self.names.offset(pointer)))
+    }
+
+    /// The condition that the last byte in the object of a fixed pointer is zero. Together with the
+    /// bounds of a cursor, it says that a terminator lies ahead.
+    fn ends_with_zero(&self, pointer: &str) -> Option<String> {
+        self.is_zero_at(pointer, &format!("{} - 1", self.names.object_size(pointer)?))
+    }
+
+    /// The condition that the object of a fixed pointer has a zero byte at an offset; `None` if the
+    /// loop writes no memory.
+    fn is_zero_at(&self, pointer: &str, offset: &str) -> Option<String> {
+        let start = format!("(const char *){pointer} - {}", self.names.offset(pointer));
+        let writes = !self.names.frame.memory.is_empty();
+        writes.then(|| format!("!{pointer} || ({start})[{offset}] == 0"))
+    }
+
+    /// The offset of the terminator that lies ahead of a pointer to characters at the entry of the loop.
+    fn mark(&self, pointer: VarId) -> Option<String> {
+        let pointer = self.named(pointer).filter(|it| self.names.stride(it) == Some(1))?;
+        let call = Named { text: format!("{TERMINATOR}({})", pointer.text), ..pointer };
+        Some(self.names.save_as("end", &format!("{SIZE} "), &call))
+    }
+
+    /// How far a pointer has risen, as a unary expression.
+    fn bytes_moved(&self, pointer: VarId) -> Option<String> {
+        let now = self.named(pointer)?;
+        let first = Named { text: self.first(pointer)?, ..now.clone() };
+        let difference = self.pointer_difference(&now, &first).map(|it| it.text);
+        difference.or_else(|| Some(format!("({} - {})", self.number(&now), self.number(&first))))
     }
 
     fn conjunct(&self, id: GuessId, fact: &Fact) -> Option<Conjunct> {
@@ -156,6 +229,26 @@ impl<'a> Conditions<'a> {
                 (format!("{now} == {value}"), vec![var, self.guesser.leader?])
             }
             Fact::InBounds(var) => (self.in_bounds(var)?, vec![var]),
+            Fact::EndsWithZero(var) => (self.ends_with_zero(&self.first_pointer(var)?)?, vec![]),
+            Fact::PrecedesMark(pointer, index) => {
+                let (mark, mut place) = (self.mark(pointer)?, self.number(&self.named(pointer)?));
+                if let Some(index) = index {
+                    place = format!("{place} + {}", self.named(index)?.text);
+                }
+                (format!("{place} <= {mark}"), index.into_iter().chain([pointer]).collect())
+            }
+            Fact::KeepsMark(pointer) => {
+                (self.is_zero_at(&self.first_pointer(pointer)?, &self.mark(pointer)?)?, vec![])
+            }
+            Fact::Aligned(pointer, stride) => {
+                (format!("{} % {stride} == 0", self.bytes_moved(pointer)?), vec![pointer])
+            }
+            Fact::KeepsPace(pointer) => {
+                let (leader, moved) = (self.guesser.leader?, self.bytes_moved(pointer)?);
+                let element = i128::from(self.names.stride(&self.named(pointer)?)?);
+                let counted = self.iterations(self.invariant.steps[&leader].abs() * element)?;
+                (format!("{moved} == {counted}"), vec![pointer, leader])
+            }
             Fact::Readable(pointer, index) => {
                 (self.readable(pointer, index)?, index.into_iter().chain([pointer]).collect())
             }
@@ -374,8 +467,12 @@ impl<'a> Conditions<'a> {
     /// The size of the object into which a pointer points at the entry of the loop. CBMC 6.6 reports
     /// an error if it is asked about a pointer that has left its object, as a havocked one may have.
     fn object_size(&self, pointer: VarId) -> Option<String> {
-        let first = self.names.base(&base_of(self.invariant.iteration, pointer)?)?.text;
-        self.names.object_size(&first)
+        self.names.object_size(&self.first_pointer(pointer)?)
+    }
+
+    /// The value of a pointer at the entry of the loop.
+    fn first_pointer(&self, pointer: VarId) -> Option<String> {
+        Some(self.names.base(&base_of(self.invariant.iteration, pointer)?)?.text)
     }
 
     /// The condition that a pointer points into its object, or to its end.

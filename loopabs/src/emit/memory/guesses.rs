@@ -34,6 +34,9 @@ const TEMPLATES: [Template; 11] = [
     Template::Lag,
 ];
 
+/// The greatest stride that is guessed for an unrolled loop.
+const MAX_STRIDE: u32 = 256;
+
 /// A candidate in the form in which it is printed.
 #[derive(PartialEq)]
 pub(super) enum Fact {
@@ -50,6 +53,16 @@ pub(super) enum Fact {
     Readable(VarId, Option<VarId>),
     /// The pointer points into its object, or to its end.
     InBounds(VarId),
+    /// The last byte in the object of the pointer is zero.
+    EndsWithZero(VarId),
+    /// The pointer, with the index if there is one, has not passed the terminator that was marked for it.
+    PrecedesMark(VarId, Option<VarId>),
+    /// That terminator is still there.
+    KeepsMark(VarId),
+    /// The pointer has moved by a multiple of this number of bytes.
+    Aligned(VarId, i128),
+    /// The pointer has moved by as many elements as the leader has counted.
+    KeepsPace(VarId),
 }
 
 pub(super) struct Guess {
@@ -102,10 +115,12 @@ pub(super) struct Guesser {
 
 impl Guesser {
     /// Makes the guesses. Only variables that C can name (`is_named`) lead or limit others.
+    /// If the program `has_marks`, it remembers where it has stored terminators.
     pub(super) fn new(
         invariant: &Invariant<'_>,
         frame: &Frame,
         is_named: &dyn Fn(VarId) -> bool,
+        has_marks: bool,
     ) -> Self {
         let vocabulary = vocabulary(invariant, frame, is_named);
         let mut guesses = Vec::<Guess>::new();
@@ -116,8 +131,60 @@ impl Guesser {
                 None => guesses.push(Guess { fact, is_reliable: candidate.is_reliable }),
             }
         }
+        let mut further = terminators(invariant, &guesses, has_marks);
+        further.extend(distances(invariant));
+        for fact in further {
+            if guesses.iter().all(|known| known.fact != fact) {
+                guesses.push(Guess { fact, is_reliable: false });
+            }
+        }
         Self { guesses, leader: vocabulary.leader().map(|id| invariant.variable_of(id)) }
     }
+}
+
+/// The guesses that a terminator lies ahead of each scan, and of each cursor among the `known` guesses.
+fn terminators(invariant: &Invariant<'_>, known: &[Guess], has_marks: bool) -> Vec<Fact> {
+    let iteration = invariant.iteration;
+    let scans = iteration.reads.iter().filter(|it| it.stops_at_zero && it.ty.bits == 8);
+    let mut found = Vec::from_iter(
+        scans.filter_map(|it| Some(Fact::EndsWithZero(iteration.split(it.addr)?.0))),
+    );
+    for guess in known.iter().filter(|_| has_marks) {
+        let (pointer, index) = match guess.fact {
+            Fact::Readable(pointer, index) => (pointer, index),
+            Fact::InBounds(pointer) => (pointer, None),
+            _ => continue,
+        };
+        found.extend([Fact::PrecedesMark(pointer, index), Fact::KeepsMark(pointer)]);
+    }
+    found
+}
+
+/// The guesses for pointers whose steps are unknown, since nested loops or callees move them.
+fn distances(invariant: &Invariant<'_>) -> Vec<Fact> {
+    let Invariant { carried, iteration, steps, builder, .. } = invariant;
+    let is_irregular =
+        |var: &VarId| iteration.changes.contains_key(var) && !steps.contains_key(var);
+    let (pointers, mut counters): (Vec<_>, Vec<_>) =
+        carried.keys().copied().partition(|&var| iteration.is_pointer(var));
+    counters.retain(|&var| is_counter(invariant, var) && steps.get(&var).is_none_or(|it| *it > 0));
+    let mut found = Vec::new();
+    for pointer in pointers.into_iter().filter(is_irregular) {
+        if builder.site.has_inner_loop() {
+            found.push(Fact::KeepsPace(pointer));
+            found.extend((1..=MAX_STRIDE.ilog2()).map(|bits| Fact::Aligned(pointer, 1 << bits)));
+        }
+        // A count of words or fields grows no faster than the cursor.
+        for counter in &counters {
+            let mut excess = Sum::new();
+            for (var, sign) in [(counter, 1), (&pointer, -1)] {
+                add(&mut excess, carried[var].current, sign);
+                add(&mut excess, carried[var].first, -sign);
+            }
+            found.push(Fact::AtMost(excess));
+        }
+    }
+    found
 }
 
 fn vocabulary(

@@ -12,6 +12,7 @@
 //! | `frame`, `stores` | what these edges write; the stores whose ranges are guessed |
 //! | `labels`, `interference` | jumps into the loop; threads and handlers that run beside it |
 //! | `guesses`, `proposals` | the invariant: guesses from the steps of the loop; candidates from `cpa-verify` |
+//! | `marks` | the stores of terminators, which invariants may refer to |
 //! | `names`, `conditions` | C for places and for guesses |
 //! | `replacement`, `contract` | one arbitrary iteration in place of the loop; or an annotation |
 //! | `callees` | the frames of called functions, for ACSL |
@@ -25,6 +26,7 @@ mod functions;
 mod guesses;
 mod interference;
 mod labels;
+pub(super) mod marks;
 mod names;
 mod obstacles;
 mod opaque_calls;
@@ -34,7 +36,6 @@ mod stores;
 
 use std::collections::BTreeSet;
 
-use c_candidates::Condition;
 use c_sema::SemanticModel;
 use c_syntax::ast::Ast;
 use cfa::{Fault, LoopSite, Program};
@@ -46,10 +47,11 @@ use self::frame::Frame;
 use self::functions::Functions;
 use self::interference::Interference;
 use self::names::Names;
+use self::proposals::Proposal;
 use crate::builder::Builder;
 use crate::context::Site;
 use crate::effects::Facts;
-use crate::emit::{self, Template};
+use crate::emit::{self, Library, Template};
 use crate::strategy::memory::invariant::Invariant;
 use crate::strategy::memory::iteration::Iteration;
 
@@ -115,7 +117,8 @@ pub(crate) fn templates(
     dialect: Dialect,
     tests_contracts: bool,
     wanted: &Guesses,
-    proposals: &[Vec<Condition>],
+    proposals: &[Vec<Proposal>],
+    library: &Library,
 ) -> Vec<Result<Template, String>> {
     let program = facts.program;
     let cfa::CheckedModule { module, replay_graph, .. } = &*program.checked;
@@ -158,7 +161,8 @@ pub(crate) fn templates(
         let iteration = Iteration::of(&builder);
         let hidden = guesses::changed_unseen(&iteration, &frame);
         let invariant = Invariant::new(&builder, &iteration, &hidden);
-        let conditions = Conditions::new(&code, &names, &invariant);
+        let conditions =
+            Conditions::new(&code, &names, &invariant, library.knows_terminators(file));
         let conjuncts =
             conditions.conjuncts(index, wanted, proposals.get(index).map_or(&[], Vec::as_slice));
         match dialect {

@@ -109,7 +109,19 @@ impl<'a> Names<'a> {
     }
 
     /// The name of a variable that is declared with the prefix `ty` and saves a value.
-    pub(super) fn save(&self, ty: &str, Named { text, guard, .. }: &Named) -> String {
+    pub(super) fn save(&self, ty: &str, named: &Named) -> String {
+        let tokens = tokenize(&named.text);
+        let word = tokens.iter().rfind(|token| token.text.starts_with(char::is_alphabetic));
+        self.save_as(word.map_or("value", |token| token.text), ty, named)
+    }
+
+    /// Like [`Self::save`], with a `word` for the name.
+    pub(super) fn save_as(
+        &self,
+        word: &str,
+        ty: &str,
+        Named { text, guard, .. }: &Named,
+    ) -> String {
         // CBMC 6.6 rejects a choice between an array and `0`.
         let cast = if ty == "void *" { "(void *)" } else { "" };
         let value =
@@ -118,9 +130,7 @@ impl<'a> Names<'a> {
         {
             return known.name.clone();
         }
-        let tokens = tokenize(text);
-        let word = tokens.iter().rfind(|token| token.text.starts_with(char::is_alphabetic));
-        let name = self.fresh("old", word.map_or("value", |token| token.text));
+        let name = self.fresh("old", word);
         self.saved.borrow_mut().push(Saved { ty: ty.to_owned(), name: name.clone(), value });
         name
     }

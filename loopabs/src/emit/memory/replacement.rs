@@ -27,13 +27,6 @@ const BUILTINS: [(&str, &str, &str); 7] = [
     ("int *", "__errno_location", "void"),
 ];
 
-/// What a havoc of bytes relies on, since a pointer may be among them.
-const POINTERS_ASSUMPTION: &str = "the other verifier follows or reports each write through a \
-    havocked pointer; CBMC 6.6 can miss a write that is guarded by a comparison of that pointer";
-
-const ONLY_FOR_CBMC_ADVICE: &str = "the file calls built-in functions of CBMC, so only CBMC and \
-    cpa-verify compile it; --sv-comp writes C for any verifier";
-
 const NONDET_MEMORY_ADVICE: &str = "the file defines __VERIFIER_nondet_memory by a loop over the \
     bytes, which a bounded model checker must unwind completely";
 
@@ -411,7 +404,7 @@ impl Replacement<'_> {
             self.out.declare(format!("extern {result} {name}({parameters});\n"));
         }
         if text.contains("__CPROVER_") {
-            self.out.add_directives(header::ONLY_FOR_CBMC, ONLY_FOR_CBMC_ADVICE);
+            self.out.add_directives(header::ONLY_FOR_CBMC, header::ONLY_FOR_CBMC_ADVICE);
         }
         if text.contains("__VERIFIER_nondet_memory") {
             // The definition calls the function that yields any byte.
@@ -517,7 +510,7 @@ impl Replacement<'_> {
 
         let mut assumptions = self.code.assumptions.clone();
         if skipping.iter().any(|statement| statement.contains("__CPROVER_havoc_")) {
-            assumptions.insert(POINTERS_ASSUMPTION);
+            assumptions.insert(header::POINTERS_ASSUMPTION);
         }
         let span = self.code.site.statement.span;
         let opaque_calls =

@@ -7,7 +7,7 @@ use candidates::{Approach, Comparison, Formula, Monomial, Origin, Template};
 use cfa::{BinOp, CmpOp, ExprId, ExprKind, IntTy, UnOp, VarId};
 
 use super::Claim;
-use super::iteration::{Change, Iteration};
+use super::iteration::{Change, Iteration, Read};
 use crate::builder::{Builder, COUNT, Term};
 
 /// The templates of J(k).
@@ -36,6 +36,16 @@ pub(crate) struct Carried<'b> {
     pub(crate) saved: VarId,
 }
 
+/// The element that the previous iteration has read, in a scan that stops at 0. It counts as 0 if it
+/// cannot be read. So if it is not 0, and its object ends with 0, the current element can be read.
+pub(crate) struct Passed<'b> {
+    /// The address of the current element.
+    pub(crate) addr: Term<'b>,
+    /// What each iteration adds to that address.
+    pub(crate) step: i128,
+    pub(crate) ty: IntTy,
+}
+
 /// The guessed invariant J(k) of a loop head after k > 0 iterations: the instances of the
 /// templates, without the claims that have been refuted.
 pub(crate) struct Invariant<'b> {
@@ -47,6 +57,8 @@ pub(crate) struct Invariant<'b> {
     refuted: &'b BTreeSet<Claim>,
     /// What each iteration adds to the induction variables.
     pub(crate) steps: BTreeMap<VarId, i128>,
+    /// The elements that scans have just passed, by their auxiliary variables.
+    pub(crate) passed: BTreeMap<VarId, Passed<'b>>,
 }
 
 impl<'b> Invariant<'b> {
@@ -71,7 +83,14 @@ impl<'b> Invariant<'b> {
                 steps.insert(var, low);
             }
         }
-        Self { builder, iteration, counter: builder.auxiliary("count"), carried, refuted, steps }
+        let (counter, passed) = (builder.auxiliary("count"), BTreeMap::new());
+        let mut this = Self { builder, iteration, counter, carried, refuted, steps, passed };
+        for &Read { addr, ty, .. } in iteration.reads.iter().filter(|read| read.stops_at_zero) {
+            if let Some(step) = this.slope(addr).filter(|step| *step != 0) {
+                this.passed.insert(builder.auxiliary("passed"), Passed { addr, step, ty });
+            }
+        }
+        this
     }
 
     pub(crate) fn count(&self) -> Term<'b> {
@@ -127,6 +146,12 @@ impl<'b> Invariant<'b> {
                 }
             };
             all.extend(self.encode(&candidate.formula).map(|holds| (claim, holds)));
+        }
+        for (rank, (&var, &Passed { ty, .. })) in self.passed.iter().enumerate() {
+            let claim =
+                Claim::Instance { template: Template::Sentinel, origin: Origin::Other, rank };
+            let zero = self.builder.constant(ty, 0);
+            all.push((claim, self.builder.read(var, ty).compare(CmpOp::Ne, zero)));
         }
         // Equal conjuncts are one guess, which has the name of the first.
         let mut seen = BTreeSet::new();

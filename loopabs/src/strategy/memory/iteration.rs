@@ -40,6 +40,10 @@ pub(crate) struct Read<'b> {
     pub(crate) addr: Term<'b>,
     /// Whether it takes place whenever the loop comes to its head.
     pub(crate) precedes_branches: bool,
+    pub(crate) ty: IntTy,
+    value: Term<'b>,
+    /// Whether the loop is left if the value is 0.
+    pub(crate) stops_at_zero: bool,
 }
 
 /// An assignment to a variable or a cell within an iteration, given by the values before and after
@@ -234,11 +238,12 @@ impl<'b> Iteration<'b> {
             }
             Op::Load { var, addr, region } if is_tracked => {
                 let (ty, addr) = (program.var(var).ty, self.evaluate(values, addr));
-                self.reads.push(Read { addr, precedes_branches: !self.has_branched });
                 let value = match self.cell(edge, addr, region, ty, self.is_pointer(var)) {
                     Some((cell, cell_ty)) => self.value(values, cell, cell_ty).cast(ty),
                     None => self.unknown(ty),
                 };
+                let precedes_branches = !self.has_branched;
+                self.reads.push(Read { addr, precedes_branches, ty, value, stops_at_zero: false });
                 self.assign(values, var, value);
             }
             Op::Store { addr, value, region } if is_tracked => {
@@ -322,6 +327,11 @@ impl<'b> Iteration<'b> {
                 cond.compare(op, self.builder.constant(cond.ty(), 0))
             }
         };
+        for read in self.reads.iter_mut().filter(|_| alternative == Alternative::Leaves) {
+            let zero = self.builder.constant(read.ty, 0);
+            let at_zero = cond.replace(&|part| (part.id == read.value.id).then_some(zero));
+            read.stops_at_zero |= at_zero.as_const() == Some(0) && cond.as_const().is_none();
+        }
         if self.is_known(cond) {
             self.branches.push(Branch { edge, cond, alternative });
         }

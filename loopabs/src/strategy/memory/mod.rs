@@ -17,7 +17,7 @@ use cfa::{Module, Op, Program, VarId};
 use cfa_passes::Lowered;
 use cfa_passes::iteration::{Base, GuessedLoop, Quantity, abstract_loops};
 
-use self::invariant::Invariant;
+use self::invariant::{Invariant, Passed};
 use self::iteration::{Iteration, object_of};
 use crate::builder::Builder;
 use crate::context::Site;
@@ -119,6 +119,20 @@ fn quantity(invariant: &Invariant<'_>, module: &mut Module, var: VarId) -> Optio
         Some(Quantity::Count)
     } else if let Some((&current, _)) = carried.iter().find(|(_, carried)| carried.saved == var) {
         Some(Quantity::First(quantity(invariant, module, current)?.into()))
+    } else if let Some(&Passed { addr, step, ty }) = invariant.passed.get(&var) {
+        let (pointer, offset) = iteration.split(addr)?;
+        let start = match quantity(invariant, module, pointer)? {
+            Quantity::Pointer(Base::Value(start)) => start,
+            Quantity::Pointer(Base::Object(id)) => module.exprs.address(id, 0, addr.ty()),
+            _ => return None,
+        };
+        if offset.vars().iter().any(|index| index.index() >= module.vars.len()) {
+            return None;
+        }
+        let offset = offset.cast(addr.ty());
+        let offset = module.exprs.import(&invariant.builder.exprs(), offset.id, &|var| var);
+        let current = Base::Value(module.exprs.offset(start, offset, 1));
+        Some(Quantity::Cell(current, (-step).try_into().ok()?, ty))
     } else if let Some(object) = object_of(var) {
         Some(Quantity::Pointer(Base::Object(object)))
     } else if let Some(cell) = iteration.cell_of(var) {

@@ -12,7 +12,7 @@ use cfa::types::{Kind, Length, RecordId, Type};
 use cfa::{CheckedModule, Declaration, IntTy, Scope, VarId};
 use cfa_analysis::Damage;
 use cpa_core::domain::Detail;
-use mem_invariants::Heap;
+use mem_invariants::{Heap, Path};
 use mem_numbers::Form;
 use mem_values::{Class, Place};
 use numeric::Interval;
@@ -30,7 +30,7 @@ const MAX_ELEMENTS: usize = 4;
 /// An integer, pointer or array with its value. The value of an array is its address.
 #[derive(Clone)]
 pub(super) struct Lvalue<'d> {
-    pub(super) text: String,
+    pub(super) path: Path,
     pub(super) ty: &'d Type,
     /// The form of an integer is its exact value.
     pub(super) value: Value,
@@ -65,6 +65,7 @@ impl<'d> Snapshot<'d> {
             unfollowed: VecDeque::new(),
             followed: Vec::new(),
             dereferences: 0,
+            variables: Vec::new(),
         };
         let is_local = |variable: &&Declaration| variable.visible.end != u32::MAX;
         let (mut locals, globals): (Vec<_>, Vec<_>) = variables.iter().copied().partition(is_local);
@@ -75,7 +76,7 @@ impl<'d> Snapshot<'d> {
     }
 
     pub(super) fn get(&self, text: &str) -> Option<&Lvalue<'d>> {
-        self.lvalues.iter().find(|lvalue| lvalue.text == text)
+        self.lvalues.iter().find(|lvalue| lvalue.path.text == text)
     }
 }
 
@@ -101,6 +102,8 @@ struct Reader<'a, 'h, 'd> {
     followed: Vec<(Value, &'d Type)>,
     /// The number of pointers through which the current lvalue is reached.
     dereferences: usize,
+    /// The variables that the current lvalue names.
+    variables: Vec<String>,
 }
 
 impl<'d> Reader<'_, '_, 'd> {
@@ -118,6 +121,7 @@ impl<'d> Reader<'_, '_, 'd> {
                 }
                 None => Storage::Parts(variable),
             };
+            self.variables = vec![variable.name.to_string()];
             self.read(variable.name.to_string(), &variable.ty, storage);
         }
         while let Some(pointer) = self.unfollowed.pop_front() {
@@ -159,7 +163,8 @@ impl<'d> Reader<'_, '_, 'd> {
             (_, Some(object)) => is_in_bounds = self.is_inside(object, value.form, 0),
             (_, None) => {}
         }
-        let lvalue = Lvalue { text, ty, value, is_in_bounds, dereferences: self.dereferences };
+        let path = Path { text, variables: self.variables.clone() };
+        let lvalue = Lvalue { path, ty, value, is_in_bounds, dereferences: self.dereferences };
         self.unfollowed.push_back(lvalue.clone());
         self.lvalues.push(lvalue);
     }
@@ -183,7 +188,8 @@ impl<'d> Reader<'_, '_, 'd> {
     }
 
     /// Lists what a pointer or array leads to, if it certainly has a live object.
-    fn follow(&mut self, Lvalue { text, ty, value, .. }: &Lvalue<'d>) {
+    fn follow(&mut self, Lvalue { path, ty, value, .. }: &Lvalue<'d>) {
+        let text = &path.text;
         let (Some(target), Some(object)) = (ty.inner(), value.object) else {
             return;
         };
@@ -195,6 +201,7 @@ impl<'d> Reader<'_, '_, 'd> {
             return;
         }
         self.followed.push((*value, target));
+        self.variables.clone_from(&path.variables);
         if let Some(record) = target.record() {
             return self.read_members(
                 &format!("{text}->"),
@@ -210,23 +217,28 @@ impl<'d> Reader<'_, '_, 'd> {
         for cell in cells.take(MAX_ELEMENTS) {
             let index = cell.offset.minus(&value.form).and_then(|it| it.divided(bytes.into()));
             if let Some(index) = index.and_then(|index| self.subscript(&index, ty)) {
-                self.read(format!("{text}[{index}]"), target, Storage::Memory(object, cell.offset));
+                self.variables = [&path.variables[..], &index.variables].concat();
+                self.read(
+                    format!("{text}[{}]", index.text),
+                    target,
+                    Storage::Memory(object, cell.offset),
+                );
             }
         }
     }
 
     /// A constant or a listed integer with the value `index`, for a subscript of the type `base`.
-    fn subscript(&self, index: &Form, base: &Type) -> Option<String> {
+    fn subscript(&self, index: &Form, base: &Type) -> Option<Path> {
         if let Some(length) = base.length()
             && !self.state.numbers.bounds(index).leq(Interval::new(0, i128::from(length) - 1))
         {
             return None;
         }
         if let Some(constant) = index.as_constant() {
-            return Some(constant.to_string());
+            return Some(Path { text: constant.to_string(), variables: Vec::new() });
         }
         let is_equal = |it: &&Lvalue<'_>| it.ty.integer().is_some() && it.value.form == *index;
-        self.lvalues.iter().find(is_equal).map(|lvalue| lvalue.text.clone())
+        self.lvalues.iter().find(is_equal).map(|lvalue| lvalue.path.clone())
     }
 
     /// The type in which the module holds an integer or pointer.

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Comparisons of numbers and of pointers, and the states in which they hold.
 
-use cfa::{CmpOp, ExprId, ExprKind, MARGIN, ObjectOp, PointerExpr, Scope};
+use cfa::{BinOp, CmpOp, ExprId, ExprKind, MARGIN, ObjectOp, PointerExpr, Scope};
 use mem_invariants::{Heap, Kind};
 use mem_numbers::{Form, HUGE, Infeasible, Purpose, Range};
 use mem_values::{Class, Flags, Offsets, Place, Target, Values};
@@ -9,7 +9,7 @@ use numeric::Interval;
 
 use super::floats::compares_floats;
 use crate::facts::{Arenas, Fact, Facts, Frames, Relations, Strings};
-use crate::state::{Cell, Object, ObjectIndex, State, Value};
+use crate::state::{Cell, Object, ObjectIndex, Operation, State, Value};
 
 /// The size of a condition beyond which its disjuncts are not analysed one by one.
 const LARGE_DISJUNCTION: u32 = 64;
@@ -525,7 +525,52 @@ impl State {
             self.select_holders(heap, is_tested, Self::may_be_among)?;
         }
         self.undo_wrap_around(difference)?;
-        self.announce_test(heap, difference)
+        self.announce_test(heap, difference)?;
+        self.exclude_zero_operands(heap, difference)
+    }
+
+    /// Concludes that a character is not 0 if a test excludes what a remembered operation would yield for 0. So
+    /// `(*p & 0x60) == 0x40` and `(*p | 32) == 'e'` pass no terminator.
+    fn exclude_zero_operands(&mut self, heap: &mut Heap, tested: &Form) -> Result<(), Infeasible> {
+        let characters = Interval::new(i8::MIN.into(), u8::MAX.into());
+        let mut narrowed =
+            smallvec::SmallVec::<_, 4>::from_iter(tested.terms().iter().map(|it| it.0));
+        // An operation is remembered after those that yield its operands.
+        for at in (0..self.operations.len()).rev() {
+            let Operation { op, ty, operands, result } = self.operations[at];
+            if !result.terms().iter().any(|term| narrowed.contains(&term.0)) {
+                continue;
+            }
+            let (operand, for_zero) = match (op, operands.map(|it| it.as_constant())) {
+                (None, _) => (operands[0], 0),
+                (Some(op @ (BinOp::BitAnd | BinOp::BitOr | BinOp::BitXor)), known) => {
+                    let of = |constant| if op == BinOp::BitAnd { 0 } else { constant };
+                    match known {
+                        [None, Some(constant)] => (operands[0], of(constant)),
+                        [Some(constant), None] => (operands[1], of(constant)),
+                        _ => continue,
+                    }
+                }
+                (Some(BinOp::Shr | BinOp::Div | BinOp::Rem), _) => (operands[0], 0),
+                _ => continue,
+            };
+            // The form of a result is only congruent to its value.
+            let results = self.numbers.interval(&result);
+            let is_excluded = |value: i128| {
+                results.fits(ty)
+                    && (!results.contains(ty.wrap(value))
+                        || value == 0 && self.numbers.excludes_zero(&result))
+            };
+            if let Some(symbol) = operand.as_symbol()
+                && self.numbers.interval(&operand).leq(characters)
+                && is_excluded(for_zero)
+            {
+                self.numbers.assume_nonzero(&operand)?;
+                self.announce_test(heap, &operand)?;
+                narrowed.push(symbol);
+            }
+        }
+        Ok(())
     }
 
     /// Equates the result of each remembered conversion in `tested` with its operand, once it is clear how often that
@@ -572,7 +617,7 @@ impl State {
 
     /// Restricts the operand of each remembered `x & mask` whose result has become known.
     fn assume_masked_bits(&mut self) -> Result<(), Infeasible> {
-        for operation in self.operations.iter().filter(|it| it.op == Some(cfa::BinOp::BitAnd)) {
+        for operation in self.operations.iter().filter(|it| it.op == Some(BinOp::BitAnd)) {
             if let Some(mask) = operation.operands[1].as_constant()
                 && let Some(value @ 0..) = self.numbers.interval(&operation.result).as_constant()
             {
