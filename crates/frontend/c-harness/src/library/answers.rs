@@ -31,9 +31,10 @@ pub const ANSWERS_SUFFIX: &str = ".cpa.h";
 /// What the macros of `<cpa.h>` expand to.
 const PROTOCOL_VARIABLE: &str = "__CPROVER_protocol_";
 /// The starts of the protocols that only list functions: those that are not called, those whose objects
-/// do not overlap, and those whose callbacks do not call the library.
+/// do not overlap with others of their type or of another type, and those whose callbacks do not call the library.
 const NEVER: &str = "never:";
 const ONE_OBJECT: &str = "one object:";
+const ONE_TYPE: &str = "one type:";
 const NO_REENTRY: &str = "no reentry:";
 const TYPE_INVARIANT: &str = "__CPROVER_type_invariant_";
 const IS_FRESH: &str = "__CPROVER_is_fresh";
@@ -105,13 +106,15 @@ pub(super) fn read(interface: &Interface<'_>) -> Result<(Knowledge, Vec<Span>), 
         let location = interface.location(host, host.tokens[at].start as u32);
         let text = literal.text.trim_matches('"');
         if let Some(start) =
-            [NEVER, ONE_OBJECT, NO_REENTRY].into_iter().find(|it| text.starts_with(it))
+            [NEVER, ONE_OBJECT, ONE_TYPE, NO_REENTRY].into_iter().find(|it| text.starts_with(it))
         {
             for name in text[start.len()..].split(',').map(str::trim) {
                 if !is_public(interface, name) {
                     return Err(format!("{location}: {}", not_callable(interface, name)));
                 } else if start == NEVER {
                     knowledge.about(name).exclude();
+                } else if start == ONE_TYPE {
+                    knowledge.about(name).has_single_type = true;
                 } else if start == NO_REENTRY {
                     knowledge.about(name).forbids_reentry = true;
                 } else {
@@ -318,6 +321,11 @@ pub(super) fn exclusion(functions: &[&LeftOut]) -> String {
 /// The statement that only one of the objects of a `function` is in use at a time.
 pub(super) fn single_object(function: &str) -> String {
     format!("cpa_protocol({ONE_OBJECT} {function})")
+}
+
+/// The statement that no object of another type is in use together with those of some `functions`.
+pub(super) fn single_type(functions: &[&str]) -> String {
+    format!("cpa_protocol({ONE_TYPE} {})", functions.join(", "))
 }
 
 /// The statement that the callbacks of a `function` do not call the library.

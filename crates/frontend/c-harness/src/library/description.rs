@@ -26,6 +26,9 @@ pub(super) fn of(
         let idle = if lifecycle.is_registered() { ", and any number of idle ones" } else { "" };
         orders.push(format!("also two '{}' at the same time{idle}", lifecycle.name));
     }
+    if protocol.mixes_lives() {
+        orders.push("also one object of each kind at the same time".into());
+    }
     if !global.operations.is_empty() {
         orders.push(format!("any sequence of {}", names(&global.operations, ", ")));
     }

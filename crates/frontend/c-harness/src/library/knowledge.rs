@@ -121,6 +121,8 @@ pub(super) struct Facts {
     pub(super) is_excluded: bool,
     /// Whether an answer says that only one of its objects is in use at a time.
     pub(super) has_single_object: bool,
+    /// Whether an answer says that no object of another type lives together with its own.
+    pub(super) has_single_type: bool,
     /// Whether an answer says that its callbacks do not call the library.
     pub(super) forbids_reentry: bool,
     /// Why the function is not called.

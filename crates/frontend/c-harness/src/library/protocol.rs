@@ -24,6 +24,9 @@ pub(super) const MAY_END_LIFE: &str =
 /// Another of these reasons.
 pub(super) const UNLISTED: &str = "cpa_protocol does not list it";
 
+/// The most calls with which a driver mixes the lives of different objects. It makes each of them eight times.
+const MAX_MIXED_CALLS: usize = 32;
+
 /// All from which a protocol is planned.
 pub(super) struct Library<'a> {
     pub(super) interface: &'a Interface<'a>,
@@ -90,6 +93,11 @@ impl Lifecycle<'_> {
     pub(super) fn may_overlap(&self) -> bool {
         (self.shares_globals() || self.phases.calls().any(Call::has_second_object))
             && !self.phases.calls().any(|call| call.facts.has_single_object)
+    }
+
+    /// The name of the first function of a life.
+    pub(super) fn first_function(&self) -> &str {
+        self.phases.calls().next().expect("a life has a call").function.name
     }
 
     /// Whether the global state may tell how many objects exist.
@@ -217,6 +225,22 @@ impl<'a> Protocol<'a> {
             && on_objects
                 .chain(&self.global.operations)
                 .any(|call| call.function.may_write_globals())
+    }
+
+    /// The different lives that may influence each other if they overlap, unless answers forbid that.
+    pub(super) fn mixed_lives(&self) -> Vec<&Lifecycle<'a>> {
+        let may_mix =
+            |it: &&Lifecycle<'_>| !it.phases.calls().any(|call| call.facts.has_single_type);
+        let lives = Vec::from_iter(self.lifecycles.iter().filter(may_mix));
+        let is_mixed = lives.len() > 1 && lives.iter().any(|it| it.shares_globals());
+        if is_mixed { lives } else { Vec::new() }
+    }
+
+    /// Whether the driver has scenarios for [those lives](Self::mixed_lives). If they are too large, it asks instead.
+    pub(super) fn mixes_lives(&self) -> bool {
+        let lives = self.mixed_lives();
+        let calls = lives.iter().flat_map(|it| it.phases.calls());
+        !lives.is_empty() && calls.count() <= MAX_MIXED_CALLS
     }
 
     /// Whether only a guess says that no call follows the release of the global state.

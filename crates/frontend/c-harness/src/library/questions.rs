@@ -30,7 +30,7 @@ use cfa::{Fault, Span};
 use itertools::Itertools;
 
 use self::experiments::Experiments;
-pub(super) use self::omissions::{about_omissions, unanswered};
+pub(super) use self::omissions::{about_mixing, about_omissions, unanswered};
 use super::USUAL_LENGTH;
 use super::answers::{self, has_elements};
 use super::calls::{Call, Outcome};

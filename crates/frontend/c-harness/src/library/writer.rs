@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Turns a protocol into the lines of a driver.
 //!
-//! A *scenario* is the life of one object, the overlapping lives of two, or the calls that need none. The driver for trials has the
+//! A *scenario* is the life of one object, the overlapping lives of several, or the calls that need none. The driver for trials has the
 //! same calls as the real one, but each array has ample room and is never freed, no result is tested,
 //! and a destructor may be called like an operation.
 
@@ -20,7 +20,8 @@ use super::calls::Call;
 use super::effects::Origin;
 use super::handles::Memory;
 use super::protocol::{Library, Lifecycle, Protocol};
-use super::{LeftOut, USUAL_LENGTH};
+use super::questions::about_mixing;
+use super::{LeftOut, USUAL_LENGTH, answers};
 use crate::Bounds;
 use crate::builder::Builder;
 use crate::code::Code;
@@ -42,14 +43,16 @@ pub(super) struct Program {
     pub(super) inputs: BTreeMap<String, Vec<String>>,
 }
 
-/// A scenario in which the lives of two objects overlap.
+/// A scenario in which the lives of objects overlap.
 pub(super) struct Overlap {
     /// The name of its function.
     pub(super) scenario: String,
-    /// The type of the objects.
-    pub(super) ty: String,
-    /// The first function of their lives.
+    /// The first function of one of these lives.
     pub(super) function: String,
+    /// The question whether that overlap is forbidden.
+    pub(super) question: String,
+    /// The answer that forbids it.
+    pub(super) answer: String,
 }
 
 /// Writes the driver. Fails with a function whose arguments cannot be built.
@@ -131,9 +134,26 @@ impl<'w, 'a> Writer<'w, 'a> {
             let scenario = self.code().fresh_global(&format!("use_two_{noun}"));
             self.function(&scenario, "static ", |writer| writer.overlapping_lives(lifecycle))?;
             scenarios.push(scenario.clone());
-            let first = lifecycle.phases.calls().next().expect("a life has a call");
-            let (ty, function) = (lifecycle.name.clone(), first.function.name.into());
-            self.overlaps.push(Overlap { scenario, ty, function });
+            let function = lifecycle.first_function().to_owned();
+            let question = format!(
+                "is only one `{}` in use at a time? It fails if the lives of several overlap",
+                lifecycle.name
+            );
+            let answer = answers::single_object(&function);
+            self.overlaps.push(Overlap { scenario, function, question, answer });
+        }
+        if self.protocol.mixes_lives() && !self.is_trial {
+            let mut lives = self.protocol.mixed_lives();
+            for name in ["use_all", "use_all_reversed"] {
+                let scenario = self.code().fresh_global(name);
+                self.function(&scenario, "static ", |writer| writer.mixed_lives(&lives))?;
+                scenarios.push(scenario.clone());
+                let (question, answer) = about_mixing(self.protocol);
+                let question = format!("{question} It fails if their lives overlap");
+                let function = lives[0].first_function().into();
+                self.overlaps.push(Overlap { scenario, function, question, answer });
+                lives.reverse();
+            }
         }
         self.function("main", "", |writer| {
             let life = |writer: &mut Self| {
@@ -292,10 +312,17 @@ impl<'w, 'a> Writer<'w, 'a> {
         is_swapped: impl Fn(&Call<'a>) -> bool,
         failure_flag: Option<&String>,
     ) -> Result<(), LeftOut> {
-        if operations.is_empty() {
-            return Ok(());
-        }
-        let guard = failure_flag.map(|flag| format!("!{flag} && ")).unwrap_or_default();
+        self.repeat(&self.sites(operations, objects, is_swapped, failure_flag), failure_flag)
+    }
+
+    /// The calls of the `operations` on some `objects`.
+    fn sites<'s>(
+        &self,
+        operations: &[&'s Call<'a>],
+        objects: &[&'s Object<'w, 'a>],
+        is_swapped: impl Fn(&Call<'a>) -> bool,
+        failure_flag: Option<&String>,
+    ) -> Vec<Site<'s, 'a>> {
         let mut sites = Vec::new();
         for call in operations {
             let flag = failure_flag.filter(|_| call.must_succeed).cloned();
@@ -314,9 +341,22 @@ impl<'w, 'a> Writer<'w, 'a> {
                 sites.push(Site::new(call, &[second, first], on_failure));
             }
         }
+        sites
+    }
+
+    /// The loop that makes the calls of some `sites` in any order, until the `failure_flag` is set.
+    fn repeat(
+        &mut self,
+        sites: &[Site<'_, 'a>],
+        failure_flag: Option<&String>,
+    ) -> Result<(), LeftOut> {
+        if sites.is_empty() {
+            return Ok(());
+        }
+        let guard = failure_flag.map(|flag| format!("!{flag} && ")).unwrap_or_default();
         let prepared: Vec<_> = sites.iter().map(|site| self.prepare(site)).try_collect()?;
-        self.open_loop(&guard, names(&sites));
-        self.switch(names(&sites), |writer, at| writer.call(&sites[at], prepared[at].clone()))?;
+        self.open_loop(&guard, names(sites));
+        self.switch(names(sites), |writer, at| writer.call(&sites[at], prepared[at].clone()))?;
         self.code().close();
         Ok(())
     }

@@ -108,16 +108,13 @@ impl Guesses {
         })
     }
 
-    /// The question about a failure in the scenario with two objects.
+    /// The question about a failure in a scenario with several objects.
     pub(super) fn about_overlap(&self, experiments: &Experiments<'_>) -> Option<Question> {
         let chosen = experiments.chosen_functions();
         let overlap = self.overlaps.iter().find(|it| chosen.contains(&it.scenario.as_str()))?;
-        let text = format!(
-            "is only one `{}` in use at a time? It fails if the lives of several overlap",
-            overlap.ty
-        );
-        let question = self.subjects[&overlap.function].ask("overlap", text, "")?;
-        Some(Question { yes: answers::single_object(&overlap.function), ..question })
+        let question =
+            self.subjects[&overlap.function].ask("overlap", overlap.question.clone(), "")?;
+        Some(Question { yes: overlap.answer.clone(), ..question })
     }
 }
 

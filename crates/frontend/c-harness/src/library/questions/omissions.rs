@@ -66,7 +66,21 @@ pub(in crate::library) fn about_omissions(
         });
     }
     questions.extend(protocol.lifecycles.iter().flat_map(about_reentry));
+    if !protocol.mixed_lives().is_empty() && !protocol.mixes_lives() {
+        let (text, yes) = about_mixing(protocol);
+        let text = format!("{text} They may share static data");
+        questions.push(Question { topic: "mixed lives".into(), text, yes, no: String::new() });
+    }
     questions
+}
+
+/// The question whether different objects never live together, and the answer that says so.
+pub(in crate::library) fn about_mixing(protocol: &Protocol<'_>) -> (String, String) {
+    let lives = protocol.mixed_lives();
+    let types = lives.iter().map(|it| format!("`{}`", it.name)).unique().join(", ");
+    let sharing = lives.iter().filter(|it| it.shares_globals()).map(|it| it.first_function());
+    let text = format!("is only one kind of object ({types}) in use at a time?");
+    (text, answers::single_type(&Vec::from_iter(sharing.unique())))
 }
 
 /// The questions about the callbacks that get the object, and so could free a part that is in use.

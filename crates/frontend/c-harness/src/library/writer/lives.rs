@@ -45,6 +45,44 @@ impl<'w, 'a> Writer<'w, 'a> {
         Ok(())
     }
 
+    /// One object of each of these `lives`. They are created in this order, get all operations together, and are
+    /// destroyed in the same order or in reverse. Each also gets its own operations after its creation and before its end.
+    pub(super) fn mixed_lives(&mut self, lives: &[&'w Lifecycle<'a>]) -> Result<(), LeftOut> {
+        let unary = |life: &'w Lifecycle<'a>| {
+            let mut operations = self.operations(Some(life));
+            operations.retain(|call| !call.has_second_object());
+            operations
+        };
+        let operations = Vec::from_iter(lives.iter().map(|life| unary(life)));
+        let (flag, mut objects) = (self.failure_flag(&operations.concat()), Vec::new());
+        let flag = flag.as_ref();
+        for (at, (life, own)) in lives.iter().zip(&operations).enumerate() {
+            let on_failure = if at == 0 { OnFailure::Return } else { OnFailure::Discard };
+            objects.push(self.create(life, life.variable, on_failure)?);
+            if at + 1 < lives.len() {
+                self.operate(own, &[&objects[at]], |_| false, flag)?;
+            }
+        }
+        let all = objects.iter().zip(&operations);
+        let sites = all.flat_map(|(object, own)| self.sites(own, &[object], |_| false, flag));
+        self.repeat(&Vec::from_iter(sites), flag)?;
+        self.switch(vec![String::new(); 2], |writer, order| {
+            let (mut all, kept) =
+                (Vec::from_iter(objects.iter().zip(&operations)), writer.kept.len());
+            if order == 1 {
+                all.reverse();
+            }
+            for (at, (object, own)) in all.into_iter().enumerate() {
+                if at > 0 {
+                    writer.operate(own, &[object], |_| false, flag)?;
+                }
+                writer.destroy(object)?;
+            }
+            writer.release_kept(kept);
+            Ok(())
+        })
+    }
+
     /// Creates any number of objects that get no further calls. Returns the variable with their list.
     fn idle_objects(&mut self, lifecycle: &'w Lifecycle<'a>) -> Result<String, LeftOut> {
         let (phases, kept) = (&lifecycle.phases, self.kept.len());
