@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Whether the lengths and strides that go with a pointer show that it is meant to leave its array.
 
+use std::cmp::Ordering;
+
 use c_sema::literals::string_of;
 
 use crate::measures::{Clues, Ingredient, Measure, Part};
@@ -144,14 +146,13 @@ impl<'a> Layout<'_, 'a> {
         let fits = |count: u64, test: fn(&Self, u64) -> bool| {
             !one.is_distant && units.iter().any(|&it| test(self, count.saturating_mul(it)))
         };
-        let sizes = length.iter().filter(|it| it.is_certain).filter_map(|it| match it.part {
-            Part::Member(structure, name) => {
-                self.place.filter(|it| it.offset_in(structure).is_some()).map(|it| it.name == name)
-            }
+        // Where each measured member starts, compared with the array.
+        let starts = length.iter().filter(|it| it.is_certain).filter_map(|it| match it.part {
+            Part::Member(structure, offset) => Some(offset.cmp(&self.place?.offset_in(structure)?)),
             _ => None,
         });
-        let is_sum_of_members =
-            sizes.clone().any(|is_own| is_own) && sizes.clone().any(|is_own| !is_own);
+        let is_sum_of_members = starts.clone().min() == Some(Ordering::Equal)
+            && starts.clone().max() == Some(Ordering::Greater);
         let all = length.iter().map(|it| match it.part {
             Part::Constant(count) if fits(count, Self::is_extent) => {
                 if is_sum_of_members {

@@ -27,8 +27,8 @@ pub(crate) enum Part<'a> {
     Structure(StructureId),
     /// A sum of such a size and something else.
     Extended(StructureId),
-    /// The `sizeof` of a member.
-    Member(StructureId, &'a str),
+    /// The `sizeof` of the member at an offset.
+    Member(StructureId, u64),
     /// The distance from the named member to another place in its structure.
     Distance(StructureId, &'a str),
     /// An address in the named member of a structure, or else one that is computed from that of the structure.
@@ -143,7 +143,7 @@ impl<'a> Tracer<'_, 'a> {
             Expr::SizeofValue(operand) => {
                 self.add(self.sized((file, at)).map(Part::Structure), context);
                 let place = structures.place(unit, operand);
-                self.add(place.map(|it| Part::Member(it.outermost().0, it.name)), context);
+                self.add(place.map(|it| Part::Member(it.outermost().0, it.outermost().1)), context);
             }
             Expr::SizeofType(_) => self.add(self.sized((file, at)).map(Part::Structure), context),
             Expr::Offsetof(_, ref path) => {
