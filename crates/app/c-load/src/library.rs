@@ -183,7 +183,7 @@ impl<'a> Library<'a> {
             trees,
             public,
             host,
-            self.documentation(&sources),
+            self.documentation(&sources, headers),
             self.max_length,
             &trials::Lowering { trees, programs },
         ) {
@@ -197,14 +197,16 @@ impl<'a> Library<'a> {
         }
     }
 
-    /// What the comments in the user's headers say, and those in the files if no header is named.
-    fn documentation(&self, sources: &[Source]) -> Documentation {
+    /// What the comments in the user's headers say, and those in the files if there are no public `headers`.
+    fn documentation(&self, sources: &[Source], headers: &[PathBuf]) -> Documentation {
         let used = sources.iter().flat_map(|it| crate::users_files(&it.text)).unique().map(to_path);
         let files = used.filter(|it| self.headers.is_empty() || has_extension(it, "h"));
         // A line marker may name what is no file.
-        Documentation::read(
-            files.filter(|it| it.is_file()).filter_map(|it| c_build::read(&it).ok()),
-        )
+        let read = |file: PathBuf| {
+            let is_public = file.canonicalize().is_ok_and(|it| headers.contains(&it));
+            Some((c_build::read(&file).ok()?, is_public))
+        };
+        Documentation::read(files.filter(|it| it.is_file()).filter_map(read))
     }
 
     /// Whether the user has asked for a file, which is not just needed by another.

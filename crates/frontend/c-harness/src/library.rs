@@ -25,7 +25,7 @@
 //! |---|---|
 //! | `interface`, `extent`, `conditions` | the public functions; the code behind them; what they assert |
 //! | `effects`, `status`, `words` | what a body does; how it reports failure; what a name suggests |
-//! | `documentation` | the pointers that comments permit to be null |
+//! | `documentation`, `untried` | what comments permit; the uses of the library that no driver tries |
 //! | `knowledge`, `answers` | what is known beyond the source text; the contracts that state it |
 //! | `execution`, `trials`, `examples` | the interface to a machine; the runs that test guesses; those of the library's tests |
 //! | `handles`, `records`, `calls`, `arguments` | the types of objects; other structures; what is passed |
@@ -53,6 +53,7 @@ mod records;
 mod replay;
 mod status;
 mod trials;
+mod untried;
 mod writer;
 
 use std::collections::{BTreeMap, BTreeSet};

@@ -42,6 +42,12 @@ impl Name {
         self.has(words::BYTE_COUNTS)
     }
 
+    /// Whether the name suggests a count of things that are larger than a byte, as `element_count` does.
+    pub(crate) fn counts_records(&self) -> bool {
+        let is_record = |word: &String| words::RECORDS.contains(&word.trim_end_matches('s'));
+        self.0.iter().any(is_record) && !self.has(words::ARRAY_SIZES)
+    }
+
     pub(crate) fn is_capacity(&self) -> bool {
         self.has(words::CAPACITIES)
     }

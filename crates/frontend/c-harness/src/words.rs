@@ -31,6 +31,9 @@ pub(crate) const LENGTHS: &[&str] = &[
 pub(crate) const ARRAY_SIZES: &[&str] = &["bytes", "len", "length", "size", "sz"];
 /// The number counts bytes, whatever the type of the elements is.
 pub(crate) const BYTE_COUNTS: &[&str] = &["byte", "bytes", "cb", "nbyte", "nbytes", "octets"];
+/// The number counts things that are larger than a byte. Each word also stands for its plural.
+pub(crate) const RECORDS: &[&str] =
+    &["elem", "element", "frame", "item", "nelem", "nitem", "nmemb", "record", "sample"];
 /// The number tells for how many elements an array has room.
 pub(crate) const CAPACITIES: &[&str] = &["alloc", "allocated", "cap", "capacity"];
 /// The number is a position in an array.

@@ -227,7 +227,12 @@ impl<'a> Builder<'_, 'a> {
         let element = &storage(element);
         let Count { code: count, words } = self.count(pointer, element, array, siblings)?;
         let unit = if element.is_byte() { "bytes" } else { "elements" };
-        let terminator = if array.is_terminated { " and a terminating 0" } else { "" };
+        let room = self.optional_terminator(pointer, array, &count, siblings);
+        let terminator = match (array.is_terminated, &room) {
+            (true, None) => " and a terminating 0",
+            (true, Some(_)) => ", with or without a terminating 0",
+            (false, _) => "",
+        };
         let predicate = match array.extent {
             Extent::Any if array.is_terminated => "a string".into(),
             Extent::Unknown(_) => format!("{words} {unit}{terminator} (nothing tells the size)"),
@@ -247,6 +252,7 @@ impl<'a> Builder<'_, 'a> {
         let each = spell(element, "", pointer)?;
         let size = match (array.is_terminated, element.is_byte()) {
             _ if let Extent::Bytes(at) = array.extent => siblings.lengths[&at].variable.clone(),
+            _ if let Some(room) = &room => room.clone(),
             (false, true) => count.clone(),
             (true, true) => format!("{count} + 1"),
             (false, false) => format!("{count} * sizeof({each})"),
@@ -261,11 +267,33 @@ impl<'a> Builder<'_, 'a> {
         if array.is_terminated {
             let zero =
                 if element.record().is_some() { format!("({each}){{0}}") } else { "0".into() };
-            self.code.line(format!("{}[{count}] = {zero};", variable.text));
+            let guard = room.map(|room| format!("if ({count} < {room}) ")).unwrap_or_default();
+            self.code.line(format!("{guard}{}[{count}] = {zero};", variable.text));
         }
         self.publish(pointer, &variable)?;
         let end = format!("{} + {count}", variable.text);
         Ok(Built { end, room: count, subject: pointer.subject.clone() })
+    }
+
+    /// Lets a member that is a text of `count` bytes lack its terminator, by an exception. Returns the variable
+    /// with the size of its block.
+    fn optional_terminator(
+        &mut self,
+        member: &Place,
+        array: &Array,
+        count: &str,
+        siblings: &Siblings,
+    ) -> Option<String> {
+        let Array { extent: Extent::Length(at), is_terminated: true } = array else { return None };
+        let is_bytes = member.ty.target().is_some_and(Type::is_byte);
+        if member.is_new || !is_bytes || self.is_trial() || !self.is_guessed(member) {
+            return None;
+        }
+        let usual = format!("{}[{}] == 0", member.path, siblings.lengths[at].path);
+        let flag = self.exception("lacks_terminator", &member.path, Purpose::Unusual, &usual);
+        let room = self.code.fresh("room");
+        self.code.line(format!("size_t {room} = {flag} ? {count} : {count} + 1;"));
+        Some(room)
     }
 
     /// Fills a string whose length is exactly `count`, so that a contract can refer to the length.

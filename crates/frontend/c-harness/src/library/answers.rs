@@ -36,6 +36,8 @@ const NEVER: &str = "never:";
 const ONE_OBJECT: &str = "one object:";
 const ONE_TYPE: &str = "one type:";
 const NO_REENTRY: &str = "no reentry:";
+/// The start of the protocol that lists the names whose [untried uses](super::untried) a proof may leave out.
+const UNTRIED: &str = "untried:";
 const TYPE_INVARIANT: &str = "__CPROVER_type_invariant_";
 const IS_FRESH: &str = "__CPROVER_is_fresh";
 const IS_KEPT: &str = "__CPROVER_is_kept";
@@ -105,6 +107,10 @@ pub(super) fn read(interface: &Interface<'_>) -> Result<(Knowledge, Vec<Span>), 
         };
         let location = interface.location(host, host.tokens[at].start as u32);
         let text = literal.text.trim_matches('"');
+        if let Some(names) = text.strip_prefix(UNTRIED) {
+            knowledge.untried.extend(names.split(',').map(|it| it.trim().into()));
+            continue;
+        }
         if let Some(start) =
             [NEVER, ONE_OBJECT, ONE_TYPE, NO_REENTRY].into_iter().find(|it| text.starts_with(it))
         {
@@ -316,6 +322,11 @@ pub(super) fn protocol(order: &Order) -> String {
 /// The statement that some functions are not called.
 pub(super) fn exclusion(functions: &[&LeftOut]) -> String {
     format!("cpa_protocol({NEVER} {})", functions.iter().map(|it| &it.function).join(", "))
+}
+
+/// The statement that a proof may leave out the untried uses of some `names`.
+pub(super) fn untried(names: &[&str]) -> String {
+    format!("cpa_protocol({UNTRIED} {})", names.join(", "))
 }
 
 /// The statement that only one of the objects of a `function` is in use at a time.

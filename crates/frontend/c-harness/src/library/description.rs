@@ -8,6 +8,8 @@ use super::calls::{Argument, Call, Lifetime, Outcome};
 use super::protocol::{Lifecycle, Protocol};
 use super::writer::Program;
 
+const IDLE: &str = ", and any number of idle ones";
+
 /// The phrases that state a protocol: first the order of the calls, then their arguments.
 pub(super) fn of(
     protocol: &Protocol<'_>,
@@ -23,8 +25,12 @@ pub(super) fn of(
         orders.push("any number of objects, one after another".into());
     }
     for lifecycle in protocol.lifecycles.iter().filter(|it| it.may_overlap()) {
-        let idle = if lifecycle.is_registered() { ", and any number of idle ones" } else { "" };
-        orders.push(format!("also two '{}' at the same time{idle}", lifecycle.name));
+        let (count, idle) = match lifecycle.is_registered() {
+            true if lifecycle.phases.destructors.is_empty() => ("two", IDLE),
+            true => ("three", IDLE),
+            false => ("two", ""),
+        };
+        orders.push(format!("also {count} '{}' at the same time{idle}", lifecycle.name));
     }
     if protocol.mixes_lives() {
         orders.push("also one object of each kind at the same time".into());

@@ -1,31 +1,45 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The pointers that the comments beside their declarations permit to be null.
+//! What the text of a header permits: null pointers and other [liberties](Liberty) in its comments, and its macros.
 //!
-//! The preprocessor drops comments, so this reads the files as they are written. The result is a guess: it
-//! only widens a proof, and a failure that needs it is a question.
+//! The preprocessor drops both, so this reads the files as they are written. The result is a guess: it
+//! only widens a proof, or leads to a question.
 
+mod liberties;
 mod prose;
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
 use c_syntax::{Token, tokenize};
 
-/// What the comments of a library say about null pointers.
+pub(super) use self::liberties::Liberty;
+
+/// The operators that may fail. Two member accesses may too, since a member may be null.
+const FALLIBLE: &[&str] = &["[", "+", "-", "*", "/", "%", "<<", ">>", "++", "--", "+=", "-=", "*="];
+
+/// What the files of a library say, apart from their code.
 #[derive(Default)]
 pub struct Documentation {
     /// The functions, each with the position of an optional parameter.
     parameters: BTreeSet<(String, usize)>,
     /// The names of the optional members.
     members: BTreeSet<String>,
+    /// The liberties in the comments on each function, and on each type of a function.
+    pub(super) liberties: BTreeMap<String, BTreeSet<Liberty>>,
+    /// Those in the comments on each structure and its members, by its name.
+    pub(super) liberties_of_records: BTreeMap<String, BTreeSet<Liberty>>,
+    /// The public macros with parameters whose own code may fail.
+    pub(super) macros: Vec<String>,
 }
 
 impl Documentation {
-    /// Reads the `texts` of files that are not preprocessed.
-    pub fn read(texts: impl IntoIterator<Item = String>) -> Self {
+    /// Reads the `texts` of files that are not preprocessed, each with whether it is a public header.
+    pub fn read(texts: impl IntoIterator<Item = (String, bool)>) -> Self {
         let mut found = Self::default();
-        for text in texts {
+        for (text, is_public) in texts {
             let file = File { text: &text, tokens: tokenize(&text) };
+            let directives = file.tokens.iter().filter(|it| is_public && it.text.starts_with('#'));
+            found.macros.extend(directives.filter_map(|it| fallible_macro(it.text)));
             for declaration in file.split(0..file.tokens.len(), ";") {
                 found.read_function(&file, declaration.clone());
                 found.read_records(&file, declaration);
@@ -51,6 +65,13 @@ impl Documentation {
             let parameters = file.split(open + 1..file.closing(open), ",");
             let optional = file.optional(&parameters, &comment).into_iter();
             self.parameters.extend(optional.map(|at| (file.word(open - 1).into(), at)));
+            // The name of a type of function pointers is in parentheses.
+            let name = file.word(open - if file.word(open - 1) == ")" { 2 } else { 1 });
+            let own = parameters.iter().map(|it| file.around(it)).chain([comment.clone()]);
+            self.liberties
+                .entry(name.into())
+                .or_default()
+                .extend(own.flat_map(|it| Liberty::all_in(&it)));
         }
     }
 
@@ -61,8 +82,27 @@ impl Documentation {
                 let declarators = file.split(members[at].clone(), ",");
                 self.members.extend(declarators.iter().map(|it| file.name(it).into()));
             }
+            let is_named = file.word(declaration.start) == "typedef";
+            let name = file.word(if is_named { declaration.end - 1 } else { open - 1 });
+            let comments = members.iter().chain([&declaration]).map(|it| file.around(it));
+            let found = comments.flat_map(|it| Liberty::all_in(&it));
+            self.liberties_of_records.entry(name.into()).or_default().extend(found);
         }
     }
+}
+
+/// The name of the macro that a `directive` defines, if it has parameters and an operation that may fail.
+fn fallible_macro(directive: &str) -> Option<String> {
+    let tokens = tokenize(&directive[1..]);
+    let [define, name, open, rest @ ..] = &tokens[..] else { return None };
+    let has_parameters = open.text == "(" && open.start == name.start + name.text.len();
+    let body = Vec::from_iter(rest.iter().map(|it| it.text).skip_while(|it| *it != ")"));
+    // A star before a closing parenthesis belongs to a type.
+    let may_fail = body
+        .array_windows()
+        .any(|[it, next]| FALLIBLE.contains(it) && *next != ")" || ["++", "--"].contains(it))
+        || body.iter().filter(|it| **it == "->").count() > 1;
+    (define.text == "define" && has_parameters && may_fail).then(|| name.text.into())
 }
 
 /// A text with its tokens, to which all positions and ranges refer.

@@ -13,7 +13,7 @@ use itertools::Itertools;
 
 use super::conditions::{self, Condition};
 use super::effects::{Analysis, Definition, Effects, Origin, Use};
-use super::{Documentation, LeftOut, Public};
+use super::{Documentation, LeftOut, Public, untried};
 use crate::lasting_state::Mentions;
 use crate::names::Name;
 use crate::unit::Unit;
@@ -155,6 +155,8 @@ pub(super) struct Interface<'a> {
     /// The index of the unit to which the driver is appended.
     pub(super) host: usize,
     pub(super) documentation: Documentation,
+    /// The public variables that are not `const`.
+    pub(super) variables: Vec<&'a str>,
     has_headers: bool,
     /// The lines of each unit.
     lines: Vec<LineTable>,
@@ -195,9 +197,11 @@ impl<'a> Interface<'a> {
             units,
             host,
             documentation,
+            variables: Vec::new(),
             has_headers: matches!(public, Public::DeclaredIn(_)),
             lines: units.iter().map(|unit| LineTable::new(unit.model.text(), true)).collect(),
         };
+        interface.variables = untried::public_variables(&interface, public);
         let (mentions, mut innocent) = (Mentions::new(units[host].program), BTreeSet::new());
         for declared in all_declared(units, public, &analysis) {
             let assigns_statics = declared

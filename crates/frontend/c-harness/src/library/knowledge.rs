@@ -179,6 +179,8 @@ pub(super) struct Knowledge {
     functions: BTreeMap<String, Facts>,
     /// The protocols that the user has stated.
     pub(super) orders: Vec<Order>,
+    /// The names whose [untried uses](super::untried) an answer leaves out.
+    pub(super) untried: BTreeSet<String>,
 }
 
 impl Knowledge {

@@ -43,10 +43,10 @@ pub(super) struct Program {
     pub(super) inputs: BTreeMap<String, Vec<String>>,
 }
 
-/// A scenario in which the lives of objects overlap.
+/// Some scenarios in which the lives of objects overlap.
 pub(super) struct Overlap {
-    /// The name of its function.
-    pub(super) scenario: String,
+    /// The names of their functions.
+    pub(super) scenarios: Vec<String>,
     /// The first function of one of these lives.
     pub(super) function: String,
     /// The question whether that overlap is forbidden.
@@ -131,29 +131,33 @@ impl<'w, 'a> Writer<'w, 'a> {
         }
         for lifecycle in paired {
             let noun = lifecycle.name.rsplit(' ').next().unwrap_or_default();
-            let scenario = self.code().fresh_global(&format!("use_two_{noun}"));
-            self.function(&scenario, "static ", |writer| writer.overlapping_lives(lifecycle))?;
-            scenarios.push(scenario.clone());
+            let mut names = vec![self.code().fresh_global(&format!("use_two_{noun}"))];
+            self.function(&names[0], "static ", |writer| writer.overlapping_lives(lifecycle))?;
+            if lifecycle.is_registered() && !lifecycle.phases.destructors.is_empty() {
+                names.push(self.code().fresh_global(&format!("use_four_{noun}")));
+                self.function(&names[1], "static ", |writer| writer.crossing_lives(lifecycle))?;
+            }
             let function = lifecycle.first_function().to_owned();
             let question = format!(
                 "is only one `{}` in use at a time? It fails if the lives of several overlap",
                 lifecycle.name
             );
             let answer = answers::single_object(&function);
-            self.overlaps.push(Overlap { scenario, function, question, answer });
+            scenarios.extend(names.clone());
+            self.overlaps.push(Overlap { scenarios: names, function, question, answer });
         }
         if self.protocol.mixes_lives() && !self.is_trial {
             let mut lives = self.protocol.mixed_lives();
-            for name in ["use_all", "use_all_reversed"] {
-                let scenario = self.code().fresh_global(name);
-                self.function(&scenario, "static ", |writer| writer.mixed_lives(&lives))?;
-                scenarios.push(scenario.clone());
-                let (question, answer) = about_mixing(self.protocol);
-                let question = format!("{question} It fails if their lives overlap");
-                let function = lives[0].first_function().into();
-                self.overlaps.push(Overlap { scenario, function, question, answer });
+            let names = ["use_all", "use_all_reversed"].map(|it| self.code().fresh_global(it));
+            for name in &names {
+                self.function(name, "static ", |writer| writer.mixed_lives(&lives))?;
                 lives.reverse();
             }
+            let (question, answer) = about_mixing(self.protocol);
+            let question = format!("{question} It fails if their lives overlap");
+            let function = lives[0].first_function().into();
+            scenarios.extend(names.clone());
+            self.overlaps.push(Overlap { scenarios: names.into(), function, question, answer });
         }
         self.function("main", "", |writer| {
             let life = |writer: &mut Self| {

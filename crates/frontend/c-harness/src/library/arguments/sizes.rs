@@ -154,7 +154,8 @@ impl<'a> Planner<'_, 'a> {
                     && self.has(at, &[Use::Structure]);
                 let has_elements =
                     (0..self.roles.len()).any(|it| it != length && self.is_element_size(it));
-                let counts_elements = counts_elements && !has_elements;
+                let counts_others = matches!(target.kind, Kind::Void) && slot.name.counts_records();
+                let counts_elements = counts_elements && !has_elements && !counts_others;
                 let is_evident = counts_elements && !holds_structures && !(is_shared && is_written);
                 (Role::Array(Array { extent: Extent::Length(length), is_terminated }), !is_evident)
             }

@@ -3,7 +3,8 @@
 
 use std::collections::BTreeSet;
 
-const NEGATIONS: &[&str] = &["not", "never", "no", "non", "neither", "nor", "none", "cannot", "t"];
+pub(super) const NEGATIONS: &[&str] =
+    &["not", "never", "no", "non", "neither", "nor", "none", "cannot", "t"];
 const RESULTS: &[&str] = &["return", "returns", "returned", "retval", "result"];
 const CONSEQUENCES: &[&str] = &["undefined", "crash", "crashes", "abort", "aborts", "asserts"];
 /// After "null", these mean the character.
@@ -49,7 +50,7 @@ pub(super) fn optional(comment: &str, names: &[&str], mut owner: Option<usize>) 
     found
 }
 
-fn has(texts: &[&str], list: &[&str]) -> bool {
+pub(super) fn has(texts: &[&str], list: &[&str]) -> bool {
     texts.iter().any(|it| list.contains(it))
 }
 
@@ -115,6 +116,13 @@ fn permitted(
     let is_continued = matches!(before, [] | ["it" | "this"] | ["it" | "this", "is"]);
     let implied = if is_continued { topic } else { name(0).or(name(1)) };
     Vec::from_iter(owner.or(implied).filter(|_| !is_about_result))
+}
+
+/// The words of each clause of a `comment`, in lower case.
+pub(super) fn clauses(comment: &str) -> Vec<Vec<String>> {
+    let words = words(comment, &[]);
+    let clauses = words.chunk_by(|a, b| a.text != "." && !b.is_heading);
+    clauses.map(|clause| clause.iter().map(|it| it.text.clone()).collect()).collect()
 }
 
 /// The words of a `comment`, with "," for a comma or parenthesis and "." for the end of a clause.

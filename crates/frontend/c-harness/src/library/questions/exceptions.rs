@@ -111,7 +111,8 @@ impl Guesses {
     /// The question about a failure in a scenario with several objects.
     pub(super) fn about_overlap(&self, experiments: &Experiments<'_>) -> Option<Question> {
         let chosen = experiments.chosen_functions();
-        let overlap = self.overlaps.iter().find(|it| chosen.contains(&it.scenario.as_str()))?;
+        let is_chosen = |name: &String| chosen.contains(&name.as_str());
+        let overlap = self.overlaps.iter().find(|it| it.scenarios.iter().any(is_chosen))?;
         let question =
             self.subjects[&overlap.function].ask("overlap", overlap.question.clone(), "")?;
         Some(Question { yes: overlap.answer.clone(), ..question })

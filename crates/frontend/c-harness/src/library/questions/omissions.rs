@@ -7,7 +7,7 @@ use itertools::Itertools;
 use super::{COMPLETE, Question};
 use crate::library::interface::UNDEFINED;
 use crate::library::protocol::{Library, Lifecycle, MAY_END_LIFE, Protocol, UNLISTED};
-use crate::library::{LeftOut, answers};
+use crate::library::{LeftOut, answers, untried};
 use crate::words;
 
 /// The functions among those `left_out` that have code, and that no answer excludes.
@@ -66,12 +66,30 @@ pub(in crate::library) fn about_omissions(
         });
     }
     questions.extend(protocol.lifecycles.iter().flat_map(about_reentry));
+    questions.extend(about_untried(library, protocol));
     if !protocol.mixed_lives().is_empty() && !protocol.mixes_lives() {
         let (text, yes) = about_mixing(protocol);
         let text = format!("{text} They may share static data");
         questions.push(Question { topic: "mixed lives".into(), text, yes, no: String::new() });
     }
     questions
+}
+
+/// The question about the untried uses that no answer leaves out.
+fn about_untried(library: &Library<'_>, protocol: &Protocol<'_>) -> Option<Question> {
+    let mut uses = untried::all(library.interface, protocol);
+    uses.retain(|it| !library.knowledge.untried.contains(&it.name));
+    let phrase = |what| {
+        let names = uses.iter().filter(|it| it.what == what).map(|it| format!("`{}`", it.name));
+        format!("{what} {}", names.unique().join(", "))
+    };
+    let phrases = uses.iter().map(|it| it.what).unique().map(phrase).join("; or ");
+    (!uses.is_empty()).then(|| Question {
+        topic: "untried uses".into(),
+        text: format!("may the proof leave out the callers that {phrases}?"),
+        yes: answers::untried(&Vec::from_iter(uses.iter().map(|it| it.name.as_str()).unique())),
+        no: String::new(),
+    })
 }
 
 /// The question whether different objects never live together, and the answer that says so.

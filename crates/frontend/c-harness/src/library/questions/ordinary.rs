@@ -89,7 +89,8 @@ impl<'s> Search<'s> {
                 }
                 (LineKind::Switch(cases), None) => {
                     let overlaps = &self.guesses.overlaps;
-                    let is_ordinary = |it: &String| overlaps.iter().all(|own| own.scenario != *it);
+                    let is_ordinary =
+                        |it: &String| overlaps.iter().all(|own| !own.scenarios.contains(it));
                     let cases = Vec::from_iter(cases.iter().positions(is_ordinary));
                     let case = |_| cases.choose(&mut self.random).map(|&at| at as i128);
                     (0..MAX_CALLS).filter_map(case).collect()

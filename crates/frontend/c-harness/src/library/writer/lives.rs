@@ -6,6 +6,7 @@ use super::{Object, Writer, declare};
 use crate::library::LeftOut;
 use crate::library::calls::Call;
 use crate::library::conditions::RESTARTED;
+use crate::library::effects::Origin;
 use crate::library::protocol::Lifecycle;
 use crate::listing::Purpose;
 
@@ -43,6 +44,31 @@ impl<'w, 'a> Writer<'w, 'a> {
             self.code().assume(format!("{idle} == 0"));
         }
         Ok(())
+    }
+
+    /// Four objects that the global state may link. Any of the first three is destroyed before the fourth is created.
+    pub(super) fn crossing_lives(&mut self, lifecycle: &'w Lifecycle<'a>) -> Result<(), LeftOut> {
+        let mut operations = self.operations(Some(lifecycle));
+        operations.retain(|call| !call.has_second_object());
+        // Only the calls that use the global state can tell this from the lives of two objects.
+        operations.retain(|call| call.function.effects.uses(Origin::Global).next().is_some());
+        let flag = self.failure_flag(&operations);
+        let mut objects = vec![self.create(lifecycle, lifecycle.variable, OnFailure::Return)?];
+        for name in ["second", "third"] {
+            objects.push(self.create(lifecycle, name, OnFailure::Discard)?);
+        }
+        self.switch(vec![String::new(); objects.len()], |writer, at| {
+            let (mut rest, kept) = (Vec::from_iter(&objects), writer.kept.len());
+            writer.destroy(rest.remove(at))?;
+            writer.operate(&operations, &rest, |call| call.object().is_some(), flag.as_ref())?;
+            let fourth = writer.create(lifecycle, "fourth", OnFailure::Discard)?;
+            let orders = [[rest[0], rest[1], &fourth], [&fourth, rest[1], rest[0]]];
+            writer.switch(vec![String::new(); orders.len()], |writer, order| {
+                orders[order].iter().try_for_each(|object| writer.destroy(object))
+            })?;
+            writer.release_kept(kept);
+            Ok(())
+        })
     }
 
     /// One object of each of these `lives`. They are created in this order, get all operations together, and are
