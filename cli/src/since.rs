@@ -8,19 +8,20 @@ use std::{env, io};
 use baseline::Checkout;
 use file_io::console::{say, warn};
 use plain_text::{to_os, to_path};
-use project::{Claim, Interruption, Share};
+use project::{Allowance, Claim, Interruption, Share};
 use session::{Request, RevisionRunner, RunCache};
 
 use crate::args::Args;
 
 /// The options with a value that the run on the revision does without: its outputs would overwrite the user's files,
 /// and the checkout has no build to test.
-const OPTIONS_OF_WORK_TREE: [&str; 17] = [
+const OPTIONS_OF_WORK_TREE: [&str; 19] = [
     "--build",
     "--cache",
     "--crash-file",
     "--harness",
     "--lcov",
+    "--old-time",
     "--output-path",
     "--report",
     "--reproducers",
@@ -28,6 +29,7 @@ const OPTIONS_OF_WORK_TREE: [&str; 17] = [
     "--since",
     "--states-of",
     "--suggest-for",
+    "--time-left",
     "--witness",
     "--write-dictionary",
     "--write-harness",
@@ -133,6 +135,7 @@ impl RevisionRunner for Repetition<'_> {
         checkout: &Checkout,
         version: &str,
         cache: &RunCache,
+        allowance: Allowance,
     ) -> Result<Option<String>, String> {
         if !self.args.quiet {
             let is_kept = !self.args.no_cache;
@@ -145,6 +148,7 @@ impl RevisionRunner for Repetition<'_> {
             let mut command = Command::new(env::current_exe()?);
             command.arg("--old-version").arg(version).arg("--cache").arg(cache.directory());
             command
+                .args(allowance.arguments())
                 .args(self.arguments(checkout).iter().map(to_os))
                 .current_dir(checkout.working_directory());
             // The copy has the same private files as the work tree, and git tells which they are.

@@ -9,19 +9,15 @@ use report::change::unanalysed;
 use report::text::some_of;
 
 use crate::accounting::Account;
+use crate::change::Compared;
 use crate::outcome::Outcome;
 
 /// The most files that a note names.
 const MAX_NAMED: usize = 3;
 
-/// The answers of the programs that the change since `revision` affects, and last the answer for the project. The
-/// `spared` programs have no outcome.
-pub(crate) fn text(
-    revision: &str,
-    outcomes: &[Outcome<'_>],
-    spared: &[&str],
-    account: &Account,
-) -> String {
+/// The answers of the programs that the change since `revision` affects, and last the answer for the project.
+pub(crate) fn text(revision: &str, compared: &Compared<'_>, account: &Account) -> String {
+    let Compared { outcomes, spared, unread } = compared;
     let has_passed =
         |it: &&Outcome<'_>| it.answer().is_some_and(|it| it.result == Judgement::Passed);
     let others =
@@ -32,6 +28,12 @@ pub(crate) fn text(
         let names = some_of(spared, MAX_NAMED);
         notes.push(format!(
             "Not compared, since other programs have checked the changed lines: {names}"
+        ));
+    }
+    if !unread.is_empty() {
+        let names = some_of(unread, MAX_NAMED);
+        notes.push(format!(
+            "Not read within the time limit, and last seen without the changed code: {names}"
         ));
     }
     if !account.exempt.is_empty() {
@@ -51,7 +53,7 @@ pub(crate) fn text(
         notes.push(format!("Note: {}", unanalysed(&account.unchecked)));
     }
     let mut notes = Vec::from_iter(notes.iter().map(|note| one_line(note).into_owned()));
-    if let [outcome] = outcomes
+    if let [outcome] = &outcomes[..]
         && let Some((last, body)) = outcome.answer().and_then(|it| it.text.split_last())
     {
         notes.extend((!is_overruled).then(|| last.clone()));

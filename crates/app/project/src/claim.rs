@@ -17,6 +17,9 @@ use crate::FILE_NAME;
 use crate::cache::Cache;
 use crate::file::Proof;
 
+/// The customary name of a compilation database, which may lie among the data of tests.
+const DATABASE: &str = "compile_commands.json";
+
 /// The verifier prints its claim with `--in-project`, and waits for a [`Share`](crate::Share).
 #[derive(Serialize, Deserialize, Default, Debug)]
 pub struct Claim {
@@ -28,13 +31,15 @@ pub struct Claim {
     pub unused: BTreeSet<Place>,
     /// How many of the lines in use lie in functions that its test cases reach.
     pub reached: usize,
+    /// Whether its code is that of the revision, so that it needs no time.
+    pub is_unchanged: bool,
     /// Whether each new open check fails the comparison.
     pub is_strict: bool,
     /// Whether its old version is in doubt, which the user has to be told.
     pub has_doubt: bool,
     /// Whether it is likely to have no part in the change, and runs only if the others miss one of these lines.
     pub stands_by: bool,
-    /// The CPU time in which it has been read.
+    /// The CPU time in which both versions have been read.
     pub used: Duration,
     /// The key under which the cache has its latest [`Profile`].
     pub profile: String,
@@ -51,6 +56,8 @@ pub struct Profile {
     pub reached: BTreeSet<String>,
     /// Whether all checks are proved or reviewed.
     pub is_clean: bool,
+    /// Whether no version has been verified, so that only the files are known.
+    pub is_only_read: bool,
 }
 
 impl Profile {
@@ -78,26 +85,36 @@ type Edits = Vec<(u32, Option<String>)>;
 /// Estimates the claims for one change.
 pub(crate) struct Estimates {
     cache: Cache,
-    /// The changed C files, with whether each is a test or an example, and its edits if they are plain.
+    /// The changed files that a build may read, with whether each is a test or an example, and its edits if they are plain.
     files: Vec<(PathBuf, bool, Option<Edits>)>,
+    /// All changed files, if they are only edited C files and files that no build reads.
+    confined: Option<Vec<PathBuf>>,
 }
 
 impl Estimates {
     /// For the change since a `revision`, with the profiles in the `cache`.
     pub(crate) fn new(revision: &Revision, cache: Cache) -> Self {
         let is_built = |file: &&ChangedFile| {
-            Role::of(&file.name) != Role::Unbuilt || file.name.ends_with(FILE_NAME)
+            Role::of(&file.name) != Role::Unbuilt
+                || [FILE_NAME, DATABASE].iter().any(|it| file.name.ends_with(it))
+        };
+        let is_edit = |file: &ChangedFile| {
+            Role::of(&file.name) == Role::Code && file.status == Status::Modified && !file.is_link()
         };
         let describe = |file: &ChangedFile| {
-            let is_edit = Role::of(&file.name) == Role::Code
-                && file.status == Status::Modified
-                && !file.is_link();
             let edits = || {
                 plain_edits(&revision.old_text(&file.path)?, &file_io::read_text(&file.path).ok()?)
             };
+            let is_edit = is_edit(file);
             (file.path.clone(), is_edit && is_auxiliary(&file.name), is_edit.then(edits).flatten())
         };
-        Self { cache, files: revision.changes().iter().filter(is_built).map(describe).collect() }
+        let built = || revision.changes().iter().filter(is_built);
+        let all = || revision.changes().iter().map(|it| it.path.clone()).collect();
+        Self {
+            cache,
+            files: built().map(describe).collect(),
+            confined: built().all(is_edit).then(all),
+        }
     }
 
     fn key(&self, proof: &Proof) -> String {
@@ -114,9 +131,28 @@ impl Estimates {
         _ = self.cache.put(&self.key(proof), &claim.profile);
     }
 
-    /// The claim of a `proof`. If its last run has called no edited function, it stands by for all of the change.
-    pub(crate) fn of(&self, proof: &Proof) -> Option<Claim> {
-        let profile: Profile = self.cache.get(&self.cache.get::<String>(&self.key(proof))?)?;
+    /// The latest profile of a `proof`.
+    pub(crate) fn profile(&self, proof: &Proof) -> Option<Profile> {
+        self.cache.get(&self.cache.get::<String>(&self.key(proof))?)
+    }
+
+    /// Whether the change leaves the build alone, and has no file that a `proof` names or has in its `profile`, except
+    /// for comments.
+    pub(crate) fn is_apart(&self, proof: &Proof, profile: &Profile) -> bool {
+        let is_apart = |path: &PathBuf| {
+            let file = from_os(pathdiff::diff_paths(path, proof.directory.canonicalize().ok()?)?);
+            let is_read = profile.files.contains(&file)
+                || proof.arguments.iter().any(|it| it.ends_with(&file));
+            let has_same_code = |(it, _, edits): &(PathBuf, bool, Option<Edits>)| {
+                it == path && *edits == Some(Vec::new())
+            };
+            Some(!is_read || self.files.iter().any(has_same_code))
+        };
+        self.confined.as_ref().is_some_and(|all| all.iter().all(|it| is_apart(it) == Some(true)))
+    }
+
+    /// The claim of a `proof` with this `profile`. If that has no edited function, it stands by for all of the change.
+    pub(crate) fn of(&self, proof: &Proof, profile: &Profile) -> Option<Claim> {
         let (directory, mut lines) = (proof.directory.canonicalize().ok()?, Vec::new());
         for (path, is_auxiliary, edits) in &self.files {
             let file = from_os(pathdiff::diff_paths(path, &directory)?);
@@ -134,10 +170,15 @@ impl Estimates {
                 .claim(changed, lines.filter_map(|(place, name)| Some((place.clone(), (*name)?))));
             Some(claim).filter(|it| !it.in_use.is_empty())
         };
-        let own = claim(&profile, &|place| profile.files.contains(&place.file));
-        let is_strict = profile.is_clean || proof.arguments.iter().any(|it| it == "--strict");
+        // It may be proved, and then no other program can stand for it.
+        if profile.is_only_read
+            && lines.iter().any(|(place, _)| profile.files.contains(&place.file))
+        {
+            return None;
+        }
+        let own = claim(profile, &|place| profile.files.contains(&place.file));
         // Its files may have changed since that run.
-        let whole = claim(&Profile::default(), &|_| true).filter(|_| !is_strict)?;
+        let whole = claim(&Profile::default(), &|_| true)?;
         Some(match own {
             Some(own) if own.changed == whole.changed => own,
             Some(own) => Claim { reached: own.reached, ..whole },

@@ -116,6 +116,12 @@ impl Proof {
         limit.ok().filter(|limit| !limit.is_zero())
     }
 
+    /// Whether it has test cases or a library's header, and so is no proof of a single harness.
+    pub(crate) fn is_whole_program(&self) -> bool {
+        ["--corpus", "--recorded", "--sample"].iter().any(|it| self.option(it).is_some())
+            || self.arguments.iter().any(|it| !it.starts_with('-') && it.ends_with(".h"))
+    }
+
     /// The last value of an option such as `--cores`.
     pub(crate) fn option(&self, name: &str) -> Option<&str> {
         self.arguments.iter().enumerate().rev().find_map(|(at, argument)| {

@@ -19,7 +19,8 @@
 //! | `starter_kit`, `cbmc_options` | the arguments for a Makefile of the CBMC starter kit, and for the options in it |
 //! | `make`, `litani` | running that Makefile and its jobs |
 //! | `runner`, `description`, `interruption` | running one proof; what the verifier tells about it beforehand; signals |
-//! | `pool`, `claim`, `budget` | running many; what a change means for each; dividing the time for a change among them |
+//! | `pool`, `change`, `budget` | running many; comparing them with a revision; their shared time limit |
+//! | `claim`, `cover` | what a change means for one program; whether others have checked that |
 //! | `cache`, `snapshot`, `relocation` | stored results; whether files have changed; moved code |
 //! | `slurm` | array jobs |
 //! | `outcome`, `acceptance`, `accounting` | what a result says; the findings that are known already; the changed lines that no proof has seen |
@@ -31,7 +32,9 @@ mod answer;
 mod budget;
 mod cache;
 mod cbmc_options;
+mod change;
 mod claim;
+mod cover;
 mod coverage;
 mod description;
 mod discovery;
@@ -63,9 +66,9 @@ use report::{EXIT_INCOMPLETE, EXIT_OPEN, EXIT_VIOLATED};
 
 use crate::acceptance::Acceptance;
 use crate::accounting::Account;
-use crate::budget::Compared;
-pub use crate::budget::Share;
+pub use crate::budget::{Allowance, Share};
 pub use crate::cache::{Cache, DEFAULT_CACHE_LIMIT, default_cache, digest};
+use crate::change::Compared;
 use crate::claim::Estimates;
 pub use crate::claim::{Claim, Profile};
 pub use crate::description::{Body, Dependencies, Description, Layout};
@@ -232,9 +235,9 @@ pub fn run(args: &Args, verifier: &Path) -> Result<u8, String> {
         ));
     }
     let pool = Pool::new(args.jobs.or(args.cores))?;
-    let Compared { outcomes, spared } = if args.accounts_for_change() {
+    let compared = if args.accounts_for_change() {
         let estimates = revision.as_ref().and_then(|it| estimates(it, args, verifier));
-        budget::compare(
+        change::compare(
             &proofs,
             &runner,
             &pool,
@@ -242,34 +245,35 @@ pub fn run(args: &Args, verifier: &Path) -> Result<u8, String> {
             estimates.as_ref(),
         )
     } else {
-        Compared { outcomes: run_all(&proofs, &runner, &pool), spared: Vec::new() }
+        Compared { outcomes: run_all(&proofs, &runner, &pool), ..Compared::default() }
     };
+    let outcomes = &compared.outcomes;
     drop(pool);
     cache.inspect(|cache| cache.prune(args.cache_limit.0));
     // The checks that a signal has left open are no findings to accept.
     let new_baseline = args.write_baseline.as_ref().filter(|_| interruption.exit_code().is_none());
     if new_baseline.is_some() {
-        baseline = acceptance::updated(baseline, &outcomes, &all);
+        baseline = acceptance::updated(baseline, outcomes, &all);
     }
     let has_baseline = args.baseline.is_some() || args.write_baseline.is_some();
     let strictness = if args.strict { Strictness::Strict } else { Strictness::Evidence };
-    let acceptance = Acceptance::new(has_baseline.then_some(&baseline), strictness, &outcomes);
+    let acceptance = Acceptance::new(has_baseline.then_some(&baseline), strictness, outcomes);
     let account = revision
         .filter(|_| args.accounts_for_change())
         .map(|revision| {
-            Account::new(&revision, file::directory(&args.project), &excluded, &outcomes)
+            Account::new(&revision, file::directory(&args.project), &excluded, outcomes)
         })
         .unwrap_or_default();
     let text = match &args.since {
-        Some(revision) => answer::text(revision, &outcomes, &spared, &account),
-        None => reports::table(&outcomes, &acceptance, all.len()),
+        Some(revision) => answer::text(revision, &compared, &account),
+        None => reports::table(outcomes, &acceptance, all.len()),
     };
     print(&text)?;
     if args.github {
-        report::github::publish(&sarif::unaccepted(&outcomes, &acceptance), &text)?;
+        report::github::publish(&sarif::unaccepted(outcomes, &acceptance), &text)?;
     }
     if let Some(path) = &args.write_sarif {
-        outputs.write(path, SARIF_LOG, sarif::log(&outcomes).to_string().as_bytes())?;
+        outputs.write(path, SARIF_LOG, sarif::log(outcomes).to_string().as_bytes())?;
     }
     if let Some(path) = new_baseline {
         outputs.write(
@@ -279,7 +283,7 @@ pub fn run(args: &Args, verifier: &Path) -> Result<u8, String> {
         )?;
     }
     if let Some(directory) = &args.output_path {
-        reports::write_all(&outputs, directory, &outcomes, &acceptance)?;
+        reports::write_all(&outputs, directory, outcomes, &acceptance)?;
     }
     outputs.remove_stale(&[])?;
     if let Some(code) = interruption.exit_code() {

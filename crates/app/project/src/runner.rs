@@ -21,6 +21,7 @@ use serde::{Deserialize, Serialize};
 use subprocess::Child;
 use tempfile::TempDir;
 
+use crate::budget::Allowance;
 use crate::cache::{Cache, digest};
 use crate::description::{Description, Layout};
 use crate::file::Proof;
@@ -77,7 +78,7 @@ impl Runner<'_> {
 
     fn output(&self, proof: &Proof, is_cached: &mut bool) -> Result<Output, String> {
         if !self.comparison.is_empty() || proof.problem.is_some() {
-            return self.start(proof)?.verify();
+            return self.start(proof, Allowance::default())?.verify();
         }
         let (directory, (limits, arguments)) =
             (&proof.directory, proof.limits_and_other_arguments());
@@ -91,7 +92,7 @@ impl Runner<'_> {
             *is_cached = true;
             return Ok(output);
         }
-        let (start, mut process) = (SystemTime::now(), self.start(proof)?);
+        let (start, mut process) = (SystemTime::now(), self.start(proof, Allowance::default())?);
         let Some(description) = process.question::<Description>() else { return process.verify() };
         let mut output = match self.cache {
             None => process.verify()?,
@@ -130,14 +131,14 @@ impl Runner<'_> {
         Ok(output)
     }
 
-    pub(crate) fn start(&self, proof: &Proof) -> Result<Process<'_>, String> {
+    pub(crate) fn start(&self, proof: &Proof, allowance: Allowance) -> Result<Process<'_>, String> {
         if let Some(problem) = &proof.problem {
             return Err(problem.clone());
         }
         if self.interruption.exit_code().is_some() {
             return Err(NOT_RUN.into());
         }
-        self.spawn(proof).map_err(|error| format!("cannot start the verifier: {error}"))
+        self.spawn(proof, allowance).map_err(|error| format!("cannot start the verifier: {error}"))
     }
 
     /// The arguments that the revision has for a `proof`, with the current limits; none if they are the same.
@@ -156,7 +157,7 @@ impl Runner<'_> {
         arguments
     }
 
-    fn spawn(&self, proof: &Proof) -> io::Result<Process<'_>> {
+    fn spawn(&self, proof: &Proof, allowance: Allowance) -> io::Result<Process<'_>> {
         let scratch = tempfile::tempdir()?;
         let mut command = Command::new(self.verifier);
         command
@@ -170,7 +171,7 @@ impl Runner<'_> {
                 command.arg("--report").arg(scratch.path().join(REPORT)).arg("--describe");
             }
         }
-        command.args(self.comparison.iter().map(to_os));
+        command.args(self.comparison.iter().map(to_os)).args(allowance.arguments());
         command
             .args(self.old_arguments(proof).iter().map(|it| to_os(format!("--old-argument={it}"))));
         if let Some(cache) = self.cache {
@@ -239,14 +240,19 @@ impl Process<'_> {
         Some(question)
     }
 
+    /// The CPU time that the verifier has used.
+    pub(crate) fn cpu_time(&self) -> Duration {
+        self.child.usage().cpu_time
+    }
+
     /// Gives the verifier the `reply` for which it may be waiting, and reads its output. Returns the CPU time of that.
     pub(crate) fn proceed(&mut self, reply: &str) -> io::Result<Duration> {
-        let before = self.child.usage().cpu_time;
+        let before = self.cpu_time();
         // If it has ended already, its status tells why.
         let _ = self.child.stdin.take().map(|mut stdin| writeln!(stdin, "{reply}"));
         let read = || self.stdout.read_to_string(&mut self.printed);
         self.interruption.passed_on(self.child.id(), read)?;
-        Ok(self.child.usage().cpu_time.saturating_sub(before))
+        Ok(self.cpu_time().saturating_sub(before))
     }
 
     /// Lets the verifier run the proof, and waits for it. Returns its parsed result or its first error message.

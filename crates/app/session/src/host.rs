@@ -7,7 +7,7 @@ use std::process::Stdio;
 use std::sync::Arc;
 
 use baseline::Checkout;
-use project::{Claim, Description, Share};
+use project::{Allowance, Claim, Description, Share};
 use report::checks::CheckResult;
 
 use crate::{Failure, Reply, Request, RunCache, Session, Summary};
@@ -121,11 +121,12 @@ pub trait RevisionRunner {
     fn announce_build(&self) {}
 
     /// Verifies that program with `version` as its [`Request::old_version`], which leaves the result
-    /// in the `cache`. Returns what the run has failed with, if it has failed.
+    /// in the `cache`, within an `allowance`. Returns what the run has failed with, if it has failed.
     fn verify(
         &self,
         checkout: &Checkout,
         version: &str,
         cache: &RunCache,
+        allowance: Allowance,
     ) -> Result<Option<String>, String>;
 }

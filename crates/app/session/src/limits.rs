@@ -73,8 +73,8 @@ pub(crate) struct Pause {
 /// The limits of the process.
 pub struct Limits {
     cpu: Option<Duration>,
-    /// The CPU time at which the rest of that limit was [halved](Self::halve_rest).
-    halved_at: OnceLock<Duration>,
+    /// What is left of that limit for [an old version](Self::divide_rest).
+    divided: OnceLock<Option<Duration>>,
     wall: Option<Duration>,
     memory: Option<ByteSize>,
     pub(crate) start: Instant,
@@ -88,7 +88,7 @@ impl Limits {
         let resident = address_space_limit().map(|bytes| ByteSize(bytes / 2));
         Self {
             cpu: config.time_cpu,
-            halved_at: OnceLock::new(),
+            divided: OnceLock::new(),
             wall: config.time_wall,
             memory: config.memory.into_iter().chain(resident).min(),
             start: Instant::now(),
@@ -107,14 +107,17 @@ impl Limits {
         self.inherited += cpu_time().saturating_sub(pause.cpu_time);
     }
 
-    /// Leaves at most this much CPU `time` from now on.
-    pub(crate) fn shorten(&mut self, time: Duration) {
-        self.cpu = self.cpu.into_iter().chain([self.cpu_time() + time]).min();
+    /// Returns to the CPU limit of `config`, but leaves at most this much `time` from now on.
+    pub(crate) fn grant(&mut self, config: &Config, time: Option<Duration>) {
+        self.cpu = config.time_cpu.into_iter().chain(time.map(|it| self.cpu_time() + it)).min();
     }
 
-    /// Leaves half of the CPU time that is left. Only the first call has an effect.
-    pub(crate) fn halve_rest(&self) {
-        self.halved_at.get_or_init(|| self.cpu_time());
+    /// Leaves half of the CPU time that is left. In a project that allows at `most` some time, it leaves a third, since the
+    /// new version needs twice as much of the same limit. Only the first call has an effect.
+    pub(crate) fn divide_rest(&self, most: Option<Duration>) {
+        let (now, parts) = (self.cpu_time(), if most.is_some() { 3 } else { 2 });
+        let rest = self.cpu.map(|limit| limit.saturating_sub(now) / parts);
+        self.divided.get_or_init(|| Some(now + rest.into_iter().chain(most).min()?));
     }
 
     /// The CPU time since the start.
@@ -136,10 +139,8 @@ impl Limits {
             }
             limit.saturating_sub(used + kept)
         };
-        let halved =
-            |limit: Duration| self.halved_at.get().map_or(limit, |&at| (limit + at.min(limit)) / 2);
         [
-            self.cpu.map(|limit| left(halved(limit), self.cpu_time())),
+            self.divided.get().copied().unwrap_or(self.cpu).map(|it| left(it, self.cpu_time())),
             self.wall.map(|limit| left(limit, self.start.elapsed())),
         ]
     }

@@ -144,6 +144,9 @@ pub struct Request {
     /// A project grants the time, and accounts for the changed lines that this program does not analyse.
     #[arg(long, hide = true)]
     pub in_project: bool,
+    /// What the project leaves of its time limit.
+    #[command(flatten)]
+    pub allowance: project::Allowance,
     /// Generate no driver for a library; --since passes this if the working tree has an entry function.
     #[arg(long, hide = true)]
     pub no_driver: bool,

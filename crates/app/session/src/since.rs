@@ -16,17 +16,16 @@
 //! | `old_build` | the build of the revision |
 //! | `unchanged_units` | the preprocessed files that both versions share |
 //! | `claim` | what the program tells its project, to get a share of the time |
+//! | `time_account` | which time counts towards the limit of that project |
 
 mod claim;
 mod old_build;
 mod provenance;
+mod time_account;
 mod unchanged_units;
 
-use std::cell::OnceCell;
 use std::collections::BTreeSet;
-use std::io;
 use std::path::{Path, PathBuf};
-use std::time::Duration;
 
 use baseline::{
     BuildFiles, ChangedFile, Checkout, Database, Line, Revision, Role, Status, is_document,
@@ -35,32 +34,42 @@ use build_system::ExistingBuild;
 use c_load::{Input, defines};
 use cpa_core::Stop;
 use plain_text::{from_os, to_path};
-use project::{Claim, Profile, Share};
+use project::{Allowance, Claim, Profile, Share};
 
 pub(crate) use self::claim::profile_of;
 pub(crate) use self::old_build::Built;
 use self::old_build::Recipe;
 use self::provenance::Provenance;
 pub(crate) use self::provenance::{Doubt, read_files};
+use self::time_account::TimeAccount;
 use self::unchanged_units::UnchangedUnits;
 use crate::cache::{KeptResult, RunCache};
 use crate::host::{Host, RevisionRunner};
 use crate::old_version::{OldVersion, Since, config_of};
 use crate::request::Request;
+use crate::session::preparation::conclude_unloaded;
 use crate::session::reading::read_input;
 use crate::{Failure, Limits, Session};
 
 /// Gives the `session` the version of its program in the revision with this `name`, and the limits that a project grants.
 pub(crate) fn find(session: &mut Session, host: &dyn Host, name: &str) -> Result<(), Failure> {
-    // The old version has limits of its own.
-    let (pause, share) = (session.limits.pause(), OnceCell::new());
-    let (since, doubt) = find_version(session, host, name, &share)?;
+    // Outside a project, the old version has limits of its own.
+    let (pause, runner) = (session.limits.pause(), &*host.revision_runner(session, name)?);
+    let account = TimeAccount::new(session, runner);
+    let (mut since, doubt) = find_version(session, host, runner, name, &account)?;
+    let is_unchanged = matches!(since, Since::Unchanged);
+    if is_unchanged && account.awaits_claim() {
+        claim::keep_files(session);
+    }
+    // Without an old version, no other program can stand for this one.
+    if !account.claim(|| Claim { is_unchanged, has_doubt: !is_unchanged, ..Claim::default() }) {
+        since = Since::Declined;
+    }
+    let Share { time, cores } = account.rest();
     (session.since, session.doubt) = (Some(since), doubt);
     session.limits.resume(pause);
-    if let Some(Some(Share { time, cores })) = share.into_inner() {
-        time.inspect(|&time| session.limits.shorten(time));
-        session.config.cores = cores.unwrap_or(session.config.cores);
-    }
+    session.limits.grant(&session.config, time);
+    session.config.cores = cores.unwrap_or(session.config.cores);
     Ok(())
 }
 
@@ -68,11 +77,10 @@ pub(crate) fn find(session: &mut Session, host: &dyn Host, name: &str) -> Result
 fn find_version(
     session: &Session,
     host: &dyn Host,
+    runner: &dyn RevisionRunner,
     name: &str,
-    share: &OnceCell<Option<Share>>,
+    account: &TimeAccount<'_>,
 ) -> Result<(Since, Option<Doubt>), Failure> {
-    let used = session.limits.cpu_time();
-    let runner = &*host.revision_runner(session, name)?;
     let failed = |why: String| format!("cannot compare with {name}: {why}");
     let cache = session.request.cache.as_ref().ok_or_else(|| failed("name a cache".into()))?;
     let revision = Revision::new(name).map_err(failed)?;
@@ -84,7 +92,7 @@ fn find_version(
         database: session.request.input.compile_commands.as_deref().and_then(Database::read),
         generated: files.iter().filter(|file| !revision.is_tracked(file)).cloned().collect(),
     };
-    let finder = Finder { session, host, runner, cache, name, revision, files, build, used, share };
+    let finder = Finder { session, host, runner, cache, name, revision, files, build, account };
     finder.find().map_err(|failure| match failure {
         Failure::Limit(_) => failure,
         _ => failed(failure.to_string()).into(),
@@ -102,10 +110,7 @@ struct Finder<'a> {
     /// The files that the preprocessor has read for the new version.
     files: BTreeSet<PathBuf>,
     build: BuildFiles,
-    /// The CPU time in which that version has been read.
-    used: Duration,
-    /// The reply of the project to the claim of the program, once that is made.
-    share: &'a OnceCell<Option<Share>>,
+    account: &'a TimeAccount<'a>,
 }
 
 impl Finder<'_> {
@@ -134,8 +139,8 @@ impl Finder<'_> {
         let recipe =
             Recipe::new(self.session.request.build.as_deref(), existing.as_ref(), revision);
         let announce = || self.runner.announce_build();
-        let why = match recipe.map(|it| it.built(revision, build, self.cache, self.host, announce))
-        {
+        let built = || recipe.map(|it| it.built(revision, build, self.cache, self.host, announce));
+        let why = match self.account.exempt(built) {
             Some(Ok(built)) => {
                 match find(
                     Checkout::new(revision, build)?,
@@ -212,7 +217,7 @@ impl Finder<'_> {
                 .iter()
                 .try_for_each(|file| checkout.add(file))
                 .map_err(|error| error.to_string())?;
-            let old = match self.read(&checkout, built).map_err(|error| error.to_string())? {
+            let old = match self.read(&checkout, built)? {
                 Ok(old) => old,
                 Err(error) => {
                     reason.get_or_insert(checkout.restored(&error));
@@ -229,7 +234,7 @@ impl Finder<'_> {
                 return Ok((Since::Unchanged, None));
             }
             let result = match self.is_wanted(&old, &checkout, doubt.is_some())? {
-                Ok(true) => self.result(&old, &checkout)?,
+                Ok(true) => self.result(&old, &checkout, self.account.for_old_version())?,
                 Ok(false) => return Ok((Since::Declined, None)),
                 Err(error) => Err(error),
             };
@@ -254,15 +259,17 @@ impl Finder<'_> {
         checkout: &Checkout,
         has_doubt: bool,
     ) -> Result<Result<bool, String>, Failure> {
-        if !self.session.request.in_project || self.share.get().is_some() {
+        if !self.account.awaits_claim() {
             return Ok(Ok(true));
         }
         let program = self.session.program_key();
         let kept = self.cache.result(&old.digest, &config_of(&self.session.config));
-        let profile = match kept.map(|it| it.profile).or_else(|| self.cache.profile(&program)) {
+        let latest = || self.cache.profile(&program).filter(|it| !it.is_only_read);
+        let profile = match kept.map(|it| it.profile).or_else(latest) {
             Some(profile) => profile,
             None => {
-                let profile = match self.result(old, checkout) {
+                let first = Allowance { time_left: None, ..self.session.request.allowance };
+                let profile = match self.account.exempt(|| self.result(old, checkout, first)) {
                     Ok(Ok(result)) => result.profile,
                     Ok(Err(error)) => return Ok(Err(error)),
                     // Other programs may check the change without this one, which is too large for the limit.
@@ -273,13 +280,7 @@ impl Finder<'_> {
                 profile
             }
         };
-        let claim = || Claim {
-            has_doubt,
-            used: self.used,
-            profile: self.cache.key_of_profile(&program),
-            ..claim::of(self.session, &profile, old)
-        };
-        Ok(Ok(self.share.get_or_init(|| self.runner.claim(&claim())).is_some()))
+        Ok(Ok(self.account.claim(|| Claim { has_doubt, ..claim::of(self.session, &profile, old) })))
     }
 
     /// The names that the changed C files outside the program seem to define.
@@ -294,36 +295,47 @@ impl Finder<'_> {
     }
 
     /// Preprocesses the program in `checkout`, which has the `built` files. The inner error says why that is no valid program.
-    fn read(&self, checkout: &Checkout, built: &Built) -> io::Result<Result<OldVersion, String>> {
+    fn read(
+        &self,
+        checkout: &Checkout,
+        built: &Built,
+    ) -> Result<Result<OldVersion, String>, Failure> {
         let units = UnchangedUnits::new(self.cache, &self.revision, checkout, built);
-        let config = &self.session.config;
+        let (host, Session { config, request: new, .. }) = (self.host, self.session);
         let read = |mut request: Request| {
             request.analysis.config = config.clone();
-            let give_up = |limit| self.host.give_up(Err(Failure::Limit(limit)));
-            let input = Limits::new(config)
+            let mut limits = Limits::new(config);
+            limits.grant(config, self.account.rest().time);
+            let give_up = |limit| host.give_up(conclude_unloaded(host, new, limit));
+            let input = limits
                 .enforce(|| read_input(&mut request, Some(&units)), &give_up)
                 .map_err(Failure::Limit)??;
             Ok(OldVersion::new(request, input, self.cache, |text| checkout.restored(text)))
         };
-        let mut old = Err(String::new());
-        self.runner.enter(checkout, &mut |request| {
-            old = request.and_then(|it| read(it).map_err(|error: Failure| error.to_string()));
-        })?;
-        Ok(old)
+        let mut old = Ok(Err(String::new()));
+        let mut keep = |request: Result<Request, String>| {
+            old = match request.map(read) {
+                Ok(Err(limit @ Failure::Limit(_))) => Err(limit),
+                read => Ok(read.and_then(|it| it.map_err(|error| error.to_string()))),
+            };
+        };
+        self.runner.enter(checkout, &mut keep).map_err(|error| error.to_string())?;
+        old
     }
 
-    /// The result of the `old` version from the cache, which a run in `checkout` fills if need be.
+    /// The result of the `old` version from the cache, which a run in `checkout` within an `allowance` fills if need be.
     /// The inner error says why that version cannot be verified.
     fn result(
         &self,
         old: &OldVersion,
         checkout: &Checkout,
+        allowance: Allowance,
     ) -> Result<Result<KeptResult, String>, Failure> {
         let kept = || self.cache.result(&old.digest, &config_of(&self.session.config));
         if let Some(result) = kept() {
             return Ok(Ok(result));
         }
-        let error = self.runner.verify(checkout, &old.digest, self.cache)?;
+        let error = self.runner.verify(checkout, &old.digest, self.cache, allowance)?;
         match (kept(), error) {
             (Some(result), _) => Ok(Ok(result)),
             (None, Some(error)) => Ok(Err(error)),

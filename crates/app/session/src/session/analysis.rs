@@ -54,7 +54,7 @@ impl Session {
         }
         *self.monitor.ledger() = Some(ledger);
         if request.old_version.is_some() {
-            self.limits.halve_rest();
+            self.limits.divide_rest(request.allowance.old_time);
         }
         if request.self_check {
             self.begin_phase(Phase::Validation, "finding runs for the self-check");

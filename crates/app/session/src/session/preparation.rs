@@ -24,6 +24,7 @@ impl Session {
     pub(crate) fn new(request: &Request, host: &Arc<dyn Host>) -> Result<Self, Failure> {
         let mut config = request.analysis.config.clone();
         let mut limits = Limits::new(&config);
+        limits.grant(&config, request.allowance.time_left);
         if request.old_version.is_some() {
             config = old_version::config_of(&config);
         }

@@ -25,6 +25,18 @@ pub(crate) fn profile_of(session: &Session, baseline: &Baseline) -> Profile {
         uncalled: uncalled.into_iter().cloned().collect(),
         reached: coverage.filter(|it| it.is_entered).map(|it| it.name.to_string()).collect(),
         is_clean: baseline.is_clean(),
+        is_only_read: false,
+    }
+}
+
+/// Leaves the files of the program of `session` in the cache, unless that has the profile of a run.
+pub(super) fn keep_files(session: &Session) {
+    let program = session.program_key();
+    if let Some(cache) = &session.request.cache
+        && cache.profile(&program).is_none_or(|it| it.is_only_read)
+    {
+        let files = session.code.files().into_iter().collect();
+        cache.keep_profile(&program, &Profile { files, is_only_read: true, ..Profile::default() });
     }
 }
 
