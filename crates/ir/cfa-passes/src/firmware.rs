@@ -114,6 +114,11 @@ impl cfa_firmware::Host for Host<'_> {
                 group: groups + pair.group,
                 left: copied_operand(renaming, &pair.left)?,
                 right: copied_operand(renaming, &pair.right)?,
+                departures: pair
+                    .departures
+                    .iter()
+                    .filter_map(|at| renaming.edges.get(at).copied())
+                    .collect(),
                 ..*pair
             })
         });

@@ -291,6 +291,10 @@ impl<'a> Lower<'a> {
         self.emit(Op::Skip, call.range);
         if is_jump {
             self.annotations.long_jumps.jumps.push(JumpCall { edge, buffer, value: values[1] });
+            self.annotations
+                .sequencing
+                .exiting
+                .extend(self.checks.has_memory().then_some(self.cx.func));
             self.cur = self.fresh();
             return Some(Val::Void);
         }

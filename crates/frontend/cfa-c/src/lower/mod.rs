@@ -255,6 +255,8 @@ struct Lower<'a> {
     /// The number of groups of unsequenced operands so far, from which each new group gets its
     /// number.
     groups: usize,
+    /// For some of these groups, the edge up to which their operands have been searched for departures, and those found.
+    departures: FxHashMap<usize, (usize, Vec<usize>)>,
     /// Whether all objects with external linkage lie in memory, because the program dereferences a
     /// pointer from the environment, which may point to any of them.
     externals_in_memory: bool,
@@ -393,6 +395,7 @@ fn begin<'a>(
         undefined_variables: Default::default(),
         declared_in_headers: Default::default(),
         groups: 0,
+        departures: FxHashMap::default(),
         externals_in_memory,
         inlined: c_expand::InlinedEffects::default(),
         library,

@@ -7,6 +7,7 @@ use std::ops::Range as Edges;
 use c_expand::{Code, Conflict};
 use cfa::{Fault, NodeId, Op};
 use cfa_passes::{Operand, UNSPECIFIED_ORDER, Unsequenced, is_shared};
+use rustc_hash::FxHashSet;
 
 use crate::ast::Range;
 
@@ -116,7 +117,11 @@ impl Lower<'_> {
             return;
         }
         self.annotations.sequencing.note_edges(left_edges.clone(), between.right.clone());
-        if !has_inlined_call && !self.graph.has_call(begin.edge..between.right.end) {
+        let departures = self.departures(begin, &between);
+        if !has_inlined_call
+            && departures.is_empty()
+            && !self.graph.has_call(begin.edge..between.right.end)
+        {
             return;
         }
         let left = Operand { saves: between.saves, ..self.operand(left_edges, between.node, left) };
@@ -130,7 +135,24 @@ impl Lower<'_> {
             span,
             is_assignment: begin.is_assignment,
             has_inlined_call,
+            departures,
         });
+    }
+
+    /// The edges between `begin` and a `boundary` after which the evaluation does not go on, as at `exit` or `return`.
+    fn departures(&mut self, begin: OperandStart, boundary: &OperandBoundary) -> Vec<usize> {
+        if boundary.right.is_empty() || boundary.right.start == begin.edge || !self.checks_orders()
+        {
+            return Vec::new();
+        }
+        let (scanned, found) =
+            self.departures.entry(begin.group).or_insert((begin.edge, Vec::new()));
+        let new = std::mem::replace(scanned, boundary.right.start)..boundary.right.start;
+        let edges = &self.graph.edges;
+        let sources = edges.get(new.clone()).into_iter().flatten().map(|edge| edge.src);
+        let inner = FxHashSet::from_iter(sources.chain([boundary.node]));
+        found.extend(new.filter(|&at| !inner.contains(&edges[at].dst)));
+        found.clone()
     }
 
     fn operand(&self, edges: Edges<usize>, end: NodeId, values: &[Val]) -> Operand {

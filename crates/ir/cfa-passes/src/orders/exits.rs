@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Operands that follow one which may end the process.
+//! Operands that follow one which may end the process, or jump away.
 //!
 //! ```c
 //! use(checked(index), table[index]);
@@ -18,7 +18,8 @@ impl Orders<'_> {
     pub(super) fn resolve_exit(&mut self, pair: &Unsequenced, is_checked: bool) {
         let Unsequenced { node, ref left, ref right, span, .. } = *pair;
         if right.edges.is_empty()
-            || self.operand(left).called.callees.is_disjoint(&self.sequencing.exiting)
+            || pair.departures.iter().all(|&at| self.dead[at])
+                && self.operand(left).called.callees.is_disjoint(&self.sequencing.exiting)
         {
             return;
         }

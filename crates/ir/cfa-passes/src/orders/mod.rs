@@ -18,8 +18,8 @@ use std::ops::Range;
 use std::sync::Arc;
 
 use cfa::{
-    Check, Fault, FuncId, Module, NodeId, Object, ObjectId, Op, Operands, Options, Region,
-    RegionId, Scope, Sites, Span, VarId,
+    Check, Fault, FuncId, Module, NodeId, Object, ObjectId, ObjectOp, Op, Operands, Options,
+    Region, RegionId, Scope, Sites, Span, VarId,
 };
 use cfa_analysis::{Effects, ModRef, Objects, TrackedVariables};
 use indexmap::IndexMap;
@@ -44,7 +44,7 @@ pub struct Sequencing {
     pub edges: Vec<cfa::UnsequencedEdges>,
     /// The models of `qsort` and `bsearch` that are called, each with its variant for any order.
     pub sorts: Vec<(FuncId, FuncId)>,
-    /// The functions that end the process, if what follows is checked.
+    /// The functions that end the process or call `longjmp`, if what follows is checked.
     pub exiting: BTreeSet<FuncId>,
     /// The names of the functions with a body that do not return.
     pub noreturn: FxHashSet<Arc<str>>,
@@ -66,7 +66,7 @@ impl Sequencing {
     }
 }
 
-/// Two unsequenced evaluations, at least one of which contains a call.
+/// Two unsequenced evaluations, of which one contains a call, or the first may not reach its end.
 #[derive(Clone)]
 pub struct Unsequenced {
     /// The start of the first evaluation.
@@ -84,6 +84,8 @@ pub struct Unsequenced {
     pub is_assignment: bool,
     /// Whether an operand has a call that is expanded in place, such as an atomic builtin.
     pub has_inlined_call: bool,
+    /// The edges of the left operand after which it ends the process or jumps away.
+    pub departures: Vec<usize>,
 }
 
 /// The evaluation of one operand, or of all that precede another.
@@ -195,7 +197,7 @@ pub(crate) fn resolve(
             effects.add_variables(&module.exprs, op, &shared);
             // No other function can observe an access to memory that this activation has allocated.
             if !partition.fresh.contains(&at) {
-                effects.add_except_variables(&module.exprs, op);
+                add_accesses(effects, module, op);
             }
         }
     }
@@ -248,6 +250,21 @@ pub(crate) fn resolve(
 /// immediately and do not count.
 pub fn is_shared(var: &cfa::Var) -> bool {
     var.scope == Scope::Global && !var.temporary
+}
+
+/// The region that stands for the lifetimes of all objects and streams. A test whether one is valid reads it.
+fn lifetimes() -> RegionId {
+    RegionId::new(i32::MAX as usize)
+}
+
+/// Adds the `effects` of an operation on memory.
+fn add_accesses(effects: &mut Effects, module: &Module, op: &Op) {
+    effects.add_except_variables(&module.exprs, op);
+    let tests_lifetime = matches!(
+        op.as_object(),
+        Some(ObjectOp::Check(Check::Access { .. } | Check::Stream(_) | Check::Passable(_)))
+    );
+    effects.loads.extend(tests_lifetime.then(lifetimes));
 }
 
 impl Orders<'_> {
@@ -325,7 +342,7 @@ impl Orders<'_> {
             let (exprs, op) = (&self.module.exprs, &self.module.graph.edges[at].op);
             footprint.own.add_variables(exprs, op, &self.shared);
             // An object allocated by this function may predate the operand.
-            footprint.own.add_except_variables(exprs, op);
+            add_accesses(&mut footprint.own, self.module, op);
         }
         for &callee in &footprint.own.callees {
             if footprint.called.callees.contains(&callee) {
@@ -364,15 +381,18 @@ impl Orders<'_> {
     fn changes(&self, left: &Footprint, right: &Footprint) -> bool {
         // A callee's locals live for one call only.
         let is_private = |region: RegionId| {
-            self.has_only(region, |id, object| match object.scope {
-                _ if self.sequencing.argument_arrays.contains(&id) => true,
-                Scope::Local(func) => {
-                    [left, right].iter().any(|it| it.called.callees.contains(&func))
-                }
-                Scope::Global => false,
-            })
+            region != lifetimes()
+                && self.has_only(region, |id, object| match object.scope {
+                    _ if self.sequencing.argument_arrays.contains(&id) => true,
+                    Scope::Local(func) => {
+                        [left, right].iter().any(|it| it.called.callees.contains(&func))
+                    }
+                    Scope::Global => false,
+                })
         };
-        self.disturbs(&left.called, &right.called, &is_private)
+        // The checks of a library call, and its release of an object, are operations of the caller.
+        (left.own.frees || left.own.closes) && right.own.loads.contains(&lifetimes())
+            || self.disturbs(&left.called, &right.called, &is_private)
             || self.disturbs(&left.called, &right.own, &is_private)
             || self.disturbs(&left.own, &right.called, &is_private)
             || self.has_inlined_call && self.disturbs(&left.own, &right.own, &is_private)
@@ -397,5 +417,6 @@ impl Orders<'_> {
         written.any(|var| other.reads.contains(&var) || other.writes.contains(&var))
             || stored.any(|region| other.loads.contains(region) || other.stores.contains(region))
             || writer.frees && (other.frees || accessed.any(|&region| !is_private(region)))
+            || writer.closes && other.loads.contains(&lifetimes())
     }
 }
