@@ -347,7 +347,14 @@ int ftruncate(int file, off_t size) {
   if (__status_of(file)) return -1;
   IF_USED(socket) __expect_no_socket(file);
   if (__descriptor_entry(file) == 1) __over_approximate("whether a descriptor is open for writing");
-  IF_USED(CreatesMapping) __resize_file(file, size);
+  IF_USED(CreatesMapping) __cut_file(size), __note_file_size(file, size);
+  return 0;
+}
+
+int truncate(const char *path, off_t size) {
+  if (size < 0) return __failure();
+  if (__status()) return -1;
+  IF_USED(CreatesMapping) __cut_file(size);
   return 0;
 }
 

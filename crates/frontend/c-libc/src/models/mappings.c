@@ -99,13 +99,15 @@ void **__latest_mapping(void) {
 void __note_mapped_file(void *start, int file, uint64_t offset, size_t length) {
   uint64_t size = __known_file_size(file), needed = offset + ((length - 1) & -4096ull) + 1;
   if (offset > size || length > size - offset && needed > size) __rely_on_long_file();
-  IF_USED(ftruncate) if (*__size_for_latest_mapping() > *__size_for_earlier_mappings()) *__size_for_earlier_mappings() = *__size_for_latest_mapping();
-  IF_USED(ftruncate) *__size_for_latest_mapping() = needed, *__latest_mapping() = start;
+  IF_USED(ftruncate truncate) if (*__size_for_latest_mapping() > *__size_for_earlier_mappings()) *__size_for_earlier_mappings() = *__size_for_latest_mapping();
+  IF_USED(ftruncate truncate) *__size_for_latest_mapping() = needed, *__latest_mapping() = start;
 }
 
-void __resize_file(int file, uint64_t size) {
+// Some file gets this size. It may be any of those that are mapped or measured.
+void __cut_file(uint64_t size) {
   if (size < *__size_for_latest_mapping() || size < *__size_for_earlier_mappings()) __rely_on_long_file();
-  __note_file_size(file, size);
+  if (size < *__newer_file_size()) *__newer_file_size() = size;
+  if (size < *__older_file_size()) *__older_file_size() = size;
 }
 
 // The protection has PROT_READ (1) and PROT_WRITE (2). The flags have MAP_SHARED (1) or MAP_PRIVATE (2),
@@ -163,7 +165,7 @@ int munmap(void *start, size_t length) {
     char last = ((char *)start)[length - 1];
     if (__VERIFIER_nondet_bool()) return 0;
   }
-  IF_USED(ftruncate) if (start == *__latest_mapping() && __is_whole_object(start, length + __rest_of_page(length))) *__size_for_latest_mapping() = 0, *__latest_mapping() = 0;
+  IF_USED(ftruncate truncate) if (start == *__latest_mapping() && __is_whole_object(start, length + __rest_of_page(length))) *__size_for_latest_mapping() = 0, *__latest_mapping() = 0;
   __end_storage(start);
   return 0;
 }
