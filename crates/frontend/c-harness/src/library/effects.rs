@@ -74,6 +74,8 @@ pub(super) enum Use<'a> {
     /// The value is stored in memory that outlives the call.
     Kept,
     StoredIn(Cell<'a>),
+    /// The value is stored in the variable to which a parameter points.
+    Output,
     /// The analysis loses track of the value.
     Escapes,
     /// The pointer, as it was passed or stored, is compared with null outside assertions.
@@ -139,9 +141,14 @@ impl<'a> Effects<'a> {
         self.uses(origin).any(|usage| RELEASES.contains(&usage) || usage == Use::GivenToReleaser)
     }
 
+    /// The members and global variables whose values are used.
+    pub(super) fn cells(&self) -> impl Iterator<Item = Origin<'a>> {
+        self.uses.keys().copied().filter(|it| matches!(it, Origin::Cell(_)))
+    }
+
     /// The number of cells whose contents are freed.
     pub(super) fn freed_cells(&self) -> usize {
-        self.uses.keys().filter(|&&it| matches!(it, Origin::Cell(_)) && self.frees(it)).count()
+        self.cells().filter(|&it| self.frees(it)).count()
     }
 
     /// The members and global variables that are tested for null.
@@ -156,8 +163,7 @@ impl<'a> Effects<'a> {
 
     /// Whether the value of some member or global variable has one of the `uses`.
     pub(super) fn uses_some_cell(&self, uses: &[Use<'a>]) -> bool {
-        let mut cells = self.uses.keys().filter(|it| matches!(it, Origin::Cell(_)));
-        cells.any(|&cell| uses.iter().any(|&usage| self.has(cell, usage)))
+        self.cells().any(|cell| uses.iter().any(|&usage| self.has(cell, usage)))
     }
 
     pub(super) fn returns_allocation(&self) -> bool {

@@ -3,14 +3,14 @@
 
 use c_sema::DeclarationKind;
 use c_syntax::ast::Storage;
-use cfa::types::Type;
+use cfa::types::{Kind, Type};
 use itertools::Itertools;
 
 use super::Public;
 use super::calls::{Argument, Call, Lifetime, Outcome};
 use super::documentation::Liberty;
 use super::effects::{Origin, Use};
-use super::interface::Interface;
+use super::interface::{Function, Interface};
 use super::protocol::{Lifecycle, Protocol};
 use crate::unit::Unit;
 
@@ -22,15 +22,17 @@ pub(super) struct Untried {
     pub(super) what: &'static str,
 }
 
-/// The variables that the `public` headers declare, and to which a caller can assign.
+/// The variables that the `public` headers declare, and to or through which a caller can assign.
 pub(super) fn public_variables<'a>(interface: &Interface<'a>, public: Public<'_>) -> Vec<&'a str> {
     let Public::DeclaredIn(is_header) = public else { return Vec::new() };
+    let is_writable = |ty: &Type| !ty.qualifiers.constant && !matches!(ty.kind, Kind::Function(_));
     let of_unit = |unit: &'a Unit<'a>| {
         let all = unit.model.declarations().map(|(_, it)| it);
         let variables = all.filter(move |it| {
             it.kind == DeclarationKind::Object
                 && it.storage == Storage::Extern
-                && !it.spelling.qualifiers().constant
+                && (!it.spelling.qualifiers().constant
+                    || unit.model.kept_types().of_declaration(it).target().is_some_and(is_writable))
         });
         variables.map(move |it| (it.name, interface.location(unit, it.at).file))
     };
@@ -65,10 +67,12 @@ pub(super) fn all(interface: &Interface<'_>, protocol: &Protocol<'_>) -> Vec<Unt
             what_call_lacks(call, *liberty).inspect(|what| add(name, what));
         }
     }
-    for lifecycle in &protocol.lifecycles {
-        for call in lifecycle.phases.operations.iter().filter(|it| may_get_own_data(it, lifecycle))
-        {
-            add(call.function.name, "pass data that the object has returned to");
+    for call in protocol.calls() {
+        if may_get_own_data(call, protocol) {
+            add(call.function.name, "pass data that the library has returned to");
+        }
+        if frees_foreign_memory(call, protocol) {
+            add(call.function.name, "have another allocator than `malloc`, and call");
         }
     }
     found
@@ -104,23 +108,37 @@ fn what_call_lacks(call: &Call<'_>, liberty: Liberty) -> Option<&'static str> {
     applies.then_some(what)
 }
 
-/// Whether a `call` frees memory of its object, and reads an argument that another call of the `lifecycle` may have lent.
-fn may_get_own_data(call: &Call<'_>, lifecycle: &Lifecycle<'_>) -> bool {
-    let (function, pointee) =
-        (call.function, |ty: &Type| ty.target().map(|it| it.writable().declare("")));
-    let is_lent = |ty: &Type| {
-        lifecycle.phases.operations.iter().any(|other| {
-            let is_freed =
-                |it: &Origin<'_>| matches!(it, Origin::Cell(_)) && function.effects.frees(*it);
-            other.outcome == Outcome::Borrowed
-                && other.function.effects.result.iter().any(is_freed)
-                && pointee(&other.function.result) == pointee(ty)
+/// Whether a `call` frees memory of the library, and reads an argument that another call may have lent from there.
+fn may_get_own_data(call: &Call<'_>, protocol: &Protocol<'_>) -> bool {
+    let function = call.function;
+    let fits = |lent: &Type, taken: &Type| {
+        lent.target().zip(taken.target()).is_some_and(|(lent, taken)| {
+            lent.is_byte()
+                || taken.is_byte()
+                || lent.writable().declare("") == taken.writable().declare("")
         })
     };
+    let lends = |other: &Call<'_>, cell: Origin<'_>, taken: &Type| {
+        let Function { params, result, effects, .. } = other.function;
+        let outputs = other.arguments.iter().positions(|it| matches!(it, Argument::Output { .. }));
+        other.outcome == Outcome::Borrowed && effects.result.contains(&cell) && fits(result, taken)
+            || effects.has(cell, Use::Output)
+                && outputs.filter_map(|at| params[at].ty.target()).any(|it| fits(it, taken))
+    };
+    let freed = || function.effects.cells().filter(|&it| function.effects.frees(it));
     function.params.iter().enumerate().any(|(at, param)| {
         call.built(at).is_some_and(|it| it.lifetime == Lifetime::Call)
             && function.uses(at, Use::Read)
-            && param.ty.target().is_some()
-            && is_lent(&param.ty)
+            && freed().any(|cell| protocol.calls().any(|other| lends(other, cell, &param.ty)))
+    })
+}
+
+/// Whether a `call` gives memory to `free` that another one gives to a callback, which the driver backs by `free` too.
+fn frees_foreign_memory(call: &Call<'_>, protocol: &Protocol<'_>) -> bool {
+    let effects = &call.function.effects;
+    effects.cells().any(|cell| {
+        effects.has(cell, Use::Freed)
+            && !effects.has(cell, Use::FreedByCallback)
+            && protocol.calls().any(|it| it.function.effects.has(cell, Use::FreedByCallback))
     })
 }

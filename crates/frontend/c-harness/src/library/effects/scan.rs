@@ -356,6 +356,8 @@ impl<'a> Scan<'_, 'a> {
             self.record(if inside(&base).is_empty() { &others } else { value }, Use::Kept);
         } else if !allocations.is_empty() {
             self.record(&base, Use::ReceivesAllocation);
+        } else {
+            self.record(value, Use::Output);
         }
     }
 

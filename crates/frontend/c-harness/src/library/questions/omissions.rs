@@ -1,13 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The questions about the calls that a driver does not make. Each of them prevents TRUE.
+//! The questions about the calls that a driver does not make, or makes with ample memory. Each of them prevents TRUE.
 
 use cfa::types::Type;
 use itertools::Itertools;
 
 use super::{COMPLETE, Question};
+use crate::library::calls::Call;
+use crate::library::effects::Use;
 use crate::library::interface::UNDEFINED;
+use crate::library::knowledge::Basis;
 use crate::library::protocol::{Library, Lifecycle, MAY_END_LIFE, Protocol, UNLISTED};
 use crate::library::{LeftOut, answers, untried};
+use crate::roles::{Array, Extent, Role};
 use crate::words;
 
 /// The functions among those `left_out` that have code, and that no answer excludes.
@@ -66,6 +70,7 @@ pub(in crate::library) fn about_omissions(
         });
     }
     questions.extend(protocol.lifecycles.iter().flat_map(about_reentry));
+    questions.extend(protocol.calls().flat_map(about_ample_outputs));
     questions.extend(about_untried(library, protocol));
     if !protocol.mixed_lives().is_empty() && !protocol.mixes_lives() {
         let (text, yes) = about_mixing(protocol);
@@ -73,6 +78,31 @@ pub(in crate::library) fn about_omissions(
         questions.push(Question { topic: "mixed lives".into(), text, yes, no: String::new() });
     }
     questions
+}
+
+/// The questions about the outputs of a `call` that get ample room, since nothing tells their size. That would hide an overflow.
+fn about_ample_outputs(call: &Call<'_>) -> impl Iterator<Item = Question> {
+    let function = call.function;
+    function.params.iter().enumerate().filter_map(move |(at, param)| {
+        let Role::Array(Array { extent: Extent::Declared(room), is_terminated: false }) = &call.built(at)?.role
+        else {
+            return None;
+        };
+        let is_ample = call.facts.sizes.get(param.name).is_none_or(|it| it.basis == Basis::Guess);
+        let (name, has_bytes) = (param.name, param.ty.target()?.is_byte());
+        let unit = if has_bytes { "bytes" } else { "elements" };
+        let or_null = if call.optional.contains(&at) { format!("!{name} || ") } else { String::new() };
+        let size = answers::has_elements(name, room, has_bytes);
+        (is_ample && call.is_size_guessed(at) && function.uses(at, Use::Written)).then(|| Question {
+            topic: format!("{} {name}", function.name),
+            text: format!(
+                "does `{name}` of `{}` always have {room} {unit}? That is a generous guess, so better state the documented size",
+                function.name
+            ),
+            yes: format!("{} cpa_requires({or_null}{size});", function.prototype()),
+            no: String::new(),
+        })
+    })
 }
 
 /// The question about the untried uses that no answer leaves out.

@@ -242,7 +242,7 @@ impl Fit<'_, '_> {
         let is_invariable = self.samples.iter().map(|sample| sample.elements).all_equal();
         let (elements, basis) = match self.room_in_tests() {
             Some(room) if !has_formula && !is_invariable => (room.to_string(), Basis::Tests),
-            _ => (exact.unwrap_or_else(|| self.ample()), Basis::Runs),
+            _ => exact.map_or_else(|| (self.ample(), Basis::Guess), |it| (it, Basis::Runs)),
         };
         if let Some((length, is_terminated)) = length {
             let Some(given) = input_term(self.samples, length.clone()) else { return };
