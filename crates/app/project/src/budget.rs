@@ -39,7 +39,7 @@ pub struct Share {
     pub cores: Option<u32>,
 }
 
-/// The CPU time of the comparisons that are not strict.
+/// A limit of CPU time that programs share.
 #[derive(Default)]
 pub(crate) struct Budget {
     /// `None` if there is no limit.
@@ -72,6 +72,18 @@ impl Budget {
         let share = if self.is_spent() { Duration::ZERO } else { share };
         self.taken += share;
         Some(share)
+    }
+
+    /// Takes a part of what is left for one of the waiting programs, most of which may turn out to need none.
+    pub(crate) fn take_part(&mut self) -> Option<Duration> {
+        let part = self.left()? / self.waiting.clamp(1, MAX_SHARES);
+        (self.taken, self.waiting) = (self.taken + part, self.waiting.saturating_sub(1));
+        Some(part)
+    }
+
+    /// Replaces the time that a program was `granted` by what it has `used`.
+    pub(crate) fn settle(&mut self, granted: Duration, used: Duration) {
+        self.taken = self.taken - granted + used;
     }
 }
 

@@ -49,6 +49,15 @@ struct Claimant<'p, 'r> {
     process: Option<Process<'r>>,
 }
 
+impl Claimant<'_, '_> {
+    /// Whether it is a whole program, of which no version has been verified.
+    fn needs_first_analysis(&self) -> bool {
+        !self.claim.is_strict
+            && self.proof.is_whole_program()
+            && self.profile.as_ref().is_none_or(|it| it.is_only_read)
+    }
+}
+
 /// A program that has ended, with its last claim.
 type Finished<'p> = (Claim, Outcome<'p>);
 
@@ -70,23 +79,21 @@ pub(crate) fn compare<'p>(
     cores: Option<usize>,
     estimates: Option<&Estimates>,
 ) -> Compared<'p> {
-    let (mut all, mut limits, mut unknown) = (Vec::new(), Vec::new(), 0);
+    let (mut all, mut limits) = (Vec::new(), Vec::new());
     for proof in proofs {
         let profile = estimates.and_then(|it| it.profile(proof));
         let is_strict = proof.arguments.iter().chain(&runner.comparison).any(|it| it == "--strict")
             || profile.as_ref().is_some_and(|it| it.is_clean);
         limits.extend((!is_strict).then(|| proof.time_limit()));
-        unknown += u32::from(
-            profile.as_ref().is_none_or(|it| it.is_only_read) && proof.is_whole_program(),
-        );
         let (profile, claim) =
             (profile.filter(|_| !is_strict), Claim { is_strict, ..Claim::default() });
         all.push(Claimant { proof, profile, claim, process: None });
     }
     let limit = limits.into_iter().collect::<Option<Vec<_>>>().and_then(|it| it.into_iter().max());
-    let (budget, first_time) =
-        (Mutex::new(Budget { limit, ..Budget::default() }), limit.map(|it| it / unknown.max(1)));
-    Comparison { runner, pool, cores, estimates, budget, first_time }.run_all(all)
+    let unknown = all.iter().filter(|it| it.needs_first_analysis()).count() as u32;
+    let budget = Mutex::new(Budget { limit, ..Budget::default() });
+    let first_budget = Mutex::new(Budget { limit, taken: Duration::ZERO, waiting: unknown });
+    Comparison { runner, pool, cores, estimates, budget, first_budget }.run_all(all)
 }
 
 struct Comparison<'r> {
@@ -95,8 +102,8 @@ struct Comparison<'r> {
     cores: Option<usize>,
     estimates: Option<&'r Estimates>,
     budget: Mutex<Budget>,
-    /// The time for the first analysis of each unknown whole program. These share one further limit.
-    first_time: Option<Duration>,
+    /// The further limit for the first analyses of the whole programs that the cache does not know.
+    first_budget: Mutex<Budget>,
 }
 
 impl<'r> Comparison<'r> {
@@ -149,7 +156,7 @@ impl<'r> Comparison<'r> {
         let checked = Cover::of(finished.iter().filter(|(_, it)| !lacks_time(it)));
         let mut outcomes = Vec::new();
         for (claim, outcome) in finished {
-            if lacks_time(&outcome) && checked.includes(&claim) {
+            if lacks_time(&outcome) && checked.has_lines_of(&claim) {
                 spared.push(&outcome.proof.name);
             } else {
                 outcomes.push(outcome);
@@ -194,17 +201,21 @@ impl<'r> Comparison<'r> {
         }
         let (start, proof, is_charged) =
             (Instant::now(), claimant.proof, claimant.profile.is_some());
-        let allowance = Allowance {
-            time_left: self.budget().left().filter(|_| is_charged),
-            old_time: self
-                .first_time
-                .filter(|_| !claimant.claim.is_strict && proof.is_whole_program()),
-        };
+        let first_budget = || self.first_budget.lock().expect("no thread panics");
+        let old_time =
+            claimant.needs_first_analysis().then(|| first_budget().take_part()).flatten();
+        let allowance =
+            Allowance { time_left: self.budget().left().filter(|_| is_charged), old_time };
         let output = match self.runner.start(proof, allowance) {
             Ok(mut process) => {
                 let claim = process.question::<Claim>();
+                let used = claim.as_ref().map_or(process.cpu_time(), |it| it.used);
                 if is_charged {
-                    self.budget().taken += claim.as_ref().map_or(process.cpu_time(), |it| it.used);
+                    self.budget().taken += used;
+                }
+                if let Some(granted) = old_time {
+                    first_budget()
+                        .settle(granted, granted.min(process.cpu_time().saturating_sub(used)));
                 }
                 self.estimates.zip(claim.as_ref()).inspect(|(it, claim)| it.note(proof, claim));
                 if let Some(claim) = claim.filter(|it| !it.is_unchanged) {
@@ -234,8 +245,7 @@ impl<'r> Comparison<'r> {
             let cores = self.cores.filter(|_| proof.option("--cores").is_none());
             let share = Share { time, cores: cores.map(|it| (it / at_once).max(1) as u32) };
             if let (Ok(used), Some(granted)) = (process.proceed(&reply(share)), time) {
-                let mut budget = self.budget();
-                budget.taken = budget.taken - granted + used;
+                self.budget().settle(granted, used);
             }
             let output = process.verify().map_err(|error| placed(proof, error));
             (claim, Outcome { proof, output, time: Some(start.elapsed()) })

@@ -31,6 +31,8 @@ pub struct Claim {
     pub unused: BTreeSet<Place>,
     /// How many of the lines in use lie in functions that its test cases reach.
     pub reached: usize,
+    /// Whether it [takes input](Profile::takes_input).
+    pub takes_input: bool,
     /// Whether its code is that of the revision, so that it needs no time.
     pub is_unchanged: bool,
     /// Whether each new open check fails the comparison.
@@ -56,6 +58,8 @@ pub struct Profile {
     pub reached: BTreeSet<String>,
     /// Whether all checks are proved or reviewed.
     pub is_clean: bool,
+    /// Whether it is a library, or different inputs have led to different code. Otherwise it may be a test with fixed values.
+    pub takes_input: bool,
     /// Whether no version has been verified, so that only the files are known.
     pub is_only_read: bool,
 }
@@ -73,12 +77,13 @@ impl Profile {
             reached: in_use.iter().filter(|(_, name)| self.reached.contains(*name)).count(),
             in_use: in_use.into_iter().map(|(place, _)| place).collect(),
             is_strict: self.is_clean,
+            takes_input: self.takes_input,
             ..Claim::default()
         }
     }
 }
 
-/// The numbers of the changed lines of a file. Those in a body have the name of their function, and those of other
+/// The numbers of the changed lines of a file. Those in a function have its name, and those of other
 /// declarations the empty name, since any function may use them.
 type Edits = Vec<(u32, Option<String>)>;
 
@@ -178,7 +183,8 @@ impl Estimates {
         }
         let own = claim(profile, &|place| profile.files.contains(&place.file));
         // Its files may have changed since that run.
-        let whole = claim(&Profile::default(), &|_| true)?;
+        let whole =
+            claim(&Profile { takes_input: profile.takes_input, ..Profile::default() }, &|_| true)?;
         Some(match own {
             Some(own) if own.changed == whole.changed => own,
             Some(own) => Claim { reached: own.reached, ..whole },
@@ -200,20 +206,12 @@ fn plain_edits(old: &str, new: &str) -> Option<Edits> {
     let starts = Vec::from_iter(new.match_indices('\n').map(|(offset, _)| offset));
     let number = |offset| starts.partition_point(|&end| end < offset) as u32 + 1;
     let bodies = BTreeMap::from_iter(
-        c_build::tokens_of_bodies(new).into_iter().map(|(offset, name)| (number(offset), name)),
+        c_build::tokens_of_functions(new).into_iter().map(|(offset, name)| (number(offset), name)),
     );
-    let is_head_of_function = |row: usize| {
-        let end = lines[row..].iter().find(|it| {
-            bodies.contains_key(&it.number) || it.tokens().any(|it| [";", "=", "}"].contains(&it))
-        });
-        end.is_some_and(|it| {
-            bodies.contains_key(&it.number) || it.text == "}" && it.number == lines[row].number
-        })
-    };
     let edit = |row: usize| {
         let name = bodies.get(&lines[row].number);
         let is_prototype = lines[row].text.ends_with(") ;") && !lines[row].text.contains('=');
-        let other = || (!is_prototype && !is_head_of_function(row)).then(String::new);
+        let other = || (!is_prototype).then(String::new);
         (lines[row].number, name.map(|it| it.to_string()).or_else(other))
     };
     let old = Baseline { lines: old_lines, ..Baseline::default() };
@@ -238,7 +236,7 @@ mod tests {
         let old = "#define N 1\nint table[] = {\n  2,\n};\nint\nf(int a)\n{\n  return 3;\n}\n";
         let edits = |from, to| plain_edits(old, &old.replace(from, to));
         assert_eq!(edits("3", "4"), Some(vec![(8, Some("f".into()))]));
-        assert_eq!(edits("int a", "long a"), Some(vec![(6, None)]));
+        assert_eq!(edits("int a", "long a"), Some(vec![(6, Some("f".into()))]));
         assert_eq!(edits("2", "4"), Some(vec![(3, Some(String::new()))]));
         assert_eq!(edits("table", "list"), Some(vec![(2, Some(String::new()))]));
         assert_eq!(edits("1", "4"), None);

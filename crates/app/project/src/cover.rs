@@ -13,6 +13,8 @@ use crate::outcome::Outcome;
 pub(crate) struct Cover {
     changed: BTreeSet<Place>,
     in_use: BTreeSet<Place>,
+    /// The lines in use of those that take input.
+    varied: BTreeSet<Place>,
     /// The changed lines that they contain, but do not analyse.
     missed: BTreeSet<Place>,
 }
@@ -24,6 +26,8 @@ impl Cover {
         self.missed.extend(missed.iter().cloned());
         self.changed.extend(claim.changed.iter().filter(is_seen).cloned());
         self.in_use.extend(claim.in_use.iter().filter(is_seen).cloned());
+        self.varied
+            .extend(claim.in_use.iter().filter(|it| claim.takes_input && is_seen(it)).cloned());
     }
 
     /// What some `finished` programs have analysed, or would have with more time.
@@ -37,8 +41,15 @@ impl Cover {
         cover
     }
 
-    /// Whether the program with this `claim` may be left out. A change without lines is one of its settings.
+    /// Whether the program with this `claim` may be left out. What holds in a program without input says little about
+    /// one with input.
     pub(crate) fn includes(&self, claim: &Claim) -> bool {
+        let is_varied = |line| self.varied.contains(line) || !self.in_use.contains(line);
+        self.has_lines_of(claim) && (!claim.takes_input || claim.in_use.iter().all(is_varied))
+    }
+
+    /// Whether no line needs the program with this `claim`. A change without lines is one of its settings.
+    pub(crate) fn has_lines_of(&self, claim: &Claim) -> bool {
         let is_missed_by_all = |line| claim.unused.contains(line) && self.missed.contains(line);
         !(claim.is_strict || claim.has_doubt || claim.changed.is_empty() && claim.in_use.is_empty())
             && claim.changed.difference(&self.changed).all(is_missed_by_all)

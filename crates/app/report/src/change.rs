@@ -247,8 +247,10 @@ impl Summary {
         strictness: Strictness,
         is_influenced: &dyn Fn(usize) -> bool,
     ) -> &mut Change {
-        let Comparison { standings, judgements, obsolete, changed, edited, deleted } =
+        let Comparison { standings, judgements, obsolete, mut changed, edited, deleted } =
             old.compare(new, strictness, is_influenced);
+        // A generated harness follows the code, and is no part of the user's change.
+        changed.retain(|&row| !new.lines[row].file.starts_with('<'));
         let is_violation = |&&index: &&usize| old.findings[index].severity == Severity::Violated;
         let mut change = Change {
             judgement: judgements.iter().copied().max().unwrap_or_default(),

@@ -10,6 +10,7 @@ use c_load::{Entry, Input, Linkable};
 use cfa::{CheckedModule, LineTable, Span};
 use cfa_c::link::Kept;
 use cfa_c::{Executable, InstalledAddresses, Loaded};
+use project::Allowance;
 use report::Listing;
 use verifier::Config;
 
@@ -45,9 +46,15 @@ impl Since {
 }
 
 /// The configuration of the old version's run. It has half of the time that loading leaves, since the new version may
-/// have to repeat its passes twice: from the cached fixpoints, and from nothing.
-pub(crate) fn config_of(config: &Config) -> Config {
-    Config { time_cpu: config.time_cpu.map(|limit| limit / 2), ..config.clone() }
+/// have to repeat its passes twice: from the cached fixpoints, and from nothing. A project's `allowance` may give it less.
+pub(crate) fn config_of(config: &Config, allowance: Allowance) -> Config {
+    let half = config.time_cpu.map(|limit| limit / 2);
+    Config { time_cpu: half.into_iter().chain(allowance.old_time).min(), ..config.clone() }
+}
+
+/// The least configuration whose result stands for that run. Allowances vary, so half of one will do.
+pub(crate) fn least_config_of(config: &Config, allowance: Allowance) -> Config {
+    config_of(config, Allowance { old_time: allowance.old_time.map(|it| it / 2), ..allowance })
 }
 
 /// The old version of the program, with its result.

@@ -45,7 +45,7 @@ use self::time_account::TimeAccount;
 use self::unchanged_units::UnchangedUnits;
 use crate::cache::{KeptResult, RunCache};
 use crate::host::{Host, RevisionRunner};
-use crate::old_version::{OldVersion, Since, config_of};
+use crate::old_version::{OldVersion, Since, least_config_of};
 use crate::request::Request;
 use crate::session::preparation::conclude_unloaded;
 use crate::session::reading::read_input;
@@ -263,12 +263,12 @@ impl Finder<'_> {
             return Ok(Ok(true));
         }
         let program = self.session.program_key();
-        let kept = self.cache.result(&old.digest, &config_of(&self.session.config));
+        let first = Allowance { time_left: None, ..self.session.request.allowance };
+        let kept = self.cache.result(&old.digest, &least_config_of(&self.session.config, first));
         let latest = || self.cache.profile(&program).filter(|it| !it.is_only_read);
         let profile = match kept.map(|it| it.profile).or_else(latest) {
             Some(profile) => profile,
             None => {
-                let first = Allowance { time_left: None, ..self.session.request.allowance };
                 let profile = match self.account.exempt(|| self.result(old, checkout, first)) {
                     Ok(Ok(result)) => result.profile,
                     Ok(Err(error)) => return Ok(Err(error)),
@@ -331,7 +331,8 @@ impl Finder<'_> {
         checkout: &Checkout,
         allowance: Allowance,
     ) -> Result<Result<KeptResult, String>, Failure> {
-        let kept = || self.cache.result(&old.digest, &config_of(&self.session.config));
+        let least = least_config_of(&self.session.config, allowance);
+        let kept = || self.cache.result(&old.digest, &least);
         if let Some(result) = kept() {
             return Ok(Ok(result));
         }

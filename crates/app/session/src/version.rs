@@ -58,7 +58,7 @@ impl Code {
         self.listing.files().map(String::from).sorted().dedup().collect()
     }
 
-    /// The rows in the bodies of the functions that the compiler sees, whether or not the program calls them. Each has
+    /// The rows in the heads and bodies of the functions that the compiler sees, whether or not the program calls them. Each has
     /// the name of its function.
     pub(crate) fn bodies(&self, input: &Input) -> &BTreeMap<usize, String> {
         self.bodies.get_or_init(|| {
@@ -68,7 +68,7 @@ impl Code {
                 let is_same_line = |&(one, _): &(usize, _), &(other, _): &(usize, _)| {
                     !source.text[one..other].contains('\n')
                 };
-                for tokens in c_build::tokens_of_bodies(&source.text).chunk_by(is_same_line) {
+                for tokens in c_build::tokens_of_functions(&source.text).chunk_by(is_same_line) {
                     let (offset, name) = tokens[0];
                     let (file, number, _) = table.place(offset as u32);
                     if let Some(row) =

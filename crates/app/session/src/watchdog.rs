@@ -71,7 +71,7 @@ pub fn verify_in(host: Arc<dyn Host>, mut request: Request) -> Result<Reply, Fai
 /// Does nothing for an old version whose result is in the cache, and turns a panic into an error.
 fn answer(host: &Arc<dyn Host>, request: Request) -> Result<Reply, Failure> {
     request.validate()?;
-    let config = &old_version::config_of(&request.analysis.config);
+    let config = &old_version::config_of(&request.analysis.config, request.allowance);
     let old_version = request.cache.as_ref().zip(request.old_version.as_ref());
     let _lock = old_version.and_then(|(cache, version)| cache.lock(version));
     if old_version.is_some_and(|(cache, version)| cache.result(version, config).is_some()) {

@@ -50,7 +50,7 @@ use std::path::Path;
 pub use build::{Compilation, Goal, Linked, Survey, read_build};
 pub use compiler::{Compiler, HEADER, Mode, first_error, is_built_in, is_clang, is_installed};
 pub use libraries::LinkOptions;
-pub use outline::{defined_names, tokens_of_bodies};
+pub use outline::{defined_names, tokens_of_functions};
 pub use paths::resolve;
 pub use settings::{Preprocess, PreprocessorCache, Settings};
 pub use target::{Target, default_dialect};

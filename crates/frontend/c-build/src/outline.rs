@@ -34,20 +34,25 @@ pub fn defined_names(text: &str) -> Vec<&str> {
     names
 }
 
-/// The offsets of the tokens in the bodies of the functions of a preprocessed text, without their outer braces. Each has
+/// The offsets of the tokens in the heads and bodies of the functions of a preprocessed text, without closing brackets. Each has
 /// the name of its function, or another word of the declaration if that name is in parentheses.
-pub fn tokens_of_bodies(text: &str) -> Vec<(usize, &str)> {
+pub fn tokens_of_functions(text: &str) -> Vec<(usize, &str)> {
     let (mut offsets, mut depth, mut is_body) = (Vec::new(), 0usize, false);
     // The last two tokens outside brackets, and whether the declaration has an initialiser.
     let (mut last, mut is_initialised, mut name) = (["", ""], false, "");
+    // The tokens since the last body, and where among them the current declaration and the one with that name start.
+    let (mut pending, mut start, mut head) = (Vec::new(), 0, 0);
     for token in tokenize(text).into_iter().filter(|token| !token.text.starts_with('#')) {
         if matches!(token.text, ")" | "]" | "}") {
             depth = depth.saturating_sub(1);
             continue;
         }
-        if depth > 0 {
-            offsets.extend(is_body.then_some((token.start, name)));
+        if depth > 0 && is_body {
+            offsets.push((token.start, name));
         } else {
+            pending.push(token.start);
+        }
+        if depth == 0 {
             // The parameters of an old-style definition end with a semicolon.
             is_body = token.text == "{" && !is_initialised && matches!(last, [_, "(" | "[" | ";"]);
             is_initialised = token.text == "=" || is_initialised && token.text != ";";
@@ -58,7 +63,14 @@ pub fn tokens_of_bodies(text: &str) -> Vec<(usize, &str)> {
             if let [word, "("] = last
                 && !["", "("].contains(&word)
             {
-                name = word;
+                (name, head) = (word, start);
+            }
+            if is_body {
+                offsets.extend(pending.drain(..).skip(head).map(|at| (at, name)));
+                head = 0;
+            }
+            if is_body || token.text == ";" {
+                start = pending.len();
             }
         }
         depth += usize::from(matches!(token.text, "(" | "[" | "{"));
@@ -96,12 +108,18 @@ mod tests {
     use super::*;
 
     #[test]
-    fn bodies_are_told_from_types_and_initialisers() {
+    fn functions_are_told_from_types_and_initialisers() {
         let text = "struct __attribute__((packed)) { int a; } b = { c }; int *d = (int[]){ e };
             int f(int g) { h; } int old(i) int i; { { j } } int (*k(void))[2] { l }";
-        let (offsets, names): (Vec<_>, Vec<_>) = tokens_of_bodies(text).into_iter().unzip();
-        assert_eq!(String::from_iter(offsets.iter().map(|&at| &text[at..=at])), "h;{jl");
-        assert_eq!(names, ["f", "f", "old", "old", "int"]);
+        let (offsets, names): (Vec<_>, Vec<_>) = tokens_of_functions(text).into_iter().unzip();
+        assert_eq!(
+            String::from_iter(offsets.iter().map(|&at| &text[at..=at])),
+            "if(ig{h;io(iii;{{ji(*k(v[2{l"
+        );
+        assert_eq!(
+            Vec::from_iter(names.chunk_by(PartialEq::eq).map(|it| it[0])),
+            ["f", "old", "int"]
+        );
     }
 
     #[test]

@@ -20,8 +20,13 @@ impl Session {
             let (bodies, listing) = (self.code.bodies(&self.input), &ledger.listing.lines);
             let (in_bodies, declarations): (Vec<usize>, Vec<_>) =
                 change.edited.iter().partition(|row| bodies.contains_key(row));
-            let mut rows =
-                Vec::from_iter(in_bodies.iter().map(|&row| (row, listing[row].is_in_function)));
+            // The first lines of a head lie before the span of its function.
+            let is_analysed = |row: usize| {
+                let own = bodies.range(row..).take_while(|&(_, name)| *name == bodies[&row]);
+                own.take_while(|(it, _)| listing[**it].file == listing[row].file)
+                    .any(|(&it, _)| listing[it].is_in_function)
+            };
+            let mut rows = Vec::from_iter(in_bodies.iter().map(|&row| (row, is_analysed(row))));
             // A declaration or a macro is analysed where it is used.
             if let Since::Changed(old) = since
                 && !declarations.is_empty()

@@ -26,7 +26,7 @@ impl Session {
         let mut limits = Limits::new(&config);
         limits.grant(&config, request.allowance.time_left);
         if request.old_version.is_some() {
-            config = old_version::config_of(&config);
+            config = old_version::config_of(&config, request.allowance);
         }
         let mut query_directory: Option<PathBuf> =
             config.query_folder.as_ref().filter(|path| !path.is_empty()).map(plain_text::to_path);

@@ -19,12 +19,15 @@ pub(crate) fn profile_of(session: &Session, baseline: &Baseline) -> Profile {
         uncalled.remove(name);
     }
     let ledger = session.monitor.ledger();
-    let coverage = ledger.iter().flat_map(|it| &it.campaign.report).flat_map(|it| &it.coverage);
+    let reports = || ledger.iter().flat_map(|it| &it.campaign.report);
+    let coverage = reports().flat_map(|it| &it.coverage);
+    let inputs = reports().flat_map(|it| &it.corpus).filter(|it| !it.is_disturbed());
     Profile {
         files: session.code.files().into_iter().collect(),
         uncalled: uncalled.into_iter().cloned().collect(),
         reached: coverage.filter(|it| it.is_entered).map(|it| it.name.to_string()).collect(),
         is_clean: baseline.is_clean(),
+        takes_input: session.input.driver.is_some() || inputs.count() > 1,
         is_only_read: false,
     }
 }
@@ -74,7 +77,7 @@ pub(super) fn of(session: &Session, profile: &Profile, old: &OldVersion) -> Clai
 fn may_be_called(session: &Session, name: &str) -> bool {
     let (input, lines) = (&session.input, &session.code.listing.lines);
     let has_use = |(row, line): (usize, &Line)| {
-        let is_code = session.code.bodies(input).contains_key(&row)
+        let is_code = session.code.bodies(input).get(&row).is_some_and(|owner| owner != name)
             || line.text.starts_with('#')
             || line.text.ends_with('\\');
         let pairs = || line.tokens().chain([""]).tuple_windows();

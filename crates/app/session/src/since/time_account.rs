@@ -64,6 +64,6 @@ impl<'a> TimeAccount<'a> {
     /// The allowance of the old version's run within the share.
     pub(super) fn for_old_version(&self) -> Allowance {
         let time = self.rest().time;
-        Allowance { time_left: time, old_time: time }
+        Allowance { time_left: time, old_time: time.map(|it| it / 3) }
     }
 }
