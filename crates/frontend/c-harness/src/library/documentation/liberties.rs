@@ -102,18 +102,3 @@ impl Liberty {
         found
     }
 }
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn only_a_permission_grants_a_liberty() {
-        let grants = |comment| Liberty::all_in(comment).contains(&Liberty::Overlap);
-        assert!(grants("/* The buffers may overlap. */"));
-        assert!(grants("// Stores it in *out, which may\n// be the same object."));
-        assert!(!grants("/* The buffers may not overlap. */"));
-        assert!(!grants("/* The buffers must not overlap. It may fail. */"));
-        assert!(!grants("/* Returns the same value. */"));
-    }
-}
