@@ -23,7 +23,7 @@ const SUMMARY_PREFIX: &str = "la_";
 /// The C file that a definition comes from.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 enum Family {
-    /// Exact definitions for the locale "C".
+    /// Definitions for the locale "C", whose truth values are exact.
     Characters,
     /// Summaries, which call built-in functions of CBMC.
     Strings,
@@ -143,7 +143,7 @@ impl Library {
         Self { files: facts.files.iter().enumerate().map(of_file).collect(), marks: Vec::new() }
     }
 
-    /// Only the functions whose definitions are exact.
+    /// Only the classifications.
     #[must_use]
     pub fn without_summaries(mut self) -> Self {
         self.marks.clear();

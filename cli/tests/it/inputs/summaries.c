@@ -25,6 +25,7 @@ size_t __CPROVER_OBJECT_SIZE(const void *at) { return object_of(at)->size; }
 size_t __CPROVER_POINTER_OFFSET(const void *at) { return (char *)at - object_of(at)->start; }
 _Bool __CPROVER_same_object(const void *p, const void *q) { return object_of(p) == object_of(q); }
 unsigned long long __VERIFIER_nondet_ulonglong(void) { return values[choices[chosen++]]; }
+int __VERIFIER_nondet_int(void) { return 0; }
 // Of all contents, only those that the library has left can match.
 void __CPROVER_havoc_object(void *at) { memcpy(object_of(at)->start, object_of(at)->after, object_of(at)->size); }
 void block(void) { _longjmp(back, BLOCKED); }

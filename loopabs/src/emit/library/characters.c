@@ -1,10 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
-// The classifications of <ctype.h> in the locale "C". As in glibc, each returns the bit of its class.
+// The classifications of <ctype.h> in the locale "C". glibc returns the bit of the class, and a
+// compiler or another library may return any other number than 0.
+
+extern int __VERIFIER_nondet_int(void);
 
 /* Reads outside an array unless c is a character or EOF, as the library does. */
 static int la_classified(int c, int is_member, int bit) {
   const char entry[1] = {0};
-  return entry[c < -128 || c > 255] + (is_member ? bit : 0);
+  int any = __VERIFIER_nondet_int();
+  return entry[c < -128 || c > 255] + (!is_member ? 0 : any ? any : bit);
 }
 
 static int la_lower(int c) { return c >= 'A' && c <= 'Z' ? c + 32 : c; }

@@ -80,7 +80,7 @@ static la_size_t la_compared(const char *left, const char *right, la_size_t limi
 /* A result of a comparison whose first different bytes are these. */
 static int la_order(int left, int right) {
   la_require(left != right);
-  int amount = 1 + (int)la_up_to(254);
+  int amount = 1 + (int)la_up_to(0x7ffffffe);
   return left < right ? -amount : amount;
 }
 
