@@ -7,10 +7,12 @@
 //! itself: null leads to the function without a body, and all else is unsupported. This pass narrows
 //! the condition to the functions to which the pointer may point.
 
+use std::collections::BTreeSet;
+
 use cfa::{
     Adjacency, CmpOp, Construct, Edge, ExprId, ExprKind, HavocOrigin, Module, NodeId, ObjectId, Op,
 };
-use cfa_analysis::memory::{Carrier, Partition, Provenance, Tag, sources};
+use cfa_analysis::memory::{Carrier, Partition, Provenance, Source, Tag, sources};
 use rustc_hash::{FxHashMap, FxHashSet};
 
 /// Rewrites the last case of each call through a pointer. `provenance` is brought up to date if there is one.
@@ -23,6 +25,8 @@ pub(crate) fn resolve(module: &mut Module, partition: &Partition, provenance: &m
     let startup = module.startup_edges().into_iter().collect();
     provenance.update(module, partition.regions.len(), &edges, &startup);
     let tested = tested_addresses(module, &edges);
+    let encoded =
+        addresses_in(module, &edges, provenance, operands_of_arithmetic(module, provenance));
     let mismatches = |case: &LastCase| {
         let is_mismatch = |id: &ObjectId| {
             let object = &module.objects[id.index()];
@@ -31,7 +35,8 @@ pub(crate) fn resolve(module: &mut Module, partition: &Partition, provenance: &m
         };
         let targets = provenance.value(module, case.pointer);
         let declared = targets.objects().filter_map(|it| provenance.objects[it].declared);
-        Vec::from_iter(declared.filter(is_mismatch))
+        let decoded = encoded.iter().copied().filter(|_| targets.may_be(Tag::Unknown));
+        BTreeSet::from_iter(declared.chain(decoded).filter(is_mismatch))
     };
     let cases = Vec::from_iter(cases.into_iter().map(|case| (mismatches(&case), case)));
     let doubtful = cases.iter().filter(|(mismatches, _)| !mismatches.is_empty());
@@ -50,6 +55,19 @@ pub(crate) fn resolve(module: &mut Module, partition: &Partition, provenance: &m
             module.graph.edges[at].op = Op::Assume { cond, truth };
         }
     }
+}
+
+/// The operands of the operators that give a mere number, from which a program may still recover an address.
+fn operands_of_arithmetic(module: &Module, provenance: &Provenance) -> Vec<Carrier> {
+    let loses_address = |&id: &ExprId| match module.exprs.get(id).kind {
+        ExprKind::FloatFromInt(..) => true,
+        ExprKind::Unary(..) | ExprKind::Binary(..) => {
+            matches!(provenance.source(module, id), Source::Number)
+        }
+        _ => false,
+    };
+    let operators = module.exprs.ids().filter(loses_address);
+    operators.flat_map(|id| module.exprs.operands(id)).map(Carrier::Expr).collect()
 }
 
 /// The objects whose addresses may flow into one of `pointers`. The points-to sets know only the contents of
