@@ -1,5 +1,5 @@
 // expect: TRUE
-// output: also two 'struct box' at the same time
+// output: also three 'struct box' at the same time
 // no-output: Question
 #include <stdlib.h>
 struct box { char *label; };

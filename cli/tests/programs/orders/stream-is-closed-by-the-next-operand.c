@@ -1,5 +1,6 @@
 // expect: UNKNOWN
 // run: --64 --steplimit 100M
+// output: [use-after-free]
 // gcc calls `fclose` first.
 #include <stdio.h>
 static int use(int a, int b) { return a ^ b; }

@@ -1,5 +1,6 @@
 // expect: UNKNOWN
 // run: --64 --steplimit 100M
+// output: [use-after-free]
 // gcc calls `release` first. The model of `fwrite` only tests the block, and loads nothing from it.
 #include <stdio.h>
 #include <stdlib.h>

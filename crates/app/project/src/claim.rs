@@ -58,7 +58,7 @@ pub struct Profile {
     pub reached: BTreeSet<String>,
     /// Whether all checks are proved or reviewed.
     pub is_clean: bool,
-    /// Whether it is a library, or different inputs have led to different code. Otherwise it may be a test with fixed values.
+    /// False for a test or an example in which no other input has reached other code, so that its values seem fixed.
     pub takes_input: bool,
     /// Whether no version has been verified, so that only the files are known.
     pub is_only_read: bool,

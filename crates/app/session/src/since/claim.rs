@@ -3,7 +3,7 @@
 
 use std::collections::BTreeSet;
 
-use baseline::{Baseline, Correspondence, Line};
+use baseline::{Baseline, Correspondence, Line, is_auxiliary};
 use itertools::Itertools;
 use project::{Claim, Profile};
 use report::change::Place;
@@ -22,12 +22,14 @@ pub(crate) fn profile_of(session: &Session, baseline: &Baseline) -> Profile {
     let reports = || ledger.iter().flat_map(|it| &it.campaign.report);
     let coverage = reports().flat_map(|it| &it.coverage);
     let inputs = reports().flat_map(|it| &it.corpus).filter(|it| !it.is_disturbed());
+    let is_test =
+        session.code.files().iter().any(|it| it.ends_with(".c") && is_auxiliary(it.as_ref()));
     Profile {
         files: session.code.files().into_iter().collect(),
         uncalled: uncalled.into_iter().cloned().collect(),
         reached: coverage.filter(|it| it.is_entered).map(|it| it.name.to_string()).collect(),
         is_clean: baseline.is_clean(),
-        takes_input: session.input.driver.is_some() || inputs.count() > 1,
+        takes_input: session.input.driver.is_some() || !is_test || inputs.count() > 1,
         is_only_read: false,
     }
 }

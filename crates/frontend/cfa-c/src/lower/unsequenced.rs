@@ -149,7 +149,7 @@ impl Lower<'_> {
             self.departures.entry(begin.group).or_insert((begin.edge, Vec::new()));
         let new = std::mem::replace(scanned, boundary.right.start)..boundary.right.start;
         let edges = &self.graph.edges;
-        let sources = edges.get(new.clone()).into_iter().flatten().map(|edge| edge.src);
+        let sources = new.clone().chain(boundary.saves.clone()).map(|at| edges[at].src);
         let inner = FxHashSet::from_iter(sources.chain([boundary.node]));
         found.extend(new.filter(|&at| !inner.contains(&edges[at].dst)));
         found.clone()

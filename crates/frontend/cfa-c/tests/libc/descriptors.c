@@ -28,6 +28,7 @@ static void cases(void) {
   CASE WITH_FILE SEE(pwrite, file, "a", 1, -1), SEE(pread, file, buffer, 1, -1), SEE(read, file, buffer, 1);
   CASE WITH_FILE SEE(lseek, file, 7, SEEK_SET), SEE(lseek, file, -2, SEEK_CUR), SEE(lseek, file, -1, SEEK_SET);
   CASE WITH_FILE SEE(ftruncate, file, -1), SEE(ftruncate, file, 3), SEE(fstat, -1, &status);
+  CASE WITH_FILE SEE(truncate, "file", -1), SEE(truncate, "file", 3), SEE(truncate, "missing", 0);
   CASE SEE(access, "/", R_OK), SEE(access, "missing", R_OK), SEE(unlink, "missing"), SEE(remove, "missing");
   CASE SEE(mkdir, "a", 0700), SEE(rename, "a", "b"), SEE(rmdir, "b"), SEE(chdir, "b");
   CASE SEE(readlink, "/proc/self/root", buffer, 4), see_bytes(buffer, 2), SEE(readlink, "/", buffer, 0);
