@@ -1,4 +1,4 @@
-// expect: UNKNOWN
+// expect: FALSE
 // run: --64 --steplimit 100M
 // output: [use-after-free]
 // gcc calls `fclose` first.
