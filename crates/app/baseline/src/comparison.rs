@@ -14,6 +14,8 @@ use crate::line::is_name;
 use crate::{Baseline, Effort, Finding, Line, Severity, Site};
 
 const DATA_RACE: &str = "data-race";
+/// The rules under which one use of the stack is open, and violated.
+const STACK_RULES: [&str; 2] = ["unbounded-stack", "stack-overflow"];
 const FURTHER_CHECK: &str = "its operation has a further open check";
 const INHERITED_ALARM: &str = "it was proved only behind an open check with the same cause";
 const QUESTIONED_REGRESSION: &str =
@@ -195,7 +197,8 @@ impl<'b> Correspondence<'b> {
                 old_end == self.old.lines[old_row].tokens().count()
                     || end == self.new[row].tokens().count()
             };
-            finding.rule == rule && (old_end - first == end - start || is_cut())
+            let is_about_stack = [&*finding.rule, rule].iter().all(|it| STACK_RULES.contains(it));
+            (finding.rule == rule || is_about_stack) && (old_end - first == end - start || is_cut())
         };
         let candidates = self.findings.get(&origins[0]).into_iter().flatten().copied();
         Some((old_row, candidates.filter(|&index| is_same(&self.old.findings[index])).collect()))
