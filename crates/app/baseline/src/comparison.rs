@@ -513,3 +513,32 @@ impl Standing {
         }
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_overflow_of_the_stack_descends_from_its_open_check() {
+        let version = |rule: &str, severity| {
+            let line = Line {
+                proof: Some(Effort::Depth(1)),
+                ..Line::new("a.c".into(), 1, "descend ( ) ;".split(' '))
+            };
+            let finding = Finding {
+                row: Some(0),
+                tokens: [0, 3],
+                rule: rule.into(),
+                old_behaviour: Some(OldBehaviour::Unknown),
+                ..Finding::of_run(severity)
+            };
+            Baseline { lines: vec![line], findings: vec![finding], ..Baseline::default() }
+        };
+        let new = version("stack-overflow", Severity::Violated);
+        let standings = |rule| {
+            version(rule, Severity::Open).compare(&new, Strictness::Evidence, &|_| true).standings
+        };
+        assert_eq!(standings("unbounded-stack"), [Standing::Worse(UNTRIED_VIOLATION.into())]);
+        assert_eq!(standings("unchecked-call"), [Standing::Broken]);
+    }
+}
