@@ -14,6 +14,9 @@ use crate::form::{Form, Symbol};
 use crate::numbers::Numbers;
 
 const MAX_PIVOTS: usize = 32;
+/// A search that is cut off is repeated without the inequalities that have a greater coefficient, such as the bound of a
+/// checksum. Those are violated by the most, so they get the first pivots, whose products soon overflow.
+const SMALL_COEFFICIENT: u32 = 32;
 
 /// A constant plus a multiple of each slack.
 #[derive(Clone)]
@@ -64,7 +67,8 @@ struct Tableau {
 }
 
 impl Tableau {
-    fn new(numbers: &Numbers, form: &Form) -> Self {
+    /// The tableau for `form` under the ranges and equations of `numbers`, and some of its `relations`.
+    fn new(numbers: &Numbers, relations: &[Form], form: &Form) -> Self {
         let symbols = related_symbols(numbers, form);
         let column_of = |symbol| symbols.iter().position(|&known| known == symbol);
         let row = |terms: &[(Symbol, i32)], constant: i128, sign: i32| {
@@ -83,9 +87,8 @@ impl Tableau {
             }
             Some(row)
         };
-        let mut constraints = Vec::with_capacity(numbers.relations.len() + symbols.len());
-        constraints
-            .extend(numbers.relations.iter().filter_map(|it| row(it.terms(), it.constant, -1)));
+        let mut constraints = Vec::with_capacity(relations.len() + symbols.len());
+        constraints.extend(relations.iter().filter_map(|it| row(it.terms(), it.constant, -1)));
         for (equation, sign) in itertools::iproduct!(&numbers.equations, [1, -1]) {
             constraints.extend(row(&equation.terms, equation.constant, sign));
         }
@@ -160,15 +163,29 @@ fn related_symbols(numbers: &Numbers, form: &Form) -> SmallVec<Symbol, 16> {
 
 /// An upper bound of `form` under `numbers`. The search ends once the bound is at most `enough`.
 pub(crate) fn upper_bound(numbers: &Numbers, form: &Form, enough: i128) -> i128 {
-    let mut tableau = Tableau::new(numbers, form);
+    search(numbers, &numbers.relations, form, enough).unwrap_or_else(|bound| {
+        let is_small =
+            |it: &&Form| it.terms().iter().all(|term| term.1.unsigned_abs() <= SMALL_COEFFICIENT);
+        let small = Vec::from_iter(numbers.relations.iter().filter(is_small).copied());
+        if small.len() == numbers.relations.len() {
+            return bound;
+        }
+        let (Ok(other) | Err(other)) = search(numbers, &small, form, enough);
+        bound.min(other)
+    })
+}
+
+/// The same under only some `relations`. The error is the bound of a search that is cut off.
+fn search(numbers: &Numbers, relations: &[Form], form: &Form, enough: i128) -> Result<i128, i128> {
+    let mut tableau = Tableau::new(numbers, relations, form);
     let (least, mut bound) = (numbers.interval(form).low, tableau.objective.constant);
     for _ in 0..MAX_PIVOTS {
         steps::charge(LINEAR_BOUND_COST, 1 + tableau.constraints.len() / 2);
         let rows = tableau.constraints.iter().enumerate();
         let violated = rows.filter(|(_, row)| row.constant < 0).min_by_key(|(_, row)| row.constant);
-        let Some((violated, _)) = violated.filter(|_| bound > enough) else { break };
+        let Some((violated, _)) = violated.filter(|_| bound > enough) else { return Ok(bound) };
         // Without a solution, any bound holds.
-        let Some(column) = tableau.cheapest_slack(violated) else { return least };
+        let Some(column) = tableau.cheapest_slack(violated) else { return Ok(least) };
         if tableau.pivot(violated, column).is_none() {
             break;
         }
@@ -177,7 +194,7 @@ pub(crate) fn upper_bound(numbers: &Numbers, form: &Form, enough: i128) -> i128 
             div_floor(tableau.objective.constant, tableau.scale).max(least) - form.constant;
         bound = form.constant + if unit > 1 { linear - linear.rem_euclid(unit) } else { linear };
     }
-    bound
+    Err(bound)
 }
 
 #[cfg(test)]
