@@ -7,7 +7,7 @@
 use cfa::Roots;
 
 use crate::machine::Machine;
-use crate::objects::{Kind, Provenance, Range, Value};
+use crate::objects::{Byte, Kind, Provenance, Range, Value};
 
 impl Machine<'_> {
     /// The live objects on the heap, among them the streams that the program has opened.
@@ -16,7 +16,7 @@ impl Machine<'_> {
         (0..all.len()).filter(|&object| all[object].is_live && self.is_on_heap(object))
     }
 
-    fn is_on_heap(&self, object: usize) -> bool {
+    pub(crate) fn is_on_heap(&self, object: usize) -> bool {
         // The standard streams are declared objects.
         object >= self.module.objects.len()
             && matches!(self.objects.all[object].kind, Kind::Heap | Kind::Stream)
@@ -44,12 +44,12 @@ impl Machine<'_> {
         objects
     }
 
-    fn pointee(&self, value: Value) -> Option<usize> {
+    pub(crate) fn pointee(&self, value: Value) -> Option<usize> {
         self.objects.locate(value).map(|(object, _)| object)
     }
 
     /// The objects to which the contents of `object` may point.
-    fn pointees(&self, object: usize) -> Vec<usize> {
+    pub(crate) fn pointees(&self, object: usize) -> Vec<usize> {
         let word = self.module.machine.size_type();
         let mut found = Vec::new();
         for (offset, byte) in self.objects.all[object].written_bytes() {
@@ -60,5 +60,18 @@ impl Machine<'_> {
             }
         }
         found
+    }
+
+    /// The objects into which a whole pointer in `object` points.
+    pub(crate) fn whole_pointees(&self, object: usize) -> Vec<usize> {
+        let (word, holder) = (self.module.machine.size_type(), &self.objects.all[object]);
+        let pointee = |(offset, byte): (u64, Byte)| {
+            let fits = offset + u64::from(word.bits / 8) <= holder.size;
+            let value = (fits && matches!(byte.provenance, Provenance::Object(_)))
+                .then(|| self.objects.load(Range { object, offset }, word))?;
+            let (target, offset) = self.objects.locate(value)?;
+            (0..=self.objects.all[target].size.into()).contains(&offset).then_some(target)
+        };
+        holder.written_bytes().filter_map(pointee).collect()
     }
 }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The variables and local objects of one thread.
 
-use cfa::{FuncId, Module, ObjectId, Scope, VarId};
+use cfa::{FuncId, Module, NodeId, ObjectId, Scope, VarId};
 use rustc_hash::FxHashMap;
 
 use crate::objects::Value;
@@ -61,6 +61,18 @@ pub(crate) struct Stack {
 }
 
 impl Stack {
+    /// The frames from the innermost one, which is at `node`, each with the node at which it goes on.
+    pub(crate) fn frames_at(
+        &self,
+        module: &Module,
+        node: NodeId,
+    ) -> impl Iterator<Item = (NodeId, &Frame)> {
+        self.frames.iter().rev().scan(node, |node, frame| {
+            let outer = frame.call.map_or(*node, |call| module.graph.edges[call].dst);
+            Some((std::mem::replace(node, outer), frame))
+        })
+    }
+
     /// A stack with an activation of `func`, in which all variables are 0.
     pub(crate) fn new(slots: &Slots, func: FuncId) -> Self {
         let mut stack = Self { globals: vec![Value::default(); slots.globals], ..Self::default() };

@@ -25,6 +25,7 @@
 
 mod fingerprint;
 mod history;
+mod leaks;
 mod locksets;
 mod primitives;
 mod priorities;
@@ -54,9 +55,10 @@ use self::targets::Targets;
 pub use self::world::World;
 use self::world::{Status, Thread};
 use crate::machine::{Machine, Stop};
-use crate::objects::{Kind, Object};
+use crate::objects::{Kind, Object, Value};
 use crate::open_inputs::{OpenInputs, Source};
 pub use crate::open_inputs::{Question, Values};
+use crate::stack::Frame;
 
 /// The steps after which a thread that does not synchronise lets the others run.
 const QUANTUM: u32 = 10_000;
@@ -125,6 +127,8 @@ pub struct Runner<'p> {
     tests_robustness: bool,
     /// The first atomic operation that may behave as in no interleaving.
     reordered: Option<Span>,
+    /// Whether any execution may have lost an object.
+    may_leak: bool,
     steps: u64,
 }
 
@@ -152,6 +156,7 @@ impl<'p> Runner<'p> {
             has_weak_orders: false,
             tests_robustness: false,
             reordered: None,
+            may_leak: false,
             steps: 0,
         }
     }
@@ -204,7 +209,7 @@ impl<'p> Runner<'p> {
     /// Whether the runner detects every execution that reaches `target`, so that a complete
     /// exploration can prove the target unreachable.
     pub fn decides(&self, target: NodeId) -> bool {
-        self.targets.decides(target)
+        self.targets.decides(target) && !(self.may_leak && self.targets.is_of_leak(target))
     }
 
     /// The locations of the program that any execution has been at. They include the tests of the
@@ -346,6 +351,9 @@ impl<'p> Runner<'p> {
                 _,
                 Some(&ObjectOp::Check(Check::Guard { operands: Operands::Shared(access), .. })),
             ) => Ok((edge.dst, self.access(world, at, access)?)),
+            (_, Some(&ObjectOp::Check(Check::NoLeaks(roots)))) => {
+                self.check_leaks(world, at, roots).map(|()| (edge.dst, Vec::new()))
+            }
             _ => {
                 if let Op::Call { callee, .. } = edge.op
                     && world.current != ThreadId::MAIN
@@ -362,6 +370,12 @@ impl<'p> Runner<'p> {
                 Ok((self.machine.execute(at)?, Vec::new()))
             }
         }
+    }
+
+    /// The values of the locals of a `frame` that are live at `node`.
+    fn live_values(&self, node: NodeId, frame: &Frame) -> impl Iterator<Item = Value> {
+        let value = |&var: &VarId| frame.locals.get(self.machine.slots.position(var)).copied();
+        self.live[node.index()].iter().map(move |var| value(var).unwrap_or_default())
     }
 
     /// Whether the current thread has only models on its stack, as at its start.
@@ -416,7 +430,7 @@ impl<'p> Runner<'p> {
         let guard = self.targets.guard(self.module, site, fault);
         let goes_on = match edge.op.as_object() {
             Some(&ObjectOp::Check(Check::Guard { is_fatal, .. })) => !is_fatal,
-            Some(ObjectOp::Check(Check::InBounds(_) | Check::NoWrap(_))) => {
+            Some(ObjectOp::Check(Check::InBounds(_) | Check::NoWrap(_) | Check::NoLeaks(_))) => {
                 guard.is_none_or(|guard| !guard.is_fatal)
             }
             _ => false,

@@ -112,7 +112,7 @@ impl<'p> Executor<'p> {
                 Pause::Question(question) => return Some(Decision::Input(question)),
                 Pause::Reached(targets) => self.note_reached(world, schedule, targets),
                 Pause::Obstacle(obstacle) => _ = self.obstacle.get_or_insert(obstacle),
-                Pause::Ended => return None,
+                Pause::Ended => break,
                 Pause::TooLarge => {
                     self.has_large_objects = true;
                     return None;
@@ -122,10 +122,15 @@ impl<'p> Executor<'p> {
                     let blocked = self.runner.deadlock(world);
                     self.note_reached(world, schedule, blocked);
                     let enabled = world.enabled();
-                    return (!enabled.is_empty()).then_some(Decision::Thread(enabled));
+                    if enabled.is_empty() {
+                        break;
+                    }
+                    return Some(Decision::Thread(enabled));
                 }
             }
         }
+        self.runner.note_end(world);
+        None
     }
 
     fn note_reached(&mut self, world: &World<'p>, schedule: &[ThreadId], targets: Vec<NodeId>) {

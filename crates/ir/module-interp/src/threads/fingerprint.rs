@@ -135,14 +135,9 @@ impl Writer<'_, '_> {
             .hash(text);
         thread.held.iter().for_each(|lock| (lock.address, lock.is_shared).hash(text));
         thread.stack.globals.iter().for_each(|&value| self.value(value, text));
-        let mut node = thread.node;
-        for frame in thread.stack.frames.iter().rev() {
+        for (node, frame) in thread.stack.frames_at(runner.module, thread.node) {
             (node, frame.call).hash(text);
-            for &var in &runner.live[node.index()] {
-                let value = frame.locals.get(runner.machine.slots.position(var));
-                self.value(value.copied().unwrap_or_default(), text);
-            }
-            node = frame.call.map_or(node, |call| runner.module.graph.edges[call].dst);
+            runner.live_values(node, frame).for_each(|value| self.value(value, text));
         }
     }
 

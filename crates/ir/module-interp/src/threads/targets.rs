@@ -27,6 +27,8 @@ pub(super) struct Targets {
     /// The targets that the runner cannot decide: those of faults that it does not detect, and
     /// those that exist only in the flattened program.
     undecided: FxHashSet<NodeId>,
+    /// The targets of the checks for lost objects.
+    of_leaks: FxHashSet<NodeId>,
     /// The location in the program of each node of the module, with its span, if it is a target that
     /// belongs to no guard.
     watched: Vec<Option<(NodeId, Span)>>,
@@ -36,8 +38,11 @@ impl Targets {
     pub(super) fn new(program: &Program, targets: &BTreeSet<NodeId>) -> Self {
         let (module, ir) = (&program.checked.module, &*program.derivation);
         let (mut guards, mut undecided) = (FxHashMap::default(), FxHashSet::default());
+        let mut of_leaks = FxHashSet::default();
         for &(Guard { fault, span, target, is_fatal, .. }, edge) in &ir.guards {
-            if edge >= module.graph.edges.len() || !cfa::threads::is_checked(fault) {
+            let is_leak = fault == Fault::MemoryLeak;
+            of_leaks.extend(target.filter(|_| is_leak));
+            if edge >= module.graph.edges.len() || !(is_leak || cfa::threads::is_checked(fault)) {
                 undecided.extend(target);
                 continue;
             }
@@ -62,11 +67,15 @@ impl Targets {
         let images = FxHashSet::from_iter(ir.nodes.iter().flatten());
         undecided
             .extend(targets.iter().filter(|it| !of_guards.contains(it) && !images.contains(it)));
-        Self { guards, undecided, watched }
+        Self { guards, undecided, of_leaks, watched }
     }
 
     pub(super) fn decides(&self, target: NodeId) -> bool {
         !self.undecided.contains(&target)
+    }
+
+    pub(super) fn is_of_leak(&self, target: NodeId) -> bool {
+        self.of_leaks.contains(&target)
     }
 
     /// If the module's `node` is a requested target that belongs to no guard, returns its location
