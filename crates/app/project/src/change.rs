@@ -156,7 +156,7 @@ impl<'r> Comparison<'r> {
         let checked = Cover::of(finished.iter().filter(|(_, it)| !lacks_time(it)));
         let mut outcomes = Vec::new();
         for (claim, outcome) in finished {
-            if lacks_time(&outcome) && checked.has_lines_of(&claim) {
+            if lacks_time(&outcome) && checked.includes(&claim) {
                 spared.push(&outcome.proof.name);
             } else {
                 outcomes.push(outcome);

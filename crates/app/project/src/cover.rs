@@ -42,17 +42,12 @@ impl Cover {
     }
 
     /// Whether the program with this `claim` may be left out. What holds in a program without input says little about
-    /// one with input.
+    /// one with input. A change without lines is one of its settings.
     pub(crate) fn includes(&self, claim: &Claim) -> bool {
-        let is_varied = |line| self.varied.contains(line) || !self.in_use.contains(line);
-        self.has_lines_of(claim) && (!claim.takes_input || claim.in_use.iter().all(is_varied))
-    }
-
-    /// Whether no line needs the program with this `claim`. A change without lines is one of its settings.
-    pub(crate) fn has_lines_of(&self, claim: &Claim) -> bool {
+        let checked = if claim.takes_input { &self.varied } else { &self.in_use };
         let is_missed_by_all = |line| claim.unused.contains(line) && self.missed.contains(line);
         !(claim.is_strict || claim.has_doubt || claim.changed.is_empty() && claim.in_use.is_empty())
             && claim.changed.difference(&self.changed).all(is_missed_by_all)
-            && claim.in_use.difference(&self.in_use).all(is_missed_by_all)
+            && claim.in_use.difference(checked).all(is_missed_by_all)
     }
 }
