@@ -130,6 +130,7 @@ impl Session {
             invariants: false,
             inductive_invariants: false,
             finds_dead_code: false,
+            is_for_comparisons: self.request.old_version.is_some(),
             shutdown_grace: self.shutdown_grace,
             observer: self.monitor.clone(),
             self_check: self.self_check.get().cloned(),

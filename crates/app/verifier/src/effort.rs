@@ -117,9 +117,12 @@ pub(crate) fn demand(run: &Run<'_>, stage: Kind, own: impl FnOnce() -> Demand) -
         return Demand::Nothing;
     }
     let demand = own();
-    if stage == Kind::Campaign && demand != Demand::Nothing && comparison.starts_with_campaign(run)
-    {
-        return KEPT_TEST_CASES;
+    if demand != Demand::Nothing && comparison.starts_with_campaign(run) {
+        match stage {
+            Kind::Passes if !passes::are_past_floor(run) => return REPEATED_PASSES,
+            Kind::Campaign if passes::are_past_floor(run) => return KEPT_TEST_CASES,
+            _ => {}
+        }
     }
     // No search runs on such a program, so the campaign gets all its steps.
     if demand == Demand::Background && is_large_with_input(run) { Demand::Share } else { demand }

@@ -45,6 +45,8 @@ pub struct Verifier {
     pub inductive_invariants: bool,
     /// Whether to find out which of the checks that a search has proved lie in dead code.
     pub finds_dead_code: bool,
+    /// Whether the result is only for later comparisons. They need a pass that has ended, so no long one comes first.
+    pub is_for_comparisons: bool,
     /// How long to wait for cancelled stages after a verdict before detaching their threads. By
     /// default (`None`) all threads are joined; set it only in a process that is about to exit.
     pub shutdown_grace: Option<Duration>,
@@ -71,6 +73,7 @@ impl Verifier {
             invariants: true,
             inductive_invariants: false,
             finds_dead_code: false,
+            is_for_comparisons: false,
             shutdown_grace: None,
             observer: Arc::new(()),
             self_check: None,

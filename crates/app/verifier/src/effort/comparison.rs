@@ -10,6 +10,7 @@
 //! A test case that fails now and passes in the old version ends the run. In a *strict* comparison each new check
 //! has to be decided, so only the campaign is limited.
 
+use algo_fuzz::FunctionCoverage;
 use cfa::Span;
 use cpa_core::{Check, Cx};
 use steps::Steps;
@@ -63,7 +64,7 @@ impl<'a> Comparison<'a> {
             && !has_regression(run)
     }
 
-    /// Whether the campaign gets all its steps first, since the old version has had no time to end a pass.
+    /// Whether the campaign gets all its steps after the floor, since the old version has had no time to end a pass.
     pub(super) fn starts_with_campaign(&self, run: &Run<'_>) -> bool {
         self.old.depth == 0 && is_large_with_input(run)
     }
@@ -86,6 +87,10 @@ impl<'a> Comparison<'a> {
                 steps >= self.campaign_steps.unwrap_or(first_part)
             }
             _ if self.is_strict => false,
+            // Further passes have nothing to be compared with, but may prove what no run reaches.
+            Kind::Passes if self.starts_with_campaign(run) && passes::are_past_floor(run) => {
+                depth > 0 || is_change_tested(run)
+            }
             Kind::Passes => {
                 let later_steps = steps.saturating_sub(self.steps_of_resumed_passes);
                 let is_for_passes = |check: &Check| !old.searched.contains(&check.id);
@@ -170,17 +175,33 @@ pub(super) fn is_large_with_input(run: &Run<'_>) -> bool {
     run.features.contains(&Feature::LargeProgram) && run.features.contains(&Feature::TestInput)
 }
 
+/// The functions that the campaign has reported on, each with its operations in the change and whether a run has reached them.
+fn changed_functions<'r>(
+    run: &'r Run<'_>,
+) -> impl Iterator<Item = (&'r FunctionCoverage, Vec<(Span, bool)>)> {
+    let change = run.verifier.testing.as_ref().and_then(|it| it.plan.change.as_ref());
+    let is_changed =
+        move |it: &(Span, bool)| change.is_some_and(|all| all.operations.contains(&it.0));
+    let functions = run.tested.report.iter().flat_map(|report| &report.coverage);
+    functions
+        .map(move |it| (it, Vec::from_iter(it.operations.iter().copied().filter(is_changed))))
+        .filter(|(_, operations)| !operations.is_empty())
+}
+
 /// Whether an operation of the change has an open check, and no run has reached it.
 fn is_change_unreached(run: &Run<'_>) -> bool {
-    let change = run.verifier.testing.as_ref().and_then(|it| it.plan.change.as_ref());
-    let (Some(change), Some(report)) = (change, &run.tested.report) else {
-        return false;
-    };
-    let operations = report.coverage.iter().flat_map(|function| &function.operations);
-    let mut unreached =
-        operations.filter(|(span, is_reached)| !is_reached && change.operations.contains(span));
     let is_near = |span: Span, check: &Check| {
         span.file == check.span.file && span.start < check.span.end && check.span.start < span.end
     };
-    unreached.any(|&(span, _)| run.decisions.open().any(|check| is_near(span, check)))
+    let mut operations = changed_functions(run).flat_map(|(_, operations)| operations);
+    operations.any(|(span, is_reached)| {
+        !is_reached && run.decisions.open().any(|check| is_near(span, check))
+    })
+}
+
+/// Whether runs have entered each changed function, and have reached each open check of the change.
+fn is_change_tested(run: &Run<'_>) -> bool {
+    run.tested.report.is_some()
+        && changed_functions(run).all(|(function, _)| function.is_entered)
+        && !is_change_unreached(run)
 }

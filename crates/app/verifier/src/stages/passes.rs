@@ -9,7 +9,9 @@ use std::ops::RangeInclusive;
 use std::rc::Rc;
 use std::sync::Arc;
 
-use algo_absint::{COARSE, Extent, HeadStart, Lines, PRECISIONS, PassResult, Reachable, Wanted};
+use algo_absint::{
+    COARSE, Extent, FLOOR, HeadStart, Lines, PRECISIONS, PassResult, Reachable, Wanted,
+};
 use cfa::{Fault, PointId};
 use cpa_core::domain::Domain;
 use cpa_core::{Check, CheckId, CheckKind, Convergence, Cx, Invariants, Outcome, Stop};
@@ -127,7 +129,9 @@ impl Passes {
             (run.queue.add_job(Kind::Passes), run.facts.copy(), run.queue.cores);
         let is_awaited =
             run.queue.waiting().into_iter().any(|kind| run.queue[kind].stage.after_passes == 1);
-        let has_head_start = !is_awaited && run.effort.allows_head_start(self.decide_checks);
+        let has_head_start = !is_awaited
+            && !run.verifier.is_for_comparisons
+            && run.effort.allows_head_start(self.decide_checks);
         let mut task = ModuleTask {
             checked: Arc::clone(run.loaded.checked()),
             config: run.queue[id].stage.config.clone(),
@@ -184,6 +188,12 @@ pub(crate) fn completed(run: &Run<'_>) -> usize {
 pub(crate) fn are_over(run: &Run<'_>) -> bool {
     run.queue.get(Kind::Passes).is_none_or(|stage| stage.account.has_ended)
         || completed(run) == PRECISIONS.len()
+}
+
+/// Whether the floor has ended or given up, or will not run.
+pub(crate) fn are_past_floor(run: &Run<'_>) -> bool {
+    let current = || run.queue[Kind::Passes].jobs.iter().filter_map(|job| job.status.pass);
+    are_over(run) || completed(run) > 0 || current().any(|pass| pass != FLOOR.name)
 }
 
 pub(crate) fn has_work(run: &Run<'_>) -> bool {
