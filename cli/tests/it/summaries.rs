@@ -78,6 +78,13 @@ fn a_loop_that_writes_its_string_keeps_the_terminator() {
 }
 
 #[test]
+fn a_classification_may_give_the_number_of_any_compiler() {
+    let source = "int main(void) { for (char *p = text(); *p; p++) p[0] = '_';
+        int digit = isdigit('0' + any() % 10); return 1 / digit; }";
+    proved_but_not_with(source, ["1 / digit", "1 / (digit - 1)"]);
+}
+
+#[test]
 fn a_terminator_within_a_buffer_is_marked() {
     let source = "static void fill(char *p) { while (*p) *p++ = '*'; }
         int main(void) {
