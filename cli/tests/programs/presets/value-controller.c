@@ -1,6 +1,7 @@
 // expect: TRUE
 // run: --64 --checks assertions --preset value --steplimit 500M --stats
 // run: --64 --checks assertions --preset value-blocks --steplimit 500M --stats
+// run: --64 --checks assertions --preset kinduction --steplimit 1G --stats
 // output: Number of states at the ends of blocks
 // A controller with 192 rules and few states at the loop head. The phase only takes multiples of 3.
 #include <assert.h>

@@ -63,9 +63,7 @@ pub fn build(task: &Task) -> Result<Box<dyn Engine>, Error> {
         Technique::Cegar | Technique::Bam if config.has_values_first() => {
             Box::new(values_first::ValuesFirst::new(task)?)
         }
-        Technique::Cegar if large_blocks::apply_to(task) => {
-            Box::new(large_blocks::WithLargeBlocks::new(task)?)
-        }
+        _ if large_blocks::apply_to(task) => Box::new(large_blocks::WithLargeBlocks::new(task)?),
         Technique::Blocks => Box::new(algo_explicit::BlockSearch::new(program, targets)),
         Technique::Cegar | Technique::Cpa => Box::new(CegarAnalysis::new(task, None)?),
         Technique::Bam => Box::new(bam(task)?),

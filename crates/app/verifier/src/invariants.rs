@@ -69,6 +69,8 @@ fn inductive_invariants(run: &Run<'_>, cx: &Cx) -> Result<Invariants, Error> {
     let induction = Config {
         max_iterations_upper: 1,
         bounding_assertions: false,
+        ignores_memory_if_large: false,
+        invariant_large_blocks: false,
         ..Config::single_analysis("kinduction")?
     };
     let predicates =

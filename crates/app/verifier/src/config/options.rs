@@ -279,6 +279,10 @@ options! {
     /// predicates or both, and only if the other options allow BAM.
     "analysis.ignoreMemoryWithBam" in Refinement,
     ignores_memory_with_bam: bool = "false";
+    /// Give a large or recursive program that accesses memory an attempt with `analysis.ignoreMemory` and at most 2G steps, even if all
+    /// its accesses are supported. Has no effect with run-time checks or loop abstraction.
+    "analysis.ignoreMemoryIfLarge" in Smt,
+    ignores_memory_if_large: bool = "false";
     /// Leave the states that have exactly one successor out of the graph. Has no effect under BAM, beside other domains, or if states are merged.
     "cpa.composite.aggregateBasicBlocks" in ValueRefinement,
     aggregates: bool = "false";
@@ -318,6 +322,10 @@ options! {
     /// Whether the base case of k-induction checks greater bounds while invariants are generated.
     "bmc.baseCaseRunsAhead" in KInduction,
     base_case_runs_ahead: bool = "false";
+    /// If k-induction does not end soon on a program with loops and without memory, let the technique BLOCKS visit the states. If it
+    /// ends, they decide the program; otherwise their bounds are candidate invariants. Has no effect with loop abstraction.
+    "invariantGeneration.largeBlocks" in KInduction,
+    invariant_large_blocks: bool = "false";
     /// A numerical preset that proposes candidate invariants to k-induction.
     "invariantGeneration.config" in KInduction,
     invariant_config: Option<String> = "none";

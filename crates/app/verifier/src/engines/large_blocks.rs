@@ -1,19 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The value analysis with an attempt on large blocks, for `cpa.value.largeBlocks`.
+//! An analysis with an attempt on large blocks, for `cpa.value.largeBlocks` and `invariantGeneration.largeBlocks`.
 //!
-//! Refinement tracks few variables, but stores a state for each branch. Large blocks track all variables, but store
-//! few states. So the blocks get a turn if refinement does not end soon, and refinement starts again if they fail.
+//! The refinement of values tracks few variables, but stores a state for each branch. Large blocks track all variables, but
+//! store few states, and these are the invariant that k-induction lacks in a controller. So the blocks get a turn if the
+//! analysis does not end soon, and the analysis starts again if they fail.
 
 use algo_explicit::BlockSearch;
 use cpa_core::{Arg, Cx, Engine, Facts, Invariants, Outcome, Reason, Statistics, Stop, Verdict};
 use steps::{Steps, Stopwatch};
 
-use super::CegarAnalysis;
+use super::{CegarAnalysis, k_induction};
+use crate::config::Technique;
 use crate::features::{Feature, features};
 use crate::{Error, Task};
 
-/// The steps of refinement before the blocks.
+/// The steps before the blocks, for refinement and for k-induction.
 const FIRST_STEPS: Steps = Steps::mega(40);
+const FIRST_STEPS_OF_INDUCTION: Steps = Steps::mega(200);
 /// The steps of the blocks: a fixed amount, and one for each edge, up to a limit.
 const BLOCK_STEPS: Steps = Steps::mega(150);
 const BLOCK_STEPS_PER_EDGE: Steps = Steps::new(40_000);
@@ -21,9 +24,9 @@ const MAX_BLOCK_STEPS: Steps = Steps::giga(2);
 
 #[derive(Clone, Copy)]
 enum Phase {
-    FirstRefinement,
+    FirstAnalysis,
     Blocks,
-    LastRefinement,
+    LastAnalysis,
 }
 
 pub(super) struct WithLargeBlocks {
@@ -35,22 +38,42 @@ pub(super) struct WithLargeBlocks {
     steps_left: Steps,
 }
 
-/// Whether `cpa.value.largeBlocks` is set, and may help.
+/// Whether the option for the technique of `task` is set, and may help.
 pub(super) fn apply_to(task: &Task) -> bool {
-    task.config.value_large_blocks && task.config.uses_only("value") && {
+    let config = &task.config;
+    let is_wanted = match config.algorithm {
+        Technique::Cegar => config.value_large_blocks && config.uses_only("value"),
+        Technique::KInduction => config.invariant_large_blocks,
+        _ => false,
+    };
+    is_wanted && {
         let features = features(&task.program);
         features.contains(&Feature::Loops) && !features.contains(&Feature::Memory)
     }
 }
 
+/// The analysis of `task` without the blocks, and the steps that it gets before them.
+fn analysis(task: &Task) -> Result<(Box<dyn Engine>, Steps), Error> {
+    Ok(match task.config.algorithm {
+        Technique::KInduction => (Box::new(k_induction(task)?), FIRST_STEPS_OF_INDUCTION),
+        _ => (Box::new(CegarAnalysis::new(task, None)?), FIRST_STEPS),
+    })
+}
+
 impl WithLargeBlocks {
     pub(super) fn new(task: &Task) -> Result<Self, Error> {
-        let (engine, phase) = (Box::new(CegarAnalysis::new(task, None)?), Phase::FirstRefinement);
-        Ok(Self { task: task.clone(), facts: None, phase, engine, steps_left: FIRST_STEPS })
+        let (engine, steps_left) = analysis(task)?;
+        Ok(Self {
+            task: task.clone(),
+            facts: None,
+            phase: Phase::FirstAnalysis,
+            engine,
+            steps_left,
+        })
     }
 
-    fn start(&mut self, phase: Phase, engine: impl Engine + 'static) {
-        (self.phase, self.engine) = (phase, Box::new(engine));
+    fn start(&mut self, phase: Phase, engine: Box<dyn Engine>) {
+        (self.phase, self.engine) = (phase, engine);
         if let Some(facts) = &self.facts {
             self.engine.share(facts);
         }
@@ -65,29 +88,30 @@ impl WithLargeBlocks {
         if let Err(stop) = cx.check() {
             return Some(Outcome::unknown(Reason::Stopped(stop)));
         }
-        // An execution is known to reach the construct, so there is no proof.
-        matches!(reason, Reason::Unsupported { .. }).then_some(outcome)
+        // No proof passes a construct that an execution is known to reach, and the user's bound holds for the blocks too.
+        matches!(reason, Reason::Unsupported { .. } | Reason::NotSound(_)).then_some(outcome)
     }
 }
 
 impl Engine for WithLargeBlocks {
     fn run(&mut self, cx: &mut Cx) -> Outcome {
         loop {
-            if let Phase::LastRefinement = self.phase {
+            if let Phase::LastAnalysis = self.phase {
                 return self.engine.run(cx);
             }
             if let Some(outcome) = self.attempt(cx) {
                 return outcome;
             }
             let Task { program, targets, .. } = &self.task;
-            if let Phase::FirstRefinement = self.phase {
+            if let Phase::FirstAnalysis = self.phase {
                 let for_edges = BLOCK_STEPS_PER_EDGE * program.edges.len() as u32;
                 self.steps_left = (BLOCK_STEPS + for_edges).min(MAX_BLOCK_STEPS);
-                self.start(Phase::Blocks, BlockSearch::new(program.clone(), targets.clone()));
+                let blocks = BlockSearch::new(program.clone(), targets.clone());
+                self.start(Phase::Blocks, Box::new(blocks));
                 continue;
             }
-            match CegarAnalysis::new(&self.task, None) {
-                Ok(analysis) => self.start(Phase::LastRefinement, analysis),
+            match analysis(&self.task) {
+                Ok((engine, _)) => self.start(Phase::LastAnalysis, engine),
                 Err(error) => {
                     return Outcome::unknown(Reason::Stopped(Stop::GaveUp(error.to_string())));
                 }

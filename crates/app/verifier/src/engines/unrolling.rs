@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Configures bounded model checking and k-induction.
 
-use algo_bmc::Bmc;
+use algo_bmc::{Bmc, Increase};
 use algo_kind::KInduction;
 use cpa_core::cpa_algorithm::{never, run};
 use cpa_core::{Counting, Cx, Exploration, Stop};
@@ -34,7 +34,12 @@ fn options(config: &Config, counting: Counting) -> Result<algo_bmc::Options, Err
 /// # Errors
 /// As for [`build`](super::build).
 pub fn bmc(task: &Task) -> Result<Bmc, Error> {
-    let (manager, options) = (task.manager()?, options(&task.config, Counting::Iterations)?);
+    let (manager, mut options) = (task.manager()?, options(&task.config, Counting::Iterations)?);
+    // A shallow violation takes a small part of the time, and the unrolling is incremental.
+    if options.increase == Increase::Never {
+        (options.last, options.first, options.increase) =
+            (Some(options.first), 1, Increase::Double);
+    }
     Ok(Bmc::new(&task.program, &task.targets, &manager, options))
 }
 

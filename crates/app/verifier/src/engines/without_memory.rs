@@ -6,7 +6,8 @@
 //! addresses. The abstraction includes all executions, so it gives proofs. Its counterexamples are not reported.
 //!
 //! With `analysis.ignoreMemoryFirst`, the abstraction is the first step of refinement: if it gives no proof, the analysis
-//! starts again on the program itself. With `analysis.ignoreMemoryWithBam`, an attempt with BAM precedes both.
+//! starts again on the program itself. With `analysis.ignoreMemoryIfLarge`, each large program gets such an attempt. With
+//! `analysis.ignoreMemoryWithBam`, an attempt with BAM precedes both.
 //! The other analyses cannot follow recursion, so their abstraction [summarises](super::without_recursion) what it can of it.
 
 use std::collections::VecDeque;
@@ -24,6 +25,8 @@ use crate::{Config, Error, Task};
 
 /// The work on the abstraction of a program that has no unsupported accesses, before the program itself is analysed.
 const STEPS_OF_ATTEMPT: Steps = Steps::giga(2);
+/// With so many edges, a program is likely to have much code that its property does not depend on.
+const MANY_EDGES: usize = 500;
 
 /// An analysis that may follow another.
 struct Attempt {
@@ -43,14 +46,25 @@ pub(super) struct WithoutMemory {
     steps_left: Option<Steps>,
 }
 
-/// Whether `analysis.ignoreMemoryFirst` applies.
+/// Whether an attempt on the abstraction precedes the analysis.
 pub(super) fn comes_first(task: &Task) -> bool {
-    if !task.config.may_ignore_memory_first() || !task.program.guards.is_empty() {
-        return false;
-    }
-    has_unsupported_accesses(task)
-        || task.config.may_ignore_memory_with_bam() && may_gain_from_bam(&task.program)
-        || meets_recursion(task)
+    let config = &task.config;
+    let may_be_needed = || {
+        has_unsupported_accesses(task)
+            || config.may_ignore_memory_with_bam() && is_large_with_memory(&task.program)
+            || meets_recursion(task)
+    };
+    task.program.guards.is_empty()
+        && (config.may_ignore_memory_first() && may_be_needed() || is_tried_as_large(task))
+}
+
+/// Whether `analysis.ignoreMemoryIfLarge` applies.
+fn is_tried_as_large(task: &Task) -> bool {
+    let config = &task.config;
+    config.ignores_memory_if_large
+        && config.ignores_memory_first
+        && !config.loop_abstraction
+        && is_large_with_memory(&task.program)
 }
 
 /// Whether calls through pointers may lead to recursion, which the analysis cannot follow.
@@ -59,10 +73,12 @@ fn meets_recursion(task: &Task) -> bool {
 }
 
 /// Whether `program` accesses memory, and is large or recursive, as most drivers are.
-fn may_gain_from_bam(program: &Program) -> bool {
+fn is_large_with_memory(program: &Program) -> bool {
     let features = features(program);
     features.contains(&Feature::Memory)
-        && (features.contains(&Feature::Large) || features.contains(&Feature::Calls))
+        && (program.edges.len() >= MANY_EDGES
+            || features.contains(&Feature::Large)
+            || features.contains(&Feature::Calls))
 }
 
 /// Whether an analysis of the program itself would have to show that unsupported accesses are unreachable, which
@@ -105,7 +121,7 @@ impl WithoutMemory {
             let steps_left = (!is_needed).then_some(STEPS_OF_ATTEMPT);
             return Ok(Self { engine, is_abstract: true, later, steps_left });
         }
-        if !is_needed && meets_recursion(task) {
+        if !is_needed && (meets_recursion(task) || is_tried_as_large(task)) {
             let engine = super::build(&abstraction(for_proofs).task)?;
             return Ok(Self {
                 engine,
