@@ -76,7 +76,7 @@ options! {
     "limits.steps" in Run,
     steps: Option<Steps> = "0";
     /// With `--since`, the steps of the search for inputs that fail now and passed before. The search gets four
-    /// times as many if a proof is lost, or if no run has reached an open check of the change.
+    /// times as many if a proof is lost, or if an open check of the change is new or no run has reached it.
     "change.steps" in Run,
     change_steps: Steps = "1500M";
     /// Limit on the resident memory of the process; 0 means no limit. Unless it is set,

@@ -27,7 +27,7 @@ use crate::{Error, Verifier, depth};
 const LATER_PASS_STEPS: Steps = Steps::mega(400);
 /// The campaign gets one in this many of its steps before missing proofs are pursued.
 const FIRST_PART: u32 = 3;
-/// The campaign gets so many times its steps if a proof is lost, or an open check of the change is not reached.
+/// The campaign gets so many times its steps if a proof is lost, or an open check of the change is new or not reached.
 const SUSPICION_FACTOR: u32 = 4;
 
 /// The state of a comparison within a run.
@@ -79,7 +79,7 @@ impl<'a> Comparison<'a> {
             Kind::Campaign if self.starts_with_campaign(run) && self.campaign_steps.is_none() => {
                 let usual = run.verifier.config.change_steps;
                 steps >= usual * SUSPICION_FACTOR
-                    || steps >= usual && !is_change_unreached(run)
+                    || steps >= usual && !self.suspects_change(run)
                     || steps >= usual / FIRST_PART && !run.outlook.is_coverage_growing
             }
             Kind::Campaign => {
@@ -101,6 +101,12 @@ impl<'a> Comparison<'a> {
             // The campaign gets further in a short time.
             _ => stage == Kind::Search && is_large_with_input(run),
         }
+    }
+
+    /// Whether the change has an open check that the old version lacks, or that no run has reached.
+    fn suspects_change(&self, run: &Run<'_>) -> bool {
+        open_checks_of_change(run)
+            .any(|(check, is_reached)| !is_reached || !self.old.precedents.contains_key(&check.id))
     }
 
     /// Takes note that a pass has ended at this `depth`, after so many `steps` of all passes.
@@ -134,7 +140,7 @@ impl<'a> Comparison<'a> {
         }
         let lost = self.missing_proofs(run, run.outlook.fresh_depth.unwrap_or(run.outlook.depth));
         let factor =
-            if lost.is_empty() && !is_change_unreached(run) { 1 } else { SUSPICION_FACTOR };
+            if lost.is_empty() && !self.suspects_change(run) { 1 } else { SUSPICION_FACTOR };
         self.campaign_steps = Some(run.verifier.config.change_steps * factor);
         Ok(Some(lost.iter().map(|check| check.span).collect()))
     }
@@ -188,14 +194,14 @@ fn changed_functions<'r>(
         .filter(|(_, operations)| !operations.is_empty())
 }
 
-/// Whether an operation of the change has an open check, and no run has reached it.
-fn is_change_unreached(run: &Run<'_>) -> bool {
+/// The open checks at each operation of the change, with whether a run has reached that operation.
+fn open_checks_of_change<'r>(run: &'r Run<'_>) -> impl Iterator<Item = (&'r Check, bool)> {
     let is_near = |span: Span, check: &Check| {
         span.file == check.span.file && span.start < check.span.end && check.span.start < span.end
     };
-    let mut operations = changed_functions(run).flat_map(|(_, operations)| operations);
-    operations.any(|(span, is_reached)| {
-        !is_reached && run.decisions.open().any(|check| is_near(span, check))
+    let operations = changed_functions(run).flat_map(|(_, operations)| operations);
+    operations.flat_map(move |(span, is_reached)| {
+        run.decisions.open().filter(move |it| is_near(span, it)).map(move |it| (it, is_reached))
     })
 }
 
@@ -203,5 +209,5 @@ fn is_change_unreached(run: &Run<'_>) -> bool {
 fn is_change_tested(run: &Run<'_>) -> bool {
     run.tested.report.is_some()
         && changed_functions(run).all(|(function, _)| function.is_entered)
-        && !is_change_unreached(run)
+        && open_checks_of_change(run).all(|(_, is_reached)| is_reached)
 }
