@@ -112,25 +112,24 @@ impl<'p> Executor<'p> {
                 Pause::Question(question) => return Some(Decision::Input(question)),
                 Pause::Reached(targets) => self.note_reached(world, schedule, targets),
                 Pause::Obstacle(obstacle) => _ = self.obstacle.get_or_insert(obstacle),
-                Pause::Ended => break,
+                Pause::Ended => {
+                    self.runner.note_leaks(world);
+                    return None;
+                }
                 Pause::TooLarge => {
                     self.has_large_objects = true;
                     return None;
                 }
                 Pause::Switch => {
                     self.threads = self.threads.max(world.thread_count());
+                    self.runner.note_leaks(world);
                     let blocked = self.runner.deadlock(world);
                     self.note_reached(world, schedule, blocked);
                     let enabled = world.enabled();
-                    if enabled.is_empty() {
-                        break;
-                    }
-                    return Some(Decision::Thread(enabled));
+                    return (!enabled.is_empty()).then_some(Decision::Thread(enabled));
                 }
             }
         }
-        self.runner.note_end(world);
-        None
     }
 
     fn note_reached(&mut self, world: &World<'p>, schedule: &[ThreadId], targets: Vec<NodeId>) {

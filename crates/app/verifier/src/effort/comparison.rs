@@ -207,7 +207,7 @@ fn open_checks_of_change<'r>(run: &'r Run<'_>) -> impl Iterator<Item = (&'r Chec
 
 /// Whether runs have entered each changed function, and have reached each open check of the change.
 fn is_change_tested(run: &Run<'_>) -> bool {
-    run.tested.report.is_some()
+    changed_functions(run).next().is_some()
         && changed_functions(run).all(|(function, _)| function.is_entered)
         && open_checks_of_change(run).all(|(_, is_reached)| is_reached)
 }

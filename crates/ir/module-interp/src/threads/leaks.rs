@@ -3,8 +3,8 @@
 //!
 //! A check for leaks is violated if no variable or object of any thread may lead to some live object. A proof needs more,
 //! since a fingerprint omits dead variables, and other threads may lose an object after the check. So wherever leaks are checked and
-//! wherever an execution ends, whole pointers must lead to each live object from what can still be read. An object that is lost stays
-//! lost, and all threads have run as far as they can at such an end, so the checks then hold under any schedule.
+//! wherever a thread gives way, whole pointers must lead to each live object from what can still be read. An object that is lost stays
+//! lost until then, so the checks hold under any schedule.
 
 use cfa::{Fault, Roots};
 use cpa_core::interleaving::ThreadId;
@@ -13,7 +13,8 @@ use steps::Cost;
 use super::world::{Claim, Status, Thread};
 use super::{Runner, World};
 use crate::machine::Stop;
-use crate::objects::Value;
+use crate::objects::{Provenance, Value};
+use crate::open_inputs::Source;
 use crate::stack::Stack;
 
 /// Searching an object for pointers.
@@ -28,8 +29,8 @@ struct Origins {
 }
 
 impl<'p> Runner<'p> {
-    /// Takes note of the leaks that `world` may have, whose execution has ended.
-    pub fn note_end(&mut self, world: &mut World<'p>) {
+    /// Takes note of the leaks that `world` may have, whose current thread has given way or has ended the process.
+    pub fn note_leaks(&mut self, world: &mut World<'p>) {
         if self.program.options.faults.contains(&Fault::MemoryLeak) {
             self.exchange(world);
             self.may_leak = self.may_leak || self.may_have_leak(world, Roots::StaticAndStack);
@@ -60,10 +61,23 @@ impl<'p> Runner<'p> {
                 _ => origins.values.extend(stack.frames.iter().flat_map(|it| &it.locals)),
             }
         }
-        match self.loses_object(origins, |object| self.machine.pointees(object)) {
-            true => Err(Stop::Fault(Fault::MemoryLeak)),
-            false => Ok(()),
-        }
+        let is_lost = !self.may_hide_pointer(&origins)
+            && self.loses_object(origins, |object| self.machine.pointees(object));
+        if is_lost { Err(Stop::Fault(Fault::MemoryLeak)) } else { Ok(()) }
+    }
+
+    /// Whether one of the `origins` or a live object has a value that is not modelled, such as an address that has been rounded.
+    fn may_hide_pointer(&self, origins: &Origins) -> bool {
+        let is_unmodelled = |provenance: Provenance| match (provenance, &self.machine.open_inputs) {
+            (Provenance::Input(id), Some(inputs)) => inputs.get(id).source == Source::Unmodelled,
+            _ => provenance == Provenance::Unmodelled,
+        };
+        let mut live = self.machine.objects.all.iter().filter(|object| object.is_live);
+        origins.values.iter().any(|value| is_unmodelled(value.provenance))
+            || live.any(|object| {
+                object.unwritten == Source::Unmodelled
+                    || object.written_bytes().any(|(_, byte)| is_unmodelled(byte.provenance))
+            })
     }
 
     /// Whether some object is not reachable from what is live, given the `roots` of the current thread.
