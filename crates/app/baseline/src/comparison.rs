@@ -384,7 +384,7 @@ impl Baseline {
     ///
     /// In `if (p->kind) ...; p->size = 0;` only the first access is open, since the second is proved for the executions
     /// that pass the first. If the `if` is deleted, skipped or left behind in a caller, the second access is open and no
-    /// worse. Such an alarm lies in the same function, is at least as severe, and has the same kind and origin. If it is
+    /// worse. Such an alarm lies before it in the same function, is at least as severe, and has the same kind and origin. If it is
     /// still in that function, by its `successors` in the `new` run, it must also have all operands of `finding`.
     fn inherited_alarm(
         &self,
@@ -400,7 +400,7 @@ impl Baseline {
             let remains = successors
                 .get(&index)
                 .filter(|it| it.row.is_some_and(|row| new_function.contains(&row)));
-            old.row.is_some_and(|row| old_function.contains(&row))
+            old.row.is_some_and(|row| (old_function.start..=old_row).contains(&row))
                 && old.is_unresolved()
                 && old.severity >= finding.severity
                 && old.kind() == finding.kind()
@@ -517,6 +517,30 @@ impl Standing {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn only_an_earlier_alarm_explains_a_lost_proof() {
+        let version = |row| {
+            let line = |number, text: &str| Line {
+                proof: Some(Effort::Depth(1)),
+                ..Line::new("a.c".into(), number, text.split(' '))
+            };
+            let finding = Finding {
+                row: Some(row),
+                tokens: [0, 2],
+                rule: "out-of-bounds-read".into(),
+                has_alarm: true,
+                ..Finding::of_run(Severity::Open)
+            };
+            let lines = vec![line(1, "* first ;"), line(2, "* second ;")];
+            Baseline { lines, findings: vec![finding], depth: 1, ..Baseline::default() }
+        };
+        let standings = |old, new| {
+            version(old).compare(&version(new), Strictness::Evidence, &|_| true).standings
+        };
+        assert_eq!(standings(0, 1), [Standing::Worse(INHERITED_ALARM.into())]);
+        assert_eq!(standings(1, 0), [Standing::LostProof { old_row: 0 }]);
+    }
 
     #[test]
     fn an_overflow_of_the_stack_descends_from_its_open_check() {
