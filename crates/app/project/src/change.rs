@@ -113,8 +113,9 @@ impl<'r> Comparison<'r> {
 
     fn run_all<'p>(&self, all: Vec<Claimant<'p, 'r>>) -> Compared<'p> {
         let (mut finished, mut claimants) = self.claims(all);
-        claimants
-            .sort_by_key(|it| (Reverse((it.claim.reached, it.claim.in_use.len())), &it.proof.name));
+        claimants.sort_by_key(|Claimant { claim, proof, .. }| {
+            (Reverse((claim.reached, claim.in_use.len(), claim.breadth)), &proof.name)
+        });
         let mut planned = Cover::default();
         let (needed, others): (Vec<_>, Vec<_>) = claimants.into_iter().partition(|it| {
             let is_needed = !it.claim.stands_by && !planned.includes(&it.claim);

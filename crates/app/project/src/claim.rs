@@ -31,6 +31,8 @@ pub struct Claim {
     pub unused: BTreeSet<Place>,
     /// How many of the lines in use lie in functions that its test cases reach.
     pub reached: usize,
+    /// How many functions its test cases reach in all.
+    pub breadth: usize,
     /// Whether it [takes input](Profile::takes_input).
     pub takes_input: bool,
     /// Whether its code is that of the revision, so that it needs no time.
@@ -76,6 +78,7 @@ impl Profile {
             changed,
             reached: in_use.iter().filter(|(_, name)| self.reached.contains(*name)).count(),
             in_use: in_use.into_iter().map(|(place, _)| place).collect(),
+            breadth: self.reached.len(),
             is_strict: self.is_clean,
             takes_input: self.takes_input,
             ..Claim::default()
@@ -187,7 +190,7 @@ impl Estimates {
             claim(&Profile { takes_input: profile.takes_input, ..Profile::default() }, &|_| true)?;
         Some(match own {
             Some(own) if own.changed == whole.changed => own,
-            Some(own) => Claim { reached: own.reached, ..whole },
+            Some(own) => Claim { reached: own.reached, breadth: own.breadth, ..whole },
             None => Claim { stands_by: true, ..whole },
         })
     }
