@@ -33,6 +33,8 @@ pub(crate) struct Monitor {
     pub(crate) observed: Mutex<Observed>,
     /// The outcomes of the checks so far; `None` until the program is loaded.
     pub(crate) ledger: Mutex<Option<Ledger>>,
+    /// The ledger before the pass whose results are being reported. It is locked only under the ledger.
+    pub(crate) before_pass: Mutex<Option<Ledger>>,
     pub(crate) timeline: Mutex<Timeline>,
     pub(crate) on_violation: ViolationHandler,
 }
@@ -74,6 +76,17 @@ impl Monitor {
         self.timeline.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
+    /// Takes back from the `ledger` the part of a pass that has been reported, if the rest has not.
+    pub(crate) fn drop_partial_pass(&self, ledger: &mut Ledger) {
+        if let Some(before) = self.before_pass().take() {
+            *ledger = before;
+        }
+    }
+
+    fn before_pass(&self) -> MutexGuard<'_, Option<Ledger>> {
+        self.before_pass.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
     /// Updates the ledger, unless it is closed.
     fn record(&self, update: impl FnOnce(&mut Ledger)) {
         self.ledger().as_mut().filter(|ledger| !ledger.is_closed).map(update);
@@ -100,6 +113,10 @@ impl Observer for Monitor {
         }
     }
 
+    fn reads_pass(&self) {
+        self.record(|ledger| *self.before_pass() = Some(ledger.clone()));
+    }
+
     fn interpreted(
         &self,
         dead: &BTreeMap<CheckId, verifier::DeadCode>,
@@ -110,6 +127,7 @@ impl Observer for Monitor {
             ledger.dead = dead.clone();
             ledger.alarms = alarms.clone();
             ledger.facts = facts.clone();
+            *self.before_pass() = None;
         });
     }
 

@@ -217,6 +217,7 @@ impl Session {
             (ledger.facts, ledger.steps) = (facts.clone(), *steps);
             ledger.campaign = std::mem::take(campaign);
         } else {
+            self.monitor.drop_partial_pass(ledger);
             ledger.dead_code_cut_off = Some(self.stop());
         }
         if self.cancel.is_cancelled() || self.limit_reached.get().is_some() {

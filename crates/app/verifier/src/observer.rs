@@ -47,6 +47,10 @@ pub trait Observer: Send + Sync {
     /// Checks have an outcome, which is final unless it is unknown. Called on the caller's thread.
     fn decided(&self, _checks: &[&Check], _outcome: &Outcome) {}
 
+    /// The results of a pass are about to be reported. Its proofs, its depth and the checks that it blocks fit together only
+    /// at the next call of [`Self::interpreted`]. Called on the caller's thread.
+    fn reads_pass(&self) {}
+
     /// Reports the current values of [`Verification::dead`], [`Verification::alarms`] and
     /// [`Verification::facts`] while abstract interpretation proceeds. Called on the caller's
     /// thread.

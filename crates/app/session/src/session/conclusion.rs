@@ -340,6 +340,9 @@ mod tests {
         session.monitor.interpreted(&Default::default(), &[(checks[0].id, alarm)].into(), &facts);
         assert_eq!(session.monitor.status_line(), "1/2 checks decided, 0 violated; busy");
 
+        // The limit comes in the middle of the results of a further pass.
+        session.monitor.reads_pass();
+        session.monitor.decided(&[&checks[0]], &Outcome::proof());
         session.limit_reached.set(Stop::Timeout).unwrap();
         let ledger = session.close_ledger(None).unwrap();
         assert!(session.close_ledger(None).is_none());

@@ -63,6 +63,7 @@ impl Session {
             query_directory: query_directory.map(|it| queries::Directory::new(it, outputs.clone())),
             observed: Mutex::default(),
             ledger: Mutex::default(),
+            before_pass: Mutex::default(),
             timeline: Mutex::new(Timeline::new(limits.inherited)),
             on_violation: Box::new(move |results| listener.violated(results)),
         });

@@ -251,6 +251,7 @@ fn read_passes(run: &mut Run<'_>) {
     if run.interpreted.latest.as_ref().is_some_and(|latest| Arc::ptr_eq(latest, &result)) {
         return;
     }
+    run.verifier.observer.reads_pass();
     let reachable = &result.reachable;
     let reaches = |point: &PointId| reachable.reaches(*point);
     let (open, proved): (Vec<&Check>, Vec<&Check>) =
