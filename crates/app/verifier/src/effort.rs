@@ -118,9 +118,9 @@ pub(crate) fn demand(run: &Run<'_>, stage: Kind, own: impl FnOnce() -> Demand) -
     }
     let demand = own();
     if demand != Demand::Nothing && comparison.starts_with_campaign(run) {
-        match stage {
-            Kind::Passes if !passes::are_past_floor(run) => return REPEATED_PASSES,
-            Kind::Campaign if passes::are_past_floor(run) => return KEPT_TEST_CASES,
+        match (stage, comparison.awaits_floor(run)) {
+            (Kind::Passes, true) => return REPEATED_PASSES,
+            (Kind::Campaign, false) => return KEPT_TEST_CASES,
             _ => {}
         }
     }

@@ -13,6 +13,7 @@
 use algo_fuzz::FunctionCoverage;
 use cfa::Span;
 use cpa_core::{Check, Cx};
+use itertools::Itertools;
 use steps::Steps;
 
 use crate::features::Feature;
@@ -35,6 +36,8 @@ const SUSPICION_FACTOR: u32 = 4;
 pub(super) struct Comparison<'a> {
     old: &'a Expectations,
     is_strict: bool,
+    /// Whether the floor has proved a check of the old version.
+    has_floor: bool,
     /// The steps of the passes up to the end of the precise one.
     steps_of_resumed_passes: Steps,
     /// All steps of the campaign, once it is known whether a proof is lost.
@@ -49,7 +52,14 @@ impl<'a> Comparison<'a> {
             Purpose::Compare => false,
             Purpose::CompareStrictly => true,
         };
-        Some(Self { old, is_strict, steps_of_resumed_passes: Steps::ZERO, campaign_steps: None })
+        let has_floor = old.precedents.values().contains(&Precedent::Proved { depth: 0 });
+        Some(Self {
+            old,
+            is_strict,
+            has_floor,
+            steps_of_resumed_passes: Steps::ZERO,
+            campaign_steps: None,
+        })
     }
 
     /// Whether the searches and the induction end after the steps for a change.
@@ -64,9 +74,14 @@ impl<'a> Comparison<'a> {
             && !has_regression(run)
     }
 
-    /// Whether the campaign gets all its steps after the floor, since the old version has had no time to end a pass.
+    /// Whether the campaign gets all its steps first, since the old version has had no time to end a pass.
     pub(super) fn starts_with_campaign(&self, run: &Run<'_>) -> bool {
         self.old.depth == 0 && is_large_with_input(run)
+    }
+
+    /// Whether the proofs of the old version's floor are still to be repeated.
+    pub(super) fn awaits_floor(&self, run: &Run<'_>) -> bool {
+        self.has_floor && !passes::are_past_floor(run)
     }
 
     /// Whether the comparison needs no more of a `stage`, even though checks are open.
@@ -88,7 +103,7 @@ impl<'a> Comparison<'a> {
             }
             _ if self.is_strict => false,
             // Further passes have nothing to be compared with, but may prove what no run reaches.
-            Kind::Passes if self.starts_with_campaign(run) && passes::are_past_floor(run) => {
+            Kind::Passes if self.starts_with_campaign(run) && !self.awaits_floor(run) => {
                 depth > 0 || is_change_tested(run)
             }
             Kind::Passes => {
