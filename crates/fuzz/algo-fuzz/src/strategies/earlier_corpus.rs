@@ -17,7 +17,14 @@ pub(super) struct EarlierCorpus {
 
 impl EarlierCorpus {
     pub(super) fn new(plan: &Plan) -> Self {
-        Self { untried: plan.earlier_corpus.iter().cloned().collect() }
+        // One test case may take seconds, and the samples are run anyway.
+        let mut untried = VecDeque::new();
+        for case in &plan.earlier_corpus {
+            if !plan.samples.contains(case) && !untried.contains(case) {
+                untried.push_back(case.clone());
+            }
+        }
+        Self { untried }
     }
 }
 
@@ -32,5 +39,22 @@ impl Strategy for EarlierCorpus {
     fn report(&self, report: &mut Report) {
         report.corpus.extend(self.untried.iter().cloned());
         report.untried = self.untried.len();
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn no_test_case_is_run_twice() {
+        let text = "int main(void) { return 0; }";
+        let executable = cfa_c::load_executable(text, concrete_libc::provides).unwrap();
+        let [sample, other] =
+            [1, 2].map(|input_modified| TestCase { input_modified, ..TestCase::default() });
+        let mut plan = Plan::new(executable.into(), Default::default());
+        plan.earlier_corpus = vec![sample.clone(), other.clone(), sample.clone(), other.clone()];
+        plan.samples = vec![sample];
+        assert_eq!(EarlierCorpus::new(&plan).untried, [other]);
     }
 }
