@@ -138,7 +138,7 @@ impl<'r> Comparison<'r> {
         self.budget().waiting = 0;
         let (mut spared, mut unread) = (Vec::new(), Vec::new());
         for claimant in deferred.into_iter().chain(others) {
-            let (cover, name) = (Cover::of(finished.iter()), &*claimant.proof.name);
+            let (cover, name) = (Cover::of(&finished), &*claimant.proof.name);
             let known = self.estimates.zip(claimant.profile.as_ref());
             let is_apart = claimant.process.is_none()
                 && known.is_some_and(|(it, profile)| it.is_apart(claimant.proof, profile));
@@ -148,16 +148,16 @@ impl<'r> Comparison<'r> {
                 false => self.ask(claimant),
             };
             match asked {
-                Either::Left((_, outcome)) if is_apart && lacks_time(&outcome) => unread.push(name),
+                Either::Left((_, outcome)) if is_apart && outcome.lacks_time() => unread.push(name),
                 Either::Left(ended) => finished.push(ended),
                 Either::Right(claimant) if cover.includes(&claimant.claim) => spared.push(name),
                 Either::Right(claimant) => finished.push(self.run(claimant, 1)),
             }
         }
-        let checked = Cover::of(finished.iter().filter(|(_, it)| !lacks_time(it)));
+        let checked = Cover::of(&finished);
         let mut outcomes = Vec::new();
         for (claim, outcome) in finished {
-            if lacks_time(&outcome) && checked.includes(&claim) {
+            if outcome.lacks_time() && checked.includes(&claim) {
                 spared.push(&outcome.proof.name);
             } else {
                 outcomes.push(outcome);
@@ -256,8 +256,4 @@ impl<'r> Comparison<'r> {
 
 fn reply(share: Share) -> String {
     serde_json::to_string(&share).expect("it has no map")
-}
-
-fn lacks_time(outcome: &Outcome<'_>) -> bool {
-    outcome.answer().is_some_and(|it| it.lacks_time)
 }

@@ -30,10 +30,10 @@ impl Cover {
             .extend(claim.in_use.iter().filter(|it| claim.takes_input && is_seen(it)).cloned());
     }
 
-    /// What some `finished` programs have analysed, or would have with more time.
-    pub(crate) fn of<'a>(finished: impl Iterator<Item = &'a (Claim, Outcome<'a>)>) -> Self {
+    /// What those of the `finished` programs have analysed that have had enough time.
+    pub(crate) fn of(finished: &[(Claim, Outcome<'_>)]) -> Self {
         let mut cover = Self::default();
-        for (claim, outcome) in finished {
+        for (claim, outcome) in finished.iter().filter(|(_, it)| !it.lacks_time()) {
             if let Some(lines) = outcome.answer().and_then(|it| it.lines.as_ref()) {
                 cover.add(claim, &lines.not_analysed);
             }

@@ -189,6 +189,11 @@ impl Outcome<'_> {
         self.output.as_ref().ok()?.answer()
     }
 
+    /// Whether a limit has cut its comparison short.
+    pub(crate) fn lacks_time(&self) -> bool {
+        self.answer().is_some_and(|it| it.lacks_time)
+    }
+
     pub(crate) fn lines(&self) -> Lines {
         self.output.as_ref().map(|output| output.properties.lines).unwrap_or_default()
     }

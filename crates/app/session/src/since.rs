@@ -34,7 +34,7 @@ use build_system::ExistingBuild;
 use c_load::{Input, defines};
 use cpa_core::Stop;
 use plain_text::{from_os, to_path};
-use project::{Allowance, Claim, Profile, Share};
+use project::{Allowance, Claim, Share};
 
 pub(crate) use self::claim::profile_of;
 pub(crate) use self::old_build::Built;
@@ -273,7 +273,7 @@ impl Finder<'_> {
                     Ok(Ok(result)) => result.profile,
                     Ok(Err(error)) => return Ok(Err(error)),
                     // Other programs may check the change without this one, which is too large for the limit.
-                    Err(Failure::Limit(_)) => Profile::default(),
+                    Err(Failure::Limit(_)) => claim::profile_of_text(self.session),
                     Err(failure) => return Err(failure),
                 };
                 self.cache.keep_profile(&program, &profile);

@@ -21,17 +21,23 @@ pub(crate) fn profile_of(session: &Session, baseline: &Baseline) -> Profile {
     let ledger = session.monitor.ledger();
     let reports = || ledger.iter().flat_map(|it| &it.campaign.report);
     let coverage = reports().flat_map(|it| &it.coverage);
-    let inputs = reports().flat_map(|it| &it.corpus).filter(|it| !it.is_disturbed());
-    let is_test =
-        session.code.files().iter().any(|it| it.ends_with(".c") && is_auxiliary(it.as_ref()));
+    let mut inputs = reports().flat_map(|it| &it.corpus).filter(|it| !it.is_disturbed());
+    let Profile { files, takes_input, .. } = profile_of_text(session);
     Profile {
-        files: session.code.files().into_iter().collect(),
+        files,
         uncalled: uncalled.into_iter().cloned().collect(),
         reached: coverage.filter(|it| it.is_entered).map(|it| it.name.to_string()).collect(),
         is_clean: baseline.is_clean(),
-        takes_input: session.input.driver.is_some() || !is_test || inputs.count() > 1,
+        takes_input: takes_input || !inputs.all_equal(),
         is_only_read: false,
     }
+}
+
+/// What is known of the program of a `session` without a run.
+pub(super) fn profile_of_text(session: &Session) -> Profile {
+    let files = BTreeSet::from_iter(session.code.files());
+    let is_test = files.iter().any(|it| it.ends_with(".c") && is_auxiliary(it.as_ref()));
+    Profile { files, takes_input: session.input.driver.is_some() || !is_test, ..Profile::default() }
 }
 
 /// Leaves the files of the program of `session` in the cache, unless that has the profile of a run.
@@ -40,8 +46,7 @@ pub(super) fn keep_files(session: &Session) {
     if let Some(cache) = &session.request.cache
         && cache.profile(&program).is_none_or(|it| it.is_only_read)
     {
-        let files = session.code.files().into_iter().collect();
-        cache.keep_profile(&program, &Profile { files, is_only_read: true, ..Profile::default() });
+        cache.keep_profile(&program, &Profile { is_only_read: true, ..profile_of_text(session) });
     }
 }
 
