@@ -113,8 +113,14 @@ impl<'r> Comparison<'r> {
 
     fn run_all<'p>(&self, all: Vec<Claimant<'p, 'r>>) -> Compared<'p> {
         let (mut finished, mut claimants) = self.claims(all);
+        // Of equals, a real caller shows more than a driver, and a small program has more time left after loading.
         claimants.sort_by_key(|Claimant { claim, proof, .. }| {
-            (Reverse((claim.reached, claim.in_use.len(), claim.breadth)), &proof.name)
+            (
+                Reverse((claim.reached, claim.in_use.len())),
+                claim.has_driver,
+                claim.size,
+                &proof.name,
+            )
         });
         let mut planned = Cover::default();
         let (needed, others): (Vec<_>, Vec<_>) = claimants.into_iter().partition(|it| {

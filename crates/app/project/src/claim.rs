@@ -31,8 +31,10 @@ pub struct Claim {
     pub unused: BTreeSet<Place>,
     /// How many of the lines in use lie in functions that its test cases reach.
     pub reached: usize,
-    /// How many functions its test cases reach in all.
-    pub breadth: usize,
+    /// Whether a guessed driver calls it.
+    pub has_driver: bool,
+    /// The number of its files.
+    pub size: usize,
     /// Whether it [takes input](Profile::takes_input).
     pub takes_input: bool,
     /// Whether its code is that of the revision, so that it needs no time.
@@ -62,6 +64,8 @@ pub struct Profile {
     pub is_clean: bool,
     /// False for a test or an example in which no other input has reached other code, so that its values seem fixed.
     pub takes_input: bool,
+    /// Whether it is a library with a guessed driver.
+    pub has_driver: bool,
     /// Whether no version has been verified, so that only the files are known.
     pub is_only_read: bool,
 }
@@ -78,7 +82,8 @@ impl Profile {
             changed,
             reached: in_use.iter().filter(|(_, name)| self.reached.contains(*name)).count(),
             in_use: in_use.into_iter().map(|(place, _)| place).collect(),
-            breadth: self.reached.len(),
+            has_driver: self.has_driver,
+            size: self.files.len(),
             is_strict: self.is_clean,
             takes_input: self.takes_input,
             ..Claim::default()
@@ -190,7 +195,9 @@ impl Estimates {
             claim(&Profile { takes_input: profile.takes_input, ..Profile::default() }, &|_| true)?;
         Some(match own {
             Some(own) if own.changed == whole.changed => own,
-            Some(own) => Claim { reached: own.reached, breadth: own.breadth, ..whole },
+            Some(own) => {
+                Claim { changed: whole.changed, in_use: whole.in_use, is_strict: false, ..own }
+            }
             None => Claim { stands_by: true, ..whole },
         })
     }

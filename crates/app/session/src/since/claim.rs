@@ -22,14 +22,13 @@ pub(crate) fn profile_of(session: &Session, baseline: &Baseline) -> Profile {
     let reports = || ledger.iter().flat_map(|it| &it.campaign.report);
     let coverage = reports().flat_map(|it| &it.coverage);
     let mut inputs = reports().flat_map(|it| &it.corpus).filter(|it| !it.is_disturbed());
-    let Profile { files, takes_input, .. } = profile_of_text(session);
+    let of_text = profile_of_text(session);
     Profile {
-        files,
         uncalled: uncalled.into_iter().cloned().collect(),
         reached: coverage.filter(|it| it.is_entered).map(|it| it.name.to_string()).collect(),
         is_clean: baseline.is_clean(),
-        takes_input: takes_input || !inputs.all_equal(),
-        is_only_read: false,
+        takes_input: of_text.takes_input || !inputs.all_equal(),
+        ..of_text
     }
 }
 
@@ -37,7 +36,8 @@ pub(crate) fn profile_of(session: &Session, baseline: &Baseline) -> Profile {
 pub(super) fn profile_of_text(session: &Session) -> Profile {
     let files = BTreeSet::from_iter(session.code.files());
     let is_test = files.iter().any(|it| it.ends_with(".c") && is_auxiliary(it.as_ref()));
-    Profile { files, takes_input: session.input.driver.is_some() || !is_test, ..Profile::default() }
+    let has_driver = session.input.driver.is_some();
+    Profile { files, has_driver, takes_input: has_driver || !is_test, ..Profile::default() }
 }
 
 /// Leaves the files of the program of `session` in the cache, unless that has the profile of a run.
