@@ -2,6 +2,7 @@
 // The compiled program runs with the input "s". A comment names the runs that reach its line.
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/ptrace.h>
 
 static int total;
 
@@ -15,7 +16,7 @@ add(int amount)
   total += amount; // reached by: the verifier
 }
 
-static void after_shell(void) {
+static void after_tracing(void) {
   static int calls = 1;
   total = calls++; // reached by: the test
 }
@@ -30,8 +31,8 @@ int main(void) {
   int command = getchar(); // reached by: both
   if (command == 'a') add(2);
   if (command == 's') {
-    system("true");
-    after_shell(); // reached by: the test
+    ptrace(PTRACE_CONT, 0, 0, 0); // The runs of the verifier stop here.
+    after_tracing(); // reached by: the test
   }
   if (command == 'q') {
     leave();
