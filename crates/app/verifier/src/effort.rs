@@ -151,6 +151,13 @@ pub(crate) fn note_pass(run: &mut Run<'_>) {
     }
 }
 
+/// Takes note that the campaign has reported its state.
+pub(crate) fn note_report(run: &mut Run<'_>) {
+    if let Some(comparison) = &mut run.effort.comparison {
+        comparison.steps_at_report = run.queue[Kind::Campaign].account.steps;
+    }
+}
+
 /// Called when the stages have run out of work. If the run is a comparison that is to go on, returns the
 /// operations whose proofs are lost.
 pub(crate) fn find_lost_proofs(run: &mut Run<'_>, cx: &Cx) -> Result<Option<Vec<Span>>, Error> {

@@ -40,6 +40,8 @@ pub(super) struct Comparison<'a> {
     has_floor: bool,
     /// The steps of the passes up to the end of the precise one.
     steps_of_resumed_passes: Steps,
+    /// The steps of the campaign at its latest report.
+    pub(super) steps_at_report: Steps,
     /// All steps of the campaign, once it is known whether a proof is lost.
     campaign_steps: Option<Steps>,
 }
@@ -58,6 +60,7 @@ impl<'a> Comparison<'a> {
             is_strict,
             has_floor,
             steps_of_resumed_passes: Steps::ZERO,
+            steps_at_report: Steps::ZERO,
             campaign_steps: None,
         })
     }
@@ -67,10 +70,14 @@ impl<'a> Comparison<'a> {
         !self.is_strict
     }
 
-    /// Whether kept test cases are still to be run, which precedes all other work.
+    /// Whether kept test cases are still to be run, which precedes all other work. A run that does not end must
+    /// not keep the passes waiting.
     pub(super) fn awaits_kept_test_cases(&self, run: &Run<'_>) -> bool {
+        let unreported =
+            run.queue[Kind::Campaign].account.steps.saturating_sub(self.steps_at_report);
         run.verifier.testing.as_ref().is_some_and(|it| !it.plan.earlier_corpus.is_empty())
             && run.tested.report.as_ref().is_none_or(|report| report.untried > 0)
+            && unreported < run.verifier.config.change_steps
             && !has_regression(run)
     }
 

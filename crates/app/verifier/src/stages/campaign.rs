@@ -125,6 +125,7 @@ impl<'a> Schedulable<'a> for Campaign {
         findings.into_iter().for_each(|finding| accept(run, cx, finding));
         if let Some(report) = report {
             run.tested.report = Some(report.into());
+            effort::note_report(run);
             run.verifier.observer.tested(&run.tested);
         }
         self.refocus(run);
