@@ -193,9 +193,9 @@ pub struct SharedAccess {
     pub kind: AccessKind,
 }
 
-/// Whether a fault can be checked in a program with threads. Leaks and uninitialised reads cannot,
-/// because the analyses of threads have no shadow state. Termination cannot, because the state that
-/// a loop repeats says nothing about other threads.
+/// Whether all analyses of threads can check a fault. Leaks and uninitialised reads need shadow state, although the
+/// search of schedules decides some leaks without it. For termination, the state that a loop repeats says nothing
+/// about other threads.
 pub fn is_checked(fault: Fault) -> bool {
     !matches!(
         fault.category(),
