@@ -133,6 +133,9 @@ fn lower_template<H: Host>(
     function: &Function,
     arguments: Option<Vec<Val>>,
 ) -> Option<Val> {
+    if out.is_concrete() && crate::x86::access_control_word(out, assembly, template) {
+        return None;
+    }
     let operands = evaluate(out, assembly, template.is_barrier());
     if assembly.has_labels {
         // No edge leads to the labels, so it blocks all proofs.

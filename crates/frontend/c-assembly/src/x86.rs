@@ -8,13 +8,13 @@ use std::collections::BTreeMap;
 use c_expand::arith::{BitFunction, Digit, End, bit_function};
 use c_expand::{Val, cpuid};
 use c_sema::types::{Type, int};
-use c_syntax::ast::Binary;
+use c_syntax::ast::{Assembly, Binary};
 use cfa::{BinOp, CmpOp, ExprId, IntTy, UnOp};
 
-use crate::Host;
 use crate::statement::Operand;
 use crate::template::{Statement, Template, is_in, literal};
 use crate::translation::Translation;
+use crate::{Host, Lvalue};
 
 /// The mnemonics that may have a suffix for the size of their operands.
 const SIZED: &str =
@@ -32,6 +32,9 @@ const NAMED: [(char, [&str; 4]); 6] = [
     ('S', ["sil", "si", "esi", "rsi"]),
     ('D', ["dil", "di", "edi", "rdi"]),
 ];
+
+/// The control word of the x87 at the start of a process. A run ends where it would change.
+const CONTROL_WORD: i128 = 0x37f;
 
 const fn unsigned(bits: u32) -> IntTy {
     IntTy { bits, signed: false }
@@ -67,6 +70,38 @@ pub(crate) fn execute(
         outputs.push(Some(Val::Int(machine.out.saved(value), int(bits, false))));
     }
     Some(Translation { outputs, is_complete: true, ..Translation::default() })
+}
+
+/// Lowers a statement that only stores or loads the control word of the x87. Returns whether it is one.
+pub(crate) fn access_control_word(
+    out: &mut impl Host,
+    assembly: &Assembly<'_>,
+    template: &Template,
+) -> bool {
+    let [Statement { mnemonic, operands, .. }] = &template.statements[..] else { return false };
+    let word = int(16, false);
+    match (&**mnemonic, &assembly.outputs[..], &assembly.inputs[..]) {
+        _ if operands[..] != ["%0"] => return false,
+        ("fnstcw" | "fstcw", &[(_, at)], []) => {
+            let output = out.output(at);
+            // The instruction leaves the rest of a wider object alone.
+            if output.ty().storage(out.machine()).is_some_and(|it| it.bits == 16) {
+                let value = out.constant(CONTROL_WORD, word);
+                out.write(&output, value);
+            } else {
+                out.refuse("a control word of the x87 in an object of another size");
+            }
+        }
+        ("fldcw", [], &[(_, at)]) => {
+            let value = out.value(at);
+            let value = out.scalar(value, &word);
+            let usual = out.exprs().constant(unsigned(16), CONTROL_WORD);
+            let differs = out.exprs().cmp(CmpOp::Ne, value, usual);
+            out.refuse_if(differs, "a change of the control word of the x87");
+        }
+        _ => return false,
+    }
+    true
 }
 
 struct Machine<'m, H> {

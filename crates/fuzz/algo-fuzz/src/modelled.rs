@@ -60,6 +60,7 @@ pub(crate) fn executable(
         world: World::Modelled { chooses_uninitialised },
         observed,
         lvalues: Default::default(),
+        keeps_invalid_operations: false,
         functions: BTreeMap::new(),
         symbols: LinkedSymbols { entry: Some(entry), ..LinkedSymbols::default() },
     };

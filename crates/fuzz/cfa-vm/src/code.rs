@@ -134,6 +134,11 @@ impl Code {
         &self.executable
     }
 
+    /// The address of an object with static storage.
+    pub fn address_of(&self, object: cfa::ObjectId) -> Address {
+        self.addresses[object.index()]
+    }
+
     /// The functions of the library that the program calls.
     pub fn imports(&self) -> &[Arc<str>] {
         &self.imports

@@ -15,7 +15,7 @@ use crate::instruction::{Binary, Counter, Instruction, Pc, Place, Register};
 use crate::machine::{Jump, Library, Machine};
 use crate::memory::{Address, Kind, Memory};
 use crate::observer::{Initialisation, Observer, SharedObserver, Step};
-use crate::operators::apply;
+use crate::operators::{Evaluator, apply};
 
 /// The work of a call and its return, and of leaving the inner loop otherwise, in instructions.
 const CALL_WORK: u64 = 6;
@@ -390,7 +390,9 @@ impl Machine {
                 Instruction::Apply { result, left, right, expr } => {
                     let operands = [registers.get(left), registers.get(right)];
                     let exprs = &code.executable.module.exprs;
-                    let Some(value) = apply(exprs, expr, operands, false) else { break };
+                    let Some(value) = apply(exprs, expr, operands, Evaluator::Either) else {
+                        break;
+                    };
                     registers.set(result, value);
                     work += APPLY_WORK;
                 }
@@ -559,7 +561,12 @@ impl Machine {
                 let operands = [get(left), get(right)];
                 // A replay decides whether the bits of a NaN matter in the modelled world.
                 let is_static = self.frame().function == module.main || code.is_modelled();
-                let Some(value) = apply(&module.exprs, expr, operands, is_static) else {
+                let evaluator = match code.executable.keeps_invalid_operations {
+                    _ if is_static => Evaluator::Compiler,
+                    true => Evaluator::Processor,
+                    false => Evaluator::Either,
+                };
+                let Some(value) = apply(&module.exprs, expr, operands, evaluator) else {
                     return Err(Stop::unsupported(
                         "a NaN or a conversion that depends on the compiler",
                     ));

@@ -84,6 +84,8 @@ impl Kind {
     pub const STREAM: Self = Self::Library("a stream");
     /// Stands for a `va_list` of an installed library. It has no bytes, and an access ends the run.
     pub const FOREIGN_LIST: Self = Self::Library("a list of arguments");
+    /// Stands for a library or a symbol that the dynamic linker has found. An access ends the run.
+    pub const LINKED: Self = Self::Library("an object of the dynamic linker");
 }
 
 /// What a new object holds.
@@ -418,6 +420,9 @@ impl Memory {
         let fault = match object.kind {
             Kind::FOREIGN_LIST => {
                 return Err(Stop::unsupported("'va_arg' on the arguments from a library"));
+            }
+            Kind::LINKED => {
+                return Err(Stop::unsupported("the memory behind a result of 'dlopen' or 'dlsym'"));
             }
             Kind::Undefined(_) => return Err(Stop::unsupported("a variable that no file defines")),
             _ if !self.is_near(pointer, self.layout.window_size() / 16) => {

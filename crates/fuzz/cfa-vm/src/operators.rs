@@ -2,20 +2,29 @@
 //! The operators without an instruction of their own, which are mostly those of floating-point numbers.
 //!
 //! C leaves open the bits of a NaN and the result of a conversion that is out of range. Both are those of
-//! x86-64 here. Where gcc and clang differ, an operator has no result, and the execution ends.
+//! x86-64 here. Where the compiler may choose, an operator has no result, and the execution ends.
 
 use cfa::{Expr, ExprId, ExprKind, Exprs, FloatOp, FloatTy, IntTy, floats};
 
 use crate::interpreter::number;
 
+/// Who performs an invalid operation, such as `0.0 / 0.0`.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Evaluator {
+    /// The compiler, as in a static initialiser.
+    Compiler,
+    Processor,
+    /// The processor, unless the operands are constants.
+    Either,
+}
+
 /// Applies the top-level operator of the expression `id` to the operand values in `registers`;
-/// `None` if the result depends on the compiler. `is_static` says whether the expression belongs to
-/// a static initialiser.
+/// `None` if the result depends on the compiler.
 pub(crate) fn apply(
     exprs: &Exprs,
     id: ExprId,
     registers: [u64; 2],
-    is_static: bool,
+    evaluator: Evaluator,
 ) -> Option<u64> {
     let mut operands = [0; 2];
     for (position, operand) in exprs.operands(id).enumerate() {
@@ -42,8 +51,8 @@ pub(crate) fn apply(
                 (true, true) if is_commutative && left != right => None,
                 (true, _) => Some(left | quiet_nan(format)),
                 (false, true) => Some(right | quiet_nan(format)),
-                (false, false) if is_static => Some(quiet_nan(format)),
-                (false, false) if may_be_folded() => None,
+                (false, false) if evaluator == Evaluator::Compiler => Some(quiet_nan(format)),
+                (false, false) if evaluator == Evaluator::Either && may_be_folded() => None,
                 (false, false) => Some(default_nan(format)),
             }
         }

@@ -504,7 +504,7 @@ fn ioctl(call: &mut Call<'_>) -> Outcome {
             Ok(call.store(address, 4, rest as u64).map(|()| 0)?)
         }
         libc::FIONREAD if let Some(special) = call.libc.special(descriptor) => {
-            let count = call.libc.kernel.unread(special)?.bytes.len();
+            let count = call.libc.kernel.count_unread(special)?;
             Ok(call.store(address, 4, count as u64).map(|()| 0)?)
         }
         request if let Some(Special::Socket(_)) = call.libc.special(descriptor) => {

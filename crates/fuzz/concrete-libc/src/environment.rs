@@ -51,23 +51,40 @@ impl Call<'_> {
         Ok(strings)
     }
 
+    fn has_name(&mut self, string: Address, name: &[u8]) -> Result<bool, Stop> {
+        Ok(self.bounded_string(string, name.len() as u64 + 1)?.strip_suffix(b"=") == Some(name))
+    }
+
     /// The address of the string `NAME=VALUE`.
     pub(crate) fn find_variable(&mut self, name: &[u8]) -> Result<Option<Address>, Stop> {
         for string in self.variables()? {
-            if self.bounded_string(string, name.len() as u64 + 1)?.strip_suffix(b"=") == Some(name)
-            {
+            if self.has_name(string, name)? {
                 return Ok(Some(string));
             }
         }
         Ok(None)
     }
 
+    /// The value of the variable `name`.
+    pub(crate) fn value_of_variable(&mut self, name: &[u8]) -> Result<Option<Vec<u8>>, Stop> {
+        let Some(string) = self.find_variable(name)? else { return Ok(None) };
+        Ok(Some(self.string(string)?[name.len() + 1..].to_vec()))
+    }
+
     /// Replaces the entry of the environment variable `name` by the `NAME=VALUE` string at `new`,
-    /// or appends that string if the variable is unset. `None` removes the variable.
+    /// or appends that string if the variable is unset. `None` removes all its entries.
     fn replace_variable(&mut self, name: &[u8], new: Option<Address>) -> Outcome {
-        let (old, mut strings) = (self.find_variable(name)?, self.variables()?);
-        let position = strings.iter().position(|&string| Some(string) == old);
-        strings.splice(position.map_or(strings.len()..strings.len(), |at| at..at + 1), new);
+        let (mut strings, mut positions) = (self.variables()?, Vec::new());
+        for (position, &string) in strings.iter().enumerate() {
+            if self.has_name(string, name)? {
+                positions.push(position);
+            }
+        }
+        match (new, positions.first()) {
+            (Some(new), Some(&first)) => strings[first] = new,
+            (Some(new), None) => strings.push(new),
+            (None, _) => positions.iter().rev().for_each(|&position| _ = strings.remove(position)),
+        }
         let vector = self.create("the environment", 8 * (strings.len() as u64 + 1))?;
         self.store_words(vector, &strings)?;
         self.set_environment(vector)?;
@@ -107,10 +124,8 @@ fn setenv(call: &mut Call<'_>) -> Outcome {
 fn setlocale(call: &mut Call<'_>) -> Outcome {
     let mut name = if call.argument(1) == 0 { b"C".to_vec() } else { call.string_argument(1)? };
     for variable in [&b"LC_ALL"[..], b"LANG"] {
-        if name.is_empty()
-            && let Some(string) = call.find_variable(variable)?
-        {
-            name = call.string(string)?[variable.len() + 1..].to_vec();
+        if name.is_empty() {
+            name = call.value_of_variable(variable)?.unwrap_or_default();
         }
     }
     let is_known = matches!(&name[..], b"" | b"C" | b"POSIX");

@@ -26,7 +26,7 @@ impl Libc {
     /// Implements [`cfa_vm::Library::state`].
     pub(crate) fn changing_state(&self) -> Option<Vec<u64>> {
         if self.case.failure.is_some()
-            || self.alarm.is_some()
+            || self.task.timers.next_due().is_some()
             || self.signals.has_handlers()
             || !self.is_alone()
         {

@@ -29,6 +29,9 @@ unsafe extern "C" {
     pub(crate) safe fn ldexp(x: f64, exponent: c_int) -> f64;
     pub(crate) safe fn logb(x: f64) -> f64;
     pub(crate) safe fn nextafter(x: f64, y: f64) -> f64;
+    pub(crate) safe fn nextafterf(x: f32, y: f32) -> f32;
+    pub(crate) safe fn exp10(x: f64) -> f64;
+    pub(crate) safe fn lgamma_r(x: f64, sign: &mut c_int) -> f64;
     safe fn frexp(x: f64, exponent: &mut c_int) -> f64;
 }
 
@@ -144,7 +147,7 @@ pub(crate) fn columns(character: u32) -> i32 {
 /// The members of a `struct tm`, from `tm_sec` to `tm_isdst`.
 pub(crate) type CalendarTime = [i32; 9];
 
-fn to_tm(time: CalendarTime, zone: &'static CStr) -> libc::tm {
+fn to_tm(time: CalendarTime, tm_gmtoff: i64, zone: &CStr) -> libc::tm {
     let [tm_sec, tm_min, tm_hour, tm_mday, tm_mon, tm_year, tm_wday, tm_yday, tm_isdst] = time;
     let tm_zone = zone.as_ptr();
     libc::tm {
@@ -157,7 +160,7 @@ fn to_tm(time: CalendarTime, zone: &'static CStr) -> libc::tm {
         tm_wday,
         tm_yday,
         tm_isdst,
-        tm_gmtoff: 0,
+        tm_gmtoff,
         tm_zone,
     }
 }
@@ -178,27 +181,27 @@ fn of_tm(tm: &libc::tm) -> CalendarTime {
 
 /// A time in UTC; `None` if its year is too large.
 pub(crate) fn calendar_time(seconds: i64) -> Option<CalendarTime> {
-    let mut tm = to_tm([0; 9], c"UTC");
+    let mut tm = to_tm([0; 9], 0, c"UTC");
     // SAFETY: both pointers are valid during the call.
     let result = unsafe { libc::gmtime_r(&seconds, &mut tm) };
     (!result.is_null()).then(|| of_tm(&tm))
 }
 
-/// Converts the UTC `time` to seconds since 1970, and normalises its members in place, as `timegm`
-/// does.
-pub(crate) fn seconds_of(time: &mut CalendarTime) -> i64 {
-    let mut tm = to_tm(*time, c"UTC");
+/// The seconds since 1970 of a `time` in UTC; `None` if its year is too large.
+pub(crate) fn seconds_of(time: CalendarTime) -> Option<i64> {
+    let mut tm = libc::tm { tm_wday: -1, ..to_tm(time, 0, c"UTC") };
     // SAFETY: the pointer is valid during the call.
     let seconds = unsafe { libc::timegm(&mut tm) };
-    *time = of_tm(&tm);
-    seconds
+    (tm.tm_wday >= 0).then_some(seconds)
 }
 
-/// The text of `strftime`; it is empty if it would have `capacity` bytes or more.
+/// The text of `strftime` for a `time` with an `offset` from UTC and the name of a `zone`. It is empty
+/// if it would have `capacity` bytes or more.
 pub(crate) fn print_time(
     format: &[u8],
     time: CalendarTime,
-    zone: &'static CStr,
+    offset: i64,
+    zone: &[u8],
     capacity: usize,
 ) -> Vec<u8> {
     let mut buffer = vec![0u8; capacity];
@@ -209,7 +212,7 @@ pub(crate) fn print_time(
             buffer.as_mut_ptr().cast(),
             capacity,
             c_string(format).as_ptr(),
-            &to_tm(time, zone),
+            &to_tm(time, offset, &c_string(zone)),
         )
     };
     buffer.truncate(length);
@@ -219,4 +222,14 @@ pub(crate) fn print_time(
 pub(crate) fn match_name(pattern: &[u8], name: &[u8], flags: i32) -> i32 {
     // SAFETY: both strings are terminated, and live during the call.
     unsafe { libc::fnmatch(c_string(pattern).as_ptr(), c_string(name).as_ptr(), flags) }
+}
+
+/// Whether the C library or the mathematical library defines a symbol.
+pub(crate) fn is_in_glibc(symbol: &str) -> bool {
+    // SAFETY: the strings are terminated, and nothing is loaded that the verifier is not linked with.
+    unsafe {
+        // The search includes the libraries that this one needs.
+        let library = libc::dlopen(c"libm.so.6".as_ptr(), libc::RTLD_LAZY);
+        !library.is_null() && !libc::dlsym(library, c_string(symbol.as_bytes()).as_ptr()).is_null()
+    }
 }

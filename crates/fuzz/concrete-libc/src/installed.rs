@@ -35,12 +35,15 @@ pub(crate) use self::lists::NativeList;
 pub use self::symbols::{hooks, may_run_installed};
 use crate::call::{Call, Errno, Error, MINUS_ONE, Outcome, unsupported};
 use crate::library::Definition;
+use crate::requirements::Import;
 
 /// The work of a message and its reply on this side, in instructions.
 const EXCHANGE_WORK: u64 = 600;
 /// The obstacle at which a function of `<stdio.h>` leaves its call to glibc.
 pub(crate) const FOREIGN_STREAM: &str =
     "this use of a stream that the installed C library has opened";
+
+const NOT_BY_POINTER: &str = "is not run through a result of 'dlsym'";
 
 /// What a process knows about its installed libraries, apart from their memory.
 #[derive(Clone, Default)]
@@ -92,10 +95,24 @@ impl Call<'_> {
         if self.machine.memory.is_foreign(pointer) {
             return self.call_with_integers("", Target::Address(pointer), arguments);
         }
+        if let Some(name) = self.libc.linker.symbol_at(pointer) {
+            return self.call_symbol(&name, arguments);
+        }
         let addresses = &self.machine.code().executable().symbols.installed.addresses;
         match self.machine.function_name(pointer).map(String::from) {
             Some(name) if addresses.contains_key(&name) => self.call_glibc(&name, arguments),
             _ => unsupported("a call by the library of a function without a body"),
+        }
+    }
+
+    /// Calls a function of this crate that `dlsym` has found.
+    fn call_symbol(&mut self, name: &str, arguments: &[u64]) -> Outcome {
+        let Some(import) = Import::of(name) else { return trouble(name, NOT_BY_POINTER) };
+        match import.call(&mut Call { machine: self.machine, libc: self.libc, arguments }) {
+            Err(Error::Errno(errno)) => {
+                Ok(self.set_errno(errno).map(|()| import.definition.result_on_error as u64)?)
+            }
+            outcome => outcome,
         }
     }
 

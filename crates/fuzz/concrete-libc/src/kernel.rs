@@ -15,6 +15,7 @@
 //! | `unflushed` | the bytes in pipes and sockets that a real stream would still buffer |
 //! | `sockets`, `socket_options`, `messages` | connections; their settings; `send` and `recv` |
 //! | `names`, `interfaces` | name lookup; the loopback interface, also through netlink |
+//! | `timers`, `settings` | the timers that send signals; `prctl` and scheduling |
 //! | `terminal`, `users`, `properties` | `<termios.h>`; identities and permissions; further properties of the system |
 
 pub(crate) mod channels;
@@ -27,9 +28,11 @@ mod polling;
 pub(crate) mod processes;
 mod programs;
 mod properties;
+mod settings;
 mod socket_options;
 mod sockets;
 mod terminal;
+mod timers;
 mod unflushed;
 pub(crate) mod users;
 pub(crate) mod waiting;
@@ -41,7 +44,7 @@ use self::processes::{ProcessId, Record};
 use self::waiting::Attempt;
 use crate::library::{Definition, Libc};
 
-pub(crate) const TABLES: [&[Definition]; 13] = [
+pub(crate) const TABLES: [&[Definition]; 15] = [
     channels::FUNCTIONS,
     events::FUNCTIONS,
     interfaces::FUNCTIONS,
@@ -51,9 +54,11 @@ pub(crate) const TABLES: [&[Definition]; 13] = [
     processes::FUNCTIONS,
     programs::FUNCTIONS,
     properties::FUNCTIONS,
+    settings::FUNCTIONS,
     socket_options::FUNCTIONS,
     sockets::FUNCTIONS,
     terminal::FUNCTIONS,
+    timers::FUNCTIONS,
     users::FUNCTIONS,
 ];
 
@@ -105,8 +110,8 @@ pub(crate) struct Task {
     programs: programs::Handles,
     pub(crate) credentials: users::Credentials,
     properties: properties::Properties,
-    /// The nanoseconds after which the alarm goes off again, or 0.
-    pub(crate) alarm_interval: u64,
+    pub(crate) settings: settings::Settings,
+    pub(crate) timers: timers::Timers,
 }
 
 impl Kernel {

@@ -2,8 +2,8 @@
 //! Implements the C library and the system on a test case.
 //!
 //! A proof needs a library that stands for all environments, and a bug needs one real environment. This
-//! library is the second kind: it has no choices. It behaves like glibc on x86-64 Linux in the locale "C"
-//! and the time zone UTC. Its files are in memory, and its network and its processes are simulated, so the
+//! library is the second kind: it has no choices. It behaves like glibc on x86-64 Linux in the locale "C".
+//! Its files are in memory, and its network and its processes are simulated, so the
 //! program can change nothing real. Each access to the program's memory is checked.
 //!
 //! A function has each effect that the program can observe, or ends the run. It never just succeeds.
@@ -37,6 +37,9 @@
 //! | `file_system`, `descriptors`, `paths`, `directories` | files in memory, and the POSIX functions on them |
 //! | `streams`, `printf`, `scanf`, `messages` | `<stdio.h>`, and the functions that print errors |
 //! | `heap`, `strings`, `numbers`, `characters`, `math`, `sorting`, `zlib` | computations |
+//! | `argz` | vectors of strings |
+//! | `calendar` | dates and time zones |
+//! | `dynamic_linking` | `dlopen` and `dlsym` |
 //! | `long_double` | the functions on numbers in the x87 format |
 //! | `wide_strings`, `multibyte` | wide characters and encodings |
 //! | `options`, `environment`, `system`, `time`, `signals`, `drivers` | the process and its surroundings |
@@ -46,7 +49,9 @@
 //! | `installed` | all other functions, which run as machine code in a confined process |
 //! | `host` | the pure functions that are taken from the C library of this machine |
 
+mod argz;
 mod bounds;
+mod calendar;
 mod call;
 mod catalogues;
 mod characters;
@@ -54,6 +59,7 @@ mod choices;
 mod descriptors;
 mod directories;
 mod drivers;
+mod dynamic_linking;
 mod environment;
 mod failures;
 mod file_system;

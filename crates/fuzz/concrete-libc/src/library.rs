@@ -126,11 +126,14 @@ impl Definition {
 
 static DEFINITIONS: LazyLock<FxHashMap<&str, &Definition>> = LazyLock::new(|| {
     let tables = [
+        crate::argz::FUNCTIONS,
+        crate::calendar::FUNCTIONS,
         catalogues::FUNCTIONS,
         characters::FUNCTIONS,
         descriptors::FUNCTIONS,
         directories::FUNCTIONS,
         drivers::FUNCTIONS,
+        crate::dynamic_linking::FUNCTIONS,
         environment::FUNCTIONS,
         heap::FUNCTIONS,
         limits::FUNCTIONS,
@@ -277,10 +280,10 @@ pub(crate) struct Libc {
     pub(crate) random: numbers::Random,
     /// The time since the start, in nanoseconds.
     pub(crate) clock: u64,
-    /// The time that the process has slept, in nanoseconds. `alarm` is the time at which its alarm
-    /// is due.
+    /// The time that the process has slept, in nanoseconds.
     pub(crate) slept: u64,
-    pub(crate) alarm: Option<u64>,
+    pub(crate) zones: crate::calendar::zones::Zones,
+    pub(crate) linker: crate::dynamic_linking::Linker,
 }
 
 impl Libc {
@@ -316,7 +319,9 @@ impl Library for Libc {
     }
 
     fn expects_signals(&self) -> bool {
-        self.alarm.is_some() || self.signals.has_handlers() || self.kernel.processes.len() > 1
+        self.task.timers.next_due().is_some()
+            || self.signals.has_handlers()
+            || self.kernel.processes.len() > 1
     }
 
     fn call(

@@ -32,14 +32,25 @@ pub(crate) const FUNCTIONS: &[Definition] = table! {
         "sinh" => f64::sinh, "cosh" => f64::cosh, "tanh" => f64::tanh,
         "asinh" => host::asinh, "acosh" => host::acosh, "atanh" => host::atanh,
         "sqrt" => f64::sqrt, "exp" => f64::exp, "exp2" => f64::exp2, "expm1" => f64::exp_m1, "cbrt" => f64::cbrt,
+        "exp10" => host::exp10,
         "log" => f64::ln, "log2" => f64::log2, "log10" => f64::log10, "log1p" => f64::ln_1p,
         "logb" => host::logb, "erf" => host::erf, "erfc" => host::erfc, "tgamma" => host::tgamma,
     }
     binary {
         "pow" => f64::powf, "atan2" => f64::atan2, "hypot" => f64::hypot,
-        "fmod" => std::ops::Rem::rem, "remainder" => host::remainder,
+        "fmod" => std::ops::Rem::rem, "remainder" => host::remainder, "drem" => host::remainder,
     }
     function("nextafter", |call| Ok(host::nextafter(call.double(0), call.double(1)).to_bits())),
+    function("nextafterf", |call| Ok(host::nextafterf(call.double(0) as f32, call.double(1) as f32).to_bits().into())),
+    function("fma", |call| Ok(call.double(0).mul_add(call.double(1), call.double(2)).to_bits())),
+    function("fmaf", |call| {
+        let [x, y, z] = [0, 1, 2].map(|position| call.double(position) as f32);
+        Ok(x.mul_add(y, z).to_bits().into())
+    }),
+    function("lgamma", |call| log_gamma(call).and_then(|result| double(call, "lgamma", 1, result))),
+    function("lgammaf", |call| log_gamma(call).and_then(|result| float(call, "lgamma", 1, result))),
+    function("scalbln", |call| double(call, "ldexp", 1, scale_by_long(call))),
+    function("scalblnf", |call| float(call, "ldexp", 1, scale_by_long(call))),
     function("ldexp scalbn", |call| double(call, "ldexp", 1, host::ldexp(call.double(0), call.int(1)))),
     function("ldexpf scalbnf", |call| float(call, "ldexp", 1, host::ldexp(call.double(0), call.int(1)))),
     function("frexp", |call| {
@@ -77,7 +88,7 @@ pub(crate) const FUNCTIONS: &[Definition] = table! {
 fn double(call: &mut Call<'_>, name: &str, count: usize, result: f64) -> Outcome {
     call.machine.charge(WORK);
     let underflows = result == 0.0 && call.double(0) != 0.0 && Fact::NeverZero.holds_for(name);
-    let is_error = !result.is_finite() || underflows;
+    let is_error = !result.is_finite() && name != "logb" || underflows;
     if is_error && (0..count).all(|position| call.double(position).is_finite()) {
         call.set_errno(Errno(if result.is_nan() { EDOM } else { ERANGE }))?;
     }
@@ -87,6 +98,21 @@ fn double(call: &mut Call<'_>, name: &str, count: usize, result: f64) -> Outcome
 fn float(call: &mut Call<'_>, name: &str, count: usize, result: f64) -> Outcome {
     double(call, name, count, (result as f32).into())?;
     Ok((result as f32).to_bits().into())
+}
+
+/// The value of `lgamma`, which leaves the sign in `signgam`.
+fn log_gamma(call: &mut Call<'_>) -> Outcome<f64> {
+    let mut sign = 0;
+    let result = host::lgamma_r(call.double(0), &mut sign);
+    if call.is_left_to_library("signgam") {
+        call.set_variable("signgam", 4, sign as u64)?;
+    }
+    Ok(result)
+}
+
+fn scale_by_long(call: &Call<'_>) -> f64 {
+    let exponent = (call.argument(1) as i64).clamp(i32::MIN.into(), i32::MAX.into());
+    host::ldexp(call.double(0), exponent as i32)
 }
 
 fn redundant_sign_bits(value: i64) -> u64 {

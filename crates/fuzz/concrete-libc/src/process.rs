@@ -455,6 +455,7 @@ impl Call<'_> {
         self.open_standard_streams()?;
         self.create_character_tables()?;
         self.initialise_drivers()?;
+        self.set_zone_names(["GMT"; 2])?;
         for (name, value) in [("optind", 1), ("opterr", 1), ("optopt", b'?')] {
             if self.is_left_to_library(name) {
                 self.set_variable(name, 4, value.into())?;
@@ -464,7 +465,7 @@ impl Call<'_> {
     }
 
     /// Whether the program only declares a variable. One that defines it also gives it its first value.
-    fn is_left_to_library(&self, name: &str) -> bool {
+    pub(crate) fn is_left_to_library(&self, name: &str) -> bool {
         let symbols = &self.machine.code().executable().symbols;
         symbols.library_variables.get(name).is_some_and(|it| symbols.undefined.contains(it))
     }

@@ -25,6 +25,10 @@ const IGNORE: Address = 1;
 const HOLD: Address = 2;
 /// The signals that cannot be blocked.
 const UNBLOCKABLE: u64 = 1 << (libc::SIGKILL - 1) | 1 << (libc::SIGSTOP - 1);
+/// The real-time signals that a program may use. glibc keeps the two before them for itself.
+const FIRST_REAL_TIME: i32 = 34;
+const LAST_REAL_TIME: i32 = 64;
+const RESERVED: u64 = 3 << libc::SIGSYS;
 /// The signals that report a fault of the process itself. No test case sends them.
 const FAULTS: [i32; 7] = [
     libc::SIGILL,
@@ -51,8 +55,11 @@ pub(crate) const FUNCTIONS: &[Definition] = &[
         Ok(call.machine.memory.fill(call.argument(0), 0, SET_SIZE).map(|()| 0)?)
     }),
     function("sigfillset", |call| {
-        Ok(call.machine.memory.fill(call.argument(0), 0xff, SET_SIZE).map(|()| 0)?)
+        call.machine.memory.fill(call.argument(0), 0xff, SET_SIZE)?;
+        Ok(call.store(call.argument(0), 8, !RESERVED).map(|()| 0)?)
     }),
+    function("__libc_current_sigrtmin", |_| Ok(FIRST_REAL_TIME as u64)).repeatable(),
+    function("__libc_current_sigrtmax", |_| Ok(LAST_REAL_TIME as u64)).repeatable(),
     function("sigaddset", |call| change_set(call, |set, bit| set | bit)),
     function("sigdelset", |call| change_set(call, |set, bit| set & !bit)),
     function("sigismember", |call| {
@@ -63,6 +70,20 @@ pub(crate) const FUNCTIONS: &[Definition] = &[
     function("sigsetmask", |call| {
         let earlier = call.libc.signals.own.blocked;
         set_mask(call, (call.argument(0) as u32).into()).map(|()| earlier)
+    }),
+    function("sighold", |call| {
+        let mask = call.libc.signals.own.blocked | public_bit_of(call.int(0))?;
+        set_mask(call, mask).map(|()| 0)
+    }),
+    function("sigrelse", |call| {
+        let mask = call.libc.signals.own.blocked & !public_bit_of(call.int(0))?;
+        set_mask(call, mask).map(|()| 0)
+    }),
+    function("sigignore", |call| {
+        let action =
+            Action { signal: changeable_signal(call)?, handler: IGNORE, flags: 0, mask: 0 };
+        call.libc.set_action(action);
+        Ok(0)
     }),
     function("siginterrupt", siginterrupt),
     function("sigaltstack", sigaltstack),
@@ -118,6 +139,15 @@ impl ThreadSignals {
     pub(crate) fn inherited(self) -> Self {
         Self { blocked: self.blocked, ..Self::default() }
     }
+
+    fn add_pending(&mut self, signal: i32) -> Outcome<()> {
+        let bit = bit_of(signal)?;
+        if signal > libc::SIGSYS && self.pending & bit != 0 {
+            return unsupported("a queue of real-time signals for one thread");
+        }
+        self.pending |= bit;
+        Ok(())
+    }
 }
 
 impl Call<'_> {
@@ -131,9 +161,9 @@ impl Call<'_> {
         occurrence: u32,
     ) -> bool {
         let (code, libc) = (self.machine.code(), &mut *self.libc);
-        // Only children send their signal, and there is no timer but that of `alarm`.
+        // Only children and timers send their signals.
         let has_cause = match signal {
-            libc::SIGALRM => libc.alarm.is_some(),
+            libc::SIGALRM => libc.task.timers.signals().any(|(own, _)| own == signal),
             libc::SIGVTALRM | libc::SIGPROF | libc::SIGCHLD => false,
             _ => !FAULTS.contains(&signal),
         };
@@ -169,8 +199,13 @@ impl Call<'_> {
         {
             return Ok(());
         }
+        // A signal from outside has no value, on which the handler of such a program may rely.
+        let sends_values =
+            || code.imports().iter().any(|it| matches!(&**it, "timer_create" | "sigqueue"));
+        let mut actions = self.libc.signals.actions.clone();
+        actions.retain(|it| it.flags & libc::SA_SIGINFO == 0 || !sends_values());
         let mut due = None;
-        for action in self.libc.signals.actions.clone() {
+        for action in actions {
             if self.libc.signals.may_arrive(&action)
                 && self.arrives(action.signal, action.handler, function, occurrence)
             {
@@ -206,9 +241,6 @@ impl Signals {
     fn replace(&mut self, action: Action) -> Action {
         let earlier = self.action(action.signal);
         self.actions.retain(|other| other.signal != action.signal);
-        if action.handler == IGNORE {
-            self.own.pending &= !(1 << (action.signal - 1));
-        }
         self.actions.push(action);
         earlier
     }
@@ -219,9 +251,14 @@ fn bit_of(signal: i32) -> Result<u64, Errno> {
     if (1..=64).contains(&signal) { Ok(1 << (signal - 1)) } else { Err(Errno(EINVAL)) }
 }
 
+/// Like [`bit_of`], but fails for the signals that glibc keeps for itself.
+fn public_bit_of(signal: i32) -> Result<u64, Errno> {
+    Some(bit_of(signal)?).filter(|bit| bit & RESERVED == 0).ok_or(Errno(EINVAL))
+}
+
 /// The first argument, if it is a signal that may have a handler.
 fn changeable_signal(call: &Call<'_>) -> Outcome<i32> {
-    bit_of(call.int(0))?;
+    public_bit_of(call.int(0))?;
     if matches!(call.int(0), libc::SIGKILL | libc::SIGSTOP) {
         error(EINVAL)
     } else {
@@ -233,8 +270,7 @@ fn changeable_signal(call: &Call<'_>) -> Outcome<i32> {
 fn install(call: &mut Call<'_>, flags: i32, mask: u64) -> Outcome {
     let action =
         Action { signal: changeable_signal(call)?, handler: call.argument(1), flags, mask };
-    call.libc.discard_if_ignored(action);
-    Ok(call.libc.signals.replace(action).handler)
+    Ok(call.libc.set_action(action).handler)
 }
 
 /// Takes a blocked signal of the set that is pending or that the test case sends, or else waits for one.
@@ -309,16 +345,18 @@ fn sigaltstack(call: &mut Call<'_>) -> Outcome {
     Ok(0)
 }
 
-/// Replaces the set of blocked signals, and delivers a pending signal that this unblocks.
+/// Replaces the set of blocked signals, and delivers those of the thread that this unblocks.
 fn set_mask(call: &mut Call<'_>, mask: u64) -> Outcome<()> {
     let signals = &mut call.libc.signals;
     signals.own.blocked = mask & !UNBLOCKABLE;
     let due = signals.own.pending & !signals.own.blocked;
-    signals.own.pending &= !due;
     match due.count_ones() {
         0 => Ok(()),
-        1 => raise(call, due.trailing_zeros() as i32 + 1).map(drop),
-        _ => unsupported("several signals that arrive at once"),
+        1 => {
+            signals.own.pending &= !due;
+            raise(call, due.trailing_zeros() as i32 + 1).map(drop)
+        }
+        _ => call.deliver_signals().map(drop),
     }
 }
 
@@ -337,6 +375,10 @@ fn run_handler(call: &mut Call<'_>, action: Action) -> Outcome {
         signals.own.blocked |= bit_of(action.signal)?;
     }
     let arguments = call.handler_arguments(action.signal, action.flags)?;
+    // Linux stacks the handlers of all pending signals, so the last one runs first.
+    if call.libc.kernel.is_active() {
+        call.deliver_signals()?;
+    }
     call.call_back(action.handler, &arguments)?;
     // Handlers that raise signals for each other might never come to an end.
     let signals = &call.libc.signals;
@@ -349,15 +391,14 @@ fn run_handler(call: &mut Call<'_>, action: Action) -> Outcome {
 
 fn sigaction(call: &mut Call<'_>) -> Outcome {
     let [_, new, old] = call.arguments();
-    bit_of(call.int(0))?;
+    public_bit_of(call.int(0))?;
     let earlier = call.libc.signals.action(call.int(0));
     if new != 0 {
         let (handler, flags) = (call.load(new, 8)?, call.load(new + FLAGS_OFFSET, 4)? as i32);
         let mask = call.load(new + MASK_OFFSET, 8)? & !UNBLOCKABLE;
         let signal = changeable_signal(call)?;
         let action = Action { signal, handler, flags, mask };
-        call.libc.discard_if_ignored(action);
-        call.libc.signals.replace(action);
+        call.libc.set_action(action);
     }
     if old != 0 {
         call.machine.memory.fill(old, 0, ACTION_SIZE)?;
@@ -369,7 +410,7 @@ fn sigaction(call: &mut Call<'_>) -> Outcome {
 }
 
 fn change_set(call: &mut Call<'_>, change: fn(u64, u64) -> u64) -> Outcome {
-    let set = change(call.load(call.argument(0), 8)?, bit_of(call.int(1))?);
+    let set = change(call.load(call.argument(0), 8)?, public_bit_of(call.int(1))?);
     call.store(call.argument(0), 8, set)?;
     Ok(0)
 }
@@ -378,7 +419,7 @@ fn sigprocmask(call: &mut Call<'_>) -> Outcome {
     let ([_, new, old], earlier) = (call.arguments(), call.libc.signals.own.blocked);
     let mut mask = earlier;
     if new != 0 {
-        let set = call.load(new, 8)?;
+        let set = call.load(new, 8)? & !RESERVED;
         mask = match call.int(0) {
             libc::SIG_BLOCK => earlier | set,
             libc::SIG_UNBLOCK => earlier & !set,
@@ -397,10 +438,7 @@ pub(crate) fn raise(call: &mut Call<'_>, signal: i32) -> Outcome {
     }
     let action = call.libc.signals.action(signal);
     if call.libc.signals.own.blocked & bit_of(signal)? != 0 {
-        if signal > libc::SIGSYS {
-            return unsupported("a queue of real-time signals");
-        }
-        call.libc.signals.own.pending |= bit_of(signal)?;
+        call.libc.signals.own.add_pending(signal)?;
         return Ok(0);
     }
     match action.handler {

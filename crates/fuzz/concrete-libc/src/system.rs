@@ -15,6 +15,7 @@ const MAX_ENTROPY: u64 = 256;
 pub(crate) const FUNCTIONS: &[Definition] = &[
     function("gethostname", |call| {
         if call.argument(1) <= HOST_NAME.len() as u64 {
+            call.machine.memory.write(call.argument(0), &HOST_NAME[..call.argument(1) as usize])?;
             return error(libc::ENAMETOOLONG);
         }
         Ok(call.write_string(call.argument(0), HOST_NAME).map(|()| 0)?)
@@ -50,7 +51,11 @@ pub(crate) const FUNCTIONS: &[Definition] = &[
         call.store_words(call.argument(1), &[microseconds / 1_000_000, microseconds % 1_000_000])?;
         Ok(0)
     }),
-    function("getrandom", |call| random_bytes(call).map(|()| call.argument(1))),
+    function("getrandom", |call| match call.int(2) {
+        // `GRND_INSECURE` excludes `GRND_RANDOM`.
+        0..=5 => random_bytes(call).map(|()| call.argument(1)),
+        _ => error(libc::EINVAL),
+    }),
     function("getentropy", |call| {
         if call.argument(1) > MAX_ENTROPY {
             error(libc::EIO)

@@ -76,6 +76,15 @@ fn unlock_stream(call: &mut Call<'_>) -> Outcome {
 }
 
 impl Call<'_> {
+    /// The thread whose `pthread_t` is the first argument. An installed library knows only its own.
+    pub(crate) fn thread_argument(&self) -> Outcome<ThreadId> {
+        match self.machine.thread_with(self.argument(0)) {
+            Some(thread) => Ok(thread),
+            None if self.libc.task.is_pinned => Ok(self.machine.thread()),
+            None => unsupported("the identifier of a thread that has not been created"),
+        }
+    }
+
     /// Takes and releases the `lock` of a `stream`, as each operation on it does.
     pub(crate) fn pass_lock(&self, stream: Address, lock: StreamLock) -> Outcome<()> {
         if lock.count > 0 && lock.owner != self.machine.thread() {
@@ -90,6 +99,7 @@ impl Call<'_> {
     pub(crate) fn follow_threads(&mut self, event: ThreadEvent) -> Result<(), Stop> {
         if let ThreadEvent::Spawn(child) = event {
             let (errno, signals) = (self.create("`errno`", 4)?, self.libc.signals.own.inherited());
+            self.libc.task.settings.pass_on_name(self.machine.thread(), child);
             self.libc.threads.resize(child.index(), Thread::default());
             self.libc.threads.push(Thread { errno, signals });
         } else if let ThreadEvent::Switch { from, to } = event {

@@ -1,16 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The clock and the calendar. The time zone is UTC. The clock starts when the input or the working directory was last changed, and
-//! advances by a millisecond whenever it is read, and by the time that the process sleeps.
-
-use std::ffi::CStr;
+//! The clock. It starts when the input or the working directory was last changed, and advances by a
+//! millisecond whenever it is read, and by the time that the process sleeps.
 
 use cfa_vm::{Address, Resource, Stop};
-use libc::EOVERFLOW;
 use test_case::{START_TIME, TestCase};
 
 use crate::call::{Call, Errno, Error, MINUS_ONE, Outcome, error, returning_errno, unsupported};
 use crate::file_system::Timestamp;
-use crate::host::{self, CalendarTime};
 use crate::kernel::waiting::OnSignal;
 use crate::library::{Definition, Libc, function};
 
@@ -25,13 +21,6 @@ const LATEST_START: i64 = 1 << 33;
 pub(crate) const MAX_SLEEP: u64 = 60 * SECOND;
 const TIME_UTC: i32 = 1;
 const TICK: u64 = 1_000_000;
-/// The size of `struct tm` in bytes.
-const CALENDAR_TIME_SIZE: u64 = 56;
-const OFFSET_FROM_UTC: u64 = 40;
-/// The longest text of `strftime`, in bytes.
-const MAX_TEXT: u64 = 1 << 16;
-/// The work that is charged for converting a time, as by `gmtime`, in instructions.
-const WORK: u64 = 100;
 
 pub(crate) const FUNCTIONS: &[Definition] = &[
     function("time", |call| {
@@ -46,12 +35,17 @@ pub(crate) const FUNCTIONS: &[Definition] = &[
         Ok(call.store_if_wanted(zone, 8, 0).map(|()| 0)?)
     }),
     function("clock_gettime __read_clock", |call| {
-        let now = match call.int(0) {
-            libc::CLOCK_PROCESS_CPUTIME_ID | libc::CLOCK_THREAD_CPUTIME_ID => processor_time(call)?,
-            libc::CLOCK_REALTIME..=libc::CLOCK_BOOTTIME | libc::CLOCK_TAI => now(call)?,
-            _ => return unsupported("this clock"),
-        };
+        let now = if is_processor_clock(call.int(0))? { processor_time(call)? } else { now(call)? };
         Ok(call.store_words(call.argument(1), &[now / SECOND, now % SECOND]).map(|()| 0)?)
+    }),
+    function("clock_getres", |call| {
+        is_processor_clock(call.int(0))?;
+        let is_coarse =
+            matches!(call.int(0), libc::CLOCK_REALTIME_COARSE | libc::CLOCK_MONOTONIC_COARSE);
+        if call.argument(1) != 0 {
+            call.store_words(call.argument(1), &[0, if is_coarse { TICK } else { NANOSECOND }])?;
+        }
+        Ok(0)
     }),
     function("timespec_get", |call| match (call.int(1), now(call)?) {
         (TIME_UTC, now) => Ok(call
@@ -76,7 +70,10 @@ pub(crate) const FUNCTIONS: &[Definition] = &[
     function("usleep", |call| sleep(call, u64::from(call.argument(0) as u32) * MICROSECOND)),
     function("nanosleep", |call| nanosleep(call, 0, false)),
     function("clock_nanosleep", |call| {
-        returning_errno(nanosleep(call, 2, call.int(1) & libc::TIMER_ABSTIME != 0))
+        let is_absolute = call.int(1) & libc::TIMER_ABSTIME != 0;
+        returning_errno(
+            require_wall_clock(call.int(0)).and_then(|()| nanosleep(call, 2, is_absolute)),
+        )
     }),
     function("thrd_sleep", |call| match nanosleep(call, 0, false) {
         Err(Error::Errno(Errno(libc::EINTR))) => Ok(MINUS_ONE),
@@ -86,30 +83,25 @@ pub(crate) const FUNCTIONS: &[Definition] = &[
     function("difftime", |call| {
         Ok((call.argument(0) as i64 as f64 - call.argument(1) as i64 as f64).to_bits())
     }),
-    function("alarm", alarm),
-    function("tzset", |call| require_utc(call).map(|()| 0)),
-    function("gmtime", |call| break_down(call, None, c"GMT")).null_on_error(),
-    function("gmtime_r", |call| break_down(call, Some(call.argument(1)), c"GMT")).null_on_error(),
-    function("localtime", |call| break_down(call, None, c"UTC")).null_on_error(),
-    function("localtime_r", |call| break_down(call, Some(call.argument(1)), c"UTC"))
-        .null_on_error(),
-    function("mktime timegm timelocal", |call| {
-        let mut time = load_calendar_time(call, call.argument(0))?;
-        let seconds = host::seconds_of(&mut time);
-        store_calendar_time(call, call.argument(0), time, c"UTC").map(|_| seconds as u64)
-    }),
-    function("strftime", strftime),
-    function("asctime", |call| {
-        load_calendar_time(call, call.argument(0)).and_then(|time| date(call, time, None))
-    })
-    .null_on_error(),
-    function("ctime", |call| time_argument(call).and_then(|time| date(call, time, None)))
-        .null_on_error(),
-    function("ctime_r", |call| {
-        time_argument(call).and_then(|time| date(call, time, Some(call.argument(1))))
-    })
-    .null_on_error(),
 ];
+
+/// Whether a `clock` counts the time in which the process is awake. All others show the time of day.
+fn is_processor_clock(clock: i32) -> Outcome<bool> {
+    match clock {
+        libc::CLOCK_PROCESS_CPUTIME_ID | libc::CLOCK_THREAD_CPUTIME_ID => Ok(true),
+        libc::CLOCK_REALTIME..=libc::CLOCK_BOOTTIME | libc::CLOCK_TAI => Ok(false),
+        ..=libc::CLOCK_TAI => unsupported("this clock"),
+        _ => error(libc::EINVAL),
+    }
+}
+
+/// Succeeds if a sleep or a timer can be set on a `clock`.
+pub(crate) fn require_wall_clock(clock: i32) -> Outcome<()> {
+    match clock {
+        libc::CLOCK_REALTIME | libc::CLOCK_MONOTONIC | libc::CLOCK_BOOTTIME => Ok(()),
+        _ => is_processor_clock(clock).and_then(|_| unsupported("a wait on this clock")),
+    }
+}
 
 /// Advances the simulated clock, and returns the nanoseconds since the start of the process.
 pub(crate) fn advance(call: &mut Call<'_>, nanoseconds: u64) -> Outcome {
@@ -119,12 +111,11 @@ pub(crate) fn advance(call: &mut Call<'_>, nanoseconds: u64) -> Outcome {
         return Err(Stop::Exhausted(Resource::Work).into());
     }
     call.libc.clock += nanoseconds + slept - std::mem::replace(&mut call.libc.slept, slept);
-    if call.libc.alarm.is_some_and(|due| due <= call.libc.clock) {
-        if !call.libc.signals.has_handler(libc::SIGALRM) {
-            return unsupported("an alarm that ends a computation");
-        }
-        call.ring_alarm();
+    let Libc { task, signals, clock, .. } = &*call.libc;
+    if task.timers.signals().any(|(signal, due)| due <= *clock && signals.ends_process(signal)) {
+        return unsupported("an alarm that ends a computation");
     }
+    call.ring_timers();
     if (call.libc.clock - call.libc.slept) / SECOND >= call.libc.limits.of(libc::RLIMIT_CPU).soft {
         return unsupported("the end of the time that the process has allowed itself");
     }
@@ -204,94 +195,9 @@ fn nanosleep(call: &mut Call<'_>, position: usize, is_absolute: bool) -> Outcome
 
 /// Lets the simulated clock advance without waiting. Other threads and processes run meanwhile.
 fn sleep(call: &mut Call<'_>, nanoseconds: u64) -> Outcome {
-    if call.libc.alarm.is_some() || call.libc.kernel.has_activity() {
+    if call.libc.task.timers.next_due().is_some() || call.libc.kernel.has_activity() {
         return call.wait_until(Some(nanoseconds), OnSignal::Fail, |_| Ok(false)).map(|_| 0);
     }
     call.machine.sleep(nanoseconds);
     advance(call, 0).map(|_| 0)
-}
-
-fn alarm(call: &mut Call<'_>) -> Outcome {
-    call.libc.task.alarm_interval = 0;
-    let (now, seconds) = (call.elapsed(), u64::from(call.argument(0) as u32));
-    let earlier =
-        std::mem::replace(&mut call.libc.alarm, (seconds > 0).then_some(now + seconds * SECOND));
-    Ok(earlier.map_or(0, |due| due.saturating_sub(now).div_ceil(SECOND)))
-}
-
-/// Ends the run if the program has a time zone of its own.
-fn require_utc(call: &mut Call<'_>) -> Outcome<()> {
-    let Some(variable) = call.find_variable(b"TZ")? else { return Ok(()) };
-    match call.string(variable)? {
-        b"TZ=UTC" | b"TZ=UTC0" => Ok(()),
-        _ => unsupported("a time zone other than UTC"),
-    }
-}
-
-/// The calendar time of the `time_t` that the first argument points to.
-fn time_argument(call: &mut Call<'_>) -> Outcome<CalendarTime> {
-    call.machine.charge(WORK);
-    require_utc(call)?;
-    Ok(host::calendar_time(call.load(call.argument(0), 8)? as i64).ok_or(Errno(EOVERFLOW))?)
-}
-
-fn break_down(call: &mut Call<'_>, result: Option<Address>, zone: &CStr) -> Outcome {
-    let time = time_argument(call)?;
-    let address = match result {
-        Some(address) => address,
-        None => call.static_object("the result of `gmtime` and `localtime`", CALENDAR_TIME_SIZE)?,
-    };
-    store_calendar_time(call, address, time, zone)
-}
-
-fn load_calendar_time(call: &mut Call<'_>, address: Address) -> Outcome<CalendarTime> {
-    call.machine.charge(WORK);
-    require_utc(call)?;
-    let members = call.machine.memory.peek(address, 36)?.as_chunks().0;
-    Ok(std::array::from_fn(|position| i32::from_le_bytes(members[position])))
-}
-
-fn store_calendar_time(
-    call: &mut Call<'_>,
-    address: Address,
-    time: CalendarTime,
-    zone: &CStr,
-) -> Outcome {
-    call.machine
-        .memory
-        .write(address, &Vec::from_iter(time.iter().flat_map(|member| member.to_le_bytes())))?;
-    let zone = call.constant_string(zone.to_bytes())?;
-    call.store_words(address + OFFSET_FROM_UTC, &[0, zone])?;
-    Ok(address)
-}
-
-fn strftime(call: &mut Call<'_>) -> Outcome {
-    let [buffer, size, _, address] = call.arguments();
-    let (format, time) = (call.string_argument(2)?, load_calendar_time(call, address)?);
-    if format.windows(2).any(|it| it == b"%z") && call.load(address + OFFSET_FROM_UTC, 8)? != 0 {
-        return unsupported("a time zone other than UTC");
-    }
-    let text = host::print_time(&format, time, c"UTC", size.min(MAX_TEXT) as usize);
-    call.machine.charge(size.min(MAX_TEXT) / 16 + 8 * format.len() as u64);
-    if size > 0 {
-        call.write_string(buffer, &text)?;
-    }
-    Ok(text.len() as u64)
-}
-
-/// The text of `asctime`, in a buffer or else in static storage.
-fn date(call: &mut Call<'_>, time: CalendarTime, buffer: Option<Address>) -> Outcome {
-    const STATIC_SIZE: usize = 114;
-    const BUFFER_SIZE: usize = 26;
-    let capacity = if buffer.is_some() { BUFFER_SIZE } else { STATIC_SIZE };
-    let text = host::print_time(b"%a %b %e %H:%M:%S %Y\n", time, c"UTC", capacity);
-    if text.is_empty() {
-        return error(EOVERFLOW);
-    }
-    let address = match buffer {
-        Some(address) => address,
-        None => call.static_object("the result of `asctime` and `ctime`", STATIC_SIZE as u64)?,
-    };
-    call.write_string(address, &text)?;
-    Ok(address)
 }

@@ -31,6 +31,9 @@ pub struct Executable {
     pub symbols: LinkedSymbols,
     /// What the observers of a run look for.
     pub observed: Observed,
+    /// Whether the compiler leaves an invalid operation on constants in a function, such as `0.0 / 0.0`,
+    /// to the processor. gcc does.
+    pub keeps_invalid_operations: bool,
 }
 
 /// The checks that need an observer of the machine, and what they must know about the source.
@@ -88,6 +91,19 @@ pub struct LinkedSymbols {
     pub destructors: Vec<FuncId>,
     /// What the program takes from installed libraries.
     pub installed: InstalledSymbols,
+    /// The functions and variables with external linkage that the program defines, if it names `dlsym`.
+    pub exports: BTreeMap<Arc<str>, Export>,
+    /// The names of the program's source files.
+    pub sources: Vec<String>,
+}
+
+/// A definition that can be looked up by its name.
+#[derive(Clone, Copy)]
+pub struct Export {
+    /// The position of its file among the [sources](LinkedSymbols::sources).
+    pub file: u32,
+    /// The object at its address, if all threads have the same.
+    pub object: Option<ObjectId>,
 }
 
 /// Where a variable with static storage duration is.
@@ -169,6 +185,7 @@ impl Executable {
             functions,
             symbols,
             observed,
+            keeps_invalid_operations: options.dialect.compiler == cfa::Compiler::Gcc,
         }
     }
 }

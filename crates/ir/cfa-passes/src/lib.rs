@@ -61,7 +61,7 @@ pub use cfa::Sites;
 pub use cfa_analysis::memory::{Assumption, Escape, NeedsExternalsInMemory};
 pub use cfa_flatten::shadow::{Local, Scopes};
 pub use cfa_termination::{Measure, Term};
-pub use executable::{Executable, LinkedSymbols, Observed, ObservedStack, Storage, World};
+pub use executable::{Executable, Export, LinkedSymbols, Observed, ObservedStack, Storage, World};
 pub use frames::{BitField, Frame, FrameKind, FrameState, FrameTest, Frames, Permit};
 pub use installed::{InstalledAddresses, InstalledSymbols, Passing, Prototype};
 pub use linker_symbols::describe_undefined;

@@ -72,9 +72,12 @@ pub(crate) fn soft_arithmetic(
     }
     let op = float_operator(op)?;
     let mode = mode_for(out, &operands.concat());
-    // A compiler that folds constants need not get the NaN of the processor.
+    // A compiler that folds constants need not get the NaN of the processor. In a function, gcc folds
+    // no invalid operation.
+    let is_never_folded = out.options().dialect.compiler == cfa::Compiler::Gcc && !out.is_static();
     let is_on_x87 = out.is_concrete()
-        && operands.iter().flatten().any(|&word| out.exprs().as_const(word).is_none());
+        && (is_never_folded
+            || operands.iter().flatten().any(|&word| out.exprs().as_const(word).is_none()));
     let words = circuit(out, |circuit| {
         let [a, b] = operands.map(|words| Float::unpack(circuit, &words, format));
         let mode = circuit.input(mode);

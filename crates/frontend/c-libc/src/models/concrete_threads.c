@@ -91,10 +91,94 @@ int sem_timedwait(unsigned *semaphore, const long *deadline) {
   return error ? __fail_with(error) : __take_semaphore(semaphore);
 }
 
-// The first word says whether the thread is detached, and the second is the size of its stack.
+// Both clocks that glibc accepts show the same time.
+int pthread_cond_clockwait(int *condition, int *mutex, int clock, const long *deadline) {
+  return clock & ~1 ? 22 : pthread_cond_timedwait(condition, mutex, deadline);
+}
+
+int pthread_mutex_clocklock(int *mutex, int clock, const long *deadline) { return clock & ~1 ? 22 : pthread_mutex_timedlock(mutex, deadline); }
+
+int pthread_rwlock_clockrdlock(unsigned *lock, int clock, const long *deadline) { return clock & ~1 ? 22 : __take_rwlock_in_time(lock, deadline, 1); }
+
+int pthread_rwlock_clockwrlock(unsigned *lock, int clock, const long *deadline) { return clock & ~1 ? 22 : __take_rwlock_in_time(lock, deadline, 0); }
+
+int sem_clockwait(unsigned *semaphore, int clock, const long *deadline) { return clock & ~1 ? __fail_with(22) : sem_timedwait(semaphore, deadline); }
+
+// The words say whether the thread is detached, the sizes of its stack and of the guard, whether it has a scheduling
+// of its own, the policy and the priority of that, and where the program wants the stack.
 int pthread_attr_init(long *attributes) {
-  attributes[0] = 0;
+  for (int word = 0; word < 7; word++) attributes[word] = 0;
   attributes[1] = 8 << 20;
+  attributes[2] = 4096;
+  return 0;
+}
+
+int pthread_create(unsigned long *thread, const int *attributes, void *(*start)(void *), void *argument) {
+  IF_USED(pthread_attr_setinheritsched) int error = attributes && attributes[6] ? __scheduling_error(attributes[8], attributes[10]) : 0;
+  IF_USED(pthread_attr_setinheritsched) if (error) return error;
+  unsigned long number = __thread_next_number(), identifier = __thread_identifier(number);
+  IF_USED(pthread_attr_setdetachstate) int is_detached = attributes && *attributes;
+  __set_thread(thread, identifier);
+  __thread_spawn(start, 0, argument, number);
+  IF_USED(pthread_attr_setdetachstate) if (is_detached) __thread_detach(identifier);
+  return 0;
+}
+
+int __report(int *result, int value) {
+  *result = value;
+  return 0;
+}
+
+int pthread_attr_setguardsize(long *attributes, unsigned long size) {
+  attributes[2] = size;
+  return 0;
+}
+
+int pthread_attr_getguardsize(const long *attributes, unsigned long *size) {
+  *size = attributes[2];
+  return 0;
+}
+
+int pthread_attr_setinheritsched(long *attributes, int is_explicit) {
+  if (is_explicit & ~1) return 22;
+  attributes[3] = is_explicit;
+  return 0;
+}
+
+int pthread_attr_getinheritsched(const long *attributes, int *is_explicit) { return __report(is_explicit, attributes[3]); }
+
+int pthread_attr_setschedpolicy(long *attributes, unsigned policy) {
+  if (policy > 2) return 22;
+  attributes[4] = policy;
+  return 0;
+}
+
+int pthread_attr_getschedpolicy(const long *attributes, int *policy) { return __report(policy, attributes[4]); }
+
+int pthread_attr_setschedparam(long *attributes, const int *priority) {
+  if (attributes[4] ? *priority < 1 || *priority > 99 : *priority != 0) return 22;
+  attributes[5] = *priority;
+  return 0;
+}
+
+int pthread_attr_getschedparam(const long *attributes, int *priority) { return __report(priority, attributes[5]); }
+
+int pthread_attr_getscope(const long *attributes, int *scope) { return __report(scope, 0); }
+
+// The locals of the thread are objects of their own, so it leaves that memory alone.
+int pthread_attr_setstack(long *attributes, void *start, unsigned long size) {
+  int error = pthread_attr_setstacksize(attributes, size);
+  if (!error) ((void **)attributes)[6] = start;
+  return error;
+}
+
+int pthread_attr_getstack(const long *attributes, void **start, unsigned long *size) {
+  if (!(*start = ((void **)attributes)[6])) __unsupported("the place of a stack that the program has not chosen");
+  return pthread_attr_getstacksize(attributes, size);
+}
+
+int pthread_attr_setaffinity_np(long *attributes, unsigned long size, const char *set) {
+  if (size && set && !(*set & 1)) __unsupported("a thread on a processor other than the first");
   return 0;
 }
 
@@ -120,16 +204,64 @@ int pthread_mutexattr_gettype(const int *attributes, int *type) {
   return 0;
 }
 
-// The models know the owners and the waiters of one process only.
-int pthread_mutexattr_setpshared(int *attributes, int is_shared) {
-  if (is_shared == 1) __unsupported("a mutex that processes share");
-  return is_shared ? 22 : 0;
+// Above the type come 2 bits for the protocol, one for robustness, one for sharing, and the ceiling.
+int __set_field(int *attributes, int shift, int mask, int value) {
+  *attributes = (*attributes & ~(mask << shift)) | value << shift;
+  return 0;
 }
 
-int pthread_condattr_setpshared(int *attributes, int is_shared) {
-  if (is_shared == 1) __unsupported("a condition variable that processes share");
-  return is_shared ? 22 : 0;
+int pthread_mutexattr_setprotocol(int *attributes, unsigned protocol) { return protocol > 2 ? 22 : __set_field(attributes, 2, 3, protocol); }
+
+int pthread_mutexattr_getprotocol(const int *attributes, int *protocol) { return __report(protocol, *attributes >> 2 & 3); }
+
+int pthread_mutexattr_setrobust(int *attributes, int is_robust) { return is_robust & ~1 ? 22 : __set_field(attributes, 4, 1, is_robust); }
+
+int pthread_mutexattr_getrobust(const int *attributes, int *is_robust) { return __report(is_robust, *attributes >> 4 & 1); }
+
+int pthread_mutexattr_setprioceiling(int *attributes, int ceiling) { return ceiling < 1 || ceiling > 99 ? 22 : __set_field(attributes, 6, 127, ceiling); }
+
+int pthread_mutexattr_getprioceiling(const int *attributes, int *ceiling) { return __report(ceiling, *attributes >> 6 ? *attributes >> 6 : 1); }
+
+// The models know the owners and the waiters of one process only.
+int __set_sharing(int *attributes, int is_shared) {
+  IF_USED(fork vfork) if (is_shared == 1) __unsupported("a lock, a condition variable or a barrier that processes share");
+  return is_shared & ~1 ? 22 : __set_field(attributes, 5, 1, is_shared);
 }
+
+int pthread_mutexattr_setpshared(int *attributes, int is_shared) { return __set_sharing(attributes, is_shared); }
+
+int pthread_mutexattr_getpshared(const int *attributes, int *is_shared) { return __report(is_shared, *attributes >> 5 & 1); }
+
+// No thread has a priority that another could inherit.
+int pthread_mutex_init(int *mutex, const int *attributes) {
+  int settings = attributes ? *attributes : 0;
+  IF_USED(pthread_mutexattr_setprotocol) if (settings & 8) __unsupported("a mutex with a ceiling of priority");
+  IF_USED(pthread_create thrd_create fork) if (settings & 16) __unsupported("a robust mutex whose owner may end");
+  mutex[0] = 0;
+  mutex[1] = 0;
+  *__mutex_type(mutex) = settings & 3;
+  return 0;
+}
+
+int pthread_condattr_setclock(int *attributes, int clock) { return clock & ~1 ? 22 : __set_field(attributes, 0, 1, clock); }
+
+int pthread_condattr_getclock(const int *attributes, int *clock) { return __report(clock, *attributes & 1); }
+
+int pthread_condattr_setpshared(int *attributes, int is_shared) { return __set_sharing(attributes, is_shared); }
+
+int pthread_condattr_getpshared(const int *attributes, int *is_shared) { return pthread_mutexattr_getpshared(attributes, is_shared); }
+
+int pthread_barrierattr_init(int *attributes) { return pthread_condattr_init(attributes); }
+
+int pthread_barrierattr_destroy(int *attributes) { return 0; }
+
+int pthread_barrierattr_setpshared(int *attributes, int is_shared) { return __set_sharing(attributes, is_shared); }
+
+int pthread_barrierattr_getpshared(const int *attributes, int *is_shared) { return pthread_mutexattr_getpshared(attributes, is_shared); }
+
+int pthread_rwlockattr_setpshared(int *attributes, int is_shared) { return __set_sharing(attributes, is_shared); }
+
+int pthread_rwlockattr_getpshared(const int *attributes, int *is_shared) { return pthread_mutexattr_getpshared(attributes, is_shared); }
 
 int pthread_rwlockattr_init(int *attributes) { return pthread_condattr_init(attributes); }
 
@@ -137,13 +269,6 @@ int pthread_rwlockattr_destroy(int *attributes) { return 0; }
 
 // A run ends at `pthread_cancel`, so no request is ever pending.
 void pthread_testcancel(void) { return; }
-
-// The error is ERANGE.
-int pthread_setname_np(unsigned long thread, const char *name) {
-  unsigned long length = 0;
-  while (name[length]) length++;
-  return length > 15 ? 34 : 0;
-}
 
 int __exchange_setting(int *setting, unsigned value, int *old) {
   if (value > 1) return 22;

@@ -2,12 +2,17 @@
 //! What differs in a module for [execution](cfa_passes::Executable): the calls of the library, the order
 //! of evaluation, and the start of the program.
 
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
 use c_libc::names::GLOBALS;
 use c_spec::Fact;
 use cfa::ir::{Function, Linkage, Op, Span};
-use cfa::{Compiler, Construct, ExprId, FuncId, HavocOrigin, plain_name};
+use cfa::{
+    Compiler, Construct, ExprId, FuncId, HavocOrigin, Options, UndefinedFunctions, plain_name,
+};
 use cfa_passes::{
-    Executable, InstalledAddresses, InstalledSymbols, LinkedSymbols, Observed, Storage,
+    Executable, Export, InstalledAddresses, InstalledSymbols, LinkedSymbols, Observed, Storage,
 };
 use rustc_hash::FxHashMap;
 
@@ -17,12 +22,12 @@ use crate::types::Type;
 use super::call::{Call, nondet_suffix};
 use super::checks::Use;
 use super::lvalue::{Lvalue, Place};
-use super::{Binding, Lower, Rank, Val};
+use super::{Binding, Lower, Rank, Units, Val};
 
 /// The variables that the macros of AFL++ take from its runtime, and one that no header of glibc declares.
 const RUNTIME_VARIABLES: [&str; 3] = ["__progname", "__afl_fuzz_ptr", "__afl_fuzz_len"];
 /// The variables of the library whose values the concrete world lacks.
-const MISSING_VARIABLES: [&str; 2] = ["tzname", "in6addr_loopback"];
+const MISSING_VARIABLES: [&str; 1] = ["in6addr_loopback"];
 
 /// The extra state of lowering a module for execution in the concrete world, and not for proofs.
 pub(super) struct Execution {
@@ -33,13 +38,32 @@ pub(super) struct Execution {
     /// By position, the variables in which functions leave their `va_list` parameters.
     pub(super) returned_lists: Vec<cfa::VarId>,
     pub(super) installed: InstalledSymbols,
+    /// See [`looks_up_symbols`].
+    pub(super) looks_up_symbols: bool,
 }
 
 impl Execution {
-    pub(super) fn new(is_provided: fn(&str) -> bool, addresses: InstalledAddresses) -> Self {
+    pub(super) fn new(
+        is_provided: fn(&str) -> bool,
+        addresses: InstalledAddresses,
+        looks_up_symbols: bool,
+    ) -> Self {
         let installed = InstalledSymbols { addresses, ..InstalledSymbols::default() };
-        Self { is_provided, imports: FxHashMap::default(), returned_lists: Vec::new(), installed }
+        Self {
+            is_provided,
+            imports: FxHashMap::default(),
+            returned_lists: Vec::new(),
+            installed,
+            looks_up_symbols,
+        }
     }
+}
+
+/// Whether a run may get the address of any external symbol from `dlsym`.
+pub(super) fn looks_up_symbols(units: Units<'_>, options: &Options) -> bool {
+    let mut exprs = units.asts.iter().flat_map(|ast| &ast.exprs);
+    options.undefined_functions != UndefinedFunctions::Competition
+        && exprs.any(|(expr, _)| matches!(expr, Expr::Ident("dlsym")))
 }
 
 fn is_number(ty: &Type) -> bool {
@@ -61,8 +85,17 @@ impl<'a> Lower<'a> {
         let values = self.values(call, &params);
         let values = self.pass_long_doubles(values, &params, range);
         let mut args = Vec::new();
-        for value in &values {
-            let Some(argument) = self.scalar_argument(value.clone(), range) else {
+        for (position, value) in values.iter().enumerate() {
+            let argument = match value {
+                // The library takes a `union sigval` by the address of a copy.
+                Val::Aggregate(from, ty @ Type::Record(index))
+                    if self.records[*index].union && params.get(position) == Some(ty) =>
+                {
+                    self.address_of_copy(from, ty, range)
+                }
+                _ => self.scalar_argument(value.clone(), range),
+            };
+            let Some(argument) = argument else {
                 let what = format!("an argument of '{name}' that is a {}", value.ty().describe());
                 return Some(self.unsupported_value(what, range));
             };
@@ -311,9 +344,36 @@ impl<'a> Lower<'a> {
         choices
     }
 
+    /// What `dlsym` may find. This takes the address of each external function.
+    fn exports(&mut self) -> BTreeMap<Arc<str>, Export> {
+        let mut exports = BTreeMap::new();
+        if !self.execution.as_ref().is_some_and(|it| it.looks_up_symbols) {
+            return exports;
+        }
+        let externals =
+            BTreeMap::from_iter(self.externals.iter().map(|(&name, it)| (name, it.clone())));
+        for (name, binding) in externals {
+            let definition = self.symbols.external(name).and_then(|it| it.definition.as_ref());
+            let Some(file) = definition.map(|it| it.span.file) else { continue };
+            let address = match binding {
+                Binding::Func(func) => Some(self.function_address(func)),
+                Binding::Place(Place::Memory(address), _) => Some(address),
+                _ => None,
+            };
+            let object = address.and_then(|it| self.exprs.as_address(it)).map(|(object, _)| object);
+            let object = object.filter(|it| !self.memory.thread_locals.contains(it));
+            exports.insert(name.into(), Export { file, object });
+        }
+        exports
+    }
+
     fn linked_symbols(&mut self) -> LinkedSymbols {
-        let mut symbols =
-            LinkedSymbols { installed: self.installed_symbols(), ..LinkedSymbols::default() };
+        let mut symbols = LinkedSymbols {
+            exports: self.exports(),
+            sources: self.sources[..self.library].iter().map(|it| it.name.clone()).collect(),
+            installed: self.installed_symbols(),
+            ..LinkedSymbols::default()
+        };
         for (&name, binding) in &self.externals {
             let storage = match binding {
                 Binding::Func(func) => {

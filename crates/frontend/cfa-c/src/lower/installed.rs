@@ -45,9 +45,10 @@ impl<'a> Lower<'a> {
         Some(self.emit_installed(&symbol, None, &values, &params, &result, call.range))
     }
 
-    /// Whether a pointer that matches no function of the program may come from a library.
+    /// Whether a pointer that matches no function of the program may come from a library, or from `dlsym`.
     pub(super) fn may_call_installed_pointer(&self) -> bool {
-        self.is_evaluated() && self.installed().is_some_and(InstalledSymbols::has_addresses)
+        let execution = self.execution.as_ref().filter(|_| self.is_evaluated());
+        execution.is_some_and(|it| it.installed.has_addresses() || it.looks_up_symbols)
     }
 
     /// Lowers the call of such a pointer, and stores its value in `result`.
@@ -92,9 +93,7 @@ impl<'a> Lower<'a> {
                 _ => value.clone(),
             };
             let argument = match &value {
-                Val::Aggregate(from, ty) => self
-                    .temporary_address(ty, range)
-                    .inspect(|&copy| self.copy(&Place::Memory(copy), from, ty, range)),
+                Val::Aggregate(from, ty) => self.address_of_copy(from, ty, range),
                 Val::Int(bits, _) if position < params.len() => Some(*bits),
                 _ => self.scalar_argument(value.clone(), range),
             };
@@ -125,6 +124,17 @@ impl<'a> Lower<'a> {
             }
             None => result.map_or(Val::Void, |var| self.read(var, result_type)),
         }
+    }
+
+    /// Copies an aggregate into a temporary object.
+    pub(super) fn address_of_copy(
+        &mut self,
+        from: &Place,
+        ty: &Type,
+        range: Range,
+    ) -> Option<ExprId> {
+        self.temporary_address(ty, range)
+            .inspect(|&copy| self.copy(&Place::Memory(copy), from, ty, range))
     }
 
     fn temporary_address(&mut self, ty: &Type, range: Range) -> Option<ExprId> {

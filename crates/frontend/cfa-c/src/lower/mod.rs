@@ -258,7 +258,7 @@ struct Lower<'a> {
     /// For some of these groups, the edge up to which their operands have been searched for departures, and those found.
     departures: FxHashMap<usize, (usize, Vec<usize>)>,
     /// Whether all objects with external linkage lie in memory, because the program dereferences a
-    /// pointer from the environment, which may point to any of them.
+    /// pointer from the environment or from `dlsym`, which may point to any of them.
     externals_in_memory: bool,
     inlined: c_expand::InlinedEffects,
     /// The index of the first file with library models. All earlier files are the user's.
@@ -325,9 +325,10 @@ pub(crate) fn lower_for_execution<'a>(
     is_provided: fn(&str) -> bool,
     installed: &InstalledAddresses,
 ) -> Result<Executable, LoadError> {
-    let execution = execution::Execution::new(is_provided, installed.clone());
+    let looks_up = execution::looks_up_symbols(units, options);
+    let execution = execution::Execution::new(is_provided, installed.clone(), looks_up);
     let facts = SourceFacts::new(units, options, Purpose::Execution)?;
-    let mut lowering = begin(units, &facts, options, false, Some(execution));
+    let mut lowering = begin(units, &facts, options, looks_up, Some(execution));
     let main = lowering.program()?;
     Ok(lowering.into_executable(main))
 }

@@ -1,19 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The values that cross over, in calls and callbacks (System V ABI for x86-64, 3.2.3 and 3.5.7).
 
+use std::mem::discriminant;
 use std::sync::Arc;
 
 use cfa::{Construct, FuncId};
-use cfa_passes::{InstalledSymbols, Passing, Prototype};
+use cfa_passes::{Executable, InstalledSymbols, Passing, Prototype};
 use cfa_vm::{Address, Kind};
 use confined_libs::protocol::{Action, Frame, Shape, Target, Value};
 
 use super::lists::{LIST_SIZE, NativeList};
-use super::trouble;
+use super::symbols::{hooked, may_run_installed};
+use super::{NOT_BY_POINTER, trouble};
 use crate::call::{Call, Outcome, unsupported};
-use crate::library::{Definition, function};
+use crate::library::{Definition, function, provides};
 
-/// What runs for each call of an installed library.
+/// What runs for each call of an installed library, and of a pointer that may come from `dlsym`.
 pub(crate) const CALL: Definition = function(InstalledSymbols::POINTER, call_installed);
 
 const LONG_DOUBLE_SIZE: u64 = 16;
@@ -39,6 +41,28 @@ fn call_installed(call: &mut Call<'_>) -> Outcome {
     let is_stream =
         |&word: &u64| memory.extent(word).is_some_and(|(.., kind)| kind == Kind::STREAM);
     let is_opened = |word: &u64| is_stream(word) && !call.libc.streams.standard.contains(word);
+    let pointer = given.last().copied().filter(|_| **symbol == *InstalledSymbols::POINTER);
+    let looked_up = pointer.and_then(|it| call.libc.linker.symbol_at(it));
+    if let Some(pointer) = pointer.filter(|&it| !memory.is_foreign(it)) {
+        let (arguments, mut types) =
+            (&given[..parameters.len()], parameters.iter().chain([result]));
+        if let Some(function) = call.machine.function_at(pointer) {
+            let is_same = |(own, given)| discriminant(own) == discriminant(given);
+            let agrees = installed.callbacks.get(&function).is_some_and(|own| {
+                own.len() == parameters.len() && own.iter().zip(parameters).all(is_same)
+            });
+            if agrees
+                && matches!(result, Passing::Integer | Passing::Real)
+                && !is_variadic(&executable, function, parameters.len())
+            {
+                return call.call_back(pointer, arguments);
+            }
+        } else if let Some(name) = looked_up.as_ref().filter(|it| provides(it))
+            && types.all(|it| matches!(it, Passing::Integer))
+        {
+            return call.call_symbol(name, arguments);
+        }
+    }
     let (name, target) = match (installed.addresses.get(&**symbol), given.last()) {
         (Some(&Some(address)), _) => (&**symbol, Target::Address(address)),
         // Within glibc, no hook stands between a function and the members of a `FILE`.
@@ -47,6 +71,13 @@ fn call_installed(call: &mut Call<'_>) -> Outcome {
         }
         (Some(None), _) => (&**symbol, Target::Linked(symbol.to_string())),
         (None, Some(&pointer)) if memory.is_foreign(pointer) => ("", Target::Address(pointer)),
+        (None, _) if let Some(name) = &looked_up => {
+            // Only a computation has the same effect on either side.
+            if !may_run_installed(name) || hooked(name).is_some() || given.iter().any(is_opened) {
+                return trouble(name, NOT_BY_POINTER);
+            }
+            (&**name, Target::Glibc(name.to_string()))
+        }
         (None, _) => return unsupported(&Construct::InvalidCallee.to_string()),
     };
     // glibc's own variables stand in for those of the program, such as `argp_program_version`.
@@ -120,6 +151,13 @@ fn native_list(call: &mut Call<'_>, list: Address) -> Outcome {
     Ok(native)
 }
 
+/// Whether a `function` with so many declared `parameters` takes further arguments.
+fn is_variadic(executable: &Executable, function: FuncId, parameters: usize) -> bool {
+    let module = &executable.module;
+    let all = module.funcs[function.index()].params.iter();
+    all.filter(|it| !module.vars[it.index()].ghost).count() > parameters
+}
+
 /// The arguments with which a library has called `function`; `None` unless `frame` tells them.
 pub(super) fn of_callback(
     call: &mut Call<'_>,
@@ -143,10 +181,7 @@ pub(super) fn of_callback(
         }
         arguments.push(word);
     }
-    let module = &executable.module;
-    let declared =
-        module.funcs[function.index()].params.iter().filter(|it| !module.vars[it.index()].ghost);
-    if declared.count() > parameters.len() {
+    if is_variadic(&executable, function, parameters.len()) {
         let list = NativeList::of_rest(call, [integers, reals, stack].map(|rest| rest.as_slice()))?;
         arguments.push(call.handle_of(list)?);
     }

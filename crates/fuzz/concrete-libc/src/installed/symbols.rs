@@ -17,9 +17,11 @@ use crate::{
 
 /// The tables whose functions a library takes from glibc or from the shim.
 const COMPUTATIONS: &[&[Definition]] = &[
+    crate::argz::FUNCTIONS,
     catalogues::FUNCTIONS,
     characters::FUNCTIONS,
     drivers::FUNCTIONS,
+    crate::dynamic_linking::FUNCTIONS,
     heap::FUNCTIONS,
     long_double::FUNCTIONS,
     math::FUNCTIONS,

@@ -112,14 +112,7 @@ impl Call<'_> {
             // As on an older kernel. For the first, glibc then uses `fstatat`.
             "statx" | "landlock_create_ruleset" => error(libc::ENOSYS),
             "getdents64" => self.read_entries(first as i32, second, third),
-            "clock_getres"
-                if (libc::CLOCK_REALTIME..=libc::CLOCK_BOOTTIME).contains(&(first as i32)) =>
-            {
-                if second != 0 {
-                    self.store_words(second, &[0, 1])?;
-                }
-                Ok(0)
-            }
+            "clock_getres" => run(name, &arguments),
             // There is one processor.
             "sched_getaffinity" if second >= 8 => Ok(self.store(third, 8, 1).map(|()| 8)?),
             "sysinfo" => {

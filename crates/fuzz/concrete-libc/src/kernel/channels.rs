@@ -3,15 +3,17 @@
 
 use std::collections::VecDeque;
 
-use cfa_vm::{Address, Event, InputId};
+use cfa_vm::{Address, Event, InputId, ThreadId};
 use libc::{EAGAIN, EBADF, EINVAL, EPIPE};
-use test_case::Endpoint;
+use test_case::{Endpoint, Transport};
 
 use super::Kernel;
-use super::events::{Counter, Timer};
+use super::events::Counter;
+use super::processes::ProcessId;
 use super::sockets::{Link, SocketId};
+use super::timers::Timer;
 use super::waiting::OnSignal;
-use crate::call::{Call, Errno, Outcome, error, unsupported};
+use crate::call::{Call, Errno, Error, Outcome, error, unsupported};
 use crate::descriptors::{Unread, WORKING_DIRECTORY, flags};
 use crate::file_system::{Node, NodeKind};
 use crate::library::{Definition, Libc, function};
@@ -68,6 +70,8 @@ pub(super) struct Packet {
     pub(super) sender: Option<Endpoint>,
     /// The open files that are passed along.
     pub(super) files: Vec<usize>,
+    /// Who may be waiting until the bytes fit.
+    pub(super) writer: Option<(ProcessId, ThreadId)>,
 }
 
 /// The bytes on their way to a reader.
@@ -153,6 +157,25 @@ impl Kernel {
         }
     }
 
+    /// Takes back the last `count` bytes, with which a `writer` has waited in vain.
+    fn withdraw(
+        &mut self,
+        id: QueueId,
+        count: usize,
+        writer: Option<(ProcessId, ThreadId)>,
+    ) -> Outcome<()> {
+        self.changes += 1;
+        let queue = self.queue(id);
+        let is_own = |it: &&mut Packet| it.writer == writer && it.length >= count;
+        let Some(packet) = queue.packets.back_mut().filter(is_own) else {
+            return unsupported("a write that is interrupted while another one waits");
+        };
+        packet.length -= count;
+        queue.packets.pop_back_if(|it| it.length == 0);
+        queue.bytes.truncate(queue.bytes.len() - count);
+        Ok(())
+    }
+
     pub(super) fn end_queue(&mut self, id: QueueId) {
         self.changes += 1;
         self.queue(id).is_ended = true;
@@ -181,6 +204,19 @@ impl Kernel {
         if 2 * queue.start > queue.bytes.len() {
             queue.bytes.drain(..std::mem::take(&mut queue.start));
         }
+    }
+
+    /// The result of `FIONREAD`: the size of the next datagram, or else all unread bytes.
+    pub(crate) fn count_unread(&mut self, special: Special) -> Result<usize, Errno> {
+        let queue = self.incoming(special).ok_or(Errno(libc::ENOTTY))?;
+        if let Special::Socket(id) = special {
+            if let Link::Listening(_) = self.socket(id).link {
+                return Err(Errno(EINVAL));
+            } else if self.socket(id).transport == Transport::Datagrams {
+                return Ok(self.queue(queue).packets.front().map_or(0, |it| it.length));
+            }
+        }
+        Ok(self.queue(queue).unread().len())
     }
 
     /// The bytes that can be read from a special file at once.
@@ -273,13 +309,23 @@ impl Libc {
 
     /// How long a read from a descriptor waits, given the `options` of `recv`.
     pub(super) fn patience(&mut self, descriptor: i32, options: i32) -> Result<Option<u64>, Errno> {
+        self.timeout(descriptor, options, libc::SO_RCVTIMEO)
+    }
+
+    /// How long a transfer waits, given its `options` and the `name` of its timeout on a socket.
+    pub(super) fn timeout(
+        &mut self,
+        descriptor: i32,
+        options: i32,
+        name: i32,
+    ) -> Result<Option<u64>, Errno> {
         if self.descriptors.file(descriptor)?.flags & flags::NON_BLOCKING != 0
             || options & libc::MSG_DONTWAIT != 0
         {
             return Ok(Some(0));
         }
         let Some(Special::Socket(id)) = self.special(descriptor) else { return Ok(None) };
-        Ok(self.kernel.socket(id).receive_timeout())
+        Ok(self.kernel.socket(id).timeout(name))
     }
 }
 
@@ -303,10 +349,14 @@ impl Call<'_> {
                 } else {
                     flags::READ_ONLY
                 };
-                call.wait_until(None, OnSignal::Continue, |call| {
+                let waited = call.wait_until(None, OnSignal::Restart, |call| {
                     Ok(call.libc.has_pipe_end(queue, other)
                         || !call.libc.kernel.queue(queue).packets.is_empty())
-                })?;
+                });
+                if let Err(Error::Errno(_)) = waited {
+                    call.libc.descriptors.close(descriptor as i32)?;
+                }
+                waited?;
             }
             Ok(descriptor)
         })
@@ -324,8 +374,7 @@ impl Call<'_> {
         let id = self.libc.kernel.incoming(special).ok_or(Errno(EINVAL))?;
         let patience = self.libc.patience(descriptor, options)?;
         let timeout = patience.or(self.libc.kernel.key_timeout(special));
-        let on_signal = if patience.is_some() { OnSignal::Fail } else { OnSignal::Restart };
-        let is_ready = self.wait_until(timeout, on_signal, |call| {
+        let is_ready = self.wait_until(timeout, OnSignal::of_transfer(patience), |call| {
             let kernel = &mut call.libc.kernel;
             let queue = kernel.queue(id);
             if !queue.packets.is_empty() && is_enough(queue.unread()) {
@@ -461,9 +510,12 @@ impl Call<'_> {
         if bytes.is_empty() {
             return Ok(0);
         }
-        let may_wait = self.libc.patience(descriptor, options)? != Some(0);
+        let timeout = self.libc.timeout(descriptor, options, libc::SO_SNDTIMEO)?;
+        let (may_wait, writer) =
+            (timeout != Some(0), Some((self.libc.task.id, self.machine.thread())));
+        let is_atomic = bytes.len() <= libc::PIPE_BUF;
         let append = |call: &mut Self| {
-            let least = if bytes.len() <= libc::PIPE_BUF { bytes.len() } else { 1 };
+            let least = if is_atomic { bytes.len() } else { 1 };
             let fits = |call: &mut Self| Ok(call.libc.kernel.queue(queue).room() >= Some(least));
             if !has_reader(call.libc) {
                 return call.break_pipe(options);
@@ -472,20 +524,31 @@ impl Call<'_> {
             }
             let room = call.libc.kernel.queue(queue).room().filter(|_| !may_wait);
             let count = bytes.len().min(room.unwrap_or(usize::MAX));
-            call.libc.kernel.push(queue, &bytes[..count], packet);
+            call.libc.kernel.push(queue, &bytes[..count], Packet { writer, ..packet });
             Ok(count as u64)
         };
         self.once_then(append, |call, count| {
             let fits = |call: &mut Self| call.libc.kernel.queue(queue).room().is_some();
-            call.wait_until(None, OnSignal::Continue, |call| {
-                Ok(fits(call) || !has_reader(call.libc))
-            })?;
+            // A long write that cannot go on reports the part that has fitted.
+            let written = |call: &mut Self| match is_atomic {
+                true => 0,
+                false => count.saturating_sub(call.libc.kernel.queue(queue).excess() as u64),
+            };
+            let on_signal =
+                if written(call) > 0 { OnSignal::Fail } else { OnSignal::of_transfer(timeout) };
+            let waited = call
+                .wait_until(timeout, on_signal, |call| Ok(fits(call) || !has_reader(call.libc)));
+            let failure = match waited {
+                Err(Error::Errno(errno)) => Some(errno),
+                waited => (!waited?).then_some(Errno(EAGAIN)),
+            };
+            let written = written(call);
             if fits(call) {
                 return Ok(count);
-            }
-            // The reader has gone. A long write reports the part that has fitted.
-            let written = count.saturating_sub(call.libc.kernel.queue(queue).excess() as u64);
-            if written == 0 || bytes.len() <= libc::PIPE_BUF {
+            } else if let Some(errno) = failure {
+                call.libc.kernel.withdraw(queue, (count - written) as usize, writer)?;
+                return if written == 0 { Err(errno.into()) } else { Ok(written) };
+            } else if written == 0 {
                 return call.break_pipe(options);
             } else if let Some(Special::Pipe(_)) = call.libc.special(descriptor) {
                 crate::signals::raise(call, libc::SIGPIPE)?;

@@ -1,19 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Counters, timers and signals as files: `eventfd`, `timerfd` and `signalfd`; interval timers.
+//! Counters, timers and signals as files: `eventfd`, `timerfd` and `signalfd`.
 
 use cfa_vm::Address;
 use libc::{EAGAIN, EINVAL};
 
 use super::channels::Special;
+use super::timers::Timer;
 use super::waiting::OnSignal;
 use crate::call::{Call, Errno, Outcome, error, unsupported};
 use crate::file_system::NodeKind;
 use crate::library::{Definition, Libc, function};
-use crate::signals::delivery::{Cause, INFORMATION_SIZE};
-use crate::time::{MICROSECOND, NANOSECOND};
-
-/// The offset of the first expiry in `struct itimerval` and `struct itimerspec`, after the interval.
-const VALUE_OFFSET: u64 = 16;
+use crate::signals::delivery::INFORMATION_SIZE;
+use crate::time::{NANOSECOND, require_wall_clock};
 
 pub(super) const FUNCTIONS: &[Definition] = &[
     function("eventfd eventfd2", |call| {
@@ -26,6 +24,7 @@ pub(super) const FUNCTIONS: &[Definition] = &[
         call.write(call.int(0), &call.argument(1).to_le_bytes()).map(|_| 0)
     }),
     function("timerfd_create", |call| {
+        require_wall_clock(call.int(0))?;
         call.libc.open_special(Special::Timer(Timer::default()), call.int(1))
     }),
     function("timerfd_gettime", |call| {
@@ -33,6 +32,10 @@ pub(super) const FUNCTIONS: &[Definition] = &[
         timer.store(call, call.argument(1), NANOSECOND)
     }),
     function("timerfd_settime", |call| {
+        // Nobody sets the clock, so no timer is cancelled.
+        if call.int(1) & !(libc::TFD_TIMER_ABSTIME | libc::TFD_TIMER_CANCEL_ON_SET) != 0 {
+            return error(EINVAL);
+        }
         let old = timer_argument(call)?;
         let new = Timer::load(
             call,
@@ -42,16 +45,6 @@ pub(super) const FUNCTIONS: &[Definition] = &[
         )?;
         call.libc.change_special(call.int(0), Special::Timer(new))?;
         old.store(call, call.argument(3), NANOSECOND)
-    }),
-    function("getitimer", |call| {
-        let timer = alarm_argument(call)?;
-        timer.store(call, call.argument(1), MICROSECOND)
-    }),
-    function("setitimer", |call| {
-        let (old, new) =
-            (alarm_argument(call)?, Timer::load(call, call.argument(1), MICROSECOND, false)?);
-        (call.libc.alarm, call.libc.task.alarm_interval) = (new.due, new.interval);
-        old.store(call, call.argument(2), MICROSECOND)
     }),
     function("signalfd", |call| {
         let signals = Special::Signals(call.load(call.argument(1), 8)?);
@@ -72,49 +65,6 @@ pub(crate) struct Counter {
     is_semaphore: bool,
 }
 
-#[derive(Clone, Copy, PartialEq, Eq, Default)]
-pub(crate) struct Timer {
-    /// The time of the clock at the first expiry that has not been noticed.
-    pub(super) due: Option<u64>,
-    /// The nanoseconds between expiries; 0 if there is only one.
-    interval: u64,
-}
-
-impl Timer {
-    fn load(call: &mut Call<'_>, address: Address, unit: u64, is_absolute: bool) -> Outcome<Self> {
-        let (interval, value) =
-            (call.load_duration(address, unit)?, call.load_duration(address + VALUE_OFFSET, unit)?);
-        let due = if is_absolute {
-            call.since_start(value)
-        } else {
-            call.elapsed().saturating_add(value)
-        };
-        Ok(Self { due: (value > 0).then_some(due), interval })
-    }
-
-    /// Stores the interval and the time that is left, unless the address is null.
-    fn store(mut self, call: &mut Call<'_>, address: Address, unit: u64) -> Outcome {
-        if address != 0 {
-            self.expire(call.elapsed());
-            call.store_duration(address, self.interval, unit)?;
-            call.store_duration(
-                address + VALUE_OFFSET,
-                self.due.map_or(0, |due| due - call.elapsed()),
-                unit,
-            )?;
-        }
-        Ok(0)
-    }
-
-    /// Takes the expiries up to `now`, and returns their number.
-    fn expire(&mut self, now: u64) -> u64 {
-        let Some(due) = self.due.filter(|&due| due <= now) else { return 0 };
-        let count = 1 + (now - due).checked_div(self.interval).unwrap_or(0);
-        self.due = (self.interval > 0).then(|| due.saturating_add(count * self.interval));
-        count
-    }
-}
-
 fn timer_argument(call: &mut Call<'_>) -> Outcome<Timer> {
     call.libc.descriptors.file(call.int(0))?;
     if let Some(Special::Timer(timer)) = call.libc.special(call.int(0)) {
@@ -124,19 +74,7 @@ fn timer_argument(call: &mut Call<'_>) -> Outcome<Timer> {
     }
 }
 
-fn alarm_argument(call: &Call<'_>) -> Outcome<Timer> {
-    if call.int(0) == libc::ITIMER_REAL {
-        Ok(call.libc.alarm_timer())
-    } else {
-        unsupported("a timer of the processor's time")
-    }
-}
-
 impl Libc {
-    fn alarm_timer(&self) -> Timer {
-        Timer { due: self.alarm, interval: self.task.alarm_interval }
-    }
-
     fn change_special(&mut self, descriptor: i32, special: Special) -> Outcome<()> {
         self.files.node(self.descriptors.file(descriptor)?.node).kind = NodeKind::Special(special);
         self.kernel.changes += 1;
@@ -156,25 +94,17 @@ impl Libc {
 }
 
 impl Call<'_> {
-    /// Sends `SIGALRM` if it is due.
-    pub(crate) fn ring_alarm(&mut self) {
-        let mut timer = self.libc.alarm_timer();
-        if timer.expire(self.elapsed()) > 0 {
-            self.libc.alarm = timer.due;
-            self.libc.post_signal(self.libc.task.id, Cause::of_kernel(libc::SIGALRM));
-        }
-    }
-
     pub(super) fn add_to_counter(
         &mut self,
         descriptor: i32,
         counter: Counter,
         bytes: &[u8],
     ) -> Outcome {
-        let value = counter
-            .value
-            .saturating_add(u64::from_le_bytes(*bytes.first_chunk().ok_or(Errno(EINVAL))?));
-        if value == u64::MAX {
+        let added = u64::from_le_bytes(*bytes.first_chunk().ok_or(Errno(EINVAL))?);
+        let value = counter.value.saturating_add(added);
+        if added == u64::MAX {
+            return error(EINVAL);
+        } else if value == u64::MAX {
             return unsupported("an 'eventfd' that overflows");
         }
         self.libc.change_special(
@@ -207,18 +137,11 @@ impl Call<'_> {
             }
             Special::Timer(timer) => self.store(to, 8, timer.expire(self.elapsed()))?,
             Special::Signals(set) => {
-                let user = self.libc.task.credentials.users.real as i32;
                 length = 0;
                 while length + INFORMATION_SIZE <= size
-                    && let Some(Cause { signal, code, sender, status }) =
-                        self.libc.take_signal(*set)
+                    && let Some(cause) = self.libc.take_signal(*set)
                 {
-                    let entry = to + length;
-                    self.machine.memory.fill(entry, 0, INFORMATION_SIZE)?;
-                    self.store_ints(
-                        entry,
-                        &[signal, 0, code, sender, user, 0, 0, 0, 0, 0, status],
-                    )?;
+                    self.describe_signal_for_file(cause, to + length)?;
                     length += INFORMATION_SIZE;
                 }
             }

@@ -10,7 +10,7 @@ use test_case::{Endpoint, Transport};
 use super::channels::{Packet, Special};
 use super::interfaces::LOOPBACK_INDEX;
 use super::sockets::{Link, Socket, SocketId, as_seen_in};
-use super::waiting::{KERNEL, is_paused};
+use super::waiting::{KERNEL, OnSignal, is_paused};
 use crate::call::{Call, Errno, Error, Outcome, error, unsupported};
 use crate::file_system::NodeKind;
 use crate::library::{Definition, Libc, function};
@@ -89,7 +89,9 @@ impl Call<'_> {
     ) -> Outcome<Received> {
         let id = self.libc.socket_of(descriptor)?;
         let Socket { transport, incoming, family, .. } = *self.libc.kernel.socket(id);
-        if options & libc::MSG_OOB != 0 {
+        if options & libc::MSG_OOB != 0 && transport != Transport::Stream {
+            return unsupported("urgent data");
+        } else if options & libc::MSG_OOB != 0 {
             return error(EINVAL);
         } else if options & libc::MSG_ERRQUEUE != 0 {
             return error(libc::EAGAIN);
@@ -156,17 +158,49 @@ impl Call<'_> {
         let kernel = &mut self.libc.kernel;
         kernel.socket(id).report_refusal()?;
         let Socket { transport, is_shut, family, ref link, .. } = *kernel.socket(id);
-        match *link {
+        let link = link.clone();
+        let (is_local, socket) = (family == libc::AF_UNIX, kernel.socket(id));
+        let is_message = transport != Transport::Stream;
+        match link {
+            _ if is_message && options & libc::MSG_OOB != 0 => return error(libc::EOPNOTSUPP),
+            _ if options & libc::MSG_FASTOPEN != 0
+                || is_message && !is_local && options & libc::MSG_MORE != 0 =>
+            {
+                return unsupported("this flag of 'send'");
+            }
+            _ if is_message && is_local && bytes.len() > socket.longest_message() => {
+                return error(libc::EMSGSIZE);
+            }
+            _ if !is_local && let Some(reset) = socket.error.take() => return Err(reset.into()),
+            // Only a stream raises a signal.
+            _ if is_shut && is_message => return error(libc::EPIPE),
             _ if is_shut => return self.break_pipe(options),
             _ if transport == Transport::Datagrams => {
                 self.libc.send_datagram(id, bytes, target, packet)?
             }
-            Link::None | Link::Listening(_) if family == libc::AF_UNIX => {
+            Link::None | Link::Listening(_) if is_local => {
                 return error(libc::ENOTCONN);
             }
             Link::None | Link::Listening(_) => return self.break_pipe(options),
             Link::Outside => {}
             Link::Inside(_) if options & libc::MSG_OOB != 0 => return unsupported("urgent data"),
+            Link::Inside(other) if is_message => {
+                let timeout = self.libc.timeout(descriptor, options, libc::SO_SNDTIMEO)?;
+                let queue = self.libc.kernel.socket(other).incoming;
+                let has_room =
+                    self.wait_until(timeout, OnSignal::of_transfer(timeout), |call| {
+                        let kernel = &mut call.libc.kernel;
+                        if kernel.socket(id).is_shut {
+                            error(libc::EPIPE)
+                        } else {
+                            Ok(!kernel.queue(queue).is_full())
+                        }
+                    })?;
+                if !has_room {
+                    return error(libc::EAGAIN);
+                }
+                self.libc.kernel.push(queue, bytes, packet);
+            }
             Link::Inside(other) => {
                 let Socket { is_open, incoming, .. } = *kernel.socket(other);
                 if is_open {
@@ -198,10 +232,9 @@ impl Libc {
         } else if !is_local && bytes.len() > MAX_DATAGRAM {
             return error(libc::EMSGSIZE);
         }
-        let target = as_seen_in(
-            socket.family,
-            target.or(socket.remote.clone()).ok_or(Errno(libc::EDESTADDRREQ))?,
-        );
+        let unaddressed = Errno(if is_local { libc::ENOTCONN } else { libc::EDESTADDRREQ });
+        let target =
+            as_seen_in(socket.family, target.or(socket.remote.clone()).ok_or(unaddressed)?);
         let receiver = if let Link::Inside(other) = socket.link {
             Some(other)
         } else {
@@ -307,13 +340,18 @@ fn sendmsg(call: &mut Call<'_>) -> Outcome {
         if !(CONTROL_HEADER..=size - offset).contains(&length) {
             return error(EINVAL);
         }
-        if (call.load(control + 8, 4)? as i32, call.load(control + 12, 4)? as i32)
-            == (SOL_SOCKET, libc::SCM_RIGHTS)
-        {
-            for position in 0..(length - CONTROL_HEADER) / 4 {
-                let descriptor = call.load(control + CONTROL_HEADER + 4 * position, 4)?;
-                files.push(call.libc.descriptors.index_of(descriptor as i32)?);
+        match (call.load(control + 8, 4)? as i32, call.load(control + 12, 4)? as i32) {
+            (SOL_SOCKET, libc::SCM_RIGHTS) if call.socket_argument()?.family == libc::AF_UNIX => {
+                for position in 0..(length - CONTROL_HEADER) / 4 {
+                    let descriptor = call.load(control + CONTROL_HEADER + 4 * position, 4)?;
+                    files.push(call.libc.descriptors.index_of(descriptor as i32)?);
+                }
             }
+            // These choose a route, or are seen only with the `FURTHER_CONTROLS`.
+            (SOL_SOCKET, libc::SCM_CREDENTIALS)
+            | (IPPROTO_IP, libc::IP_PKTINFO | libc::IP_TOS | libc::IP_TTL)
+            | (IPPROTO_IPV6, libc::IPV6_PKTINFO | libc::IPV6_TCLASS | libc::IPV6_HOPLIMIT) => {}
+            _ => return unsupported("this kind of control message"),
         }
         offset += length.next_multiple_of(8);
     }

@@ -10,6 +10,7 @@ use cfa_vm::{Address, ImageId, Resource, Stop};
 use libc::{ECHILD, EINVAL, EPERM, ESRCH};
 
 use super::programs::StandIn;
+use super::timers::Timers;
 use super::waiting::{Attempt, OnSignal, unknown_port};
 use crate::call::{Call, Errno, Outcome, error, unsupported};
 use crate::descriptors::{WORKING_DIRECTORY, flags};
@@ -24,6 +25,13 @@ const MAX_PROCESSES: usize = 4096;
 const CREATION_WORK: u64 = 2000;
 /// The size of `struct rusage`.
 const USAGE_SIZE: u64 = 144;
+/// The options of `waitpid`. No process ever stops.
+const WAIT_OPTIONS: i32 = libc::WNOHANG
+    | libc::WUNTRACED
+    | libc::WCONTINUED
+    | libc::__WALL
+    | libc::__WCLONE
+    | libc::__WNOTHREAD;
 
 pub(super) const FUNCTIONS: &[Definition] = &[
     function("fork", fork).may_fail(libc::EAGAIN),
@@ -97,6 +105,10 @@ pub(crate) struct Record {
     pub(super) due: Option<u64>,
     /// Whether its children leave no status.
     discards_children: bool,
+    /// The signal that it gets when its parent ends, or 0.
+    pub(super) signal_of_orphan: i32,
+    /// Whether it becomes the parent of the orphans among its descendants.
+    pub(super) adopts_orphans: bool,
 }
 
 /// The parent of a process that `vfork` has created, which runs in the parent's memory.
@@ -211,10 +223,26 @@ impl Libc {
     /// Leaves the `status` of a process for its parent, and makes its children orphans.
     pub(super) fn bury(&mut self, id: ProcessId, status: i32) {
         self.record().discards_children = self.signals.discards_children();
-        let records = &mut self.kernel.processes;
-        for child in records.iter_mut().filter(|it| it.parent == Some(id)) {
-            child.parent = None;
+        let records = &self.kernel.processes;
+        let heir = std::iter::successors(records[id.0].parent, |it| records[it.0].parent)
+            .find(|it| records[it.0].adopts_orphans);
+        for child in (0..records.len()).map(ProcessId) {
+            let record = &mut self.kernel.processes[child.0];
+            if record.parent != Some(id) {
+                continue;
+            }
+            record.parent = heir;
+            match (&record.state, record.signal_of_orphan, heir) {
+                (&State::Ended(status), _, Some(heir)) => {
+                    self.post_signal(heir, Cause::of_child(child, status));
+                }
+                (State::Ended(_) | State::Reaped, ..) | (_, 0, _) => {}
+                (_, signal, _) => {
+                    self.post_signal(child, Cause::sent_by(id, signal, libc::SI_USER))
+                }
+            }
         }
+        let records = &mut self.kernel.processes;
         let parent = records[id.0].parent;
         let is_kept = parent.is_some_and(|it| !records[it.0].discards_children);
         records[id.0].state = if is_kept { State::Ended(status) } else { State::Reaped };
@@ -247,7 +275,7 @@ impl Call<'_> {
         libc.exchange_shared(&mut shared);
         let mut child = libc.clone();
         libc.exchange_shared(&mut shared);
-        (child.task.id, child.task.lender, child.alarm) = (id, None, None);
+        (child.task.id, child.task.lender, child.task.timers) = (id, None, Timers::default());
         child.task.unfinished.clear();
         child.signals.own.forget_pending();
         Ok(child)
@@ -382,6 +410,9 @@ impl Call<'_> {
         options: i32,
         on_signal: OnSignal,
     ) -> Outcome<Option<(ProcessId, i32)>> {
+        if options & libc::__WCLONE != 0 {
+            return unsupported("a wait for a process of 'clone'");
+        }
         let mut found = None;
         self.wait_until((options & libc::WNOHANG != 0).then_some(0), on_signal, |call| {
             let (mut children, records) =
@@ -472,6 +503,9 @@ fn wait(
     options: i32,
     usage: Address,
 ) -> Outcome {
+    if options & !WAIT_OPTIONS != 0 {
+        return error(EINVAL);
+    }
     let Some((child, value)) = call.reap(selector, options, OnSignal::Restart)? else {
         return Ok(0);
     };
@@ -488,8 +522,9 @@ fn waitid(call: &mut Call<'_>) -> Outcome {
             return unsupported("a wait for a process to stop");
         }
         libc::P_ALL => -1,
-        libc::P_PID => call.int(1),
-        libc::P_PGID => call.int(1).wrapping_neg(),
+        libc::P_PID if call.int(1) > 0 => call.int(1),
+        libc::P_PIDFD => return unsupported("the descriptor of a process"),
+        libc::P_PGID if call.int(1) >= 0 => call.int(1).wrapping_neg(),
         _ => return error(EINVAL),
     };
     let found = call.reap(selector, call.int(3), OnSignal::Restart)?;

@@ -24,6 +24,7 @@ const GROUP_OFFSET: u64 = 4;
 const DEFAULTS_OFFSET: u64 = 8;
 const MASK_OFFSET: u64 = 136;
 const NEW_SESSION: i32 = 0x80;
+const ALL_FLAGS: u16 = 0xff;
 /// How the paths of installed programs start.
 const SYSTEM_PREFIXES: [&str; 8] =
     ["/bin/", "/sbin/", "/usr/", "/lib", "/opt/", "/etc/", "/proc/", "/dev/fd/"];
@@ -45,19 +46,34 @@ pub(super) const FUNCTIONS: &[Definition] = &[
     function("posix_spawn_file_actions_destroy", |call| {
         actions(call, 0).map(Vec::clear).map(|()| 0)
     }),
-    function("posix_spawn_file_actions_addclose", |call| add(call, FileAction::Close(call.int(1)))),
+    function("posix_spawn_file_actions_addclose", |call| {
+        add(call, 1, FileAction::Close(call.int(1)))
+    }),
+    function("posix_spawn_file_actions_addclosefrom_np", |call| {
+        add(call, 1, FileAction::CloseFrom(call.int(1)))
+    }),
     function("posix_spawn_file_actions_adddup2", |call| {
-        add(call, FileAction::Copy(call.int(1), call.int(2)))
+        add(call, 2, FileAction::Copy(call.int(1), call.int(2)))
     }),
     function("posix_spawn_file_actions_addopen", |call| {
-        let (name, mode, permissions) = (call.path_argument(2)?, call.int(3), call.int(4) as u32);
-        add(call, FileAction::Open { descriptor: call.int(1), name, mode, permissions })
+        let (name, mode, permissions) = (call.string_argument(2)?, call.int(3), call.int(4) as u32);
+        add(call, 1, FileAction::Open { descriptor: call.int(1), name, mode, permissions })
+    }),
+    function("posix_spawn_file_actions_addchdir_np posix_spawn_file_actions_addchdir", |call| {
+        let name = call.string_argument(1)?;
+        add(call, 0, FileAction::Enter(WORKING_DIRECTORY, name))
+    }),
+    function("posix_spawn_file_actions_addfchdir_np posix_spawn_file_actions_addfchdir", |call| {
+        add(call, 0, FileAction::Enter(call.int(1), b".".into()))
     }),
     function("posix_spawnattr_init", |call| {
         Ok(call.machine.memory.fill(call.argument(0), 0, ATTRIBUTES_SIZE).map(|()| 0)?)
     }),
     function("posix_spawnattr_destroy", |call| Ok(call.load(call.argument(0), 2).map(|_| 0)?)),
     function("posix_spawnattr_setflags", |call| {
+        if call.argument(1) as u16 & !ALL_FLAGS != 0 {
+            return Ok(EINVAL as u64);
+        }
         Ok(call.store(call.argument(0), 2, call.argument(1)).map(|()| 0)?)
     }),
     function("posix_spawnattr_setpgroup", |call| {
@@ -78,8 +94,16 @@ pub(super) struct StandIn {
 #[derive(Clone)]
 enum FileAction {
     Close(i32),
+    CloseFrom(i32),
+    /// Changes the working directory to a path that starts at a descriptor.
+    Enter(i32, Vec<u8>),
     Copy(i32, i32),
-    Open { descriptor: i32, name: Vec<u8>, mode: i32, permissions: u32 },
+    Open {
+        descriptor: i32,
+        name: Vec<u8>,
+        mode: i32,
+        permissions: u32,
+    },
 }
 
 /// What the objects of this module stand for in one process.
@@ -191,12 +215,7 @@ fn status_of(call: &mut Call<'_>, child: u64) -> Outcome {
 }
 
 /// The name of a program in the argument at `position`. Reads the strings of the `vector`, unless that is null.
-fn program_argument(
-    call: &mut Call<'_>,
-    position: usize,
-    searches: bool,
-    mut vector: Address,
-) -> Outcome<Vec<u8>> {
+fn program_argument(call: &mut Call<'_>, position: usize, mut vector: Address) -> Outcome<Vec<u8>> {
     let name = call.path_argument(position)?;
     while vector != 0
         && let string @ 1.. = call.load(vector, 8)?
@@ -204,24 +223,29 @@ fn program_argument(
         call.string(string)?;
         vector += 8;
     }
+    Ok(name)
+}
+
+/// Fails unless there is a program with a `name`. The caller may be one that `searches` for it.
+fn require_program(libc: &mut Libc, name: &[u8], searches: bool) -> Outcome<()> {
     let is_installed = if name.starts_with(b"/") {
         SYSTEM_PREFIXES.iter().any(|it| name.starts_with(it.as_bytes()))
     } else {
         searches && !name.is_empty() && !name.contains(&b'/')
     };
     if !is_installed {
-        let path = call.libc.resolve_at(WORKING_DIRECTORY, &name, true)?;
-        let node = call.libc.existing(&path, EntryKind::File)?;
-        if call.libc.files.node(node).kind != NodeKind::File || !call.libc.permits(node, libc::X_OK)
-        {
+        let path = libc.resolve_at(WORKING_DIRECTORY, name, true)?;
+        let node = libc.existing(&path, EntryKind::File)?;
+        if libc.files.node(node).kind != NodeKind::File || !libc.permits(node, libc::X_OK) {
             return error(EACCES);
         }
     }
-    Ok(name)
+    Ok(())
 }
 
 fn exec(call: &mut Call<'_>, searches: bool, vector: Address) -> Outcome {
-    let name = program_argument(call, 0, searches, vector)?;
+    let name = program_argument(call, 0, vector)?;
+    require_program(call.libc, &name, searches)?;
     Err(call.become_stand_in(&name)?.into())
 }
 
@@ -261,8 +285,10 @@ fn actions<'c>(call: &'c mut Call<'_>, position: usize) -> Outcome<&'c mut Vec<F
         .map_or_else(|| unsupported("file actions that are not initialised"), Ok)
 }
 
-fn add(call: &mut Call<'_>, action: FileAction) -> Outcome {
-    if call.int(1) < 0 {
+/// Adds an action, after which so many `descriptors` follow in the arguments.
+fn add(call: &mut Call<'_>, descriptors: usize, action: FileAction) -> Outcome {
+    if (1..=descriptors).any(|position| call.int(position) as u64 >= call.libc.descriptors.limit())
+    {
         return Ok(libc::EBADF as u64);
     }
     actions(call, 0)?.push(action);
@@ -275,12 +301,15 @@ fn set_signals(call: &mut Call<'_>, offset: u64) -> Outcome {
 
 fn posix_spawn(call: &mut Call<'_>, searches: bool) -> Outcome {
     let [result, _, list, attributes, vector] = call.arguments();
-    let name = program_argument(call, 1, searches, vector)?;
+    let name = program_argument(call, 1, vector)?;
     let list = if list == 0 { Vec::new() } else { actions(call, 2)?.clone() };
     let (options, group) = match attributes {
         0 => (0, 0),
         _ => (call.load(attributes, 2)? as i32, call.load(attributes + GROUP_OFFSET, 4)? as i32),
     };
+    if options & (libc::POSIX_SPAWN_SETSCHEDPARAM | libc::POSIX_SPAWN_SETSCHEDULER) != 0 {
+        return unsupported("the scheduling of another process");
+    }
     let child = call.spawn(&name, |libc| {
         if options & NEW_SESSION != 0 {
             libc.start_session()?;
@@ -291,6 +320,17 @@ fn posix_spawn(call: &mut Call<'_>, searches: bool) -> Outcome {
         for action in list {
             match action {
                 FileAction::Close(descriptor) => _ = libc.descriptors.close(descriptor),
+                FileAction::CloseFrom(first) => libc.descriptors.close_all(first..=i32::MAX),
+                FileAction::Enter(directory, name) => {
+                    let path = libc.resolve_at(directory, &name, true)?;
+                    let node = libc.existing(&path, EntryKind::Directory)?;
+                    if libc.files.node(node).kind != NodeKind::Directory {
+                        return error(libc::ENOTDIR);
+                    } else if !libc.permits(node, libc::X_OK) {
+                        return error(EACCES);
+                    }
+                    libc.files.change_directory(path);
+                }
                 FileAction::Copy(from, to) => libc.descriptors.copy(from, to)?,
                 FileAction::Open { descriptor, name, mode, permissions } => {
                     let opened = libc.open(WORKING_DIRECTORY, &name, mode, permissions)?;
@@ -298,7 +338,7 @@ fn posix_spawn(call: &mut Call<'_>, searches: bool) -> Outcome {
                 }
             }
         }
-        Ok(())
+        require_program(libc, &name, searches)
     })?;
     Ok(call.store_if_wanted(result, 4, child.number()).map(|()| 0)?)
 }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The priority and the settings of a process, and the properties of the file system.
+//! The priority of a process, and the properties of the file system.
 
 use cfa_vm::Address;
 
@@ -13,8 +13,6 @@ const BLOCKS: u64 = 1 << 24;
 const NODES: u64 = 1 << 22;
 /// The bit of `f_flags` which says that the other bits are valid.
 const HAS_FLAGS: u64 = 0x20;
-/// The size of the name of a process, with its terminator.
-const NAME_SIZE: usize = 16;
 
 pub(super) const FUNCTIONS: &[Definition] = &[
     function("getpriority", |call| {
@@ -31,7 +29,6 @@ pub(super) const FUNCTIONS: &[Definition] = &[
             libc::EPERM,
         )
     }),
-    function("prctl", prctl),
     // The machine is idle.
     function("getloadavg", |call| {
         let count = call.int(1).clamp(0, 3) as u64;
@@ -63,6 +60,10 @@ pub(super) const FUNCTIONS: &[Definition] = &[
         if call.int(1) == 0 { reserve(call, 2) } else { unsupported("this mode of 'fallocate'") }
     }),
     function("memfd_create", |call| {
+        call.string_argument(0)?;
+        if call.int(1) as u32 & !(libc::MFD_CLOEXEC | libc::MFD_ALLOW_SEALING) != 0 {
+            return unsupported("this flag of 'memfd_create'");
+        }
         let node = call.libc.files.add(Node::new(NodeKind::File, &[], 0o777));
         let mode =
             if call.int(1) as u32 & libc::MFD_CLOEXEC == 0 { 0 } else { flags::CLOSE_ON_EXEC };
@@ -85,7 +86,6 @@ pub(super) const FUNCTIONS: &[Definition] = &[
 #[derive(Clone, Default)]
 pub(super) struct Properties {
     niceness: i32,
-    name: Option<Vec<u8>>,
 }
 
 fn require_own(call: &Call<'_>) -> Outcome<()> {
@@ -101,27 +101,6 @@ fn set_niceness(call: &mut Call<'_>, wanted: i32, refusal: i32) -> Outcome {
     }
     call.libc.task.properties.niceness = wanted;
     Ok(wanted as u64)
-}
-
-fn prctl(call: &mut Call<'_>) -> Outcome {
-    match call.int(0) {
-        libc::PR_SET_NAME => {
-            call.libc.task.properties.name =
-                Some(call.bounded_string(call.argument(1), NAME_SIZE as u64 - 1)?.into())
-        }
-        libc::PR_GET_NAME if let Some(mut name) = call.libc.task.properties.name.clone() => {
-            name.resize(NAME_SIZE, 0);
-            call.machine.memory.write(call.argument(1), &name)?;
-        }
-        // Only the operations that read these settings could tell, and they end a run.
-        libc::PR_SET_DUMPABLE
-        | libc::PR_SET_KEEPCAPS
-        | libc::PR_SET_NO_NEW_PRIVS
-        | libc::PR_SET_TIMERSLACK => {}
-        libc::PR_CAP_AMBIENT if call.int(1) == libc::PR_CAP_AMBIENT_CLEAR_ALL => {}
-        _ => return unsupported("this operation of 'prctl'"),
-    }
-    Ok(0)
 }
 
 /// Fills a `struct statfs`.

@@ -77,6 +77,8 @@ pub(super) struct Socket {
     /// The error that the next operation reports.
     pub(super) error: Option<Errno>,
     pub(super) is_open: bool,
+    /// Whether a `connect` has returned before its success was known. The next one reports that.
+    is_connecting: bool,
     /// Whether the socket can no longer send.
     pub(super) is_shut: bool,
     /// Where clients find the socket, if the program has chosen its address.
@@ -189,9 +191,12 @@ impl Kernel {
         match link {
             Link::Listening(waiting) => waiting.into_iter().for_each(|it| self.close_socket(it)),
             Link::Inside(other) if transport != Transport::Datagrams => {
-                let is_reset = !self.queue(incoming).packets.is_empty();
+                let is_reset =
+                    !self.queue(incoming).packets.is_empty() || self.socket(id).is_abortive();
+                // TCP reports no reset after the end of the input.
+                let has_ended = family != AF_UNIX && self.socket(id).is_shut;
                 let other = self.socket(other);
-                other.error = is_reset.then_some(Errno(libc::ECONNRESET));
+                other.error = (is_reset && !has_ended).then_some(Errno(libc::ECONNRESET));
                 other.is_shut |= is_reset || family == AF_UNIX;
                 let queue = other.incoming;
                 self.end_queue(queue);
@@ -412,6 +417,7 @@ fn create(call: &mut Call<'_>) -> Outcome<(SocketId, u64)> {
         options: Vec::new(),
         error: None,
         is_open: true,
+        is_connecting: false,
         is_shut: false,
         service: None,
         unanswered: None,
@@ -422,8 +428,10 @@ fn create(call: &mut Call<'_>) -> Outcome<(SocketId, u64)> {
 }
 
 fn socketpair(call: &mut Call<'_>) -> Outcome {
-    if call.int(0) != AF_UNIX {
-        return error(libc::EOPNOTSUPP);
+    match call.int(0) {
+        AF_UNIX => {}
+        AF_INET | AF_INET6 => return error(libc::EOPNOTSUPP),
+        _ => return unsupported("a socket of this family, type or protocol"),
     }
     let ((one, first), (other, second)) = (create(call)?, create(call)?);
     for (own, partner) in [(one, other), (other, one)] {
@@ -468,7 +476,14 @@ fn bind(call: &mut Call<'_>) -> Outcome {
         }
         _ if libc.kernel.sockets.iter().any(conflicts) => return error(EADDRINUSE),
         Endpoint::Internet(it) if it.ip().is_multicast() => None,
-        Endpoint::Internet(it) if !is_own(it.ip()) => return error(libc::EADDRNOTAVAIL),
+        Endpoint::Internet(it) if !is_own(it.ip()) => {
+            let is_free = socket.has_option(libc::IPPROTO_IP, libc::IP_FREEBIND)
+                || socket.has_option(libc::IPPROTO_IPV6, libc::IPV6_FREEBIND);
+            if !is_free {
+                return error(libc::EADDRNOTAVAIL);
+            }
+            None
+        }
         Endpoint::Internet(it) if it.port() == 0 => None,
         Endpoint::Internet(it) if it.port() < FIRST_UNPRIVILEGED_PORT && !libc.needs_root() => {
             return error(libc::EACCES);
@@ -496,8 +511,13 @@ fn listen(call: &mut Call<'_>) -> Outcome {
 
 fn accept(call: &mut Call<'_>, mode: i32) -> Outcome {
     let (id, timeout) = (call.libc.socket_of(call.int(0))?, call.libc.patience(call.int(0), 0)?);
+    if mode & !CREATION_FLAGS != 0 {
+        return error(EINVAL);
+    } else if call.libc.kernel.socket(id).transport == Transport::Datagrams {
+        return error(libc::EOPNOTSUPP);
+    }
     let mut next = None;
-    call.wait_until(timeout, OnSignal::Restart, |call| {
+    call.wait_until(timeout, OnSignal::of_transfer(timeout), |call| {
         let Link::Listening(waiting) = &mut call.libc.kernel.socket(id).link else {
             return error(EINVAL);
         };
@@ -517,7 +537,8 @@ fn connect(call: &mut Call<'_>) -> Outcome {
     let id = call.libc.socket_of(call.int(0))?;
     let Socket { family, transport, ref link, .. } = *call.libc.kernel.socket(id);
     if transport != Transport::Datagrams && *link != Link::None {
-        return error(libc::EISCONN);
+        let is_news = std::mem::take(&mut call.libc.kernel.socket(id).is_connecting);
+        return if is_news { Ok(0) } else { error(libc::EISCONN) };
     } else if transport == Transport::Stream {
         call.libc.kernel.socket(id).report_refusal()?;
     }
@@ -553,6 +574,7 @@ fn connect(call: &mut Call<'_>) -> Outcome {
     let socket = call.libc.kernel.socket(id);
     (socket.local, socket.remote, socket.link, socket.service) =
         (Some(own), Some(target), link, None);
+    socket.is_connecting = is_deferred;
     if is_deferred { error(libc::EINPROGRESS) } else { Ok(0) }
 }
 

@@ -49,6 +49,13 @@ pub(crate) enum OnSignal {
     Continue,
 }
 
+impl OnSignal {
+    /// What a transfer does that has not moved a byte yet, given the `timeout` of its socket.
+    pub(super) fn of_transfer(timeout: Option<u64>) -> Self {
+        if timeout.is_some() { Self::Fail } else { Self::Restart }
+    }
+}
+
 pub(crate) fn is_paused<T>(outcome: &Outcome<T>) -> bool {
     matches!(outcome, Err(Error::Stop(Stop::Paused)))
 }
@@ -136,7 +143,7 @@ impl Call<'_> {
         }
         loop {
             self.machine.charge_and_poll(WAIT_WORK)?;
-            self.ring_alarm();
+            self.ring_timers();
             self.settle();
             let readiness = is_ready(self);
             // An error may be the work of another thread too.
@@ -186,7 +193,8 @@ impl Call<'_> {
     /// Lets something else happen: in another thread, in another process, or outside.
     fn give_way(&mut self) -> Outcome<()> {
         let (now, task) = (self.elapsed(), &self.libc.task);
-        let due = earliest([task.attempt.deadline, self.libc.alarm, self.libc.next_timer(now)]);
+        let due =
+            earliest([task.attempt.deadline, task.timers.next_due(), self.libc.next_timer(now)]);
         if !task.is_pinned && self.machine.can_other_thread_run() {
             return Err(self.machine.block(due.map(|due| due.saturating_sub(now))).into());
         } else if task.attempt.deadline.is_none() && self.machine.can_other_thread_run() {
@@ -218,7 +226,7 @@ impl Call<'_> {
         } else if let Some(due) = due {
             self.libc.kernel.peers.timeouts += u32::from(is_awaited);
             self.machine.pass_time(due.saturating_sub(now));
-            self.ring_alarm();
+            self.ring_timers();
             advance(self, 0)?;
         } else if is_awaited {
             return Err(Stop::Idle.into());

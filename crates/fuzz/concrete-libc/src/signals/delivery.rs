@@ -4,7 +4,7 @@
 
 use cfa_vm::{Address, ThreadEvent, ThreadId};
 
-use super::{IGNORE, Signals, ThreadSignals, UNBLOCKABLE, bit_of, raise};
+use super::{Action, DEFAULT, IGNORE, Signals, ThreadSignals, UNBLOCKABLE, bit_of, raise};
 use crate::call::{Call, Error, Outcome, error, returning_errno, unsupported};
 use crate::kernel::processes::ProcessId;
 use crate::kernel::waiting::{KERNEL, OnSignal, is_paused};
@@ -15,10 +15,20 @@ use crate::time::NANOSECOND;
 /// The sizes of `siginfo_t` and of `ucontext_t`.
 pub(crate) const INFORMATION_SIZE: u64 = 128;
 const CONTEXT_SIZE: u64 = 968;
+/// The most signals that `kill` and `sigqueue` leave pending for a process.
+const MAX_PENDING: usize = 256;
 
 pub(crate) const FUNCTIONS: &[Definition] = &[
-    function("kill", |call| kill(call, call.int(0))),
-    function("killpg", |call| kill(call, call.int(0).wrapping_neg())),
+    function("kill", |call| kill(call, call.int(0), None)),
+    function("killpg", |call| match call.int(0) {
+        ..0 => error(libc::EINVAL),
+        group => kill(call, -group, None),
+    }),
+    // The program passes the address of the union.
+    function("sigqueue", |call| match call.int(0) {
+        ..=0 => error(libc::ESRCH),
+        process => kill(call, process, Some(call.argument(2))),
+    }),
     function("pthread_kill", |call| returning_errno(pthread_kill(call))),
     function("pause", pause),
     function("sigsuspend", |call| call.with_mask(call.argument(0), pause)),
@@ -35,8 +45,12 @@ pub(crate) const FUNCTIONS: &[Definition] = &[
 pub(crate) struct Cause {
     pub(crate) signal: i32,
     pub(crate) code: i32,
+    /// The process, or the number of the timer.
     pub(crate) sender: i32,
-    pub(crate) status: i32,
+    /// The further expiries of a timer.
+    pub(crate) overruns: i32,
+    /// The status of a child, or a `union sigval`.
+    pub(crate) value: u64,
 }
 
 impl Cause {
@@ -51,7 +65,15 @@ impl Cause {
         } else {
             (libc::CLD_KILLED, status)
         };
-        Self { signal: libc::SIGCHLD, code, sender: child.number() as i32, status }
+        Self { value: status as u64, ..Self::sent_by(child, libc::SIGCHLD, code) }
+    }
+
+    pub(crate) fn sent_by(sender: ProcessId, signal: i32, code: i32) -> Self {
+        Self { signal, code, sender: sender.number() as i32, ..Self::default() }
+    }
+
+    pub(crate) fn is_of_timer(&self, number: i32) -> bool {
+        (self.code, self.sender) == (libc::SI_TIMER, number)
     }
 
     fn bit(&self) -> u64 {
@@ -76,8 +98,10 @@ impl Signals {
         action.handler == IGNORE || action.flags & libc::SA_NOCLDWAIT != 0
     }
 
-    pub(crate) fn has_handler(&self, signal: i32) -> bool {
-        self.action(signal).handler > IGNORE
+    /// Whether a signal would end the process now.
+    pub(crate) fn ends_process(&self, signal: i32) -> bool {
+        let is_blocked = self.own.blocked >> (signal - 1) & 1 != 0;
+        self.action(signal).handler == DEFAULT && is_fatal(signal) && !is_blocked
     }
 }
 
@@ -88,11 +112,12 @@ impl ThreadSignals {
 }
 
 impl Libc {
-    /// Makes a signal pending for a process. Only real-time signals queue up.
+    /// Makes a signal pending for a process. Only real-time signals and those of timers queue up.
     pub(crate) fn post_signal(&mut self, receiver: ProcessId, cause: Cause) {
         self.activate();
         let pending = &mut self.kernel.processes[receiver.0].pending;
-        if cause.signal > libc::SIGSYS || pending.iter().all(|it| it.signal != cause.signal) {
+        let queues = cause.signal > libc::SIGSYS || cause.code == libc::SI_TIMER;
+        if queues || pending.iter().all(|it| it.signal != cause.signal) {
             pending.push(cause);
         }
         self.kernel.changes += 1;
@@ -104,15 +129,23 @@ impl Libc {
         self.record().pending.iter().fold(own, |set, cause| set | cause.bit())
     }
 
-    /// Drops the signal of a new `action` from those of the process, if it is to be ignored.
-    pub(super) fn discard_if_ignored(&mut self, action: super::Action) {
-        if action.handler == IGNORE && self.kernel.is_active() {
-            self.record().pending.retain(|it| it.signal != action.signal);
+    /// Installs an action, and returns the previous one. A pending signal that it ignores is dropped.
+    pub(super) fn set_action(&mut self, action: Action) -> Action {
+        let Action { signal, handler, .. } = action;
+        if handler == IGNORE || handler == DEFAULT && !is_fatal(signal) && !is_stopping(signal) {
+            let others = self.threads.iter_mut().map(|it| &mut it.signals);
+            for thread in others.chain([&mut self.signals.own]) {
+                thread.pending &= !(1 << (signal - 1));
+            }
+            if self.kernel.is_active() {
+                self.record().pending.retain(|it| it.signal != signal);
+            }
         }
+        self.signals.replace(action)
     }
 
     fn own_cause(&self, signal: i32, code: i32) -> Cause {
-        Cause { signal, code, sender: self.task.id.number() as i32, status: 0 }
+        Cause::sent_by(self.task.id, signal, code)
     }
 
     /// Removes the lowest pending signal of a set.
@@ -126,7 +159,9 @@ impl Libc {
         let position = (0..pending.len())
             .filter(|&at| pending[at].bit() & set != 0)
             .min_by_key(|&at| pending[at].signal)?;
-        Some(pending.remove(position))
+        let cause = pending.remove(position);
+        self.task.timers.note_delivery(&cause);
+        Some(cause)
     }
 }
 
@@ -178,17 +213,47 @@ impl Call<'_> {
         ])
     }
 
+    /// The `union sigval` at an address, of which the program need not have set all bytes.
+    pub(crate) fn signal_value(&mut self, address: Address) -> Outcome {
+        let value = u64::from_le_bytes(self.machine.memory.peek(address, 8)?.as_chunks().0[0]);
+        self.libc.kept.push(value);
+        Ok(value)
+    }
+
+    /// The real user of the process that has sent a signal, or else 0.
+    fn user_behind(&self, cause: Cause) -> i32 {
+        if cause.sender == 0 { 0 } else { self.libc.task.credentials.users.real as i32 }
+    }
+
     /// Fills a `siginfo_t`, unless the address is null.
     pub(crate) fn describe_signal(&mut self, cause: Cause, address: Address) -> Outcome<()> {
         if address != 0 {
-            let user = if cause.sender == 0 { 0 } else { self.libc.task.credentials.users.real };
+            let Cause { signal, code, sender, overruns, value } = cause;
+            let next = if code == libc::SI_TIMER { overruns } else { self.user_behind(cause) };
             self.machine.memory.fill(address, 0, INFORMATION_SIZE)?;
-            self.store_ints(
-                address,
-                &[cause.signal, 0, cause.code, 0, cause.sender, user as i32, cause.status],
-            )?;
+            self.store_ints(address, &[signal, 0, code, 0, sender, next])?;
+            self.store(address + 24, 8, value)?;
         }
         Ok(())
+    }
+
+    /// Fills a `struct signalfd_siginfo`.
+    pub(crate) fn describe_signal_for_file(
+        &mut self,
+        cause: Cause,
+        address: Address,
+    ) -> Outcome<()> {
+        let Cause { signal, code, sender, overruns, value } = cause;
+        let [process, user, timer] = match code {
+            libc::SI_TIMER => [0, 0, sender],
+            _ => [sender, self.user_behind(cause), 0],
+        };
+        let (status, value) = if code > 0 { (value as i32, 0) } else { (0, value) };
+        self.machine.memory.fill(address, 0, INFORMATION_SIZE)?;
+        let members =
+            [signal, 0, code, process, user, 0, timer, 0, overruns, 0, status, value as i32];
+        self.store_ints(address, &members)?;
+        Ok(self.store(address + 48, 8, value)?)
     }
 
     /// Performs `wait` while exactly the signals at `mask` are blocked, unless that address is null.
@@ -224,7 +289,8 @@ impl Call<'_> {
     }
 }
 
-fn kill(call: &mut Call<'_>, selector: i32) -> Outcome {
+/// Sends the signal in the second argument, as `sigqueue` does if there is the address of a `value`.
+fn kill(call: &mut Call<'_>, selector: i32, value: Option<Address>) -> Outcome {
     let (signal, receivers) = (call.int(1), call.libc.selected(selector));
     let last = PROCESS_ID + call.libc.kernel.processes.len() as u64;
     if selector != 0 && !(PROCESS_ID..last).contains(&selector.unsigned_abs().into()) {
@@ -233,26 +299,30 @@ fn kill(call: &mut Call<'_>, selector: i32) -> Outcome {
         return error(libc::ESRCH);
     } else if signal != 0 {
         bit_of(signal)?;
+        let mut cause = call.libc.own_cause(signal, libc::SI_USER);
+        if let Some(address) = value {
+            (cause.code, cause.value) = (libc::SI_QUEUE, call.signal_value(address)?);
+        }
         for receiver in receivers {
-            call.libc.post_signal(receiver, call.libc.own_cause(signal, libc::SI_USER));
+            if call.libc.kernel.processes[receiver.0].pending.len() >= MAX_PENDING {
+                return unsupported("a queue of more than 256 signals");
+            }
+            call.libc.post_signal(receiver, cause);
         }
     }
     Ok(0)
 }
 
 fn pthread_kill(call: &mut Call<'_>) -> Outcome {
-    match (call.machine.thread_with(call.argument(0)), call.int(1)) {
-        (None, _) => unsupported("the identifier of a thread that has not been created"),
-        (Some(thread), signal) if thread == call.machine.thread() || signal == 0 => {
-            raise(call, signal)
-        }
-        (Some(thread), signal) => {
+    match (call.thread_argument()?, call.int(1)) {
+        (thread, signal) if thread == call.machine.thread() || signal == 0 => raise(call, signal),
+        (thread, signal) => {
             let (bit, other) = (bit_of(signal)?, &mut call.libc.threads[thread.index()].signals);
             if other.blocked & bit == 0 && call.libc.task.unfinished.iter().all(|it| it.0 != thread)
             {
                 return unsupported("a signal to a thread that does not wait for one");
             }
-            other.pending |= bit;
+            other.add_pending(signal)?;
             call.libc.activate();
             call.libc.kernel.changes += 1;
             Ok(0)

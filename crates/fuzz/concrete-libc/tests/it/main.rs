@@ -6,6 +6,7 @@
 mod installed;
 mod processor;
 mod requirements;
+mod system;
 mod threads;
 
 use std::fs::File;
@@ -241,7 +242,7 @@ fn conversions_that_are_out_of_range() {
 
 #[test]
 fn a_run_ends_where_compilers_differ() {
-    for value in ["0.0 / 0.0", "(unsigned)-1.0", "(unsigned long)(argc * 1e30)"] {
+    for value in ["(unsigned)-1.0", "(unsigned long)(argc * 1e30)"] {
         let text = format!("double x; int main(int argc, char **argv) {{ x = {value}; }}");
         let ending = load(&text).run(&case().into(), 10_000);
         assert!(matches!(ending, Ending::Unsupported(..)), "{value}: {ending:?}");

@@ -34,6 +34,11 @@ int main(void) {
   __asm__("# Two dialects\n\t{subl %1, %0|sub %0, %1}" : "+r"(a) : "r"(a - 7));
   printf("%u\n", a);
 
+  unsigned short control;
+  __asm__ volatile("fnstcw %0" : "=m"(control));
+  __asm__ volatile("fldcw %0" : : "m"(control));
+  printf("%x\n", control);
+
   const char *text = "first";
   __asm__("cmp %1, %2; cmova %3, %0" : "+r"(text) : "r"(0), "r"(state), "r"("second"));
   puts(__builtin_assume_aligned(text, 1));

@@ -14,6 +14,7 @@ int main(void) {
   float small_zero = 0;
   union { unsigned long bits; double real; } payload = {0xfff123456789abcd};
   double values[] = {zero / zero, -(zero / zero), infinity - infinity, zero * infinity, NAN, folded,
+                     0.0 / 0.0, -(0.0f / 0.0f), 0.0L / 0.0L, fma(zero, infinity, 1),
                      small_zero / small_zero, payload.real, sqrt(zero - 1), log(zero - 1),
                      acosh(zero), atanh(zero + 2), asin(zero + 2), fmod(1, zero)};
   for (int i = 0; i < sizeof values / sizeof *values; i++) {
@@ -23,4 +24,8 @@ int main(void) {
     show(values[i] / values[1]);
     show(floor(values[i]));
   }
+  show(fma(0.1, 10, -1) + fmaf(0.1f, 10, -1));
+  show(exp10(3) + drem(7, 2) + scalbln(1, 5) + scalblnf(1, -(1L << 40)) + nextafterf(1, 2));
+  show(lgamma(-0.5) + lgammaf(1));
+  show((lgamma(-0.5), signgam));
 }
