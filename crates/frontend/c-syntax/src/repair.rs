@@ -559,12 +559,15 @@ impl<'s, 't> Checker<'_, 's, 't> {
         )
     }
 
-    /// Handles a non-type name in parameter position: `int (x)` misparsed as a function, or an
-    /// untyped parameter. Returns whether either case applies.
+    /// Handles a non-type name in parameter position: `int (x)`, `int (x[2])` or `int (x(void))` misparsed as
+    /// a function, or an untyped parameter. Returns whether either case applies.
     fn repairs_parameter(&mut self, parameter: Node<'t>) -> Result<bool, ParseError> {
         let [.., owner, list, _] = self.ancestors.as_slice() else { return Ok(false) };
         let (owner, list) = (owner.node, list.node);
-        if parameter.named_children().count() != 1 {
+        let suffixes = parameter.child_by_field("declarator");
+        let has_suffixes = suffixes
+            .is_some_and(|it| matches!(self.text.bytes.get(it.start_byte()), Some(b'(' | b'[')));
+        if parameter.named_children().count() != 1 + usize::from(has_suffixes) {
             return Ok(false);
         }
         let outer = self
@@ -588,7 +591,7 @@ impl<'s, 't> Checker<'_, 's, 't> {
             return Ok(true);
         }
         let is_plain = owner.child_by_field("declarator").is_some_and(|d| d.kind() == "identifier");
-        if owner.kind() != "function_declarator" || !is_plain {
+        if owner.kind() != "function_declarator" || !is_plain || has_suffixes {
             return Ok(false);
         }
         if outer.is_some_and(|above| above.role == Role::Function) {
