@@ -23,6 +23,8 @@ use crate::translations::LastTranslation;
 /// The maximum length of a format literal whose copies are recognised at run time. The limit is
 /// needed because the characters are compared one by one.
 const MAX_COPIED: usize = 128;
+/// The maximum number of characters that one call compares to recognise copies.
+const MAX_COMPARED: usize = 4096;
 
 /// The format argument of a call: its run-time pointer, and the literals that it may denote.
 pub(crate) struct Format {
@@ -60,8 +62,16 @@ pub(crate) fn by_cases<C: Caller, Key: PartialEq>(
     let mut is_complete =
         possible.is_complete && !(is_translated && translations == Translations::OtherCase);
     let mut cases: Vec<Case<'_, Key>> = Vec::new();
+    // A search that has overflowed has lost track of the format, and of what is copied.
+    let mut room = if possible.is_full() { 0 } else { MAX_COMPARED };
+    let mut has_room = |literal: &Literal| {
+        let is_compared = literal.is_copied && literal.units.len() <= MAX_COPIED;
+        let rest = room.checked_sub(if is_compared { literal.units.len() } else { 0 });
+        rest.inspect(|&rest| room = rest).is_some()
+    };
     for literal in &possible.literals {
-        let Some(key) = classify(literal) else {
+        let Some(key) = classify(literal).filter(|_| possible.is_complete || has_room(literal))
+        else {
             is_complete = false;
             continue;
         };

@@ -52,6 +52,13 @@ pub struct PossibleFormats {
     pub messages: Vec<Site>,
 }
 
+impl PossibleFormats {
+    /// Whether no further literal is collected, although there may be some.
+    pub(crate) fn is_full(&self) -> bool {
+        self.literals.len() == MAX_LITERALS && !self.is_complete
+    }
+}
+
 /// An expression of a translation unit.
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
 pub struct Site {
@@ -122,9 +129,7 @@ impl<'a> FormatFlow<'a> {
     /// The string literals that may flow to the expression `format` in the translation unit `file`.
     pub fn possible_formats(&self, file: usize, format: ExprRef) -> PossibleFormats {
         // Once no further literal is collected, the search can only find messages.
-        let is_full =
-            |found: &PossibleFormats| found.literals.len() == MAX_LITERALS && !found.is_complete;
-        let search = || self.search(file, format, |found| is_full(found) && !self.has_messages());
+        let search = || self.search(file, format, |found| found.is_full() && !self.has_messages());
         let mut known = self.possible_formats.borrow_mut();
         known.entry(Site { file, expr: format }).or_insert_with(search).clone()
     }

@@ -246,6 +246,12 @@ impl<'a> Caller for Construct<'_, 'a, Call<'_, 'a>> {
     }
 
     fn possible_formats(&self, format: ExprRef) -> PossibleFormats {
+        // A call through a pointer has a case for many functions. Few of them are meant to get a text here.
+        let is_text = |ty: Type| matches!(ty, Type::Pointer(to) if matches!(*to, Type::Int(_)));
+        if self.syntax.evaluated.is_some() && !is_text(self.lower.unit().type_of(format).decayed())
+        {
+            return self.all_formats(format).unwrap_or_default();
+        }
         self.lower.formats.possible_formats(self.lower.file, format)
     }
 
