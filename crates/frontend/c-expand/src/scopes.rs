@@ -8,11 +8,13 @@
 //! let mut declarations = Declarations::default();
 //! let inside = declarations.add(Alive::NONE, "buffer");
 //! assert_eq!(declarations.bypassed(Alive::NONE, inside), ["buffer"]);
+//! let other = declarations.add(Alive::NONE, "other");
+//! assert_eq!(declarations.common(inside, other), Alive::NONE);
 //! ```
 
 /// The set of the local objects in scope, represented by the index of the last of their
-/// declarations.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+/// declarations. A set is greater than its subsets.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub struct Alive(Option<usize>);
 
 impl Alive {
@@ -34,6 +36,14 @@ impl<T: Clone> Declarations<T> {
     pub fn add(&mut self, before: Alive, object: T) -> Alive {
         self.0.push((before, object));
         Alive(Some(self.0.len() - 1))
+    }
+
+    /// The objects that are in both sets.
+    pub fn common(&self, mut one: Alive, mut other: Alive) -> Alive {
+        while let Some(index) = one.0.max(other.0).filter(|_| one != other) {
+            (one, other) = (one.min(other), self.0[index].0);
+        }
+        one
     }
 
     /// The objects whose declarations a jump bypasses while entering their scope, the innermost first.

@@ -11,12 +11,14 @@ use rustc_hash::FxHashMap;
 use crate::ast::{ExprRef, LabelName, Range};
 use crate::types::Type;
 
+use super::computed_gotos::ComputedGoto;
 use super::object::LifetimeStart;
 
 pub(super) struct Label {
     pub(super) node: NodeId,
-    /// The locals in scope at the label; `None` until the label's definition has been lowered.
-    pub(super) defined: Option<Alive>,
+    /// The locals in scope at the label, and its source offset; `None` until the label's definition has
+    /// been lowered.
+    pub(super) defined: Option<(Alive, u32)>,
 }
 
 #[derive(Default)]
@@ -30,6 +32,7 @@ pub(super) struct Switch {
 }
 
 /// A block, which bounds the lifetimes of its objects.
+#[derive(Clone, Copy, PartialEq, Eq, Hash)]
 pub(super) struct Block {
     pub(super) range: Range,
     /// Whether the block belongs to a statement expression.
@@ -76,8 +79,7 @@ pub(super) struct Cx<'a> {
     pub(super) gotos: Vec<(NodeId, LabelName<'a>, Alive, Range)>,
     /// The labels whose addresses are taken, with the addresses.
     pub(super) label_addresses: Vec<(LabelName<'a>, ExprId)>,
-    /// Pending computed gotos: source node, target address, locals in scope.
-    pub(super) computed_gotos: Vec<(NodeId, ExprId, Alive, Range)>,
+    pub(super) computed_gotos: Vec<ComputedGoto>,
 }
 
 impl Cx<'_> {

@@ -136,7 +136,9 @@ impl Lower<'_> {
                 && (span.file as usize) < self.library
                 && self.preanalysis.is_function_taken(name)
         };
-        (0..self.funcs.len()).map(FuncId::new).filter(is_taken).collect()
+        let find = || Vec::from_iter((0..self.funcs.len()).map(FuncId::new).filter(is_taken));
+        // All functions are defined before the first body is lowered.
+        if self.at_file_scope() { find() } else { self.taken_functions.get_or_init(find).clone() }
     }
 
     /// Records what the compiler knows about the alignment of a member at an offset in bytes, if that is less than its type needs.

@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Labels, `goto`, and GNU labels as values. A computed goto becomes a case split over the
-//! function's address-taken labels, which have addresses like functions.
+//! Labels, `goto`, and GNU labels as values, which have addresses like functions.
 
 use cfa::NodeId;
-use cfa::ir::{CmpOp, Op, Scope as VarScope};
+use cfa::ir::Scope as VarScope;
 
-use crate::ast::{ExprRef, LabelName, Range, StmtRef};
+use crate::ast::{LabelName, Range, StmtRef};
 use crate::error::ParseError;
 use crate::types::Type;
 
@@ -21,7 +20,7 @@ impl<'a> Lower<'a> {
         let node = self.label(name);
         let alive = self.cx.alive;
         let label = self.cx.labels.get_mut(&name).expect("just made");
-        if label.defined.replace(alive).is_some() {
+        if label.defined.replace((alive, range.0)).is_some() {
             return Err(ParseError::new(
                 range.0,
                 format!("a second label '{}'", name.0),
@@ -71,46 +70,12 @@ impl<'a> Lower<'a> {
         }
     }
 
-    /// Lowers the computed `goto *value;`. The case split over the labels is added at the end of
-    /// the function.
-    pub(super) fn goto_value(&mut self, value: ExprRef, range: Range) {
-        let pointer = Type::Pointer(Type::Void.into());
-        let value = self.value(value);
-        let value = self.convert_int(value, &pointer, range);
-        let value = self.saved_as(value, &pointer, range);
-        self.cx.computed_gotos.push((self.cur, value, self.cx.alive, range));
-        self.cur = self.fresh();
-    }
-
     /// Resolves pending jumps once all labels of the function are known.
     pub(super) fn finish_jumps(&mut self, exit: NodeId) {
-        let mut gotos = std::mem::take(&mut self.cx.gotos);
-        let addresses = std::mem::take(&mut self.cx.label_addresses);
-        for (from, value, alive, range) in std::mem::take(&mut self.cx.computed_gotos) {
-            let mut at = from;
-            // The case split is repeated after the unsupported edge, which is then relevant
-            // whenever a label is.
-            for again in [false, true] {
-                for (name, addr) in &addresses {
-                    let cond = self.exprs.cmp(CmpOp::Eq, value, *addr);
-                    let (yes, no) = (self.fresh(), self.fresh());
-                    self.cur = at;
-                    self.assume(cond, yes, no, range);
-                    gotos.push((yes, *name, alive, range));
-                    at = no;
-                }
-                if !again {
-                    let construct = "goto to a value that is not a label of the function".into();
-                    let after = self.fresh();
-                    self.edge(at, after, Op::Unsupported { construct }, range);
-                    at = after;
-                }
-            }
-            self.edge(at, exit, Op::Skip, range);
-        }
-        for (from, name, alive, range) in gotos {
+        self.finish_computed_gotos(exit);
+        for (from, name, alive, range) in std::mem::take(&mut self.cx.gotos) {
             match self.cx.labels.get(&name) {
-                Some(Label { node, defined: Some(at_label) }) => {
+                Some(Label { node, defined: Some((at_label, _)) }) => {
                     self.jump_into(from, *node, alive, *at_label, range)
                 }
                 _ => {

@@ -17,6 +17,7 @@ mod builtin;
 mod call;
 mod caller;
 mod checks;
+mod computed_gotos;
 mod context;
 mod contracts;
 mod control;
@@ -204,6 +205,8 @@ struct Lower<'a> {
     promises: promises::PromiseTable,
     /// The cache of [`Self::used_functions`].
     used_functions: std::cell::OnceCell<Vec<&'a str>>,
+    /// The cache of [`Self::taken_functions`].
+    taken_functions: std::cell::OnceCell<Vec<FuncId>>,
     model: &'a SemanticModel<'a>,
     records: &'a [Record],
     /// The bindings of the declarations that have been lowered, by unit and declaration.
@@ -357,6 +360,7 @@ fn begin<'a>(
         signatures: Vec::new(),
         promises: promises::PromiseTable::new(),
         used_functions: std::cell::OnceCell::new(),
+        taken_functions: std::cell::OnceCell::new(),
         model,
         records: model.records(),
         bindings: units.clone().map(|unit| vec![None; unit.declarations().count()]).collect(),
