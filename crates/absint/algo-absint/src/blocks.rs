@@ -20,6 +20,10 @@ use crate::orders::{EarlyOperand, EarlyOperands};
 /// The maximum number of basic blocks of an innermost loop that counts as small.
 const SMALL_LOOP: usize = 24;
 
+/// The depth of loops up to which the cost of a transfer covers the work that grows with that depth. A state
+/// machine that is written with `goto` may nest as many loops as it has states.
+pub(crate) const USUAL_DEPTH: usize = 16;
+
 /// The index of a basic block in the `Body` of its function.
 pub(crate) type Position = usize;
 
@@ -97,6 +101,8 @@ pub(crate) struct Body {
     pub(crate) blocks: Vec<Block>,
     /// The block at whose end the function returns.
     pub(crate) exit: Option<Position>,
+    /// The number of times that a block was ordered within a loop below the [`USUAL_DEPTH`].
+    pub(crate) deep_orderings: usize,
 }
 
 impl Body {
@@ -373,7 +379,7 @@ impl Functions {
                 live: Vec::new(),
             });
         }
-        let mut body = ordered(Body { func, blocks, exit });
+        let mut body = ordered(func, blocks, exit);
         add_liveness(cfg, &mut body);
         keep_returns_apart(cfg, &mut body);
         body
@@ -381,7 +387,7 @@ impl Functions {
 }
 
 /// Sorts the blocks so that each loop is contiguous and starts with its head.
-fn ordered(Body { func, mut blocks, exit }: Body) -> Body {
+fn ordered(func: FuncId, mut blocks: Vec<Block>, exit: Option<Position>) -> Body {
     enum Task {
         /// Splits these blocks, listed in the order of their discovery, into strongly connected
         /// components, and orders the components.
@@ -389,20 +395,24 @@ fn ordered(Body { func, mut blocks, exit }: Body) -> Body {
         Component(Vec<usize>),
         Close(usize),
     }
-    let (mut order, mut heads) = (Vec::new(), Vec::new());
+    let (mut order, mut heads, mut deep_orderings) = (Vec::new(), Vec::new(), 0);
+    // The node of each block in the current graph.
+    let mut nodes = vec![None; blocks.len()];
     let mut tasks = vec![Task::Decompose((0..blocks.len()).collect())];
     while let Some(task) = tasks.pop() {
         match task {
             Task::Decompose(members) => {
-                let mut graph = DiGraph::<usize, ()>::new();
-                let nodes = Vec::from_iter(members.iter().map(|&block| graph.add_node(block)));
-                for (&node, &block) in nodes.iter().zip(&members) {
-                    let inside = blocks[block]
-                        .successors
-                        .iter()
-                        .filter_map(|it| members.binary_search(it).ok());
-                    inside.for_each(|next| _ = graph.add_edge(node, nodes[next], ()));
+                if heads.len() > USUAL_DEPTH {
+                    deep_orderings += members.len();
                 }
+                let mut graph =
+                    DiGraph::<usize, ()>::with_capacity(members.len(), 2 * members.len());
+                members.iter().for_each(|&block| nodes[block] = Some(graph.add_node(block)));
+                for (node, &block) in graph.node_indices().zip(&members) {
+                    let inside = blocks[block].successors.iter().filter_map(|&it| nodes[it]);
+                    inside.for_each(|next| _ = graph.add_edge(node, next, ()));
+                }
+                members.iter().for_each(|&block| nodes[block] = None);
                 // They come in reverse topological order, and so does the stack.
                 for component in petgraph::algo::kosaraju_scc(&graph) {
                     tasks.push(Task::Component(
@@ -431,7 +441,7 @@ fn ordered(Body { func, mut blocks, exit }: Body) -> Body {
     numbered.sort_by_key(|entry| entry.0);
     let mut blocks = Vec::from_iter(numbered.into_iter().map(|entry| entry.1));
     blocks.iter_mut().flat_map(|block| &mut block.successors).for_each(|it| *it = positions[*it]);
-    Body { func, blocks, exit: exit.map(|exit| positions[exit]) }
+    Body { func, blocks, exit: exit.map(|exit| positions[exit]), deep_orderings }
 }
 
 fn ends_lifetime(op: &Op) -> bool {

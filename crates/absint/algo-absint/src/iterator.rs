@@ -6,14 +6,15 @@ use std::cell::OnceCell;
 use std::collections::BTreeMap;
 use std::ops::Range;
 
-use cfa::{EdgeId, NodeId, Op, Step};
+use cfa::{EdgeId, FuncId, NodeId, Op, Step};
 use cpa_core::domain::{Cfg, Detail, Env, Level};
 use cpa_core::{Cx, PartitionKey, Stop};
 use indexmap::IndexMap;
 use rustc_hash::{FxBuildHasher, FxHashSet};
+use steps::Cost;
 
 use crate::Precision;
-use crate::blocks::{Block, Body, Functions, Position};
+use crate::blocks::{Block, Body, Functions, Position, USUAL_DEPTH};
 use crate::calls::user_call;
 use crate::erased::{AnyDomain, State};
 use crate::findings::{Findings, Log, Recorder, SummaryAlarms, Visit};
@@ -32,6 +33,10 @@ const UNROLLED_ARGUMENTS: u32 = 8;
 const STEPS_FOR_ARGUMENTS: u64 = 1000;
 /// The steps between two polls of the budget.
 const POLL_INTERVAL: u64 = 4096;
+/// The cost of ordering a block within one loop.
+const ORDERING_COST: Cost = Cost::new(100);
+/// The cost of going from a block to the head of its loop.
+const PARENT_COST: Cost = Cost::new(4);
 
 /// The states that wait at the starts of blocks.
 pub(crate) type Frontier = BTreeMap<Position, Vec<State>>;
@@ -63,6 +68,9 @@ pub(crate) struct Pass<'p> {
     pub(crate) transfers: u64,
     /// The edges at which earlier passes have left a check open, once they are needed.
     pub(crate) open_edges: OnceCell<FxHashSet<EdgeId>>,
+    /// The functions whose [deep orderings](Body::deep_orderings) this pass has charged. All passes and threads
+    /// share the blocks, so the one that happens to order them cannot be charged alone.
+    ordered: FxHashSet<FuncId>,
     next_poll: u64,
     /// The step at which the analysis gives up.
     pub(crate) last_step: u64,
@@ -93,6 +101,7 @@ impl<'p> Pass<'p> {
             solver,
             transfers,
             open_edges: OnceCell::new(),
+            ordered: FxHashSet::default(),
             next_poll: 0,
             last_step: u64::MAX,
         }
@@ -176,6 +185,9 @@ impl<'p> Pass<'p> {
     /// Analyses `body` from a `state` at its entry, and returns the states in which the
     /// function returns.
     pub(crate) fn run(&mut self, body: &Body, state: State) -> Result<Vec<State>, Stop> {
+        if body.deep_orderings > 0 && self.ordered.insert(body.func) {
+            steps::charge(ORDERING_COST, body.deep_orderings);
+        }
         let mut frontier = BTreeMap::new();
         self.arrive(body, 0, vec![state], &mut frontier);
         self.sweep(body, 0..body.blocks.len(), &mut frontier)?;
@@ -224,8 +236,9 @@ impl<'p> Pass<'p> {
         while let Some((&first, _)) = frontier.range(range.clone()).next() {
             let ancestors =
                 std::iter::successors(Some(first), |&position| body.blocks[position].parent);
-            let outermost =
-                ancestors.take_while(|position| range.contains(position)).last().unwrap_or(first);
+            let within = ancestors.take_while(|position| range.contains(position));
+            let (depth, outermost) = within.enumerate().last().unwrap_or((0, first));
+            steps::charge(PARENT_COST, depth.saturating_sub(USUAL_DEPTH));
             if self.pass_segment(body, outermost, frontier)? {
                 continue;
             }
