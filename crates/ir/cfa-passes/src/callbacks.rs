@@ -27,7 +27,7 @@ use cfa_analysis::starts_foreign_code;
 use itertools::Itertools;
 use rustc_hash::{FxHashMap, FxHashSet};
 
-use crate::{Annotations, copies};
+use crate::{Annotations, NeedsExternalsInMemory, copies, sections};
 
 /// The most hooks that an assumption lists.
 const MAX_NAMES: usize = 8;
@@ -96,7 +96,7 @@ pub(crate) fn add(
     module: &mut Module,
     annotations: &mut Annotations,
     options: &Options,
-) -> Option<String> {
+) -> Result<Option<String>, NeedsExternalsInMemory> {
     for at in &annotations.callbacks.clients {
         call_library(module, &annotations.callbacks, at.index());
     }
@@ -116,7 +116,7 @@ pub(crate) fn add(
         }
         let mut called = FxHashSet::from_iter(reachable.iter().map(|&at| module.func_of(at)));
         let mut has_changed = false;
-        for (index, callback) in reached(module, annotations, options, &reachable, &called) {
+        for (index, callback) in reached(module, annotations, options, &reachable, &called)? {
             let Annotations { callbacks, stubs, .. } = annotations;
             let (call, func) = (&callbacks.calls[index], callbacks.functions[&callback.object]);
             if let Effects::Refused(at) = call.effects
@@ -152,9 +152,9 @@ pub(crate) fn add(
             }
         }
         if !has_changed {
-            let hooks = hooks?;
+            let Some(hooks) = hooks else { return Ok(None) };
             hooks.call_from_foreign_code(module);
-            return Some(hooks.describe(module));
+            return Ok(Some(hooks.describe(module)));
         }
     }
 }
@@ -342,8 +342,8 @@ fn reached(
     options: &Options,
     reachable: &[usize],
     called: &FxHashSet<FuncId>,
-) -> Vec<(usize, Callback)> {
-    let Annotations { callbacks, pointees, .. } = annotations;
+) -> Result<Vec<(usize, Callback)>, NeedsExternalsInMemory> {
+    let Annotations { callbacks, pointees, linker, .. } = annotations;
     let (mut indices, mut arguments, mut may_find) = (Vec::new(), Vec::new(), false);
     for (index, call) in callbacks.calls.iter().enumerate() {
         if reachable.binary_search(&call.edge.index()).is_ok() {
@@ -360,15 +360,22 @@ fn reached(
     let is_of_interest =
         |&func: &FuncId| is_users(module, func) && (may_find || !called.contains(&func));
     if arguments.is_empty() || !callbacks.functions.values().any(is_of_interest) {
-        return Vec::new();
+        return Ok(Vec::new());
     }
     let mut environment = annotations.environment(options);
     environment.escaping.extend(&arguments);
     let mut expanded = module.clone();
     copies::expand_units(&mut expanded);
-    let found = memory::callbacks(&expanded, &environment, &arguments);
+    // If the program must be lowered again, the sooner that is known the better. But the passes for the linker
+    // and the hardware have yet to say what their pointers point to.
+    let may_stop = !environment.externals_in_memory
+        && module.machine.has_glibc()
+        && module.device_memory.is_empty()
+        && sections::used_symbols(module, linker).is_empty();
+    let found = memory::callbacks(&expanded, &environment, &arguments, may_stop)
+        .ok_or(NeedsExternalsInMemory)?;
     let of_call = |(index, found)| std::iter::repeat(index).zip(found);
-    indices.into_iter().zip(found).flat_map(of_call).collect()
+    Ok(indices.into_iter().zip(found).flat_map(of_call).collect())
 }
 
 /// Whether, judging by types, outside code may reach a function pointer by following pointers from

@@ -14,6 +14,7 @@ use cfa::{
 };
 use cfa_analysis::StackSlots;
 use cfa_flatten::shadow::{Local, Scopes};
+use itertools::Itertools;
 use rustc_hash::FxHashMap;
 use test_assertions::test_assert;
 
@@ -41,6 +42,53 @@ pub(crate) fn escaping_objects(
     Ok(cfa_flatten::shadow::escaping_objects(module, &annotations.scopes, &survey))
 }
 
+/// The addresses of the local objects of a function, indexed by the ranges of their blocks.
+struct Locals {
+    /// Those that live as long as the call.
+    without_block: Vec<ExprId>,
+    /// The blocks, ordered by their starts.
+    blocks: Vec<(Span, Vec<ExprId>)>,
+    /// For each block, the last earlier one that ends later.
+    ending_later: Vec<Option<usize>>,
+}
+
+impl Locals {
+    fn new(locals: Vec<(ExprId, Local)>) -> Self {
+        let mut by_block = locals.into_iter().map(|(at, local)| (local.block, at)).into_group_map();
+        let without_block = by_block.remove(&None).unwrap_or_default();
+        let mut blocks =
+            Vec::from_iter(by_block.into_iter().filter_map(|(block, all)| Some((block?, all))));
+        blocks.sort_unstable_by_key(|(block, _)| (block.start, block.end));
+        let mut ending_later: Vec<Option<usize>> = Vec::new();
+        for (at, (block, _)) in blocks.iter().enumerate() {
+            let mut earlier = std::iter::successors(at.checked_sub(1), |&it| ending_later[it]);
+            let found = earlier.find(|&it| blocks[it].0.end > block.end);
+            ending_later.push(found);
+        }
+        Self { without_block, blocks, ending_later }
+    }
+
+    fn all(&self) -> Vec<ExprId> {
+        self.blocks.iter().flat_map(|(_, all)| all).chain(&self.without_block).copied().collect()
+    }
+
+    /// The objects of the blocks that contain `span` and that `is_wanted` accepts.
+    fn around(&self, span: Span, is_wanted: impl Fn(Span) -> bool) -> Vec<ExprId> {
+        let mut next =
+            self.blocks.partition_point(|(block, _)| block.start <= span.start).checked_sub(1);
+        let mut found = Vec::new();
+        while let Some(at) = next {
+            let (block, objects) = &self.blocks[at];
+            let contains = span.end <= block.end;
+            if contains && is_wanted(*block) {
+                found.extend(objects);
+            }
+            next = if contains { at.checked_sub(1) } else { self.ending_later[at] };
+        }
+        found
+    }
+}
+
 /// Inserts an [`ObjectOp::StorageDead`] after each of the `candidates` among the edges that leaves
 /// the block of a local object, other than by a return.
 pub(crate) fn mark_ends(
@@ -52,6 +100,8 @@ pub(crate) fn mark_ends(
     for (&address, &local) in &scopes.locals {
         of_function.entry(local.func).or_default().push((address, local));
     }
+    let of_function =
+        FxHashMap::from_iter(of_function.into_iter().map(|(func, all)| (func, Locals::new(all))));
     let (leaving, edges, mut ends) = (module.graph.leaving(), &module.graph.edges, Vec::new());
     for at in candidates {
         let (edge, func) = (&edges[at], module.func_of(at));
@@ -65,12 +115,10 @@ pub(crate) fn mark_ends(
         if !ends_main && next_spans.iter().all(is_within_edge) {
             continue;
         }
-        let leaves = |block: Span| {
-            let is_inside = |span: Span| block.start <= span.start && span.end <= block.end;
-            is_inside(edge.span) && !next_spans.iter().copied().all(is_inside)
-        };
-        let dying = locals.iter().filter(|(_, local)| ends_main || local.block.is_some_and(leaves));
-        let dying = Vec::from_iter(dying.map(|&(address, _)| address));
+        let is_left =
+            |block: Span| next_spans.iter().any(|it| it.start < block.start || block.end < it.end);
+        let mut dying = if ends_main { locals.all() } else { locals.around(edge.span, is_left) };
+        dying.sort_unstable();
         if !dying.is_empty() {
             ends.push((at, dying));
         }

@@ -130,7 +130,7 @@ pub(crate) fn allocate(module: &mut Module, linker: &Linker) -> Sections {
 }
 
 /// The variables for the symbols of the `linker` that some edge reads.
-fn used_symbols(module: &Module, linker: &Linker) -> BTreeSet<VarId> {
+pub(crate) fn used_symbols(module: &Module, linker: &Linker) -> BTreeSet<VarId> {
     let mut symbols = BTreeSet::from_iter(linker.symbols.iter().map(|&(var, ..)| var));
     symbols.extend(linker.unplaced.values().flatten());
     let exprs = &module.exprs;

@@ -281,16 +281,18 @@ fn coexisting(objects: &[Named]) -> u64 {
         let bytes = of_blocks.entry(object.block).or_default();
         *bytes = bytes.saturating_add(object.size);
     }
-    let encloses = |outer: Option<Span>, inner: Option<Span>| {
-        outer.is_none_or(|outer| {
-            inner.is_some_and(|inner| outer.start <= inner.start && inner.end <= outer.end)
-        })
-    };
-    let within = |&inner: &Option<Span>| {
-        let around = of_blocks.iter().filter(|&(&outer, _)| encloses(outer, inner));
-        around.fold(0, |sum: u64, (_, &bytes)| sum.saturating_add(bytes))
-    };
-    of_blocks.keys().map(within).max().unwrap_or(0).min(u64::MAX / 2)
+    let everywhere = of_blocks.remove(&None).unwrap_or(0);
+    let mut blocks =
+        Vec::from_iter(of_blocks.into_iter().filter_map(|(block, bytes)| Some((block?, bytes))));
+    blocks.sort_by_key(|(block, _)| (block.start, std::cmp::Reverse(block.end)));
+    let (mut open, mut most) = (Vec::<(Span, u64)>::new(), everywhere);
+    for (inner, bytes) in blocks {
+        open.retain(|(outer, _)| inner.start <= outer.end);
+        open.push((inner, bytes));
+        let around = open.iter().filter(|(outer, _)| inner.end <= outer.end);
+        most = around.fold(everywhere, |sum, &(_, bytes)| sum.saturating_add(bytes)).max(most);
+    }
+    most.min(u64::MAX / 2)
 }
 
 /// Whether a function does nothing after `node` but pass on a result.

@@ -46,12 +46,18 @@ impl Value {
         Value { at: Some(bounded(at)), bits, number: bits != 0, ..Value::default() }
     }
 
+    /// Any number.
+    pub(super) fn any_number() -> Self {
+        Value { at: Some(Congruence::TOP), bits: u64::MAX, number: true, ..Value::default() }
+    }
+
     pub(super) fn pointer(class: usize, offset: i64) -> Self {
         let at = Some(bounded(Congruence::constant(offset.into())));
         Value { class: Some(class), at, bits: u64::MAX, ..Value::default() }
     }
 
     /// A copy of the value with an unknown offset.
+    #[inline]
     pub(super) fn somewhere(self) -> Self {
         Value { at: self.at.map(|_| Congruence::TOP), bits: u64::MAX, ..self }
     }
@@ -314,6 +320,18 @@ impl Classes {
                 (field.start, field.end, field.uniform) = (0, stride, false);
             }
         }
+        // Each character of a string is a field, until a stride makes one field of them all.
+        if let Some((&start, other)) = fields.range(..field.end).next_back()
+            && start <= field.start
+            && field.start < field.end
+            && field.end <= other.end
+            && (!other.uniform || field.uniform && (start, other.end) == (field.start, field.end))
+            && (other.loaded || !field.loaded)
+            && (other.external || !field.external)
+        {
+            self.deferred.push((class, start, field.content));
+            return start;
+        }
         let mut overlapped: Vec<Field> = Vec::new();
         while let Some((&start, other)) = fields.range(..field.end).next_back()
             && field.start < other.end
@@ -406,9 +424,19 @@ impl Classes {
     }
 
     /// Propagates the deferred values into their fields.
+    #[inline]
     pub(super) fn propagate(&mut self) {
+        if !self.deferred.is_empty() {
+            self.store_deferred();
+        }
+    }
+
+    fn store_deferred(&mut self) {
         while let Some((class, offset, value)) = self.deferred.pop() {
             let old = self.field(class, offset).content;
+            if value == old {
+                continue;
+            }
             let new = self.join(old, value);
             if self.differ(old, new) {
                 self.changed.push(self.find(class));

@@ -62,29 +62,35 @@ pub(super) struct PointsTo<'p> {
     pub(super) wild: bool,
     /// Whether a load or a store may go through a pointer that the environment has supplied.
     accesses_unknown: bool,
-    /// Whether the iteration ends once a load or a store may go through a pointer from the
-    /// environment.
-    stops_at_unknown: bool,
+    /// The number of further rounds in which the iteration ends once a load or a store may go through a
+    /// pointer from the environment.
+    stopping_rounds: usize,
     /// The comparisons of an address with a pointer that is made from an input number, each with that address.
     pub(super) guesses: FxHashMap<ExprId, ExprId>,
 }
 
 impl<'p> PointsTo<'p> {
-    pub(super) fn new(input: &'p Input<'p>) -> Self {
-        Self::unsolved(input, Vec::new()).solved()
+    /// Runs the points-to analysis. If it `may_stop`, it does so like [`Self::for_regions`], but only in the
+    /// first round, on which `Environment::escaping` has no effect.
+    pub(super) fn new(input: &'p Input<'p>, may_stop: bool) -> Option<Self> {
+        Self::unless_stopped(input, usize::from(may_stop))
     }
 
     /// Runs the points-to analysis. Returns `None` as soon as it finds a load or store that may go
     /// through a pointer from the environment, unless `Environment::externals_in_memory` is set.
     /// The caller must then lower the module again with that setting.
     pub(super) fn for_regions(input: &'p Input<'p>) -> Option<Self> {
-        let stops_at_unknown = !input.environment.externals_in_memory;
-        Some(Self { stops_at_unknown, ..Self::unsolved(input, Vec::new()) }.solved())
+        Self::unless_stopped(input, MAX_ITERATIONS + 1)
+    }
+
+    fn unless_stopped(input: &'p Input<'p>, rounds: usize) -> Option<Self> {
+        let stopping_rounds = if input.environment.externals_in_memory { 0 } else { rounds };
+        Some(Self { stopping_rounds, ..Self::unsolved(input, Vec::new()) }.solved())
             .filter(|analysis| !analysis.has_stopped())
     }
 
     fn has_stopped(&self) -> bool {
-        self.stops_at_unknown && self.accesses_unknown
+        self.stopping_rounds > 0 && self.accesses_unknown
     }
 
     /// An analysis in which each call of `memcpy` or `memmove` copies field by field, and `memset`
@@ -137,7 +143,7 @@ impl<'p> PointsTo<'p> {
             phase: Phase::Initial,
             converged: false,
             wild: false,
-            stops_at_unknown: false,
+            stopping_rounds: 0,
             accesses_unknown: false,
         }
     }
@@ -160,6 +166,7 @@ impl<'p> PointsTo<'p> {
                     return false;
                 }
             }
+            self.stopping_rounds = self.stopping_rounds.saturating_sub(1);
             self.escape();
             self.propagate_changes();
             if !std::mem::take(&mut self.has_grown) {
@@ -332,7 +339,7 @@ impl<'p> PointsTo<'p> {
     /// An arbitrary value that the environment supplies for a variable.
     fn input_for(&self, var: VarId) -> Value {
         let unknown = self.pointer_vars.contains(var.index());
-        Value { input: true, unknown, ..Value::number(Congruence::TOP) }
+        Value { input: true, unknown, ..Value::any_number() }
     }
 
     fn edge(&mut self, at: usize, op: &Op) {
@@ -501,12 +508,11 @@ impl<'p> PointsTo<'p> {
     /// Abstractly evaluates an expression. The lowering bounds the recursion depth.
     pub(super) fn value(&mut self, id: ExprId) -> Value {
         let mut value = self.evaluate(id);
+        if value.class.is_some() || !self.pointer_exprs.contains(id.index()) {
+            return value;
+        }
         let is_computed = value.number && value.at.is_some_and(|at| at.modulus() != 0);
-        if value.class.is_none()
-            && (value.input || is_computed)
-            && self.pointer_exprs.contains(id.index())
-            && self.has_reached(Phase::Settled)
-        {
+        if (value.input || is_computed) && self.has_reached(Phase::Settled) {
             value.unknown |= value.input;
             value.forged |= is_computed;
         }
@@ -515,7 +521,7 @@ impl<'p> PointsTo<'p> {
 
     fn evaluate(&mut self, id: ExprId) -> Value {
         let exprs = &self.input.module.exprs;
-        let (expr, any) = (exprs.get(id), Value::number(Congruence::TOP));
+        let (expr, any) = (exprs.get(id), Value::any_number());
         match expr.kind {
             ExprKind::Const(value) => Value::number(wrap(Congruence::constant(value), expr.ty)),
             ExprKind::Var(var) => self.read(var),
@@ -589,7 +595,7 @@ impl<'p> PointsTo<'p> {
             PointerExpr::Distance(left, right) => {
                 let (left, right) = (self.value(left), self.value(right));
                 self.classes.unify(left.class, right.class);
-                Value { input: left.input || right.input, ..Value::number(Congruence::TOP) }
+                Value { input: left.input || right.input, ..Value::any_number() }
             }
             PointerExpr::Offset { base, index, scale } => {
                 let (mut base, index) = (self.value(base), self.value(index));
@@ -689,7 +695,7 @@ impl<'p> PointsTo<'p> {
     /// a difference of pointers. The result remembers the class that it derives from.
     fn derived_number(&mut self, value: Value) -> Value {
         let derived = self.classes.unify(value.derived, value.class);
-        Value { derived, bits: value.bits, input: value.input, ..Value::number(Congruence::TOP) }
+        Value { derived, bits: value.bits, input: value.input, ..Value::any_number() }
     }
 }
 

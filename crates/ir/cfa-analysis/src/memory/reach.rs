@@ -130,6 +130,9 @@ impl Walk {
         }
         let searched = &successors(&found.classes, self.searched.iter().copied()) | &self.searched;
         let mut callbacks = BTreeSet::new();
+        if searched.is_empty() && untracked.is_empty() && self.functions.is_empty() {
+            return callbacks;
+        }
         for (&object, func) in functions {
             let class = found.classes.find(object.index());
             let is_stored_there = |&(holder, id): &(usize, PointeeId)| {
@@ -165,15 +168,19 @@ fn may_lead_to_writes(pointee: &Pointee) -> bool {
 
 /// For each of `escapes`, the functions that may be found from it. Fills and copies of units must be
 /// expanded into loads and stores.
+///
+/// If it `may_stop`, the result is `None` as soon as it is evident that [`partition`](super::partition) would
+/// return `None` for the module.
 pub fn callbacks(
     module: &Module,
     environment: &Environment,
     escapes: &[Escape],
-) -> Vec<BTreeSet<Callback>> {
+    may_stop: bool,
+) -> Option<Vec<BTreeSet<Callback>>> {
     let input = &Input::new(module, environment);
-    let found = &mut PointsTo::new(input);
+    let found = &mut PointsTo::new(input, may_stop)?;
     let of_escape = |escape| Walk::new(input, found, escape).callbacks(input, found, escape);
-    escapes.iter().map(of_escape).collect()
+    Some(escapes.iter().map(of_escape).collect())
 }
 
 /// What outside code can reach from the pointer `escape`. `regions` gives the regions of a class

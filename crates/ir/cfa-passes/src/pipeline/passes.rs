@@ -135,7 +135,7 @@ fn assertions(State { module, annotations, sites, .. }: &mut State<'_>) -> PassR
 }
 
 fn callbacks(State { module, annotations, options, results, .. }: &mut State<'_>) -> PassResult {
-    results.assumptions.extend(callbacks::add(module, annotations, options));
+    results.assumptions.extend(callbacks::add(module, annotations, options)?);
     Ok(())
 }
 
