@@ -161,7 +161,7 @@ impl Input {
             firmware,
             ..Options::default()
         };
-        let (mut sources, mut trees) = (Vec::new(), Vec::new());
+        let (mut sources, mut trees, mut earlier) = (Vec::new(), Vec::new(), Vec::new());
         let is_reducible = texts.iter().all(|text| text.is_preprocessed);
         let is_as_given = texts.iter().all(|text| !text.is_preprocessed);
         let follows_markers = purpose != Purpose::Validation && given.spec.is_none();
@@ -171,6 +171,7 @@ impl Input {
             sources.push(Source { name: from_os(&unit.path), text: read.text });
             // Rewriting may replace the text.
             trees.push(read.tree.filter(|_| purpose != Purpose::Rewriting));
+            earlier.push(read.unused);
         }
         for function in &given.vary {
             let mut is_varied = false;
@@ -181,13 +182,13 @@ impl Input {
             }
             if !is_varied {
                 return Err(format!(
-                    "no call of '{function}' passes a string literal, so --vary has nothing to vary; \
-                     name the function to which the test gives its texts"
+                    "no call of '{function}' passes a string literal or a variable that always holds one, so \
+                     --vary has nothing to vary; name the function to which the test gives its texts"
                 ));
             }
             remarks.assumptions.insert(format!(
-                "where an argument is itself a literal, '{function}' may get any text of the same length (the input 0 \
-                 keeps a byte), after which the test ends"
+                "where an argument is a literal or a variable that always holds one, '{function}' may get any text of \
+                 the same length (the input 0 keeps a byte), after which the test ends"
             ));
         }
         let (mut driver, mut answers) = (None, Vec::new());
@@ -295,11 +296,13 @@ impl Input {
         }
         let mut unused = vec![Vec::new(); sources.len()];
         if is_reducible && purpose == Purpose::Verification && contracts.is_empty() {
-            unused = c_syntax::unused_declarations::find(
-                &sources,
-                &roots(given, &options),
-                options.cores,
-            );
+            // A text that has been edited has lost its tree.
+            let earlier =
+                earlier.into_iter().zip(&trees).map(|(it, tree)| it.filter(|_| tree.is_some()));
+            let (roots, earlier) = (roots(given, &options), Vec::from_iter(earlier));
+            let found =
+                c_syntax::unused_declarations::find(&sources, &roots, options.cores, &earlier);
+            unused = found.into_iter().map(|it| it.ranges).collect();
         }
         let has_markers = options.line_markers;
         for (source, unused) in sources.iter().zip(&unused) {

@@ -87,7 +87,7 @@ pub struct InputOptions {
     /// A source file whose functions take the place of those with the same names; may be repeated.
     #[arg(long, value_name = "FILE", help_heading = "Environment")]
     pub stub: Vec<PathBuf>,
-    /// In a unit test, also call this function with other bytes in the string literals that it is passed; may be repeated.
+    /// In a unit test, also call this function with other bytes in the texts that it is passed, as literals or by name; may be repeated.
     #[arg(long, value_name = "FUNCTION", help_heading = "Test cases")]
     pub vary: Vec<String>,
     /// Keep the first of several definitions of a function, and let --remove-function-body name

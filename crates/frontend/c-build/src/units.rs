@@ -6,6 +6,7 @@ use std::sync::Arc;
 
 use c_syntax::ParseTree;
 use c_syntax::lines::{self, Phases};
+use c_syntax::unused_declarations::Unused;
 use file_io::shown;
 use plain_text::to_path;
 
@@ -42,6 +43,8 @@ pub struct Text {
     pub is_preprocessed: bool,
     /// The parse tree, if the text has been parsed to choose the files of a build.
     pub tree: Option<Arc<ParseTree>>,
+    /// The declarations that this tree lacks.
+    pub unused: Option<Unused>,
 }
 
 /// The units of a program in link order, with their texts.
@@ -216,7 +219,7 @@ impl Unit {
             }
             Preprocess::Never => false,
         };
-        Ok(Text { text, is_preprocessed, tree: None })
+        Ok(Text { text, is_preprocessed, ..Text::default() })
     }
 
     /// The output of the preprocessor for the file followed by `appendix`.

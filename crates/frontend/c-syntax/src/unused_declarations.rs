@@ -5,6 +5,8 @@
 //! skip them. This is mark and sweep: whatever has none of a few simple forms is used, and so is each
 //! item that declares a word of a used one. Words have no scopes or name spaces here.
 
+use std::sync::Arc;
+
 use cfa::Source;
 use rustc_hash::{FxHashMap, FxHashSet};
 
@@ -13,32 +15,42 @@ use crate::mangling::MANGLED;
 use crate::parallel;
 use crate::tokens::{Token, is_word, tokenize};
 
+/// The most names that are searched in a text to spare a second analysis of it.
+const MAX_SEARCHES: usize = 32;
+
 /// The keywords without a leading underscore that a parenthesis may follow in a declaration.
-const KEYWORDS: &str = "alignas asm bool char const double extern float inline int long restrict \
-    short signed static static_assert typeof typeof_unqual unsigned void volatile";
+#[rustfmt::skip]
+const KEYWORDS: [&str; 21] = [
+    "alignas", "asm", "bool", "char", "const", "double", "extern", "float", "inline", "int", "long", "restrict",
+    "short", "signed", "static", "static_assert", "typeof", "typeof_unqual", "unsigned", "void", "volatile",
+];
 
 /// The specifiers without a leading underscore that a typedef name or a tag may follow.
-const BEFORE_TYPES: &str =
-    "const constexpr enum extern inline static struct thread_local typedef union volatile";
+#[rustfmt::skip]
+const BEFORE_TYPES: [&str; 11] = [
+    "const", "constexpr", "enum", "extern", "inline", "static", "struct", "thread_local", "typedef", "union",
+    "volatile",
+];
 
 /// Whether a declaration with this token matters although its name is not used.
 fn has_effect(token: &str) -> bool {
     token.starts_with('#')
-        || matches!(
-            token.trim_matches('_'),
-            "alias"
-                | "copy"
-                | "ifunc"
-                | "weakref"
-                | "constructor"
-                | "destructor"
-                | "section"
-                | "used"
-                | "interrupt"
-                | "signal"
-                | "Static_assert"
-                | "static_assert"
-        )
+        || token.len() >= "copy".len()
+            && matches!(
+                token.trim_matches('_'),
+                "alias"
+                    | "copy"
+                    | "ifunc"
+                    | "weakref"
+                    | "constructor"
+                    | "destructor"
+                    | "section"
+                    | "used"
+                    | "interrupt"
+                    | "signal"
+                    | "Static_assert"
+                    | "static_assert"
+            )
 }
 
 fn is_name(token: &str) -> bool {
@@ -216,12 +228,10 @@ fn function_name<'t>(head: &[&'t str], is_type: bool) -> Option<&'t str> {
     let (specifiers, name, parameters, may_be_misread) = match split_at_group(head, "(")? {
         ([specifiers @ .., name], parameters, []) => {
             // `const __float128 (x)` declares a variable.
-            let may_be_keyword =
-                name.starts_with('_') || KEYWORDS.split(' ').any(|word| word == *name);
+            let may_be_keyword = name.starts_with('_') || KEYWORDS.contains(name);
             // So do `static T (x)` and `struct s (x)`.
-            let may_be_type = specifiers.iter().all(|word| {
-                word.starts_with('_') || BEFORE_TYPES.split(' ').any(|before| before == *word)
-            });
+            let may_be_type =
+                specifiers.iter().all(|word| word.starts_with('_') || BEFORE_TYPES.contains(word));
             (specifiers, name, parameters, may_be_keyword || may_be_type)
         }
         (specifiers, group @ ([name] | ["*", name]), rest) if group.len() == 1 || is_type => {
@@ -291,12 +301,40 @@ fn unused_in(text: &str, roots: &FxHashSet<&str>) -> Vec<Range> {
     ranges
 }
 
-/// For each source, the ascending byte ranges of the declarations at file scope that nothing uses,
-/// so that the parser can skip them. Uses at most `cores` cores.
+/// The declarations at file scope that nothing in a unit uses.
+#[derive(Clone)]
+pub struct Unused {
+    /// Their ascending byte ranges, which the parser can skip.
+    pub ranges: Vec<Range>,
+    /// The names that have counted as used.
+    kept: Arc<FxHashSet<String>>,
+}
+
+impl Unused {
+    /// Whether this result for `text` is also that for the names `kept`: it has none of those that differ.
+    fn holds_for(&self, text: &str, kept: &FxHashSet<String>) -> bool {
+        let has_word = |word: &String| {
+            text.contains(word)
+                && text.match_indices(word).any(|(at, _)| {
+                    !text[..at].ends_with(is_word) && !text[at + word.len()..].starts_with(is_word)
+                })
+        };
+        let differing = Vec::from_iter(self.kept.symmetric_difference(kept));
+        differing.len() <= MAX_SEARCHES && !differing.into_iter().any(has_word)
+    }
+}
+
+/// The unused declarations of each source. Uses at most `cores` cores, and those of the `earlier` results
+/// for the same texts that still hold.
 ///
 /// A declaration of one of the `roots` counts as used. So does a function whose name ends a mangled
 /// name in the roots or in any source.
-pub fn find(sources: &[Source], roots: &[&str], cores: u32) -> Vec<Vec<Range>> {
+pub fn find(
+    sources: &[Source],
+    roots: &[&str],
+    cores: u32,
+    earlier: &[Option<Unused>],
+) -> Vec<Unused> {
     let mut kept = FxHashSet::from_iter(roots.iter().copied());
     let texts = sources.iter().map(|source| &*source.text).chain(roots.iter().copied());
     for text in texts.filter(|text| text.contains(MANGLED)) {
@@ -304,7 +342,14 @@ pub fn find(sources: &[Source], roots: &[&str], cores: u32) -> Vec<Vec<Range>> {
             kept.extend(name.match_indices('_').map(|(at, _)| &name[at + 1..]));
         }
     }
-    parallel::map(cores, sources.len(), |unit| unused_in(&sources[unit].text, &kept))
+    let owned = Arc::new(FxHashSet::from_iter(kept.iter().map(|&name| name.to_owned())));
+    parallel::map(cores, sources.len(), |unit| {
+        let text = &sources[unit].text;
+        match earlier.get(unit) {
+            Some(Some(found)) if found.holds_for(text, &owned) => found.clone(),
+            _ => Unused { ranges: unused_in(text, &kept), kept: Arc::clone(&owned) },
+        }
+    })
 }
 
 #[cfg(test)]
@@ -312,8 +357,8 @@ mod tests {
     use super::*;
 
     fn unused(text: &str) -> Vec<&str> {
-        let ranges = find(&[Source { name: "a.c".into(), text: text.into() }], &["root"], 1);
-        ranges[0].iter().map(|&(start, end)| &text[start as usize..end as usize]).collect()
+        let found = find(&[Source { name: "a.c".into(), text: text.into() }], &["root"], 1, &[]);
+        found[0].ranges.iter().map(|&(start, end)| &text[start as usize..end as usize]).collect()
     }
 
     #[test]
@@ -322,6 +367,15 @@ mod tests {
         let second = "static inline int d(void) { return a(1); }";
         let text = format!("{first} int c(void);\n{second}\nint e(void) {{ return c(); }}");
         assert_eq!(unused(&text), [first, second]);
+    }
+
+    #[test]
+    fn an_earlier_result_is_kept_unless_a_new_root_occurs() {
+        let sources = &[Source { name: "a.c".into(), text: "int remain(void);".into() }];
+        let earlier = &[find(sources, &[], 1, &[]).pop()];
+        let kept = |root| Arc::clone(&find(sources, &[root], 1, earlier)[0].kept);
+        assert!(kept("main").is_empty());
+        assert_eq!(find(sources, &["remain"], 1, earlier)[0].ranges, []);
     }
 
     #[test]

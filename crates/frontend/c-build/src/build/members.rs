@@ -208,8 +208,9 @@ impl<'a> Reader<'a> {
         let found = parallel::map(self.cores, sources.len(), |index| {
             let source = &sources[index..=index];
             let parse = || {
-                let declarations = unused_declarations::find(source, &self.roots, 1).remove(0);
-                Box::new(c_syntax::parse_with_recovery(&source[0].text, Skipped::new(declarations)))
+                let unused = unused_declarations::find(source, &self.roots, 1, &[]).remove(0);
+                let skipped = Skipped::new(unused.ranges.clone());
+                Box::new((c_syntax::parse_with_recovery(&source[0].text, skipped), unused))
             };
             let kept = || self.settings.cache?.symbols(&source[0].text, &keys[index]);
             members[index].obstacle.is_none().then(|| kept().ok_or_else(parse))
@@ -217,10 +218,11 @@ impl<'a> Reader<'a> {
         for (index, found) in found.into_iter().enumerate() {
             let (member, source) = (&mut members[index], &sources[index]);
             if let Some(found) = found {
-                let interface = found.or_else(|tree| {
+                let interface = found.or_else(|parsed| {
+                    let (trees, unused) = *parsed;
                     let (mut ast, parse_tree) =
-                        (*tree).map_err(|error| error.locate(source, true))?;
-                    member.text.tree = Some(parse_tree);
+                        trees.map_err(|error| error.locate(source, true))?;
+                    (member.text.tree, member.text.unused) = (Some(parse_tree), Some(unused));
                     if member.has_common_symbols(&options[index]) {
                         make_common(&mut ast);
                     }
