@@ -36,6 +36,9 @@ pub struct Reproducer {
     pub commands: Vec<String>,
     /// The call that has to fail, as a phrase such as "call number 3 of `malloc`".
     pub failing_call: Option<String>,
+    /// What that call does if it reports no ordinary error, as a phrase such as "transfer only one byte".
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub mishap: Option<String>,
     /// A sentence that says whether the violation needs a signal or a particular schedule of threads.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub timing: Option<String>,
@@ -55,7 +58,10 @@ impl Reproducer {
     pub fn lines(&self) -> Vec<String> {
         let mut lines = vec![match &self.failing_call {
             Some(call) => {
-                format!("To reproduce it, let {call} fail, and run your build in an empty folder:")
+                let mishap = self.mishap.as_deref().unwrap_or("fail");
+                format!(
+                    "To reproduce it, let {call} {mishap}, and run your build in an empty folder:"
+                )
             }
             None => "To reproduce it, run your build in an empty folder:".into(),
         }];

@@ -16,7 +16,8 @@
 //! give a stream a buffer, `ANY_EXIT_HANDLER` if code may run when the process ends, and
 //! `UNMODELLED_SYNCHRONISATION` if threads may wait for each other in ways that no model shows.
 //! `ANY_SLEEP` stands for the functions whose entries say `sleeps`. `UNUSUAL_MAPPING` holds unless each
-//! call of `mmap` evidently asks for an ordinary mapping. The name of a [`Fact`] stands for its functions.
+//! call of `mmap` evidently asks for an ordinary mapping. `DIRECTORY_NAME` holds if a literal spells a path
+//! that can only name a directory. The name of a [`Fact`] stands for its functions.
 
 use c_sema::symbols::Symbols;
 use c_spec::Fact;
@@ -26,7 +27,7 @@ use cfa::plain_name;
 use rustc_hash::FxHashSet;
 
 use crate::aliases::target_of;
-use crate::format::literal_format;
+use crate::format::{literal_format, literal_text};
 use crate::locale::is_null;
 use crate::mappings::is_ordinary_mapping;
 use crate::threads::hides_synchronisation;
@@ -55,6 +56,19 @@ fn may_pass(ast: &Ast<'_>, functions: &[&str], at: usize, part: &[u8]) -> bool {
         let text = args.get(at).and_then(|&arg| literal_format(ast, arg));
         text.is_some_and(|text| !text.windows(part.len()).any(|window| window == part))
     })
+}
+
+/// Whether a file has a literal such as `"spool/"` or `"%s/."`, or passes only dots to a function
+/// that removes a directory.
+fn spells_directory(ast: &Ast<'_>) -> bool {
+    let mut literals = ast.exprs.iter().filter_map(|(expr, _)| literal_text(expr));
+    let mut removals = ast.calls_by_name().filter(|(name, _)| matches!(*name, "rmdir" | "remove"));
+    literals
+        .any(|text| matches!(text[..], [.., _, b'/'] | [.., b'/', b'.'] | [.., b'/', b'.', b'.']))
+        || removals.any(|(_, args)| {
+            let path = args.first().and_then(|&arg| literal_format(ast, arg));
+            path.is_some_and(|path| path.iter().all(|byte| b"./".contains(byte)))
+        })
 }
 
 /// Whether a translation unit may pass a non-null buffer to `setvbuf`, `setbuf` or `setbuffer`.
@@ -126,6 +140,7 @@ impl<'a> Uses<'a> {
             let mapping = Fact::CreatesMapping.functions();
             let is_ordinary = passes_only(ast, mapping, |args| is_ordinary_mapping(ast, args));
             names.extend((!is_ordinary).then_some("UNUSUAL_MAPPING"));
+            names.extend(spells_directory(ast).then_some("DIRECTORY_NAME"));
             names.extend(lends_buffer(ast).then_some("OWN_BUFFER"));
             names.extend(ast.hooks.iter().any(|(_, it)| it.at_exit).then_some("ANY_EXIT_HANDLER"));
         }

@@ -9,7 +9,12 @@ use cfa::{Exprs, IntTy, MachineModel};
 
 /// The bytes of a format argument, if it is a literal.
 pub fn literal_format(ast: &Ast<'_>, arg: ExprRef) -> Option<Vec<u8>> {
-    let Expr::Str(text) = ast.expr(arg) else { return None };
+    literal_text(ast.expr(arg))
+}
+
+/// The same for an expression.
+pub(crate) fn literal_text(expr: &Expr<'_>) -> Option<Vec<u8>> {
+    let Expr::Str(text) = expr else { return None };
     let (units, IntTy { bits: 8, .. }) = strings::string(text, IntTy::INT)? else { return None };
     Some(units.into_iter().map(|unit| unit as u8).take_while(|unit| *unit != 0).collect())
 }

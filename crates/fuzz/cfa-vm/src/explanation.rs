@@ -108,6 +108,7 @@ impl Machine {
         match access.fault {
             Fault::DoubleFree => format!("{name} is freed again"),
             Fault::InvalidFree if offset == 0 => format!("{name} is not on the heap"),
+            Fault::InvalidPointer => format!("the page at offset {offset} of {name} is protected"),
             Fault::InvalidFree => format!("the pointer is at offset {offset} of {name}"),
             _ => format!("access to {} at offset {offset} of {name}", count(access.size, "byte")),
         }

@@ -56,7 +56,9 @@ pub use instruction::{
     Arguments, Binary, Counter, Global, Instruction, Interval, Pc, Place, Register, Relation, Width,
 };
 pub use machine::{Checkpoint, ImageId, Library, Machine, POLL_INTERVAL, Position};
-pub use memory::{Address, Contents, ForeignOwner, ForeignPiece, InvalidAccess, Kind, Memory};
+pub use memory::{
+    Address, Contents, ForeignOwner, ForeignPiece, InvalidAccess, Kind, Memory, Protection,
+};
 pub use observer::{
     Alarm, Event, Initialisation, InputId, MemoryEvent, Observer, Occasion, Races, SharedObserver,
     Step, Uses,

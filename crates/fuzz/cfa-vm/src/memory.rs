@@ -10,9 +10,11 @@
 //! therefore misses the object there, unless that is very large.
 //!
 //! An object has storage only for the prefix that has been accessed, so a large buffer costs what the
-//! program uses of it. An undo log takes memory back to a checkpoint.
+//! program uses of it. An undo log takes memory back to a checkpoint. Parts of an object may have a
+//! [`Protection`] of their own.
 
 mod foreign;
+mod pages;
 mod processes;
 mod variants;
 
@@ -25,6 +27,7 @@ use cfa_passes::{Executable, Storage, World};
 
 pub(crate) use self::foreign::Foreign;
 pub use self::foreign::{ForeignOwner, ForeignPiece};
+pub use self::pages::Protection;
 pub(crate) use self::processes::MemoryImage;
 use crate::code::Code;
 use crate::failure::{Resource, Stop};
@@ -103,6 +106,9 @@ pub(crate) struct Object {
     /// if the object is dead.
     bytes: Vec<u8>,
     pub(crate) address: Address,
+    /// The same as `address`, or 0 if loads must take the slow path.
+    start_for_loads: Address,
+    pages: Option<Box<pages::Pages>>,
     /// Whether the object is writable and need not be saved to the undo log first.
     is_ready_for_writes: bool,
     pub(crate) is_constant: bool,
@@ -184,6 +190,8 @@ pub struct Memory {
     pub(crate) alarms: RefCell<Vec<Alarm>>,
     /// The memory of the installed libraries, once the program uses any.
     pub(crate) foreign: Option<Box<Foreign>>,
+    /// Whether an access that a [`Protection`] forbids would kill the process now. If not, it ends the run.
+    pub are_page_faults_fatal: bool,
 }
 
 /// An access that starts in a member array, and ends behind it.
@@ -213,6 +221,7 @@ impl Memory {
             objects.push(Object {
                 bytes: declared.table.as_ref().map_or(Vec::new(), |table| table.bytes.clone()),
                 address: code.addresses[index],
+                start_for_loads: code.addresses[index],
                 is_ready_for_writes: true,
                 is_live: true,
                 size: declared.size,
@@ -247,6 +256,7 @@ impl Memory {
             observers: Vec::new(),
             alarms: RefCell::default(),
             foreign: None,
+            are_page_faults_fatal: false,
         }
     }
 
@@ -265,6 +275,11 @@ impl Memory {
         (object.is_constant, object.is_ready_for_writes) = (true, false);
     }
 
+    /// Whether a pointer is derived from an object that is read-only as a whole.
+    pub fn is_constant(&self, pointer: Address) -> bool {
+        self.window_of_object(pointer).is_some_and(|window| self.objects[window].is_constant)
+    }
+
     /// The fast path of a load: the `N` bytes at `address` in the object of `pointer`. `None` if
     /// they are not within the object's stored bytes, so that the slow path must decide.
     #[inline(always)]
@@ -274,7 +289,7 @@ impl Memory {
         address: Address,
     ) -> Option<[u8; N]> {
         let object = self.objects.get(self.layout.window_of(pointer))?;
-        let offset = address.wrapping_sub(object.address) as usize;
+        let offset = address.wrapping_sub(object.start_for_loads) as usize;
         object.bytes.get(offset..)?.first_chunk().copied()
     }
 
@@ -289,7 +304,7 @@ impl Memory {
         let object = self
             .objects
             .get_mut(self.layout.window_of(pointer))
-            .filter(|it| it.is_ready_for_writes)?;
+            .filter(|it| it.is_ready_for_writes && it.pages.is_none())?;
         let offset = address.wrapping_sub(object.address) as usize;
         object.bytes.get_mut(offset..)?.first_chunk_mut()
     }
@@ -313,7 +328,9 @@ impl Memory {
             for number in [object.address, object.size, object.bytes.len() as u64] {
                 image.extend(number.to_le_bytes());
             }
-            image.extend(&object.bytes);
+            // The members of a stream after its flags only mirror the state of the library.
+            let length = if object.kind == Kind::STREAM { 4 } else { usize::MAX };
+            image.extend(&object.bytes[..length.min(object.bytes.len())]);
             image.push(object.padding);
         }
         image
@@ -432,6 +449,12 @@ impl Memory {
             _ if !object.is_live => Fault::UseAfterFree,
             _ if offset > object.size || size > object.size - offset => outside,
             _ if is_write && object.is_constant => Fault::WriteToConstant,
+            _ if let Some(pages) = &object.pages
+                && let Some(fault) =
+                    self.page_fault(pages, address..address + size, is_write)? =>
+            {
+                fault
+            }
             _ => return Ok((window, offset)),
         };
         Err(invalid(fault, Some(window)))
@@ -504,7 +527,7 @@ impl Memory {
         size: u64,
     ) -> Result<&mut [u8], Stop> {
         let (window, offset) = self.access(pointer, address, size, true)?;
-        self.object_mut(window);
+        self.object_mut(window).record_write(offset, size);
         self.store_prefix(window, offset + size)?;
         Ok(&mut self.objects[window].bytes[offset as usize..][..size as usize])
     }
@@ -613,6 +636,9 @@ impl Memory {
             }
             length += part.len() as u64;
         }
+        if self.objects[window].pages.is_some() {
+            self.check(address, address, limit.min(length + 1), false)?;
+        }
         self.notify(MemoryEvent::Scan { address, size: limit.min(length + 1) });
         if limit == u64::MAX {
             self.note_overrun(address, length + 1, Fault::OutOfBoundsRead);
@@ -636,7 +662,7 @@ impl Memory {
         let (target, to_offset) = self.check(to, to, size, true)?;
         self.note_overrun(to, size, Fault::OutOfBoundsWrite);
         self.note_overrun(from, size, Fault::OutOfBoundsRead);
-        self.object_mut(target);
+        self.object_mut(target).record_write(to_offset, size);
         self.store_prefix(source, from_offset + size)?;
         self.store_prefix(target, to_offset + size)?;
         self.moved_bytes += size;
@@ -659,6 +685,7 @@ impl Memory {
         let (window, offset) = self.access(to, to, size, true)?;
         self.note_overrun(to, size, Fault::OutOfBoundsWrite);
         let object = self.object_mut(window);
+        object.record_write(offset, size);
         let stored = object.bytes.len() as u64;
         if offset <= stored && offset + size == object.size {
             object.padding = byte;
@@ -699,9 +726,12 @@ impl Memory {
         bytes.resize(size.min(stored) as usize, pattern);
         self.stored_bytes += bytes.len();
         self.moved_bytes += bytes.len() as u64;
+        let address = self.layout.start_in(window, align);
         *object = Object {
             bytes,
-            address: self.layout.start_in(window, align),
+            address,
+            start_for_loads: address,
+            pages: None,
             is_ready_for_writes: true,
             is_constant: false,
             is_live: true,
@@ -712,7 +742,6 @@ impl Memory {
             created_at: self.site,
             ended_at: None,
         };
-        let address = object.address;
         self.notify(MemoryEvent::Create { address, size, contents });
         Ok(address)
     }

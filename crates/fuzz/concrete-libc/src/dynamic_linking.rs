@@ -10,7 +10,7 @@ use cfa_vm::{Address, Contents, Kind};
 
 use crate::call::{Call, Outcome, unsupported};
 use crate::descriptors::WORKING_DIRECTORY;
-use crate::file_system::NodeKind;
+use crate::file_system::{Links, NodeKind};
 use crate::host;
 use crate::library::{Definition, function};
 
@@ -115,8 +115,8 @@ fn origin_of(call: &mut Call<'_>, name: &[u8]) -> Outcome<Option<Origin>> {
     {
         return Ok(Some(Origin::Glibc));
     } else if is_path && !name.contains(&b'$') {
-        let path = call.libc.resolve_at(WORKING_DIRECTORY, name, true).ok();
-        let node = path.and_then(|path| call.libc.lookup(&path));
+        let place = call.libc.resolve_at(WORKING_DIRECTORY, name, Links::Followed).ok();
+        let node = place.and_then(|place| place.node);
         let is_built = node.is_some_and(|it| call.libc.files.node(it).kind == NodeKind::File)
             && !is_installed
             && name.ends_with(b".so");

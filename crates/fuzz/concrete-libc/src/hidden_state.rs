@@ -4,6 +4,7 @@
 
 use cfa_vm::Address;
 
+use crate::file_system::{Device, NodeKind};
 use crate::library::{Definition, Libc};
 use crate::{characters, math, printf, scanf, strings, wide_strings};
 
@@ -33,11 +34,10 @@ impl Libc {
             return None;
         }
         let mut state = vec![self.lasting_changes, self.next_token];
-        state.extend(self.descriptors.files.iter().map(|file| file.position as u64));
-        for stream in &self.streams.open {
-            state.push(stream.pushed.len() as u64);
-            state.extend(stream.pushed.iter().copied().map(u64::from));
-        }
+        let files = self.descriptors.files.iter();
+        let files = files.filter(|it| self.files.kind(it.node) != NodeKind::Device(Device::Output));
+        state.extend(files.map(|file| file.position as u64));
+        self.describe_streams(&mut state);
         Some(state)
     }
 
@@ -45,7 +45,7 @@ impl Libc {
     pub(crate) fn pointers(&self) -> Vec<Address> {
         let blocks = self.inflations.iter().flat_map(|inflation| &inflation.blocks);
         let own = [self.next_token, self.environment, self.scanner.next_letter];
-        let buffers = self.streams.open.iter().filter_map(|it| Some(it.backing?.buffer));
+        let buffers = self.streams.open.iter().filter_map(|it| Some(it.backing.as_ref()?.buffer));
         self.kept.iter().chain(blocks).copied().chain(own).chain(buffers).collect()
     }
 }

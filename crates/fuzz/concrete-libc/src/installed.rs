@@ -315,9 +315,11 @@ impl Call<'_> {
         self.libc.calls_by_libraries += 1;
         let mut call = Call { machine: self.machine, libc: self.libc, arguments };
         let was_pinned = std::mem::replace(&mut call.libc.task.is_pinned, true);
-        let result =
-            (definition.run)(&mut call).or_else(|error| call.retry_in_glibc(definition, error));
+        let result = call.synchronise_mappings().map_err(Error::from).and_then(|()| {
+            (definition.run)(&mut call).or_else(|error| call.retry_in_glibc(definition, error))
+        });
         call.libc.task.is_pinned = was_pinned;
+        call.synchronise_mappings()?;
         result
     }
 }

@@ -12,16 +12,17 @@
 //! | `waiting`, `peers` | calls that wait; what the world outside does meanwhile |
 //! | `processes`, `programs` | `fork` and `wait`; the stand-ins for other programs |
 //! | `channels`, `polling`, `events` | pipes, and the transfers of all special files; `select`, `poll` and `epoll`; counters and timers |
-//! | `unflushed` | the bytes in pipes and sockets that a real stream would still buffer |
+//! | `buffering` | what the buffers of streams need from these |
 //! | `sockets`, `socket_options`, `messages` | connections; their settings; `send` and `recv` |
 //! | `names`, `interfaces` | name lookup; the loopback interface, also through netlink |
 //! | `timers`, `settings` | the timers that send signals; `prctl` and scheduling |
 //! | `terminal`, `users`, `properties` | `<termios.h>`; identities and permissions; further properties of the system |
 
+mod buffering;
 pub(crate) mod channels;
 mod events;
 mod interfaces;
-mod messages;
+pub(crate) mod messages;
 mod names;
 mod peers;
 mod polling;
@@ -33,7 +34,6 @@ mod socket_options;
 mod sockets;
 mod terminal;
 mod timers;
-mod unflushed;
 pub(crate) mod users;
 pub(crate) mod waiting;
 
@@ -70,14 +70,11 @@ pub(crate) struct Kernel {
     /// All processes that there have been; none while the kernel is inactive.
     pub(crate) processes: Vec<Record>,
     queues: Vec<channels::Queue>,
-    unflushed: Vec<unflushed::Unflushed>,
     sockets: Vec<sockets::Socket>,
     pollers: Vec<Vec<polling::Interest>>,
     pub(crate) terminal: Option<terminal::Terminal>,
     peers: peers::Progress,
     pub(crate) locks: Vec<crate::locks::RangeLock>,
-    /// The contents of the shared mappings at the latest change of processes.
-    shared_memory: Vec<Vec<u8>>,
     /// The number of calls that have found nothing to do, and were not to wait.
     fruitless_calls: u32,
     /// How the first process has ended.
@@ -105,8 +102,6 @@ pub(crate) struct Task {
     pub(crate) lacks_caller: bool,
     lender: Option<Box<processes::Lender>>,
     fork_handlers: Vec<[Address; 3]>,
-    /// The address of each shared mapping, with its position in [`Kernel::shared_memory`].
-    pub(crate) shared_mappings: Vec<(Address, usize)>,
     programs: programs::Handles,
     pub(crate) credentials: users::Credentials,
     properties: properties::Properties,

@@ -35,6 +35,7 @@
 //! | `observations`, `failures` | what a run has asked of its test case; calls that fail, also in a real build |
 //! | `hidden_state` | what the observers of leaks and of repeated states must know about the library |
 //! | `file_system`, `descriptors`, `paths`, `directories` | files in memory, and the POSIX functions on them |
+//! | `mappings` | `mmap`, and the protection of pages |
 //! | `streams`, `printf`, `scanf`, `messages` | `<stdio.h>`, and the functions that print errors |
 //! | `heap`, `strings`, `numbers`, `characters`, `math`, `sorting`, `zlib` | computations |
 //! | `argz` | vectors of strings |
@@ -72,6 +73,7 @@ mod library;
 mod limits;
 mod locks;
 mod long_double;
+mod mappings;
 mod math;
 mod messages;
 mod multibyte;

@@ -16,8 +16,10 @@ use crate::call::{Call, Errno, Error, Outcome};
 use crate::choices::Choices;
 use crate::descriptors::Descriptors;
 use crate::directories::Directory;
-use crate::file_system::{FileSystem, NodeId, RealFiles};
+use crate::failures::{SIZE_POSITION, Transfer};
+use crate::file_system::{FileSystem, RealFiles};
 use crate::kernel::{self, Kernel, Task};
+use crate::mappings::Mappings;
 use crate::observations::Observations;
 use crate::options::Scanner;
 use crate::process::{Entry, Options};
@@ -66,6 +68,10 @@ pub(crate) struct Definition {
     pub(crate) injected_error: Option<Errno>,
     /// The position of the stream argument whose error indicator is set by an injected failure.
     pub(crate) failing_stream: Option<usize>,
+    /// See [`Self::may_be_short`].
+    pub(crate) transfer: Option<Transfer>,
+    /// See [`Self::interruptible`].
+    pub(crate) is_interruptible: bool,
 }
 
 /// Defines the library function with the space-separated `names` and the implementation `run`. By
@@ -81,6 +87,8 @@ pub(crate) const fn function(names: &'static str, run: fn(&mut Call<'_>) -> Outc
         result_on_error: -1,
         injected_error: None,
         failing_stream: None,
+        transfer: None,
+        is_interruptible: false,
     }
 }
 
@@ -117,6 +125,17 @@ impl Definition {
         Self { injected_error: Some(Errno(error)), ..self }
     }
 
+    /// Declares that a test case may make the function transfer fewer bytes than it could.
+    pub(crate) const fn may_be_short(self, transfer: Transfer) -> Self {
+        Self { transfer: Some(transfer), ..self }
+    }
+
+    /// Declares that a test case may let a signal end the wait of the function, which then fails
+    /// without an effect.
+    pub(crate) const fn interruptible(self) -> Self {
+        Self { is_interruptible: true, ..self }
+    }
+
     /// Declares that an injected failure sets the error indicator of the stream argument at
     /// `position`.
     pub(crate) const fn on_stream(self, position: usize) -> Self {
@@ -131,6 +150,7 @@ static DEFINITIONS: LazyLock<FxHashMap<&str, &Definition>> = LazyLock::new(|| {
         catalogues::FUNCTIONS,
         characters::FUNCTIONS,
         descriptors::FUNCTIONS,
+        descriptors::transfers::FUNCTIONS,
         directories::FUNCTIONS,
         drivers::FUNCTIONS,
         crate::dynamic_linking::FUNCTIONS,
@@ -139,6 +159,7 @@ static DEFINITIONS: LazyLock<FxHashMap<&str, &Definition>> = LazyLock::new(|| {
         limits::FUNCTIONS,
         locks::FUNCTIONS,
         crate::long_double::FUNCTIONS,
+        crate::mappings::FUNCTIONS,
         math::FUNCTIONS,
         messages::FUNCTIONS,
         multibyte::FUNCTIONS,
@@ -146,6 +167,8 @@ static DEFINITIONS: LazyLock<FxHashMap<&str, &Definition>> = LazyLock::new(|| {
         crate::operations::FUNCTIONS,
         options::FUNCTIONS,
         paths::FUNCTIONS,
+        paths::attributes::FUNCTIONS,
+        paths::entries::FUNCTIONS,
         printf::FUNCTIONS,
         process::FUNCTIONS,
         scanf::FUNCTIONS,
@@ -269,8 +292,9 @@ pub(crate) struct Libc {
     pub(crate) catalogues: catalogues::Catalogues,
     /// The argument of the latest `setlogmask` that has changed the mask.
     pub(crate) log_mask: Option<i32>,
-    /// The live mappings of files, each with its file.
-    pub(crate) mappings: Vec<(Address, NodeId)>,
+    pub(crate) mappings: Mappings,
+    /// The function of the current call, while a signal of the test case could let that call fail.
+    pub(crate) interruptible: Option<LibraryFunction>,
     /// The pointers that functions such as `setvbuf` have been given to keep.
     pub(crate) kept: Vec<Address>,
     /// The number of writes to files, and of calls after which no earlier state may come back.
@@ -354,11 +378,29 @@ impl Library for Libc {
             machine.memory.watch_members(&mut self.members);
         }
         let mut call = Call { machine, libc: self, arguments };
-        let result =
-            call.inject_failure(function, definition).and_then(|()| import.call(&mut call));
+        if call.libc.mappings.is_used {
+            // The kernel answers a protected page with `EFAULT`.
+            call.follow_mappings(import.is_repeatable && definition.injected_error.is_none())?;
+        }
+        let result = match call.inject_failure(function, definition) {
+            Ok(false) => import.call(&mut call),
+            Ok(true) => {
+                let mut arguments = arguments.to_vec();
+                arguments[SIZE_POSITION] = 1;
+                import.call(&mut Call {
+                    machine: call.machine,
+                    libc: call.libc,
+                    arguments: &arguments,
+                })
+            }
+            Err(error) => Err(error),
+        };
         let mut result = result.or_else(|error| call.retry_in_glibc(definition, error));
         if has_members {
             call.machine.check_members(result.is_ok());
+        }
+        if call.libc.mappings.is_used {
+            call.follow_mappings(true)?;
         }
         if call.libc.kernel.is_active() {
             let is_interruptible =

@@ -101,6 +101,7 @@ fn warn_with_cause(call: &mut Call<'_>, position: usize, values: Values) -> Outc
 
 /// Implements `error`. The text `place` follows the name of the program.
 fn gnu_error(call: &mut Call<'_>, format_position: usize, place: &[u8]) -> Outcome {
+    call.flush_before_message()?;
     let mut parts = Vec::new();
     if let Some(print_name @ 1..) = call.variable("error_print_progname", 8)? {
         call.call_back(print_name, &[])?;

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use cfa::{EdgeId, Span};
 use cfa_vm::{Address, InputId};
-use test_case::{Act, Arrival, Bytes, EntryKind, FailingCall, Part};
+use test_case::{Act, Arrival, Bytes, EntryKind, FailingCall, Mishap, Part};
 
 /// The maximum length of each list of details in the observations of a run, such as the missing
 /// paths.
@@ -72,9 +72,10 @@ pub(crate) enum Demand {
     Required,
 }
 
-/// A call with its two innermost callers, so that the users of a wrapper such as `xmalloc` count apart.
+/// A call with its two innermost callers, so that the users of a wrapper such as `xmalloc` count apart,
+/// and what may happen to it.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Default, Debug)]
-pub struct CallSite(pub(crate) [Span; 3]);
+pub struct CallSite(pub(crate) [Span; 3], pub(crate) Mishap);
 
 /// A call of the library, and the handler of a signal that may arrive as it returns, or the signal
 /// that it waits for.

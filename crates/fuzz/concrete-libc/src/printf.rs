@@ -117,7 +117,11 @@ fn to_stream(call: &mut Call<'_>, values: Values) -> Outcome {
 
 fn to_descriptor(call: &mut Call<'_>, values: Values) -> Outcome {
     let text = call.format(1, values)?;
-    call.write(call.int(0), &text)
+    // glibc writes through a stream of its own, which goes on after a short count.
+    match call.write(call.int(0), &text)? {
+        count if count < text.len() as u64 => unsupported("a 'dprintf' of which only a part fits"),
+        count => Ok(count),
+    }
 }
 
 fn to_buffer(call: &mut Call<'_>, format_position: usize, size: u64, values: Values) -> Outcome {

@@ -390,6 +390,12 @@ impl Process {
     fn finish(&mut self, status: Result<u64, Stop>) -> Stop {
         let stop = Call { machine: &mut self.machine, libc: &mut self.libc, arguments: &[] }
             .conclude(status);
+        if self.libc.observations.is_detailed
+            && (self.libc.options.entry == Entry::FuzzTarget
+                || !matches!(stop, Stop::Exit(_) | Stop::Signal(_)))
+        {
+            self.libc.reveal_pending_output();
+        }
         // The module of the modelled world has checks for leaks of its own.
         let is_concrete = self.machine.code().executable().world == World::Concrete;
         if is_concrete
@@ -474,9 +480,7 @@ impl Call<'_> {
     /// `argc`, `argv` and `envp`.
     fn create_arguments(&mut self) -> Result<[u64; 3], Stop> {
         let case = Rc::clone(&self.libc.case);
-        if let Some(input) = self.libc.descriptors.node_of(0) {
-            self.libc.files.node(input).touch(case.input_modified.into());
-        }
+        self.libc.date_first_nodes();
         self.libc.log_in();
         let vector = self.create_vector("the argument vector", &case.arguments, Part::Argument)?;
         let environment =
@@ -543,6 +547,7 @@ impl Call<'_> {
         for &destructor in &code.executable().symbols.destructors {
             self.machine.call(self.libc, destructor, &[])?;
         }
+        self.finish_streams()?;
         Err(Stop::Exit(status).into())
     }
 }

@@ -10,7 +10,7 @@ use crate::library::{Definition, function};
 use crate::long_double::LongDouble;
 use crate::numbers::Integer;
 use crate::printf::{Length, ValueReader, Values, take_number, take_position};
-use crate::streams::Standard;
+use crate::streams::{Progress, Standard};
 
 /// The fixed work that is charged for a call of a `scanf` function, in instructions.
 const WORK: u64 = 100;
@@ -62,6 +62,16 @@ struct Scan {
     unmatched_format: Vec<u8>,
     /// The rest of the line at which that directive has failed.
     unmatched_text: Vec<u8>,
+}
+
+impl Progress for Scan {
+    fn consumed(&self) -> usize {
+        self.consumed
+    }
+
+    fn has_seen_end(&self) -> bool {
+        self.has_seen_end
+    }
 }
 
 impl Scan {
@@ -315,12 +325,7 @@ fn from_stream(
     values: Values,
 ) -> Outcome {
     let format = call.string_argument(format_position)?;
-    call.fill(stream, &|text| !Scan::of(text, &format).has_seen_end)?;
-    let scan = call.peek(stream, |text| Scan::of(text, &format))?;
-    call.skip(stream, scan.consumed)?;
-    if scan.has_seen_end {
-        call.note_end(stream)?;
-    }
+    let scan = call.scan_stream(stream, |text| Scan::of(text, &format))?;
     assign(call, scan, ValueReader::new(values, format_position))
 }
 

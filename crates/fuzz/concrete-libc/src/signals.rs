@@ -11,7 +11,7 @@ use test_case::Arrival;
 
 use crate::call::{Call, Errno, Error, Outcome, error, returning_errno, unsupported};
 use crate::kernel::waiting::OnSignal;
-use crate::library::{Definition, function};
+use crate::library::{Definition, Libc, function};
 use crate::observations::ArrivalSite;
 
 /// The sizes of `sigset_t` and of `struct sigaction`, which starts with the handler and the set.
@@ -150,7 +150,48 @@ impl ThreadSignals {
     }
 }
 
+impl Libc {
+    /// Whether a signal can come from outside now.
+    fn may_get_signal(&self, signal: i32) -> bool {
+        // Only children and timers send their signals.
+        match signal {
+            libc::SIGALRM => self.task.timers.signals().any(|(own, _)| own == signal),
+            libc::SIGVTALRM | libc::SIGPROF | libc::SIGCHLD => false,
+            _ => !FAULTS.contains(&signal),
+        }
+    }
+}
+
 impl Call<'_> {
+    /// The actions whose handlers a signal from outside may start now.
+    fn actions_for_arrivals(&self) -> Vec<Action> {
+        // Such a signal has no value, on which the handler of a program that sends values may rely.
+        let mut imports = self.machine.code().imports().iter();
+        let mut actions = self.libc.signals.actions.clone();
+        actions.retain(|it| self.libc.signals.may_arrive(it));
+        if actions.iter().any(|it| it.flags & libc::SA_SIGINFO != 0)
+            && imports.any(|it| matches!(&**it, "timer_create" | "sigqueue"))
+        {
+            actions.retain(|it| it.flags & libc::SA_SIGINFO == 0);
+        }
+        actions
+    }
+
+    /// For each handler, a signal from outside with which a waiting call would fail. Some calls do
+    /// that `despite_restart`.
+    pub(crate) fn interrupting_signals(&self, despite_restart: bool) -> Vec<i32> {
+        let mut actions = self.actions_for_arrivals();
+        actions.retain(|it| {
+            self.libc.may_get_signal(it.signal)
+                && (despite_restart || it.flags & libc::SA_RESTART == 0)
+                // These come from a write of the process itself.
+                && !matches!(it.signal, libc::SIGPIPE | libc::SIGXFSZ)
+        });
+        actions.sort_by_key(|it| (it.handler, it.signal));
+        actions.dedup_by_key(|it| it.handler);
+        actions.iter().map(|it| it.signal).collect()
+    }
+
     /// Whether the test case lets `signal` arrive at this call, which is an `occurrence` of `function`.
     /// Notes that it could. Signals with the same `receiver` are taken to have the same effect.
     fn arrives(
@@ -161,13 +202,7 @@ impl Call<'_> {
         occurrence: u32,
     ) -> bool {
         let (code, libc) = (self.machine.code(), &mut *self.libc);
-        // Only children and timers send their signals.
-        let has_cause = match signal {
-            libc::SIGALRM => libc.task.timers.signals().any(|(own, _)| own == signal),
-            libc::SIGVTALRM | libc::SIGPROF | libc::SIGCHLD => false,
-            _ => !FAULTS.contains(&signal),
-        };
-        if !has_cause {
+        if !libc.may_get_signal(signal) {
             return false;
         }
         let (function, span) =
@@ -199,16 +234,9 @@ impl Call<'_> {
         {
             return Ok(());
         }
-        // A signal from outside has no value, on which the handler of such a program may rely.
-        let sends_values =
-            || code.imports().iter().any(|it| matches!(&**it, "timer_create" | "sigqueue"));
-        let mut actions = self.libc.signals.actions.clone();
-        actions.retain(|it| it.flags & libc::SA_SIGINFO == 0 || !sends_values());
         let mut due = None;
-        for action in actions {
-            if self.libc.signals.may_arrive(&action)
-                && self.arrives(action.signal, action.handler, function, occurrence)
-            {
+        for action in self.actions_for_arrivals() {
+            if self.arrives(action.signal, action.handler, function, occurrence) {
                 due = Some(action);
             }
         }
@@ -224,6 +252,14 @@ impl Signals {
     /// Whether a signal would run a function of the program.
     pub(crate) fn has_handlers(&self) -> bool {
         self.actions.iter().any(|action| action.handler > IGNORE)
+    }
+
+    /// The sets of the signals that are blocked, ignored, and caught.
+    pub(crate) fn masks(&self) -> [u64; 3] {
+        let set = |has: fn(Address) -> bool| {
+            self.actions.iter().filter(|it| has(it.handler)).map(|it| 1 << (it.signal - 1)).sum()
+        };
+        [self.own.blocked, set(|it| it == IGNORE), set(|it| it > IGNORE)]
     }
 
     /// Whether a test case may start the handler of `action` now.

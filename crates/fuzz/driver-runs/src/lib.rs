@@ -18,7 +18,7 @@ use cfa_passes::Executable;
 use cfa_vm::{Code, Failure, FailureKind};
 use concrete_libc::{Generator, Options, Process, is_allocation};
 use rustc_hash::FxHashMap;
-use test_case::{Bytes, Entry, EntryKind, FailingCall, Source, Stream, TestCase};
+use test_case::{Bytes, Entry, EntryKind, FailingCall, Mishap, Source, Stream, TestCase};
 
 pub use crate::examples::run_example;
 use crate::tracer::Tracer;
@@ -70,10 +70,11 @@ impl Runner for DriverProcess {
         let tapes = Tapes(self.choosing_edges.iter().filter_map(tape).collect());
         let tapes = Rc::new(RefCell::new(tapes));
         self.process.set_generator(Some(tapes.clone()));
-        let failure = choices
-            .failing
-            .clone()
-            .map(|it| FailingCall { function: it.function, occurrence: it.occurrence });
+        let failure = choices.failing.clone().map(|it| FailingCall {
+            function: it.function,
+            occurrence: it.occurrence,
+            mishap: Mishap::Error,
+        });
         let empty_file = Entry::new(EntryKind::File, Bytes::default());
         let files = Arc::new([(STREAM_FILE.as_bytes().into(), empty_file)].into());
         let code = Arc::clone(self.process.machine().code());

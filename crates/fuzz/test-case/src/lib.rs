@@ -127,6 +127,29 @@ pub struct FailingCall {
     pub function: Arc<str>,
     /// Which of the program's own calls of `function` fails, counted from 1.
     pub occurrence: u32,
+    /// How it fails.
+    #[serde(default, skip_serializing_if = "Mishap::is_error")]
+    pub mishap: Mishap,
+}
+
+/// How a [`FailingCall`] fails.
+#[derive(
+    Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default, Serialize, Deserialize,
+)]
+pub enum Mishap {
+    /// It reports an error, such as `ENOMEM` or `EIO`.
+    #[default]
+    Error,
+    /// It transfers only one byte.
+    ShortCount,
+    /// The handler of this signal runs while the call waits, and the call reports `EINTR`.
+    Interruption(i32),
+}
+
+impl Mishap {
+    fn is_error(&self) -> bool {
+        *self == Self::Error
+    }
 }
 
 /// A sequence of bytes in a test case.

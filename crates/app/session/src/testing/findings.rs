@@ -11,6 +11,7 @@ use itertools::Itertools;
 use report::path::PathStep;
 use report::schedule::ScheduledStep;
 use report::{CALLER_ROLE, MAX_CALLERS, Priority, Reproducer, SourceMap, Violation};
+use test_case::Mishap;
 
 /// The kind to report for a `check` that `finding` fails. The fault that the run observed takes
 /// precedence, since the kind of the check may only approximate it.
@@ -66,7 +67,17 @@ pub(crate) fn violation(
     };
     let mut related =
         Vec::from_iter(failure.related.iter().map(|&(span, role)| (span, role.to_owned())));
-    let role = if case.failure.is_some() { "this call fails" } else { "the signal arrives here" };
+    let (role, mishap) = match case.failure.as_ref().map(|it| it.mishap) {
+        Some(Mishap::Error) => ("this call fails", None),
+        Some(Mishap::ShortCount) => {
+            ("this call transfers only one byte", Some("transfer only one byte".into()))
+        }
+        Some(Mishap::Interruption(signal)) => {
+            let mishap = format!("be interrupted by {} (EINTR)", signal_name(signal));
+            ("a signal interrupts this call", Some(mishap))
+        }
+        None => ("the signal arrives here", None),
+    };
     related.extend(failed_call.map(|span| (span, role.to_owned())));
     related.extend(
         earlier_failure.iter().map(|it| (it.span, format!("before that: {}", description(it)))),
@@ -98,6 +109,7 @@ pub(crate) fn violation(
             .failure
             .as_ref()
             .map(|it| format!("call number {} of `{}`", it.occurrence, it.function)),
+        mishap,
         timing: timing(finding),
         uninitialized: finding.uninitialised_use.map(|span| checked.location(span).to_string()),
         names_outside_path: !case.outside_paths().is_empty(),
@@ -115,13 +127,16 @@ pub(crate) fn violation(
     }
 }
 
+fn signal_name(signal: i32) -> String {
+    signal_hook::low_level::signal_name(signal).map_or(format!("Signal {signal}"), String::from)
+}
+
 /// A sentence on the signal or the schedule that `finding` needs; `None` if it involves neither.
 fn timing(finding: &Finding) -> Option<String> {
     if let Some(test_case::Arrival { signal, function, occurrence }) =
         &finding.case.schedule.arrival
     {
-        let name = signal_hook::low_level::signal_name(*signal);
-        let name = name.map_or(format!("Signal {signal}"), String::from);
+        let name = signal_name(*signal);
         let event = if &**function == test_case::Arrival::WAIT { "waits" } else { "returns" };
         let schedule = match finding.schedule_need {
             ScheduleNeed::Particular => ", under a particular schedule",

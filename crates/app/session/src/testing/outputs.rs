@@ -143,7 +143,7 @@ impl Results<'_> {
                     .warnings
                     .push(format!("the sample {command:?} {}", self.phrase(&run.ending)));
             }
-            if let Ending::Exit(1..) = run.ending {
+            if let Ending::Exit(1..) | Ending::Signal(_) = run.ending {
                 summary.notes.push(format!("the sample {command:?} {}", self.phrase(&run.ending)));
             }
             let (exit_code, ending) = match &run.ending {

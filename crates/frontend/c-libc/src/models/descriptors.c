@@ -245,12 +245,20 @@ ssize_t __transmit(int file, const void *buffer, size_t count, const void *desti
   return length > 0 && length < count ? length : count;
 }
 
-// Opens a file. O_RDONLY is 0, O_WRONLY is 1, and O_TMPFILE has the bit 0x400000.
+// The descriptors on which the program has opened a file that was empty then. Proofs do not rely on them.
+unsigned long long *__emptied_descriptors(void) {
+  static unsigned long long set;
+  return &set;
+}
+
+// Opens a file. O_RDONLY is 0, O_WRONLY is 1, O_EXCL is 0x80, O_TRUNC is 0x200, and O_TMPFILE has the bit 0x400000.
 int __open_file(int flags) {
   if (__status()) return -1;
   if (flags & 0x400000) __over_approximate("whether a temporary file yields what the program has written to it");
   int access_mode = flags & 3;
-  return __descriptor(access_mode < 2 ? access_mode + 1 : 3);
+  int file = __descriptor(access_mode < 2 ? access_mode + 1 : 3);
+  IF_USED(lseek) if (flags & 0x280) *__emptied_descriptors() |= __descriptor_bit(file);
+  return file;
 }
 
 int open(const char *path, int flags, ...) { return __open_file(flags); }
@@ -263,7 +271,7 @@ int openat(int directory, const char *path, int flags, ...) {
   return file;
 }
 
-int creat(const char *path, unsigned mode) { return __open_file(1); }
+int creat(const char *path, unsigned mode) { return __open_file(0x201); }
 
 // Linux releases the descriptor even if the call fails.
 int close(int file) {
@@ -326,6 +334,7 @@ off_t lseek(int file, off_t offset, int whence) {
   IF_USED(socket) __expect_no_socket(file);
   // Only the size of the file, for SEEK_END, is an input.
   if (whence != 0 && (whence != 2 || offset > 0)) __over_approximate("result of 'lseek' from the current position");
+  if (whence == 2 && *__emptied_descriptors() & __descriptor_bit(file)) __over_approximate("the size of a file that the program has written");
   // Positions in some files, such as /proc/self/mem, may be negative.
   if (whence == 1 && __is_unusual()) return -1 - __position();
   if (whence != 0) {
@@ -366,15 +375,22 @@ int isatty(int file) {
 
 int access(const char *path, int mode) { return __status(); }
 
-int unlink(const char *path) { return __status(); }
+// The result of a call that creates or removes an entry. A final slash or dot may rule out its success.
+int __status_of_entry(void) {
+  if (__status()) return -1;
+  IF_USED(DIRECTORY_NAME) __over_approximate("whether a call can succeed on a path with a final slash or dot");
+  return 0;
+}
 
-int remove(const char *path) { return __status(); }
+int unlink(const char *path) { return __status_of_entry(); }
 
-int rename(const char *from, const char *to) { return __status(); }
+int remove(const char *path) { return __status_of_entry(); }
 
-int mkdir(const char *path, unsigned mode) { return __status(); }
+int rename(const char *from, const char *to) { return __status_of_entry(); }
 
-int rmdir(const char *path) { return __status(); }
+int mkdir(const char *path, unsigned mode) { return __status_of_entry(); }
+
+int rmdir(const char *path) { return __status_of_entry(); }
 
 int chdir(const char *path) { return __status(); }
 

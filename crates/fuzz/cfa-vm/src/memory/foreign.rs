@@ -236,7 +236,9 @@ impl Memory {
         let size = bytes.len() as u64;
         let (window, offset) = self.check(address, address, size, true)?;
         self.store_prefix(window, offset + size)?;
-        self.object_mut(window).bytes[offset as usize..][..bytes.len()].copy_from_slice(bytes);
+        let object = self.object_mut(window);
+        object.record_write(offset, size);
+        object.bytes[offset as usize..][..bytes.len()].copy_from_slice(bytes);
         self.assume_initialised(address, size);
         Ok(())
     }

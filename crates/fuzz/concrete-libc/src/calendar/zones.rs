@@ -11,7 +11,7 @@ use tz::{LocalTimeType, TimeZone, TimeZoneSettings};
 
 use crate::call::{Call, Outcome, error, unsupported};
 use crate::descriptors::WORKING_DIRECTORY;
-use crate::file_system::NodeKind;
+use crate::file_system::{Links, NodeKind};
 
 const ZONE_FOLDER: &[u8] = b"/usr/share/zoneinfo";
 /// The variables that describe the zone.
@@ -175,8 +175,8 @@ impl Call<'_> {
             [b'/', ..] => setting.to_vec(),
             _ => [folder.as_deref().unwrap_or(ZONE_FOLDER), b"/", setting].concat(),
         };
-        let path = self.libc.resolve_at(WORKING_DIRECTORY, &name, true).ok();
-        let file = path.and_then(|path| self.libc.lookup(&path));
+        let place = self.libc.resolve_at(WORKING_DIRECTORY, &name, Links::Followed).ok();
+        let file = place.and_then(|place| place.node);
         let file = file.filter(|&it| self.libc.files.node(it).kind == NodeKind::File);
         match file.and_then(|it| TimeZone::from_tz_data(self.libc.contents(it).0).ok()) {
             Some(rules) if rules.as_ref().leap_seconds().is_empty() => Ok(rules),

@@ -3,7 +3,7 @@
 
 use std::ops::RangeInclusive;
 
-use super::{Descriptors, OpenFile, Slot};
+use super::{Descriptors, Slot};
 use crate::call::Errno;
 
 /// The least number of entries in a table of descriptors.
@@ -46,7 +46,8 @@ impl Descriptors {
 
     /// Like `dup2`. The target stays open in another program even if it is the source.
     pub(crate) fn copy(&mut self, from: i32, to: i32) -> Result<(), Errno> {
-        self.bind(to, Slot { file: self.index_of(from)?, closes_on_exec: false })
+        let file = self.slot(from)?.file;
+        self.bind(to, Slot { file, closes_on_exec: false })
     }
 
     pub(crate) fn close_all(&mut self, range: RangeInclusive<i32>) {
@@ -61,21 +62,5 @@ impl Descriptors {
                 _ = self.close(descriptor);
             }
         }
-    }
-
-    /// Adds an open file that only the library knows. Returns a negative number that serves as its descriptor.
-    pub(crate) fn add_hidden(&mut self, file: OpenFile) -> i32 {
-        self.files.push(file);
-        i32::MIN + (self.files.len() - 1) as i32
-    }
-
-    #[cold]
-    pub(super) fn index_of_hidden(&self, descriptor: i32) -> Result<usize, Errno> {
-        let index = descriptor.abs_diff(i32::MIN) as usize;
-        self.files
-            .get(index)
-            .filter(|it| it.flags & super::flags::HIDDEN != 0)
-            .map(|_| index)
-            .ok_or(Errno(libc::EBADF))
     }
 }

@@ -105,6 +105,12 @@ impl Queue {
         (self.capacity + self.claimed).checked_sub(self.unread().len())
     }
 
+    /// Lets `count` further bytes fit.
+    pub(super) fn widen(&mut self, count: usize) {
+        self.claimed =
+            self.claimed.max((self.unread().len() + count).saturating_sub(self.capacity));
+    }
+
     /// The number of bytes with which writers wait.
     fn excess(&self) -> usize {
         self.unread().len().saturating_sub(self.capacity + self.claimed)
@@ -248,8 +254,9 @@ impl Libc {
             return error(EINVAL);
         }
         self.activate();
-        let node = self.files.add(Node::new(NodeKind::Special(special), &[], 0o600));
-        Ok(self.descriptors.add(node, mode | flags::READ_WRITE, None)? as u64)
+        let permissions = if let Special::Socket(_) = special { 0o777 } else { 0o600 };
+        let node = self.files.add(Node::new(NodeKind::Special(special), &[], permissions));
+        Ok(self.descriptors.add(node, mode | flags::READ_WRITE)? as u64)
     }
 
     /// Returns the descriptors for reading and for writing of a new pipe.
@@ -259,8 +266,8 @@ impl Libc {
         self.kernel.queue(queue).first_unaware_file = usize::MAX;
         let kind = NodeKind::Special(Special::Pipe(queue));
         let node = self.files.add(Node::new(kind, &[], 0o600));
-        let reading = self.descriptors.add(node, mode | flags::READ_ONLY, None)?;
-        let writing = self.descriptors.add(node, mode | flags::WRITE_ONLY, None);
+        let reading = self.descriptors.add(node, mode | flags::READ_ONLY)?;
+        let writing = self.descriptors.add(node, mode | flags::WRITE_ONLY);
         Ok([reading, writing.inspect_err(|_| _ = self.descriptors.close(reading))?])
     }
 
@@ -341,8 +348,9 @@ impl Call<'_> {
         let open = |call: &mut Self| Ok(call.libc.open(directory, name, mode, permissions)? as u64);
         self.once_then(open, |call, descriptor| {
             if let Some(Special::Pipe(queue)) = call.libc.special(descriptor as i32)
-                && mode & flags::NON_BLOCKING == 0
-                && !name.starts_with(b"/dev/")
+                && mode & (flags::NON_BLOCKING | flags::PATH) == 0
+                && let Some(node) = call.libc.descriptors.node_of(descriptor as i32)
+                && call.libc.files.node(node).is_named()
             {
                 let other = if mode & flags::ACCESS_MODE == flags::READ_ONLY {
                     flags::WRITE_ONLY
@@ -404,11 +412,6 @@ impl Call<'_> {
         buffers: &[(Address, u64)],
         limit: usize,
     ) -> Outcome<usize> {
-        let room = buffers.iter().map(|&(_, size)| size).fold(0, u64::saturating_add);
-        let is_short = (self.libc.kernel.queue(id).unread().len() as u64) < room;
-        if is_short && self.libc.kernel.awaits_flush(id) {
-            return unsupported("a read of bytes that a stream has not flushed");
-        }
         let (queue, mut count) = (self.libc.kernel.queue(id), 0);
         let bytes = &queue.unread()[..limit.min(queue.unread().len())];
         for &(address, size) in buffers {
@@ -441,7 +444,7 @@ impl Call<'_> {
     }
 
     /// Reads the bytes that a special file has now, and returns their number.
-    pub(crate) fn take_queued(&mut self, special: Special, buffers: &[(Address, u64)]) -> Outcome {
+    fn take_queued(&mut self, special: Special, buffers: &[(Address, u64)]) -> Outcome {
         let queue = self.libc.kernel.incoming(special).ok_or(Errno(EINVAL))?;
         let count = self.copy_out(queue, buffers, usize::MAX)?;
         if count > 0 {
@@ -476,9 +479,6 @@ impl Call<'_> {
     /// Implements `write` on any descriptor, and returns the number of bytes written.
     pub(crate) fn write(&mut self, descriptor: i32, bytes: &[u8]) -> Outcome {
         match self.libc.special(descriptor) {
-            None if self.libc.is_memory_stream(descriptor) => {
-                self.write_to_memory(descriptor, bytes)
-            }
             None | Some(Special::Terminal(_)) => {
                 self.libc.write(descriptor, bytes).map(|()| bytes.len() as u64)
             }
@@ -574,7 +574,7 @@ fn pipe(call: &mut Call<'_>, mode: i32) -> Outcome {
     Ok(call.store(call.argument(0), 8, reading as u64 | (writing as u64) << 32).map(|()| 0)?)
 }
 
-fn mkfifo(call: &mut Call<'_>, directory: i32, position: usize) -> Outcome {
+pub(crate) fn mkfifo(call: &mut Call<'_>, directory: i32, position: usize) -> Outcome {
     call.libc.activate();
     let kind = NodeKind::Special(Special::Pipe(call.libc.kernel.new_queue(PIPE_CAPACITY)));
     crate::paths::create(

@@ -12,6 +12,7 @@ use super::interfaces::LOOPBACK_INDEX;
 use super::sockets::{Link, Socket, SocketId, as_seen_in};
 use super::waiting::{KERNEL, OnSignal, is_paused};
 use crate::call::{Call, Errno, Error, Outcome, error, unsupported};
+use crate::failures::Transfer;
 use crate::file_system::NodeKind;
 use crate::library::{Definition, Libc, function};
 
@@ -42,21 +43,22 @@ pub(super) const FUNCTIONS: &[Definition] = &[
             (target(call, name, name_size)?, call.machine.memory.read(buffer, size)?.to_vec());
         call.send(call.int(0), &bytes, call.int(3), target, Vec::new())
     })
-    .may_fail(libc::ENOBUFS),
+    .may_fail(libc::ENOBUFS)
+    .may_be_short(Transfer::Send)
+    .interruptible(),
     function("recv recvfrom", |call| {
         let [_, buffer, size, _, name, name_size] = call.arguments();
         let received = call.receive(call.int(0), &[(buffer, size)], call.int(3))?;
         call.store_sized(&received.sender, name, name_size).map(|_| received.count)
     })
     .repeatable()
-    .may_fail(ECONNRESET),
+    .may_fail(ECONNRESET)
+    .may_be_short(Transfer::Receive)
+    .interruptible(),
     function("sendmsg", sendmsg),
     function("recvmsg", recvmsg),
-    function("readv", readv),
-    function("writev", |call| {
-        let bytes = gather(call, call.argument(1), call.int(2) as u64)?;
-        call.write(call.int(0), &bytes)
-    }),
+    function("readv", readv).interruptible(),
+    function("writev", writev),
     function("sendfile", |call| {
         copy_range(call, call.int(0), call.int(1), call.argument(2), call.argument(3))
     }),
@@ -298,7 +300,12 @@ fn gather(call: &mut Call<'_>, vector: Address, count: u64) -> Outcome<Vec<u8>> 
     Ok(bytes)
 }
 
-fn readv(call: &mut Call<'_>) -> Outcome {
+pub(crate) fn writev(call: &mut Call<'_>) -> Outcome {
+    let bytes = gather(call, call.argument(1), call.int(2) as u64)?;
+    call.write(call.int(0), &bytes)
+}
+
+pub(crate) fn readv(call: &mut Call<'_>) -> Outcome {
     let (descriptor, buffers) = (call.int(0), buffers(call, call.argument(1), call.int(2) as u64)?);
     match call.libc.special(descriptor) {
         Some(special) => call.read_special(descriptor, special, &buffers),

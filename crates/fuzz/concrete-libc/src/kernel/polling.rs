@@ -23,7 +23,7 @@ const EVENT_SIZE: u64 = 12;
 const DESCRIPTOR_WORK: u64 = 15;
 
 pub(super) const FUNCTIONS: &[Definition] = &[
-    function("poll", |call| poll(call, milliseconds(call.int(2)))),
+    function("poll", |call| poll(call, milliseconds(call.int(2)))).interruptible(),
     function("ppoll", |call| {
         let timeout = call.load_timeout(call.argument(2), NANOSECOND)?;
         call.with_mask(call.argument(3), |call| poll(call, timeout))
@@ -37,7 +37,8 @@ pub(super) const FUNCTIONS: &[Definition] = &[
             call.store_duration(call.argument(4), call.time_left().min(timeout), MICROSECOND)?;
         }
         result
-    }),
+    })
+    .interruptible(),
     function("pselect", |call| {
         let timeout = call.load_timeout(call.argument(4), NANOSECOND)?;
         call.with_mask(call.argument(5), |call| select(call, timeout))
@@ -48,7 +49,7 @@ pub(super) const FUNCTIONS: &[Definition] = &[
     ),
     function("epoll_create1", |call| create_poller(call, call.int(0))),
     function("epoll_ctl", epoll_ctl),
-    function("epoll_wait", epoll_wait),
+    function("epoll_wait", epoll_wait).interruptible(),
     function("epoll_pwait", |call| call.with_mask(call.argument(4), epoll_wait)),
 ];
 

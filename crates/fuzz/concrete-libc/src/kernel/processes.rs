@@ -42,8 +42,9 @@ pub(super) const FUNCTIONS: &[Definition] = &[
         call.libc.task.fork_handlers.push(handlers);
         Ok(0)
     }),
-    function("wait", |call| wait(call, -1, call.argument(0), 0, 0)),
-    function("waitpid", |call| wait(call, call.int(0), call.argument(1), call.int(2), 0)),
+    function("wait", |call| wait(call, -1, call.argument(0), 0, 0)).interruptible(),
+    function("waitpid", |call| wait(call, call.int(0), call.argument(1), call.int(2), 0))
+        .interruptible(),
     function("wait3", |call| wait(call, -1, call.argument(0), call.int(1), call.argument(2))),
     function("wait4", |call| {
         wait(call, call.int(0), call.argument(1), call.int(2), call.argument(3))
@@ -257,6 +258,7 @@ impl Call<'_> {
     /// The state of the library for a new child of the running process.
     pub(super) fn new_child(&mut self) -> Outcome<Libc> {
         self.machine.charge(CREATION_WORK);
+        self.synchronise_mappings()?;
         self.settle();
         let libc = &mut *self.libc;
         let Record { group, session, .. } = *libc.record();
@@ -281,38 +283,12 @@ impl Call<'_> {
         Ok(child)
     }
 
-    /// Lets the children of the process share its mapping at `address`.
-    pub(crate) fn share_mapping(&mut self, address: Address) {
-        self.libc.task.shared_mappings.push((address, self.libc.kernel.shared_memory.len()));
-        self.libc.kernel.shared_memory.push(Vec::new());
-    }
-
-    /// Leaves the contents of a mapping that is about to end to the processes that share it, if any do.
-    pub(crate) fn unshare_mapping(&mut self, address: Address, size: u64) -> Result<(), Stop> {
-        let mappings = &mut self.libc.task.shared_mappings;
-        if let Some(index) = mappings.iter().position(|&(start, _)| start == address) {
-            let (_, position) = mappings.remove(index);
-            if self.libc.has_other_processes() {
-                self.libc.kernel.shared_memory[position] =
-                    self.machine.memory.peek(address, size)?.to_vec();
-            }
-        }
-        Ok(())
-    }
-
     /// Exchanges the running process with a suspended one.
     fn exchange(&mut self, image: ImageId, other: &mut Libc) -> Result<(), Stop> {
-        let memory = &mut self.machine.memory;
-        for &(address, position) in &self.libc.task.shared_mappings {
-            let size = memory.extent(address).map_or(0, |(_, size, _)| size);
-            self.libc.kernel.shared_memory[position] = memory.peek(address, size)?.to_vec();
-        }
+        self.synchronise_mappings()?;
         self.machine.exchange_process(image);
         self.libc.switch_to(other);
-        for &(address, position) in &self.libc.task.shared_mappings {
-            self.machine.memory.write(address, &self.libc.kernel.shared_memory[position])?;
-        }
-        Ok(())
+        self.synchronise_mappings()
     }
 
     /// Takes a suspended process from its record, if anything has changed since it has given way.
@@ -359,7 +335,6 @@ impl Call<'_> {
             Stop::Signal(signal) => signal,
             _ => return false,
         };
-        self.libc.note_flush_of_all_streams();
         self.libc.descriptors.close_all(0..=i32::MAX);
         self.settle();
         if self.libc.task.id == ProcessId::FIRST {
@@ -396,6 +371,8 @@ impl Call<'_> {
         self.end_process(&stop);
         lender.libc.task.is_guest = self.libc.task.is_guest;
         lender.libc.occurrences.clone_from(&self.libc.occurrences);
+        swap(&mut lender.libc.streams, &mut self.libc.streams);
+        swap(&mut lender.libc.mappings, &mut self.libc.mappings);
         self.libc.switch_to(&mut lender.libc);
         let jump = self.machine.jump(lender.call, child.number());
         jump.unwrap_or_else(|| {
@@ -448,10 +425,11 @@ fn fork(call: &mut Call<'_>) -> Outcome {
         return run_handlers(call, handlers.iter().map(|&[_, _, child]| child)).map(|()| 0);
     } else if call.libc.task.is_pinned {
         return unsupported("'fork' within a library");
+    } else if call.libc.mappings.has_uninherited_pages {
+        return unsupported("'fork' with pages that a child does not inherit");
     }
     run_handlers(call, handlers.iter().rev().map(|&[prepare, ..]| prepare))?;
     let (mut child, mut attempt) = (call.new_child()?, Attempt::default());
-    call.libc.copy_memory_streams(&mut child);
     let (id, task) = (child.task.id, &mut child.task);
     attempt.done = Some(0);
     task.unfinished.push((call.machine.thread(), attempt));
@@ -482,7 +460,7 @@ fn daemon(call: &mut Call<'_>) -> Outcome {
     call.libc.switch_to(&mut child);
     call.libc.start_session()?;
     if call.int(0) == 0 {
-        call.libc.files.change_directory(call.libc.files.root.clone());
+        call.libc.files.working_directory = call.libc.files.root;
     }
     if call.int(1) == 0 {
         let null = call.libc.open(WORKING_DIRECTORY, b"/dev/null", flags::READ_WRITE, 0)?;

@@ -14,7 +14,7 @@ use super::processes::{ProcessId, State};
 use super::waiting::OnSignal;
 use crate::call::{Call, Error, Outcome, error, returning_errno, unsupported};
 use crate::descriptors::{WORKING_DIRECTORY, flags};
-use crate::file_system::NodeKind;
+use crate::file_system::{Links, NodeKind};
 use crate::library::{Definition, Libc, function};
 use crate::signals::delivery::is_fatal;
 
@@ -234,8 +234,8 @@ fn require_program(libc: &mut Libc, name: &[u8], searches: bool) -> Outcome<()> 
         searches && !name.is_empty() && !name.contains(&b'/')
     };
     if !is_installed {
-        let path = libc.resolve_at(WORKING_DIRECTORY, name, true)?;
-        let node = libc.existing(&path, EntryKind::File)?;
+        let place = libc.resolve_at(WORKING_DIRECTORY, name, Links::Followed)?;
+        let node = libc.existing(&place, EntryKind::File)?;
         if libc.files.node(node).kind != NodeKind::File || !libc.permits(node, libc::X_OK) {
             return error(EACCES);
         }
@@ -322,14 +322,9 @@ fn posix_spawn(call: &mut Call<'_>, searches: bool) -> Outcome {
                 FileAction::Close(descriptor) => _ = libc.descriptors.close(descriptor),
                 FileAction::CloseFrom(first) => libc.descriptors.close_all(first..=i32::MAX),
                 FileAction::Enter(directory, name) => {
-                    let path = libc.resolve_at(directory, &name, true)?;
-                    let node = libc.existing(&path, EntryKind::Directory)?;
-                    if libc.files.node(node).kind != NodeKind::Directory {
-                        return error(libc::ENOTDIR);
-                    } else if !libc.permits(node, libc::X_OK) {
-                        return error(EACCES);
-                    }
-                    libc.files.change_directory(path);
+                    let place = libc.resolve_at(directory, &name, Links::Followed)?;
+                    let node = libc.existing(&place, EntryKind::Directory)?;
+                    libc.change_directory(node)?;
                 }
                 FileAction::Copy(from, to) => libc.descriptors.copy(from, to)?,
                 FileAction::Open { descriptor, name, mode, permissions } => {

@@ -3,7 +3,7 @@
 
 use cfa_vm::Address;
 
-use crate::call::{Call, Outcome, error, returning_errno, unsupported};
+use crate::call::{Call, Outcome, error, unsupported};
 use crate::descriptors::{PAGE_SIZE, WORKING_DIRECTORY, flags};
 use crate::file_system::{Node, NodeKind};
 use crate::library::{Definition, function};
@@ -55,10 +55,6 @@ pub(super) const FUNCTIONS: &[Definition] = &[
     function("listxattr", |call| call.named_node(WORKING_DIRECTORY, 0, true).map(|_| 0)),
     function("llistxattr", |call| call.named_node(WORKING_DIRECTORY, 0, false).map(|_| 0)),
     function("flistxattr", |call| Ok(call.libc.descriptors.file(call.int(0)).map(|_| 0)?)),
-    function("posix_fallocate", |call| returning_errno(reserve(call, 1))),
-    function("fallocate", |call| {
-        if call.int(1) == 0 { reserve(call, 2) } else { unsupported("this mode of 'fallocate'") }
-    }),
     function("memfd_create", |call| {
         call.string_argument(0)?;
         if call.int(1) as u32 & !(libc::MFD_CLOEXEC | libc::MFD_ALLOW_SEALING) != 0 {
@@ -67,7 +63,7 @@ pub(super) const FUNCTIONS: &[Definition] = &[
         let node = call.libc.files.add(Node::new(NodeKind::File, &[], 0o777));
         let mode =
             if call.int(1) as u32 & libc::MFD_CLOEXEC == 0 { 0 } else { flags::CLOSE_ON_EXEC };
-        Ok(call.libc.descriptors.add(node, mode | flags::READ_WRITE, None)? as u64)
+        Ok(call.libc.descriptors.add(node, mode | flags::READ_WRITE | flags::LARGE_FILE)? as u64)
     }),
     function("closefrom", |call| {
         call.libc.descriptors.close_all(call.int(0)..=i32::MAX);
@@ -124,15 +120,4 @@ fn describe_file_system(call: &mut Call<'_>, address: Address) -> Outcome {
         0,
     ];
     Ok(call.store_words(address, &words).map(|()| 0)?)
-}
-
-/// Extends a file to the range whose offset and length are the arguments from `position` on.
-fn reserve(call: &mut Call<'_>, position: usize) -> Outcome {
-    let (offset, length) = (call.argument(position) as i64, call.argument(position + 1) as i64);
-    let node = call.libc.descriptors.file(call.int(0))?.node;
-    if offset < 0 || length <= 0 {
-        return error(libc::EINVAL);
-    }
-    let size = call.libc.contents(node).0.len() as i64;
-    crate::descriptors::resize(call, size.max(offset.saturating_add(length)))
 }

@@ -19,7 +19,7 @@ use super::processes::ProcessId;
 use super::waiting::OnSignal;
 use crate::call::{Call, Errno, Outcome, error, unsupported};
 use crate::descriptors::WORKING_DIRECTORY;
-use crate::file_system::{Node, NodeKind, relative};
+use crate::file_system::{Links, Node, NodeKind, relative};
 use crate::library::{Definition, Libc, function};
 
 const FIRST_UNPRIVILEGED_PORT: u16 = 1024;
@@ -34,8 +34,8 @@ pub(super) const FUNCTIONS: &[Definition] = &[
     function("socketpair", socketpair).may_fail(EMFILE),
     function("bind", bind).may_fail(EADDRINUSE),
     function("listen", listen),
-    function("accept", |call| accept(call, 0)).may_fail(EMFILE),
-    function("accept4", |call| accept(call, call.int(3))).may_fail(EMFILE),
+    function("accept", |call| accept(call, 0)).may_fail(EMFILE).interruptible(),
+    function("accept4", |call| accept(call, call.int(3))).may_fail(EMFILE).interruptible(),
     function("connect", connect).may_fail(ECONNREFUSED),
     function("shutdown", shutdown),
     function("getsockname", |call| {
@@ -292,8 +292,8 @@ impl Libc {
             Endpoint::Internet(address) if address.port() == 0 => return error(ECONNREFUSED),
             Endpoint::Netlink(_) => return Ok(None),
             Endpoint::Local(name) if name.first() != Some(&0) => {
-                let path = self.resolve_at(WORKING_DIRECTORY, name, true)?;
-                let node = self.lookup(&path).ok_or(Errno(libc::ENOENT))?;
+                let place = self.resolve_at(WORKING_DIRECTORY, name, Links::Followed)?;
+                let node = place.node.ok_or(Errno(libc::ENOENT))?;
                 let NodeKind::Special(Special::Socket(id)) = self.files.node(node).kind else {
                     return error(ECONNREFUSED);
                 };
@@ -464,14 +464,15 @@ fn bind(call: &mut Call<'_>) -> Outcome {
     let service = match &name {
         _ if socket.local.is_some() => return error(EINVAL),
         Endpoint::Local(name) if name.first() != Some(&0) => {
-            let path = libc.resolve_at(WORKING_DIRECTORY, name, false)?;
-            if libc.lookup(&path).is_some() {
+            let place = libc.resolve_at(WORKING_DIRECTORY, name, Links::Entry)?;
+            if place.node.is_some() {
                 return error(EADDRINUSE);
             }
             libc.create_node(
-                path.clone(),
+                &place,
                 Node::new(NodeKind::Special(Special::Socket(id)), &[], 0o777),
             )?;
+            let path = libc.files.real_path_to(&place).unwrap_or_default();
             Some(Endpoint::Local(relative(&path).unwrap_or(&path).into()))
         }
         _ if libc.kernel.sockets.iter().any(conflicts) => return error(EADDRINUSE),
@@ -592,7 +593,12 @@ fn shutdown(call: &mut Call<'_>) -> Outcome {
     }
     socket.is_shut |= how != libc::SHUT_RD;
     let incoming = (how != libc::SHUT_WR).then_some(socket.incoming);
-    let outgoing = kernel.outgoing(Special::Socket(id)).filter(|_| how != libc::SHUT_RD);
+    let ends_input = how != libc::SHUT_RD && socket.transport != Transport::Datagrams;
+    // A local socket that takes nothing more lets its partner's writes fail.
+    if let (Link::Inside(other), AF_UNIX) = (socket.link.clone(), socket.family) {
+        kernel.socket(other).is_shut |= incoming.is_some();
+    }
+    let outgoing = kernel.outgoing(Special::Socket(id)).filter(|_| ends_input);
     for queue in incoming.into_iter().chain(outgoing) {
         kernel.end_queue(queue);
     }

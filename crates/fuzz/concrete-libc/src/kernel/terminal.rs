@@ -145,7 +145,7 @@ impl Kernel {
     }
 
     /// Notes that the program has seen an end of file. On a terminal, further keys may follow.
-    pub(crate) fn pass_end(&mut self, special: Special) {
+    pub(super) fn pass_end(&mut self, special: Special) {
         if let Special::Terminal(queue) = special {
             self.queue(queue).is_ended = false;
         }
@@ -164,7 +164,7 @@ impl Libc {
         }
         self.descriptors.standard_output = Some(node);
         for path in [b"/dev/tty", NAME] {
-            self.files.bind(path.into(), Some(node));
+            self.install(path, node);
         }
         self.observations.acts.get_or_insert_default();
         self.kernel.terminal = Some(Terminal {

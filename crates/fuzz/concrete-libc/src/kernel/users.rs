@@ -113,7 +113,7 @@ pub(super) const FUNCTIONS: &[Definition] = &[
 pub(crate) struct Identifiers {
     pub(crate) real: u32,
     pub(crate) effective: u32,
-    saved: u32,
+    pub(crate) saved: u32,
 }
 
 /// Who a process is.
@@ -121,7 +121,7 @@ pub(crate) struct Identifiers {
 pub(crate) struct Credentials {
     pub(crate) users: Identifiers,
     pub(crate) groups: Identifiers,
-    further_groups: Vec<i32>,
+    pub(crate) further_groups: Vec<i32>,
     /// The rights of a process follow from its user alone, so it cannot ask for them after `capset`.
     has_set_capabilities: bool,
     /// The number of entries that `getpwent` and `getgrent` have returned.
@@ -162,6 +162,11 @@ impl Libc {
         self.files.nodes[node.0].owner.unwrap_or([self.first_user(); 2])
     }
 
+    pub(crate) fn is_in_group(&self, group: u32) -> bool {
+        let own = &self.task.credentials;
+        group == own.groups.effective || own.further_groups.contains(&(group as i32))
+    }
+
     /// Whether the process has some `access` to a node, such as `R_OK`.
     pub(crate) fn permits(&self, id: NodeId, access: i32) -> bool {
         let (node, [user, group], own) =
@@ -173,7 +178,7 @@ impl Libc {
         }
         let shift = if user == own.users.effective {
             6
-        } else if group == own.groups.effective || own.further_groups.contains(&(group as i32)) {
+        } else if self.is_in_group(group) {
             3
         } else {
             0

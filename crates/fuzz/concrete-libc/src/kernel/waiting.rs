@@ -33,8 +33,8 @@ pub(crate) struct Attempt {
     pub(super) done: Option<u64>,
     /// The mask of signals that the call has replaced while it waits.
     pub(crate) mask: Option<u64>,
-    /// Whether a stream has got fewer bytes than it needs because of an error.
-    pub(crate) is_cut_short: bool,
+    /// The bytes of a stream that wait for room.
+    pub(crate) outgoing: Option<crate::streams::Outgoing>,
     members: Vec<Range<Address>>,
 }
 
@@ -154,6 +154,9 @@ impl Call<'_> {
                 return Ok(true);
             }
             self.libc.lasting_changes += 1;
+            if timeout != Some(0) {
+                self.inject_interruption(on_signal)?;
+            }
             if let Some(restarts) = self.deliver_signals()? {
                 let fails =
                     on_signal == OnSignal::Fail || on_signal == OnSignal::Restart && !restarts;

@@ -4,7 +4,10 @@
 
 #[cfg(target_arch = "x86_64")]
 mod installed;
+mod mishaps;
+mod pages;
 mod processor;
+mod random_calls;
 mod requirements;
 mod system;
 mod threads;
@@ -72,6 +75,15 @@ fn load(text: &str) -> Process {
     let executable = cfa_c::load_executable(text, concrete_libc::provides).unwrap();
     let code = cfa_vm::Code::new(executable.into(), &|_, _| false);
     Process::new(code.into(), Options::default()).unwrap()
+}
+
+/// Loads a program that includes headers.
+fn load_source(text: &str) -> Process {
+    let folder = tempfile::tempdir().unwrap();
+    let (source, preprocessed) = (folder.path().join("program.c"), folder.path().join("program.i"));
+    std::fs::write(&source, text).unwrap();
+    compile(&["-E"], &source, &preprocessed);
+    load(&std::fs::read_to_string(preprocessed).unwrap())
 }
 
 fn run_concretely(
@@ -168,7 +180,7 @@ fn a_run_ends_at_an_effect_that_is_not_simulated() {
     for code in [
         "setrlimit(9, limit)",
         r#"setrlimit(1, limit); write(creat("new", 0600), "x", 1)"#,
-        "madvise(limit, 16, 9)",
+        "madvise(0, 16, 9)",
         r#"flock(creat("new", 0600), 2); flock(creat("new", 0600), 2)"#,
         "alarm(1); while (time(0)) continue",
     ] {
@@ -194,25 +206,13 @@ fn permissions_follow_further_groups_and_the_real_user() {
 }
 
 #[test]
-fn a_short_read_needs_a_flushed_stream() {
-    let ending_after = |code: &str| {
-        let text = format!(
-            r#"int pipe(int *), fputs(char *, void *), fflush(void *), fclose(void *), ends[2];
-            void *fdopen(int, char *); long read(int, void *, long); char bytes[4];
-            int main(void) {{
-                pipe(ends);
-                void *stream = fdopen(ends[1], "w");
-                fputs("ab", stream);
-                {code};
-                return read(ends[0], bytes, 4);
-            }}"#
-        );
-        load(&text).run(&case().into(), 1_000_000)
-    };
-    assert!(matches!(ending_after(""), Ending::Unsupported(..)));
-    for code in ["fflush(stream)", "fflush(0)", "fclose(stream)"] {
-        assert_eq!(ending_after(code), Ending::Exit(2), "{code}");
-    }
+fn what_a_stream_holds_back() {
+    compare("buffers");
+}
+
+#[test]
+fn mappings_and_the_files_of_the_process() {
+    compare("mappings");
 }
 
 #[test]

@@ -20,6 +20,7 @@ const PRELUDE: &str = r#"
 
 /// The functions for which zeroed blocks and small numbers are unsuitable arguments.
 const NEEDS_OTHER_ARGUMENTS: &str = "mbsrtowcs wcsrtombs mbsnrtowcs wcsnrtombs free_sized bsearch \
+    scandirat scandirat64 \
     scandir scandir64 alphasort alphasort64 versionsort versionsort64 getsockname \
     getpeername getsockopt getaddrinfo getgrouplist";
 
