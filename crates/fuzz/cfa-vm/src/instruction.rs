@@ -5,6 +5,8 @@
 //! extended as its type says: `(signed char)-1` is `0xffff_ffff_ffff_ffff`, and `(unsigned char)255` is
 //! `0xff`. So a conversion to a wider type needs no instruction.
 
+mod dataflow;
+
 use cfa::threads::Primitive;
 use cfa::{CmpOp, ExprId, FuncId, IntTy, ObjectId};
 
@@ -127,7 +129,8 @@ pub struct Interval {
 }
 
 impl Interval {
-    pub(crate) const ZERO: Self = Self { low: 0, length: 0 };
+    /// The interval that has only 0.
+    pub const ZERO: Self = Self { low: 0, length: 0 };
 
     /// Whether the interval contains `value`.
     #[inline(always)]

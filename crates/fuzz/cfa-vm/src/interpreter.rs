@@ -12,7 +12,7 @@ use cfa::IntTy;
 use crate::code::Code;
 use crate::failure::Stop;
 use crate::instruction::{Binary, Counter, Instruction, Pc, Place, Register};
-use crate::machine::{Jump, Library, Machine};
+use crate::machine::{Breakpoint, Jump, Library, Machine};
 use crate::memory::{Address, Kind, Memory};
 use crate::observer::{Initialisation, Observer, SharedObserver, Step};
 use crate::operators::{Evaluator, apply};
@@ -117,11 +117,12 @@ impl Machine {
             let (pc, is_poll_due) = if IS_OBSERVED {
                 self.run_observed(&code, &stepping)
             } else {
-                self.run_quickly(&code, |_| {})
+                self.run_quickly(&code, |_| false)
             };
             self.state.pc = Some(pc);
             if IS_OBSERVED {
                 self.record_alarms()?;
+                self.pause_at_breakpoint()?;
             }
             if is_poll_due {
                 continue;
@@ -237,27 +238,40 @@ impl Machine {
     fn run_observed(&mut self, code: &Code, observers: &[SharedObserver]) -> (Pc, bool) {
         // This observer may see every run of a campaign, so it gets a loop without indirect calls.
         if let [only] = observers
+            && !matches!(self.breakpoint, Breakpoint::Set(_))
             && let Some(only) =
                 (&mut *only.borrow_mut() as &mut dyn Any).downcast_mut::<Initialisation>()
         {
             return self.run_quickly(
                 code,
                 #[inline(always)]
-                |step| only.step(step),
+                |step| {
+                    only.step(step);
+                    false
+                },
             );
         }
-        self.run_quickly(code, |step| {
-            for observer in observers {
+        let mut breakpoint = std::mem::take(&mut self.breakpoint);
+        let result = self.run_quickly(code, |step| {
+            let halts = breakpoint.halts(step);
+            for observer in observers.iter().filter(|_| !halts) {
                 observer.borrow_mut().step(step);
             }
-        })
+            halts
+        });
+        self.breakpoint = breakpoint;
+        result
     }
 
     /// The fast inner loop of the interpreter, which runs until an instruction needs the slow path,
     /// such as a call or a failing check. Returns the first instruction not executed, and whether
-    /// the loop stopped only to poll the limits.
+    /// the loop stopped only to poll the limits, or because `observe` has returned true.
     #[inline(always)]
-    fn run_quickly(&mut self, code: &Code, mut observe: impl FnMut(&Step<'_>)) -> (Pc, bool) {
+    fn run_quickly(
+        &mut self,
+        code: &Code,
+        mut observe: impl FnMut(&Step<'_>) -> bool,
+    ) -> (Pc, bool) {
         let (first, mut pc) = (self.frame().first_register, self.pc().index());
         let Self { memory, registers, state, next_poll, .. } = self;
         let mut registers = Registers::at(registers, first);
@@ -305,8 +319,7 @@ impl Machine {
 
         loop {
             let instruction = &instructions[pc];
-            work += 1;
-            observe(&Step {
+            let halts = observe(&Step {
                 code,
                 pc: Pc::new(pc),
                 instruction,
@@ -317,6 +330,11 @@ impl Machine {
                 registers: registers.0,
                 frames: &state.frames,
             });
+            if halts {
+                state.work = work;
+                return (Pc::new(pc), true);
+            }
+            work += 1;
             match *instruction {
                 Instruction::Add(ref operands) => {
                     registers.apply_wrapping(operands, u64::wrapping_add)

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The state of an execution: its stack, its variables and its memory.
 
+mod breakpoints;
 mod processes;
 mod stack;
 
@@ -10,6 +11,7 @@ use std::sync::Arc;
 use cfa::{Fault, FuncId, Role, Span};
 use cfa_passes::Storage;
 
+pub(crate) use self::breakpoints::Breakpoint;
 pub use self::processes::ImageId;
 use crate::code::{Code, LibraryFunction};
 use crate::failure::{Failure, FailureKind, Resource, Stop};
@@ -159,6 +161,7 @@ pub struct Machine {
     /// `should_stop`.
     pub(crate) next_poll: u64,
     should_stop: Box<dyn Fn() -> bool>,
+    pub(crate) breakpoint: Breakpoint,
     pub(crate) jump: Option<Jump>,
     /// The leading bytes of each thread-local object in a new thread; the rest is 0.
     pub(crate) thread_local_values: Vec<Vec<u8>>,
@@ -185,6 +188,7 @@ impl Machine {
             work_limit: u64::MAX,
             next_poll: 0,
             should_stop: Box::new(|| false),
+            breakpoint: Breakpoint::None,
             jump: None,
             thread_local_values: Vec::new(),
             nesting: 0,
@@ -248,7 +252,7 @@ impl Machine {
     pub fn resume(&mut self, library: &mut dyn Library) -> Result<u64, Stop> {
         let (thread, floor) = self.state.threads.innermost_call();
         let result = self.within_library(thread, floor, |this| this.run_nested(library))?;
-        self.state.pc = None;
+        (self.state.pc, self.memory.site) = (None, None);
         Ok(result)
     }
 

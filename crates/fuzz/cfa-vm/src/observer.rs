@@ -20,7 +20,7 @@ use self::repetition::Repetition;
 use crate::code::Code;
 use crate::failure::{FailureKind, Stop};
 use crate::instruction::{Instruction, Pc, Place, Register};
-use crate::machine::{Frame, Library, Machine};
+use crate::machine::{Breakpoint, Frame, Library, Machine};
 use crate::memory::{Address, Contents, Memory};
 use crate::threads::ThreadEvent;
 
@@ -204,9 +204,10 @@ impl Machine {
         }
     }
 
-    /// Whether an observer [sees each instruction](Observer::sees_instructions).
+    /// Whether an observer [sees each instruction](Observer::sees_instructions), or a breakpoint is set.
     pub fn is_stepped(&self) -> bool {
-        self.memory.observers.iter().any(|observer| observer.borrow().sees_instructions())
+        matches!(self.breakpoint, Breakpoint::Set(_))
+            || self.memory.observers.iter().any(|observer| observer.borrow().sees_instructions())
     }
 
     /// Lets the observers inspect the state at the current instruction.
@@ -296,6 +297,18 @@ pub struct Step<'a> {
 }
 
 impl Step<'_> {
+    /// The function that the instruction belongs to.
+    pub fn function(&self) -> FuncId {
+        self.frames[self.depth - 1].function
+    }
+
+    /// The registers that the instruction reads, with the arguments of a call.
+    #[inline]
+    pub fn reads(&self) -> impl Iterator<Item = Register> {
+        let arguments = self.instruction.arguments().map_or(&[][..], |it| self.code.arguments(it));
+        self.instruction.operands().into_iter().chain(arguments.iter().copied())
+    }
+
     /// The value of a register.
     #[inline(always)]
     pub fn value(&self, register: Register) -> u64 {

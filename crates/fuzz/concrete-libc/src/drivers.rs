@@ -8,7 +8,7 @@ use std::rc::Rc;
 
 use cfa::FuncId;
 use cfa_vm::{Contents, Event, InputId, Kind, Stop};
-use test_case::Part;
+use test_case::{Bytes, Part, TestCase};
 
 use crate::call::{Call, Outcome, unsupported};
 use crate::library::{Definition, function};
@@ -26,6 +26,11 @@ pub(crate) const FUNCTIONS: &[Definition] = &[
         Ok(is_first.into())
     }),
 ];
+
+/// The data of the first call of a fuzz target.
+pub(crate) fn first_data(case: &TestCase) -> &Bytes {
+    case.earlier_inputs.first().unwrap_or(&case.input)
+}
 
 fn run_driver(call: &mut Call<'_>) -> Outcome {
     let Some(target) = call.machine.function_at(call.argument(2)) else {
@@ -49,32 +54,61 @@ impl Call<'_> {
 
     /// Calls a fuzz target on each of the earlier inputs of the test case, and then on its input.
     pub(crate) fn run_fuzz_target(&mut self, target: FuncId) -> Result<(), Stop> {
-        let case = Rc::clone(&self.libc.case);
-        let input = self.libc.note_contents(Part::Input);
-        for bytes in &case.earlier_inputs {
-            self.call_fuzz_target(target, bytes, None)?;
-        }
-        self.call_fuzz_target(target, &case.input, Some(input))
+        self.libc.note_contents(Part::Input);
+        self.call_fuzz_target(target, 0)
     }
 
-    /// Calls a fuzz target on a block of the heap with `bytes`. Observers learn that these are `input`.
-    fn call_fuzz_target(
+    /// Goes on with the first call of a fuzz target, which is paused, and makes the other calls. If the target
+    /// `lacks_data`, it has not used its parameters, and gets the data of the current test case.
+    pub(crate) fn resume_fuzz_target(
         &mut self,
         target: FuncId,
-        bytes: &[u8],
-        input: Option<InputId>,
+        lacks_data: bool,
     ) -> Result<(), Stop> {
+        if lacks_data {
+            self.machine.replace_parameters(|machine| {
+                let mut call = Call { machine, libc: self.libc, arguments: &[] };
+                call.release_data();
+                call.create_data(0)
+            })?;
+        }
+        self.machine.resume(self.libc)?;
+        self.release_data();
+        self.call_fuzz_target(target, 1)
+    }
+
+    /// Makes the calls of a fuzz target from the one at the position `first`.
+    fn call_fuzz_target(&mut self, target: FuncId, first: usize) -> Result<(), Stop> {
+        for position in first..=self.libc.case.earlier_inputs.len() {
+            let parameters = self.create_data(position)?;
+            self.machine.call(self.libc, target, &parameters)?;
+            self.release_data();
+        }
+        Ok(())
+    }
+
+    /// Creates a block of the heap with the data for the call at `position`. Returns its address and its size.
+    fn create_data(&mut self, position: usize) -> Result<[u64; 2], Stop> {
+        let case = Rc::clone(&self.libc.case);
+        let bytes = case.earlier_inputs.get(position).unwrap_or(&case.input);
         let to =
             self.machine.memory.allocate(bytes.len() as u64, 16, Kind::Heap, Contents::Zeroed)?;
         self.machine.memory.write(to, bytes)?;
-        if let Some(input) = input {
-            self.machine.notify(Event::Read { input, offset: 0, bytes, to });
+        let inputs = &self.libc.observations.inputs;
+        if position == case.earlier_inputs.len()
+            && let Some(input) = inputs.iter().rposition(|part| *part == Part::Input)
+        {
+            self.machine.notify(Event::Read { input: InputId::new(input), offset: 0, bytes, to });
         }
         self.libc.kept.push(to);
-        self.machine.call(self.libc, target, &[to, bytes.len() as u64])?;
+        self.libc.fuzz_data = to;
+        Ok([to, bytes.len() as u64])
+    }
+
+    fn release_data(&mut self) {
+        let to = self.libc.fuzz_data;
         if self.machine.memory.extent(to).is_some() {
             self.machine.memory.release(to);
         }
-        Ok(())
     }
 }

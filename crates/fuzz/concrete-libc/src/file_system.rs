@@ -267,6 +267,13 @@ impl Default for FileSystem {
 }
 
 impl FileSystem {
+    /// Gives other `bytes` to the file that is an `input`, unless the process has written to it.
+    pub(crate) fn replace_input(&mut self, input: InputId, bytes: &Bytes) {
+        if let Some(own) = self.inputs.get_mut(input.index()) {
+            own.clone_from(bytes);
+        }
+    }
+
     /// Exchanges the part that all processes share.
     pub(crate) fn exchange_tree(&mut self, other: &mut Self) {
         std::mem::swap(&mut self.nodes, &mut other.nodes);
@@ -296,6 +303,7 @@ impl FileSystem {
 impl Libc {
     /// Records that the run depends on contents or on peers from the current call on.
     pub(crate) fn note_dependence_on_contents(&mut self) {
+        self.observations.dependences += 1;
         self.observations.calls_before_contents.get_or_insert(self.calls.saturating_sub(1));
     }
 

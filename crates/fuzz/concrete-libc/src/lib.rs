@@ -27,7 +27,7 @@
 //!
 //! | Modules | Contents |
 //! |---|---|
-//! | `process` | start-up, exit, and the snapshot at the first input |
+//! | `process` | start-up, exit, and the snapshots in between |
 //! | `library`, `call` | the table of functions; what a function gets |
 //! | `choices`, `operations` | nondeterministic values; the primitives of the modelled world |
 //! | `requirements` | the checks of arguments, which come from the specifications |
@@ -102,5 +102,5 @@ pub use file_system::RealFiles;
 pub use installed::{hooks, may_run_installed};
 pub use library::{provides, supports, takes_input};
 pub use observations::{ArrivalSite, CallSite, CommandOption, Observations};
-pub use process::{Ending, Entry, Options, Process};
+pub use process::{Ending, Entry, Options, Process, UnusedBytes};
 pub use zlib::is_decompression;

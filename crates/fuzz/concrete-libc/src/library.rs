@@ -269,6 +269,8 @@ pub(crate) struct Libc {
     /// The strings `NAME=VALUE` that `setenv` has created, with their addresses. glibc reuses them.
     pub(crate) assignments: Vec<(Vec<u8>, Address)>,
     pub(crate) program_name: Address,
+    /// The data of the latest call of a fuzz target.
+    pub(crate) fuzz_data: Address,
     pub(crate) exit_handlers: Vec<Address>,
     pub(crate) files: FileSystem,
     pub(crate) real_files: Option<RealFiles>,

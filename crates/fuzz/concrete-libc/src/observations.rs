@@ -20,6 +20,8 @@ pub struct Observations {
     pub inputs: Vec<Part>,
     /// The number of calls of the library before the first that has looked at the contents of a file.
     pub(crate) calls_before_contents: Option<u64>,
+    /// How often the run has come to depend on contents, on values or on peers.
+    pub(crate) dependences: u64,
     /// Whether the run also records details such as its output, missing paths and accepted options.
     pub(crate) is_detailed: bool,
     /// The nondeterministic values in their order, each with the edge that has chosen it.

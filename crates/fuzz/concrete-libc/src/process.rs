@@ -1,9 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Runs a program on test cases: its start, its end, and the snapshots in between.
-//!
-//! Each run starts from the state after the static initialisers. A series of runs that differ only in
-//! the contents of their files starts later still, before the first call that looks at any contents.
+//! Runs a program on test cases: its start and its end.
 
+mod snapshots;
 mod surroundings;
 
 use std::cell::RefCell;
@@ -12,12 +10,12 @@ use std::sync::Arc;
 
 use cfa::{FuncId, Span};
 use cfa_passes::World;
-use cfa_vm::{
-    Address, Checkpoint, Code, Event, FailureKind, Machine, Resource, SharedObserver, Stop,
-};
+use cfa_vm::{Address, Code, Event, FailureKind, Machine, Resource, SharedObserver, Stop};
 use confined_libs::Libraries;
-use test_case::{Bytes, EntryKind, Part, TestCase};
+use test_case::{Bytes, Part, TestCase};
 
+pub use self::snapshots::UnusedBytes;
+use self::snapshots::{Snapshot, Snapshots};
 use crate::call::{Call, Error, Outcome};
 use crate::choices::Generator;
 use crate::drivers::{FUZZ_INITIALISER, FUZZ_TARGET};
@@ -25,10 +23,6 @@ use crate::file_system::RealFiles;
 use crate::library::{Definition, Libc, function};
 use crate::observations::Observations;
 
-/// The least work, in instructions, that is worth a snapshot.
-const WORK_FOR_SNAPSHOT: u64 = 2_000;
-/// A start-up is long if it takes more instructions than this.
-const LONG_START_WORK: u64 = 1_000_000;
 /// The most work of the static initialisers.
 const INITIALISATION_WORK: u64 = 1 << 30;
 
@@ -84,21 +78,6 @@ pub enum Ending {
     Exhausted(Resource, Option<Span>),
 }
 
-/// A state from which runs start.
-struct Snapshot {
-    machine: Checkpoint,
-    libc: Libc,
-}
-
-/// A snapshot from the middle of a run, from which similar test cases can resume.
-struct Paused {
-    snapshot: Snapshot,
-    /// The number of instructions that the run took to reach this state.
-    work: u64,
-    /// The number of library calls before this state.
-    calls: u64,
-}
-
 /// A simulated process, made of the interpreter and the C library. The process runs one test case
 /// after another, each from a restored snapshot.
 pub struct Process {
@@ -107,9 +86,7 @@ pub struct Process {
     entry: FuncId,
     initial: Snapshot,
     initial_work: u64,
-    /// A snapshot from just before a run first read the contents of a file. The snapshot includes
-    /// the test case of that run.
-    paused: Option<Paused>,
+    snapshots: Snapshots,
     is_observed: bool,
     max_reads_at_end: Option<u32>,
     generator: Option<Rc<RefCell<dyn Generator>>>,
@@ -147,7 +124,7 @@ impl Process {
             libc,
             entry,
             initial,
-            paused: None,
+            snapshots: Snapshots::default(),
             is_observed: false,
             max_reads_at_end: None,
             generator: None,
@@ -167,12 +144,13 @@ impl Process {
 
     /// The work of the latest run, in instructions, without what a snapshot has spared it.
     pub fn work(&self) -> u64 {
-        self.machine.work() - self.skipped_work
+        self.machine.work() - self.skipped_work + self.snapshots.overhead
     }
 
-    /// The work of the latest run, in instructions, as if it had not started from a snapshot.
+    /// The work of the latest run, in instructions, as if it had not started from a snapshot. What a fuzz target does
+    /// before it uses its data counts neither here nor towards the limit of a run.
     pub fn work_from_start(&self) -> u64 {
-        self.machine.work() - self.initial_work
+        (self.machine.work() - self.initial_work).saturating_sub(self.snapshots.context_work())
     }
 
     /// If the latest run, which had this `ending`, has used up its work in a loop that reads at the end of its input, as
@@ -195,7 +173,7 @@ impl Process {
 
     /// Adds an observer of all following runs. It starts after the static initialisers.
     pub fn attach(&mut self, observer: SharedObserver) {
-        self.paused = None;
+        self.snapshots.clear();
         self.machine.roll_back(&self.initial.machine);
         self.machine.attach(observer);
         self.initial.machine = self.machine.checkpoint();
@@ -210,10 +188,13 @@ impl Process {
     ) -> Ending {
         if self.is_observed {
             // The observer may keep facts about memory, which it must have seen from the start.
-            self.paused = None;
+            self.snapshots.clear();
+            self.snapshots.overhead = 0;
+        } else {
+            self.prepare_fuzz_target(case, max_work);
         }
         self.machine.attach(observer);
-        let ending = self.run(case, max_work);
+        let ending = self.run_prepared(case, max_work);
         self.machine.detach();
         ending
     }
@@ -248,27 +229,15 @@ impl Process {
 
     /// Runs a test case, with a limit on its work in instructions.
     pub fn run(&mut self, case: &Rc<TestCase>, max_work: u64) -> Ending {
-        // A trace is to show the arguments too, unless it would not get beyond the start-up.
-        let may_skip = |paused: &Paused| {
-            paused.snapshot.libc.observations.is_detailed == self.is_observed
-                && (!self.machine.is_traced() || paused.work > max_work / 2)
-        };
-        let result = match &self.paused {
-            Some(paused @ Paused { snapshot, .. })
-                if may_skip(paused) && differ_only_in_contents(&snapshot.libc.case, case) =>
-            {
-                self.machine.roll_back(&snapshot.machine);
-                self.libc = Libc { case: Rc::clone(case), ..snapshot.libc.clone() };
-                self.libc.real_files.clone_from(&self.initial.libc.real_files);
-                self.begin_run(max_work);
-                let status = self.machine.resume(&mut self.libc);
-                self.finish(status)
-            }
-            _ => {
-                let status = self.start(case, max_work, None);
-                self.finish(status)
-            }
-        };
+        self.prepare_fuzz_target(case, max_work);
+        self.run_prepared(case, max_work)
+    }
+
+    /// Runs a test case from the snapshots that there are.
+    fn run_prepared(&mut self, case: &Rc<TestCase>, max_work: u64) -> Ending {
+        let status =
+            self.resume(case, max_work).unwrap_or_else(|| self.start(case, max_work, None));
+        let result = self.finish(status);
         ending(self.libc.kernel.stopped_at.or_else(|| self.machine.span()), result)
     }
 
@@ -295,51 +264,6 @@ impl Process {
         (ending, Rc::clone(&self.libc.case))
     }
 
-    /// Takes a snapshot for the runs that differ from `case` only in the contents of their files
-    /// and of standard input. The snapshot lasts until a test case with other differences is run.
-    /// `calls` is [`Self::calls_before_contents`] for `case`. Returns whether there is a snapshot;
-    /// none is taken if the start-up is short.
-    pub fn prepare(&mut self, case: &Rc<TestCase>, calls: u64, max_work: u64) -> bool {
-        if self
-            .paused
-            .as_ref()
-            .is_some_and(|paused| differ_only_in_contents(&paused.snapshot.libc.case, case))
-        {
-            self.skipped_work = self.machine.work();
-            return true;
-        }
-        let mut status = self.start(case, max_work, Some(calls));
-        if !self.libc.is_alone() {
-            // A daemon goes on in a child.
-            status = Err(self.finish(status));
-        }
-        if status == Err(Stop::Paused)
-            && self.libc.observations.calls_before_contents.is_none()
-            && self.work() > WORK_FOR_SNAPSHOT
-        {
-            let work = self.work();
-            let snapshot = Snapshot { machine: self.machine.checkpoint(), libc: self.libc.clone() };
-            self.paused = Some(Paused { snapshot, work, calls });
-        }
-        self.paused.is_some()
-    }
-
-    /// If there is a snapshot after a long start-up, the test case and the `calls` with which it was
-    /// [prepared](Self::prepare).
-    pub fn long_start(&self) -> Option<(&Rc<TestCase>, u64)> {
-        let paused = self.paused.as_ref().filter(|paused| paused.work > LONG_START_WORK)?;
-        Some((&paused.snapshot.libc.case, paused.calls))
-    }
-
-    /// The number of library calls before the latest run first read a file or standard input;
-    /// `None` if the run read neither, or cannot pause there.
-    pub fn calls_before_contents(&self) -> Option<u64> {
-        self.libc
-            .observations
-            .calls_before_contents
-            .filter(|_| self.libc.options.entry == Entry::Main)
-    }
-
     /// Prepares a run from the state that has just been restored.
     fn begin_run(&mut self, max_work: u64) {
         self.libc.choices.generator.clone_from(&self.generator);
@@ -356,13 +280,13 @@ impl Process {
         max_work: u64,
         pause_before: Option<u64>,
     ) -> Result<u64, Stop> {
-        self.paused = None;
+        self.snapshots.clear();
         self.machine.roll_back(&self.initial.machine);
         self.libc = Libc { case: Rc::clone(case), ..self.initial.libc.clone() };
         self.libc.observations.is_detailed = self.is_observed;
         let switches = case.schedule.switches.iter();
         self.machine.plan_switches(switches.map(|switch| (switch.point, switch.choice.into())));
-        self.begin_run(max_work);
+        self.begin_run(max_work.saturating_add(self.snapshots.context_work()));
 
         let code = Arc::clone(self.machine.code());
         let symbols = &code.executable().symbols;
@@ -424,29 +348,6 @@ fn ending(span: Option<Span>, stop: Stop) -> Ending {
             Ending::Unsupported("an invalid access or jump outside 'main'".into(), span)
         }
     }
-}
-
-fn differ_only_in_contents(one: &TestCase, other: &TestCase) -> bool {
-    let have_same_entries = || {
-        one.files.len() == other.files.len()
-            && one.files.iter().zip(other.files.iter()).all(
-                |((path, entry), (other_path, other))| {
-                    path == other_path
-                        && (entry.kind, entry.permissions, entry.modified)
-                            == (other.kind, other.permissions, other.modified)
-                        && (entry.kind == EntryKind::File || entry.contents == other.contents)
-                },
-            )
-    };
-    (&one.arguments, &one.environment, &one.failure)
-        == (&other.arguments, &other.environment, &other.failure)
-        && (one.input_modified, one.directory_modified)
-            == (other.input_modified, other.directory_modified)
-        && one.schedule == other.schedule
-        && (one.peers.has_terminal, one.peers.is_root)
-            == (other.peers.has_terminal, other.peers.is_root)
-        && Arc::ptr_eq(&one.system_files, &other.system_files)
-        && (Arc::ptr_eq(&one.files, &other.files) || have_same_entries())
 }
 
 impl Call<'_> {

@@ -63,7 +63,10 @@ impl Process {
         max_work: u64,
         real_files: Option<RealFiles>,
     ) -> Ending {
-        self.paused = None;
+        // The start-up of a program may look for a terminal, or for real files.
+        if self.libc.options.entry == super::Entry::Main {
+            self.snapshots.clear();
+        }
         self.initial.libc.may_change_surroundings = true;
         let first = self.run_with_real_files(sample, max_work, real_files.clone()).0;
         self.initial.libc.may_change_surroundings = false;

@@ -9,6 +9,7 @@ mod pages;
 mod processor;
 mod random_calls;
 mod requirements;
+mod snapshots;
 mod system;
 mod threads;
 
