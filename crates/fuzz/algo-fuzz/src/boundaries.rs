@@ -14,7 +14,7 @@ use rustc_hash::{FxBuildHasher, FxHashMap, FxHashSet};
 use test_case::{Part, TestCase};
 
 use crate::comparisons::Replacement;
-use crate::corpus::Probe;
+use crate::edits::Probe;
 use crate::fields;
 
 /// The most executions of one comparison that are recorded in a run.

@@ -10,7 +10,7 @@ use cfa_vm::{Counter, Instruction, Observer, Step};
 use test_case::{Part, TestCase};
 
 use crate::comparisons::Replacement;
-use crate::corpus::Probe;
+use crate::edits::Probe;
 
 /// The smallest value that is considered as a checksum. Smaller numbers are equal by chance too
 /// often, and occur in any input.

@@ -3,17 +3,22 @@
 //!
 //! If one operand of a comparison occurs in the input, the other is put in its place. This input-to-state
 //! correspondence (Aschermann et al., REDQUEEN, 2019, section III) passes keywords, magic numbers and
-//! checksums without a solver. A number is looked for in both byte orders, and as digits.
+//! checksums without a solver. A number is looked for in both byte orders, and as digits: at its
+//! [origin](crate::origins) if it has one, and otherwise in the whole input.
 
-use cfa_vm::{Counter, Event, InputId, Instruction, Observer, Pc, Step};
-use indexmap::IndexSet;
+use std::ops::Range;
+
+use cfa_vm::{Counter, Event, InputId, Instruction, Pc, Step};
+use indexmap::{IndexMap, IndexSet};
+use itertools::Itertools;
 use memchr::memmem;
 use rustc_hash::{FxBuildHasher, FxHashMap};
 use test_case::{Bytes, Part, TestCase};
 
 use crate::boundaries::Boundaries;
 use crate::checksums::Checksum;
-use crate::corpus::Probe;
+use crate::edits::{Field, Probe};
+use crate::origins::{Origin, Origins};
 
 /// The maximum number of numeric comparisons that are recorded per instruction in one run.
 /// `MAX_STRINGS_PER_SITE` applies to string comparisons.
@@ -40,8 +45,9 @@ pub(crate) enum Replacement {
 /// Records the comparisons of a run.
 pub(crate) struct Recorder {
     is_covered: Vec<bool>,
-    /// The replacements, each with whether it leads to a block that no run has entered, or may do so.
-    pub(crate) replacements: IndexSet<(Replacement, bool), FxBuildHasher>,
+    /// The replacements, each with whether it leads to a block that no run has entered, or may do so,
+    /// and with the places from which the found operand may come.
+    pub(crate) replacements: IndexMap<(Replacement, bool), [Option<Origin>; 2], FxBuildHasher>,
     counts: FxHashMap<Pc, u32>,
     /// The passed tests for equality that may be checksums.
     pub(crate) checksums: IndexSet<Checksum, FxBuildHasher>,
@@ -50,7 +56,8 @@ pub(crate) struct Recorder {
     /// For each input, the position up to which the program has last asked for it.
     pub(crate) requests: Vec<(InputId, u64)>,
     pub(crate) boundaries: Boundaries,
-    current: Option<Pc>,
+    /// The current call of the library, and the origins of the bytes that its first arguments point to.
+    current: Option<(Pc, [Option<Origin>; 2])>,
 }
 
 impl Recorder {
@@ -61,45 +68,53 @@ impl Recorder {
 
     /// Records that the comparison at `pc` would lead to `block` if its operand `found` were
     /// `wanted`. At most `limit` replacements are recorded per instruction.
-    fn number(&mut self, pc: Pc, found: u64, wanted: u64, block: Counter, limit: u32) {
+    fn number(
+        &mut self,
+        pc: Pc,
+        (found, origin): Operand,
+        wanted: u64,
+        block: Counter,
+        limit: u32,
+    ) {
         let count = self.counts.entry(pc).or_default();
         if *count < limit && found != wanted {
-            let is_promising = !self.is_covered[block.index()];
-            *count += u32::from(
-                self.replacements.insert((Replacement::Number { found, wanted }, is_promising)),
-            );
+            let key = (Replacement::Number { found, wanted }, !self.is_covered[block.index()]);
+            *count += u32::from(!self.replacements.contains_key(&key));
+            // The first place and the latest one.
+            self.replacements.entry(key).or_insert([origin; 2])[1] = origin;
         }
     }
 }
+
+/// The value of an operand, and where it comes from.
+type Operand = (u64, Option<Origin>);
 
 /// The block of a branch that a run does not enter.
 pub(crate) fn other_block(counter: Counter, jumps: bool) -> Counter {
     Counter::new(counter.index() + usize::from(!jumps))
 }
 
-impl Observer for Recorder {
-    fn traces_input(&self) -> bool {
-        true
-    }
-
-    fn step(&mut self, step: &Step<'_>) {
+impl Recorder {
+    /// Looks at an instruction, before `origins` has.
+    pub(crate) fn step(&mut self, step: &Step<'_>, origins: &Origins) {
+        let operand = |register| (step.value(register), origins.of(step, register));
         self.boundaries.observe(step);
         match *step.instruction {
             Instruction::Branch { left, right, relation, counter, .. } => {
                 if self.checksums.len() < MAX_CHECKSUMS {
                     self.checksums.extend(Checksum::accepted_at(step));
                 }
-                let (left, right) = (step.value(left), step.value(right));
+                let operands @ [(left, _), (right, _)] = [left, right].map(operand);
                 let jumps = relation.holds(left, right);
                 let block = other_block(counter, jumps);
                 // The nearest values with the other outcome.
                 let near =
                     |value: u64| [value, value.wrapping_add(1), value.wrapping_sub(1)].into_iter();
                 if let Some(wanted) = near(right).find(|&new| relation.holds(new, right) != jumps) {
-                    self.number(step.pc, left, wanted, block, MAX_NUMBERS_PER_SITE);
+                    self.number(step.pc, operands[0], wanted, block, MAX_NUMBERS_PER_SITE);
                 }
                 if let Some(wanted) = near(left).find(|&new| relation.holds(left, new) != jumps) {
-                    self.number(step.pc, right, wanted, block, MAX_NUMBERS_PER_SITE);
+                    self.number(step.pc, operands[1], wanted, block, MAX_NUMBERS_PER_SITE);
                 }
                 if !self.is_covered[block.index()] && self.sizes.len() < MAX_SEARCHED {
                     self.sizes.insert(left.max(right));
@@ -113,7 +128,7 @@ impl Observer for Recorder {
                     [other.low, other.high()].into_iter().min_by_key(distance).unwrap_or(other.low);
                 self.number(
                     step.pc,
-                    found,
+                    operand(value),
                     wanted,
                     other_block(counter, jumps),
                     MAX_NUMBERS_PER_SITE,
@@ -129,25 +144,32 @@ impl Observer for Recorder {
             }
             Instruction::Switch { value, switch } if !self.counts.contains_key(&step.pc) => {
                 for (case, block) in step.code.cases(switch) {
-                    self.number(step.pc, step.value(value), case, block, u32::MAX);
+                    self.number(step.pc, operand(value), case, block, u32::MAX);
                 }
             }
-            Instruction::CallLibrary { .. } => self.current = Some(step.pc),
+            Instruction::CallLibrary { arguments, .. } => {
+                let origin = |position: usize| {
+                    let pointer = step.value(*step.code.arguments(arguments).get(position)?);
+                    *origins.at(step.memory, pointer, 1).first()?
+                };
+                self.current = Some((step.pc, [0, 1].map(origin)));
+            }
             _ => {}
         }
     }
 
-    fn event(&mut self, event: Event<'_>) {
+    pub(crate) fn event(&mut self, event: Event<'_>) {
         match event {
             Event::Compared([left, right]) if left != right => {
-                let Some(count) = self.current.map(|pc| self.counts.entry(pc).or_default()) else {
-                    return;
-                };
+                let Some((pc, origins)) = self.current else { return };
+                let count = self.counts.entry(pc).or_default();
                 for (found, wanted) in [(left, right), (right, left)] {
                     if *count < 2 * MAX_STRINGS_PER_SITE {
                         let replacement =
                             Replacement::Text { found: found.into(), wanted: wanted.into() };
-                        *count += u32::from(self.replacements.insert((replacement, true)));
+                        *count += u32::from(
+                            self.replacements.insert((replacement, true), origins).is_none(),
+                        );
                     }
                 }
             }
@@ -207,12 +229,7 @@ impl Replacement {
         for [found, wanted] in self.encodings() {
             let wanted = Bytes::from(wanted);
             for (part, text) in parts.iter().filter_map(|part| Some((part, case.part(part)?))) {
-                let splice = |offset, length| Probe::Splice {
-                    part: part.clone(),
-                    offset,
-                    length,
-                    bytes: wanted.clone(),
-                };
+                let field = |range| Field { part: part.clone(), range };
                 let start = case.fixed_prefix(part);
                 // Programs often compare keywords without regard to case.
                 let (searched, word) = (searched_prefix(&text[start..]), &found[..]);
@@ -223,23 +240,65 @@ impl Replacement {
                 };
                 let places = places.map(|offset| start + offset);
                 for offset in places.take(MAX_PLACES) {
-                    probes.push(splice(offset, found.len()));
-                    // In a record, what follows must stay in its place.
-                    if wanted.len() > found.len()
-                        && offset + found.len() < text.len()
-                        && text.contains(&0)
-                    {
-                        probes.push(splice(offset, wanted.len().min(text.len() - offset)));
-                    }
+                    probes.extend(replacing(text, &field(offset..offset + found.len()), &wanted));
                 }
                 // The program may have come to the end of the part: to a terminator, or to `EOF`.
                 if is_text && found.is_empty()
                     || wanted.len() == 1 && matches!(found[..], [0] | [0xff])
                 {
-                    probes.push(splice(text.len(), 0));
+                    probes.push(field(text.len()..text.len()).replaced_by(wanted.clone()).into());
                 }
             }
         }
         probes
     }
+
+    /// The changes that put the wanted operand in place of the found one, which comes from a `field` of `case`.
+    /// For a text, that is its first byte.
+    pub(crate) fn probes_at(&self, case: &TestCase, field: &Field) -> Vec<Probe> {
+        let (Some(all), Some(text)) = (case.part(&field.part), field.text(case)) else {
+            return Vec::new();
+        };
+        let (start, mut probes) = (field.range.start, Vec::new());
+        for [found, wanted] in self.encodings() {
+            let offsets = match self {
+                Self::Text { .. } => {
+                    let there = all.get(start..start + found.len()).unwrap_or_default();
+                    Vec::from_iter(there.eq_ignore_ascii_case(&found).then_some(0))
+                }
+                // Zeros may stand on either side.
+                Self::Number { .. } => {
+                    let ends = [memmem::find(text, &found), memmem::rfind(text, &found)];
+                    ends.into_iter().flatten().dedup().collect()
+                }
+            };
+            for offset in offsets.into_iter().map(|offset| start + offset) {
+                probes.extend(replacing(
+                    all,
+                    &field.at(offset..offset + found.len()),
+                    &wanted[..].into(),
+                ));
+            }
+            if !probes.is_empty() {
+                return probes;
+            }
+        }
+        // The program may have added a constant to the byte.
+        if let (&Self::Number { found, wanted }, &[byte]) = (self, text)
+            && let Ok(new) = u8::try_from(wanted.wrapping_sub(found).wrapping_add(byte.into()))
+        {
+            probes.push(field.replaced_by(vec![new]).into());
+        }
+        probes
+    }
+}
+
+/// The changes that put the `wanted` bytes in the place of a `field` of the `text` of a part.
+fn replacing(text: &[u8], field: &Field, wanted: &Bytes) -> impl Iterator<Item = Probe> + use<> {
+    let Range { start, end } = field.range;
+    // In a record, what follows must stay in its place.
+    let is_in_record = wanted.len() > end - start && end < text.len() && text.contains(&0);
+    let wider = is_in_record.then(|| field.at(start..text.len().min(start + wanted.len())));
+    let wanted = wanted.clone();
+    [field.clone()].into_iter().chain(wider).map(move |it| it.replaced_by(wanted.clone()).into())
 }

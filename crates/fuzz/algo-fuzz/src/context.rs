@@ -12,10 +12,12 @@
 
 mod examination;
 mod initialisation;
+mod late_snapshots;
 mod mutants;
 mod repair;
 mod tracing;
 mod triage;
+mod trimming;
 
 use std::cell::RefCell;
 use std::rc::Rc;
@@ -28,7 +30,7 @@ use cpa_core::Cx;
 use indexmap::IndexMap;
 use rand::prelude::*;
 use rand_pcg::Pcg64Mcg;
-use rustc_hash::FxHashSet;
+use rustc_hash::{FxHashMap, FxHashSet};
 use steps::Steps;
 use test_case::{Bytes, Part, Source, TestCase};
 
@@ -36,6 +38,7 @@ pub(crate) use self::examination::{KeptRun, Origin};
 pub(crate) use self::initialisation::{MAX_OBSERVED_WORK, is_uninitialised_use};
 pub(crate) use self::triage::SHORT_MINIMISATION_STEPS;
 use crate::Plan;
+use crate::aims::Aims;
 use crate::corpus::Corpus;
 use crate::dictionary::Dictionary;
 use crate::executor::Executor;
@@ -65,6 +68,7 @@ pub(crate) struct Context {
     pub(crate) findings: Findings,
     pub(crate) records: Records,
     pub(crate) dictionary: Dictionary,
+    pub(crate) aims: Aims,
     /// `None` unless the program chooses nondeterministic values.
     pub(crate) values: Option<ValueMutator>,
     /// The random numbers of all strategies.
@@ -80,10 +84,14 @@ pub(crate) struct Context {
     pub(crate) deep_mutant: Option<(Rc<TestCase>, Span)>,
     /// The number of seeds that have been grown to a newly discovered buffer size.
     growths: u32,
+    /// For each operation, the number of fields that have been given the values that may fail its checks.
+    varied_operands: FxHashMap<Span, u32>,
     /// The shares of the further runs that a mutant of any strategy may get: with a higher
     /// instruction limit, and with repaired checksums.
     retries: Share,
     repairs: Share,
+    trimming: Share,
+    other_sizes: Share,
 }
 
 /// What is written down for the user of a campaign. No strategy depends on it.
@@ -151,7 +159,11 @@ impl Context {
             prober,
             sample_arguments: samples.map(|sample| sample.arguments.clone()).collect(),
             deep_mutant: None,
+            aims: Aims::default(),
             growths: 0,
+            other_sizes: Share::one_in(mutants::OTHER_SIZES_SHARE),
+            varied_operands: FxHashMap::default(),
+            trimming: Share::one_in(trimming::SHARE),
             retries: Share::one_in(mutants::RETRY_SHARE),
             repairs: Share::one_in(repair::SHARE),
         })
@@ -163,6 +175,11 @@ impl Context {
         let listener = Rc::new(RefCell::new(listener));
         self.listeners.push(listener.clone());
         listener
+    }
+
+    /// Whether a long turn is to end, since a finding waits or a limit is reached.
+    pub(crate) fn is_interrupted(&self) -> bool {
+        !self.findings.pending.is_empty() || self.executor.limits.check().is_err()
     }
 
     /// Whether the program chooses nondeterministic values.

@@ -10,11 +10,12 @@
 use std::collections::VecDeque;
 use std::rc::Rc;
 
-use algo_concolic::Candidate;
 use test_case::{Bytes, EntryKind, FailingCall, Part, TestCase};
 
 use crate::checksums::Checksum;
 use crate::comparisons::Replacement;
+use crate::edits::Probe;
+use crate::fields::Layout;
 use crate::guidance::Relevance;
 
 /// The number of buckets into which the hit counts of a block are grouped, as in AFL.
@@ -70,15 +71,20 @@ pub(crate) struct Seed {
     pub(crate) relevance: Relevance,
     pub(crate) requests: Requests,
     pub(crate) start_up: StartUp,
-    /// The library calls of the seed's run into which a failure has yet to be injected. What
-    /// follows a failure depends on the rest of the test case.
-    pub(crate) failing_calls: Vec<FailingCall>,
+    /// The library calls of the seed's run into which a failure has yet to be injected: at the sites that no
+    /// earlier seed has, and at the others. What follows a failure depends on the rest of the test case.
+    pub(crate) new_calls: Vec<FailingCall>,
+    pub(crate) known_calls: Vec<FailingCall>,
     /// The changes that are tried before any random ones.
     pub(crate) probes: VecDeque<Probe>,
     /// The operands that the seed's run has compared; `None` until the seed has been traced.
     pub(crate) replacements: Option<Vec<Replacement>>,
     /// The checksums in the input and the files of the seed; empty until the seed has been traced.
     pub(crate) checksums: Vec<Checksum>,
+    /// What the run has shown of the structure of the test case; empty until the seed has been traced.
+    pub(crate) layout: Rc<Layout>,
+    /// Whether the test case is a mutant whose bytes may be removed before the seed is traced.
+    pub(crate) may_be_trimmed: bool,
     /// Whether concolic execution has explored the path of the seed.
     pub(crate) is_explored: bool,
     /// Whether another worker has found the seed, and tries its targeted changes.
@@ -97,70 +103,6 @@ impl Seed {
     pub(crate) fn take_probe_of_contents(&mut self) -> Option<Probe> {
         let position = self.probes.iter().position(Probe::changes_contents)?;
         self.probes.remove(position)
-    }
-
-    /// Removes and returns the first probe that makes a library call fail.
-    pub(crate) fn take_failing_probe(&mut self) -> Option<Probe> {
-        let fails_call =
-            |probe: &Probe| matches!(probe, Probe::Case(case) if case.failure.is_some());
-        let position = self.probes.iter().position(fails_call)?;
-        self.probes.remove(position)
-    }
-}
-
-/// A targeted change of a test case, which is tried before random mutations.
-pub(crate) enum Probe {
-    /// Replaces `length` bytes at an offset.
-    Splice {
-        part: Part,
-        offset: usize,
-        length: usize,
-        bytes: Bytes,
-    },
-    /// Overwrites individual bytes with values that concolic execution has suggested.
-    Bytes(Candidate),
-    Case(Box<TestCase>),
-}
-
-impl Probe {
-    /// The change that pads `part` to the `wanted` length that the program tried to read. `None` if
-    /// the part is missing, is long enough, or would grow by more than 4096 bytes.
-    pub(crate) fn padding(case: &TestCase, part: &Part, wanted: u64) -> Option<Self> {
-        const MAX_PADDING: u64 = 1 << 12;
-        let missing = wanted.saturating_sub(case.part(part)?.len() as u64);
-        if missing <= MAX_PADDING { Self::growth(case, part, wanted) } else { None }
-    }
-
-    /// The change that extends `part` to `wanted` bytes, with no upper bound; `None` if the part is
-    /// missing or long enough.
-    pub(crate) fn growth(case: &TestCase, part: &Part, wanted: u64) -> Option<Self> {
-        let offset = Some(case.part(part)?.len()).filter(|&length| (length as u64) < wanted)?;
-        // Bytes that differ can be told apart in comparisons.
-        let bytes =
-            Vec::from_iter((offset as u64..wanted).map(|position| (position.pow(2) % 251) as u8));
-        Some(Self::Splice { part: part.clone(), offset, length: 0, bytes: bytes.into() })
-    }
-
-    /// Whether the change is known to affect only standard input or the contents of a file.
-    pub(crate) fn changes_contents(&self) -> bool {
-        let is_contents = |part: &Part| !matches!(part, Part::Argument(_) | Part::Variable(_));
-        match self {
-            Self::Splice { part, .. } => is_contents(part),
-            Self::Bytes(candidate) => candidate.parts().all(is_contents),
-            Self::Case(_) => false,
-        }
-    }
-
-    /// The changed test case.
-    pub(crate) fn apply(self, case: &TestCase) -> TestCase {
-        match self {
-            Self::Case(changed) => *changed,
-            Self::Bytes(candidate) => candidate.apply(case),
-            Self::Splice { part, offset, length, bytes } => {
-                let old = case.part(&part).expect("the probe is made for this test case");
-                case.with_part(&part, &[&old[..offset], &bytes, &old[offset + length..]].concat())
-            }
-        }
     }
 }
 
@@ -215,6 +157,19 @@ fn for_each_feature(counts: &[u8], mut visit: impl FnMut(usize)) {
     }
 }
 
+/// Whether a run with these block `counts` has all the `features`.
+pub(crate) fn has_features(counts: &[u8], features: &[u32]) -> bool {
+    features.iter().all(|&feature| {
+        let count = usize::from(counts[feature as usize / CLASSES]);
+        count > 0 && usize::from(CLASS_OF_COUNT[count]) == feature as usize % CLASSES
+    })
+}
+
+/// The cost below which a run replaces a seed of this `cost`.
+fn price(cost: u32) -> u32 {
+    (u64::from(cost) * CHEAPER / 100) as u32
+}
+
 static CLASS_OF_COUNT: [u8; 256] = {
     let (mut classes, mut count) = ([0; 256], 0);
     while count < 256 {
@@ -241,6 +196,27 @@ impl Corpus {
 
     pub(crate) fn len(&self) -> usize {
         self.seeds.len()
+    }
+
+    pub(crate) fn ids(&self) -> impl Iterator<Item = SeedId> + use<> {
+        (0..self.seeds.len()).map(SeedId)
+    }
+
+    /// The features that the seed `id` owns.
+    pub(crate) fn features_of(&self, id: SeedId) -> Vec<u32> {
+        let is_owned =
+            |&position: &u32| self.features[position as usize].owner as usize == id.0 + 1;
+        self.known.iter().copied().filter(is_owned).collect()
+    }
+
+    /// Notes that the seed `id` now reaches those of the `features` that it owns at this `cost`.
+    pub(crate) fn reprice(&mut self, id: SeedId, features: &[u32], cost: u32) {
+        for &position in features {
+            let feature = &mut self.features[position as usize];
+            if feature.owner as usize == id.0 + 1 {
+                feature.price = price(cost);
+            }
+        }
     }
 
     /// The number of the coverage features that some seed has.
@@ -270,7 +246,7 @@ impl Corpus {
     /// scheduling weight.
     pub(crate) fn add(&mut self, seed: Seed, cost: u32, counts: &[u8], importance: &[f32]) {
         let (owner, mut merit) = (self.seeds.len() as u32 + 1, 0.0);
-        let price = (u64::from(cost) * CHEAPER / 100) as u32;
+        let price = price(cost);
         for_each_feature(counts, |position| {
             let feature = &mut self.features[position];
             if feature.owner == 0 {

@@ -8,7 +8,7 @@
 //! A campaign that aims at a change also has *suspects*: the operations that the change affects, and those that have
 //! lost their proofs. Most work then goes to the seeds that reach a suspect, or come near one.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeSet, VecDeque};
 use std::rc::Rc;
 
 use algo_concolic::Preferred;
@@ -34,7 +34,7 @@ const NEAR_MISS: f32 = 0.25;
 const MAX_PREFERRED_DISTANCE: u32 = 12;
 
 /// The least number of blocks from a run to a suspect; 0 if it reaches one, or if there is none.
-#[derive(Clone, Copy)]
+#[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Relevance(u32);
 
 impl Relevance {
@@ -60,6 +60,8 @@ pub(crate) struct Guidance {
     /// The operations with open checks; `None` as long as all are open.
     open: Option<Rc<FxHashSet<Span>>>,
     has_open_check: Vec<bool>,
+    /// The definition of each function, and whether it is [worth aiming at](Self::is_worth_aiming_at).
+    functions: Vec<(Span, bool)>,
     pub(crate) suspects: Rc<FxHashSet<Span>>,
     /// The distance of each block to a suspect; empty if no block has one.
     suspect_distances: Vec<Option<u32>>,
@@ -82,6 +84,7 @@ impl Guidance {
             is_covered,
             open: None,
             has_open_check,
+            functions: code.executable().module.funcs.iter().map(|it| (it.span, true)).collect(),
             suspects,
             suspect_distances,
         }
@@ -94,6 +97,22 @@ impl Guidance {
         self.suspect_distances = self.distances(is_suspect, |_| true);
         if !self.suspect_distances.contains(&Some(0)) {
             self.suspect_distances.clear();
+        }
+        self.select_functions();
+    }
+
+    /// Whether a `function` has a suspect or, if there is none, an open check.
+    pub(crate) fn is_worth_aiming_at(&self, function: FuncId) -> bool {
+        self.functions[function.index()].1
+    }
+
+    fn select_functions(&mut self) {
+        let wanted = Some(&self.suspects).filter(|it| !it.is_empty()).or(self.open.as_ref());
+        let Some(wanted) = wanted else { return };
+        let starts = BTreeSet::from_iter(wanted.iter().map(|span| (span.file, span.start)));
+        for (Span { file, start, end }, is_selected) in &mut self.functions {
+            *is_selected =
+                starts.range((*file, *start)..=(*file, *end.max(start))).next().is_some();
         }
     }
 
@@ -152,6 +171,7 @@ impl Guidance {
             .map(|block| block.spans.iter().any(|span| open.contains(span)))
             .collect();
         self.open = Some(open.into());
+        self.select_functions();
     }
 
     /// A test for whether an operation has an open check.

@@ -29,7 +29,9 @@
 //! | `context` | what the strategies share, and what is done with each run |
 //! | `executor`, `findings` | the processes and the cost of a run; the known failures, and runs of an old version |
 //! | `corpus`, `guidance` | the test cases that are kept and their schedule; the distance to open checks and to a change |
-//! | `comparisons`, `boundaries`, `probes`, `fields` | changes that the comparisons and the requests of a run suggest, and the fields of a sample |
+//! | `edits`, `comparisons`, `boundaries`, `probes` | targeted changes; those that the comparisons and the requests of a run suggest |
+//! | `origins`, `uses`, `aims` | which bytes of the input each value comes from; what a run does with them; those of each function |
+//! | `fields` | the words, records and lengths of a test case, and the systematic changes of a sample |
 //! | `checksums` | repairs the checksums that a mutation has broken |
 //! | `mutation`, `havoc`, `dictionary` | random changes of test cases and of bytes; tokens and sizes for them |
 //! | `generation`, `restarts`, `margins` | for nondeterministic values: random ones; the lengths of runs; near misses |
@@ -37,6 +39,7 @@
 //! | `minimisation` | makes the test case of a failure small |
 //! | `report` | what the user is told |
 
+mod aims;
 mod boundaries;
 mod campaign;
 mod checksums;
@@ -44,6 +47,7 @@ mod comparisons;
 mod context;
 mod corpus;
 mod dictionary;
+mod edits;
 mod engine;
 mod enumeration;
 mod executor;
@@ -56,6 +60,7 @@ mod margins;
 mod minimisation;
 mod modelled;
 mod mutation;
+mod origins;
 mod probes;
 mod replay;
 mod report;
@@ -63,6 +68,7 @@ mod restarts;
 mod scheduler;
 mod share;
 mod strategies;
+mod uses;
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -141,6 +147,11 @@ impl Plan {
     /// Whether the user has given test cases, or a test suite.
     pub fn has_samples(&self) -> bool {
         !self.samples.is_empty() || !self.recorded.is_empty()
+    }
+
+    /// Whether the runs are calls of `LLVMFuzzerTestOneInput`.
+    pub fn is_fuzz_target(&self) -> bool {
+        self.options.entry == concrete_libc::Entry::FuzzTarget
     }
 
     /// Whether nondeterministic values are all the input that the program has.

@@ -61,6 +61,17 @@ pub(crate) fn minimise(case: TestCase, judge: impl FnMut(&TestCase) -> Verdict) 
     minimiser.case
 }
 
+/// Removes bytes from some `parts` of `case`, as far as `judge` accepts that.
+pub(crate) fn trim(
+    case: TestCase,
+    parts: &[Part],
+    judge: impl FnMut(&TestCase) -> Verdict,
+) -> TestCase {
+    let mut minimiser = Minimiser { case, judge, has_given_up: false };
+    parts.iter().for_each(|part| minimiser.remove_bytes(part));
+    minimiser.case
+}
+
 impl<Case, F: FnMut(&Case) -> Verdict> Minimiser<Case, F> {
     fn attempt(&mut self, candidate: Case) -> bool {
         match (self.judge)(&candidate) {
@@ -239,9 +250,13 @@ impl<F: FnMut(&TestCase) -> Verdict> Minimiser<TestCase, F> {
                     whole.with_part(&part, &[&prefix[..], &kept.concat()].concat())
                 });
             }
-            let (whole, prefix, bytes) = self.split(&part);
-            self.reduce(bytes, |kept| whole.with_part(&part, &[&prefix, kept].concat()));
+            self.remove_bytes(&part);
         }
+    }
+
+    fn remove_bytes(&mut self, part: &Part) {
+        let (whole, prefix, bytes) = self.split(part);
+        self.reduce(bytes, |kept| whole.with_part(part, &[&prefix, kept].concat()));
     }
 
     /// Returns a copy of the current test case, the prefix of `part` that minimisation must keep

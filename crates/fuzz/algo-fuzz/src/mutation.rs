@@ -6,12 +6,16 @@ pub(crate) mod peers;
 pub(crate) mod switches;
 pub(crate) mod values;
 
+use std::ops::Range;
+
 use rand::prelude::*;
 use rand_pcg::Pcg64Mcg;
 use test_case::{Bytes, Entry, EntryKind, Part, TestCase};
 
 use crate::corpus::Seed;
 use crate::dictionary::Dictionary;
+use crate::edits::{Field, Splice};
+use crate::fields::lengths;
 use crate::havoc::Havoc;
 use crate::probes::{with_entry, with_option, with_variable};
 
@@ -58,8 +62,47 @@ impl Mutator<'_> {
         if matches!(part, Part::Argument(_) | Part::Variable(_)) {
             bytes.truncate(MAX_STRING);
             bytes.splice(0..0, prefix.iter().copied());
+        } else if bytes.len() != old.len()
+            && std::ptr::eq(case, &*self.seed.case)
+            && !self.seed.layout.lengths.is_empty()
+        {
+            return self.apply(vec![Splice::between(part, old, &bytes)]);
         }
         case.with_part(part, &bytes)
+    }
+
+    /// Changes one or two of some `ranges` of a `part` of the seed. Unless it `keeps_size`, it may end the part there.
+    pub(crate) fn mutate_ranges(
+        &mut self,
+        part: &Part,
+        ranges: &[Range<usize>],
+        keeps_size: bool,
+    ) -> TestCase {
+        let case = &*self.seed.case;
+        let (all, mut splices) = (case.part(part).map_or(&[][..], |bytes| bytes), Vec::new());
+        let count = if self.random.random_ratio(1, 4) { 2 } else { 1 };
+        for range in Vec::from_iter(ranges.sample(self.random, count)) {
+            let (mut field, old) =
+                (Field { part: part.clone(), range: range.clone() }, &all[range.clone()]);
+            let other = ranges.choose(self.random).map_or(old, |other| &all[other.clone()]);
+            let mut new = old.to_vec();
+            self.havoc(other).mutate(&mut new);
+            if keeps_size {
+                new.truncate(old.len());
+                new.extend_from_slice(&old[new.len()..]);
+            } else if self.random.random_ratio(1, 8) {
+                field.range.end = all.len();
+            }
+            splices.push(field.replaced_by(new));
+        }
+        self.apply(splices)
+    }
+
+    /// The seed with some `splices`. Its lengths are mostly kept right.
+    fn apply(&mut self, splices: Vec<Splice>) -> TestCase {
+        let Seed { case, layout, .. } = self.seed;
+        let lengths = if self.random.random_ratio(2, 3) { &layout.lengths[..] } else { &[] };
+        lengths::kept_right(case, lengths, splices).apply(case)
     }
 
     /// Changes the arguments, the environment or the file tree, in one or two places.

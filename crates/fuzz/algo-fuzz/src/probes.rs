@@ -29,8 +29,7 @@ pub(crate) struct Prober {
 
 impl Prober {
     /// Variants of `case` that each supply one thing which its run asked for (a missing file, a new
-    /// option or environment variable), or make one library call fail. A call site is made to fail
-    /// only once overall, unless `is_sample`.
+    /// option or environment variable).
     pub(crate) fn variants(
         &mut self,
         case: &TestCase,
@@ -51,24 +50,22 @@ impl Prober {
         if is_sample {
             variants.extend(crate::mutation::peers::variants(case, observations));
         }
-        for (site, call) in self.failing_calls(observations) {
-            if self.failed_sites.insert(*site) || is_sample {
-                variants.push(TestCase { failure: Some(call.clone()), ..case.clone() });
-            }
-        }
         variants
     }
 
-    /// The calls of a run that may fail: the first at each site.
-    pub(crate) fn failing_calls<'o>(
-        &self,
-        observations: &'o Observations,
-    ) -> impl Iterator<Item = &'o (CallSite, FailingCall)> + use<'o> {
-        let fails_allocations = self.fails_allocations;
-        let calls = observations.fallible_calls.iter();
-        calls.filter(move |(_, call)| {
-            fails_allocations || !concrete_libc::is_allocation(&call.function)
-        })
+    /// The calls of a run that may fail, the first at each site: those at new sites, and the others.
+    pub(crate) fn failing_calls(
+        &mut self,
+        observations: &Observations,
+    ) -> (Vec<FailingCall>, Vec<FailingCall>) {
+        let (mut new, mut known) = (Vec::new(), Vec::new());
+        for (site, call) in &observations.fallible_calls {
+            if self.fails_allocations || !concrete_libc::is_allocation(&call.function) {
+                let calls = if self.failed_sites.insert(*site) { &mut new } else { &mut known };
+                calls.push(call.clone());
+            }
+        }
+        (new, known)
     }
 }
 

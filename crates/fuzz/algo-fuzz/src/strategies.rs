@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The strategies of a campaign, one in each file, and their priorities.
 
+mod aimed;
 mod approach;
 mod concolic;
 mod contents;
@@ -16,6 +17,7 @@ mod seeds;
 mod sequences;
 mod setting;
 mod split_samples;
+mod systematic;
 mod targeted;
 mod values;
 mod warnings;
@@ -41,6 +43,8 @@ pub(crate) fn for_campaign(context: &mut Context, plan: &Plan, is_first_worker: 
         scheduler.add(earlier_corpus::EarlierCorpus::new(plan));
         scheduler.add(recorded::Recorded::new(plan));
     }
+    scheduler.add(systematic::Systematic::new());
+    scheduler.add(failing_calls::FailingCalls::new(plan));
     if let Some(nesting) = nesting::Nesting::new(context) {
         scheduler.add(nesting);
     }
@@ -51,6 +55,7 @@ pub(crate) fn for_campaign(context: &mut Context, plan: &Plan, is_first_worker: 
     scheduler.add(schedules::Schedules::new(context));
     scheduler.add(weighing::Weighing::default());
     scheduler.add(concolic::Concolic::new(plan));
+    scheduler.add(aimed::Aimed::new());
     // This one has no share: it takes all turns that are left, as long as seeds have mutants.
     scheduler.add(seeds::Seeds::new(for_seed(context)));
     scheduler.add_follow_up(warnings::Warnings::new());
@@ -60,7 +65,6 @@ pub(crate) fn for_campaign(context: &mut Context, plan: &Plan, is_first_worker: 
 /// The strategies for the turn of a seed: targeted changes first, then random ones.
 fn for_seed(context: &Context) -> Scheduler<SeedTurn> {
     let (mut scheduler, setting) = (Scheduler::new(), setting::Setting::new());
-    scheduler.add(failing_calls::FailingCalls::new());
     scheduler.add(targeted::Targeted::new(setting.share()));
     if context.has_choices() {
         scheduler.add(values::Values);

@@ -5,12 +5,13 @@ use std::collections::VecDeque;
 use std::rc::Rc;
 
 use cfa_vm::Resource;
-use concrete_libc::{Ending, RealFiles};
+use concrete_libc::{Ending, Entry, RealFiles};
 use steps::{Steps, Stopwatch};
 use test_case::{Part, TestCase};
 
 use super::{Context, is_text};
-use crate::corpus::{Novelty, Probe, Requests, Seed, StartUp, cost};
+use crate::corpus::{Novelty, Requests, Seed, StartUp, cost};
+use crate::edits::Probe;
 use crate::executor::{FIRST_READS_AT_END, MUTANT_READS_AT_END, charge};
 use crate::report::SampleRun;
 
@@ -166,8 +167,7 @@ impl Context {
         if origin == Origin::Start || process.has_required_terminal() {
             variants.splice(0..0, process.other_surroundings(ending));
         }
-        let failing_calls =
-            self.prober.failing_calls(observations).map(|(_, call)| call.clone()).collect();
+        let (new_calls, known_calls) = self.prober.failing_calls(observations);
         let is_contents = |part: &&Part| {
             !matches!(part, Part::Argument(_) | Part::Variable(_)) && is_text(case, part)
         };
@@ -191,9 +191,12 @@ impl Context {
         };
         let seed = Seed {
             probes: variants.into_iter().map(|it| Probe::Case(it.into())).collect(),
-            failing_calls: if is_sample { Vec::new() } else { failing_calls },
+            new_calls,
+            known_calls,
             is_explored: !self.executor.takes_input && !self.has_choices(),
             is_adopted: false,
+            may_be_trimmed: matches!(origin, Origin::Mutant { .. } | Origin::LongMutant)
+                && !self.has_choices(),
             ..self.adopted_seed(&kept)
         };
         self.corpus.add(seed, kept.cost, &kept.counts, &self.importance);
@@ -223,8 +226,14 @@ impl Context {
             checksums: Vec::new(),
             requests: run.requests.clone(),
             probes: VecDeque::new(),
-            failing_calls: Vec::new(),
-            start_up: StartUp::Ordinary,
+            new_calls: Vec::new(),
+            known_calls: Vec::new(),
+            start_up: match self.executor.options.entry {
+                Entry::FuzzTarget if self.executor.complete.has_long_start() => StartUp::Long,
+                Entry::FuzzTarget | Entry::Main => StartUp::Ordinary,
+            },
+            layout: Rc::default(),
+            may_be_trimmed: false,
             replacements: None,
             is_explored: true,
             is_adopted: true,

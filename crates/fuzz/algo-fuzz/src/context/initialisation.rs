@@ -27,7 +27,10 @@ impl Context {
 
     /// The first use of an uninitialised value in the run of `finding`, up to its failure.
     pub(super) fn uninitialised_use_before(&mut self, finding: &Finding) -> Option<Span> {
-        if !self.warns_of_uninitialised() || finding.choices.work > MAX_OBSERVED_WORK {
+        // The observer would need several times the memory of a full stack.
+        let fills_stack = finding.failure.kind == FailureKind::Fault(Fault::StackOverflow);
+        if !self.warns_of_uninitialised() || finding.choices.work > MAX_OBSERVED_WORK || fills_stack
+        {
             return None;
         }
         let is_own = |failure: &Failure| {

@@ -11,7 +11,8 @@ use steps::{Deadline, Stopwatch};
 use test_case::{OldBehaviour, StreamId, TestCase};
 
 use super::{BATCH_WORK, Context, Origin};
-use crate::corpus::{Novelty, Probe, Seed, SeedId, StartUp, cost};
+use crate::corpus::{Novelty, Seed, SeedId, StartUp, cost};
+use crate::edits::Probe;
 use crate::executor::{
     FIRST_WORK, MAX_CHARGED_BYTES, MUTANT_FACTOR, MUTANT_READS_AT_END, MUTANT_WORK,
     MUTANT_WORK_PER_BYTE, RUN_WORK, SHORTEST_WORK, charge_rest, run, run_traced,
@@ -22,6 +23,8 @@ use crate::mutation::switches::SwitchPoints;
 
 /// Running mutants again with a higher instruction limit gets one in this many steps.
 pub(super) const RETRY_SHARE: u32 = 8;
+/// The mutants whose size makes a fuzz target repeat its start-up get one in this many steps.
+pub(super) const OTHER_SIZES_SHARE: u32 = 8;
 /// With threads, one in so many mutants has another schedule.
 const SCHEDULE_SHARE: u32 = 3;
 /// A run with so many activations and local objects may be on its way to an overflow of the stack.
@@ -40,7 +43,7 @@ impl Context {
             charge_rest(self.executor.focused.work(), watch);
             if !has_snapshot {
                 self.corpus[id].start_up = StartUp::Short;
-            } else if self.executor.focused.long_start().is_some() {
+            } else if self.executor.focused.has_long_start() {
                 self.corpus[id].start_up = StartUp::Long;
             }
         }
@@ -95,8 +98,22 @@ impl Context {
 
     /// Runs a mutant of the seed `id`, and keeps it if it does anything new.
     pub(crate) fn try_mutant(&mut self, case: Rc<TestCase>, id: SeedId) {
-        let max_work = self.mutant_work(&case, id);
-        self.try_within(case, max_work, None);
+        if self.is_affordable(&case, id) {
+            let max_work = self.mutant_work(&case, id);
+            self.try_within(case, max_work, None);
+        }
+    }
+
+    /// Whether a mutant of the seed `id` is to run. Those that lose the snapshot of their seed by their size have a share.
+    pub(super) fn is_affordable(&mut self, case: &TestCase, id: SeedId) -> bool {
+        let lost = |case| self.executor.focused.work_lost_by(case);
+        let (Some(work), None) = (lost(case), lost(&self.corpus[id].case)) else { return true };
+        if self.other_sizes.is_exceeded(self.steps) {
+            steps::charge(INSTRUCTION_COST, RUN_WORK as usize);
+            return false;
+        }
+        self.other_sizes.charge(INSTRUCTION_COST.of(work as usize));
+        true
     }
 
     /// The instruction limit for a mutant of the seed `id`.

@@ -12,7 +12,8 @@ use test_case::TestCase;
 
 use crate::Plan;
 use crate::context::{BATCH_WORK, Context, SLOW_WORK};
-use crate::corpus::{Probe, SeedId};
+use crate::corpus::SeedId;
+use crate::edits::Probe;
 use crate::scheduler::Strategy;
 use crate::share::Share;
 
@@ -39,8 +40,8 @@ impl Strategy for Concolic {
         if !self.share.is_due(context.steps) {
             return false;
         }
-        let Some((case, id)) = self.next_to_explore(context) else { return false };
         let watch = Stopwatch::start();
+        let Some((case, id)) = self.next_to_explore(context) else { return false };
         self.explore(context, &case, id);
         self.share.charge(watch.elapsed());
         true
@@ -60,6 +61,7 @@ impl Concolic {
     fn next_to_explore(&mut self, context: &mut Context) -> Option<(Rc<TestCase>, SeedId)> {
         match context.corpus.next_unexplored() {
             Some(id) if self.partial_matches.is_empty() || context.random.random() => {
+                context.trace(id);
                 Some((Rc::clone(&context.corpus[id].case), id))
             }
             _ => self.partial_matches.pop(),
@@ -70,7 +72,6 @@ impl Concolic {
     /// queues the input changes that it suggests.
     fn explore(&mut self, context: &mut Context, case: &Rc<TestCase>, id: SeedId) {
         context.corpus[id].is_explored = true;
-        context.record_comparisons(id);
         let is_covered = context.guidance.is_covered.clone();
         let targets = Targets {
             is_open: context.guidance.is_open(),

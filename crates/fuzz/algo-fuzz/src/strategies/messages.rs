@@ -31,7 +31,7 @@ impl Strategy for Messages {
         }
         let Some(id) = context.corpus.next_with_messages_to_probe() else { return false };
         let watch = Stopwatch::start();
-        context.record_comparisons(id);
+        context.trace(id);
         context.take_snapshot(id);
         let work = SLOW_WORK.max(MUTANT_FACTOR * context.corpus[id].work);
         let deadline = Deadline::after(INSTRUCTION_COST.of(work as usize));

@@ -37,7 +37,7 @@ impl Strategy<SeedTurn> for Setting {
     fn take_turn(&mut self, context: &mut Context, SeedTurn { id, .. }: SeedTurn) -> bool {
         let has_contents = context.corpus[id].requests.calls_before_contents.is_some();
         let is_due = self.share.borrow().is_due(context.steps);
-        if is_due && let Some(call) = context.corpus[id].failing_calls.pop() {
+        if is_due && let Some(call) = context.corpus[id].known_calls.pop() {
             let watch = Stopwatch::start();
             let failing =
                 TestCase { failure: Some(call), ..TestCase::clone(&context.corpus[id].case) };

@@ -2,6 +2,7 @@
 //! End-to-end tests of the engine.
 
 mod fuzzer;
+mod samples;
 
 use std::cell::Cell;
 
