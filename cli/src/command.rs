@@ -133,7 +133,10 @@ impl Host for Command {
     fn reach(&self, milestone: Milestone) {
         match milestone {
             Milestone::LoadingBegins => set_free_memory(FreeMemory::Kept),
-            Milestone::LoadingEnds => set_free_memory(FreeMemory::Returned),
+            Milestone::LoadingEnds => {
+                set_free_memory(FreeMemory::Returned);
+                verifier::resources::trim_heap();
+            }
             Milestone::Cancelled => process::use_one_processor(),
             Milestone::OutputIsLate => process::take_precedence(),
             Milestone::AnalysisEnds => locked(&self.heartbeat).erase(),

@@ -74,6 +74,27 @@ fn memory_pressure_drops_one_stage() {
 }
 
 #[test]
+fn a_stage_beyond_its_share_of_the_memory_ends_alone() {
+    let text = "extern void reach_error(void);
+        int main(void) { unsigned i = 0, even = 0; while (1) { i++; even += 2; if (even & 1) reach_error(); } }";
+    let folder = Folder::with_program(text);
+    let schedule = "stage = [
+        { name = 'search', time_slice = '1000G', max_memory = 1 },
+        { name = 'passes', kind = 'passes', time_slice = '1G', first_round = 1 },
+        { name = 'values', preset = 'value-nocegar', time_slice = '1000G' },
+        { name = 'induction', preset = 'kinduction', time_slice = '1000G' },
+    ]";
+    folder.file("schedule.toml", schedule);
+    let options = ["--option", "analysis.schedule=schedule.toml", "--option", "cfa.slice=false"];
+    let limits =
+        ["--checks", "assertions", "--memlimit", "6GB", "--steplimit", "20G", "--cores", "1"];
+    let output = folder.run(&[&options[..], &["--output-path", "out"]].concat(), &limits);
+    let (printed, log) = (String::from_utf8(output.stdout).unwrap(), folder.read("out/CPALog.txt"));
+    assert!(log.contains("Memory pressure: dropping stage values"), "{log}");
+    assert!(printed.contains("Verification result: TRUE"), "{printed}\n{log}");
+}
+
+#[test]
 fn the_portfolio_and_bdds_fit_into_two_gigabytes_of_address_space() {
     let program = concat!(env!("CARGO_MANIFEST_DIR"), "/../examples/lock-loop.c");
     for preset in ["default", "predicate"] {
@@ -166,4 +187,17 @@ fn the_samples_have_the_first_turn() {
     );
     let explanation = folder.run(&["--sample", "p"], &["--explain-schedule"]).stdout;
     assert!(String::from_utf8(explanation).unwrap().contains("Stage fuzzing runs"));
+}
+
+#[test]
+fn with_a_sample_the_fuzzer_has_most_steps_while_it_finds_new_code() {
+    let sum = "table[i % 9] += 9 / (i * i - 2);";
+    let stage =
+        |n| format!("if (getchar() != {}) return 1; for (int i = 0; i < {n}; i++) {sum}\n", n % 90);
+    let body = String::from_iter((0..1000).map(stage));
+    let text = format!("int getchar(void); unsigned table[9]; int main(void) {{ {body} }}");
+    let limits = ["--sample", "p", "--steplimit", "600M", "--cores", "1"];
+    let (_, lines) = checks_and_steps(&Folder::with_program(&text), &limits);
+    let steps = |name: &str| lines[name].split(' ').next().unwrap().parse::<Steps>().unwrap();
+    assert!(steps("Engine fuzzing") > steps("Engine abstract interpretation") * 2, "{lines:#?}");
 }

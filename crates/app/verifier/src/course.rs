@@ -10,7 +10,7 @@ use crate::decisions::under_assumptions;
 use crate::run::Run;
 use crate::schedule::Kind;
 use crate::scheduler::{Demand, Notice, Scheduler};
-use crate::stages::{campaign, passes};
+use crate::stages::{campaign, passes, search};
 use crate::{Error, SearchReport, StageReport, Verification, effort, invariants};
 
 /// Decides the checks of a `run` with the stages of its schedule.
@@ -123,6 +123,8 @@ fn explain_open_checks(run: &mut Run<'_>, cx: &Cx) {
         Reason::Stopped(limit)
     } else if let Some(why) = run.effort.why_spared(has_search) {
         gave_up(why)
+    } else if search::has_too_many_checks(run) {
+        gave_up("too many checks are open for the solvers")
     } else if has_search {
         if !run.queue[Kind::Search].account.is_spent() {
             // The search has skipped the limitations that follow the first one.

@@ -55,6 +55,8 @@ choice! {
         TestChoices = "test-choices",
         /// Is run on test cases that the user has given, or that were kept for an old version.
         Samples = "samples",
+        /// Has test cases from the user or is a fuzz target, and the run has no part in a comparison.
+        BugsFirst = "bugs-first",
         /// The run has more than one core.
         SpareCore = "spare-core",
     }
@@ -74,7 +76,7 @@ const MANY_EDGES: usize = 2000;
 const EDGES_PER_OPERATION: usize = 2;
 
 /// The features that [`run_features`] may find.
-pub(crate) const RUN_FEATURES: [Feature; 11] = [
+pub(crate) const RUN_FEATURES: [Feature; 12] = [
     Feature::LargeProgram,
     Feature::Unwind,
     Feature::FirstViolation,
@@ -85,6 +87,7 @@ pub(crate) const RUN_FEATURES: [Feature; 11] = [
     Feature::TestInput,
     Feature::TestChoices,
     Feature::Samples,
+    Feature::BugsFirst,
     Feature::SpareCore,
 ];
 
@@ -125,6 +128,9 @@ pub(crate) fn run_features(checked: &CheckedModule, verifier: &Verifier) -> BTre
         found.extend(testing.plan.has_choices().then_some(Feature::TestChoices));
         let has_kept = testing.plan.change.is_some() && testing.plan.takes_input();
         found.extend((testing.plan.has_samples() || has_kept).then_some(Feature::Samples));
+        let is_compared = testing.plan.change.is_some() || verifier.is_for_comparisons;
+        let asks_for_bugs = testing.plan.has_samples() || testing.plan.is_fuzz_target();
+        found.extend((asks_for_bugs && !is_compared).then_some(Feature::BugsFirst));
     }
     found
 }

@@ -140,7 +140,7 @@ pub(crate) struct Entry {
 /// What a turn has ended with.
 pub(crate) enum Turn {
     Done(Box<Quantum>),
-    /// Memory runs short, and this job has the most.
+    /// Memory runs short for the run or for a stage, and this job has the most.
     MemoryPressure(JobId),
     /// The run has reached a limit.
     CutOff,
@@ -328,8 +328,9 @@ impl<'a> Queue<'a> {
         }
     }
 
-    /// Releases the memory of ended jobs to the operating system. Near the memory limit, returns the
-    /// job that uses the most memory, unless it is the only one left.
+    /// Releases the memory of ended jobs to the operating system. If a stage exceeds its share of the
+    /// memory limit, returns its job with the most memory. Near the limit, returns that of all jobs. The only job
+    /// that is left may use all the memory.
     fn relieve_memory_pressure(&mut self) -> Option<JobId> {
         let was_freeing = !self.retired.is_empty();
         self.retired.retain(|thread| !thread.is_finished());
@@ -342,9 +343,17 @@ impl<'a> Queue<'a> {
             self.meter.note_memory_out();
         }
         let left = self.all_jobs().filter(|&job| !self[job].account.has_ended).count();
-        let is_short = self.memory > limit.0 / 100 * MEMORY_PRESSURE && self.retired.is_empty();
-        let largest = self.all_jobs().max_by_key(|&job| self[job].memory)?;
-        (is_short && left > 1 && self[largest].memory > 0).then_some(largest)
+        let percent = limit.0 / 100;
+        let has_too_much = |entry: &&Entry| {
+            let used: u64 = entry.jobs.iter().map(|job| job.memory).sum();
+            entry.stage.max_memory.is_some_and(|share| used > percent * u64::from(share))
+        };
+        let largest = match self.entries.iter().find(has_too_much) {
+            Some(entry) => self.jobs(entry.stage.kind).max_by_key(|&job| self[job].memory),
+            None if self.memory <= percent * MEMORY_PRESSURE => None,
+            None => self.all_jobs().max_by_key(|&job| self[job].memory),
+        };
+        largest.filter(|&job| left > 1 && self.retired.is_empty() && self[job].memory > 0)
     }
 
     /// Ends a job without waiting for its report. Its thread frees its memory in the background.

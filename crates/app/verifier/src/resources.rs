@@ -37,7 +37,7 @@ pub fn memory_used() -> Option<u64> {
 
 /// Returns freed memory to the system; glibc otherwise keeps most of a finished thread's arena.
 #[allow(unsafe_code)]
-pub(crate) fn trim_heap() {
+pub fn trim_heap() {
     #[cfg(all(target_os = "linux", target_env = "gnu"))]
     // SAFETY: the call touches only free memory, under the allocator's own locks.
     unsafe {

@@ -66,6 +66,10 @@ pub struct Stage {
     /// The steps after which the stage is ended.
     #[serde(default, deserialize_with = "amount")]
     pub max_steps: Option<Steps>,
+    /// The percentage of the memory limit that the jobs of the stage may use together.
+    pub max_memory: Option<u8>,
+    /// For the search stage, the most open checks with which it starts.
+    pub max_open_checks: Option<usize>,
     /// For the search stage, the steps after which it first starts again with all open checks.
     #[serde(default, deserialize_with = "given_amount")]
     pub restart_after: Option<Steps>,
@@ -166,6 +170,14 @@ impl Stage {
             "restart_after and fallback belong to the search stage",
         )?;
         require(
+            self.kind == Kind::Search && !self.is_engine() || self.max_open_checks.is_none(),
+            "max_open_checks belongs to the search stage",
+        )?;
+        require(
+            self.max_memory.is_none_or(|share| (1..=100).contains(&share) && !self.is_engine()),
+            "max_memory is a percentage from 1 to 100, and belongs to a stage, not to an engine",
+        )?;
+        require(
             self.is_engine() || self.preset.is_none(),
             "a stage has either a kind or a preset",
         )?;
@@ -221,6 +233,9 @@ impl fmt::Display for Stage {
         if self.after_passes > 0 {
             write!(f, ", after pass {}", self.after_passes)?;
         }
+        self.max_open_checks
+            .iter()
+            .try_for_each(|most| write!(f, ", once at most {most} checks are open"))?;
         if !self.when.0.is_empty() {
             write!(f, ", because: {}", self.when.0.join(", "))?;
         }
@@ -453,6 +468,8 @@ mod tests {
             (stage("campaign", "options = ['a=b']"), "only the passes and engines"),
             (stage("campaign", "when = ['loops']"), "only an engine"),
             (stage("campaign", "restart_after = '1G'"), "belong to the search stage"),
+            (stage("passes", "max_open_checks = 1"), "belongs to the search stage"),
+            (stage("passes", "max_memory = 101"), "a percentage"),
             (stage("search", "fallback = 'b'"), "the name of an engine"),
             (format!("{STAGE}after_passes = 1"), "not to an engine"),
             (STAGE.replace("preset = 'value'", ""), "has no engine"),

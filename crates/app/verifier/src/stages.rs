@@ -7,7 +7,7 @@
 pub(crate) mod campaign;
 pub(crate) mod induction;
 pub(crate) mod passes;
-mod search;
+pub(crate) mod search;
 mod suggestions;
 
 use serde::Deserialize;

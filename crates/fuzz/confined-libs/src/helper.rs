@@ -2,6 +2,7 @@
 //! Starts, watches and ends the helper.
 #![allow(unsafe_code)]
 
+use std::cell::RefCell;
 use std::io::{self, BufReader, ErrorKind, Read, Write};
 use std::os::fd::OwnedFd;
 use std::os::unix::net::UnixStream;
@@ -35,6 +36,18 @@ fn running() -> MutexGuard<'static, Vec<u32>> {
 /// The CPU time of the helpers of this process that have not ended yet.
 pub fn cpu_time_of_helpers() -> Duration {
     running().iter().copied().map(cpu_time).sum()
+}
+
+thread_local! {
+    /// The running helpers that this thread has started, and the CPU time of those that have ended.
+    static OWN: RefCell<(Vec<u32>, Duration)> = RefCell::default();
+}
+
+/// The CPU time of all helpers that the calling thread has started.
+pub fn cpu_time_of_own_helpers() -> Duration {
+    OWN.with_borrow(|(running, ended)| {
+        running.iter().copied().map(cpu_time).sum::<Duration>() + *ended
+    })
 }
 
 fn cpu_time(process: u32) -> Duration {
@@ -71,6 +84,7 @@ impl Helper {
         command.stdin(OwnedFd::from(input)).stdout(OwnedFd::from(output)).stderr(Stdio::null());
         let process = command.spawn()?;
         running().push(process.id());
+        OWN.with_borrow_mut(|(running, _)| running.push(process.id()));
         Ok(Self { process, taken_time: Duration::ZERO, requests, replies: BufReader::new(replies) })
     }
 
@@ -133,6 +147,11 @@ impl Helper {
 impl Drop for Helper {
     fn drop(&mut self) {
         running().retain(|&process| process != self.process.id());
+        // The thread may be ending.
+        _ = OWN.try_with(|own| {
+            let (running, ended) = &mut *own.borrow_mut();
+            *ended += running.extract_if(.., |it| *it == self.process.id()).map(cpu_time).sum();
+        });
         // It may have ended by itself.
         _ = self.process.kill();
         _ = self.process.wait();

@@ -37,7 +37,7 @@ mod libraries;
 pub mod protocol;
 
 pub use dialogue::Dialogue;
-pub use helper::cpu_time_of_helpers;
+pub use helper::{cpu_time_of_helpers, cpu_time_of_own_helpers};
 pub use libraries::{Libraries, Linking};
 
 /// Why the libraries give no reply. The text continues "a call, which ...".

@@ -110,6 +110,8 @@ struct Shared {
     own_nanos: AtomicU64,
     /// The CPU time that helper threads have used for the job, in nanoseconds.
     helper_nanos: AtomicU64,
+    /// The same for the confined processes of the job's installed libraries, up to its latest pause.
+    library_nanos: AtomicU64,
 }
 
 /// What bounds the steps of a job.
@@ -269,10 +271,11 @@ impl Coroutine {
 
     /// The CPU time of the job since the last call.
     pub(super) fn take_cpu_time(&mut self) -> Duration {
-        let Shared { clock, own_nanos, helper_nanos, .. } = &*self.shared;
+        let Shared { clock, own_nanos, helper_nanos, library_nanos, .. } = &*self.shared;
         let now = clock.get().and_then(|clock| clock.as_ref()?.now());
         let own = now.unwrap_or(Duration::from_nanos(own_nanos.load(Relaxed)));
-        let total = own + Duration::from_nanos(helper_nanos.load(Relaxed));
+        let total =
+            own + Duration::from_nanos(helper_nanos.load(Relaxed) + library_nanos.load(Relaxed));
         let new = total.saturating_sub(self.taken);
         self.taken += new;
         new
@@ -365,6 +368,8 @@ impl Yielder {
         self.savings.set(self.savings.get().saturating_sub(prepaid) + saved);
         let billed = steps.saturating_sub(prepaid) + saved;
         self.shared.own_nanos.store(thread_time().as_nanos() as u64, Relaxed);
+        let in_libraries = confined_libs::cpu_time_of_own_helpers();
+        self.shared.library_nanos.store(in_libraries.as_nanos() as u64, Relaxed);
         self.shared.is_busy.store(false, Relaxed);
         // The scheduler does not wait for every cancelled job.
         _ = self.quanta.send(Quantum { steps, billed, status: self.status.get(), event });

@@ -22,6 +22,7 @@ use steps::Steps;
 
 use self::attribution::{check_of, is_about_argument, is_exact, is_within};
 use self::worker::{Batch, Focus, Message};
+use super::search;
 use crate::decisions::{is_limitation, under_assumptions};
 use crate::features::Feature;
 use crate::queue::{Event, JobId};
@@ -37,6 +38,8 @@ const STEPS_PER_WORKER: Steps = Steps::mega(300);
 /// The campaign has stalled once its steps have grown by this factor since a run last covered a new
 /// block or failed a new check.
 const STALLING_FACTOR: u32 = 3;
+/// A campaign that comes first keeps most of the steps until they have grown by this factor.
+const LEADING_FACTOR: u32 = 2;
 /// The steps without progress after which a stalled campaign ends, if no other stage has work.
 const LAST_PATIENCE: Steps = Steps::mega(300);
 /// The percentage by which the number of checks that the campaign aims at must shrink before the
@@ -92,7 +95,9 @@ impl<'a> Schedulable<'a> for Campaign {
         let has_work = awaits_samples
             || testing.is_coverage_wanted
             || !effort::has_fuzzed_enough(run) && wants_test_cases(run);
-        if has_work && self.has_given_up { Demand::Background } else { Demand::share_if(has_work) }
+        // No other stage may be left to find a bug.
+        let is_dispensable = self.has_given_up && !search::has_too_many_checks(run);
+        if has_work && is_dispensable { Demand::Background } else { Demand::share_if(has_work) }
     }
 
     fn prepare_turn(&mut self, run: &mut Run<'a>, cx: &Cx) -> Result<Option<JobId>, Error> {
@@ -132,7 +137,13 @@ impl<'a> Schedulable<'a> for Campaign {
         self.deliver(job.index);
 
         let has_stalled = has_stalled(run);
-        let convergence = if has_stalled { Convergence::Diverging } else { Convergence::Unknown };
+        let convergence = if has_stalled {
+            Convergence::Diverging
+        } else if run.features.contains(&Feature::BugsFirst) && !is_fruitless(run, LEADING_FACTOR) {
+            Convergence::Converging
+        } else {
+            Convergence::Unknown
+        };
         let entry = &mut run.queue[Kind::Campaign];
         entry.account.expect(convergence);
         self.has_given_up = has_stalled && entry.account.fruitless_steps() >= LAST_PATIENCE;
@@ -243,8 +254,13 @@ pub(super) fn is_progressing(run: &Run<'_>) -> bool {
 }
 
 fn has_stalled(run: &Run<'_>) -> bool {
+    is_fruitless(run, STALLING_FACTOR)
+}
+
+/// Whether the steps of the campaign have grown by `factor` since its latest progress.
+fn is_fruitless(run: &Run<'_>, factor: u32) -> bool {
     let account = &run.queue[Kind::Campaign].account;
-    run.tested.report.is_some() && account.steps >= account.steps_at_reward * STALLING_FACTOR
+    run.tested.report.is_some() && account.steps >= account.steps_at_reward * factor
 }
 
 fn wants_test_cases(run: &Run<'_>) -> bool {

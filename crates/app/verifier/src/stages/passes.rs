@@ -23,6 +23,7 @@ use crate::domains::memory;
 use crate::engines::ENGINE_EDGE_COST;
 use crate::features::{Feature, MANY_OPERATIONS, estimated_edges};
 use crate::queue::{Event, JobId};
+use crate::resources::trim_heap;
 use crate::run::Run;
 use crate::schedule::{Kind, Stage};
 use crate::scheduler::{Demand, Notice, Schedulable, Scheduler};
@@ -81,6 +82,7 @@ impl<'a> Schedulable<'a> for Passes {
     fn commit(&mut self, run: &mut Run<'a>, _: &Cx, job: JobId, event: Event) -> Result<(), Error> {
         run.facts.absorb(&run.queue[job].facts);
         if let Event::PassResult { .. } = event {
+            trim_heap();
             run.verifier.observer.pass_ended(&run.queue[job].stage.name, completed(run));
             if self.decide_checks {
                 read_passes(run);

@@ -150,6 +150,8 @@ impl<'a> Search<'a> {
     fn has_work(&self, run: &Run<'_>, cx: &Cx) -> bool {
         if self.attempt.is_some() || !self.bisection.is_empty() {
             return true;
+        } else if has_too_many_checks(run) {
+            return false;
         }
         // The campaign starts from the cached corpus, and so gets further in a short time.
         let is_left_to_campaign =
@@ -390,6 +392,12 @@ fn set_up_steps(run: &Run<'_>, edges: usize) -> Steps {
         return Steps::ZERO;
     }
     set_up.steps_per_edge * edges as u32
+}
+
+/// Whether the run has a search stage that waits until fewer checks are open.
+pub(crate) fn has_too_many_checks(run: &Run<'_>) -> bool {
+    let most = run.queue.get(Kind::Search).and_then(|entry| entry.stage.max_open_checks);
+    most.is_some_and(|most| run.decisions.open().nth(most).is_some())
 }
 
 /// The steps of the engines of the running search.

@@ -111,6 +111,24 @@ fn a_pass_that_ends_within_a_search_proves_its_checks() {
 }
 
 #[test]
+fn the_search_waits_until_few_checks_are_open() {
+    let verdict = |most: usize| {
+        let path = format!("{}/scheduler-open-{most}.toml", env!("CARGO_TARGET_TMPDIR"));
+        let text = format!(
+            "stage = [
+                {{ name = 'search', time_slice = '1G', max_open_checks = {most} }},
+                {{ name = 'passes', kind = 'passes', time_slice = '1M' }},
+                {{ name = 'BMC', preset = 'bmc-sat' }},
+            ]"
+        );
+        std::fs::write(&path, text).unwrap();
+        run(BITS, &path).0.outcome.verdict().to_string()
+    };
+    assert_eq!(verdict(1), "TRUE");
+    assert!(verdict(0).contains("too many checks are open"), "{}", verdict(0));
+}
+
+#[test]
 fn a_stage_that_checks_no_budget_is_interrupted_and_ended() {
     let loaded = crate::load_module("int main(void) {}", &Options::default());
     let verifier = Verifier::new(config("default", &[("limits.steps", "500M")]));
