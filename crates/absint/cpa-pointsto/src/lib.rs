@@ -68,5 +68,7 @@ pub use crate::domain::PointsTo;
 
 /// A visit of a point in the graph of effects.
 const POINTS_TO_POINT_COST: steps::Cost = steps::Cost::new(200);
+/// A value of a large state, each time that the state is copied, and so later joined and compared.
+const POINTS_TO_VALUE_COST: steps::Cost = steps::Cost::new(60);
 /// A visit of a target or a field by the points-to analysis.
 const POINTS_TO_TARGET_COST: steps::Cost = steps::Cost::new(60);

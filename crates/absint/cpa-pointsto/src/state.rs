@@ -175,6 +175,7 @@ impl Clone for State {
             copy.extend_from_slice(items);
             copy
         }
+        steps::charge(crate::POINTS_TO_VALUE_COST, self.values.len().saturating_sub(MAX_FACTS));
         let (facts, values) = (roomy(&self.facts), roomy(&self.values));
         Self { frame: self.frame.clone(), facts, values, ..*self }
     }
