@@ -12,12 +12,17 @@ const MAX_ITEMS: usize = 4096;
 /// The sizes that a part of a test case is grown to.
 const SIZES: std::ops::RangeInclusive<u64> = 4..=1 << 18;
 
-/// The name prefixes of environment variables that the fuzzer never sets, because they would change
+/// The name prefixes of environment variables that the fuzzer never sets or changes, because they would change
 /// the behaviour of the real C library or of a sanitizer.
 const RESERVED_VARIABLES: [&str; 12] = [
     "LANG", "LC_", "LD_", "LOCPATH", "NLSPATH", "TZ", "GCONV_", "GLIBC_", "MALLOC_", "ASAN_",
     "UBSAN_", "LSAN_",
 ];
+
+/// Whether the fuzzer leaves an environment variable alone, given its name or its whole entry.
+pub(crate) fn is_reserved(variable: &[u8]) -> bool {
+    RESERVED_VARIABLES.iter().any(|prefix| variable.starts_with(prefix.as_bytes()))
+}
 
 #[derive(Default)]
 pub(crate) struct Dictionary {
@@ -77,7 +82,7 @@ impl Dictionary {
             let is_word = name.iter().all(|&byte| byte.is_ascii_alphanumeric() || byte == b'_');
             is_word
                 && name.first().is_some_and(|first| !first.is_ascii_digit())
-                && !RESERVED_VARIABLES.iter().any(|prefix| name.starts_with(prefix.as_bytes()))
+                && !is_reserved(name)
         };
         let names = observations.missing_variables.iter().filter(is_usable);
         (

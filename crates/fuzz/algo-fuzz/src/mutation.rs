@@ -13,7 +13,7 @@ use rand_pcg::Pcg64Mcg;
 use test_case::{Bytes, Entry, EntryKind, Part, TestCase};
 
 use crate::corpus::Seed;
-use crate::dictionary::Dictionary;
+use crate::dictionary::{Dictionary, is_reserved};
 use crate::edits::{Field, Splice};
 use crate::fields::lengths;
 use crate::havoc::Havoc;
@@ -156,8 +156,11 @@ impl Mutator<'_> {
             13 if let Some(name) = choose(&self.dictionary.variables, self.random) => {
                 case = with_variable(&case, name, &self.value(&case));
             }
-            14 if !case.environment.is_empty() => {
-                let part = Part::Variable(self.random.random_range(0..case.environment.len()));
+            14 if !case.environment.is_empty()
+                && let position = self.random.random_range(0..case.environment.len())
+                && !is_reserved(&case.environment[position]) =>
+            {
+                let part = Part::Variable(position);
                 case = self.mutate_part(&case, &part, borrowed.map_or(&[], |bytes| bytes));
             }
             15..17
