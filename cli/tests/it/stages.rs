@@ -86,8 +86,7 @@ fn a_stage_beyond_its_share_of_the_memory_ends_alone() {
     ]";
     folder.file("schedule.toml", schedule);
     let options = ["--option", "analysis.schedule=schedule.toml", "--option", "cfa.slice=false"];
-    let limits =
-        ["--checks", "assertions", "--memlimit", "6GB", "--steplimit", "20G", "--cores", "1"];
+    let limits = ["--checks", "assertions", "--memlimit", "6GB", "--steplimit", "20G"];
     let output = folder.run(&[&options[..], &["--output-path", "out"]].concat(), &limits);
     let (printed, log) = (String::from_utf8(output.stdout).unwrap(), folder.read("out/CPALog.txt"));
     assert!(log.contains("Memory pressure: dropping stage values"), "{log}");

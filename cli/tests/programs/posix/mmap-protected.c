@@ -1,5 +1,5 @@
 // expect: UNKNOWN
-// run: --steplimit 300M --verbose
+// run: --32 --steplimit 300M --verbose
 // output: unknown [unknown-pointer] `*page`
 // The second store fails, although the first one does not.
 #include <assert.h>

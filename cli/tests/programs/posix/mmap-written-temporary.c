@@ -1,5 +1,5 @@
 // expect: UNKNOWN
-// run: --steplimit 300M
+// run: --32 --steplimit 300M
 // output: unknown [assertion]
 #include <assert.h>
 #include <stdlib.h>

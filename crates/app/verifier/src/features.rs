@@ -55,7 +55,7 @@ choice! {
         TestChoices = "test-choices",
         /// Is run on test cases that the user has given, or that were kept for an old version.
         Samples = "samples",
-        /// Has test cases from the user or is a fuzz target, and the run has no part in a comparison.
+        /// Has test cases from the user or is a fuzz target without `--max-len`, and the run has no part in a comparison.
         BugsFirst = "bugs-first",
         /// The run has more than one core.
         SpareCore = "spare-core",
@@ -129,7 +129,9 @@ pub(crate) fn run_features(checked: &CheckedModule, verifier: &Verifier) -> BTre
         let has_kept = testing.plan.change.is_some() && testing.plan.takes_input();
         found.extend((testing.plan.has_samples() || has_kept).then_some(Feature::Samples));
         let is_compared = testing.plan.change.is_some() || verifier.is_for_comparisons;
-        let asks_for_bugs = testing.plan.has_samples() || testing.plan.is_fuzz_target();
+        // A bound on the input of a fuzz target asks for a proof.
+        let asks_for_bugs = testing.plan.has_samples()
+            || testing.plan.is_fuzz_target() && testing.max_proved_input.is_none();
         found.extend((asks_for_bugs && !is_compared).then_some(Feature::BugsFirst));
     }
     found
