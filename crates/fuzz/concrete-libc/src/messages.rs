@@ -70,7 +70,11 @@ fn message(call: &mut Call<'_>, position: usize, values: Values) -> Outcome<Opti
 
 /// Writes `parts` and the description of a `cause` to `stderr`, with colons between them. The caller
 /// is not told if that fails.
-fn print_line(call: &mut Call<'_>, mut parts: Vec<Vec<u8>>, cause: Option<Errno>) -> Outcome {
+pub(crate) fn print_line(
+    call: &mut Call<'_>,
+    mut parts: Vec<Vec<u8>>,
+    cause: Option<Errno>,
+) -> Outcome {
     parts.extend(cause.map(|Errno(number)| host::error_message(number)));
     let mut line = parts.join(&b": "[..]);
     line.push(b'\n');

@@ -8,6 +8,7 @@ use cfa_vm::Address;
 
 use crate::call::{Call, MINUS_ONE, Outcome, unsupported};
 use crate::library::{Definition, function};
+use crate::messages::print_line;
 use crate::observations::CommandOption;
 
 /// The size of `struct option`.
@@ -169,8 +170,9 @@ impl Parser<'_, '_> {
         if may_be_long && self.call.argument(3) != 0 {
             let dashes = 1 + usize::from(has_two_dashes);
             let may_be_short = !has_two_dashes && self.letters.contains(&text[1]);
+            let start = address + dashes as u64;
             if let Some(result) =
-                self.long_option(&text[dashes..], address + dashes as u64, may_be_short)?
+                self.long_option(syntax, text.split_at(dashes), start, may_be_short)?
             {
                 return Ok(result);
             }
@@ -179,9 +181,13 @@ impl Parser<'_, '_> {
         self.short_option()
     }
 
-    /// Sets `optopt` to `code`, and returns the result of `getopt` for a bad option: `':'` if the
-    /// option `lacks_value` and the option string starts with a colon, and otherwise `'?'`.
-    fn reject(&mut self, code: u64, lacks_value: bool) -> Outcome {
+    /// Prints a `message` unless the program has silenced that, sets `optopt` to `code`, and returns the result of
+    /// `getopt` for a bad option: `':'` if the option `lacks_value` and the option string starts with a colon, and otherwise `'?'`.
+    fn reject(&mut self, code: u64, lacks_value: bool, message: &[&[u8]]) -> Outcome {
+        if !self.letters.starts_with(b":") && self.call.variable("opterr", 4)? != Some(0) {
+            let name = if self.argument(0)? == 0 { b"(null)".to_vec() } else { self.text(0)? };
+            print_line(self.call, vec![name, message.concat()], None)?;
+        }
         self.call.set_variable("optopt", 4, code)?;
         Ok(if lacks_value && self.letters.starts_with(b":") { b':' } else { b'?' }.into())
     }
@@ -206,13 +212,19 @@ impl Parser<'_, '_> {
             self.scanner.index += 1;
         }
         let argument = match value {
-            None => return self.reject(code, false),
+            None => return self.reject(code, false, &[b"invalid option -- '", &[letter], b"'"]),
             Some(Value::None) => 0,
             Some(_) if !is_last => rest,
             Some(Value::Optional) => 0,
             Some(Value::Required) => match self.take_argument()? {
                 Some(argument) => argument,
-                None => return self.reject(code, true),
+                None => {
+                    return self.reject(
+                        code,
+                        true,
+                        &[b"option requires an argument -- '", &[letter], b"'"],
+                    );
+                }
             },
         };
         self.call.set_variable("optarg", 8, argument)?;
@@ -235,11 +247,12 @@ impl Parser<'_, '_> {
         Ok(options)
     }
 
-    /// Parses the long option `text`, of the form `name` or `name=value`, which is stored at
+    /// Parses the long option `text` after its `dashes`, of the form `name` or `name=value`, which is stored at
     /// `address`. `None` if the text is a group of short options.
     fn long_option(
         &mut self,
-        text: &[u8],
+        syntax: Syntax,
+        (dashes, text): (&[u8], &[u8]),
         address: Address,
         may_be_short: bool,
     ) -> Outcome<Option<u64>> {
@@ -255,18 +268,40 @@ impl Parser<'_, '_> {
         self.scanner.index += 1;
         self.scanner.next_letter = 0;
         let meaning = |option: &LongOption| (option.value, option.flag, option.code);
-        let unique = first
-            .filter(|(_, first)| candidates.all(|(_, other)| meaning(other) == meaning(first)));
-        let Some((position, option)) = exact.or(unique) else {
-            return self.reject(0, false).map(Some);
+        let Some((position, option)) = exact.or(first) else {
+            return self
+                .reject(0, false, &[b"unrecognized option '", dashes, text, b"'"])
+                .map(Some);
         };
+        let is_rival = |other: &&LongOption| {
+            exact.is_none()
+                && (syntax == Syntax::LongWithOneDash || meaning(other) != meaning(option))
+        };
+        let rivals = Vec::from_iter(candidates.map(|(_, other)| other).filter(is_rival));
+        if !rivals.is_empty() {
+            let mut message =
+                vec![&b"option '"[..], dashes, text, b"' is ambiguous; possibilities:"];
+            for rival in [option].into_iter().chain(rivals) {
+                message.extend([b" '", dashes, &rival.name, b"'"]);
+            }
+            return self.reject(0, false, &message).map(Some);
+        }
 
+        let about = |fault| [&b"option '"[..], dashes, &option.name, fault];
         let argument = match (option.value, name.len() < text.len()) {
-            (Value::None, true) => return self.reject(option.code, false).map(Some),
+            (Value::None, true) => {
+                return self
+                    .reject(option.code, false, &about(b"' doesn't allow an argument"))
+                    .map(Some);
+            }
             (_, true) => address + name.len() as u64 + 1,
             (Value::Required, false) => match self.take_argument()? {
                 Some(argument) => argument,
-                None => return self.reject(option.code, true).map(Some),
+                None => {
+                    return self
+                        .reject(option.code, true, &about(b"' requires an argument"))
+                        .map(Some);
+                }
             },
             (_, false) => 0,
         };

@@ -135,6 +135,11 @@ fn formatted_input_and_output() {
 }
 
 #[test]
+fn messages_about_bad_options() {
+    compare("bad-options");
+}
+
+#[test]
 fn streams_files_and_directories() {
     compare("files");
 }
