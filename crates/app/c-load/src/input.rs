@@ -187,8 +187,8 @@ impl Input {
                 ));
             }
             remarks.assumptions.insert(format!(
-                "where an argument is a literal or a variable that always holds one, '{function}' may get any text of \
-                 the same length (the input 0 keeps a byte), after which the test ends"
+                "where an argument is a literal without a prefix, or a variable with one that is writable or that the test \
+                 only reads in place, '{function}' may get any text of the same length (the input 0 keeps a byte), after which the test ends"
             ));
         }
         let (mut driver, mut answers) = (None, Vec::new());

@@ -46,6 +46,16 @@ pub(crate) fn apply(
         ExprKind::FloatFn(_, format, _) if is_nan(format, result?) => Some(default_nan(format)),
         ExprKind::Float(operator, format, ..) if is_nan(format, result?) => {
             let is_commutative = matches!(operator, FloatOp::Add | FloatOp::Mul);
+            let is_negative_constant = |(operand, bits): (ExprId, u64)| {
+                exprs.as_const(operand).is_some() && format.decode(bits.into()).is_sign_negative()
+            };
+            // gcc moves the sign of a constant even without optimisation, as in `x * -1.0`.
+            if evaluator != Evaluator::Compiler
+                && operator != FloatOp::Add
+                && exprs.operands(id).zip(registers).any(is_negative_constant)
+            {
+                return None;
+            }
             match (is_nan(format, left), is_nan(format, right)) {
                 // The processor takes its first operand, but the compiler may swap the two.
                 (true, true) if is_commutative && left != right => None,

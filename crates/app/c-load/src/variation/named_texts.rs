@@ -45,15 +45,19 @@ pub(super) fn find(tokens: &[Token<'_>], mention: usize, function: &str) -> Opti
         (false, true) => Storage::Literal,
         _ => return None,
     };
-    let block_end = enclosing(tokens, declared).and_then(|open| partner(tokens, open));
-    // Another file may assign a pointer that has external linkage.
-    let is_own = block_end.is_some() || specifiers[0] == "const" || specifiers.contains(&"static");
+    let block = enclosing(tokens, declared);
+    // The scope of a variable in the head of a `for` does not end with its bracket. Another file may assign,
+    // or point into, one that has external linkage.
+    if !block.map_or(specifiers.contains(&"static"), |open| text(open) == "{") {
+        return None;
+    }
+    let block_end = block.and_then(|open| partner(tokens, open));
     let mut uses = (end..block_end.unwrap_or(tokens.len()))
         .filter(|&at| is_mention(tokens, at, text(declared)))
         .filter(|&at| {
             !declares(tokens, at) && declaration(tokens, at).is_none_or(|it| it == declared)
         });
-    ((is_array || is_own) && uses.all(|at| only_reads(tokens, at, function)))
+    uses.all(|at| only_reads(tokens, at, function))
         .then_some(NamedText { literal: equals + 1..end, storage })
 }
 
@@ -167,8 +171,7 @@ mod tests {
         let array =
             "char t[9] = \"a\" \"b\"; void g(int t) { t++; } void h(void) { e = t + 1; f(t); }";
         assert_eq!(storage(array), Some(Storage::WritableArray));
-        let constant =
-            "const char t[] = \"a\"; void h(void) { n = strlen(t) + sizeof(t); f(t + 1, t); }";
+        let constant = "static const char t[] = \"a\"; void h(void) { n = strlen(t) + sizeof(t); f(t + 1, t); }";
         assert_eq!(storage(constant), Some(Storage::ConstantArray));
         let pointer = "int t; void h(void) { const char *t = \"a\"; { int t; } f(t); }";
         assert_eq!(storage(pointer), Some(Storage::Literal));
@@ -184,8 +187,10 @@ mod tests {
             "const char *t = \"a\"; void h(void) { f(t); }",
             "void h(void) { const char *t = \"a\"; t = \"bc\"; f(t); }",
             "void h(void) { const char *t = \"a\", *end = t + 1; f(end, t); }",
-            "const char t[] = \"a\"; void h(void) { end = strchr(t, 0); f(end, t); }",
-            "const char t[] = \"a\"; void h(void) { struct s x = {1, t}; f(&x, t); }",
+            "static const char t[] = \"a\"; void h(void) { end = strchr(t, 0); f(end, t); }",
+            "static const char t[] = \"a\"; void h(void) { struct s x = {1, t}; f(&x, t); }",
+            "const char t[] = \"a\"; void h(void) { f(t); }",
+            "void h(void) { for (const char *t = \"a\"; *t;) { t++; f(t); } }",
         ] {
             assert_eq!(storage(program), None, "{program}");
         }
