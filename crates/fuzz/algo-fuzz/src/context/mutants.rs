@@ -98,16 +98,15 @@ impl Context {
 
     /// Runs a mutant of the seed `id`, and keeps it if it does anything new.
     pub(crate) fn try_mutant(&mut self, case: Rc<TestCase>, id: SeedId) {
-        if self.is_affordable(&case, id) {
+        if self.is_affordable(&case) {
             let max_work = self.mutant_work(&case, id);
             self.try_within(case, max_work, None);
         }
     }
 
-    /// Whether a mutant of the seed `id` is to run. Those that lose the snapshot of their seed by their size have a share.
-    pub(super) fn is_affordable(&mut self, case: &TestCase, id: SeedId) -> bool {
-        let lost = |case| self.executor.focused.work_lost_by(case);
-        let (Some(work), None) = (lost(case), lost(&self.corpus[id].case)) else { return true };
+    /// Whether a mutant is to run. Those that lose the snapshot of a fuzz target by their size have a share.
+    pub(super) fn is_affordable(&mut self, case: &TestCase) -> bool {
+        let Some(work) = self.executor.focused.work_lost_by(case) else { return true };
         if self.other_sizes.is_exceeded(self.steps) {
             steps::charge(INSTRUCTION_COST, RUN_WORK as usize);
             return false;

@@ -37,7 +37,7 @@ impl Context {
         let trimmed = trim(TestCase::clone(&case), &parts, |shorter| {
             if features.is_empty() || deadline.is_over() || self.is_interrupted() {
                 return Verdict::GiveUp;
-            } else if !self.is_affordable(shorter, id) {
+            } else if !self.is_affordable(shorter) {
                 return Verdict::Lost;
             }
             let shorter = Rc::new(shorter.clone());

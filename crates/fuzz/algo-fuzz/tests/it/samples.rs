@@ -2,6 +2,7 @@
 //! Campaigns that start from a sample: systematic changes, aimed mutation and trimming.
 
 use algo_fuzz::{Campaign, Plan};
+use concrete_libc::{Entry, Options};
 use cpa_core::Cx;
 use steps::Steps;
 use test_case::TestCase;
@@ -85,4 +86,22 @@ fn a_late_snapshot_may_precede_the_first_read_of_its_part() {
         int main(void) { for (int i = 0; i < 90000; i++) table[i % 256] += 2; return inner(); }";
     let mut campaign = fuzz(text, &[1; 2000], Steps::mega(300));
     assert!(campaign.take_findings().is_empty() && campaign.report().runs > 1000);
+}
+
+#[test]
+fn mutants_of_a_rejected_size_seldom_cost_the_context_of_a_fuzz_target() {
+    let text = "unsigned table[64];
+        int LLVMFuzzerTestOneInput(const unsigned char *data, unsigned long size) {
+            if (size < 8 || size > 12) return 0;
+            for (unsigned i = 0; i < 100000; i++) table[i % 64] += i;
+            return table[data[7] % 64] == 1;
+        }
+        int main(void) { return LLVMFuzzerTestOneInput(0, 0); }";
+    let executable = cfa_c::load_executable(text, concrete_libc::provides).unwrap();
+    let options = Options { entry: Entry::FuzzTarget, ..Options::default() };
+    let cx = Cx::unlimited();
+    let mut campaign = Campaign::new(&cx, &Plan::new(executable.into(), options)).unwrap();
+    campaign.fuzz(&cx.share(Steps::mega(200)));
+    // Fewer than 200 contexts fit into these steps.
+    assert!(campaign.report().runs > 5000, "{}", campaign.report().runs);
 }
