@@ -75,7 +75,11 @@ pub(crate) fn soft_arithmetic(
     // A compiler that folds constants need not get the NaN of the processor. In a function, gcc folds
     // no invalid operation.
     let is_never_folded = out.options().dialect.compiler == cfa::Compiler::Gcc && !out.is_static();
+    // gcc moves the sign of a constant even without optimisation, as in `x * -1.0L`.
+    let mut heads = operands.iter().filter_map(|words| out.exprs().as_const(*words.last()?));
+    let may_move_sign = op != FloatOp::Add && heads.any(|bits| bits >> format.sign_bit() & 1 == 1);
     let is_on_x87 = out.is_concrete()
+        && !may_move_sign
         && (is_never_folded
             || operands.iter().flatten().any(|&word| out.exprs().as_const(word).is_none()));
     let words = circuit(out, |circuit| {

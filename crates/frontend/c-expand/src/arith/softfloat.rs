@@ -38,6 +38,11 @@ impl Format {
         }
     }
 
+    /// The position of the sign in the last word of a number.
+    pub(crate) fn sign_bit(self) -> u64 {
+        self.exponent_bits + if self == Format::EXTENDED { 0 } else { self.precision - 1 }
+    }
+
     /// The exponent field of infinities and NaNs.
     fn special(self) -> u64 {
         (1 << self.exponent_bits) - 1
