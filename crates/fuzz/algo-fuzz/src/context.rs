@@ -146,7 +146,7 @@ impl Context {
             (executor.complete.machine(), plan.samples.iter().chain(&plan.recorded));
         Ok(Self {
             values: plan.has_choices().then(|| ValueMutator::new(&plan.executable.module, seed)),
-            corpus: Corpus::new(machine.counts().len()),
+            corpus: Corpus::new(machine.counts().len(), plan.has_choices()),
             importance: guidance.importance(),
             dictionary: Dictionary::new(&plan.dictionary, machine.literals()),
             executor,

@@ -4,8 +4,9 @@
 //! A *feature* is a basic block with the class of the number of times that a run enters it, as in AFL. Each
 //! feature has an *owner*: the cheapest known test case that has it. A run is kept if it has a new feature, or
 //! a known one at a much lower cost. Seeds get work in proportion to their weights, which favour rare features
-//! (Böhme, Manès and Cha, Entropic, 2020) and important blocks. The seeds with the arguments of a sample get at
-//! least half of the work: the many cheap seeds that end in the parser of options would crowd them out.
+//! (Böhme, Manès and Cha, Entropic, 2020) and important blocks. Among inputs, fast seeds come before slow ones, and new
+//! blocks before higher counts. The seeds with the arguments of a sample get at least half of the work: the many cheap seeds
+//! that end in the parser of options would crowd them out.
 
 use std::collections::VecDeque;
 use std::rc::Rc;
@@ -22,10 +23,12 @@ use crate::guidance::Relevance;
 const CLASSES: usize = 8;
 /// A test case replaces the cheapest known seed for a coverage feature if it costs less than this
 /// percentage of that seed's cost.
-const CHEAPER: u64 = 60;
+const CHEAPER: u64 = 40;
 /// The cost of one byte of a test case, in instructions. `WORK_PER_RUN` is the fixed cost of a run.
 const WORK_PER_BYTE: u64 = 20;
 const WORK_PER_RUN: u64 = 1_000;
+/// The merit of a feature whose block is also known with a lower count, against that of the lowest.
+const HIGHER_COUNT: f32 = 0.1;
 /// The scheduling weight of a sample, in addition to the weight of its coverage features.
 const SAMPLE_WEIGHT: f32 = 0.5;
 /// The additional scheduling weight of a sample that still has targeted changes to try.
@@ -99,6 +102,10 @@ impl Seed {
         if self.is_cut_off { self.work } else { u64::MAX }
     }
 
+    fn log_work(&self) -> usize {
+        (self.work + WORK_PER_RUN).ilog2() as usize
+    }
+
     /// Removes and returns the first probe that can start from a snapshot.
     pub(crate) fn take_probe_of_contents(&mut self) -> Option<Probe> {
         let position = self.probes.iter().position(Probe::changes_contents)?;
@@ -123,6 +130,10 @@ pub(crate) struct Corpus {
     features: Vec<Feature>,
     /// The positions of the coverage features that some seed has.
     known: Vec<u32>,
+    /// Whether higher counts and longer runs are worth as much as others, as for the chosen values of a state machine.
+    values_depth: bool,
+    /// The sum of the binary logarithms of the seeds' work.
+    log_work: usize,
 }
 
 /// Whether a run has a new coverage feature, reaches a known feature more cheaply than the corpus,
@@ -189,9 +200,10 @@ static CLASS_OF_COUNT: [u8; 256] = {
 };
 
 impl Corpus {
-    pub(crate) fn new(counters: usize) -> Self {
+    pub(crate) fn new(counters: usize, values_depth: bool) -> Self {
         let features = vec![Feature::default(); counters * CLASSES];
-        Self { seeds: Vec::new(), weights: Vec::new(), features, known: Vec::new() }
+        let (seeds, weights, known) = Default::default();
+        Self { seeds, weights, features, known, values_depth, log_work: 0 }
     }
 
     pub(crate) fn len(&self) -> usize {
@@ -255,10 +267,11 @@ impl Corpus {
                 return;
             }
             *feature = Feature { price, owner, ..*feature };
-            merit += feature.merit(importance[position / CLASSES]);
+            merit += self.merit(position, importance);
         });
-        self.weights.push(weight(&seed, merit));
+        self.log_work += seed.log_work();
         self.seeds.push(seed);
+        self.weights.push(self.weight(&self.seeds[owner as usize - 1], merit));
     }
 
     /// Recomputes the scheduling weight of every seed from the coverage features for which it is
@@ -266,11 +279,34 @@ impl Corpus {
     pub(crate) fn reweigh(&mut self, importance: &[f32]) {
         let mut merits = vec![0.0; self.seeds.len()];
         for position in self.known.iter().map(|&position| position as usize) {
-            let feature = &self.features[position];
-            merits[feature.owner as usize - 1] += feature.merit(importance[position / CLASSES]);
+            merits[self.features[position].owner as usize - 1] += self.merit(position, importance);
         }
+        self.log_work = self.seeds.iter().map(Seed::log_work).sum();
         self.weights =
-            self.seeds.iter().zip(merits).map(|(seed, merit)| weight(seed, merit)).collect();
+            self.seeds.iter().zip(merits).map(|(seed, merit)| self.weight(seed, merit)).collect();
+    }
+
+    /// What the feature at a `position` is worth to its owner.
+    fn merit(&self, position: usize, importance: &[f32]) -> f32 {
+        let (block, class) = (position / CLASSES, position % CLASSES);
+        let is_lowest = self.features[position - class..position].iter().all(|it| it.owner == 0);
+        let factor = if is_lowest || self.values_depth { 1.0 } else { HIGHER_COUNT };
+        factor * importance[block] / (1.0 + self.features[position].runs as f32).sqrt()
+    }
+
+    /// The share of the work for a `seed` whose features have this `merit`.
+    fn weight(&self, seed: &Seed, merit: f32) -> f32 {
+        let bonus = if !seed.is_sample {
+            0.0
+        } else if seed.probes.is_empty() || !seed.relevance.reaches_change() {
+            SAMPLE_WEIGHT
+        } else {
+            PROBED_SAMPLE_WEIGHT
+        };
+        let mean_work = 1u64 << (self.log_work / self.seeds.len());
+        let speed = mean_work as f32 / (seed.work + WORK_PER_RUN) as f32;
+        let merit = if self.values_depth { merit } else { merit * speed };
+        (merit.sqrt() + bonus) * seed.relevance.factor()
     }
 
     /// The seed to mutate next: the one that would be furthest behind its weighted share of the
@@ -341,23 +377,6 @@ impl Corpus {
         let owners = self.seeds.iter().zip(is_owner).filter(|&(_, is_owner)| is_owner);
         owners.map(|(seed, _)| TestCase::clone(&seed.case)).collect()
     }
-}
-
-impl Feature {
-    fn merit(&self, importance: f32) -> f32 {
-        importance / (1.0 + self.runs as f32).sqrt()
-    }
-}
-
-fn weight(seed: &Seed, merit: f32) -> f32 {
-    let bonus = if !seed.is_sample {
-        0.0
-    } else if seed.probes.is_empty() || !seed.relevance.reaches_change() {
-        SAMPLE_WEIGHT
-    } else {
-        PROBED_SAMPLE_WEIGHT
-    };
-    (merit.sqrt() + bonus) * seed.relevance.factor()
 }
 
 impl std::ops::Index<SeedId> for Corpus {

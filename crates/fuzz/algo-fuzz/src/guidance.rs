@@ -8,6 +8,7 @@
 //! A campaign that aims at a change also has *suspects*: the operations that the change affects, and those that have
 //! lost their proofs. Most work then goes to the seeds that reach a suspect, or come near one.
 
+use std::cell::OnceCell;
 use std::collections::{BTreeSet, VecDeque};
 use std::rc::Rc;
 
@@ -55,6 +56,8 @@ impl Relevance {
 pub(crate) struct Guidance {
     blocks: Vec<Block>,
     predecessors: Vec<Vec<Counter>>,
+    /// The result of [`Self::list_operations`], which each report needs.
+    operations: OnceCell<Vec<(Span, Option<Counter>)>>,
     /// Whether some run has entered each block.
     pub(crate) is_covered: Vec<bool>,
     /// The operations with open checks; `None` as long as all are open.
@@ -81,6 +84,7 @@ impl Guidance {
         Self {
             blocks,
             predecessors,
+            operations: OnceCell::new(),
             is_covered,
             open: None,
             has_open_check,
@@ -218,9 +222,9 @@ impl Guidance {
         scores
     }
 
-    /// What the runs have reached of each function of `code`.
-    pub(crate) fn coverage(&self, code: &Code) -> Vec<FunctionCoverage> {
-        let mut all = Vec::from_iter(code.cut_off_spans().into_iter().map(|span| (span, false)));
+    /// The operations of `code` in ascending order, once for each of their blocks. One that is cut off has none.
+    fn list_operations(&self, code: &Code) -> Vec<(Span, Option<Counter>)> {
+        let mut all = Vec::from_iter(code.cut_off_spans().into_iter().map(|span| (span, None)));
         // The initialisers of literals and static variables run whether or not their lines are reached.
         let mut is_initialiser = vec![false; self.blocks.len()];
         let mut pending = Vec::from_iter(code.entry_counter(code.executable().module.main));
@@ -230,11 +234,19 @@ impl Guidance {
             }
         }
         for (index, block) in self.blocks.iter().enumerate().filter(|it| !is_initialiser[it.0]) {
-            all.extend(block.spans.iter().map(|&span| (span, self.is_covered[index])));
+            all.extend(block.spans.iter().map(|&span| (span, Some(Counter::new(index)))));
         }
-        all.sort_unstable_by_key(|&(span, is_covered)| (span, !is_covered));
-        all.dedup_by_key(|&mut (span, _)| span);
+        all.sort_unstable_by_key(|&(span, _)| span);
+        all
+    }
 
+    /// What the runs have reached of each function of `code`.
+    pub(crate) fn coverage(&self, code: &Code) -> Vec<FunctionCoverage> {
+        let operations = self.operations.get_or_init(|| self.list_operations(code));
+        let all = Vec::from_iter(operations.chunk_by(|one, other| one.0 == other.0).map(|same| {
+            let mut blocks = same.iter().filter_map(|&(_, block)| block);
+            (same[0].0, blocks.any(|block| self.is_covered[block.index()]))
+        }));
         let mut coverage = Vec::new();
         for (index, function) in code.executable().module.funcs.iter().enumerate() {
             let Some(entry) = code.entry_counter(FuncId::new(index)) else { continue };
