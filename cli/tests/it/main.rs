@@ -7,6 +7,7 @@ mod compilers;
 mod confirm;
 mod folder;
 mod formats;
+mod head_start;
 mod incremental;
 mod inputs;
 mod language_server;

@@ -4,6 +4,7 @@
 
 use std::borrow::Cow;
 use std::path::Path;
+use std::sync::Arc;
 
 use c_build::REPLACES;
 pub use c_harness::execution::MARKER;
@@ -138,15 +139,14 @@ impl<'a> Entry<'a> {
         self.harness.as_ref().is_some_and(|harness| harness.calls == Calls::Repeatedly)
     }
 
-    /// Appends the harness to its translation unit, and links the program. If `proceed` returns
-    /// true, lowers the program for verification and, if `is_tested`, also for concrete execution.
-    /// Otherwise returns `None`.
+    /// Appends the harness to its translation unit, links the program, lowers it for concrete execution if it
+    /// `is_tested`, and lowers it for verification. Returns `None` as soon as `proceed` declines to go on from a stage.
     pub fn load(
         self,
         kept: Kept,
         is_tested: bool,
-        proceed: impl FnOnce(&Linkable<'_>) -> bool,
-    ) -> Result<Option<(Loaded, Option<Executable>)>, Failure> {
+        mut proceed: impl FnMut(LoadingStage<'_>) -> bool,
+    ) -> Result<Option<(Loaded, Option<Arc<Executable>>)>, Failure> {
         let Self {
             input,
             parsed: Parsed { sources: given, asts, mut options, decisions },
@@ -169,13 +169,21 @@ impl<'a> Entry<'a> {
         let (sources, options) = (&*sources, &options);
         let linked = cfa_c::link::link(sources, options, asts, kept)?;
         let linkable = Linkable { input, sources, options, assumptions, decisions, linked };
-        if !proceed(&linkable) {
+        if !proceed(LoadingStage::Linked(&linkable)) {
             return Ok(None);
         }
         let (loaded, executable) = if is_tested {
             let installed = input.libraries.addresses(&linkable.linked, &input.units[0].compiler);
-            let (loaded, executable) =
-                cfa_c::lower_with_executable(linkable.linked, concrete_libc::provides, installed)?;
+            let lowered = cfa_c::lower_with_executable(
+                linkable.linked,
+                concrete_libc::provides,
+                installed,
+                |executable| {
+                    let outline = &|| Loaded::outline(&executable.module, sources, options);
+                    proceed(LoadingStage::Executable { executable, outline })
+                },
+            );
+            let Some((loaded, executable)) = lowered? else { return Ok(None) };
             (loaded, Some(executable))
         } else {
             (cfa_c::lower(linkable.linked)?, None)
@@ -206,6 +214,19 @@ impl<'a> Entry<'a> {
         let path = shown(path);
         Ok(format!("Wrote {path}. To verify it, add it to the files and pass --function {entry}."))
     }
+}
+
+/// How far [`Entry::load`] has come.
+pub enum LoadingStage<'a> {
+    /// The program is linked.
+    Linked(&'a Linkable<'a>),
+    /// It is lowered for execution.
+    Executable {
+        /// The result of that.
+        executable: &'a Arc<Executable>,
+        /// Makes the [outline](Loaded::outline) of the program.
+        outline: &'a dyn Fn() -> Loaded,
+    },
 }
 
 /// Whether the entry function runs once whatever it does: it starts a firmware or a proof written for

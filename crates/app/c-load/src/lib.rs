@@ -36,7 +36,7 @@ mod task;
 mod uncalled_handlers;
 mod variation;
 
-pub use entry::{Caller, Entry, EntryOptions, HARNESS_FILE, Linkable, MARKER};
+pub use entry::{Caller, Entry, EntryOptions, HARNESS_FILE, Linkable, LoadingStage, MARKER};
 pub use firmware::FirmwareOptions;
 pub use flags::PreprocessorOptions;
 pub use included::{included_files, read_files, system_headers, users_files};

@@ -161,6 +161,7 @@ impl Summary {
             "warnings": self.warnings,
             "questions": Vec::from_iter(self.questions.iter().map(|it| it.json())),
             "reason": self.reason,
+            "lacks_checks": self.lacks_checks,
             "advice": self.advice,
             "found_by": self.found_by,
             "notes": self.notes,

@@ -11,6 +11,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use annotate_snippets::{AnnotationKind, Group, Level, Renderer, Snippet};
+use cfa::{Fault, Span};
 use cpa_core::CheckId;
 use itertools::Itertools;
 use plain_text::{for_terminal, one_line};
@@ -43,15 +44,28 @@ pub struct Style {
     pub colour: bool,
 }
 
+/// What tells a violation from the others.
+#[derive(Clone, Copy, PartialEq, Debug)]
+enum Identity {
+    Check(CheckId),
+    /// The failure of a test case. It gets another check once a large program is loaded for proofs.
+    Failure(Span, Option<Fault>),
+}
+
+fn identity(check: &CheckResult) -> Identity {
+    let failure = check.violation().and_then(|violation| violation.failure);
+    failure.map_or(Identity::Check(check.id), |(span, fault)| Identity::Failure(span, fault))
+}
+
 /// The violations whose diagnostics have been printed.
 #[derive(Clone, Default, Debug)]
 pub struct Printed {
     /// A check is printed again if it gets a better counterexample, which has another priority.
-    checks: Vec<(CheckId, Priority)>,
+    checks: Vec<(Identity, Priority)>,
     /// A race or a deadlock violates several checks, and the diagnostic of one shows them all.
     schedules: Vec<Vec<ScheduledStep>>,
     /// A cause gets a further diagnostic only for a more important violation.
-    causes: Vec<(RootCause, Priority, CheckId)>,
+    causes: Vec<(RootCause, Priority, Identity)>,
 }
 
 impl Printed {
@@ -62,12 +76,12 @@ impl Printed {
         if self.contains(check) || !style.verbose && self.schedules.contains(&violation.schedule) {
             return Vec::new();
         }
-        self.checks.push((check.id, violation.priority()));
+        self.checks.push((identity(check), violation.priority()));
         if let Some(cause) = violation.root_cause.as_ref().filter(|_| !style.verbose) {
             if self.causes.iter().any(|it| it.0 == *cause && it.1 <= violation.priority()) {
                 return check.follow_up();
             }
-            self.causes.push((cause.clone(), violation.priority(), check.id));
+            self.causes.push((cause.clone(), violation.priority(), identity(check)));
         }
         if !violation.schedule.is_empty() {
             self.schedules.push(violation.schedule.clone());
@@ -77,11 +91,11 @@ impl Printed {
 
     /// Whether the diagnostic of `check` was printed for all violations with its cause.
     pub(crate) fn stands_for_cause(&self, check: &CheckResult) -> bool {
-        self.causes.iter().any(|&(.., id)| id == check.id)
+        self.causes.iter().any(|(.., known)| *known == identity(check))
     }
 
     fn contains(&self, check: &CheckResult) -> bool {
-        check.violation().is_some_and(|it| self.checks.contains(&(check.id, it.priority())))
+        check.violation().is_some_and(|it| self.checks.contains(&(identity(check), it.priority())))
     }
 }
 

@@ -41,6 +41,8 @@ pub struct Violation {
     /// The test case that shows the violation, if there is one in place of a path. `steps` then
     /// holds only the error.
     pub reproducer: Option<Reproducer>,
+    /// For a test case: the operation that fails, if that is the user's, with its fault unless it is an assertion.
+    pub failure: Option<(cfa::Span, Option<cfa::Fault>)>,
     /// For a test case: the calls that are active at the failure, outermost first, each with the
     /// name of the calling function. A very deep stack lacks its outermost calls.
     pub call_stack: Vec<(Excerpt, String)>,
@@ -114,6 +116,7 @@ impl Violation {
                 .map(|(span, role)| (sources.excerpt(span), role))
                 .collect(),
             reproducer: None,
+            failure: None,
             call_stack: Vec::new(),
             calls: Vec::new(),
             inputs: counterexample::inputs(program, sources, run),

@@ -82,6 +82,10 @@ pub(crate) struct Ledger {
     pub(crate) is_closed: bool,
     /// Whether the outputs need error paths, which the test cases of this program do not have.
     pub(crate) lacks_paths: bool,
+    /// Whether the program is only its [outline](Loaded::outline), so that only violated checks are listed.
+    pub(crate) is_outline: bool,
+    /// The ledger of the head start that has preceded this one.
+    pub(crate) early: Option<Arc<Self>>,
 }
 
 impl Ledger {
@@ -127,7 +131,17 @@ impl Ledger {
             violations: 0,
             is_closed: false,
             lacks_paths: false,
+            is_outline: false,
+            early: None,
         }
+    }
+
+    /// Lists further checks. `checks` begins with those that are listed.
+    pub(crate) fn extend(&mut self, checks: &[Check]) {
+        let Self { checks, sites, mut outcomes, .. } = Self::new(&self.loaded, checks.to_vec());
+        self.open_checks += checks.len() - self.checks.len();
+        outcomes.append(&mut self.outcomes);
+        (self.checks, self.sites, self.outcomes) = (checks, sites, outcomes);
     }
 
     /// Prepares for a comparison of the result, given the `listing` of the program's files.

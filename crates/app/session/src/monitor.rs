@@ -87,15 +87,29 @@ impl Monitor {
         self.before_pass.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
+    /// Makes `ledger` the current one, with the work of a head start. Returns false if the ledger of that has been closed.
+    pub(crate) fn open_ledger(&self, mut ledger: Ledger) -> bool {
+        let mut current = self.ledger();
+        if let Some(early) = current.as_ref() {
+            if early.is_closed {
+                return false;
+            }
+            (ledger.efforts, ledger.steps) = (early.efforts.clone(), early.steps);
+            ledger.early = Some(early.clone().into());
+        }
+        *current = Some(ledger);
+        true
+    }
+
     /// Updates the ledger, unless it is closed.
-    fn record(&self, update: impl FnOnce(&mut Ledger)) {
+    pub(crate) fn record(&self, update: impl FnOnce(&mut Ledger)) {
         self.ledger().as_mut().filter(|ledger| !ledger.is_closed).map(update);
     }
 
     /// Updates the timeline, unless the analysis has ended or was abandoned.
     fn account(&self, update: impl FnOnce(&mut Timeline)) {
         let mut timeline = self.timeline();
-        if let Phase::Verifier(_) = timeline.phase() {
+        if let Phase::Verifier(_) | Phase::Loading = timeline.phase() {
             update(&mut timeline);
         }
     }
@@ -147,7 +161,11 @@ impl Observer for Monitor {
     }
 
     fn begins(&self, activity: Activity) {
-        self.account(|timeline| timeline.begin(Phase::Verifier(activity)));
+        self.account(|timeline| {
+            if timeline.phase() != Phase::Loading {
+                timeline.begin(Phase::Verifier(activity));
+            }
+        });
     }
 
     fn settled(&self, checks: &[&Check]) {

@@ -142,7 +142,7 @@ impl OldVersion {
             Entry::new(input, parsed, request.entry_options())?.load(
                 Kept::Reachable,
                 false,
-                &mut proceed,
+                |stage| matches!(stage, c_load::LoadingStage::Linked(linkable) if proceed(linkable)),
             )
         };
         let lowered =

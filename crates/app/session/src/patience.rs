@@ -47,13 +47,14 @@ pub(crate) struct Patience {
 }
 
 impl Patience {
-    /// The patience of a run that has loaded its program, and stands at `start`; `None` if the run is not to
+    /// The patience of a run that has loaded its program, and stands at `start` after this time for `loading`; `None` if the run is not to
     /// end for lack of progress.
     pub(crate) fn of_run(
         request: &Request,
         config: &Config,
         checked: &CheckedModule,
         start: Standing,
+        loading: Duration,
     ) -> Option<Self> {
         let has_limit = !request.analysis.ends_if_stalled
             || config.time_cpu.is_some()
@@ -69,7 +70,8 @@ impl Patience {
         }
         Some(Self {
             latest_improvement: start,
-            time_for_main_passes: TIME_FOR_MAIN_PASSES.max(start.time * LOADING_FACTOR),
+            time_for_main_passes: TIME_FOR_MAIN_PASSES.max(loading * LOADING_FACTOR)
+                + start.time.saturating_sub(loading),
             values_each_violation: !request.tests.samples.is_empty()
                 || !request.tests.corpus.is_empty(),
         })

@@ -194,7 +194,10 @@ pub(crate) fn finish(
 /// evidence of a bug.
 fn remove_stale(outputs: &Outputs, request: &Request, summary: &Summary) -> Result<(), Failure> {
     let mut kept = Vec::new();
-    if summary.reason.is_some() || summary.checks.iter().any(|check| check.doubt().is_some()) {
+    if summary.lacks_checks
+        || summary.reason.is_some()
+        || summary.checks.iter().any(|check| check.doubt().is_some())
+    {
         kept.extend(request.tests.reproducers.clone());
         kept.extend(request.crash_file.iter().flat_map(|_| existing_crash_files(request)));
     }

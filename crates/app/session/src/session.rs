@@ -5,12 +5,14 @@
 //! |---|---|
 //! | `reading`, `preparation` | the program as text; the other inputs, and the plan of the outputs |
 //! | `dispatch` | loads the program, and does what the request asks for |
+//! | `head_start` | the runs of a large program before it is loaded for proofs |
 //! | `analysis`, `conclusion` | decides the checks; makes the result |
 //! | `reuse` | what is taken from the cache, and left there |
 
 mod analysis;
 mod conclusion;
 mod dispatch;
+mod head_start;
 pub(crate) mod preparation;
 pub(crate) mod reading;
 mod reuse;
@@ -137,6 +139,7 @@ impl Session {
             skipped_functions: Vec::new(),
             incremental: None,
             testing: None,
+            head_start: None,
         }
     }
 
@@ -218,6 +221,12 @@ impl Session {
             ledger.campaign = std::mem::take(campaign);
         } else {
             self.monitor.drop_partial_pass(ledger);
+            if ledger.campaign.report.is_none()
+                && let Some(early) = ledger.early.take()
+            {
+                // The analysis has not yet taken over the findings of the head start.
+                *ledger = Arc::unwrap_or_clone(early);
+            }
             ledger.dead_code_cut_off = Some(self.stop());
         }
         if self.cancel.is_cancelled() || self.limit_reached.get().is_some() {

@@ -66,12 +66,18 @@ impl Timeline {
         self.phase
     }
 
+    /// Charges a stage. The time of one that runs while the program is loaded does not count as loading.
     pub(crate) fn charge_stage(&mut self, stage: &str, time: Duration) {
+        if self.phase == Phase::Loading {
+            add(&mut self.phases, Phase::Verifier(Activity::Search), time);
+            self.charged += time;
+        }
         add(&mut self.stages, stage.to_owned(), time);
     }
 
-    /// The time before the analysis.
-    pub(crate) fn setup_time(&self) -> Duration {
+    /// The time so far for reading and loading the program.
+    pub(crate) fn setup_time(&mut self) -> Duration {
+        self.begin(self.phase);
         let is_setup = |phase| matches!(phase, Phase::Preprocessing | Phase::Loading);
         self.phases.iter().filter(|(phase, _)| is_setup(*phase)).map(|(_, time)| *time).sum()
     }

@@ -121,7 +121,12 @@ pub(crate) fn run_features(checked: &CheckedModule, verifier: &Verifier) -> BTre
     if !checked.options.has_frames && checked.module.funcs.iter().any(is_enforcement) {
         found.insert(Feature::TypeInvariants);
     }
-    found.extend((verifier.cores() > 1).then_some(Feature::SpareCore));
+    &found | &features_of_tests(verifier)
+}
+
+/// Those features of a run that are known without its module for proofs.
+pub(crate) fn features_of_tests(verifier: &Verifier) -> BTreeSet<Feature> {
+    let mut found = BTreeSet::from_iter(verifier.has_spare_core().then_some(Feature::SpareCore));
     if let Some(testing) = &verifier.testing {
         found.insert(Feature::TestCases);
         found.extend(testing.plan.takes_input().then_some(Feature::TestInput));

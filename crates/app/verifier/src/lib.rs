@@ -33,7 +33,7 @@
 //! | [`schedule`], [`features`] | schedules; the program features that select stages |
 //! | `verifier`, `run`, `course` | [`Verifier`]; the state that the stages of a run share; the course of a run |
 //! | `scheduler`, `queue` | the trait of a stage, and the loop that gives turns to stages; their jobs, shares and cores |
-//! | `stages` | the passes of abstract interpretation, the campaign, the induction, the search and the suggestions |
+//! | `stages` | the passes of abstract interpretation, the campaign with its head start, the induction, the search and the suggestions |
 //! | `decisions` | the outcome of each check; proofs that hold only up to an unwinding bound |
 //! | `blocked`, `paths`, `undefined` | dead code that only a failing check cuts off; what may follow a location, or a call of a function without a body |
 //! | `unsequenced` | checks that an open one in another operand of their expression may hide |
@@ -93,7 +93,7 @@ pub use results::{
     DeadCode, Outlook, SearchReport, StageReport, Verification, may_reach, missing_facts,
     object_invariants, rankings, reached_spans,
 };
-pub use stages::campaign::{CampaignResults, Testing};
+pub use stages::campaign::{CampaignResults, EarlyResults, HeadStart, Testing};
 pub use stages::induction::InductionReport;
 pub use task::Task;
 pub use threads::shared_objects;

@@ -173,6 +173,12 @@ impl<'a> Queue<'a> {
         self.entries.push(Entry { stage, profile, account, jobs: Vec::new() });
     }
 
+    /// Takes a stage out of the queue. Its jobs stay paused.
+    pub(crate) fn remove_stage(&mut self, stage: Kind) -> Entry {
+        let mut entries = self.entries.extract_if(.., |entry| entry.stage.kind == stage);
+        entries.next().expect("the queue has the stage")
+    }
+
     /// Gives a stage a further job with the name and the configuration of the stage.
     pub(crate) fn add_job(&mut self, stage: Kind) -> JobId {
         let entry = &mut self[stage];

@@ -123,6 +123,13 @@ impl Meter {
         }
     }
 
+    /// Counts the further CPU time of the threads of an `earlier` run towards this one. They must be paused.
+    pub(crate) fn take_over(&self, earlier: &Self) {
+        earlier.poll();
+        let mut threads = earlier.threads.lock().expect("no holder panics");
+        self.threads.lock().expect("no holder panics").append(&mut threads);
+    }
+
     pub(crate) fn note_memory_out(&self) {
         self.memory_out.store(true, Relaxed);
     }

@@ -16,7 +16,9 @@ use crate::features::{features, run_features};
 use crate::resources::Meter;
 use crate::run::{Run, targets};
 use crate::schedule::{Kind, Schedule};
-use crate::{Activity, Config, Error, IncrementalRun, Observer, Testing, Verification, course};
+use crate::{
+    Activity, Config, Error, HeadStart, IncrementalRun, Observer, Testing, Verification, course,
+};
 
 /// Slicing, for each edge of the program.
 pub(crate) const SLICED_EDGE_COST: Cost = Cost::new(1_500);
@@ -62,6 +64,8 @@ pub struct Verifier {
     pub incremental: Option<Arc<IncrementalRun>>,
     /// The settings of the fuzzing campaign; `None` if the program is not run on test cases.
     pub testing: Option<Arc<Testing>>,
+    /// The campaign that the first run continues, instead of starting one. It must be that of `testing`.
+    pub head_start: Option<Arc<HeadStart>>,
 }
 
 impl Verifier {
@@ -80,6 +84,7 @@ impl Verifier {
             skipped_functions: Vec::new(),
             incremental: None,
             testing: None,
+            head_start: None,
         }
     }
 

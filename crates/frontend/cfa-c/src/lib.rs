@@ -21,6 +21,8 @@
 pub mod link;
 mod lower;
 
+use std::sync::Arc;
+
 use c_sema::{SemanticModel, layout, literals, symbols, types};
 use c_syntax::{ast, error};
 use cfa::{Category, MachineModel, Options, Program, Source};
@@ -104,7 +106,8 @@ pub fn lower(linked: Linked<'_>) -> Result<Loaded, LoadError> {
 }
 
 /// Like [`lower()`], and also lowers the units for concrete execution with a C library that has the
-/// functions which `is_provided` accepts, and with the `installed` libraries.
+/// functions which `is_provided` accepts, and with the `installed` libraries. The executable comes first. The result
+/// is `None` unless `proceed` returns true for it.
 ///
 /// # Errors
 ///
@@ -113,10 +116,14 @@ pub fn lower_with_executable(
     linked: Linked<'_>,
     is_provided: fn(&str) -> bool,
     installed: &InstalledAddresses,
-) -> Result<(Loaded, Executable), LoadError> {
+    proceed: impl FnOnce(&Arc<Executable>) -> bool,
+) -> Result<Option<(Loaded, Arc<Executable>)>, LoadError> {
     let model = SemanticModel::of_program(linked.sources, &linked.asts, linked.options);
-    let executable = executable(&linked, &model, is_provided, installed)?;
-    Ok((lower_analysed(linked, model, load_lowered)?, executable))
+    let executable = Arc::new(executable(&linked, &model, is_provided, installed)?);
+    if !proceed(&executable) {
+        return Ok(None);
+    }
+    Ok(Some((lower_analysed(linked, model, load_lowered)?, executable)))
 }
 
 fn executable(

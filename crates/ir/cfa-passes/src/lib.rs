@@ -38,6 +38,7 @@ mod loaded;
 mod long_jumps;
 mod lowered;
 mod orders;
+mod outline;
 mod overflows;
 mod pipeline;
 mod placement;

@@ -47,6 +47,15 @@ impl Loaded {
         self
     }
 
+    /// Replaces the options of a module that has just been loaded.
+    pub(crate) fn with_options(mut self, options: &cfa::Options) -> Self {
+        Arc::get_mut(&mut self.checked)
+            .expect("it has not been cloned")
+            .options
+            .clone_from(options);
+        self
+    }
+
     /// The module after all passes, with its guards and flow graph.
     pub fn checked(&self) -> &Arc<CheckedModule> {
         &self.checked

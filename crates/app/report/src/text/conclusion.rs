@@ -43,7 +43,7 @@ impl Summary {
             Vec::from_iter(self.unfinished.iter().map(|it| format!("Incomplete: {it}")));
         let (total, places) = (review.total(), places(review));
 
-        let mut rest = Vec::from_iter(totals(total));
+        let mut rest = Vec::from_iter(totals(total).filter(|_| !self.lacks_checks));
         if !style.lists_open() {
             rest.extend(open_lines(review, &places));
         }

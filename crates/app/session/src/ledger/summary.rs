@@ -63,6 +63,10 @@ impl Ledger {
             count_masked(&mut results);
         }
         summary.set_checks(results);
+        if self.is_outline {
+            summary.lacks_checks = true;
+            summary.notes.push("the run ended before the program was loaded for proofs, so only the checks that test cases fail are listed".into());
+        }
         summary
             .questions
             .extend(input.answers.first().into_iter().flat_map(|it| questions::list(self, it)));

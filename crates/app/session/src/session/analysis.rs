@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use cfa_c::Loaded;
 use cpa_core::Check;
-use verifier::{Activity, Config, Until};
+use verifier::{Activity, Config, HeadStart, Until};
 
 use super::{Reply, Session};
 use crate::ledger::Ledger;
@@ -29,6 +29,7 @@ impl Session {
         &self,
         host: &dyn Host,
         loaded: &Loaded,
+        head_start: Option<HeadStart>,
     ) -> Result<Option<Reply>, Failure> {
         let Self { request, input, .. } = self;
         let checked = loaded.checked();
@@ -40,7 +41,13 @@ impl Session {
             ledger.list(self.code.listing.clone());
         }
         let start = ledger.standing(self.limits.cpu_time());
-        ledger.patience = Patience::of_run(request, &self.config, checked, start);
+        ledger.patience = Patience::of_run(
+            request,
+            &self.config,
+            checked,
+            start,
+            self.monitor.timeline().setup_time(),
+        );
         ledger.read_reviews().map_err(Failure::Input)?;
         let checks = ledger.checks.clone();
         if let Some(incremental) = self.resume(&ledger) {
@@ -52,7 +59,9 @@ impl Session {
         if let (Some(testing), Some(Since::Changed(old))) = (&mut testing, &self.since) {
             self.aim_at_change(testing, &ledger, old);
         }
-        *self.monitor.ledger() = Some(ledger);
+        if !self.monitor.open_ledger(ledger) {
+            return Ok(None);
+        }
         if request.old_version.is_some() {
             self.limits.divide_rest(request.allowance.old_time);
         }
@@ -65,6 +74,7 @@ impl Session {
         let mut verifier = self.verifier();
         verifier.incremental = self.incremental.get().cloned();
         verifier.testing = testing.map(Arc::new);
+        verifier.head_start = head_start.map(Arc::new);
         verifier.skipped_functions = self.input.skipped_functions(checked);
         if request.self_check {
             let Config { time_cpu, time_wall, .. } = &mut verifier.config;

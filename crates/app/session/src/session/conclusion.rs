@@ -189,7 +189,7 @@ impl Session {
             (summary.verdict, summary.reason) =
                 (VerdictLine::Unknown, Some(self.stop().to_string()));
         }
-        summary.lacks_checks = ledger.is_none();
+        summary.lacks_checks |= ledger.is_none();
         summary.notes.push(match ledger {
             Some(_) => "the run did not end in time; requested files may be missing".into(),
             None => "the run ended before any check was listed; no file is written".into(),
@@ -219,13 +219,15 @@ impl Session {
         let loaded = &ledger.loaded;
         let setup = self.monitor.timeline().setup_time();
         let mut all = Statistics::default();
-        if let Some(program) = loaded.built_program() {
+        if let Some(program) = loaded.built_program().filter(|_| !ledger.is_outline) {
             all = all
                 .with("Number of program locations", program.nodes.len())
                 .with("Number of CFA edges", program.edges.len());
         }
+        if !ledger.is_outline {
+            all = all.with("Number of module operations", loaded.checked().flow.size());
+        }
         all = all
-            .with("Number of module operations", loaded.checked().flow.size())
             .with("Number of functions", loaded.checked().module.funcs.len())
             .with("Time for analysis setup", setup);
         for stage in search.stages.iter().filter(|stage| stage.outcome.is_some()) {

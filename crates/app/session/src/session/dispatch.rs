@@ -5,7 +5,7 @@ use std::ops::ControlFlow;
 use std::path::Path;
 use std::sync::Arc;
 
-use c_load::Entry;
+use c_load::{Entry, LoadingStage};
 use cfa::{CheckedModule, SummarizedCfa};
 use cfa_analysis::Blocks;
 use cfa_c::Loaded;
@@ -13,6 +13,7 @@ use cfa_c::link::Kept;
 use cpa_core::Check;
 use verifier::Verifier;
 
+use super::head_start::Early;
 use super::{Reply, Session};
 use crate::request::{Dump, DumpFormat, SourceLine};
 use crate::timeline::Phase;
@@ -32,9 +33,15 @@ impl Session {
             ..input.options.clone()
         };
         host.reach(Milestone::LoadingBegins);
-        let loaded = self.load(host, &options, kept);
+        let mut early = None;
+        let loaded = self.load(host, &options, kept, &mut early);
         host.reach(Milestone::LoadingEnds);
-        let loaded = &match loaded? {
+        let loaded = loaded?;
+        let head_start = early.map_or(Ok(None), Early::finish);
+        if self.ends_with(&head_start) {
+            return self.conclude_early(host, head_start?);
+        }
+        let loaded = &match loaded {
             ControlFlow::Continue(loaded) => loaded,
             ControlFlow::Break(text) => return Ok(Some(Reply::Text(text))),
         };
@@ -71,17 +78,18 @@ impl Session {
             (_, Some(witness)) => {
                 return Ok(Some(Reply::Result(self.validate(loaded.program(), witness)?.into())));
             }
-            (_, None) => return self.verify(host, loaded),
+            (_, None) => return self.verify(host, loaded, head_start?),
         })))
     }
 
     /// Parses, links and lowers the program. Returns `Break` with the text to print if the request
-    /// ends before lowering, as `--write-harness` does.
+    /// ends before lowering, as `--write-harness` does. A head start of the fuzzer is left in `early`.
     fn load(
         &self,
         host: &dyn Host,
         options: &cfa::Options,
         kept: Kept,
+        early: &mut Option<Early>,
     ) -> Result<ControlFlow<String, Loaded>, Failure> {
         let Self { request, input, config, .. } = self;
         let mut is_announced = !request.describe;
@@ -93,25 +101,28 @@ impl Session {
             }
             let (caller, is_repeated) = (entry.caller(), entry.is_repeated());
             let is_tested = self.samples.applies(request, config, entry.options(), caller)?;
-            let lowered = entry.load(kept, is_tested, |linkable| {
-                std::mem::replace(&mut is_announced, true)
-                    || host.accepts(&description::describe(
-                        linkable,
-                        request,
-                        config,
-                        &self.samples,
-                    ))
+            let lowered = entry.load(kept, is_tested, |stage| match stage {
+                LoadingStage::Linked(linkable) => {
+                    self.caller.get_or_init(|| caller);
+                    self.is_repeated.get_or_init(|| is_repeated);
+                    self.substituted.get_or_init(|| decisions.clone());
+                    std::mem::replace(&mut is_announced, true)
+                        || host.accepts(&description::describe(
+                            linkable,
+                            request,
+                            config,
+                            &self.samples,
+                        ))
+                }
+                LoadingStage::Executable { executable, outline } => {
+                    self.executable.get_or_init(|| Arc::clone(executable));
+                    *early = self.begin_head_start(outline);
+                    !matches!(early, Some(Early::Ended(head_start)) if self.ends_with(head_start))
+                }
             })?;
-            self.caller.get_or_init(|| caller);
-            self.is_repeated.get_or_init(|| is_repeated);
-            self.substituted.get_or_init(|| decisions.clone());
-            let Some((loaded, executable)) = lowered else {
-                return Ok(ControlFlow::Break(String::new()));
-            };
-            if let Some(executable) = executable {
-                _ = self.executable.set(executable.into());
-            }
-            Ok(ControlFlow::Continue(loaded))
+            Ok(lowered.map_or(ControlFlow::Break(String::new()), |(loaded, _)| {
+                ControlFlow::Continue(loaded)
+            }))
         })
     }
 

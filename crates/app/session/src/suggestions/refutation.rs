@@ -54,7 +54,7 @@ impl Trials<'_> {
             let probes = probes(candidates, |index| candidates[index].condition.measured.is_none());
             let mut variant = Variant::load(self.session, &probes, true)?;
             if let Some(executable) = variant.executable.take() {
-                testing.plan.executable = executable.into();
+                testing.plan.executable = executable;
                 let corpus = self.ledger.campaign.report.iter().flat_map(|it| it.corpus.clone());
                 testing.plan.earlier_corpus.extend(corpus);
                 seen.record(&variant, &covered_by_test_cases(self.cx, &testing.plan));

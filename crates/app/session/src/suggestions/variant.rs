@@ -17,7 +17,7 @@ const LOADED_OPERATION_COST: steps::Cost = steps::Cost::new(20_000);
 
 pub(super) struct Variant {
     pub(super) loaded: Loaded,
-    pub(super) executable: Option<Executable>,
+    pub(super) executable: Option<std::sync::Arc<Executable>>,
     /// The insertions into each source, in ascending order.
     edits: Vec<Vec<Edit>>,
 }

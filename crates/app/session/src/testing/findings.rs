@@ -116,8 +116,10 @@ pub(crate) fn violation(
         priority: priority(finding),
         folder: None,
     };
+    let fault = if let FailureKind::Fault(fault) = failure.kind { Some(fault) } else { None };
     Violation {
         detail,
+        failure: checked.is_users(failure.span).then_some((failure.span, fault)),
         related: related.into_iter().map(|(span, role)| (sources.excerpt(span), role)).collect(),
         steps: vec![PathStep::error(&place, function_at(check.span))],
         call_stack,

@@ -81,7 +81,8 @@ impl Results<'_> {
                     .push(format!("cannot add to the corpus {}: {error}", folder.display())),
             }
         }
-        let is_open = summary.checks.iter().any(|check| check.doubt().is_some());
+        let is_open =
+            summary.lacks_checks || summary.checks.iter().any(|check| check.doubt().is_some());
         if samples.requested_by.is_none() && !(is_open && self.ledger.campaign.takes_input) {
             return Ok(());
         }

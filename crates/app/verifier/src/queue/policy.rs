@@ -79,6 +79,11 @@ impl Account {
         accounts
     }
 
+    /// Continues from the steps of an `earlier` run of the stage. They count towards no round.
+    pub(crate) fn resume(&mut self, earlier: &Self) {
+        (self.steps, self.steps_at_reward) = (earlier.steps, earlier.steps_at_reward);
+    }
+
     /// Orders accounts so that the one which is furthest behind its share is the least.
     pub(super) fn compare(&self, other: &Self) -> Ordering {
         self.rounds.total_cmp(&other.rounds)

@@ -6,6 +6,7 @@
 //! [`Batch`] after a fixed number of steps, and then receives what the others have discovered.
 
 mod attribution;
+mod head_start;
 mod worker;
 
 use std::collections::{BTreeMap, BTreeSet, HashSet};
@@ -21,6 +22,8 @@ use cpa_core::{
 use steps::Steps;
 
 use self::attribution::{check_of, is_about_argument, is_exact, is_within};
+use self::head_start::Paused;
+pub use self::head_start::{EarlyResults, HeadStart};
 use self::worker::{Batch, Focus, Message};
 use super::search;
 use crate::decisions::{is_limitation, under_assumptions};
@@ -154,13 +157,16 @@ impl<'a> Schedulable<'a> for Campaign {
         Ok(())
     }
 
-    fn notice(&mut self, run: &mut Run<'a>, _: &Cx, notice: Notice<'_>) -> Result<(), Error> {
+    fn notice(&mut self, run: &mut Run<'a>, cx: &Cx, notice: Notice<'_>) -> Result<(), Error> {
         match notice {
             Notice::DecisionsBegin => {
                 // One worker suffices for a program without any input.
                 let has_input =
                     run.tested.takes_input || run.features.contains(&Feature::TestChoices);
                 self.unsent = vec![Vec::new(); if has_input { run.queue.cores } else { 1 }];
+                if let Some(paused) = run.verifier.head_start.as_deref().and_then(HeadStart::take) {
+                    self.resume(run, cx, paused);
+                }
             }
             Notice::ProofsLost(operations) => {
                 self.has_given_up = false;
@@ -174,6 +180,22 @@ impl<'a> Schedulable<'a> for Campaign {
 }
 
 impl Campaign {
+    /// Takes over the worker of a head start, and what that has found.
+    fn resume(&mut self, run: &mut Run<'_>, cx: &Cx, paused: Paused) {
+        let Paused { entry, messages, meter, findings, report } = paused;
+        steps::advance(entry.account.steps);
+        run.meter.take_over(&meter);
+        let own = &mut run.queue[Kind::Campaign];
+        own.account.resume(&entry.account);
+        own.jobs = entry.jobs;
+        self.workers.push(messages);
+        findings.into_iter().for_each(|finding| accept(run, cx, finding));
+        run.tested.report = report;
+        run.verifier.observer.tested(&run.tested);
+        self.refocus(run);
+        self.deliver(0);
+    }
+
     /// Starts the next worker, if one is due.
     fn start_worker(&mut self, run: &mut Run<'_>, cx: &Cx) -> Result<(), Error> {
         let index = self.workers.len();
