@@ -9,20 +9,26 @@ use crate::folder::Folder;
 
 /// A large program that overflows `line` in line 6 on a long argument. Line 4 is safe.
 fn large_program() -> Folder {
+    with_filler(
+        "#include <string.h>
+        static void rest(void);
+        int main(int argc, char **argv) { char line[8];
+          line[argc & 7] = 0;
+          if (argc != 2) return 0;
+          strcpy(line, argv[1]);
+          rest();
+        }",
+    )
+}
+
+/// A program with this `text`, followed by a large function `rest` that has no checks.
+fn with_filler(text: &str) -> Folder {
     let function =
         |n| format!("static void f{n}(void) {{ {} }}\n", "if (sum == 3) sum = 4;".repeat(50));
     let functions = String::from_iter((0..500).map(function));
     let calls = String::from_iter((0..500).map(|n| format!("f{n}(); ")));
     Folder::with_program(&format!(
-        "#include <string.h>
-        static unsigned sum; static void rest(void);
-        int main(int argc, char **argv) {{ char line[8];
-          line[argc & 7] = 0;
-          if (argc != 2) return 0;
-          strcpy(line, argv[1]);
-          rest();
-        }}
-        {functions} static void rest(void) {{ {calls} }}"
+        "{text}\nstatic unsigned sum; {functions} static void rest(void) {{ {calls} }}"
     ))
 }
 
@@ -69,4 +75,44 @@ fn a_step_limit_within_the_head_start_leaves_all_checks_listed() {
     let result = json(&large_program(), &["--cores", "2", "--steplimit", "200M"]);
     assert_eq!(lines(&result, "violated"), [6]);
     assert!(lines(&result, "unknown").contains(&4), "{result}");
+}
+
+#[test]
+fn a_pragma_enables_no_check_outside_its_range() {
+    let folder = with_filler(
+        "static void rest(void);
+        #pragma CPROVER check push
+        #pragma CPROVER check enable \"div-by-zero\"
+        static int half(int n) { return n / 2; }
+        #pragma CPROVER check pop
+        int main(int argc, char **argv) { rest(); return half(100 / (argc - 2)); }",
+    );
+    let arguments =
+        ["--cores", "1", "--checks", "assertions", "--stop-on-fail", "--steplimit", "50M"];
+    let result = json(&folder, &arguments);
+    assert_eq!((lines(&result, "violated"), &result["lacks_checks"]), (vec![], &false.into()));
+}
+
+#[test]
+fn a_fuzzer_beyond_its_share_of_the_memory_ends_alone() {
+    let folder = with_filler(
+        "#include <stdlib.h>
+        #include <string.h>
+        static void rest(void); static int table[8];
+        int main(int argc, char **argv) {
+          table[argc & 7] = 1;
+          for (int i = 0; i < 150; i++) { char *block = malloc(1 << 20); if (block) memset(block, 1, 1 << 20); }
+          rest();
+        }",
+    );
+    let schedule = "stage = [
+        { name = 'fuzzing', kind = 'campaign', time_slice = '1G', max_memory = 1 },
+        { name = 'passes', kind = 'passes', time_slice = '1M' },
+    ]";
+    folder.file("schedule.toml", schedule);
+    let limits = ["--cores", "1", "--memlimit", "6GB", "--steplimit", "5G"];
+    let result =
+        json(&folder, &[&limits[..], &["--option", "analysis.schedule=schedule.toml"]].concat());
+    assert!(lines(&result, "proved").contains(&5), "{result}");
+    assert!(result["runs"]["count"].as_u64().unwrap_or(0) <= 2, "{result}");
 }

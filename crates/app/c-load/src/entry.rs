@@ -146,7 +146,7 @@ impl<'a> Entry<'a> {
         kept: Kept,
         is_tested: bool,
         mut proceed: impl FnMut(LoadingStage<'_>) -> bool,
-    ) -> Result<Option<(Loaded, Option<Arc<Executable>>)>, Failure> {
+    ) -> Result<Option<Modules>, Failure> {
         let Self {
             input,
             parsed: Parsed { sources: given, asts, mut options, decisions },
@@ -215,6 +215,9 @@ impl<'a> Entry<'a> {
         Ok(format!("Wrote {path}. To verify it, add it to the files and pass --function {entry}."))
     }
 }
+
+/// The module for proofs, and the executable if the program is tested.
+type Modules = (Loaded, Option<Arc<Executable>>);
 
 /// How far [`Entry::load`] has come.
 pub enum LoadingStage<'a> {

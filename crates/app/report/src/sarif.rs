@@ -125,8 +125,11 @@ impl Summary {
             Some(change) => change.remarks.iter().chain(&change.reason),
             None => self.warnings.iter().chain(&self.reason),
         };
-        let notifications =
-            notifications.map(|text| json!({"level": "warning", "message": {"text": text}}));
+        let partial = self.lacks_checks.then_some("the run ended before all checks were listed");
+        let notifications = notifications
+            .map(String::as_str)
+            .chain(partial)
+            .map(|text| json!({"level": "warning", "message": {"text": text}}));
         let (results, indices) = (Lazy(|| self.results()), self.finding_indices());
         let stated = |(index, assumption): (usize, &StatedAssumption)| json!({"clause": assumption.clause, "finding": indices[&Subject::Assumption(index)]});
         let mut head = json!({

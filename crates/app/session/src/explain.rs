@@ -53,7 +53,7 @@ pub(crate) fn explain(results: &Results<'_>, reason: &Reason, is_from_checks: bo
 /// Adds to a result with open checks what has not ended, and what another run could do better.
 /// `limit` is the reason for which the run was cancelled, if any.
 pub(crate) fn advise(results: &Results<'_>, limit: Option<&Stop>, summary: &mut Summary) {
-    if summary.checks.iter().all(|check| check.doubt().is_none()) {
+    if !results.ledger.is_outline && summary.checks.iter().all(|check| check.doubt().is_none()) {
         return;
     }
     let Results { ledger, request, caller, .. } = results;
@@ -76,7 +76,9 @@ pub(crate) fn advise(results: &Results<'_>, limit: Option<&Stop>, summary: &mut 
         summary.unfinished = Some(format!(
             "abstract interpretation did not end (pass '{pass}'), so open lines may be unexamined"
         ));
-    } else if matches!(ledger.outlook.passes, (0, 1..)) && !has_stopped_on_purpose {
+    } else if (ledger.is_outline || matches!(ledger.outlook.passes, (0, 1..)))
+        && !has_stopped_on_purpose
+    {
         summary.unfinished =
             Some("the run ended before abstract interpretation began; raise the limit".into());
     }

@@ -84,7 +84,7 @@ pub(crate) struct Ledger {
     pub(crate) lacks_paths: bool,
     /// Whether the program is only its [outline](Loaded::outline), so that only violated checks are listed.
     pub(crate) is_outline: bool,
-    /// The ledger of the head start that has preceded this one.
+    /// The ledger of the head start that has preceded this one, if that has results.
     pub(crate) early: Option<Arc<Self>>,
 }
 

@@ -95,7 +95,7 @@ impl Monitor {
                 return false;
             }
             (ledger.efforts, ledger.steps) = (early.efforts.clone(), early.steps);
-            ledger.early = Some(early.clone().into());
+            ledger.early = early.campaign.report.is_some().then(|| early.clone().into());
         }
         *current = Some(ledger);
         true

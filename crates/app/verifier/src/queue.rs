@@ -65,7 +65,7 @@ pub(crate) struct Job {
     /// The number of the queue's turn in which the job last ran.
     latest_turn: u64,
     /// The growth of the process in bytes while the job ran.
-    memory: u64,
+    pub(crate) memory: u64,
 }
 
 impl Job {
@@ -152,6 +152,8 @@ pub(crate) struct Queue<'a> {
     meter: Arc<Meter>,
     /// The number of jobs that may run at the same time.
     pub(crate) cores: usize,
+    /// Whether another queue of the same run follows this one, and needs memory too.
+    pub(crate) has_successor: bool,
     entries: Vec<Entry>,
     turns: u64,
     /// The threads of jobs that have ended, until they have freed their memory.
@@ -163,8 +165,17 @@ pub(crate) struct Queue<'a> {
 impl<'a> Queue<'a> {
     pub(crate) fn new(verifier: &'a Verifier, meter: &Arc<Meter>) -> Self {
         let cores = verifier.cores();
-        let (entries, turns, retired, memory) = Default::default();
-        Self { verifier, meter: Arc::clone(meter), cores, entries, turns, retired, memory }
+        let (has_successor, entries, turns, retired, memory) = Default::default();
+        Self {
+            verifier,
+            meter: Arc::clone(meter),
+            cores,
+            has_successor,
+            entries,
+            turns,
+            retired,
+            memory,
+        }
     }
 
     /// Appends `stage`. The queue must have no stage of that kind.
@@ -359,7 +370,8 @@ impl<'a> Queue<'a> {
             None if self.memory <= percent * MEMORY_PRESSURE => None,
             None => self.all_jobs().max_by_key(|&job| self[job].memory),
         };
-        largest.filter(|&job| left > 1 && self.retired.is_empty() && self[job].memory > 0)
+        let is_shared = left > 1 || self.has_successor;
+        largest.filter(|&job| is_shared && self.retired.is_empty() && self[job].memory > 0)
     }
 
     /// Ends a job without waiting for its report. Its thread frees its memory in the background.

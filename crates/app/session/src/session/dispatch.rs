@@ -36,13 +36,12 @@ impl Session {
         let mut early = None;
         let loaded = self.load(host, &options, kept, &mut early);
         host.reach(Milestone::LoadingEnds);
-        let loaded = loaded?;
         let head_start = early.map_or(Ok(None), Early::finish);
-        if self.ends_with(&head_start) {
-            return self.conclude_early(host, head_start?);
-        }
-        let loaded = &match loaded {
+        let loaded = &match loaded? {
             ControlFlow::Continue(loaded) => loaded,
+            ControlFlow::Break(_) if self.ends_with(&head_start) => {
+                return self.conclude_early(host, head_start?);
+            }
             ControlFlow::Break(text) => return Ok(Some(Reply::Text(text))),
         };
         input.reject_invalid_code(loaded.checked())?;
@@ -116,7 +115,8 @@ impl Session {
                 }
                 LoadingStage::Executable { executable, outline } => {
                     self.executable.get_or_init(|| Arc::clone(executable));
-                    *early = self.begin_head_start(outline);
+                    // After an error, the loading is repeated with more function bodies.
+                    *early = early.take().or_else(|| self.begin_head_start(outline));
                     !matches!(early, Some(Early::Ended(head_start)) if self.ends_with(head_start))
                 }
             })?;

@@ -48,7 +48,10 @@ impl Session {
         *self.monitor.ledger() = Some(ledger);
         let (monitor, cancel, owner) =
             (Arc::clone(&self.monitor), self.cancel.clone(), Owner::current());
-        let (property, has_spare_core) = (self.input.property.clone(), verifier.has_spare_core());
+        let (mut property, has_spare_core) =
+            (self.input.property.clone(), verifier.has_spare_core());
+        // A pragma enables a fault only in a part of the program.
+        property.faults.retain(|fault| self.input.options.faults.contains(fault));
         let run = move || {
             owner.act(|| verifier.give_head_start(&property, &cancel, |it| record(&monitor, it)))
         };

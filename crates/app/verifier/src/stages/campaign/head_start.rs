@@ -34,7 +34,7 @@ pub struct HeadStart {
     /// The limit of the run that has ended the head start, if one has.
     pub limit: Option<Stop>,
     /// A run takes this over.
-    pub(super) paused: Mutex<Option<Paused>>,
+    pub(super) paused: Mutex<Option<Box<Paused>>>,
 }
 
 /// The worker, and what it has reported.
@@ -48,7 +48,7 @@ pub(super) struct Paused {
 
 impl HeadStart {
     pub(super) fn take(&self) -> Option<Paused> {
-        self.paused.lock().unwrap_or_else(PoisonError::into_inner).take()
+        self.paused.lock().unwrap_or_else(PoisonError::into_inner).take().map(|paused| *paused)
     }
 }
 
@@ -78,7 +78,8 @@ impl EarlyResults {
             FailureKind::Fault(_) | FailureKind::Assertion => return,
         };
         let span = finding.failure.span;
-        if span.file as usize >= library {
+        // The chosen values of a run are shown by the operations of the module for proofs.
+        if span.file as usize >= library || finding.choices.needs_harness(true) {
             return;
         }
         let position = self.checks.iter().position(|it| it.span == span && it.kind == kind);
@@ -122,6 +123,7 @@ impl Verifier {
         let features = &features_of_tests(self) | &BTreeSet::from([Feature::LargeProgram]);
         let mut stages = self.schedule()?.stages.into_iter();
         let stage = stages.find(|it| it.kind == Kind::Campaign && it.applies(&features));
+        let stage = stage.filter(|stage| stage.first_round == 0);
         let (Some(stage), Some(testing)) = (stage, self.testing.clone()) else { return Ok(None) };
         let library = testing.plan.executable.module.library;
         let factor = if self.has_spare_core() { 1 } else { FACTOR };
@@ -129,6 +131,8 @@ impl Verifier {
 
         let (cx, meter) = self.start(cancel);
         let (mut queue, (messages, receiver)) = (Queue::new(self, &meter), mpsc::channel());
+        // Beside the loading, the growth of the process says nothing about the worker.
+        queue.has_successor = !self.has_spare_core();
         queue.add_stage(stage, Profile::default());
         let id = queue.add_job(Kind::Campaign);
         queue[id].has_partial_results = true;
@@ -138,6 +142,9 @@ impl Verifier {
         })?;
         let (mut results, mut findings) = (EarlyResults::default(), Vec::new());
         results.campaign.takes_input = features.contains(&Feature::TestInput);
+        let stop = |queue: &mut Queue<'_>, limit: &Stop| {
+            Vec::from_iter(queue.stop(&[id], Some(limit)).into_iter().map(|(_, quantum)| quantum))
+        };
         while queue[id].is_alive() {
             let account = &queue[Kind::Campaign].account;
             let is_behind =
@@ -145,12 +152,17 @@ impl Verifier {
             let is_refuted =
                 self.until == crate::Until::FirstViolation && !results.checks.is_empty();
             let quanta: Vec<Quantum> = match cx.check() {
-                Ok(()) if is_refuted || is_behind || account.steps >= budget => break,
+                Ok(())
+                    if is_refuted || is_behind || account.steps >= budget || account.is_spent() =>
+                {
+                    break;
+                }
                 Ok(()) => match queue.take_turn(&cx, id, &[]) {
                     Turn::Done(quantum) => vec![*quantum],
-                    Turn::MemoryPressure(_) | Turn::CutOff => Vec::new(),
+                    Turn::MemoryPressure(_) => stop(&mut queue, &Stop::MemoryOut),
+                    Turn::CutOff => Vec::new(),
                 },
-                Err(limit) => queue.stop(&[id], Some(&limit)).into_iter().map(|it| it.1).collect(),
+                Err(limit) => stop(&mut queue, &limit),
             };
             for quantum in quanta {
                 queue.charge(&cx, id, &quantum);
@@ -172,8 +184,11 @@ impl Verifier {
                 tell(&results);
             }
         }
+        if self.has_spare_core() {
+            queue[id].memory = 0;
+        }
         let (entry, report) = (queue.remove_stage(Kind::Campaign), results.campaign.report);
-        let paused = Mutex::new(Some(Paused { entry, messages, meter, findings, report }));
+        let paused = Mutex::new(Some(Paused { entry, messages, meter, findings, report }.into()));
         Ok(Some(HeadStart { limit: cx.check().err(), paused }))
     }
 }
