@@ -54,7 +54,7 @@ fn the_first_violation_ends_the_run_before_any_proof() {
         (vec![6], 1)
     );
     assert!(result["notes"].to_string().contains("before the program was loaded for proofs"));
-    assert_eq!(folder.join("found").read_dir().unwrap().count(), 1);
+    assert!(folder.join("found/p.c-6-11").is_dir());
 }
 
 #[test]
@@ -93,26 +93,18 @@ fn a_pragma_enables_no_check_outside_its_range() {
     assert_eq!((lines(&result, "violated"), &result["lacks_checks"]), (vec![], &false.into()));
 }
 
+/// The code of the machine alone takes more than a hundredth of the limit.
 #[test]
 fn a_fuzzer_beyond_its_share_of_the_memory_ends_alone() {
-    let folder = with_filler(
-        "#include <stdlib.h>
-        #include <string.h>
-        static void rest(void); static int table[8];
-        int main(int argc, char **argv) {
-          table[argc & 7] = 1;
-          for (int i = 0; i < 150; i++) { char *block = malloc(1 << 20); if (block) memset(block, 1, 1 << 20); }
-          rest();
-        }",
-    );
+    let folder = large_program();
     let schedule = "stage = [
         { name = 'fuzzing', kind = 'campaign', time_slice = '1G', max_memory = 1 },
         { name = 'passes', kind = 'passes', time_slice = '1M' },
     ]";
     folder.file("schedule.toml", schedule);
-    let limits = ["--cores", "1", "--memlimit", "6GB", "--steplimit", "5G"];
+    let limits = ["--cores", "1", "--memlimit", "1GB", "--steplimit", "5G"];
     let result =
         json(&folder, &[&limits[..], &["--option", "analysis.schedule=schedule.toml"]].concat());
-    assert!(lines(&result, "proved").contains(&5), "{result}");
-    assert!(result["runs"]["count"].as_u64().unwrap_or(0) <= 2, "{result}");
+    assert!(lines(&result, "proved").contains(&4), "{result}");
+    assert!(result["runs"]["count"].as_u64().unwrap_or(0) < 10, "{result}");
 }

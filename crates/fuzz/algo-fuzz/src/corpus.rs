@@ -22,8 +22,9 @@ use crate::guidance::Relevance;
 /// The number of buckets into which the hit counts of a block are grouped, as in AFL.
 const CLASSES: usize = 8;
 /// A test case replaces the cheapest known seed for a coverage feature if it costs less than this
-/// percentage of that seed's cost.
-const CHEAPER: u64 = 40;
+/// percentage of that seed's cost. A long chain of chosen values gains more from each saving.
+const CHEAPER_INPUT: u64 = 40;
+const CHEAPER_VALUES: u64 = 60;
 /// The cost of one byte of a test case, in instructions. `WORK_PER_RUN` is the fixed cost of a run.
 const WORK_PER_BYTE: u64 = 20;
 const WORK_PER_RUN: u64 = 1_000;
@@ -176,11 +177,6 @@ pub(crate) fn has_features(counts: &[u8], features: &[u32]) -> bool {
     })
 }
 
-/// The cost below which a run replaces a seed of this `cost`.
-fn price(cost: u32) -> u32 {
-    (u64::from(cost) * CHEAPER / 100) as u32
-}
-
 static CLASS_OF_COUNT: [u8; 256] = {
     let (mut classes, mut count) = ([0; 256], 0);
     while count < 256 {
@@ -223,10 +219,11 @@ impl Corpus {
 
     /// Notes that the seed `id` now reaches those of the `features` that it owns at this `cost`.
     pub(crate) fn reprice(&mut self, id: SeedId, features: &[u32], cost: u32) {
+        let price = self.price(cost);
         for &position in features {
             let feature = &mut self.features[position as usize];
             if feature.owner as usize == id.0 + 1 {
-                feature.price = price(cost);
+                feature.price = price;
             }
         }
     }
@@ -258,7 +255,7 @@ impl Corpus {
     /// scheduling weight.
     pub(crate) fn add(&mut self, seed: Seed, cost: u32, counts: &[u8], importance: &[f32]) {
         let (owner, mut merit) = (self.seeds.len() as u32 + 1, 0.0);
-        let price = price(cost);
+        let price = self.price(cost);
         for_each_feature(counts, |position| {
             let feature = &mut self.features[position];
             if feature.owner == 0 {
@@ -284,6 +281,12 @@ impl Corpus {
         self.log_work = self.seeds.iter().map(Seed::log_work).sum();
         self.weights =
             self.seeds.iter().zip(merits).map(|(seed, merit)| self.weight(seed, merit)).collect();
+    }
+
+    /// The cost below which a run replaces a seed of this `cost`.
+    fn price(&self, cost: u32) -> u32 {
+        let percentage = if self.values_depth { CHEAPER_VALUES } else { CHEAPER_INPUT };
+        (u64::from(cost) * percentage / 100) as u32
     }
 
     /// What the feature at a `position` is worth to its owner.
