@@ -229,8 +229,8 @@ impl Process {
 
     /// Runs a test case, with a limit on its work in instructions.
     pub fn run(&mut self, case: &Rc<TestCase>, max_work: u64) -> Ending {
-        self.prepare_fuzz_target(case, max_work);
-        self.run_prepared(case, max_work)
+        self.prepare_fuzz_target(&self.with_files_of_start_up(case), max_work);
+        self.run_prepared(&self.with_files_of_start_up(case), max_work)
     }
 
     /// Runs a test case from the snapshots that there are.

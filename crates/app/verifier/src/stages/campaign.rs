@@ -188,6 +188,10 @@ impl Campaign {
         let own = &mut run.queue[Kind::Campaign];
         own.account.resume(&entry.account);
         own.jobs = entry.jobs;
+        if report.is_none() {
+            // The samples are still running.
+            own.account.expect(Convergence::Converging);
+        }
         self.workers.push(messages);
         findings.into_iter().for_each(|finding| accept(run, cx, finding));
         run.tested.report = report;

@@ -45,6 +45,8 @@ pub(super) struct Snapshot {
 /// The state after the start-up of a run.
 struct StartUp {
     snapshot: Snapshot,
+    /// The test case of the run, before any real file was copied into it.
+    given: Rc<TestCase>,
     /// The number of instructions that the run took to reach this state.
     work: u64,
     /// The number of library calls before this state.
@@ -110,7 +112,7 @@ impl Process {
             status = Err(self.finish(status));
         }
         if status == Err(Stop::Paused) && self.libc.observations.calls_before_contents.is_none() {
-            self.keep_start_up(calls, Vec::new());
+            self.keep_start_up(case, calls, Vec::new());
         }
         self.snapshots.start_up.is_some()
     }
@@ -144,13 +146,28 @@ impl Process {
         let (is_paused, work) = (self.has_reached_breakpoint(&status), self.work());
         // The start-up must depend on nothing but the setting. The one dependence is that on the data.
         if is_paused && self.libc.observations.dependences == 1 {
-            self.keep_start_up(0, sizes.take());
+            self.keep_start_up(case, 0, sizes.take());
         }
         self.snapshots.overhead = SEARCH_SLOWDOWN * work;
         // A target that rejects this data at once may have a start-up for other data.
         if is_paused || work > WORK_FOR_SNAPSHOT {
             let kept = self.snapshots.start_up.as_ref().map_or(0, |it| it.work);
             self.snapshots.context_work.get_or_insert(kept);
+        }
+    }
+
+    /// Adds to `case` the real files that the start-up of a fuzz target would copy into it, if the snapshot shows them.
+    pub(super) fn with_files_of_start_up(&self, case: &Rc<TestCase>) -> Rc<TestCase> {
+        let copies_files =
+            self.libc.options.entry == Entry::FuzzTarget && self.initial.libc.real_files.is_some();
+        match &self.snapshots.start_up {
+            Some(StartUp { snapshot, given, .. })
+                if copies_files && given.files == case.files && have_same_setting(given, case) =>
+            {
+                let TestCase { files, system_files, .. } = TestCase::clone(&snapshot.libc.case);
+                TestCase { files, system_files, ..TestCase::clone(case) }.into()
+            }
+            _ => Rc::clone(case),
         }
     }
 
@@ -269,11 +286,16 @@ impl Process {
         self.machine.remove_breakpoint() && *status == Err(Stop::Paused) && self.libc.is_alone()
     }
 
-    fn keep_start_up(&mut self, calls: u64, sizes: Vec<Interval>) {
+    fn keep_start_up(&mut self, case: &Rc<TestCase>, calls: u64, sizes: Vec<Interval>) {
         let work = self.work();
         if work > WORK_FOR_SNAPSHOT {
-            self.snapshots.start_up =
-                Some(StartUp { snapshot: self.snapshot(), work, calls, sizes });
+            self.snapshots.start_up = Some(StartUp {
+                snapshot: self.snapshot(),
+                given: Rc::clone(case),
+                work,
+                calls,
+                sizes,
+            });
         }
     }
 
@@ -350,6 +372,6 @@ fn have_same_setting(one: &TestCase, other: &TestCase) -> bool {
         && (one.peers.has_terminal, one.peers.is_root)
             == (other.peers.has_terminal, other.peers.is_root)
         && (Arc::ptr_eq(&one.system_files, &other.system_files)
-            || one.system_files.is_empty() && other.system_files.is_empty())
+            || one.system_files == other.system_files)
         && (Arc::ptr_eq(&one.files, &other.files) || have_same_entries())
 }

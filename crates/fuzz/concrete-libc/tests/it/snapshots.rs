@@ -2,10 +2,12 @@
 //! A run from a snapshot ends like one from the start, and skips the work before the snapshot.
 
 use std::cell::RefCell;
+use std::path::Path;
 use std::rc::Rc;
+use std::sync::Arc;
 
 use cfa_vm::{InputId, Instruction, Observer};
-use concrete_libc::{Ending, Entry, Options, Process, UnusedBytes};
+use concrete_libc::{Ending, Entry, Options, Process, RealFiles, UnusedBytes};
 use test_case::{FailingCall, Part, TestCase};
 
 const MAX_WORK: u64 = 10_000_000;
@@ -47,6 +49,23 @@ fn a_fuzz_target_builds_its_context_once() {
     assert_eq!(run(&mut process, input(&[0, 0, 7])), (Ending::Exit(10), false));
     assert_eq!(run(&mut process, input(&[0, 0, 20, 0, 0])), (Ending::Exit(25), true));
     assert_eq!(run(&mut process, input(&[0, 0])), (Ending::Failed, true));
+}
+
+#[test]
+fn a_context_that_looks_at_a_real_file_is_built_once_for_all_samples() {
+    let body = "int access(const char *, int); int is_missing = access(\"plugins\", 0); build(); exit(data[0] + is_missing);";
+    let mut process = target(body);
+    let read = Arc::new(|_: &Path| {
+        Some(test_case::Entry::new(test_case::EntryKind::File, Default::default()))
+    });
+    let real_files = RealFiles { read, has_working_directory: true };
+    for (byte, is_skipped) in [(3, false), (4, true), (5, true)] {
+        let (ending, case) =
+            process.run_with_real_files(&input(&[byte]).into(), MAX_WORK, Some(real_files.clone()));
+        assert_eq!((ending, process.work() < LITTLE_WORK), (Ending::Exit(byte.into()), is_skipped));
+        assert_eq!(case.files.len(), 1);
+    }
+    assert_eq!(run(&mut process, input(&[7])).0, Ending::Exit(6));
 }
 
 #[test]

@@ -147,8 +147,8 @@ impl Verifier {
         };
         while queue[id].is_alive() {
             let account = &queue[Kind::Campaign].account;
-            let is_behind =
-                account.steps >= (account.steps_at_reward * LEADING_FACTOR).max(budget / FACTOR);
+            let is_behind = results.campaign.report.is_some()
+                && account.steps >= (account.steps_at_reward * LEADING_FACTOR).max(budget / FACTOR);
             let is_refuted =
                 self.until == crate::Until::FirstViolation && !results.checks.is_empty();
             let quanta: Vec<Quantum> = match cx.check() {
