@@ -216,6 +216,10 @@ fn lower_then<T>(
     lower_analysed(linked, model, passes)
 }
 
+/// A program with so many expressions has its external variables in memory from the start. That is always sound, and
+/// finding out that it is needed would take seconds.
+const MANY_EXPRESSIONS: usize = 150_000;
+
 /// Like [`lower_then`], given the `model` from semantic analysis.
 fn lower_analysed<'a, T>(
     linked: Linked<'a>,
@@ -238,7 +242,10 @@ fn lower_analysed<'a, T>(
     let library = sources.len() - usize::from(options.firmware.kernel.is_some());
     let units = Units { sources: &all, asts: &asts, symbols: &symbols, model: &model, library };
     let facts = SourceFacts::new(units, options, Purpose::Proof)?;
-    for externals_in_memory in [false, true] {
+    // Under the competition's convention, the setting also says that foreign pointers are used.
+    let skips_attempt = asts.iter().map(|ast| ast.exprs.len()).sum::<usize>() >= MANY_EXPRESSIONS
+        && options.undefined_functions != cfa::UndefinedFunctions::Competition;
+    for externals_in_memory in [false, true].into_iter().skip(skips_attempt.into()) {
         let (lowered, sites) = lower::lower(units, &facts, options, externals_in_memory)?;
         if let Ok(result) = passes(lowered, sites) {
             return Ok(result);
