@@ -7,6 +7,7 @@ use cfa_vm::{Address, ThreadEvent};
 use libc::{ECONNRESET, EINVAL, IPPROTO_IP, IPPROTO_IPV6, MSG_PEEK, MSG_TRUNC, SOL_SOCKET};
 use test_case::{Endpoint, Transport};
 
+use super::Kernel;
 use super::channels::{Packet, Special};
 use super::interfaces::LOOPBACK_INDEX;
 use super::sockets::{Link, Socket, SocketId, as_seen_in};
@@ -115,6 +116,13 @@ impl Call<'_> {
         } else {
             waited?;
         }
+        // Datagrams have no end of input for a call that does not wait.
+        if transport == Transport::Datagrams
+            && self.libc.kernel.queue(incoming).packets.is_empty()
+            && self.libc.patience(descriptor, options)? == Some(0)
+        {
+            return error(libc::EAGAIN);
+        }
         let (mut length, mut sender, mut files) = (0, None, Vec::new());
         for packet in &mut self.libc.kernel.queue(incoming).packets {
             length += packet.length;
@@ -173,7 +181,11 @@ impl Call<'_> {
             _ if is_message && is_local && bytes.len() > socket.longest_message() => {
                 return error(libc::EMSGSIZE);
             }
-            _ if !is_local && let Some(reset) = socket.error.take() => return Err(reset.into()),
+            _ if (!is_local || transport == Transport::Packets)
+                && let Some(reset) = socket.error.take() =>
+            {
+                return Err(reset.into());
+            }
             // Only a stream raises a signal.
             _ if is_shut && is_message => return error(libc::EPIPE),
             _ if is_shut => return self.break_pipe(options),
@@ -257,7 +269,12 @@ impl Libc {
             _ => false,
         };
         match (is_open && !is_stranger, self.kernel.queue(incoming).is_full()) {
-            (false, _) if is_local => return error(libc::ECONNREFUSED),
+            (false, _) if is_local => {
+                if let Link::Inside(_) = socket.link {
+                    self.kernel.disconnect(id)?;
+                }
+                return error(libc::ECONNREFUSED);
+            }
             (_, true) if is_local => return unsupported("a datagram for a full socket"),
             (true, false) => self.kernel.push(
                 incoming,
@@ -269,6 +286,20 @@ impl Libc {
             _ => {}
         }
         Ok(())
+    }
+}
+
+impl Kernel {
+    /// Parts a local socket for datagrams from its partner, which has gone.
+    fn disconnect(&mut self, id: SocketId) -> Outcome<()> {
+        let socket = self.socket(id);
+        (socket.link, socket.remote) = (Link::None, None);
+        let incoming = socket.incoming;
+        if self.queue(incoming).packets.is_empty() {
+            Ok(())
+        } else {
+            unsupported("a datagram for a closed socket whose own datagrams are unread")
+        }
     }
 }
 

@@ -116,6 +116,22 @@ static void interruptions(void) {
   alarm(0);
 }
 
+// What is left of a pair once a side is closed, with or without unread data, or is shut down.
+static void ends(int type) {
+  signal(SIGPIPE, SIG_IGN);
+  for (int end = 0; end < 5; end++) {
+    int pair[2];
+    socketpair(AF_UNIX, type | SOCK_NONBLOCK, 0, pair);
+    if (end == 1) write(pair[0], "a", 1);
+    if (end <= 1) close(pair[1]);
+    else shutdown(pair[end != 3], end == 2 ? SHUT_WR : SHUT_RD);
+    for (int i = 0; i < 2; i++) SHOW(write(pair[0], "a", 1));
+    for (int i = 0; i < 2; i++) SHOW(read(pair[0], image, 4));
+    close(pair[0]);
+    if (end > 1) close(pair[1]);
+  }
+}
+
 int main(void) {
   messages(SOCK_DGRAM);
   messages(SOCK_SEQPACKET);
@@ -123,4 +139,7 @@ int main(void) {
   reset(0);
   reset(1);
   interruptions();
+  ends(SOCK_STREAM);
+  ends(SOCK_SEQPACKET);
+  ends(SOCK_DGRAM);
 }
