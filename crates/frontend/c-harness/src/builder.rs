@@ -18,6 +18,7 @@ use cfa::{FloatTy, IntTy};
 use itertools::Itertools;
 
 pub(crate) use self::arrays::UNKNOWN_LENGTH;
+use self::arrays::may_measure;
 pub(crate) use self::callbacks::can_stub;
 pub(crate) use self::chains::Chains;
 pub(crate) use self::context::{CallContext, Release, TRIAL_ROOM};
@@ -162,7 +163,14 @@ impl<'u, 'a> Builder<'u, 'a> {
             if place.is_new && self.context.is_none() {
                 self.code.paragraph();
             }
-            self.fill_as(place, role, at, &mut siblings)?;
+            match at.checked_sub(1).filter(|it| siblings.arrays.contains_key(it)) {
+                Some(before)
+                    if roles[before] == *role && may_measure(place, &places[before], role) =>
+                {
+                    self.lengths_of_texts(place, &places[before], role, at, &mut siblings)?;
+                }
+                _ => self.fill_as(place, role, at, &mut siblings)?,
+            }
             if place.may_be_null {
                 self.or_null(place)?;
             } else if place.ty.is_pointer()

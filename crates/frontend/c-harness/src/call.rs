@@ -25,7 +25,7 @@ const DEFAULT_DEPTH: u32 = 3;
 const DEFAULT_OBJECTS: usize = 32;
 
 /// The names of the C library that a harness may use.
-const LIBRARY: [&str; 4] = ["malloc", "free", "fopen", "size_t"];
+const LIBRARY: [&str; 5] = ["malloc", "free", "fopen", "strlen", "size_t"];
 
 /// The statement for a `call` whose `result` generated code does not need. A character is used
 /// anyway, as by a real caller, since only its use checks that it is initialised.

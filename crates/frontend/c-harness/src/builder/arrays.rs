@@ -14,7 +14,7 @@ use crate::code::mentions;
 use crate::listing::{Purpose, Scalar};
 use crate::names::Name;
 use crate::place::Place;
-use crate::roles::{Array, Extent};
+use crate::roles::{Array, Extent, Role};
 use crate::unit::{Member, Unit};
 use crate::{Unsupported, declared};
 
@@ -310,6 +310,28 @@ impl<'a> Builder<'_, 'a> {
         Ok(())
     }
 
+    /// Fills the parameter `lengths`, at the position `at`, with the length of each string of `texts`.
+    pub(super) fn lengths_of_texts(
+        &mut self,
+        lengths: &Place,
+        texts: &Place,
+        role: &Role,
+        at: usize,
+        siblings: &mut Siblings,
+    ) -> Result<(), Unsupported> {
+        self.fill_as(&Place { is_output: true, ..lengths.clone() }, role, at, siblings)?;
+        self.code.import("strlen", "size_t strlen(const char *)");
+        // A listing of calls keeps this line, whereas it repeats a loop of inputs only for their values.
+        let (index, count) = (self.code.fresh("measured"), &siblings.arrays[&at].room);
+        let (all, each) = (&texts.text, format!("{}[{index}]", lengths.text));
+        self.code.line(format!("size_t {index};"));
+        self.code.line(format!(
+            "for ({index} = 0; {index} < {count}; {index}++) {each} = {all} ? strlen({all}[{index}]) : 0;"
+        ));
+        self.state(lengths, &format!("has the lengths of the strings of {}", texts.subject));
+        Ok(())
+    }
+
     /// Lets a pointer point into an array or to its end, but not before the earlier such pointers.
     pub(super) fn pointer_within(
         &mut self,
@@ -381,6 +403,18 @@ impl<'a> Builder<'_, 'a> {
         let [code, words] = [code, subject].map(|text| format!("{text} + {UNKNOWN_LENGTH}"));
         Ok(Count { code: format!("({code})"), words })
     }
+}
+
+/// Whether the parameter `lengths` seems to hold the length of each string of `texts`, if both have this `role`.
+pub(super) fn may_measure(lengths: &Place, texts: &Place, role: &Role) -> bool {
+    let element = lengths.ty.target().filter(|it| it.qualifiers.constant);
+    let has_lengths = element.and_then(Type::standard_integer).is_some_and(|integer| {
+        integer.is_size || integer.ty.bits > 8 && Name::new(lengths.last_name()).is_length()
+    });
+    matches!(role, Role::Array(Array { extent: Extent::Length(_), .. }))
+        && texts.ty.target().and_then(Type::target).is_some_and(Type::is_character)
+        && has_lengths
+        && lengths.is_new
 }
 
 /// The flexible array member among `members`, if any: a last member that is declared as `a[]` or

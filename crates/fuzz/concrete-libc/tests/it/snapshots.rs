@@ -62,7 +62,7 @@ fn a_context_that_looks_at_a_real_file_is_built_once_for_all_samples() {
     for (byte, is_skipped) in [(3, false), (4, true), (5, true)] {
         let (ending, case) =
             process.run_with_real_files(&input(&[byte]).into(), MAX_WORK, Some(real_files.clone()));
-        assert_eq!((ending, process.work() < LITTLE_WORK), (Ending::Exit(byte.into()), is_skipped));
+        assert_eq!((ending, process.work() < LITTLE_WORK), (Ending::Exit(byte), is_skipped));
         assert_eq!(case.files.len(), 1);
     }
     assert_eq!(run(&mut process, input(&[7])).0, Ending::Exit(6));
