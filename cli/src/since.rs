@@ -15,7 +15,7 @@ use crate::args::Args;
 
 /// The options with a value that the run on the revision does without: its outputs would overwrite the user's files,
 /// and the checkout has no build to test.
-const OPTIONS_OF_WORK_TREE: [&str; 19] = [
+const OPTIONS_OF_WORK_TREE: [&str; 20] = [
     "--build",
     "--cache",
     "--crash-file",
@@ -32,6 +32,7 @@ const OPTIONS_OF_WORK_TREE: [&str; 19] = [
     "--time-left",
     "--witness",
     "--write-dictionary",
+    "--write-fuzz-targets",
     "--write-harness",
     "--write-recorded",
     "--write-sarif",

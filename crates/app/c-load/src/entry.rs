@@ -255,7 +255,10 @@ pub(crate) fn include_path(file: &Path, harness: &Path) -> Result<String, String
 }
 
 /// A `path` between the quotation marks of `#include`, where C has no escapes.
-pub(crate) fn header_name(path: &Path) -> Result<String, String> {
+///
+/// # Errors
+/// If C cannot spell it.
+pub fn header_name(path: &Path) -> Result<String, String> {
     let name = from_os(path);
     if name.contains(['"', '\n', '\r']) || name.ends_with('\\') {
         return Err(format!("C cannot include {}; rename it", shown(path)));

@@ -36,7 +36,9 @@ mod task;
 mod uncalled_handlers;
 mod variation;
 
-pub use entry::{Caller, Entry, EntryOptions, HARNESS_FILE, Linkable, LoadingStage, MARKER};
+pub use entry::{
+    Caller, Entry, EntryOptions, HARNESS_FILE, Linkable, LoadingStage, MARKER, header_name,
+};
 pub use firmware::FirmwareOptions;
 pub use flags::PreprocessorOptions;
 pub use included::{included_files, read_files, system_headers, users_files};

@@ -82,6 +82,8 @@ pub struct SanitizerBuild {
     /// The options that select the sanitizers.
     sanitizers: Vec<&'static str>,
     objects: Vec<PathBuf>,
+    /// The text and the flags of each translation unit.
+    units: Vec<(String, Vec<String>)>,
     /// The installed libraries that the runs have called.
     linking: Option<Linking>,
 }
@@ -123,8 +125,14 @@ impl SanitizerBuild {
             None => vec![SANITIZERS],
         };
         let linking = input.libraries.chosen().map(|libraries| libraries.linking().clone());
-        let mut build =
-            Self { folder: WorkDir::new()?, toolchain, sanitizers, objects: Vec::new(), linking };
+        let mut build = Self {
+            folder: WorkDir::new()?,
+            toolchain,
+            sanitizers,
+            objects: Vec::new(),
+            units: Vec::new(),
+            linking,
+        };
         let printed = substituted
             .print(&checked.sources, &checked.options)
             .map_err(|error| error.to_string())?;
@@ -138,7 +146,9 @@ impl SanitizerBuild {
             flags.extend(unit.compiler.wrapv.then(|| "-fwrapv".into()));
             // The project's own driver of a fuzz target gives way to the driver of the runtime.
             flags.extend((caller == Caller::Fuzzer).then(|| "-Dmain=__cpa_unused_main".into()));
-            build.add(&build.toolchain.source(&source.name, text), flags)?;
+            let text = build.toolchain.source(&source.name, text);
+            build.add(&text, flags.clone())?;
+            build.units.push((text, flags));
         }
         build.add(
             RUNTIME,
@@ -176,7 +186,7 @@ impl SanitizerBuild {
     /// test cases without such values and without an injected library failure share one executable.
     fn link(&self, case: &TestCase, values: Option<&str>) -> Result<PathBuf, String> {
         let shim = FailureShim::of(case);
-        let is_shared = shim.is_none() && values.is_none();
+        let is_shared = shim.is_none() && values.is_none() && case.scenario.is_none();
         let executable = self.folder.path().join(if is_shared { "program" } else { "failing" });
         if is_shared && executable.exists() {
             return Ok(executable);
@@ -185,6 +195,13 @@ impl SanitizerBuild {
         if let Some(values) = values {
             arguments
                 .extend([self.folder.file("values.c", values)?.into(), "-Wl,-z,muldefs".into()]);
+        }
+        // The calls of a scenario take the place of the test's `main`.
+        if let Some((unit, flags)) = case.scenario.as_ref().and_then(|it| self.units.get(it.unit)) {
+            let source =
+                self.folder.file("scenario.c", &case.program_after(unit).unwrap_or_default())?;
+            arguments.extend(flags.iter().map(plain_text::to_os));
+            arguments.extend([source.into(), "-Wl,-z,muldefs".into()]);
         }
         arguments.extend(self.objects.iter().map(OsString::from));
         if let Some(FailureShim { source, linker_flag }) = shim {

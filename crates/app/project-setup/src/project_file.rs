@@ -113,8 +113,8 @@ fn table(context: &Context<'_>, program: &Program, trial: &Trial) -> String {
     table += &list("corpus", program.corpus.iter().map(from_os));
     table += &list("dictionaries", program.dictionaries.iter().map(from_os));
     table += &list("recorded", trial.recording.iter().map(from_os));
-    if trial.takes_no_input {
-        table += &list("samples", [&program.name]);
+    if trial.is_unit_test {
+        table += "unit-test = true\n";
     } else if trial.recording.is_none() && program.has_command_line {
         table += &format!("# samples = [\"{} ARGUMENTS < FILE\"]\n", program.name);
     }

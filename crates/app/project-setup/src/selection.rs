@@ -21,9 +21,11 @@ use crate::{Context, listed};
 /// The most programs with one purpose.
 const MAX_PROGRAMS: usize = 8;
 /// The most test programs that are tried in addition to other programs.
-const MAX_TRIED_TESTS: usize = 4;
-/// Such a program must reach one further line for so many that are reached already.
+const MAX_TRIED_TESTS: usize = 32;
+/// Such a program must reach one further line for so many that are reached already: beside the users' programs, and
+/// in a library.
 const LINES_PER_NEW_LINE: usize = 10;
+const LINES_PER_NEW_LINE_OF_LIBRARY: usize = 200;
 
 /// The chosen programs. Their names are distinct, and fit into a project file.
 #[derive(Default)]
@@ -71,9 +73,14 @@ impl Selection {
 
     /// The `program` under a name that no other has.
     fn renamed(&self, program: &Program) -> Program {
+        self.renamed_beside(program, &[])
+    }
+
+    /// The same if some `others` may be chosen too.
+    fn renamed_beside(&self, program: &Program, others: &[(Program, Trial)]) -> Program {
         let stem = program.name.replace(|c: char| !c.is_ascii_alphanumeric() && c != '-', "_");
         let mut names = [stem.clone()].into_iter().chain((2..).map(|it| format!("{stem}-{it}")));
-        let taken = self.checked.iter().map(|(it, _)| it).chain(&self.surplus);
+        let taken = self.checked.iter().chain(others).map(|(it, _)| it).chain(&self.surplus);
         let name = names.find(|name| taken.clone().all(|it| it.name != *name));
         Program { name: name.expect("there is no end of names"), ..program.clone() }
     }
@@ -94,7 +101,12 @@ impl<'a> Chooser<'a, '_> {
         libraries.retain(|it| !has_product || !it.symbols.is_subset(&used));
         libraries.iter().for_each(|library| self.add_library(library));
         if !self.selection.checked.is_empty() {
-            return self.add_useful_tests();
+            let is_library = !has_product || !libraries.is_empty();
+            return self.add_useful_tests(if is_library {
+                LINES_PER_NEW_LINE_OF_LIBRARY
+            } else {
+                LINES_PER_NEW_LINE
+            });
         }
         self.add_all(Purpose::Test);
         if self.selection.checked.is_empty() {
@@ -160,8 +172,9 @@ impl<'a> Chooser<'a, '_> {
         }
     }
 
-    /// Adds the test programs that contain further files of the project, or whose runs reach much more of it.
-    fn add_useful_tests(&mut self) {
+    /// Adds the test programs that contain further files of the project, or whose runs reach one further line of it for
+    /// so many `lines_per_new_line`.
+    fn add_useful_tests(&mut self, lines_per_new_line: usize) {
         let starts = self.found.iter().filter(|it| it.purpose != Purpose::Product);
         let starts = BTreeSet::from_iter(starts.map(|it| &it.sources[0]));
         let own =
@@ -176,7 +189,15 @@ impl<'a> Chooser<'a, '_> {
         tests.retain(|it| self.sources.files_of(&it.members).iter().any(is_code));
         let size = |it: &Program| it.sources[0].metadata().map_or(0, |it| it.len());
         tests.sort_by_cached_key(|it| Reverse(size(it)));
-        for _ in 0..MAX_TRIED_TESTS {
+        let mut tried = Vec::<(Program, Trial)>::new();
+        for test in tests.into_iter().take(MAX_TRIED_TESTS) {
+            let test = self.selection.renamed_beside(test, &tried);
+            match Trial::of(self.context, &test, self.suite) {
+                Ok(trial) => tried.push((test, trial)),
+                error => _ = self.accept(test, error),
+            }
+        }
+        for _ in 0..MAX_PROGRAMS {
             let contained = self.sources.files_of(&self.selection.members());
             let new_files = |test: &Program| {
                 // A file beside the test is its helper.
@@ -188,21 +209,20 @@ impl<'a> Chooser<'a, '_> {
                     .filter(|it| !(contained.contains(it) || is_apart && it.parent() == folder))
                     .count()
             };
-            let merits = tests.iter().map(|it| (new_files(it), self.is_run(it))).enumerate();
-            let Some((index, (files, _))) =
-                merits.filter(|(_, merit)| *merit > (0, false)).min_by_key(|(_, it)| Reverse(*it))
-            else {
-                return;
-            };
-            let test = self.selection.renamed(tests.remove(index));
-            let trial = Trial::of(self.context, &test, self.suite);
             let reached = self.selection.checked.iter().flat_map(|(_, it)| &it.reached);
             let reached = BTreeSet::from_iter(reached.filter(|(file, _)| own.contains(file)));
-            let lines = trial.iter().flat_map(|it| &it.reached);
-            let lines = lines.filter(|it| own.contains(&it.0) && !reached.contains(it)).count();
-            if trial.is_err() || files > 0 || lines * LINES_PER_NEW_LINE > reached.len() {
-                self.accept(test, trial);
-            }
+            let merit = |(test, trial): &(Program, Trial)| {
+                let lines =
+                    trial.reached.iter().filter(|it| own.contains(&it.0) && !reached.contains(it));
+                (new_files(test), lines.count())
+            };
+            let merits = tried.iter().map(merit).enumerate();
+            let useful = merits.filter(|&(_, (files, lines))| {
+                files > 0 || lines * lines_per_new_line > reached.len()
+            });
+            let Some((index, _)) = useful.min_by_key(|&(_, merit)| Reverse(merit)) else { return };
+            let (test, trial) = tried.remove(index);
+            self.accept(test, Ok(trial));
         }
     }
 

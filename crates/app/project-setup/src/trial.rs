@@ -17,11 +17,14 @@ use crate::{Context, RECORDINGS};
 
 /// The limit of a trial, which only has to load a program and to run its tests.
 const TRIAL_LIMIT: &str = "--steplimit=3G";
+/// The same for a unit test, of which many are tried.
+const TEST_LIMIT: &str = "--steplimit=800M";
 /// The limit of a trial that only loads a program.
 const LOAD_LIMIT: &str = "--steplimit=1M";
 /// The most bytes of the runs that are tried.
 const MAX_TRIED_BYTES: usize = 64 << 20;
 
+const VARIED: &str = "; what it passes into the library is varied";
 const NO_INPUT: &str = "; its tests give it no input";
 
 /// What has come of loading a program, and of trying its runs.
@@ -29,8 +32,8 @@ const NO_INPUT: &str = "; its tests give it no input";
 pub(crate) struct Trial {
     /// The file of its runs, if there are any.
     pub(crate) recording: Option<PathBuf>,
-    /// Whether its tests run it without any input.
-    pub(crate) takes_no_input: bool,
+    /// Whether it is a unit test that has been run.
+    pub(crate) is_unit_test: bool,
     /// The contents of that file, unless it was there before.
     contents: Option<Vec<u8>>,
     /// The lines that the runs have reached.
@@ -73,7 +76,11 @@ impl Trial {
             tempfile::tempdir().map_err(|error| format!("cannot create a directory: {error}"))?;
         let [all, useful, lines] = ["all", "useful", "lines"].map(|it| scratch.path().join(it));
         let option = |name: &str, path: &Path| format!("--{name}={}", from_os(path));
-        let mut options = vec![TRIAL_LIMIT.into(), option("lcov", &lines)];
+        self.is_unit_test = program.purpose == Purpose::Test;
+        let limits: &[&str] =
+            if self.is_unit_test { &[TEST_LIMIT, "--unit-test"] } else { &[TRIAL_LIMIT] };
+        let mut options =
+            Vec::from_iter(limits.iter().map(|&it| it.into()).chain([option("lcov", &lines)]));
         let (file, runs) = (file_for(&program.name), suite.runs_of(program));
         if file.exists() {
             options.push(option("recorded", &file));
@@ -85,11 +92,11 @@ impl Trial {
             self.recording = Some(file);
             return Ok(is_loaded);
         }
-        if needs_no_input(&runs) && program.purpose == Purpose::Test {
-            options.push(format!("--sample={}", program.name));
-            self.takes_no_input = self.run(context, program, &options, &lines).is_ok();
-            self.remark = NO_INPUT.into();
-            return Ok(self.takes_no_input);
+        let has_files =
+            runs.cases.iter().any(|it| it.files.values().any(|it| !it.contents.is_empty()));
+        if self.is_unit_test && (needs_no_input(&runs) && !has_files || runs.cases.is_empty()) {
+            self.remark = VARIED.into();
+            return Ok(self.run(context, program, &options, &lines).is_ok());
         }
         let mut bytes = 0;
         let fitting = runs.cases.iter().take_while(|case| {

@@ -58,6 +58,7 @@ struct Settings {
     checks: Option<Vec<String>>,
     timelimit: Option<String>,
     memlimit: Option<String>,
+    unit_test: Option<bool>,
     samples: Vec<String>,
     recorded: Vec<Spanned<String>>,
     corpus: Vec<Spanned<String>>,
@@ -119,7 +120,10 @@ impl Proof {
     /// Whether it has test cases or a library's header, and so is no proof of a single harness.
     pub(crate) fn is_whole_program(&self) -> bool {
         ["--corpus", "--recorded", "--sample"].iter().any(|it| self.option(it).is_some())
-            || self.arguments.iter().any(|it| !it.starts_with('-') && it.ends_with(".h"))
+            || self
+                .arguments
+                .iter()
+                .any(|it| it == "--unit-test" || !it.starts_with('-') && it.ends_with(".h"))
     }
 
     /// The last value of an option such as `--cores`.
@@ -368,6 +372,9 @@ fn options(defaults: &Settings, own: &Settings, uses_contracts: bool) -> Vec<Str
     add("checks", |it| Some(it.checks.as_ref()?.join(",")));
     add("timelimit", |it| it.timelimit.clone());
     add("memlimit", |it| it.memlimit.clone());
+    if let Some(is_test) = own.unit_test.or(defaults.unit_test) {
+        arguments.push(if is_test { "--unit-test" } else { "--no-unit-test" }.into());
+    }
     if own.replace_all.or(defaults.replace_all).unwrap_or(uses_contracts) {
         arguments.push("--replace-all-calls".into());
     }

@@ -80,6 +80,30 @@ pub struct ChangedLines {
     pub deleted: usize,
 }
 
+/// A failure in some state of a changed function, which the old version survives. No input is known to lead there.
+#[derive(Clone, Debug, Serialize)]
+pub struct Unlifted {
+    /// The place of the operation, as `FILE:LINE:COLUMN`.
+    pub place: String,
+    /// The kind of its check.
+    pub rule: String,
+    /// Its text.
+    pub operation: String,
+    /// What goes wrong. It may be empty.
+    pub detail: String,
+    /// The state, as a phrase such as "in parse, called alone".
+    pub state: String,
+}
+
+/// A changed function that no run has entered, and that is not proved.
+#[derive(Clone, Debug, Serialize)]
+pub struct Untested {
+    /// Its name.
+    pub function: String,
+    /// Whether it has been compared with its old version on generated arguments.
+    pub is_checked_alone: bool,
+}
+
 /// The difference between a run and its baseline.
 #[derive(Clone, Default, Debug)]
 pub struct Change {
@@ -101,6 +125,10 @@ pub struct Change {
     pub lacks_time: bool,
     /// What only the new version assumes about its callers and callees, each with what the user can do.
     pub demands: Vec<String>,
+    /// The failures for which no input of the program is known.
+    pub unlifted: Vec<Unlifted>,
+    /// The changed functions that no run has entered.
+    pub untested: Vec<Untested>,
     /// The files of the program, without the system's headers.
     pub files: Vec<String>,
     /// The rows that are [edited](Comparison::edited).
@@ -135,10 +163,20 @@ impl Change {
 
     /// Fails the comparison for each of the `demands`.
     pub fn add_demands(&mut self, demands: Vec<String>) {
-        if !demands.is_empty() {
+        self.fail_if(!demands.is_empty());
+        self.demands.extend(demands);
+    }
+
+    /// Fails the comparison for each of the `unlifted` failures.
+    pub fn add_unlifted(&mut self, unlifted: Vec<Unlifted>) {
+        self.fail_if(!unlifted.is_empty());
+        self.unlifted.extend(unlifted);
+    }
+
+    fn fail_if(&mut self, has_evidence: bool) {
+        if has_evidence {
             (self.judgement, self.lacks_time) = (self.judgement.max(Judgement::Open), false);
         }
-        self.demands.extend(demands);
     }
 }
 

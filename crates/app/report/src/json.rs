@@ -216,6 +216,8 @@ impl Summary {
             "lacks_time": change.lacks_time,
             "files": change.files,
             "lines": change.lines,
+            "unlifted": change.unlifted,
+            "untested": change.untested,
             "differences": Value::from_iter(self.checks.iter().filter_map(entry)),
             "text": self.answer(change, Style { list_open: change.lists_all, ..Style::default() }),
         }))

@@ -11,6 +11,9 @@ use crate::checks::CheckResult;
 use crate::lcov::FileCoverage;
 use crate::objects::count;
 
+/// The most lines of a reproducing program that are shown.
+const MAX_PROGRAM_LINES: usize = 60;
+
 /// The rank of a violation in the output. Earlier variants are listed first.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default, Serialize)]
 #[serde(rename_all = "kebab-case")]
@@ -34,6 +37,9 @@ pub struct Reproducer {
     /// The shell commands that create the files of the test case and run the program. A line that
     /// starts with `#` stands for contents that are too long to be shown.
     pub commands: Vec<String>,
+    /// The C program that the commands run, if the violation is in a varied unit test.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub program: Option<String>,
     /// The call that has to fail, as a phrase such as "call number 3 of `malloc`".
     pub failing_call: Option<String>,
     /// What that call does if it reports no ordinary error, as a phrase such as "transfer only one byte".
@@ -56,16 +62,32 @@ pub struct Reproducer {
 impl Reproducer {
     /// The lines that show the test case in a diagnostic.
     pub fn lines(&self) -> Vec<String> {
-        let mut lines = vec![match &self.failing_call {
-            Some(call) => {
-                let mishap = self.mishap.as_deref().unwrap_or("fail");
-                format!(
-                    "To reproduce it, let {call} {mishap}, and run your build in an empty folder:"
-                )
-            }
-            None => "To reproduce it, run your build in an empty folder:".into(),
-        }];
-        lines.extend(self.commands.iter().map(|command| format!("  {command}")));
+        let failure = self
+            .failing_call
+            .as_ref()
+            .map(|call| format!("let {call} {}, and ", self.mishap.as_deref().unwrap_or("fail")));
+        let run = match self.program {
+            Some(_) => "run this program, built like your tests:",
+            None => "run your build in an empty folder:",
+        };
+        let mut lines = vec![format!("To reproduce it, {}{run}", failure.unwrap_or_default())];
+        let program = Vec::from_iter(self.program.iter().flat_map(|it| it.lines()));
+        let is_cut = program.len() > MAX_PROGRAM_LINES;
+        lines.extend(
+            program
+                .iter()
+                .take(MAX_PROGRAM_LINES)
+                .map(|line| format!("  {line}").trim_end().to_owned()),
+        );
+        lines.extend(is_cut.then(|| "  ...".into()));
+        // A program that needs neither files nor variables needs no command.
+        if self.program.is_none()
+            || self.commands.len() > 1
+            || self.commands.iter().any(|it| it.contains('='))
+        {
+            lines.extend(self.program.iter().map(|_| "Run it in an empty folder:".into()));
+            lines.extend(self.commands.iter().map(|command| format!("  {command}")));
+        }
         lines.extend(self.timing.clone());
         lines.extend(self.uninitialized.iter().map(|place| {
             format!("The run uses an uninitialized value at {place}, so your build may need -ftrivial-auto-var-init=pattern.")
@@ -75,7 +97,7 @@ impl Reproducer {
         }
         match self.folder_line() {
             Some(line) => lines.push(line),
-            None if self.commands.iter().any(|command| command.starts_with('#')) => {
+            None if is_cut || self.commands.iter().any(|command| command.starts_with('#')) => {
                 lines.push("--reproducers DIR writes the whole test case.".into());
             }
             None => {}

@@ -3,6 +3,8 @@
 
 mod gaps;
 mod influence;
+mod unlifted;
+mod untested;
 
 use std::cell::LazyCell;
 use std::collections::{BTreeMap, BTreeSet};
@@ -17,8 +19,9 @@ use report::Summary;
 use report::change::{Change, Difference};
 use report::checks::CheckResult;
 use test_case::OldBehaviour;
-use verifier::{Earlier, Precedent, Purpose, Record, Testing};
+use verifier::{Earlier, Precedent, Purpose, Record};
 
+pub(crate) use self::untested::{Alone, lower_alone};
 use crate::ledger::Ledger;
 use crate::old_version::{OldProgram, OldVersion, Since};
 use crate::patience::stall;
@@ -98,13 +101,26 @@ impl Session {
         affected
     }
 
-    /// Lets the campaign of `testing` aim at what has changed since the `old` version.
-    pub(crate) fn aim_at_change(
+    /// The functions with [affected rows](Self::affected_rows), if the program is compared with an old version.
+    pub(crate) fn affected_functions(&self) -> BTreeSet<&str> {
+        let Some(old) = self.since.as_ref().and_then(Since::old_version) else {
+            return BTreeSet::new();
+        };
+        let correspondence =
+            Correspondence::between(&old.result.baseline, &self.code.listing.lines);
+        let (rows, bodies) =
+            (self.affected_rows(&correspondence, old), self.code.bodies(&self.input));
+        rows.iter().filter_map(|row| Some(&**bodies.get(row)?)).collect()
+    }
+
+    /// What has changed since the `old` version, for the campaign of a `plan`. That may call one function `alone`.
+    pub(crate) fn change_of(
         &self,
-        testing: &mut Testing,
+        plan: &algo_fuzz::Plan,
         ledger: &Ledger,
         old: &Arc<OldVersion>,
-    ) {
+        alone: Option<&str>,
+    ) -> algo_fuzz::Change {
         let (checked, listing) = (ledger.loaded.checked(), &ledger.listing);
         let correspondence = Correspondence::between(&old.result.baseline, &listing.lines);
         let old_rows =
@@ -116,19 +132,20 @@ impl Session {
                 if rows.len() > MAX_LINES_OF_OPERATION { rows.start..rows.start + 1 } else { rows };
             affected.range(own).next().is_some()
         };
-        let edges = testing.plan.executable.module.graph.edges.iter();
+        let edges = plan.executable.module.graph.edges.iter();
         let spans = edges.map(|edge| edge.span).dedup().filter(|&span| checked.is_users(span));
         let old_version = Arc::new(OldProgram {
             version: Arc::clone(old),
             checked: Arc::clone(checked),
             listing: Arc::clone(listing),
             old_rows,
-            options: testing.plan.options.clone(),
+            options: concrete_libc::Options { test_code: Arc::default(), ..plan.options.clone() },
+            alone: alone.map(String::from),
             installed: self.input.libraries.defined().cloned().unwrap_or_default(),
             lowered: Default::default(),
         });
         let operations = spans.filter(is_affected).collect();
-        testing.plan.change = Some(algo_fuzz::Change { operations, old_version });
+        algo_fuzz::Change { operations, old_version }
     }
 
     /// Makes an intermediate `summary` one about the change, if the run is compared with an old version.
@@ -166,7 +183,10 @@ impl Session {
     pub(crate) fn compare(&self, summary: &mut Summary) {
         let ledger = self.monitor.ledger().clone();
         self.compare_checks(summary, ledger.as_ref());
-        ledger.inspect(|ledger| self.add_gaps(summary, ledger));
+        if let Some(ledger) = &ledger {
+            self.add_unlifted(summary, ledger);
+            self.add_gaps(summary, ledger);
+        }
     }
 
     fn compare_checks(&self, summary: &mut Summary, ledger: Option<&Ledger>) {

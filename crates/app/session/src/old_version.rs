@@ -15,6 +15,7 @@ use report::Listing;
 use verifier::Config;
 
 use crate::cache::{KeptResult, RunCache};
+use crate::comparison::lower_alone;
 use crate::request::Request;
 use crate::version;
 use crate::version::Code;
@@ -166,6 +167,8 @@ pub(crate) struct OldProgram {
     /// How the new version is run, and what its installed libraries define.
     pub(crate) options: concrete_libc::Options,
     pub(crate) installed: InstalledAddresses,
+    /// The function that is called alone, if the program does not run as a whole.
+    pub(crate) alone: Option<String>,
     /// The executable, and the line table of each of its sources.
     pub(crate) lowered: OnceLock<Option<(Arc<Executable>, Vec<LineTable>)>>,
 }
@@ -173,16 +176,26 @@ pub(crate) struct OldProgram {
 impl OldProgram {
     fn lowered(&self) -> Option<&(Arc<Executable>, Vec<LineTable>)> {
         let lower = || {
+            let Input { sources, options, .. } = &self.version.input;
             let mut lowered = None;
-            self.version.link(|Linkable { linked, sources, options, .. }| {
-                let tables =
-                    sources.iter().map(|it| LineTable::new(&it.text, options.line_markers));
-                let executable =
-                    cfa_c::lower_executable(linked, concrete_libc::provides, &self.installed);
-                lowered = executable.ok().map(|executable| (executable.into(), tables.collect()));
-                false
-            });
-            lowered
+            match &self.alone {
+                Some(function) => {
+                    lowered = lower_alone(&self.version.input, function, &self.installed)
+                }
+                None => {
+                    self.version.link(|Linkable { linked, .. }| {
+                        lowered = cfa_c::lower_executable(
+                            linked,
+                            concrete_libc::provides,
+                            &self.installed,
+                        )
+                        .ok();
+                        false
+                    });
+                }
+            }
+            let tables = sources.iter().map(|it| LineTable::new(&it.text, options.line_markers));
+            Some((lowered?.into(), tables.collect()))
         };
         // The steps of a worker must not depend on whether another one has asked first.
         let on_own_thread = || {
@@ -202,7 +215,13 @@ impl algo_fuzz::OldVersion for OldProgram {
     fn is_same_line(&self, old: Span, new: Span) -> Option<bool> {
         let new = Some(new).filter(|&span| self.checked.is_users(span))?;
         let ancestor = self.old_rows[self.listing.row(&self.checked.location(new))?];
-        let source = self.version.input.sources.get(old.file as usize)?;
+        // A generated harness follows the text.
+        let source = self
+            .version
+            .input
+            .sources
+            .get(old.file as usize)
+            .filter(|it| (old.start as usize) < it.text.len())?;
         let location = self.lowered()?.1[old.file as usize].location(&source.name, old.start);
         let old_row = Some(self.version.code.listing.row(&location)?);
         let may_be_rewritten = ancestor.is_none() && !self.old_rows.contains(&old_row);

@@ -137,7 +137,8 @@ pub(crate) fn plan(
         (&tests.write_recorded, RECORDED_RUNS),
     ];
     let stored = Vec::from_iter(read_later.into_iter().filter_map(given));
-    let shared = tests.reproducers.as_deref().into_iter().chain(queries);
+    let folders = [&tests.reproducers, &tests.write_fuzz_targets];
+    let shared = folders.into_iter().filter_map(|it| it.as_deref()).chain(queries);
     let shared = Vec::from_iter(shared.filter(|&it| Some(it) != output_path.as_deref()).dedup());
     if files.is_empty() && stored.is_empty() && shared.is_empty() && request.write_harness.is_none()
     {

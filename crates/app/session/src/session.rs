@@ -17,7 +17,7 @@ pub(crate) mod preparation;
 pub(crate) mod reading;
 mod reuse;
 
-use std::sync::{Arc, OnceLock};
+use std::sync::{Arc, Mutex, OnceLock};
 use std::time::Duration;
 
 use baseline::Baseline;
@@ -34,6 +34,7 @@ use verifier::{
 };
 
 use crate::Failure;
+use crate::comparison::Alone;
 use crate::ledger::Ledger;
 use crate::limits::Limits;
 use crate::monitor::{Monitor, Observed};
@@ -42,6 +43,7 @@ use crate::output_time::output_time;
 use crate::request::Request;
 use crate::since::Doubt;
 use crate::testing::Samples;
+use crate::testing::unit_test::Calls;
 use crate::timeline::Phase;
 use crate::version::Code;
 
@@ -83,6 +85,10 @@ pub struct Session {
     /// Whether the entry function is called again and again. Set with `caller`.
     is_repeated: OnceLock<bool>,
     substituted: OnceLock<Decisions>,
+    /// Which calls may be varied. Set with `caller`, if the program is run on test cases.
+    pub(crate) calls: OnceLock<Calls>,
+    /// The changed functions that no run has entered, as far as they have been checked alone.
+    pub(crate) alone: Mutex<Vec<Alone>>,
     /// The program lowered for concrete execution. Set during loading, if the program is run on
     /// test cases.
     executable: OnceLock<Arc<Executable>>,
@@ -154,6 +160,11 @@ impl Session {
         let mut testing = self.samples.testing(executable, request, input, self.caller());
         testing.plan.has_lasting_state =
             self.caller() == Caller::Fuzzer && self.is_repeated.get() == Some(&true);
+        // A program that chooses values is a harness, which says itself what is varied.
+        if let Some(calls) = self.calls.get().filter(|_| !testing.plan.has_choices()) {
+            testing.plan.interface = Arc::clone(&calls.interface);
+            testing.plan.options.test_code = Arc::clone(&calls.test_code);
+        }
         // Beside the test cases of the cache, recorded runs would reach no new code, and be dropped.
         if let (Some(cache), None) = (&request.cache, &request.tests.write_recorded) {
             // The names of the files may have changed since the old version.

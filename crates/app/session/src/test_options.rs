@@ -60,6 +60,15 @@ pub struct TestOptions {
     /// Let --samples-from record this variable of your environment; may be repeated.
     #[arg(long, value_name = "NAME", help_heading = "Test cases")]
     pub allow_variable: Vec<String>,
+    /// Take the program for a unit test, whatever its files are called: what it passes into its library is varied.
+    #[arg(long, help_heading = "Test cases", conflicts_with = "no_test_cases")]
+    pub unit_test: bool,
+    /// Verify a unit test as it is, without varying what it passes into its library.
+    #[arg(long, help_heading = "Test cases", conflicts_with = "unit_test")]
+    pub no_unit_test: bool,
+    /// For each function whose calls in a unit test are varied, write a folder with a target for libFuzzer and a corpus.
+    #[arg(long, value_name = "DIR", help_heading = "Test cases", conflicts_with_all = ["no_test_cases", "no_unit_test"])]
+    pub write_fuzz_targets: Option<PathBuf>,
     /// Do not run the program on test cases. Proofs get all the time, and violations have paths in place of commands.
     #[arg(long, help_heading = "Test cases")]
     #[arg(conflicts_with_all = ["samples", "corpus", "dictionary", "write_dictionary", "reproducers", "lcov"])]
@@ -78,6 +87,8 @@ impl TestOptions {
             ("--write-dictionary", self.write_dictionary.is_some()),
             ("--reproducers", self.reproducers.is_some()),
             ("--lcov", self.lcov.is_some()),
+            ("--unit-test", self.unit_test),
+            ("--write-fuzz-targets", self.write_fuzz_targets.is_some()),
         ];
         options.into_iter().find(|&(_, is_given)| is_given).map(|(option, _)| option)
     }

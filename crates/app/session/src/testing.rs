@@ -5,17 +5,20 @@
 //! |---|---|
 //! | `findings` | a test case that fails a check, as a violation in the result |
 //! | `outputs` | reproducers, corpus, dictionary and coverage; what the user is told about the runs |
+//! | `unit_test`, `fuzz_targets` | which code is a test and which its library; its varied calls for libFuzzer |
 //! | `recording` | `--samples-from`: the runs of the program under its own tests |
 //! | `suite` | `--init`: the runs of all executables under the tests |
 //! | `recorded` | the file that keeps such runs |
 //! | `privacy` | which of the user's files and variables the runs may have |
 
 pub(crate) mod findings;
+mod fuzz_targets;
 mod outputs;
 pub(crate) mod privacy;
 pub(crate) mod recorded;
 pub(crate) mod recording;
 pub(crate) mod suite;
+pub(crate) mod unit_test;
 
 use std::fs;
 use std::path::Path;
@@ -224,7 +227,12 @@ impl Samples {
             dictionary: self.tokens.clone(),
             ..Plan::new(
                 executable,
-                concrete_libc::Options { entry, may_allocation_fail, libraries },
+                concrete_libc::Options {
+                    entry,
+                    may_allocation_fail,
+                    libraries,
+                    ..Default::default()
+                },
             )
         };
         let max_proved_input = request.max_len.map(|bytes| bytes as usize);

@@ -20,6 +20,8 @@ use crate::paths::Paths;
 use crate::threads;
 
 pub(crate) struct Decisions<'a> {
+    /// Whether the program is a unit test. It expects the calls of the C library to succeed, so only its runs violate checks.
+    pub(crate) is_unit_test: bool,
     pub(crate) checked: &'a CheckedModule,
     pub(crate) checks: &'a [Check],
     observer: &'a dyn Observer,
@@ -67,6 +69,7 @@ impl<'a> Decisions<'a> {
             interference = Some(Interference::new(checked)).filter(|known| !known.may_jump());
         }
         let mut decisions = Self {
+            is_unit_test: false,
             covers_threads,
             interference,
             independent: BTreeSet::new(),
@@ -133,7 +136,8 @@ impl<'a> Decisions<'a> {
     /// limitation of the verifier, the counterexample becomes the reason why the check is unknown.
     pub(crate) fn reached(&mut self, check: &Check, violation: &Outcome) {
         self.settle(&[check]);
-        let Some(reason) = limitation_reached(self.checked, check) else {
+        let of_test = || self.is_unit_test.then(|| Reason::Unconfirmed(UNEXPECTED_BY_TEST.into()));
+        let Some(reason) = limitation_reached(self.checked, check).or_else(of_test) else {
             self.give_up_doubt(check);
             return self.report(&[check], violation);
         };
@@ -225,6 +229,10 @@ impl<'a> Decisions<'a> {
         self.report(&independent, proof);
     }
 }
+
+/// Why a check of a unit test is open although an engine reaches its failure.
+const UNEXPECTED_BY_TEST: &str =
+    "it needs a call of the C library to fail, or to do what the unit test does not expect";
 
 /// Why a check is unknown when an execution reaches its target; `None` if that is a violation.
 pub(crate) fn limitation_reached(checked: &CheckedModule, check: &Check) -> Option<Reason> {

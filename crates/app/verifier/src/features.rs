@@ -55,7 +55,7 @@ choice! {
         TestChoices = "test-choices",
         /// Is run on test cases that the user has given, or that were kept for an old version.
         Samples = "samples",
-        /// Has test cases from the user or is a fuzz target without `--max-len`, and the run has no part in a comparison.
+        /// Has test cases from the user, is a unit test or is a fuzz target without `--max-len`, and the run has no part in a comparison.
         BugsFirst = "bugs-first",
         /// The run has more than one core.
         SpareCore = "spare-core",
@@ -132,10 +132,14 @@ pub(crate) fn features_of_tests(verifier: &Verifier) -> BTreeSet<Feature> {
         found.extend(testing.plan.takes_input().then_some(Feature::TestInput));
         found.extend(testing.plan.has_choices().then_some(Feature::TestChoices));
         let has_kept = testing.plan.change.is_some() && testing.plan.takes_input();
-        found.extend((testing.plan.has_samples() || has_kept).then_some(Feature::Samples));
+        found.extend(
+            (testing.plan.has_samples() || testing.plan.is_unit_test() || has_kept)
+                .then_some(Feature::Samples),
+        );
         let is_compared = testing.plan.change.is_some() || verifier.is_for_comparisons;
         // A bound on the input of a fuzz target asks for a proof.
         let asks_for_bugs = testing.plan.has_samples()
+            || testing.plan.is_unit_test()
             || testing.plan.is_fuzz_target() && testing.max_proved_input.is_none();
         found.extend((asks_for_bugs && !is_compared).then_some(Feature::BugsFirst));
     }

@@ -113,6 +113,32 @@ impl Verifier {
         (Cx::new(Box::new(meter.attach()), cancel.clone()), meter)
     }
 
+    /// Runs only the campaign of a `plan`, for at most so many `steps`. Returns its first finding that `is_wanted`.
+    ///
+    /// # Errors
+    /// If the program cannot be started, or a limit of the verifier comes first.
+    pub fn fuzz(
+        &self,
+        plan: &algo_fuzz::Plan,
+        steps: steps::Steps,
+        cancel: &CancelToken,
+        is_wanted: impl Fn(&algo_fuzz::Finding) -> bool,
+    ) -> Result<Option<algo_fuzz::Finding>, cpa_core::Stop> {
+        let (cx, _meter) = self.start(cancel);
+        let mut campaign =
+            algo_fuzz::Campaign::new(&cx, plan).map_err(|_| cpa_core::Stop::Cancelled)?;
+        let (share, mut has_work) = (cx.share(steps), true);
+        loop {
+            let found = campaign.take_findings().into_iter().find(&is_wanted);
+            if found.is_some() {
+                return Ok(found);
+            } else if !has_work || share.check().is_err() {
+                return cx.check().map(|()| None);
+            }
+            has_work = campaign.fuzz(&share);
+        }
+    }
+
     /// Decides `checks` within a run that has started, given facts about the same program.
     pub(crate) fn verify_with(
         &self,

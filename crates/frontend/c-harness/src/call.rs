@@ -16,6 +16,7 @@ use crate::place::Place;
 use crate::preconditions::{self, Precondition};
 use crate::repetition::{Calls, Shape};
 use crate::roles::{self, Array, Extent, Role, Slot, Usage};
+use crate::signature::{self, Purpose, Signature};
 use crate::unit::{Renaming, Unit, renamed_type};
 use crate::{Bounds, FUZZ_INITIALISER, Harness, Unsupported, declared};
 
@@ -234,19 +235,38 @@ impl<'u, 'a> Callee<'u, 'a> {
         })
     }
 
-    fn roles(&self, places: &[Place]) -> Result<Vec<Role>, Unsupported> {
+    /// The signature of the function, which the `unit` with this position defines.
+    pub(crate) fn signature(&self, unit: usize) -> Option<Signature> {
+        let roles = self.roles(&self.begin(Bounds::default(), 1).1).ok()?;
+        let names = self.params.iter().map(|param| param.name);
+        let parameters = signature::parameters(names, &self.slots(), &roles);
+        Some(Signature {
+            unit,
+            offset: self.offset,
+            name: self.name.into(),
+            purpose: Purpose::of(self.name, &parameters, &self.result),
+            parameters,
+            result: self.result.clone(),
+            is_variadic: self.is_variadic,
+        })
+    }
+
+    fn slots(&self) -> Vec<Slot> {
         let body = self.unit.within(self.unit.ast.stmt_range(self.body));
-        let slots = Vec::from_iter(self.params.iter().map(|param| {
+        Vec::from_iter(self.params.iter().map(|param| {
             let ty = param.declared.adjusted();
             let usage = match param.declared.kind {
                 Kind::Array(..) => Usage::Indexed,
                 _ => Usage::of_parameter(body, param.name, &ty),
             };
             Slot { name: Name::new(param.name), ty, usage }
-        }));
+        }))
+    }
+
+    fn roles(&self, places: &[Place]) -> Result<Vec<Role>, Unsupported> {
         let mut stated = Vec::from_iter(self.params.iter().map(|it| self.declared_role(it)));
         declared::of_parameters(&self.promises, places, &mut stated)?;
-        let mut roles = roles::of_parameters(&slots, stated);
+        let mut roles = roles::of_parameters(&self.slots(), stated);
         declared::terminate_strings(&self.promises, &mut roles);
         Ok(roles)
     }

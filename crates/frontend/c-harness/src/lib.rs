@@ -26,6 +26,7 @@
 //! | `builder`, `place`, `code`, `listing` | the statements that build the inputs of harnesses and drivers, and their assumptions |
 //! | `call` | the harness function |
 //! | `repetition`, `lasting_state` | how often it calls the function; whether a call leaves state for the next |
+//! | [`signature`] | the roles of parameters, for those who vary real calls |
 //! | [`library`] | the driver of a whole library, which calls its functions in any order |
 
 mod builder;
@@ -42,6 +43,7 @@ mod purity;
 mod record_names;
 mod repetition;
 mod roles;
+pub mod signature;
 mod unit;
 mod words;
 

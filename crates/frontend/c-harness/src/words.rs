@@ -50,6 +50,14 @@ pub(crate) const HANDLES: &[&str] = &[
 ];
 /// The `const char *` is a null-terminated string, even if a length follows.
 pub(crate) const TEXTS: &[&str] = &["filename", "fmt", "format", "mode", "name", "path"];
+/// The string is chosen by the programmer, and is no data.
+pub(crate) const NAMES: &[&str] =
+    &["dir", "directory", "filename", "filepath", "fmt", "fname", "format", "mode", "pathname"];
+/// The value is the kind of an object, or the status of an operation.
+pub(crate) const KINDS: &[&str] = &[
+    "empty", "err", "errno", "error", "has", "is", "isa", "kind", "status", "tag", "type",
+    "typeof", "valid",
+];
 /// The callback delivers data.
 pub(crate) const SOURCES: &[&str] =
     &["fetch", "fill", "get", "in", "input", "load", "read", "reader", "receive", "recv", "rx"];
@@ -87,6 +95,8 @@ pub(crate) const DESTROYING: &[&str] = &[
     "uninit",
     "unref",
 ];
+/// Like a word of [`DESTROYING`], but the object may live on.
+pub(crate) const RELEASING: &[&str] = &["clear", "decref"];
 /// The function ends a computation, such as that of a digest.
 pub(crate) const FINISHING: &[&str] = &["final", "finalise", "finalize"];
 /// The function adds a reference, which needs a further call of the destructor.

@@ -23,6 +23,8 @@ const CREATING: [(&str, i128); 2] = [("pthread_create", 11), ("thrd_create", 2)]
 const START_TASK: &str = "__thread_start";
 /// The model that says where a thread has its number.
 const THREAD_NUMBER: &str = "__thread_number";
+/// The function that each test suite in the framework Check calls.
+const ADD_TEST: &str = "_tcase_add_test";
 
 /// Whether threads may synchronise through the library `function`, such as `pipe`, although no
 /// thread or lock model represents that synchronisation.
@@ -61,7 +63,7 @@ pub(crate) fn primitives() -> impl Iterator<Item = &'static str> {
         .chain([names::SLEEP_FOREVER, names::INSPECT_LOCK])
 }
 
-/// A translation unit with the models of threads, locks and complex numbers that a program needs in
+/// A translation unit with the models of threads, locks, complex numbers and Check that a program needs in
 /// the concrete world, if any. The functions that `is_provided` accepts need none.
 pub fn concrete_source(
     asts: &[Ast<'_>],
@@ -74,12 +76,14 @@ pub fn concrete_source(
     }
     let uses = Uses::new(asts, symbols, &[]);
     let chunks = |file: &'static str| file.split("\n\n").map(str::trim);
+    let uses_check = uses.contains(ADD_TEST) && !symbols.defines(ADD_TEST);
     // Of the definitions of one name, the last prevails.
     let texts = chunks(include_str!("models/locks.c"))
         .chain(definitions().remove(THREAD_NUMBER)?)
         .chain(chunks(include_str!("models/complex.c")))
         .chain(models())
-        .chain(chunks(include_str!("models/concrete_threads.c")));
+        .chain(chunks(include_str!("models/concrete_threads.c")))
+        .chain(chunks(include_str!("models/check.c")).filter(|_| uses_check));
     let texts = Vec::from_iter(texts.map(|text| uses.specialise(text).unwrap_or(text.into())));
     let mut known = BTreeMap::new();
     known.extend(texts.iter().filter_map(|text| Some((defined_name(text)?, vec![&**text]))));

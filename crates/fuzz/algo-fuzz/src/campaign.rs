@@ -57,7 +57,10 @@ impl Campaign {
             ..TestCase::default()
         };
         let max_work = if plan.has_choices() { SHORTEST_WORK } else { FIRST_WORK };
-        context.examine(Rc::new(empty), max_work, Origin::Start);
+        // A unit test may need the files of its runs.
+        if !(plan.is_unit_test() && plan.has_samples()) {
+            context.examine(Rc::new(empty), max_work, Origin::Start);
+        }
         campaign.scheduler.follow_up(context, ());
         context.steps = watch.elapsed();
         Ok(campaign)
@@ -150,6 +153,7 @@ impl Campaign {
         let (is_covered, others) = (&guidance.is_covered, self.efforts_of_others.values());
         let mut report = Report {
             samples: records.samples.clone(),
+            test_ending: records.test_ending.clone(),
             coverage: guidance.coverage(executor.complete.machine().code()),
             corpus: corpus.owners(),
             tokens: dictionary.tokens.iter().cloned().collect(),

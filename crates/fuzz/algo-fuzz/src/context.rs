@@ -42,7 +42,7 @@ use crate::aims::Aims;
 use crate::corpus::Corpus;
 use crate::dictionary::Dictionary;
 use crate::executor::Executor;
-use crate::findings::Findings;
+use crate::findings::{Findings, Regressions};
 use crate::guidance::Guidance;
 use crate::mutation::values::ValueMutator;
 use crate::probes::Prober;
@@ -69,6 +69,9 @@ pub(crate) struct Context {
     pub(crate) records: Records,
     pub(crate) dictionary: Dictionary,
     pub(crate) aims: Aims,
+    /// The runs of a unit test as it is. They are cut into scenarios.
+    pub(crate) test_runs: Vec<Rc<TestCase>>,
+    is_unit_test: bool,
     /// `None` unless the program chooses nondeterministic values.
     pub(crate) values: Option<ValueMutator>,
     /// The random numbers of all strategies.
@@ -98,6 +101,7 @@ pub(crate) struct Context {
 #[derive(Default)]
 pub(crate) struct Records {
     pub(crate) samples: Vec<SampleRun>,
+    pub(crate) test_ending: Option<Ending>,
     /// How many runs have ended at each construct that cannot be executed.
     pub(crate) obstacles: IndexMap<(Arc<str>, Option<Span>), u64>,
     /// The number of the queries of the solver.
@@ -124,6 +128,9 @@ pub(crate) trait Listener {
     /// `process` has just run a test case that is now the last seed of the corpus.
     fn on_seed(&mut self, _case: &Rc<TestCase>, _process: &Process) {}
 
+    /// `process` has just run a unit test as it is, which becomes no seed.
+    fn on_test_run(&mut self, _case: &Rc<TestCase>, _process: &Process) {}
+
     /// A run of so much `work` has entered a new block. Its failures have been reported, so the
     /// listener may run test cases itself. Unless a finding was minimised, which does not happen here
     /// in the modelled world, the first listener finds the run in [`Executor::complete`].
@@ -134,8 +141,24 @@ impl Context {
     /// Compiles the program. `cx` has the limits of the whole search, and `seed` starts the random numbers.
     pub(crate) fn new(cx: &Cx, plan: &Plan, seed: u64) -> Result<Self, Ending> {
         let code = Arc::new(Code::new(Arc::clone(&plan.executable), &|_, _| false));
-        let mut guidance = Guidance::new(&code);
-        let executor = Executor::new(cx, plan, &code)?;
+        Self::with_code(cx, plan, &code, seed)
+    }
+
+    /// A context without test cases for the same program, in which the arguments of an inner call are varied.
+    pub(crate) fn for_inner_call(&self, plan: &Plan) -> Result<Self, Ending> {
+        let (executor, seed) = (&self.executor, self.executor.runs);
+        let mut inner =
+            Self::with_code(&executor.limits, plan, executor.complete.machine().code(), seed)?;
+        steps::charge(algo_concolic::INSTRUCTION_COST, 100 * inner.importance.len());
+        inner.executor.takes_input = true;
+        inner.findings.regressions = self.findings.regressions.as_ref().map(Regressions::afresh);
+        inner.dictionary.merge(&self.dictionary);
+        Ok(inner)
+    }
+
+    fn with_code(cx: &Cx, plan: &Plan, code: &Arc<Code>, seed: u64) -> Result<Self, Ending> {
+        let mut guidance = Guidance::new(code);
+        let executor = Executor::new(cx, plan, code)?;
         if let Some(change) = &plan.change {
             guidance.add_suspects(change.operations.iter().copied());
         }
@@ -160,6 +183,8 @@ impl Context {
             sample_arguments: samples.map(|sample| sample.arguments.clone()).collect(),
             deep_mutant: None,
             aims: Aims::default(),
+            test_runs: Vec::new(),
+            is_unit_test: plan.is_unit_test(),
             growths: 0,
             other_sizes: Share::one_in(mutants::OTHER_SIZES_SHARE),
             varied_operands: FxHashMap::default(),

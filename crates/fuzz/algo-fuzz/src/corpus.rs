@@ -299,6 +299,10 @@ impl Corpus {
 
     /// The share of the work for a `seed` whose features have this `merit`.
     fn weight(&self, seed: &Seed, merit: f32) -> f32 {
+        if seed.case.is_varied() && seed.requests.contents.is_empty() {
+            // It serves only to let calls fail.
+            return 0.0;
+        }
         let bonus = if !seed.is_sample {
             0.0
         } else if seed.probes.is_empty() || !seed.relevance.reaches_change() {

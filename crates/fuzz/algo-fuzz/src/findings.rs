@@ -6,7 +6,7 @@ mod regressions;
 
 use cfa::{Fault, Span};
 use cfa_vm::{Failure, FailureKind};
-use rustc_hash::FxHashMap;
+use rustc_hash::{FxHashMap, FxHashSet};
 use test_case::TestCase;
 
 pub use self::regressions::{Change, OldVersion};
@@ -27,6 +27,8 @@ pub(crate) struct Findings {
     pub(crate) pending: Vec<Finding>,
     /// The failures seen so far, each with whether it needed an injected failure of a library call.
     pub(crate) failed: FxHashMap<Symptom, bool>,
+    /// The failures that have been reported with the arguments of an inner call.
+    pub(crate) unlifted: FxHashSet<Symptom>,
     /// `None` unless the campaign aims at a change.
     pub(crate) regressions: Option<Regressions>,
 }
@@ -34,7 +36,18 @@ pub(crate) struct Findings {
 impl Findings {
     pub(crate) fn new(change: Option<&Change>) -> Self {
         let regressions = change.map(Regressions::new);
-        Self { pending: Vec::new(), failed: FxHashMap::default(), regressions }
+        Self {
+            pending: Vec::new(),
+            failed: FxHashMap::default(),
+            unlifted: FxHashSet::default(),
+            regressions,
+        }
+    }
+
+    /// Whether an input alone is known to cause a failure with this `symptom`, and to pass in the old version.
+    pub(crate) fn is_known_as_new(&self, symptom: Symptom) -> bool {
+        self.failed.get(&symptom) == Some(&false)
+            && self.regressions.as_ref().is_none_or(|it| !it.inherited.contains(&symptom))
     }
 
     /// Whether a `failure` in the run of `case` is worth a finding.

@@ -120,6 +120,17 @@ impl Guidance {
         }
     }
 
+    /// The blocks with a suspect in the `definition` of a function.
+    pub(crate) fn suspects_in(&self, definition: Span) -> Vec<Counter> {
+        let is_inside = |it: &Span| {
+            it.file == definition.file && (definition.start..definition.end).contains(&it.start)
+        };
+        let is_own = |&block: &usize| {
+            self.is_suspect(block) && self.blocks[block].spans.iter().any(is_inside)
+        };
+        (0..self.blocks.len()).filter(is_own).map(Counter::new).collect()
+    }
+
     fn is_suspect(&self, block: usize) -> bool {
         self.suspect_distances.get(block) == Some(&Some(0))
     }

@@ -107,6 +107,8 @@ pub struct Plan {
     pub earlier_corpus: Vec<TestCase>,
     /// The change at which the campaign aims, if it compares two versions.
     pub change: Option<Change>,
+    /// What is known of the functions whose arguments may be varied.
+    pub interface: Arc<carving::Interface>,
     /// The user's tokens.
     pub dictionary: Vec<Bytes>,
     /// The approximate maximum length of a run on generated values, in iterations of loops.
@@ -130,6 +132,7 @@ impl Plan {
             read_entry: None,
             earlier_corpus: Vec::new(),
             change: None,
+            interface: Arc::default(),
             dictionary: Vec::new(),
             max_length: Self::MAX_LENGTH,
             has_lasting_state: false,
@@ -142,6 +145,17 @@ impl Plan {
     pub fn modelled(program: &Program, targets: &BTreeSet<NodeId>) -> (Self, FxHashSet<Span>) {
         let (executable, open) = modelled::executable(program, targets);
         (Self::new(executable.into(), Options::default()), open)
+    }
+
+    /// The same plan without samples or a corpus.
+    pub(crate) fn without_test_cases(&self) -> Self {
+        let (samples, recorded, earlier_corpus) = Default::default();
+        Self { samples, recorded, earlier_corpus, ..self.clone() }
+    }
+
+    /// Whether the program is a unit test, whose calls of its library are varied.
+    pub fn is_unit_test(&self) -> bool {
+        self.interface.unit_test.is_some()
     }
 
     /// Whether the user has given test cases, or a test suite.
@@ -168,9 +182,10 @@ impl Plan {
                 && self.executable.module.graph.edges.iter().any(|edge| is_choice(&edge.op))
     }
 
-    /// Whether the program may read its arguments, its environment, standard input or a file.
+    /// Whether the program may read its arguments, its environment, standard input or a file, or is a unit test.
     pub fn takes_input(&self) -> bool {
-        self.executable.world == World::Concrete
-            && concrete_libc::takes_input(&self.executable, self.options.entry)
+        self.is_unit_test()
+            || self.executable.world == World::Concrete
+                && concrete_libc::takes_input(&self.executable, self.options.entry)
     }
 }

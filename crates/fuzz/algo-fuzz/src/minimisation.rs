@@ -6,6 +6,7 @@
 //! replaces the bytes that do not matter by one letter, so that they can be shown as a run.
 
 mod iterations;
+mod passed;
 mod peers;
 
 use std::collections::BTreeSet;
@@ -41,6 +42,12 @@ struct Minimiser<Case, F> {
 /// Shrinks `case`. Returns a smaller test case that `judge` has accepted, or else `case` itself.
 pub(crate) fn minimise(case: TestCase, judge: impl FnMut(&TestCase) -> Verdict) -> TestCase {
     let mut minimiser = Minimiser { case, judge, has_given_up: false };
+    if minimiser.case.is_varied() {
+        minimiser.shrink_calls();
+        if minimiser.case.inner.is_some() {
+            return minimiser.case;
+        }
+    }
     if minimiser.case.failure.is_some() {
         minimiser.attempt(TestCase { failure: None, ..minimiser.case.clone() });
     }

@@ -50,6 +50,11 @@ impl fmt::Debug for Transcript {
 }
 
 impl Transcript {
+    /// The values, in their order.
+    pub fn values(&self) -> impl Iterator<Item = i128> {
+        self.values.iter().map(|&(_, value)| value)
+    }
+
     /// Whether a compiled program needs a harness to repeat the run: it has chosen values, or it starts at
     /// another function than `main`. With `is_fuzz_target`, the fuzzer calls that function.
     pub fn needs_harness(&self, is_fuzz_target: bool) -> bool {

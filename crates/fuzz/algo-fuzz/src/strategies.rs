@@ -17,8 +17,10 @@ mod seeds;
 mod sequences;
 mod setting;
 mod split_samples;
+mod states;
 mod systematic;
 mod targeted;
+mod unit_tests;
 mod values;
 mod warnings;
 mod weighing;
@@ -42,6 +44,12 @@ pub(crate) fn for_campaign(context: &mut Context, plan: &Plan, is_first_worker: 
     if is_first_worker {
         scheduler.add(earlier_corpus::EarlierCorpus::new(plan));
         scheduler.add(recorded::Recorded::new(plan));
+        if plan.is_unit_test() {
+            scheduler.add(unit_tests::UnitTests::new(plan));
+        }
+        if let Some(states) = states::States::new(context, plan) {
+            scheduler.add(states);
+        }
     }
     scheduler.add(systematic::Systematic::new());
     scheduler.add(failing_calls::FailingCalls::new(plan));
@@ -59,6 +67,16 @@ pub(crate) fn for_campaign(context: &mut Context, plan: &Plan, is_first_worker: 
     // This one has no share: it takes all turns that are left, as long as seeds have mutants.
     scheduler.add(seeds::Seeds::new(for_seed(context)));
     scheduler.add_follow_up(warnings::Warnings::new());
+    scheduler
+}
+
+/// The strategies for the search from one [state](states).
+fn for_inner_call(context: &Context, plan: &Plan) -> Scheduler {
+    let mut scheduler = Scheduler::new();
+    scheduler.add(systematic::Systematic::new());
+    scheduler.add(weighing::Weighing::default());
+    scheduler.add(concolic::Concolic::new(plan));
+    scheduler.add(seeds::Seeds::new(for_seed(context)));
     scheduler
 }
 

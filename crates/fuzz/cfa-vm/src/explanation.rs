@@ -78,8 +78,9 @@ impl Machine {
         if is_survived {
             detail += "; the function may make this access, although it does not in this run";
         }
+        let object = object.map(|object| object.address);
         let failure = self.record(FailureKind::Fault(access.fault), is_survived, detail, related);
-        failure.static_object = static_object;
+        (failure.static_object, failure.object) = (static_object, object);
     }
 
     /// Stops [watching](crate::Memory::watch_members) member arrays. If the library call

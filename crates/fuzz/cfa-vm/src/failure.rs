@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use cfa::{Fault, ObjectId, Span};
 
-use crate::memory::InvalidAccess;
+use crate::memory::{Address, InvalidAccess};
 use crate::threads::Turn;
 
 /// Why the execution of an interpreted function or a library function ends without a normal return.
@@ -99,6 +99,8 @@ pub struct Failure {
     pub detail: String,
     /// The object with static storage duration that an invalid access concerns, if any.
     pub static_object: Option<ObjectId>,
+    /// The start of the object that an invalid access concerns, if any.
+    pub object: Option<Address>,
     /// Other places with their roles, such as where the object was freed.
     pub related: Vec<(Span, &'static str)>,
     /// The innermost active calls, from the inside out.

@@ -137,14 +137,23 @@ impl Machine {
                             self.registers[first + argument.index()];
                     }
                     self.count_frame()?;
-                    code.function(function).entry
+                    let entry = code.function(function).entry;
+                    if self.state.watched.function == Some(function) {
+                        self.enter_watched(entry)?;
+                    }
+                    entry
                 }
                 Instruction::Return { value } => {
                     let (value, frame) = (self.registers[first + value.index()], self.pop_frame());
                     if self.state.frames.len() == self.state.threads.floor() {
                         return Ok(value);
                     }
-                    self.finish_call(&code, frame.call.expect("the frame is not the first"), value)
+                    let call = frame.call.expect("the frame is not the first");
+                    let next = self.finish_call(&code, call, value);
+                    if self.state.frames.len() < self.state.watched.depth {
+                        self.leave_watched(next)?;
+                    }
+                    next
                 }
                 Instruction::CallLibrary { function, arguments: registers, .. } => {
                     let registers = code.arguments(registers).iter();

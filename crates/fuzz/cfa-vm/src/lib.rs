@@ -32,7 +32,7 @@
 //! | `instruction`, `code` | the bytecode of a register machine, and its basic blocks |
 //! | `compile` | from control-flow automata to bytecode |
 //! | `memory`, `layout` | objects, addresses that name them, and checkpoints; the memory of installed libraries |
-//! | `machine`, `interpreter` | the stack and its size, calls, long jumps, breakpoints and processes; the loop over instructions |
+//! | `machine`, `interpreter` | the stack and its size, calls, long jumps, breakpoints, watched calls and processes; the loop over instructions |
 //! | `threads` | threads, their primitives and their schedule |
 //! | `failure`, `explanation` | why an execution stops; what the user is told about a failed check |
 //! | `observer` | the analyses that watch an execution: their interface, initialisation, leaks, races, repeated states |

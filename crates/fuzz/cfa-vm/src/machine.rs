@@ -4,6 +4,7 @@
 mod breakpoints;
 mod processes;
 mod stack;
+mod watched_call;
 
 use std::any::Any;
 use std::sync::Arc;
@@ -13,6 +14,7 @@ use cfa_passes::Storage;
 
 pub(crate) use self::breakpoints::Breakpoint;
 pub use self::processes::ImageId;
+use self::watched_call::WatchedCall;
 use crate::code::{Code, LibraryFunction};
 use crate::failure::{Failure, FailureKind, Resource, Stop};
 use crate::instruction::{Instruction, Pc, Register, Width};
@@ -113,6 +115,7 @@ pub(crate) struct State {
     pub(crate) counts: Vec<u8>,
     pub(crate) work: u64,
     pub(crate) threads: Threads,
+    pub(crate) watched: WatchedCall,
     activations: u64,
     /// See [`Machine::deepest`].
     deepest: (usize, Option<Pc>),
@@ -478,6 +481,12 @@ impl Machine {
         &self.state.failures
     }
 
+    /// Forgets all but the first `count` [failures](Self::failures).
+    pub fn truncate_failures(&mut self, count: usize) {
+        self.state.failures.truncate(count);
+        self.state.failed_at.truncate(count);
+    }
+
     /// Records that the current instruction fails a check, and that the execution ends.
     pub fn fail(&mut self, kind: FailureKind, detail: impl Into<String>) -> Stop {
         if self.record_alarms().is_ok() {
@@ -516,6 +525,7 @@ impl Machine {
             is_survived,
             detail,
             static_object: None,
+            object: None,
             related,
             callers,
             turns,
@@ -526,6 +536,11 @@ impl Machine {
     /// of 8.
     pub fn counts(&self) -> &[u8] {
         &self.state.counts
+    }
+
+    /// Sets all [counts](Self::counts) to 0.
+    pub fn clear_counts(&mut self) {
+        self.state.counts.fill(0);
     }
 
     /// The work so far, in instructions.
@@ -615,6 +630,7 @@ impl Machine {
         (state.pc, state.work, state.activations) = (saved.pc, saved.work, saved.activations);
         (state.deepest, state.has_changed_stack_size) =
             (saved.deepest, saved.has_changed_stack_size);
+        state.watched = saved.watched;
         self.jump = None;
         self.images.clear();
     }

@@ -302,6 +302,11 @@ impl Step<'_> {
         self.frames[self.depth - 1].function
     }
 
+    /// The functions of all activations, from the outside in.
+    pub fn functions(&self) -> impl Iterator<Item = FuncId> {
+        self.frames.iter().map(|frame| frame.function)
+    }
+
     /// The registers that the instruction reads, with the arguments of a call.
     #[inline]
     pub fn reads(&self) -> impl Iterator<Item = Register> {

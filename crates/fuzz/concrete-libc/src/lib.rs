@@ -30,6 +30,7 @@
 //! | `process` | start-up, exit, and the snapshots in between |
 //! | `library`, `call` | the table of functions; what a function gets |
 //! | `choices`, `operations` | nondeterministic values; the primitives of the modelled world |
+//! | `variation` | the calls of a scenario, and the replaced arguments of an inner call |
 //! | `requirements` | the checks of arguments, which come from the specifications |
 //! | `bounds` | the member arrays that bound arguments and stored pointers |
 //! | `observations`, `failures` | what a run has asked of its test case; calls that fail, also in a real build |
@@ -93,6 +94,7 @@ mod strings;
 mod system;
 mod threads;
 mod time;
+mod variation;
 mod wide_strings;
 mod zlib;
 

@@ -251,6 +251,7 @@ pub(crate) struct Libc {
     pub(crate) imports: Rc<[Import]>,
     pub(crate) case: Rc<TestCase>,
     pub(crate) choices: Choices,
+    pub(crate) variation: crate::variation::Variation,
     pub(crate) observations: Observations,
     /// The number of library calls so far. `pause_before` is the number of the call before which
     /// the process is to pause.

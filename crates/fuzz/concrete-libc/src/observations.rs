@@ -18,6 +18,10 @@ pub struct Observations {
     /// The parts of the test case whose contents or size the run has obtained. An [`InputId`] is an
     /// index into this list.
     pub inputs: Vec<Part>,
+    /// The number of those that a [varied](test_case::TestCase::is_varied) run has got before it has replaced an argument.
+    pub(crate) fixed_inputs: usize,
+    /// The number of the steps of a scenario that were skipped, or whose results are like those in the test.
+    pub faithful_steps: usize,
     /// The number of calls of the library before the first that has looked at the contents of a file.
     pub(crate) calls_before_contents: Option<u64>,
     /// How often the run has come to depend on contents, on values or on peers.
@@ -94,6 +98,11 @@ pub struct CommandOption {
 }
 
 impl Observations {
+    /// The [inputs](Self::inputs) that may be changed without changing the way to a replaced argument.
+    pub fn varied_inputs(&self) -> impl Iterator<Item = &Part> {
+        self.inputs.iter().skip(self.fixed_inputs)
+    }
+
     pub(crate) fn has_read_input(&self) -> bool {
         self.inputs.contains(&Part::Input)
     }

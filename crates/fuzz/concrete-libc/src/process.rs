@@ -3,6 +3,7 @@
 
 mod snapshots;
 mod surroundings;
+mod varied_runs;
 
 use std::cell::RefCell;
 use std::rc::Rc;
@@ -59,6 +60,15 @@ pub struct Options {
     pub may_allocation_fail: bool,
     /// The installed libraries. Without them, a run ends where it needs one.
     pub libraries: Option<Arc<Libraries>>,
+    /// The text of the unit test and its framework, if the program is one.
+    pub test_code: Arc<[Span]>,
+}
+
+impl Options {
+    /// Whether an operation starts in the [code of a unit test](Self::test_code).
+    pub fn is_test_code(&self, Span { file, start, .. }: Span) -> bool {
+        self.test_code.iter().any(|it| it.file == file && (it.start..it.end).contains(&start))
+    }
 }
 
 /// How a run has ended.
@@ -148,8 +158,12 @@ impl Process {
     }
 
     /// The work of the latest run, in instructions, as if it had not started from a snapshot. What a fuzz target does
-    /// before it uses its data counts neither here nor towards the limit of a run.
+    /// before it uses its data counts neither here nor towards the limit of a run, and nor does the way to a
+    /// replaced argument.
     pub fn work_from_start(&self) -> u64 {
+        if let Some(start) = self.libc.variation.start {
+            return self.machine.work() - start;
+        }
         (self.machine.work() - self.initial_work).saturating_sub(self.snapshots.context_work())
     }
 
@@ -190,11 +204,14 @@ impl Process {
             // The observer may keep facts about memory, which it must have seen from the start.
             self.snapshots.clear();
             self.snapshots.overhead = 0;
+        } else if case.is_varied() {
+            self.approach(case, true);
+            self.snapshots.overhead = self.machine.work() - self.skipped_work;
         } else {
             self.prepare_fuzz_target(case, max_work);
         }
         self.machine.attach(observer);
-        let ending = self.run_prepared(case, max_work);
+        let ending = self.run_prepared(case, max_work, false);
         self.machine.detach();
         ending
     }
@@ -230,11 +247,15 @@ impl Process {
     /// Runs a test case, with a limit on its work in instructions.
     pub fn run(&mut self, case: &Rc<TestCase>, max_work: u64) -> Ending {
         self.prepare_fuzz_target(&self.with_files_of_start_up(case), max_work);
-        self.run_prepared(&self.with_files_of_start_up(case), max_work)
+        self.run_prepared(&self.with_files_of_start_up(case), max_work, true)
     }
 
-    /// Runs a test case from the snapshots that there are.
-    fn run_prepared(&mut self, case: &Rc<TestCase>, max_work: u64) -> Ending {
+    /// Runs a test case from the snapshots that there are. One that replaces arguments takes a snapshot if it `may_keep`.
+    fn run_prepared(&mut self, case: &Rc<TestCase>, max_work: u64, may_keep: bool) -> Ending {
+        if case.is_varied() {
+            let stop = self.run_varied(case, max_work, may_keep);
+            return ending(self.machine.span(), stop);
+        }
         let status =
             self.resume(case, max_work).unwrap_or_else(|| self.start(case, max_work, None));
         let result = self.finish(status);
@@ -295,6 +316,10 @@ impl Process {
         let arguments = if is_concrete { call.create_arguments()? } else { [0; 3] };
         for &constructor in &symbols.constructors {
             call.machine.call(call.libc, constructor, &arguments)?;
+        }
+        call.watch_inner_call();
+        if let Some(scenario) = &case.scenario {
+            return Err(call.play(scenario));
         }
         if call.libc.options.entry == Entry::Main {
             call.libc.pause_before = pause_before;

@@ -16,6 +16,8 @@ use crate::{EntryKind, PLAYER_BUILDS, PLAYER_FILE, TestCase};
 pub const INPUT_FILE: &str = "input";
 /// The name of the working directory in the folder of a test case.
 pub const WORKING_DIRECTORY: &str = "files";
+/// The name of the program that makes the calls of a scenario.
+const REPRODUCER: &str = "reproducer.c";
 /// The name of the script that runs a program on a saved test case.
 const SCRIPT: &str = "run.sh";
 
@@ -45,6 +47,9 @@ impl TestCase {
         File::open(folder.join(INPUT_FILE))?.set_modified(time(self.input_modified))?;
         fs::write(folder.join(SCRIPT), self.script())?;
         fs::set_permissions(folder.join(SCRIPT), Permissions::from_mode(0o755))?;
+        if let Some(source) = self.program() {
+            fs::write(folder.join(REPRODUCER), plain_text::encode(&source))?;
+        }
         if let Some(source) = self.player() {
             fs::write(folder.join(PLAYER_FILE), source)?;
         }

@@ -22,6 +22,7 @@
 //! | `peers`, `player` | clients, the terminal and other programs; how a real run gets them |
 //! | `schedule` | the changes of threads, and the signal from outside |
 //! | `streams` | the nondeterministic values that a harness or a model chooses |
+//! | `passed`, `scenario` | the arguments that replace those of real calls; the calls of a unit test, also as C |
 //! | `old_behaviour` | what an earlier version of the program does on a test case |
 //! | [`dictionary`] | the dictionaries of libFuzzer and AFL++ |
 
@@ -31,9 +32,11 @@ pub mod dictionary;
 mod folder;
 mod fuzzer_calls;
 mod old_behaviour;
+mod passed;
 mod peers;
 mod player;
 mod sample;
+mod scenario;
 mod schedule;
 mod streams;
 
@@ -46,9 +49,13 @@ pub use bytes::Bytes;
 pub use folder::{INPUT_FILE, WORKING_DIRECTORY};
 pub use fuzzer_calls::{earlier_input_file, fuzzer_arguments};
 pub use old_behaviour::OldBehaviour;
+pub use passed::{Bound, CallState, Form, InnerCall, InnerInput, Input, Symbol, number};
 pub use peers::{Act, Endpoint, Message, PeerId, Peers, ProgramResult, Transport};
 pub use player::{PLAYER_BUILDS, PLAYER_FILE};
 pub use sample::{HostFiles, MAX_BYTES, SampleError, is_system_state, read_entry};
+pub use scenario::{
+    Action, Base, Class, Guard, Scenario, Step, TestObject, Value, Yield, string_literal,
+};
 pub use schedule::{Arrival, Schedule, Switch};
 pub use streams::{Source, Stream, StreamId};
 
@@ -90,6 +97,15 @@ pub struct TestCase {
     /// Clients, servers, the terminal and other programs.
     #[serde(default)]
     pub peers: Peers,
+    /// The calls that are made in place of `main`, if the test case stems from a unit test.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub scenario: Option<Arc<Scenario>>,
+    /// The call in the middle of the run whose arguments are replaced. No real run need pass those.
+    #[serde(skip)]
+    pub inner: Option<InnerCall>,
+    /// The values of the [inputs](Self::inputs) of those two.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub passed: Vec<Bytes>,
     /// What the peers have done in the run of this test case; `None` if that run has involved neither
     /// peers nor other processes. It is a result, on which no run depends.
     #[serde(skip)]
@@ -169,6 +185,8 @@ pub enum Part {
     Message(usize),
     /// The output of the program that is started after so many others.
     Output(usize),
+    /// The [passed](TestCase::passed) value at a position.
+    Passed(usize),
 }
 
 impl Entry {
@@ -199,6 +217,9 @@ impl Default for TestCase {
             failure: None,
             schedule: Schedule::default(),
             peers: Peers::default(),
+            scenario: None,
+            inner: None,
+            passed: Vec::new(),
             acts: None,
         }
     }
@@ -211,6 +232,7 @@ impl TestCase {
             Part::Argument(position) => self.arguments.get(*position),
             Part::Variable(position) => self.environment.get(*position),
             Part::Input => Some(&self.input),
+            Part::Passed(position) => self.passed.get(*position),
             Part::Message(position) => self.peers.messages.get(*position).map(|it| &it.bytes),
             Part::Output(position) => Some(&self.peers.program(*position).output),
             Part::Stream(id) => self.stream(*id).map(|stream| &stream.bytes),
@@ -221,7 +243,7 @@ impl TestCase {
     }
 
     /// A copy of the test case in which `part` holds `bytes`. An argument or an environment
-    /// variable is cut off at the first null byte.
+    /// variable is cut off at the first null byte, and a passed value becomes one that is admitted.
     #[must_use]
     pub fn with_part(&self, part: &Part, bytes: &[u8]) -> Self {
         let string = || Bytes::from(bytes.split(|&byte| byte == 0).next().unwrap_or_default());
@@ -230,6 +252,11 @@ impl TestCase {
             Part::Argument(position) => copy.arguments[*position] = string(),
             Part::Variable(position) => copy.environment[*position] = string(),
             Part::Input => copy.input = bytes.into(),
+            Part::Passed(position) => {
+                if let Some(input) = self.inputs().nth(*position) {
+                    copy.passed[*position] = input.form.admit(bytes);
+                }
+            }
             Part::Message(position) => copy.peers.messages[*position].bytes = bytes.into(),
             Part::Output(position) => copy.peers.program_mut(*position).output = bytes.into(),
             Part::Stream(id) => copy.set_stream(*id, bytes),
@@ -295,7 +322,7 @@ impl TestCase {
         let strings = self.arguments.iter().chain(&self.environment).map(|string| string.len() + 1);
         let files = self.files.iter().map(|(path, entry)| path.len() + entry.contents.len() + 1);
         let streams = self.streams.iter().map(|stream| stream.bytes.len());
-        let calls = self.earlier_inputs.iter().map(|input| input.len() + 1);
+        let calls = self.earlier_inputs.iter().chain(&self.passed).map(|input| input.len() + 1);
         let parts = strings.chain(files).chain(streams).chain(calls);
         self.input.len() + self.peers.size() + parts.sum::<usize>()
     }

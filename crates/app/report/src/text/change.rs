@@ -7,7 +7,7 @@ use plain_text::one_line;
 
 use super::review::count;
 use super::{Style, some_of};
-use crate::change::{Change, ChangedLines, Difference};
+use crate::change::{Change, ChangedLines, Difference, Unlifted};
 use crate::checks::CheckResult;
 use crate::escaping::escape_lines;
 use crate::questions::OpenQuestion;
@@ -84,6 +84,8 @@ impl Summary {
         lines.extend(list("Further new violation", groups.violations.get(explained..), most));
         // A violation is the better evidence, and is often the reason for the rest.
         if groups.violations.is_empty() || style.lists_open() {
+            lines.extend(change.unlifted.iter().take(most).flat_map(unlifted));
+            lines.extend(omitted(change.unlifted.len(), most));
             for (check, difference) in groups.lost_proofs.iter().take(explained) {
                 lines.extend(lost_proof(check, difference));
             }
@@ -104,6 +106,7 @@ impl Summary {
         lines.extend(change.remarks.iter().take(most).cloned());
         lines.extend(omitted(change.remarks.len(), most));
         lines.extend(self.old_violations(change, style));
+        lines.extend(untested(change, most));
         lines.extend(change.lines.as_ref().map(|it| changed_lines(it, most)));
         lines.extend(next_step(change).map(|step| format!("Next: {step}")));
         lines.push(last);
@@ -143,6 +146,26 @@ fn headline(check: &CheckResult) -> String {
 fn known(check: &CheckResult) -> Option<&str> {
     let doubt = check.doubt()?;
     Some(doubt.known.as_deref().unwrap_or(doubt.cause.title))
+}
+
+fn unlifted(Unlifted { place, rule, operation, detail, state }: &Unlifted) -> [String; 3] {
+    let detail = if detail.is_empty() { String::new() } else { format!(": {detail}") };
+    [
+        format!("New failure: {place}: [{rule}] `{operation}`{detail}"),
+        format!("  {state}"),
+        "  The old version survives that. It was not lifted to an input of the program.".into(),
+    ]
+}
+
+/// The lines that name the changed functions which no run has entered.
+fn untested(change: &Change, most: usize) -> impl Iterator<Item = String> {
+    [(true, "Untested, and checked alone"), (false, "Untested")].into_iter().filter_map(
+        move |(is_checked, label)| {
+            let own = change.untested.iter().filter(|it| it.is_checked_alone == is_checked);
+            let names = Vec::from_iter(own.map(|it| it.function.as_str()));
+            (!names.is_empty()).then(|| format!("{label}: {}", some_of(&names, most)))
+        },
+    )
 }
 
 fn lost_proof(check: &CheckResult, difference: &Difference) -> Vec<String> {
@@ -230,7 +253,10 @@ fn changed_lines(lines: &ChangedLines, most: usize) -> String {
 fn next_step(change: &Change) -> Option<String> {
     match change.judgement {
         Judgement::Incomplete => change.remedy.clone(),
-        Judgement::Open if change.checks.values().any(|it| it.judgement == Judgement::Open) => {
+        Judgement::Open
+            if !change.unlifted.is_empty()
+                || change.checks.values().any(|it| it.judgement == Judgement::Open) =>
+        {
             Some(format!(
                 "fix the line, or accept it with a comment `// {KEYWORD}: why it is safe`."
             ))
@@ -246,6 +272,7 @@ fn last_line(change: &Change, groups: &Groups<'_>) -> String {
     };
     let counts = [
         (groups.violations.len(), "new violation"),
+        (change.unlifted.len(), "unlifted failure"),
         (groups.lost_proofs.len(), "lost proof"),
         (groups.failing.len(), "new open line"),
         (change.assumptions.len() + change.demands.len(), "new assumption"),

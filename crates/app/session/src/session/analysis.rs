@@ -57,7 +57,7 @@ impl Session {
         ledger.lacks_paths = (request.witness.is_some() || request.harness.is_some())
             && testing.as_ref().is_some_and(|it| self.samples.hide_paths(it));
         if let (Some(testing), Some(Since::Changed(old))) = (&mut testing, &self.since) {
-            self.aim_at_change(testing, &ledger, old);
+            testing.plan.change = Some(self.change_of(&testing.plan, &ledger, old, None));
         }
         if !self.monitor.open_ledger(ledger) {
             return Ok(None);
@@ -97,6 +97,10 @@ impl Session {
         verifier.finds_dead_code =
             shows_proofs && verifier.until == Until::AllDecided || input.driver.is_some();
         let mut verification = verifier.verify(loaded, &checks, &self.cancel)?;
+        if let (Some(testing), Some(Since::Changed(old))) = (&verifier.testing, &self.since) {
+            let ledger = self.monitor.ledger().clone();
+            ledger.inspect(|ledger| self.check_untested(old, ledger, testing, &verification));
+        }
         let Some(ledger) = self.close_ledger(Some(&mut verification)) else { return Ok(None) };
         let reply = self.conclude(host, &ledger, Some(verification.into_decisive()))?;
         if test_assertions::enabled!() {

@@ -5,7 +5,8 @@ use std::ops::ControlFlow;
 use std::path::Path;
 use std::sync::Arc;
 
-use c_load::{Entry, LoadingStage};
+use c_harness::Trees;
+use c_load::{Caller, Entry, Linkable, LoadingStage};
 use cfa::{CheckedModule, SummarizedCfa};
 use cfa_analysis::Blocks;
 use cfa_c::Loaded;
@@ -16,6 +17,7 @@ use verifier::Verifier;
 use super::head_start::Early;
 use super::{Reply, Session};
 use crate::request::{Dump, DumpFormat, SourceLine};
+use crate::testing::unit_test::Calls;
 use crate::timeline::Phase;
 use crate::{Failure, Host, Milestone, description, dump};
 
@@ -105,6 +107,9 @@ impl Session {
                     self.caller.get_or_init(|| caller);
                     self.is_repeated.get_or_init(|| is_repeated);
                     self.substituted.get_or_init(|| decisions.clone());
+                    if is_tested {
+                        self.calls.get_or_init(|| self.varied_calls(linkable, caller));
+                    }
                     std::mem::replace(&mut is_announced, true)
                         || host.accepts(&description::describe(
                             linkable,
@@ -124,6 +129,19 @@ impl Session {
                 ControlFlow::Continue(loaded)
             }))
         })
+    }
+
+    /// What the fuzzer needs in order to vary the calls of a program that is `linkable`.
+    fn varied_calls(&self, linkable: &Linkable<'_>, caller: Caller) -> Calls {
+        let (Linkable { sources, options, linked, .. }, tests) = (linkable, &self.request.tests);
+        let may_be_test =
+            caller == Caller::Startup && options.entry == "main" && !tests.no_unit_test;
+        let is_test = if may_be_test { tests.unit_test.then_some(true) } else { Some(false) };
+        Calls::of(
+            Trees { sources, asts: &linked.asts, options },
+            is_test,
+            &self.affected_functions(),
+        )
     }
 
     /// Gives the host the states in the files of `--states-of`.

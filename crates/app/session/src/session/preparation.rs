@@ -87,6 +87,8 @@ impl Session {
             is_repeated: OnceLock::new(),
             executable: OnceLock::new(),
             substituted: OnceLock::new(),
+            calls: OnceLock::new(),
+            alone: Mutex::default(),
             self_check: OnceLock::new(),
             incremental: OnceLock::new(),
         })

@@ -37,7 +37,12 @@ pub(super) fn profile_of_text(session: &Session) -> Profile {
     let files = BTreeSet::from_iter(session.code.files());
     let is_test = files.iter().any(|it| it.ends_with(".c") && is_auxiliary(it.as_ref()));
     let has_driver = session.input.driver.is_some();
-    Profile { files, has_driver, takes_input: has_driver || !is_test, ..Profile::default() }
+    Profile {
+        files,
+        has_driver,
+        takes_input: has_driver || !is_test || session.request.tests.unit_test,
+        ..Profile::default()
+    }
 }
 
 /// Leaves the files of the program of `session` in the cache, unless that has the profile of a run.

@@ -105,6 +105,7 @@ pub(crate) fn violation(
     let limit = stack_size.map(|bytes| format!("ulimit -s {}", bytes / 1024));
     let reproducer = Reproducer {
         commands: limit.into_iter().chain(commands(finding, caller)).collect(),
+        program: case.program(),
         failing_call: case
             .failure
             .as_ref()

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Reproducers, corpus, dictionary and coverage, and what the user is told about the runs.
 
-use std::collections::{BTreeMap, HashSet};
+use std::collections::{BTreeMap, BTreeSet, HashSet};
 use std::fs;
 use std::io;
 use std::path::Path;
@@ -22,7 +22,7 @@ use report::{Runs, SampleResult, Summary};
 use test_case::dictionary;
 
 use super::recorded::RECORDED_RUNS;
-use super::{Samples, findings};
+use super::{Samples, findings, fuzz_targets};
 use crate::Failure;
 use crate::ledger::Confirmations;
 use crate::places;
@@ -32,6 +32,8 @@ use crate::results::Results;
 const CONFIRMATION_TIME: Duration = Duration::from_secs(120);
 /// A construct that cannot be executed is reported if at least one in this many runs ends there.
 const NOTABLE_OBSTACLE: u64 = 20;
+/// The most functions that the note on a unit test names.
+const MAX_VARIED_NAMES: usize = 3;
 
 impl Results<'_> {
     /// Adds what the runs have shown to the summary, and writes the files that the user has asked for.
@@ -52,6 +54,11 @@ impl Results<'_> {
         };
         samples.describe_recordings(report, summary);
         let tests = &self.request.tests;
+        self.describe_unit_test(report, summary);
+        if let Some(folder) = &tests.write_fuzz_targets {
+            let count = fuzz_targets::write(self.outputs, folder, &report.corpus)?;
+            summary.notes.push(format!("fuzz targets in {}: {count}", shown(folder)));
+        }
         if let Some(path) = &tests.lcov {
             self.outputs.write(path, places::TRACEFILE, &encode(&runs.lcov()))?;
         }
@@ -101,6 +108,29 @@ impl Results<'_> {
         }
         summary.runs = Some(runs).filter(|runs| runs.count > 0);
         Ok(())
+    }
+
+    /// Tells what has become of the calls of a unit test, and where its run stops if it does.
+    fn describe_unit_test(&self, report: &Report, summary: &mut Summary) {
+        if let Some(ending @ (Ending::Unsupported(..) | Ending::Exhausted(..))) =
+            &report.test_ending
+        {
+            summary.warnings.push(format!(
+                "the test {}, so its later calls are not varied",
+                self.phrase(ending)
+            ));
+        }
+        let varied = report.corpus.iter().filter_map(|case| case.scenario.as_ref());
+        let functions =
+            BTreeSet::from_iter(varied.flat_map(|it| it.varied_calls()).map(|(name, _)| name));
+        if !functions.is_empty() {
+            let names = report::text::some_of(&Vec::from_iter(functions), MAX_VARIED_NAMES);
+            summary.notes.push(format!(
+                "the test's calls of {names} were also run with other arguments; proofs hold only for its own"
+            ));
+        } else if self.request.tests.unit_test && report.scenarios == 0 {
+            summary.notes.push("no call of a library in another file could be varied".into());
+        }
     }
 
     /// How a run ends, as a phrase with a verb.

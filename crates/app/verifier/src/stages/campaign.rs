@@ -41,6 +41,8 @@ const STEPS_PER_WORKER: Steps = Steps::mega(300);
 /// The campaign has stalled once its steps have grown by this factor since a run last covered a new
 /// block or failed a new check.
 const STALLING_FACTOR: u32 = 3;
+/// The same for a unit test, which has no other use for the time.
+const UNIT_TEST_FACTOR: u32 = 8;
 /// A campaign that comes first keeps most of the steps until they have grown by this factor.
 const LEADING_FACTOR: u32 = 2;
 /// The steps without progress after which a stalled campaign ends, if no other stage has work.
@@ -66,6 +68,8 @@ pub struct CampaignResults {
     pub findings: BTreeMap<CheckId, Arc<Finding>>,
     /// The findings that belong to no check, although their fault is to be checked.
     pub unlisted: Vec<Arc<Finding>>,
+    /// The failures of inner calls that the old version does not have, and for which no input is known.
+    pub unlifted: Vec<Arc<Finding>>,
     /// The uses of uninitialised values by their places, if that fault is not to be checked.
     pub warnings: BTreeMap<Span, Arc<Finding>>,
     /// The checks that have both a proof and a test case within the bounds of that proof.
@@ -160,6 +164,7 @@ impl<'a> Schedulable<'a> for Campaign {
     fn notice(&mut self, run: &mut Run<'a>, cx: &Cx, notice: Notice<'_>) -> Result<(), Error> {
         match notice {
             Notice::DecisionsBegin => {
+                run.decisions.is_unit_test = is_unit_test(run);
                 // One worker suffices for a program without any input.
                 let has_input =
                     run.tested.takes_input || run.features.contains(&Feature::TestChoices);
@@ -246,7 +251,7 @@ impl Campaign {
         // A run must still end at a violation that it does not survive.
         let needs_no_guard =
             |check: &Check, fault: Fault| match run.decisions.outcomes[&check.id].verdict() {
-                Verdict::True => true,
+                Verdict::True => !is_unit_test(run),
                 Verdict::False(found) => {
                     found.is_test_case && FailureKind::Fault(fault).is_survivable()
                 }
@@ -279,8 +284,13 @@ pub(super) fn is_progressing(run: &Run<'_>) -> bool {
         && wants_test_cases(run)
 }
 
+/// Whether the program is a unit test. Its proofs hold only for its own values, so they tell the campaign nothing.
+fn is_unit_test(run: &Run<'_>) -> bool {
+    run.verifier.testing.as_ref().is_some_and(|it| it.plan.is_unit_test())
+}
+
 fn has_stalled(run: &Run<'_>) -> bool {
-    is_fruitless(run, STALLING_FACTOR)
+    is_fruitless(run, if is_unit_test(run) { UNIT_TEST_FACTOR } else { STALLING_FACTOR })
 }
 
 /// Whether the steps of the campaign have grown by `factor` since its latest progress.
@@ -290,14 +300,14 @@ fn is_fruitless(run: &Run<'_>, factor: u32) -> bool {
 }
 
 fn wants_test_cases(run: &Run<'_>) -> bool {
-    run.decisions.checks.iter().any(|check| lacks_test_case(run, check))
+    is_unit_test(run) || run.decisions.checks.iter().any(|check| lacks_test_case(run, check))
 }
 
 /// Whether the campaign should still aim at `check`. That holds if the check is unknown, or if
 /// it is violated in a program with input and no test case shows its full effect yet.
 fn lacks_test_case(run: &Run<'_>, check: &Check) -> bool {
     match run.decisions.outcomes[&check.id].verdict() {
-        Verdict::True => false,
+        Verdict::True => is_unit_test(run),
         Verdict::False(_) => {
             // A buffer that is too small for `fgets` is a violation at once, but only a long line shows it.
             // Another input for a fault of the old version may be a regression.
@@ -316,6 +326,10 @@ fn lacks_test_case(run: &Run<'_>, check: &Check) -> bool {
 /// at most a warning.
 fn accept(run: &mut Run<'_>, cx: &Cx, finding: Finding) {
     let (finding, checked) = (Arc::new(finding), run.decisions.checked);
+    if finding.case.inner.is_some() {
+        run.tested.unlifted.push(finding);
+        return run.verifier.observer.tested(&run.tested);
+    }
     let is_checked = match finding.failure.kind {
         FailureKind::Fault(fault) => checked.options.faults.contains(&fault),
         FailureKind::Assertion => true,
@@ -378,11 +392,12 @@ fn path_of(run: &Run<'_>, cx: &Cx, finding: &Finding, check: &Check) -> Option<C
 }
 
 /// Whether the run of `finding` meets the assumptions of proofs: no undefined behaviour has
-/// happened earlier, and the input is not too long.
+/// happened earlier, the input is not too long, and no call has other arguments than the program gives it.
 fn is_within_proofs(run: &Run<'_>, finding: &Finding) -> bool {
     let bound = run.verifier.testing.as_ref().and_then(|testing| testing.max_proved_input);
     let mut inputs = finding.case.earlier_inputs.iter().chain([&finding.case.input]);
     finding.earlier_failure.is_none()
+        && !finding.case.is_varied()
         && bound.is_none_or(|bound| inputs.all(|it| it.len() <= bound))
 }
 

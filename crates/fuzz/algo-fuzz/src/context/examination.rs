@@ -15,6 +15,9 @@ use crate::edits::Probe;
 use crate::executor::{FIRST_READS_AT_END, MUTANT_READS_AT_END, charge};
 use crate::report::SampleRun;
 
+/// The most runs of a unit test that are cut into scenarios.
+const MAX_TEST_RUNS: usize = 32;
+
 /// Where a test case comes from.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Origin {
@@ -27,6 +30,8 @@ pub(crate) enum Origin {
     SplitSample,
     /// The initial test case, which is kept whatever its run does.
     Start,
+    /// What has been cut out of another run: a scenario, or an inner call.
+    Carved,
     /// The corpus of an earlier campaign.
     Earlier,
     /// A mutant whose run took `work` instructions in the program without the guards of proved
@@ -75,7 +80,7 @@ impl Context {
         let (has_choices, features) = (self.has_choices(), self.corpus.features());
         let is_redundant = origin == Origin::Recorded && !has_new_block;
         let is_sample = match origin {
-            Origin::Sample(_) => true,
+            Origin::Sample(_) | Origin::Carved => true,
             Origin::Recorded | Origin::SplitSample => has_new_block,
             Origin::Start | Origin::Earlier | Origin::Mutant { .. } | Origin::LongMutant => false,
         };
@@ -97,7 +102,8 @@ impl Context {
             self.records.samples.push(SampleRun { ending: ending.clone(), output });
         }
         let work = work_before_spinning.unwrap_or(self.executor.complete.work_from_start());
-        if !case.is_disturbed()
+        if !self.holds_back(&case, &ending, origin)
+            && !case.is_disturbed()
             && case.earlier_inputs.is_empty()
             && !is_redundant
             && (ends_well || is_sample || origin == Origin::Start)
@@ -119,6 +125,31 @@ impl Context {
         examination
     }
 
+    /// Notes the latest run, of `case`, if it is that of a unit test as it is. Returns whether it is to be no seed: its
+    /// mutants would only fail the test's expectations. A test that gets its input from outside is a program too.
+    fn holds_back(&mut self, case: &Rc<TestCase>, ending: &Ending, origin: Origin) -> bool {
+        let is_given = matches!(origin, Origin::Sample(_) | Origin::Recorded | Origin::Start);
+        if !self.is_unit_test || case.is_varied() || !is_given && origin != Origin::Earlier {
+            return false;
+        }
+        let process = &self.executor.complete;
+        if is_given && self.test_runs.len() < MAX_TEST_RUNS {
+            self.test_runs.push(Rc::clone(case));
+        }
+        if matches!(origin, Origin::Start | Origin::Recorded) {
+            self.records.test_ending.get_or_insert(ending.clone());
+        }
+        let is_own = |part: &Part| match part {
+            Part::File(path) => case.arguments.contains(path),
+            _ => *part == Part::Input,
+        };
+        let is_held = !process.observations().inputs.iter().any(is_own);
+        for listener in self.listeners.iter().filter(|_| is_held && is_given) {
+            listener.borrow_mut().on_test_run(case, process);
+        }
+        is_held
+    }
+
     /// Runs a test case. Returns it with the files and the values that its run has got, and how the run ends.
     fn run_with_all_guards(
         &mut self,
@@ -126,7 +157,8 @@ impl Context {
         max_work: u64,
         origin: Origin,
     ) -> (Rc<TestCase>, Ending) {
-        let has_working_directory = matches!(origin, Origin::Sample(_) | Origin::SplitSample);
+        let has_working_directory = matches!(origin, Origin::Sample(_) | Origin::SplitSample)
+            || origin == Origin::Start && self.is_unit_test;
         let real_files =
             self.executor.read_entry.clone().map(|read| RealFiles { read, has_working_directory });
         let watch = Stopwatch::start();
@@ -167,7 +199,11 @@ impl Context {
         if origin == Origin::Start || process.has_required_terminal() {
             variants.splice(0..0, process.other_surroundings(ending));
         }
-        let (new_calls, known_calls) = self.prober.failing_calls(observations);
+        variants.retain(|_| !case.is_varied());
+        let (new_calls, known_calls) = match case.inner {
+            Some(_) => Default::default(),
+            None => self.prober.failing_calls(observations),
+        };
         let is_contents = |part: &&Part| {
             !matches!(part, Part::Argument(_) | Part::Variable(_)) && is_text(case, part)
         };
@@ -181,7 +217,7 @@ impl Context {
             counts: machine.counts().into(),
             is_sample,
             requests: Requests {
-                contents: observations.inputs.iter().filter(is_contents).cloned().collect(),
+                contents: observations.varied_inputs().filter(is_contents).cloned().collect(),
                 calls_before_contents: process.calls_before_contents(),
                 missing_paths: observations.missing_paths.clone(),
                 listed_directories: observations.listed_directories.clone(),

@@ -37,6 +37,14 @@ impl Context {
         let (failed_call, choices) = (process.observations().failed_call, transcript(process));
         let end = process.machine().span();
         for (position, failure) in failures.iter().enumerate() {
+            // A test expects only its own inputs.
+            if failure.kind == FailureKind::Assertion
+                && self.executor.options.is_test_code(failure.span)
+                && !matches!(origin, Origin::Sample(_) | Origin::Recorded | Origin::Start)
+            {
+                self.findings.failed.insert(symptom(failure), false);
+                continue;
+            }
             let (is_new, watch) = (self.findings.is_new(failure, case), Stopwatch::start());
             if !is_new
                 && !self.findings.regressions.as_ref().is_some_and(|it| it.is_inherited(failure))
@@ -79,7 +87,10 @@ impl Context {
     /// `work` is the number of instructions of the failing run.
     fn report_failure(&mut self, mut finding: Finding, work: u64) {
         // The user is not shown a failure that the old version has too.
-        if !self.executor.is_modelled && finding.old_behaviour != Some(OldBehaviour::FailsAlike) {
+        // The arguments of an inner call are lifted first.
+        let is_shown =
+            finding.old_behaviour != Some(OldBehaviour::FailsAlike) && finding.case.inner.is_none();
+        if !self.executor.is_modelled && is_shown {
             self.minimise(&mut finding);
             finding.unset_variables = self.variables_that_matter(&finding, work);
             finding.schedule_need = self.schedule_need(&finding, work);

@@ -5,6 +5,7 @@
 //! may still have one, so its further failing inputs are run on the old version too (differential testing; McKeeman,
 //! 1998).
 
+use std::cell::RefCell;
 use std::rc::Rc;
 use std::sync::Arc;
 
@@ -69,9 +70,9 @@ pub(crate) struct FailedRun<'r> {
 pub(crate) struct Regressions {
     old_version: Arc<dyn OldVersion>,
     /// `None` before the first failure, and `Some(None)` if the old version cannot be run.
-    process: Option<Option<Process>>,
+    process: Rc<RefCell<Option<Option<Process>>>>,
     /// The failures that are known only with inputs on which the old version fails too.
-    inherited: FxHashSet<Symptom>,
+    pub(super) inherited: FxHashSet<Symptom>,
     /// The share of further inputs for those failures.
     share: Share,
 }
@@ -80,7 +81,18 @@ impl Regressions {
     pub(crate) fn new(change: &Change) -> Self {
         let old_version = Arc::clone(&change.old_version);
         let share = Share::one_in(INHERITED_SHARE);
-        Self { old_version, process: None, inherited: FxHashSet::default(), share }
+        Self { old_version, process: Rc::default(), inherited: FxHashSet::default(), share }
+    }
+
+    /// The same old version, for a search that knows no failure yet.
+    pub(crate) fn afresh(&self) -> Self {
+        let (old_version, process) = (Arc::clone(&self.old_version), Rc::clone(&self.process));
+        Self {
+            old_version,
+            process,
+            inherited: FxHashSet::default(),
+            share: Share::one_in(INHERITED_SHARE),
+        }
     }
 
     /// Records what the old version does on the best test case for `failure` so far.
@@ -111,7 +123,8 @@ impl Regressions {
         let FailedRun { case, failure, failed_call, work, end, choices } = failed;
         let Some(values) = ChosenValues::of(case, choices) else { return OldBehaviour::Unknown };
         let old_version = &*self.old_version;
-        let Some(process) = self.process.get_or_insert_with(|| start(cx, old_version)) else {
+        let mut process = self.process.borrow_mut();
+        let Some(process) = process.get_or_insert_with(|| start(cx, old_version)) else {
             return OldBehaviour::Unknown;
         };
         let max_work = MUTANT_FACTOR * (work + MUTANT_WORK);

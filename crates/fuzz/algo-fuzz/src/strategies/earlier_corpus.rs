@@ -25,7 +25,12 @@ impl EarlierCorpus {
         let most =
             if plan.change.is_some() { users.fold(MAX_BYTES, usize::max) } else { usize::MAX };
         let mut untried = VecDeque::new();
-        for case in plan.earlier_corpus.iter().filter(|case| case.size() <= most) {
+        // A scenario has the sizes and the offsets of the test from which it is cut.
+        let test = plan.interface.unit_test.as_ref().map(|it| it.digest);
+        let is_valid =
+            |case: &TestCase| case.scenario.as_ref().is_none_or(|it| Some(it.test) == test);
+        for case in plan.earlier_corpus.iter().filter(|case| case.size() <= most && is_valid(case))
+        {
             // The samples are run anyway.
             if !plan.samples.contains(case) && !untried.contains(case) {
                 untried.push_back(case.clone());

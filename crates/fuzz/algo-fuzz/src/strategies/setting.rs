@@ -44,7 +44,9 @@ impl Strategy<SeedTurn> for Setting {
             context.try_mutant(Rc::new(failing), id);
             self.share.borrow_mut().charge(watch.elapsed());
         }
-        if context.executor.options.entry == Entry::FuzzTarget || has_contents && !is_due {
+        let has_setting =
+            context.executor.options.entry == Entry::Main && !context.corpus[id].case.is_varied();
+        if !has_setting || has_contents && !is_due {
             return false;
         }
         let watch = Stopwatch::start();

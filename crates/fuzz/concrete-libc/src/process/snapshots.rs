@@ -6,10 +6,11 @@
 //! | initial | after the static initialisers | anything |
 //! | start-up of a program | before the first call that looks at any contents | contents, and a later failing call |
 //! | start-up of a fuzz target | before the first use of its two parameters | the same |
+//! | approach | before the first [replaced argument](super::varied_runs) | what the run has not looked at by then |
 //! | late | at an instruction that the caller chooses | some bytes that the run has not used yet |
 //!
 //! Each snapshot builds on those above it, and is lost when a run starts from one of these. A run from the
-//! first three is the same as one from the start. A run from a late one is only as good as the caller's
+//! first four is the same as one from the start. A run from a late one is only as good as the caller's
 //! knowledge of the bytes, so it must be repeated before it counts.
 
 use std::cell::RefCell;
@@ -22,6 +23,7 @@ use cfa_vm::{
 };
 use test_case::{EntryKind, FailingCall, Part, TestCase};
 
+use super::varied_runs::Approach;
 use super::{Entry, Process};
 use crate::call::Call;
 use crate::drivers::first_data;
@@ -78,6 +80,7 @@ pub struct UnusedBytes {
 pub(super) struct Snapshots {
     start_up: Option<StartUp>,
     late: Option<(Snapshot, UnusedBytes)>,
+    pub(super) approach: Approach,
     /// The instructions of the start-up of a fuzz target; `None` until they are known, and 0 if no snapshot
     /// is of use.
     context_work: Option<u64>,
@@ -88,6 +91,7 @@ pub(super) struct Snapshots {
 impl Snapshots {
     pub(super) fn clear(&mut self) {
         (self.start_up, self.late) = (None, None);
+        self.approach.clear();
     }
 
     /// The instructions before a fuzz target uses its data. They count like those of the static initialisers.
@@ -125,6 +129,7 @@ impl Process {
             // Empty data is often treated apart, and so says little about the start-up.
             || self.snapshots.context_work.is_none() && case.input.is_empty()
             || case.is_disturbed()
+            || case.is_varied()
             || !case.earlier_inputs.is_empty()
             || self.machine.code().executable().module.funcs[self.entry.index()].params.len() != 2
             || self.start_up_for(case).is_some()
@@ -180,6 +185,9 @@ impl Process {
         max_work: u64,
         breakpoint: impl FnMut(&Step<'_>) -> bool + 'static,
     ) -> bool {
+        if case.is_varied() {
+            return false;
+        }
         self.prepare_fuzz_target(case, max_work);
         self.snapshots.late = None;
         self.machine.attach(observer);
@@ -220,7 +228,7 @@ impl Process {
     /// `None` if the run read neither, or is that of a fuzz target, which takes its own snapshot.
     pub fn calls_before_contents(&self) -> Option<u64> {
         let calls = self.libc.observations.calls_before_contents;
-        calls.filter(|_| self.libc.options.entry == Entry::Main)
+        calls.filter(|_| self.libc.options.entry == Entry::Main && !self.libc.case.is_varied())
     }
 
     /// Runs `case` from the latest snapshot that serves it, and returns the result of the entry function.
@@ -299,7 +307,7 @@ impl Process {
         }
     }
 
-    fn snapshot(&mut self) -> Snapshot {
+    pub(super) fn snapshot(&mut self) -> Snapshot {
         Snapshot { machine: self.machine.checkpoint(), libc: self.libc.clone() }
     }
 }
@@ -353,7 +361,7 @@ impl Call<'_> {
 }
 
 /// Whether two test cases differ at most in their contents and in their failing calls.
-fn have_same_setting(one: &TestCase, other: &TestCase) -> bool {
+pub(super) fn have_same_setting(one: &TestCase, other: &TestCase) -> bool {
     let have_same_entries = || {
         one.files.len() == other.files.len()
             && one.files.iter().zip(other.files.iter()).all(

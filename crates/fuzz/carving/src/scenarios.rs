@@ -1,0 +1,218 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Makes a scenario around each call of a unit test that has an input, and tries it.
+
+mod builder;
+mod handles;
+mod slice;
+
+use std::cell::RefCell;
+use std::collections::BTreeSet;
+use std::rc::Rc;
+use std::sync::Arc;
+
+use c_harness::signature::Meaning;
+use concrete_libc::{Ending, Options, Process};
+use rustc_hash::{FxHashMap, FxHashSet};
+use test_case::{EntryKind, Part, Scenario, TestCase};
+
+use self::builder::Builder;
+use self::handles::Handles;
+use self::slice::History;
+use crate::Interface;
+use crate::forms::Reliance;
+use crate::log::{Call, Log, Position};
+use crate::recorder::Recorder;
+
+/// The most scenarios of one function that vary only numbers, or only let its calls of the C library fail.
+const MAX_WITHOUT_TEXT: u32 = 6;
+/// The most instructions of a scenario.
+const MAX_WORK: u64 = 20_000_000;
+/// A recorded run is so many times slower.
+const SLOWDOWN: u64 = 5;
+/// The instructions that it takes to build a scenario, and to start its run.
+const BUILDING_WORK: u64 = 10_000;
+/// The name under which a scenario runs.
+const PROGRAM: &[u8] = b"./reproducer";
+/// The ways in which a scenario is cut out, until one behaves like the test.
+const ATTEMPTS: [(History, Reliance); 4] = [
+    (History::Live, Reliance::Bounds),
+    (History::All, Reliance::Bounds),
+    (History::Live, Reliance::Terminator),
+    (History::All, Reliance::Size),
+];
+
+/// The scenarios of one run of a unit test, which are made one by one.
+pub struct Scenarios {
+    facts: Facts,
+    /// The test case of that run.
+    case: Rc<TestCase>,
+    next: Position,
+    /// The calls whose inputs an earlier scenario varies.
+    covered: FxHashSet<Position>,
+    /// For each function, the number of its scenarios without a text.
+    without_text: FxHashMap<Arc<str>, u32>,
+    /// How the run has ended.
+    pub ending: Ending,
+    /// The instructions of all work so far.
+    pub work: u64,
+}
+
+/// The log, with what all its calls together show.
+struct Facts {
+    interface: Arc<Interface>,
+    log: Log,
+    handles: Handles,
+    /// The values of each integer parameter, by the function and the position.
+    numbers: FxHashMap<(Arc<str>, usize), BTreeSet<i64>>,
+    /// The parameters of which some call has read a string up to its terminator.
+    strings: FxHashSet<(Arc<str>, usize)>,
+}
+
+impl Facts {
+    fn new(interface: &Arc<Interface>, log: Log) -> Self {
+        let (mut numbers, mut strings) =
+            (FxHashMap::<_, BTreeSet<_>>::default(), FxHashSet::default());
+        for call in log.records.iter().filter_map(|it| it.call()) {
+            let parameters = call.signature.iter().flat_map(|it| &it.parameters);
+            for (position, (parameter, argument)) in parameters.zip(&call.arguments).enumerate() {
+                let key = || (call.function.name.clone(), position);
+                if matches!(parameter.meaning, Meaning::Number { .. } | Meaning::Position { .. }) {
+                    numbers.entry(key()).or_default().insert(argument.bits as i64);
+                } else if let Some(own) = call.use_of(argument)
+                    && let Some(rest) =
+                        own.view.bytes.get((argument.bits - own.view.address) as usize..)
+                    && rest
+                        .iter()
+                        .take(own.read_end.saturating_sub(argument.bits) as usize)
+                        .any(|&it| it == 0)
+                {
+                    strings.insert(key());
+                }
+            }
+        }
+        Self {
+            interface: Arc::clone(interface),
+            handles: Handles::new(&log),
+            log,
+            numbers,
+            strings,
+        }
+    }
+
+    /// Whether the library's users may make a `call`.
+    fn is_public(&self, call: &Call) -> bool {
+        self.interface
+            .unit_test
+            .as_ref()
+            .is_some_and(|it| !it.private.contains(&*call.function.name))
+    }
+}
+
+impl Scenarios {
+    /// Runs a unit test on `case` for at most `max_work` instructions, and records its calls.
+    pub fn record(
+        process: &mut Process,
+        options: &Options,
+        interface: &Arc<Interface>,
+        case: &Rc<TestCase>,
+        max_work: u64,
+    ) -> Self {
+        let recorder =
+            Rc::new(RefCell::new(Recorder::new(process.machine().code(), options, interface)));
+        let ending = process.run_with(recorder.clone(), case, max_work);
+        let mut recorder = recorder.borrow_mut();
+        let (covered, without_text) = Default::default();
+        Self {
+            work: SLOWDOWN * process.work()
+                + recorder.work
+                + 200 * recorder.log.records.len() as u64,
+            facts: Facts::new(interface, std::mem::take(&mut recorder.log)),
+            case: Rc::clone(case),
+            next: 0,
+            covered,
+            without_text,
+            ending,
+        }
+    }
+
+    /// Whether every call has been dealt with.
+    pub fn is_finished(&self) -> bool {
+        self.next >= self.facts.log.records.len()
+    }
+
+    /// Deals with the next call. If that gives a scenario which behaves like the test, returns its test case, whose run
+    /// is then the latest of `process`.
+    pub fn try_next(&mut self, process: &mut Process) -> Option<Rc<TestCase>> {
+        let (target, facts) = (self.next, &self.facts);
+        self.next += 1;
+        let call = facts.log.records.get(target)?.call().filter(|it| it.signature.is_some())?;
+        if !facts.is_public(call) || self.covered.contains(&target) {
+            return None;
+        }
+        if !builder::has_text(facts, call) && (!call.effects.reads_file || call.is_of_c_library) {
+            let count = self.without_text.entry(call.function.name.clone()).or_default();
+            let is_wanted = call.effects.allocates || builder::has_number(facts, call);
+            if call.is_of_c_library || !is_wanted || *count == MAX_WITHOUT_TEXT {
+                return None;
+            }
+            *count += 1;
+        }
+        let mut tried = Vec::<Scenario>::new();
+        for (history, reliance) in ATTEMPTS {
+            self.work += BUILDING_WORK;
+            let Some(positions) = slice::around(facts, target, history) else { continue };
+            let Some((scenario, varied)) = Builder::build(facts, &positions, target, reliance)
+            else {
+                continue;
+            };
+            // A stream that the library never gets is the test's own business.
+            let calls = positions.range(target..).filter_map(|&it| facts.log.records[it].call());
+            if calls.clone().all(|it| it.is_of_c_library) {
+                return None;
+            } else if tried.contains(&scenario) {
+                continue;
+            }
+            let case = Rc::new(self.case_of(tried.push_mut(scenario)));
+            let ending = process.run(&case, MAX_WORK);
+            self.work += process.work();
+            let steps = case.scenario.as_ref().map_or(0, |it| it.steps.len());
+            let is_clean = ending == Ending::Exit(0) && process.machine().failures().is_empty();
+            if is_clean && process.observations().faithful_steps == steps {
+                self.covered.extend(varied);
+                return Some(without_unread_files(&case, &process.observations().inputs).into());
+            } else if matches!(ending, Ending::Exhausted(..))
+                && process.work_from_start() > MAX_WORK
+            {
+                return None;
+            }
+        }
+        None
+    }
+
+    fn case_of(&self, scenario: &Scenario) -> TestCase {
+        let TestCase { environment, files, system_files, directory_modified, .. } =
+            TestCase::clone(&self.case);
+        TestCase {
+            arguments: vec![PROGRAM.into()],
+            environment,
+            files,
+            system_files,
+            directory_modified,
+            passed: scenario.inputs.iter().map(|it| it.original.clone()).collect(),
+            scenario: Some(scenario.clone().into()),
+            ..TestCase::default()
+        }
+    }
+}
+
+/// `case` without the data files of other tests, given the parts that its run has `read`.
+fn without_unread_files(case: &TestCase, read: &[Part]) -> TestCase {
+    let mut pruned = TestCase { files: Arc::default(), ..case.clone() };
+    let reads_any = read.iter().any(|part| matches!(part, Part::File(_)));
+    for (path, entry) in case.files.iter().filter(|_| reads_any) {
+        if entry.kind != EntryKind::File || read.contains(&Part::File(path.clone())) {
+            pruned.add_entry(path, entry.clone());
+        }
+    }
+    pruned
+}
