@@ -15,6 +15,8 @@ pub const DATABASE: &str = "compile_commands.json";
 const CONFIGURE: &str = "./configure";
 /// The command that records a plain Makefile, which need not have a target `clean`.
 const REMAKE: &str = "bear -- make --always-make";
+/// Automake compiles its test programs only for this target. They may need what the machine lacks.
+const BUILD_TESTS: &str = "(bear --append -- make --keep-going check TESTS= || true)";
 
 #[derive(Clone, Copy, PartialEq, Eq, Default)]
 pub(crate) enum System {
@@ -58,6 +60,25 @@ fn free_directory() -> PathBuf {
     std::iter::once("build".into()).chain(others).find(is_free).expect("there is no end of names")
 }
 
+/// Whether a project for CMake has no tests there, but in a Makefile of its own, and has no build in a `directory` yet.
+fn is_tested_only_by_make(directory: &Path) -> bool {
+    let text = |name: &str| file_io::read_text(name.as_ref()).unwrap_or_default();
+    let has_rule = |line: &str| {
+        line.split_once(':').is_some_and(|(it, _)| ["check", "test"].contains(&it.trim_end()))
+    };
+    !text("CMakeLists.txt").to_lowercase().contains("test")
+        && ![".".as_ref(), directory].iter().any(|it| it.join("CMakeCache.txt").exists())
+        && MAKEFILES.into_iter().any(|name| text(name).lines().any(has_rule))
+        && subprocess::output(Command::new("bear").arg("--version").stdin(Stdio::null())).is_ok()
+}
+
+/// Whether Automake has test programs in the working directory, or in a folder of it.
+fn has_check_programs() -> bool {
+    let folders = Path::new(".").read_dir().into_iter().flatten().flatten().map(|it| it.path());
+    let mut files = folders.chain([".".into()]).map(|it| it.join("Makefile.am"));
+    files.any(|file| file_io::read_text(&file).is_ok_and(|it| it.contains("check_PROGRAMS")))
+}
+
 impl Build {
     /// The build of the project in the working directory. `database` is the one that the user has named.
     pub fn find(database: Option<&Path>) -> Self {
@@ -88,15 +109,18 @@ impl Build {
                 "meson compile -C BUILD",
             ];
             new(System::Meson, &commands, &["meson"], directory)
-        } else if exists("CMakeLists.txt") {
+        } else if exists("CMakeLists.txt")
+            && (database.is_some() || !is_tested_only_by_make(directory))
+        {
             let commands = [
                 "cmake -S . -B BUILD -DCMAKE_EXPORT_COMPILE_COMMANDS=ON SWITCHES",
                 "cmake --build BUILD",
             ];
             new(System::CMake, &commands, &["cmake"], directory)
         } else if exists("configure.ac") || exists("configure.in") {
-            let commands =
+            let mut commands =
                 [&["(test -f configure || autoreconf --install)"], &recorded_make[..]].concat();
+            commands.extend(has_check_programs().then_some(BUILD_TESTS));
             new(System::Make, &commands, &["autoconf", "automake", "libtool", "bear"], here)
         } else if exists("configure") {
             new(System::Make, &recorded_make, &["bear"], here)

@@ -95,7 +95,7 @@ impl<'a> Library<'a> {
         &self,
         units: &[Unit],
         sources: &mut [Source],
-        programs: &[Source],
+        programs: &[Vec<Source>],
         options: &Options,
     ) -> Result<Option<Driver>, String> {
         let headers: Vec<_> = self.headers.iter().map(|it| locate(it)).try_collect()?;
@@ -143,7 +143,7 @@ impl<'a> Library<'a> {
         headers: &[PathBuf],
         units: &[Unit],
         sources: &[Source],
-        programs: &[Source],
+        programs: &[Vec<Source>],
         options: &Options,
     ) -> Result<Option<(Driver, String)>, String> {
         // An error in the program is reported later, when the program is loaded.
@@ -185,7 +185,7 @@ impl<'a> Library<'a> {
             host,
             self.documentation(&sources, headers),
             self.max_length,
-            &trials::Lowering { trees, programs },
+            &trials::Lowering { trees, programs, compiler: &units[0].compiler },
         ) {
             Ok(driver) => Ok(Some((driver, sources[unit].text.clone()))),
             Err(Refusal::InvalidAnswer(message)) => Err(message),

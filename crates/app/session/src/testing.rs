@@ -57,6 +57,8 @@ pub(crate) struct Samples {
     recordings: Vec<(String, test_recorder::Recording)>,
     /// The test cases in the files of `--recorded`.
     recorded_earlier: Vec<TestCase>,
+    /// The data files that those name, and that cannot be read.
+    missing_files: Vec<String>,
     privacy: Arc<Privacy>,
     /// The number of recorded runs that are left out for their private input.
     private_runs: usize,
@@ -76,12 +78,14 @@ impl Samples {
             tokens: Vec::new(),
             recordings: Vec::new(),
             recorded_earlier: Vec::new(),
+            missing_files: Vec::new(),
             private_runs: 0,
             privacy: Privacy::new(request).map_err(Failure::Input)?.into(),
         };
         for path in &request.tests.recorded {
             samples.recorded_earlier.extend(recorded::read_recorded(path).map_err(Failure::Input)?);
         }
+        samples.missing_files = samples.privacy.admit_data_files(&samples.recorded_earlier);
         for command in &request.tests.samples {
             samples.add_command(command, !request.tests.corpus.is_empty())?;
         }

@@ -149,7 +149,19 @@ pub fn read_build(
         name: plain_text::from_os(&it.command.unit.path),
         text: it.text.text.clone(),
     };
-    let programs = members.iter().filter(is_example).map(source).collect();
+    let with_helpers = |program: &Member| {
+        let is_needed = |it: &&Member| {
+            let defines =
+                |name: &String| it.binding(name).is_some() && program.binding(name).is_none();
+            it.command.is_c
+                && !linker.contains(it)
+                && !it.starts_a_program()
+                && program.interface.references.keys().any(defines)
+        };
+        let helpers = members.iter().filter(is_needed).unique_by(|it| it.path());
+        [program].into_iter().chain(helpers).map(source).collect()
+    };
+    let programs = members.iter().filter(is_example).map(with_helpers).collect();
     let is_linked = Vec::from_iter(members.iter().map(|member| linker.contains(member)));
     let linked = members.into_iter().zip(is_linked).filter(|(_, is_linked)| *is_linked);
     let (mut units, mut texts) = (Vec::new(), Vec::new());

@@ -49,8 +49,9 @@ pub struct Text {
 
 /// The units of a program in link order, with their texts.
 pub struct Preprocessed {
-    /// If public headers are named, the files of the build that start programs, such as tests.
-    pub programs: Vec<cfa::Source>,
+    /// If public headers are named, the files of the build that start programs, such as tests. Each is followed by
+    /// the files outside the library that it needs, such as a testing framework.
+    pub programs: Vec<Vec<cfa::Source>>,
     /// The translation units. There is at least one, and all agree on `-fwrapv`.
     pub units: Vec<Unit>,
     /// The text of each unit.

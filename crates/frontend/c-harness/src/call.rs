@@ -239,7 +239,7 @@ impl<'u, 'a> Callee<'u, 'a> {
     pub(crate) fn signature(&self, unit: usize) -> Option<Signature> {
         let roles = self.roles(&self.begin(Bounds::default(), 1).1).ok()?;
         let names = self.params.iter().map(|param| param.name);
-        let parameters = signature::parameters(names, &self.slots(), &roles);
+        let parameters = signature::parameters(self.unit, names, &self.slots(), &roles);
         Some(Signature {
             unit,
             offset: self.offset,

@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 //! What the definition of a function suggests about its arguments, for those who vary the arguments of real calls.
 
+use std::ops::Range;
+
 use c_syntax::ast::Item;
 use cfa::types::{Kind, Type};
 
 use crate::call::Callee;
 use crate::names::Name;
-use crate::roles::{Array, Extent, Role, Slot, Usage};
+use crate::roles::{self, Array, Extent, Role, Slot, Usage};
 use crate::unit::Unit;
 use crate::{Trees, words};
 
@@ -36,6 +38,8 @@ pub enum Purpose {
     CleanUp,
     /// It tells how much an object holds.
     Count,
+    /// It gets or removes an element, of which there may have to be one.
+    Element,
     /// It tells what kind of thing an object is, or whether an operation has succeeded.
     Kind,
     /// Anything else.
@@ -53,6 +57,19 @@ pub struct Parameter {
     pub meaning: Meaning,
     /// For an array, the position of the parameter with its length or its end.
     pub measure: Option<usize>,
+    /// If it points to a structure, the members that point to bytes.
+    pub members: Vec<BytesMember>,
+}
+
+/// A member of a structure that points to a string, or to bytes with a length.
+#[derive(Clone, Debug)]
+pub struct BytesMember {
+    /// Its name.
+    pub name: String,
+    /// Its offset in bytes.
+    pub offset: usize,
+    /// The bytes of the member with the length, followed by those of the members that are at most as great. A string has none.
+    pub lengths: Vec<Range<usize>>,
 }
 
 /// What a parameter stands for.
@@ -125,6 +142,8 @@ impl Purpose {
             Self::Kind
         } else if name.is_length() {
             Self::Count
+        } else if name.has(words::CONTAINER_ENDS) || name.has(words::ELEMENT_ACCESSES) {
+            Self::Element
         } else {
             Self::Other
         }
@@ -133,6 +152,7 @@ impl Purpose {
 
 /// The parameters with these `names`, given what is known of them and their guessed `roles`.
 pub(crate) fn parameters<'n>(
+    unit: &Unit<'_>,
     names: impl Iterator<Item = &'n str>,
     slots: &[Slot],
     roles: &[Role],
@@ -144,9 +164,48 @@ pub(crate) fn parameters<'n>(
             | Role::Cursor(Array { extent: Extent::Length(at), .. }) => Some(*at),
             _ => roles.iter().position(|other| *other == Role::End(position)),
         };
-        Parameter { name: name.into(), ty: slot.ty.clone(), meaning: meaning(slot, role), measure }
+        let (ty, members) = (slot.ty.clone(), bytes_members(unit, &slot.ty));
+        Parameter { name: name.into(), ty, meaning: meaning(slot, role), measure, members }
     };
     names.enumerate().map(parameter).collect()
+}
+
+/// The members that point to bytes, if a type is a pointer to a structure.
+fn bytes_members(unit: &Unit<'_>, ty: &Type) -> Vec<BytesMember> {
+    let Some(record) = ty.target().and_then(Type::record).filter(|it| !it.is_union) else {
+        return Vec::new();
+    };
+    let members = Vec::from_iter(unit.members(record).into_iter().filter(|it| it.width.is_none()));
+    let name = |at: usize| members[at].name.unwrap_or_default();
+    let slot = |at: usize| Slot {
+        name: Name::new(name(at)),
+        ty: members[at].ty.clone(),
+        usage: Usage::Unknown,
+    };
+    let roles = roles::of_members(
+        &Vec::from_iter((0..members.len()).map(slot)),
+        &vec![None; members.len()],
+    );
+    let bytes = |at: usize| {
+        Some(members[at].offset..members[at].offset + members[at].ty.integer()?.bits as usize / 8)
+    };
+    let member = |(at, role): (usize, &Role)| {
+        let target = members[at].ty.target().filter(|it| it.is_byte())?;
+        let lengths = match role {
+            Role::Array(Array { extent: Extent::Length(length), .. }) => {
+                let bounded = (0..roles.len()).filter(|&it| roles[it] == Role::AtMost(*length));
+                [*length].into_iter().chain(bounded).map(bytes).collect::<Option<_>>()?
+            }
+            Role::Array(Array { extent: Extent::Any, is_terminated: true })
+                if target.qualifiers.constant && !Name::new(name(at)).has(words::NAMES) =>
+            {
+                Vec::new()
+            }
+            _ => return None,
+        };
+        Some(BytesMember { name: name(at).into(), offset: members[at].offset, lengths })
+    };
+    roles.iter().enumerate().filter_map(member).collect()
 }
 
 fn meaning(slot: &Slot, role: &Role) -> Meaning {

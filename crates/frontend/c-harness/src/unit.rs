@@ -23,6 +23,8 @@ pub(crate) struct Member<'a> {
     /// The name of the member; `None` for an anonymous structure or union.
     pub(crate) name: Option<&'a str>,
     pub(crate) ty: Type,
+    /// Its offset in bytes.
+    pub(crate) offset: usize,
     /// The width of a bit-field.
     pub(crate) width: Option<u32>,
     /// The member that an attribute such as `counted_by` names as the length of this member.
@@ -129,6 +131,7 @@ impl<'a> Unit<'a> {
         let members = named.map(|member| Member {
             name: member.name.as_deref(),
             ty: self.record_names.apply(self.model.kept_types().of_member(member)),
+            offset: (member.bit / 8) as usize,
             width: member.width,
             count: member.declared_at.and_then(|at| self.ast.count_of(at)),
             declared_at: member.declared_at,

@@ -108,6 +108,10 @@ pub(crate) const ELEMENTS: &[&str] =
 pub(crate) const ELEMENT_SIZES: &[&str] = &["size", "sz", "width"];
 /// The function concerns one end of a container, as `list_delete_first` does.
 pub(crate) const CONTAINER_ENDS: &[&str] = &["back", "first", "front", "last", "top"];
+/// The function gets or removes one element of a container.
+pub(crate) const ELEMENT_ACCESSES: &[&str] = &[
+    "at", "dequeue", "get", "head", "min", "next", "nth", "peek", "pop", "remove", "shift", "tail",
+];
 /// The function may have to be the last operation, which is asked if a later one fails.
 pub(crate) const CONCLUDING: &[&str] = &["end", "finish", "flush", "stop"];
 

@@ -4,7 +4,7 @@
 use std::rc::Rc;
 
 use c_harness::signature::Signature;
-use cfa::types::{Kind, Type};
+use cfa::types::{Function, Kind, Type};
 use cfa::{FloatTy, FuncId, Module};
 use rustc_hash::FxHashMap;
 use test_case::{Class, Symbol};
@@ -44,6 +44,15 @@ pub(crate) fn class(ty: &Type) -> Option<Class> {
 pub(crate) fn declaration(ty: &Type) -> String {
     let fallback = if ty.is_pointer() { "void *@" } else { "long long @" };
     ty.writable().declare("@").unwrap_or(fallback.into())
+}
+
+/// The line that declares a function.
+pub(crate) fn prototype(
+    Signature { name, parameters, result, is_variadic, .. }: &Signature,
+) -> Option<String> {
+    let params = parameters.iter().map(|it| it.ty.clone()).collect();
+    let function = Function { result: result.clone(), params, is_variadic: *is_variadic };
+    Some(function.declare(name, |_| String::new())? + ";\n")
 }
 
 /// Whether C converts a pointer of the type `from` to the type `to` without a cast.

@@ -76,6 +76,9 @@ impl Passed<'_> {
         let is_shared =
             |at: usize| signature.parameters.iter().filter(|it| it.measure == Some(at)).count() > 1;
         let is_fixed = bound == Bound::Unknown
+            || parameter.meaning == Meaning::Cursor
+                && parameter.measure.is_some()
+                && measured.is_none()
             || length.is_some_and(is_shared)
             || self
                 .arguments
@@ -102,6 +105,7 @@ impl Passed<'_> {
         };
         match parameters[self.position].measure {
             Some(at) if parameters[at].ty.is_pointer() => Some((distance(at)?, None)),
+            Some(_) if parameters[self.position].meaning == Meaning::Cursor => None,
             Some(at) => {
                 let count =
                     usize::try_from(self.arguments[at]).ok().filter(|&it| it <= self.rest.len())?;

@@ -43,6 +43,8 @@ pub struct UnitTest {
     pub digest: u64,
     /// The functions of the library that its users cannot call.
     pub private: BTreeSet<String>,
+    /// Those that no header declares.
+    pub undeclared: BTreeSet<String>,
     /// The variables that the library defines.
     pub variables: BTreeSet<String>,
     /// The unit and the offset of each identifier in the test that is named like a kind or a status.

@@ -208,9 +208,11 @@ impl Scenarios {
 /// `case` without the data files of other tests, given the parts that its run has `read`.
 fn without_unread_files(case: &TestCase, read: &[Part]) -> TestCase {
     let mut pruned = TestCase { files: Arc::default(), ..case.clone() };
-    let reads_any = read.iter().any(|part| matches!(part, Part::File(_)));
+    let reads_any = read.iter().any(|part| matches!(part, Part::File(_)))
+        || case.files.values().any(|it| it.data_file.is_some());
     for (path, entry) in case.files.iter().filter(|_| reads_any) {
-        if entry.kind != EntryKind::File || read.contains(&Part::File(path.clone())) {
+        let is_input = entry.kind == EntryKind::File && entry.data_file.is_none();
+        if !is_input || read.contains(&Part::File(path.clone())) {
             pruned.add_entry(path, entry.clone());
         }
     }

@@ -16,6 +16,7 @@ pub(crate) fn signature(name: &str) -> Option<Signature> {
         ty: ty.clone(),
         meaning,
         measure,
+        members: Vec::new(),
     };
     let stream = || parameter("stream", &file, Meaning::Other, None);
     let word = |name: &str| parameter(name, &constant.pointer(), Meaning::Name, None);

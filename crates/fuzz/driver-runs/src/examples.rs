@@ -2,6 +2,7 @@
 //! Records the calls that a test or an example makes of its library.
 
 use std::cell::RefCell;
+use std::ops::Range;
 use std::rc::Rc;
 
 use c_harness::execution::{ExampleArgument, ExampleCall};
@@ -18,21 +19,26 @@ const MAX_CALLS: usize = 2_000;
 const MAX_CONTENTS: usize = 256;
 
 /// Runs a program without arguments or input. Returns the calls of some `functions` that the source
-/// file with the index `unit` makes.
-pub fn run_example(executable: Executable, unit: usize, functions: &[&str]) -> Vec<ExampleCall> {
+/// files at the positions `units` make.
+pub fn run_example(
+    executable: Executable,
+    options: Options,
+    units: Range<usize>,
+    functions: &[&str],
+) -> Vec<ExampleCall> {
     let definitions = &executable.symbols.definitions;
     let names =
         functions.iter().filter_map(|&name| Some((*definitions.get(name)?, name.into()))).collect();
-    let recorder = Rc::new(RefCell::new(Recorder { unit, names, calls: Vec::new() }));
+    let recorder = Rc::new(RefCell::new(Recorder { units, names, calls: Vec::new() }));
     let code = Code::new(executable.into(), &|_, _| false);
-    if let Ok(mut process) = Process::new(code.into(), Options::default()) {
+    if let Ok(mut process) = Process::new(code.into(), options) {
         process.run_with(recorder.clone(), &TestCase::default().into(), MAX_WORK);
     }
     std::mem::take(&mut recorder.borrow_mut().calls)
 }
 
 struct Recorder {
-    unit: usize,
+    units: Range<usize>,
     names: FxHashMap<FuncId, String>,
     calls: Vec<ExampleCall>,
 }
@@ -41,7 +47,7 @@ impl Observer for Recorder {
     fn step(&mut self, step: &Step<'_>) {
         if let Instruction::Call { function, arguments, .. } = *step.instruction
             && let Some(name) = self.names.get(&function)
-            && step.code.span(step.pc).file as usize == self.unit
+            && self.units.contains(&(step.code.span(step.pc).file as usize))
             && self.calls.len() < MAX_CALLS
         {
             let values = step.code.arguments(arguments).iter().map(|&it| step.value(it));

@@ -72,12 +72,16 @@ impl TestCase {
         let mut commands =
             Vec::from_iter(listing("mkdir", |entry| entry.kind == EntryKind::Directory));
         commands.extend(listing("touch", |entry| {
-            entry.kind == EntryKind::File && entry.contents.is_empty()
+            entry.kind == EntryKind::File && entry.bytes().is_some_and(|it| it.is_empty())
         }));
-        for (path, entry) in self.files.iter().filter(|(_, entry)| !entry.contents.is_empty()) {
-            commands.push(match entry.kind {
-                EntryKind::Link => format!("ln -s -- {} {}", word(&entry.contents), name(path)),
-                EntryKind::File | EntryKind::Directory => writing(&entry.contents, &name(path)),
+        for (path, entry) in self.files.iter() {
+            let Some(bytes) = entry.bytes().filter(|it| !it.is_empty()) else { continue };
+            commands.push(match (entry.kind, &entry.data_file) {
+                (_, Some(file)) => {
+                    format!("# {} is a copy of your {}", name(path), word(&file.path))
+                }
+                (EntryKind::Link, _) => format!("ln -s -- {} {}", word(bytes), name(path)),
+                (EntryKind::File | EntryKind::Directory, _) => writing(bytes, &name(path)),
             });
         }
         commands

@@ -72,8 +72,9 @@ impl TestCase {
                 EntryKind::Directory => fs::create_dir(&path)?,
                 EntryKind::Link => symlink(OsStr::from_bytes(&entry.contents), &path)?,
                 EntryKind::File => {
+                    let Some(bytes) = entry.bytes() else { continue };
                     let mut file = File::create_new(&path)?;
-                    io::Write::write_all(&mut file, &entry.contents)?;
+                    io::Write::write_all(&mut file, bytes)?;
                     file.set_modified(time(entry.modified))?;
                     file.set_permissions(Permissions::from_mode(entry.permissions))?;
                 }

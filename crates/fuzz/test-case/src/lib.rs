@@ -123,6 +123,19 @@ pub struct Entry {
     pub permissions: u32,
     /// When the entry was last changed, in seconds since 1970.
     pub modified: i64,
+    /// If set, it has the bytes of this file, and `contents` is empty.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub data_file: Option<DataFile>,
+}
+
+/// A large file of the project. It is never varied, and only its path is stored.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct DataFile {
+    /// The path of the real file, from the folder in which the verifier runs.
+    pub path: Bytes,
+    /// Its bytes, once they have been read.
+    #[serde(skip)]
+    pub contents: Option<Bytes>,
 }
 
 /// The type of an [`Entry`].
@@ -197,7 +210,19 @@ impl Entry {
             EntryKind::Directory => 0o755,
             EntryKind::Link => 0o777,
         };
-        Self { kind, contents, permissions, modified: START_TIME }
+        Self { kind, contents, permissions, modified: START_TIME, data_file: None }
+    }
+
+    /// This copy of the real file at `path`, as a [`DataFile`].
+    #[must_use]
+    pub fn into_data_file(mut self, path: Bytes) -> Self {
+        let contents = Some(std::mem::take(&mut self.contents));
+        Self { data_file: Some(DataFile { path, contents }), ..self }
+    }
+
+    /// What a run finds in it. `None` for a data file that has not been read.
+    pub fn bytes(&self) -> Option<&Bytes> {
+        self.data_file.as_ref().map_or(Some(&self.contents), |it| it.contents.as_ref())
     }
 }
 

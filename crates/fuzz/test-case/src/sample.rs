@@ -108,7 +108,8 @@ pub fn read_entry(path: &Path) -> Option<Entry> {
     } else {
         return None;
     };
-    Some(Entry { kind, contents, permissions: metadata.mode() & 0o777, modified: metadata.mtime() })
+    let (permissions, modified) = (metadata.mode() & 0o777, metadata.mtime());
+    Some(Entry { permissions, modified, ..Entry::new(kind, contents) })
 }
 
 /// Whether the canonical path `real` is that of a device or of the state of the kernel, which no run gets.
@@ -196,10 +197,9 @@ impl Loader<'_> {
             self.case.directory_modified = metadata.mtime();
         } else {
             let entry = Entry {
-                kind,
-                contents,
                 permissions: metadata.mode() & 0o777,
                 modified: metadata.mtime(),
+                ..Entry::new(kind, contents)
             };
             self.case.add_entry(path.as_os_str().as_bytes(), entry);
         }

@@ -64,6 +64,10 @@ pub type Strings = HashSet<Vec<u8>>;
 pub trait Filter: Sync {
     /// A copy of the file or directory at an absolute `path` that a run asks for, unless it is private.
     fn entry(&self, path: &Path) -> Option<Entry>;
+    /// The same as a data file, if it is a large file of the project.
+    fn data_file(&self, _: &Path) -> Option<Entry> {
+        None
+    }
     /// Whether even the name of the file or directory at an absolute `path` is private.
     fn is_private(&self, path: &Path) -> bool;
     /// Whether a `variable`, as `NAME=VALUE`, is private.

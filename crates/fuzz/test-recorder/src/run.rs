@@ -114,7 +114,11 @@ impl<'a> Run<'a> {
                     && magic == *b"\x7fELF"
             };
             let is_named = self.arguments.iter().any(|word| self.absolute(word) == path);
-            let entry = (is_named || !is_library()).then(|| self.filter.entry(path)).flatten();
+            let entry = match is_named {
+                true => self.filter.entry(path),
+                false if is_library() => None,
+                false => self.filter.data_file(path).or_else(|| self.filter.entry(path)),
+            };
             self.bytes += entry.as_ref().map_or(0, |entry| entry.contents.len());
             self.entries.insert(path.to_owned(), entry);
         }

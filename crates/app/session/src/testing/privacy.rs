@@ -6,11 +6,14 @@
 //! runs get what the repository, its build and its tests supply, the public files of the system,
 //! and what the user names.
 
+mod data_files;
 mod files;
 mod variables;
 
 use std::collections::BTreeSet;
+use std::ffi::OsStr;
 use std::fs;
+use std::os::unix::ffi::OsStrExt;
 use std::path::{Path, PathBuf};
 use std::sync::Mutex;
 use std::time::Duration;
@@ -18,6 +21,7 @@ use std::time::Duration;
 use file_io::shown;
 use test_case::{Entry, TestCase};
 
+use self::data_files::DataFiles;
 use self::files::Files;
 use self::variables::Variables;
 use crate::request::Request;
@@ -29,6 +33,7 @@ pub const CLOCK_LAG: Duration = Duration::from_millis(20);
 pub(super) struct Privacy {
     files: Files,
     variables: Variables,
+    data_files: DataFiles,
     /// The private files that runs have asked for.
     withheld: Mutex<BTreeSet<PathBuf>>,
 }
@@ -38,7 +43,7 @@ impl Privacy {
     /// If a path of `--allow-file` does not exist.
     pub(super) fn new(request: &Request) -> Result<Self, String> {
         let (files, variables) = (Files::new(request)?, Variables::new(&request.tests));
-        Ok(Self { files, variables, withheld: Mutex::default() })
+        Ok(Self { files, variables, data_files: DataFiles::default(), withheld: Mutex::default() })
     }
 
     /// Notes that the user's tests begin to run.
@@ -51,6 +56,9 @@ impl Privacy {
 
     /// A copy of the file or directory at `path`, unless it is a private file.
     pub(super) fn entry(&self, path: &Path) -> Option<Entry> {
+        if let Some(entry) = self.data_files.get(path) {
+            return Some(entry);
+        }
         let real = path.canonicalize().ok().filter(|it| !test_case::is_system_state(it))?;
         let metadata = fs::metadata(&real).ok()?;
         // The entry of a directory has no contents.
@@ -63,6 +71,18 @@ impl Privacy {
             self.withheld.lock().expect("no holder panics").insert(real);
         }
         entry
+    }
+
+    /// Lets the runs have the data files that some recorded `cases` name. Returns the paths of the missing ones.
+    pub(super) fn admit_data_files(&self, cases: &[TestCase]) -> Vec<String> {
+        let entries = cases.iter().flat_map(|it| it.files.values().chain(it.system_files.values()));
+        let named = entries
+            .filter_map(|it| Some(Path::new(OsStr::from_bytes(&it.data_file.as_ref()?.path))));
+        let is_missing = |path: &&Path| {
+            self.data_files.load(path, || test_case::read_entry(path)).is_none()
+                && self.entry(path).is_none()
+        };
+        BTreeSet::from_iter(named).into_iter().filter(is_missing).map(shown).collect()
     }
 
     /// Whether a test has passed the value of a private variable to the program.
@@ -88,6 +108,12 @@ impl Privacy {
 impl test_recorder::Filter for Privacy {
     fn entry(&self, path: &Path) -> Option<Entry> {
         self.entry(path)
+    }
+
+    fn data_file(&self, path: &Path) -> Option<Entry> {
+        let name = path.strip_prefix(&self.files.working_directory).ok()?;
+        let entry = self.data_files.load(name, || self.entry(path))?;
+        Some(entry.into_data_file(name.as_os_str().as_bytes().into()))
     }
 
     fn is_private(&self, path: &Path) -> bool {

@@ -86,6 +86,9 @@ impl Samples {
                 summary.warnings.push(text);
             }
         }
+        summary.warnings.extend(self.missing_files.iter().map(|file| {
+            format!("the recorded runs need {file}, which cannot be read; build the project first")
+        }));
         summary.notes.extend(withheld_notes(&self.privacy, self.private_runs));
         let (tried, kept) = (report.recorded.tried, report.recorded.kept.len());
         if all > 0 {

@@ -62,6 +62,8 @@ impl Calls {
         let mut private =
             BTreeSet::from_iter(hidden.filter(|it| named.contains(it)).map(String::from));
         private.extend(named.iter().filter(|it| it.starts_with('_')).map(|&it| it.into()));
+        let included = words(Part::PrivateHeader).chain(words(Part::Source)).map(|(name, _)| name);
+        let declared = BTreeSet::from_iter(included.chain(published.iter().copied()));
         let mut variables = BTreeSet::new();
         for (unit, item) in program
             .asts
@@ -95,6 +97,11 @@ impl Calls {
         let unit_test = UnitTest {
             digest: digest(program, &units),
             private,
+            undeclared: signatures
+                .iter()
+                .map(|it| it.name.clone())
+                .filter(|it| !declared.contains(&**it))
+                .collect(),
             variables,
             kind_words: words(Part::Test)
                 .filter(|(name, _)| tells_kind(name))

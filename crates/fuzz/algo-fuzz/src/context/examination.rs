@@ -200,10 +200,12 @@ impl Context {
             variants.splice(0..0, process.other_surroundings(ending));
         }
         variants.retain(|_| !case.is_varied());
-        let (new_calls, known_calls) = match case.inner {
-            Some(_) => Default::default(),
-            None => self.prober.failing_calls(observations),
-        };
+        // A unit test expects its calls to succeed, whereas a scenario tests their results.
+        let (new_calls, known_calls) =
+            match case.inner.is_some() || self.is_unit_test && case.scenario.is_none() {
+                true => Default::default(),
+                false => self.prober.failing_calls(observations),
+            };
         let is_contents = |part: &&Part| {
             !matches!(part, Part::Argument(_) | Part::Variable(_)) && is_text(case, part)
         };

@@ -12,6 +12,7 @@ use std::collections::BTreeSet;
 
 use c_harness::signature::{Meaning, Purpose, Signature};
 use cfa_vm::Address;
+use itertools::Itertools;
 use rustc_hash::FxHashMap;
 use test_case::{Action, Base, Class, Guard, Scenario, Step, Value, Yield};
 
@@ -122,6 +123,15 @@ impl<'f> Builder<'f> {
         } else {
             &preamble.library
         });
+        let undeclared = &facts.interface.unit_test.as_ref()?.undeclared;
+        let calls = this
+            .steps
+            .keys()
+            .sorted()
+            .filter_map(|&it| facts.log.records[it].call()?.signature.as_deref());
+        let calls = calls.filter(|it| undeclared.contains(&it.name) && !scenario.calls_test);
+        let prototypes = String::from_iter(calls.filter_map(callees::prototype).unique());
+        scenario.preamble += &prototypes;
         Some((scenario, varied))
     }
 

@@ -11,7 +11,7 @@ use std::rc::Rc;
 use std::sync::{Arc, LazyLock};
 
 use libc::{EACCES, EEXIST, ENOENT, EPERM};
-use test_case::{Bytes, Entry, EntryKind, Part};
+use test_case::{Bytes, DataFile, Entry, EntryKind, Part};
 
 use super::process_files::{DESCRIPTOR_LIST, PROGRAM_DIRECTORY};
 use super::{Data, Device, FileSystem, Name, Node, NodeId, NodeKind, Path, Place};
@@ -76,21 +76,22 @@ impl Node {
         Self::with(NodeKind::Device(device), Data::Fixed(contents), 0o666).of_root()
     }
 
-    /// The node for the entry of the test case at `path`. A file in the working directory is an input.
-    fn of_entry(entry: &Entry, path: &[u8]) -> Self {
+    /// The node for the entry of the test case at `path`. A file in the working directory is an input, unless it is a
+    /// data file. `None` if that is missing.
+    fn of_entry(entry: &Entry, path: &[u8]) -> Option<Self> {
         let with = |kind, data| Self::with(kind, data, entry.permissions);
         let mut node = match entry.kind {
-            EntryKind::File if let Some(name) = relative(path) => {
+            EntryKind::File if let (Some(name), None) = (relative(path), &entry.data_file) => {
                 with(NodeKind::File, Data::Unread(Part::File(name.into())))
             }
-            EntryKind::File => with(NodeKind::File, Data::Fixed(entry.contents.clone())),
+            EntryKind::File => with(NodeKind::File, Data::Fixed(entry.bytes()?.clone())),
             EntryKind::Directory => Self::directory_at(path, entry.permissions),
             EntryKind::Link => with(NodeKind::Link, Data::Fixed(entry.contents.clone())),
         };
         node.touch(entry.modified.into());
         // Root owns the public files of the system. A private one is known only if the user can read it.
         let is_of_system = matches!(path.split(|&byte| byte == b'/').nth(1), Some(b"etc" | b"usr"));
-        if is_of_system && node.permissions & 0o004 != 0 { node.of_root() } else { node }
+        Some(if is_of_system && node.permissions & 0o004 != 0 { node.of_root() } else { node })
     }
 }
 
@@ -209,9 +210,9 @@ impl Libc {
 
     fn node_of_test_case(&self, path: &[u8]) -> Option<Node> {
         if let Some(name) = relative(path) {
-            return Some(Node::of_entry(self.case.files.get(name)?, path));
+            return Node::of_entry(self.case.files.get(name)?, path);
         } else if let Some(entry) = self.case.system_files.get(path) {
-            return Some(Node::of_entry(entry, path));
+            return Node::of_entry(entry, path);
         }
         // A test case need not list the directories of its system files.
         let prefix = Bytes::from([path, b"/"].concat());
@@ -228,7 +229,15 @@ impl Libc {
         };
         let known = name.map_or(self.case.system_files.get(path), |name| self.case.files.get(name));
         let real = std::path::Path::new(OsStr::from_bytes(name.unwrap_or(path)));
-        if known.is_none()
+        if let Some(DataFile { path: source, contents: None }) =
+            known.and_then(|it| it.data_file.clone())
+            && let Some(entry) = read(OsStr::from_bytes(&source).as_ref())
+        {
+            let case = Rc::make_mut(&mut self.case);
+            let entries = if name.is_some() { &mut case.files } else { &mut case.system_files };
+            Arc::make_mut(entries)
+                .insert(name.unwrap_or(path).into(), entry.into_data_file(source));
+        } else if known.is_none()
             && (name.is_none() || *has_working_directory)
             && let Some(entry) = read(real)
         {

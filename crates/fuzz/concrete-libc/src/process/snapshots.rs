@@ -369,6 +369,7 @@ pub(super) fn have_same_setting(one: &TestCase, other: &TestCase) -> bool {
                     path == other_path
                         && (entry.kind, entry.permissions, entry.modified)
                             == (other.kind, other.permissions, other.modified)
+                        && entry.data_file == other.data_file
                         && (entry.kind == EntryKind::File || entry.contents == other.contents)
                 },
             )

@@ -219,6 +219,15 @@ impl Call<'_> {
                 }
                 _ => false,
             },
+            // The state may decide which further arguments a call must have.
+            (FailureKind::Fault(Fault::Precondition), _)
+                if matches!(
+                    step.action,
+                    Action::Call { further: Some(_), has_preconditions: true, .. }
+                ) =>
+            {
+                true
+            }
             // Arithmetic on any number may overflow or divide by zero.
             (FailureKind::Fault(fault), _) => {
                 has_other_number && fault.category() != cfa::Category::Memory

@@ -1,18 +1,28 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The arguments of a call in a scenario, and which of them are inputs.
 
-use c_harness::signature::{Meaning, Signature};
+use std::ops::Range;
+
+use c_harness::signature::{BytesMember, Meaning, Parameter, Signature};
+use cfa::types::{Kind, Type};
 use cfa_vm::Address;
 use test_case::{Base, Bound, Class, Form, Input, Value};
 
 use super::{Builder, Placed, depends_on_state};
 use crate::callees;
 use crate::forms::{self, Buffer, Passed, Reliance};
-use crate::log::{Call, Operand, Slot, Source, Use};
+use crate::log::{Call, Operand, Source, Use};
 use crate::scenarios::Facts;
 
-/// The fewest bytes in a structure for which an equal number beside the pointer is taken to be their length.
-const LEAST_MEASURED: usize = 2;
+/// Bytes to which a member of a structure of the test points.
+struct Held<'c> {
+    holder: &'c Use,
+    own: &'c Use,
+    address: Address,
+    input: Input,
+    /// The members that have their number, as bytes of the holder.
+    lengths: Vec<Range<usize>>,
+}
 
 /// The pointer to the bytes that the parameter at a `position` reads, with the use of their object.
 fn text<'c>(
@@ -25,8 +35,11 @@ fn text<'c>(
         // The text of a variadic function tends to say what its further arguments are.
         _ if signature.is_variadic => return None,
         Meaning::Bytes { .. } => (argument, parameter.ty.target()?),
-        Meaning::Cursor => {
-            let view = &call.use_of(argument)?.view;
+        // With a count, it is an array of strings.
+        Meaning::Cursor
+            if parameter.measure.is_none_or(|at| signature.parameters[at].ty.is_pointer()) =>
+        {
+            let view = &call.use_of(argument).filter(|it| it.view.slots.len() == 1)?.view;
             let slot = view
                 .slots
                 .iter()
@@ -40,63 +53,74 @@ fn text<'c>(
     let is_input = match (target.qualifiers.constant, parameter.meaning) {
         (_, Meaning::Cursor) => is_read && !own.is_written,
         (true, _) => {
-            target.kind != cfa::types::Kind::Void
-                || parameter.measure.is_some()
-                || call.is_of_c_library
+            target.kind != Kind::Void || parameter.measure.is_some() || call.is_of_c_library
         }
         (false, _) => {
             is_read
                 && !own.view.has_bytes_of_library
-                && (target.kind != cfa::types::Kind::Void || parameter.measure.is_some())
+                && (target.kind != Kind::Void || parameter.measure.is_some())
         }
     };
     is_input.then_some((pointer, own))
 }
 
-/// The bytes to which a structure of the test points, and the offset and the size of the member with their number.
-fn held_text<'c>(
-    facts: &Facts,
-    call: &'c Call,
-    holder: &Use,
-    slot: &Slot,
-) -> Option<(&'c Use, usize, (usize, usize))> {
-    let own = call.use_of(&slot.value).filter(|it| !it.is_name && it.view.slots.is_empty())?;
-    let object = &facts.log.objects[own.view.object];
-    let is_first_use = !holder.view.has_bytes_of_library || own.is_read_first == Some(true);
-    if own.is_written
-        || own.view.written.is_empty()
-        || object.is_written_by_library
-        || !is_first_use
-    {
-        return None;
-    }
-    let rest = own.view.rest(slot.value.bits, object.size);
-    let lengths = [Some(rest.len()), rest.iter().position(|&byte| byte == 0)];
-    let (start, end) = (slot.range.start, slot.range.end);
-    let members = [
-        (end, 8),
-        (end, 4),
-        (start.wrapping_sub(8), 8),
-        (start.wrapping_sub(8), 4),
-        (start.wrapping_sub(4), 4),
-    ];
-    members.into_iter().filter(|(offset, _)| *offset < end + 8).find_map(|(offset, size)| {
-        let count = holder.view.number(offset, size)? as usize;
-        (count >= LEAST_MEASURED && lengths.contains(&Some(count))).then_some((
+/// The bytes that a `call` is to read through the members of its arguments.
+fn held_texts<'c>(facts: &Facts, call: &'c Call, signature: &Signature) -> Vec<Held<'c>> {
+    let of_member = |parameter: &Parameter, argument: &Operand, member: &BytesMember| {
+        let holder = call.use_of(argument)?;
+        let (view, start) = (&holder.view, (argument.bits - holder.view.address) as usize);
+        let pointer = &view.slots.iter().find(|it| it.range.start == start + member.offset)?.value;
+        let own = call
+            .use_of(pointer)
+            .filter(|it| !it.is_name && !it.is_written && it.view.slots.is_empty())?;
+        let object = &facts.log.objects[own.view.object];
+        let is_new = !view.has_bytes_of_library || own.is_read_first == Some(true);
+        if own.view.written.is_empty() || object.is_written_by_library || !is_new {
+            return None;
+        }
+        let rest = own.view.rest(pointer.bits, object.size);
+        let text = rest.iter().position(|&byte| byte == 0);
+        let mut lengths =
+            Vec::from_iter(member.lengths.iter().map(|it| start + it.start..start + it.end));
+        let value = |it: &Range<usize>| view.number(it.start, it.len()).unwrap_or(0) as usize;
+        let (count, bound) = match lengths.first().map(value) {
+            Some(count @ 1..) if count == rest.len() || Some(count) == text => {
+                (count, Bound::Length)
+            }
+            // The strings of a table are the programmer's.
+            None if parameter.ty.target()?.qualifiers.constant
+                && view.slots.len() <= parameter.members.len() =>
+            {
+                (text.filter(|_| own.is_read_first == Some(true))?, Bound::Terminator)
+            }
+            _ => return None,
+        };
+        lengths.retain(|it| value(it) > 0);
+        let surplus = usize::from(bound == Bound::Terminator);
+        let form = Form::Bytes { least: 0, most: Form::MAX_BYTES.max(count), surplus, bound };
+        let input = Input { name: member.name.clone(), original: rest[..count].into(), form };
+        lengths.iter().all(|it| value(it) == count).then_some(Held {
+            holder,
             own,
-            count,
-            (offset, size),
-        ))
-    })
+            address: pointer.bits,
+            input,
+            lengths,
+        })
+    };
+    let pairs = signature.parameters.iter().zip(&call.arguments);
+    let members = pairs.flat_map(|(parameter, argument)| {
+        parameter.members.iter().map(move |it| (parameter, argument, it))
+    });
+    members
+        .filter_map(|(parameter, argument, member)| of_member(parameter, argument, member))
+        .collect()
 }
 
 /// Whether a `call` gets bytes that may be varied.
 pub(in crate::scenarios) fn has_text(facts: &Facts, call: &Call) -> bool {
     let Some(signature) = &call.signature else { return false };
-    let mut slots =
-        call.uses.iter().flat_map(|holder| holder.view.slots.iter().map(move |it| (holder, it)));
     (0..signature.parameters.len()).any(|position| text(call, signature, position).is_some())
-        || slots.any(|(holder, slot)| held_text(facts, call, holder, slot).is_some())
+        || !held_texts(facts, call, signature).is_empty()
 }
 
 /// Whether a `call` gets a number that may be varied.
@@ -106,16 +130,23 @@ pub(in crate::scenarios) fn has_number(facts: &Facts, call: &Call) -> bool {
 
 fn number(facts: &Facts, call: &Call, position: usize) -> Option<Input> {
     let (signature, argument) = (call.signature.as_ref()?, &call.arguments[position]);
-    // Beside bytes, a number may tell how many there are, or what they mean.
-    let has_bytes =
+    // Beside an array, a number may tell how many elements there are, or what they mean.
+    let has_array =
         signature.parameters.iter().zip(&call.arguments).any(|(parameter, argument)| {
-            matches!(parameter.meaning, Meaning::Bytes { .. })
-                && parameter.measure.is_none()
-                && argument.bits != 0
-                && !parameter
-                    .ty
-                    .target()
-                    .is_some_and(|it| it.is_character() && it.qualifiers.constant)
+            let Some(target) = parameter.ty.target().filter(|_| parameter.measure.is_none()) else {
+                return false;
+            };
+            let is_end = signature
+                .parameters
+                .iter()
+                .any(|it| it.measure.is_some_and(|at| call.arguments[at].bits == argument.bits));
+            match call.use_of(argument) {
+                Some(own) if target.record().is_some() => {
+                    !facts.log.objects[own.view.object].is_written_by_library
+                }
+                Some(own) => !is_end && facts.log.objects[own.view.object].size > 8,
+                None => argument.bits != 0 && target.is_byte() && target.kind != Kind::Void,
+            }
         });
     let is_free = argument.source == Source::Constant && !argument.is_derived;
     let seen = facts.numbers.get(&(call.function.name.clone(), position));
@@ -123,7 +154,7 @@ fn number(facts: &Facts, call: &Call, position: usize) -> Option<Input> {
         signature,
         position,
         argument.bits as i64,
-        seen.filter(|_| is_free && !has_bytes && !signature.is_variadic)?,
+        seen.filter(|_| is_free && !has_array && !signature.is_variadic)?,
     )
 }
 
@@ -165,34 +196,15 @@ impl Builder<'_> {
             let index = self.place_input(pointer.bits, own, input)?;
             lengths.extend(length.map(|at| (at, index)));
         }
-        for holder in call
-            .uses
-            .iter()
-            .filter(|_| self.is_varied && self.reliance < Reliance::Size)
-            .collect::<Vec<_>>()
-        {
-            for slot in &holder.view.slots {
-                let Some((own, count, member)) = held_text(self.facts, call, holder, slot) else {
-                    continue;
-                };
-                let surplus = usize::from(self.reliance > Reliance::Bounds);
-                let form = Form::Bytes {
-                    least: 0,
-                    most: Form::MAX_BYTES.max(count),
-                    surplus,
-                    bound: Bound::Length,
-                };
-                let original = own
-                    .view
-                    .rest(slot.value.bits, self.facts.log.objects[own.view.object].size)[..count]
-                    .into();
-                let index = self.place_input(
-                    slot.value.bits,
-                    own,
-                    Input { name: "data".into(), original, form },
-                )?;
-                held.push((holder.view.object, member, index));
+        let may_resize = self.is_varied && self.reliance < Reliance::Size;
+        for mut text in held_texts(self.facts, call, signature).into_iter().filter(|_| may_resize) {
+            if let Form::Bytes { surplus, .. } = &mut text.input.form {
+                *surplus |= usize::from(self.reliance > Reliance::Bounds);
             }
+            let index = self.place_input(text.address, text.own, text.input)?;
+            held.extend(
+                text.lengths.into_iter().map(|bytes| (text.holder.view.object, bytes, index)),
+            );
         }
         self.fill_objects(call, signature, &held, is_later)?;
         let types = signature.parameters.iter().map(|it| callees::class(&it.ty));
@@ -242,7 +254,7 @@ impl Builder<'_> {
     }
 
     /// Whether C takes the pointer in `argument` for one of a type, without a cast.
-    fn fits(&self, argument: &Operand, ty: Option<&cfa::types::Type>) -> bool {
+    fn fits(&self, argument: &Operand, ty: Option<&Type>) -> bool {
         let (Source::Result(position), Some(ty)) = (&argument.source, ty) else {
             return ty.is_none();
         };

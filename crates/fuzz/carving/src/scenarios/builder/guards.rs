@@ -6,7 +6,7 @@
 
 use std::collections::BTreeSet;
 
-use c_harness::signature::Purpose;
+use c_harness::signature::{Meaning, Purpose};
 use cfa::types::Kind;
 use rustc_hash::FxHashMap;
 use test_case::{Base, Class, Guard, Step};
@@ -25,7 +25,8 @@ pub(super) struct Guards {
     /// The same for the call that has initialised each object of the test; `None` if that call is left out.
     initialisers: FxHashMap<Handle, Option<BTreeSet<Guard>>>,
     /// The queries of kinds and counts, each with the pointer that it has asked about.
-    queries: Vec<(Base, BTreeSet<Guard>)>,
+    kinds: Vec<(Base, BTreeSet<Guard>)>,
+    counts: Vec<(Base, BTreeSet<Guard>)>,
     /// The objects of the test that the latest change has initialised, and whether it may have moved an ownership.
     latest: (Vec<Handle>, bool),
 }
@@ -70,9 +71,14 @@ impl Guards {
         let is_same = |base: &Base| {
             bases.contains(&base) || *base == Base::Zero && involved.taken == [Handle::Global]
         };
-        needed.extend(self.queries.iter().filter(|(base, _)| is_same(base)).flat_map(|it| &it.1));
-
         let signature = record.call().and_then(|it| it.signature.as_ref());
+        let needs_element = signature.is_none_or(|it| {
+            it.purpose == Purpose::Element
+                || it.parameters.iter().any(|it| matches!(it.meaning, Meaning::Position { .. }))
+        });
+        let queries = self.kinds.iter().chain(self.counts.iter().filter(|_| needs_element));
+        needed.extend(queries.filter(|(base, _)| is_same(base)).flat_map(|it| &it.1));
+
         let is_enumeration = signature.is_some_and(|it| matches!(it.result.kind, Kind::Enum(..)));
         let class = step
             .result
@@ -105,10 +111,10 @@ impl Guards {
                 self.note_status(&with_own(true), false);
             }
             (Operation::Load { tells_kind: true, .. }, _) | (_, Some(Purpose::Kind)) => {
-                self.queries.push((asked, with_own(true)));
+                self.kinds.push((asked, with_own(true)));
             }
             (_, Some(Purpose::Count)) if class != Some(Class::Pointer) => {
-                self.queries.push((asked, with_own(false)))
+                self.counts.push((asked, with_own(false)))
             }
             _ => {}
         }

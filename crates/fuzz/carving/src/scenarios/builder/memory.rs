@@ -11,8 +11,8 @@ use crate::log::{Call, ObjectId, Source, Use};
 /// The most bytes other than zeros that a scenario writes into one object for one call.
 const MAX_WRITTEN: usize = 1 << 16;
 
-/// A member that has the length of an input: its object, its offset and size, and the position of the input.
-pub(super) type HeldLength = (ObjectId, (usize, usize), usize);
+/// A member that has the length of an input: its object, its bytes, and the position of the input.
+pub(super) type HeldLength = (ObjectId, std::ops::Range<usize>, usize);
 
 impl Builder<'_> {
     /// The input that includes an `address`, or ends there, with the start of its original bytes.
@@ -143,7 +143,7 @@ impl Builder<'_> {
             }
         }
         for slot in &view.slots {
-            let is_length = held.iter().any(|it| it.1.0 == slot.range.start);
+            let is_length = held.iter().any(|it| it.1.start == slot.range.start);
             if is_later && slot.value.is_derived && !is_length {
                 return None;
             } else if is_length || slot.value.source == Source::Unknown {
@@ -158,7 +158,8 @@ impl Builder<'_> {
                 self.stored_value(&slot.value)?;
             }
         }
-        for &&(_, (offset, size), input) in &held {
+        for (_, bytes, input) in held {
+            let (offset, size, input) = (bytes.start, bytes.len(), *input);
             let value = Value {
                 base: Base::Length(input),
                 offset: 0,
