@@ -50,10 +50,11 @@ struct Claimant<'p, 'r> {
 }
 
 impl Claimant<'_, '_> {
-    /// Whether it is a whole program, of which no version has been verified.
+    /// Whether it is a whole program, of which no version has been verified. For a unit test, one run is enough.
     fn needs_first_analysis(&self) -> bool {
         !self.claim.is_strict
             && self.proof.is_whole_program()
+            && !self.proof.is_unit_test()
             && self.profile.as_ref().is_none_or(|it| it.is_only_read)
     }
 }
@@ -116,7 +117,7 @@ impl<'r> Comparison<'r> {
         // Of equals, a real caller shows more than a driver, and a small program has more time left after loading.
         claimants.sort_by_key(|Claimant { claim, proof, .. }| {
             (
-                Reverse((claim.reached, claim.in_use.len())),
+                Reverse((claim.reached, claim.takes_input, claim.in_use.len())),
                 claim.has_driver,
                 claim.size,
                 &proof.name,

@@ -64,6 +64,8 @@ pub struct Profile {
     pub is_clean: bool,
     /// False for a test or an example in which no other input has reached other code, so that its values seem fixed.
     pub takes_input: bool,
+    /// Whether it is a unit test, which takes input for the functions that it reaches.
+    pub is_unit_test: bool,
     /// Whether it is a library with a guessed driver.
     pub has_driver: bool,
     /// Whether no version has been verified, so that only the files are known.
@@ -78,14 +80,15 @@ impl Profile {
         affected: impl Iterator<Item = (Place, &'a str)>,
     ) -> Claim {
         let in_use = Vec::from_iter(affected.filter(|(_, name)| !self.uncalled.contains(*name)));
+        let reached = in_use.iter().filter(|(_, name)| self.reached.contains(*name)).count();
         Claim {
             changed,
-            reached: in_use.iter().filter(|(_, name)| self.reached.contains(*name)).count(),
+            reached,
             in_use: in_use.into_iter().map(|(place, _)| place).collect(),
             has_driver: self.has_driver,
             size: self.files.len(),
             is_strict: self.is_clean,
-            takes_input: self.takes_input,
+            takes_input: if self.is_unit_test { reached > 0 } else { self.takes_input },
             ..Claim::default()
         }
     }

@@ -294,7 +294,11 @@ impl Summary {
             judgement: judgements.iter().copied().max().unwrap_or_default(),
             lines: Some(ChangedLines { deleted, ..self.changed_lines(new, &changed) }),
             remarks: self.remarks().filter(|text| !old.remarks.contains(&gist(text))).collect(),
-            fixed_violations: obsolete.iter().filter(is_violation).count(),
+            fixed_violations: obsolete
+                .iter()
+                .filter(is_violation)
+                .filter(|_| !self.lacks_checks)
+                .count(),
             edited,
             ..Change::default()
         };
@@ -363,11 +367,12 @@ impl Summary {
             let coverage = self.runs.as_ref().and_then(|runs| runs.files.get(file));
             coverage.and_then(|it| it.lines.get(line)).is_some_and(|&count| count > 0)
         };
+        let is_unit_test = self.runs.as_ref().is_some_and(|it| it.is_unit_test);
         let mut counts = ChangedLines::default();
         for line in changed.iter().map(|&row| &new.lines[row]) {
             let checks =
                 by_line.get(&Some((&*line.file, line.number))).map_or(&[][..], Vec::as_slice);
-            let is_open = checks.iter().any(|check| check.doubt().is_some());
+            let is_open = checks.iter().any(|check| is_unit_test || check.doubt().is_some());
             if checks.iter().any(|check| check.violation().is_some()) {
                 counts.violated += 1;
             } else if !is_open && line.proof.is_some() {

@@ -135,6 +135,8 @@ pub struct Runs {
     pub samples: Vec<SampleResult>,
     /// The coverage of each file. What a run has reached has the count 1.
     pub files: BTreeMap<String, FileCoverage>,
+    /// Whether the program is a unit test, whose proofs hold only for its own values.
+    pub is_unit_test: bool,
 }
 
 impl Runs {

@@ -180,7 +180,7 @@ impl OldProgram {
             let mut lowered = None;
             match &self.alone {
                 Some(function) => {
-                    lowered = lower_alone(&self.version.input, function, &self.installed)
+                    lowered = lower_alone(&self.version.input, function, &self.installed, |_| ())
                 }
                 None => {
                     self.version.link(|Linkable { linked, .. }| {

@@ -7,6 +7,7 @@
 //! | `dispatch` | loads the program, and does what the request asks for |
 //! | `head_start` | the runs of a large program before it is loaded for proofs |
 //! | `analysis`, `conclusion` | decides the checks; makes the result |
+//! | `reach` | the functions that a unit test enters, before any analysis |
 //! | `reuse` | what is taken from the cache, and left there |
 
 mod analysis;
@@ -14,6 +15,7 @@ mod conclusion;
 mod dispatch;
 mod head_start;
 pub(crate) mod preparation;
+mod reach;
 pub(crate) mod reading;
 mod reuse;
 

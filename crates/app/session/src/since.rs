@@ -269,8 +269,12 @@ impl Finder<'_> {
         let profile = match kept.map(|it| it.profile).or_else(latest) {
             Some(profile) => profile,
             None => {
-                let profile = match self.account.exempt(|| self.result(old, checkout, first)) {
-                    Ok(Ok(result)) => result.profile,
+                let learn = || match claim::profile_of_unit_test(self.session) {
+                    Some(profile) => Ok(Ok(profile)),
+                    None => Ok(self.result(old, checkout, first)?.map(|it| it.profile)),
+                };
+                let profile = match self.account.exempt(learn) {
+                    Ok(Ok(profile)) => profile,
                     Ok(Err(error)) => return Ok(Err(error)),
                     // Other programs may check the change without this one, which is too large for the limit.
                     Err(Failure::Limit(_)) => claim::profile_of_text(self.session),

@@ -113,6 +113,17 @@ impl Verifier {
         (Cx::new(Box::new(meter.attach()), cancel.clone()), meter)
     }
 
+    /// The functions that the unit test of a `plan` enters as it is, within so many `steps`.
+    pub fn reached_functions(
+        &self,
+        plan: &algo_fuzz::Plan,
+        steps: steps::Steps,
+        cancel: &CancelToken,
+    ) -> std::collections::BTreeSet<Arc<str>> {
+        let (cx, _meter) = self.start(cancel);
+        algo_fuzz::reached_functions(&cx.share(steps), plan)
+    }
+
     /// Runs only the campaign of a `plan`, for at most so many `steps`. Returns its first finding that `is_wanted`.
     ///
     /// # Errors

@@ -69,8 +69,8 @@ pub(crate) struct Context {
     pub(crate) records: Records,
     pub(crate) dictionary: Dictionary,
     pub(crate) aims: Aims,
-    /// The runs of a unit test as it is. They are cut into scenarios.
-    pub(crate) test_runs: Vec<Rc<TestCase>>,
+    /// The runs of a unit test as it is, each with its work. They are cut into scenarios.
+    pub(crate) test_runs: Vec<(Rc<TestCase>, u64)>,
     is_unit_test: bool,
     /// `None` unless the program chooses nondeterministic values.
     pub(crate) values: Option<ValueMutator>,

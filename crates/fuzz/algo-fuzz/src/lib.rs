@@ -37,6 +37,7 @@
 //! | `generation`, `restarts`, `margins` | for nondeterministic values: random ones; the lengths of runs; near misses |
 //! | `modelled`, `replay`, `engine` | runs on the models of the library; their paths; the engine of a search |
 //! | `minimisation` | makes the test case of a failure small |
+//! | `reach` | the functions that a unit test enters as it is |
 //! | `report` | what the user is told |
 
 mod aims;
@@ -62,6 +63,7 @@ mod modelled;
 mod mutation;
 mod origins;
 mod probes;
+mod reach;
 mod replay;
 mod report;
 mod restarts;
@@ -83,6 +85,7 @@ pub use campaign::{Campaign, Discoveries};
 pub use engine::{Fuzzer, FuzzerOptions, sample_runs};
 pub use findings::{Change, OldVersion};
 pub use minimisation::minimise_iterations;
+pub use reach::reached_functions;
 pub use replay::Transcript;
 pub use report::{
     Finding, FunctionCoverage, RecordedRuns, Report, SampleRun, ScheduleNeed, Severity,

@@ -109,17 +109,22 @@ impl Facts {
 }
 
 impl Scenarios {
-    /// Runs a unit test on `case` for at most `max_work` instructions, and records its calls.
+    /// Runs a unit test on `case` for at most `max_work` instructions, and records its calls. If it `is_long`, its
+    /// long loops are left early.
     pub fn record(
         process: &mut Process,
         options: &Options,
         interface: &Arc<Interface>,
         case: &Rc<TestCase>,
         max_work: u64,
+        is_long: bool,
     ) -> Self {
         let recorder =
             Rc::new(RefCell::new(Recorder::new(process.machine().code(), options, interface)));
-        let ending = process.run_with(recorder.clone(), case, max_work);
+        let ending = match is_long {
+            true => process.run_in_haste(Some(recorder.clone()), case, max_work, None),
+            false => process.run_with(recorder.clone(), case, max_work),
+        };
         let mut recorder = recorder.borrow_mut();
         let (covered, without_text) = Default::default();
         Self {

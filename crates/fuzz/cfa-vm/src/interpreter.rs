@@ -216,7 +216,7 @@ impl Machine {
     /// Completes the call instruction at `call`: stores `value` in its result register and
     /// increments its coverage counter. Returns the position of the next instruction.
     #[inline(always)]
-    fn finish_call(&mut self, code: &Code, call: Pc, value: u64) -> Pc {
+    pub(crate) fn finish_call(&mut self, code: &Code, call: Pc, value: u64) -> Pc {
         let (result, value, counter): (Register, u64, Counter) =
             match code.instructions[call.index()] {
                 Instruction::Call { result, counter, .. } => (result, value, counter),

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Runs a program on test cases: its start and its end.
 
+mod haste;
 mod snapshots;
 mod surroundings;
 mod varied_runs;

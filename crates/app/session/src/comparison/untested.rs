@@ -9,7 +9,7 @@ use std::sync::Arc;
 
 use algo_fuzz::{Finding, Plan};
 use baseline::{Correspondence, is_auxiliary};
-use c_load::{Entry, EntryOptions, Failure, Input, LoadingStage};
+use c_load::{Entry, EntryOptions, Failure, Input, Linkable, LoadingStage};
 use cfa_c::link::Kept;
 use cfa_c::{Executable, InstalledAddresses};
 use report::change::Untested;
@@ -36,11 +36,12 @@ pub(crate) struct Alone {
     pub(super) finding: Option<Arc<Finding>>,
 }
 
-/// The executable in which the harness of a `function` of the `input` runs.
+/// The executable in which the harness of a `function` of the `input` runs. It lets `look` see the linked program.
 pub(crate) fn lower_alone(
     input: &Input,
     function: &str,
     installed: &InstalledAddresses,
+    mut look: impl FnMut(&Linkable<'_>),
 ) -> Option<Executable> {
     let (options, mut lowered) =
         (cfa::Options { entry: function.into(), ..input.options.clone() }, None);
@@ -49,6 +50,7 @@ pub(crate) fn lower_alone(
             Entry::new(input, parsed, EntryOptions { is_named: true, ..EntryOptions::default() })?;
         entry.load(Kept::Reachable, false, |stage| {
             if let LoadingStage::Linked(it) = stage {
+                look(it);
                 lowered =
                     cfa_c::lower_executable(&it.linked, concrete_libc::provides, installed).ok();
             }
@@ -143,7 +145,7 @@ impl Session {
         testing: &Testing,
     ) -> Option<Option<Arc<Finding>>> {
         let installed = self.input.libraries.defined().cloned().unwrap_or_default();
-        let executable = lower_alone(&self.input, function, &installed)?;
+        let executable = lower_alone(&self.input, function, &installed, |_| ())?;
         let Plan { options, .. } = &testing.plan;
         let options =
             concrete_libc::Options { libraries: options.libraries.clone(), ..Default::default() };

@@ -132,7 +132,7 @@ impl Session {
     }
 
     /// What the fuzzer needs in order to vary the calls of a program that is `linkable`.
-    fn varied_calls(&self, linkable: &Linkable<'_>, caller: Caller) -> Calls {
+    pub(super) fn varied_calls(&self, linkable: &Linkable<'_>, caller: Caller) -> Calls {
         let (Linkable { sources, options, linked, .. }, tests) = (linkable, &self.request.tests);
         let may_be_test =
             caller == Caller::Startup && options.entry == "main" && !tests.no_unit_test;

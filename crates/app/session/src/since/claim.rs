@@ -40,9 +40,16 @@ pub(super) fn profile_of_text(session: &Session) -> Profile {
     Profile {
         files,
         has_driver,
-        takes_input: has_driver || !is_test || session.request.tests.unit_test,
+        takes_input: has_driver || !is_test,
+        is_unit_test: session.request.tests.unit_test,
         ..Profile::default()
     }
+}
+
+/// The profile of the program of a `session` after one run, if it is a unit test.
+pub(super) fn profile_of_unit_test(session: &Session) -> Option<Profile> {
+    let profile = Some(profile_of_text(session)).filter(|it| it.is_unit_test)?;
+    Some(Profile { reached: session.reached_functions()?, ..profile })
 }
 
 /// Leaves the files of the program of `session` in the cache, unless that has the profile of a run.

@@ -51,6 +51,7 @@ impl Results<'_> {
             count: report.runs,
             samples: self.sample_results(samples, report, summary),
             files: self.coverage(report),
+            is_unit_test: report.scenarios > 0 || self.request.tests.unit_test,
         };
         samples.describe_recordings(report, summary);
         let tests = &self.request.tests;

@@ -134,7 +134,7 @@ impl Context {
         }
         let process = &self.executor.complete;
         if is_given && self.test_runs.len() < MAX_TEST_RUNS {
-            self.test_runs.push(Rc::clone(case));
+            self.test_runs.push((Rc::clone(case), process.work_from_start()));
         }
         if matches!(origin, Origin::Start | Origin::Recorded) {
             self.records.test_ending.get_or_insert(ending.clone());

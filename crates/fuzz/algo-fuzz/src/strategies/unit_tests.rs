@@ -18,6 +18,8 @@ use crate::{Plan, Report};
 /// Carving gets `FIRST_STEPS`, and one in `SHARE` steps of the campaign.
 const SHARE: u32 = 2;
 const FIRST_STEPS: Steps = Steps::giga(2);
+/// A test with more instructions may have more calls than can be recorded.
+const LONG_WORK: u64 = 20_000_000;
 
 pub(super) struct UnitTests {
     interface: Arc<Interface>,
@@ -49,9 +51,14 @@ impl UnitTests {
         let watch = Stopwatch::start();
         if self.current.is_some() {
             self.try_scenarios(context);
-        } else if let Some(case) = context.test_runs.get(self.recorded) {
+        } else if let Some((case, work)) = context.test_runs.get(self.recorded) {
             let (process, options) = (&mut context.executor.complete, &context.executor.options);
-            let scenarios = Scenarios::record(process, options, &self.interface, case, FIRST_WORK);
+            let is_long = *work > LONG_WORK;
+            let scenarios =
+                Scenarios::record(process, options, &self.interface, case, FIRST_WORK, is_long);
+            if is_long && self.recorded == 0 {
+                context.records.test_ending = Some(scenarios.ending.clone());
+            }
             charge_rest(scenarios.work, watch);
             self.recorded += 1;
             self.current = Some((scenarios, false));
@@ -82,7 +89,7 @@ impl UnitTests {
             && let Some((_, false)) = self.current.take()
         {
             // The test is then a program like any other.
-            let case = Rc::clone(&context.test_runs[self.recorded - 1]);
+            let case = Rc::clone(&context.test_runs[self.recorded - 1].0);
             context.examine(case, FIRST_WORK, Origin::Carved);
         }
     }

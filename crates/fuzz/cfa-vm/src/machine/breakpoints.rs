@@ -59,6 +59,16 @@ impl Machine {
         Ok(())
     }
 
+    /// Lets the paused activation return 0 at once, unless the library has called it.
+    pub fn return_early(&mut self) {
+        if let Some(call) = self.frame().call
+            && self.state.frames.len() > self.state.threads.floor() + 1
+        {
+            self.pop_frame();
+            self.state.pc = Some(self.finish_call(&std::sync::Arc::clone(&self.code), call, 0));
+        }
+    }
+
     /// Fails with [`Stop::Paused`] if the interpreter has halted at the breakpoint.
     pub(crate) fn pause_at_breakpoint(&mut self) -> Result<(), Stop> {
         if matches!(self.breakpoint, Breakpoint::Hit) {

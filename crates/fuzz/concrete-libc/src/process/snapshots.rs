@@ -290,7 +290,7 @@ impl Process {
     }
 
     /// Removes the breakpoint. Returns whether the run with this `status` has paused there.
-    fn has_reached_breakpoint(&mut self, status: &Result<u64, Stop>) -> bool {
+    pub(super) fn has_reached_breakpoint(&mut self, status: &Result<u64, Stop>) -> bool {
         self.machine.remove_breakpoint() && *status == Err(Stop::Paused) && self.libc.is_alone()
     }
 
