@@ -100,6 +100,21 @@ fn the_guide_for_finding_bugs() {
 }
 
 #[test]
+fn the_guide_for_unit_tests() {
+    check_in("unit-test", include_str!("../../../docs/guides/unit-tests.md"));
+}
+
+#[test]
+fn what_unit_tests_pass_into_their_libraries() {
+    check_in("unit-test", include_str!("unit-tests.md"));
+}
+
+#[test]
+fn searches_from_a_change() {
+    check_in("unit-test", include_str!("since-states.md"));
+}
+
+#[test]
 fn the_guide_for_firmware() {
     if crate::targets::compiler("arm-none-eabi-gcc").is_some() {
         check_in("firmware", include_str!("../../../docs/guides/firmware.md"));

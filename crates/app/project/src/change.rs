@@ -117,7 +117,11 @@ impl<'r> Comparison<'r> {
         // Of equals, a real caller shows more than a driver, and a small program has more time left after loading.
         claimants.sort_by_key(|Claimant { claim, proof, .. }| {
             (
-                Reverse((claim.reached, claim.takes_input, claim.in_use.len())),
+                Reverse((
+                    claim.reached,
+                    claim.takes_input || claim.is_varied_test,
+                    claim.in_use.len(),
+                )),
                 claim.has_driver,
                 claim.size,
                 &proof.name,
@@ -134,11 +138,16 @@ impl<'r> Comparison<'r> {
         self.budget().waiting = needed.iter().map(|it| it.claim.weight()).sum();
         let at_once = self.pool.jobs().min(needed.len());
         // The running programs may leave some of their shares.
-        let run_or_defer =
-            |it: Claimant<'p, 'r>| match it.claim.weight() > 0 && self.budget().is_spent() {
-                true => Either::Right(it),
-                false => Either::Left(self.run(it, at_once)),
-            };
+        let done = Mutex::new(Cover::default());
+        let done = || done.lock().expect("no thread panics");
+        let run_or_defer = |it: Claimant<'p, 'r>| {
+            if it.claim.weight() > 0 && self.budget().is_spent() || done().includes(&it.claim) {
+                return Either::Right(it);
+            }
+            let (claim, outcome) = self.run(it, at_once);
+            done().add_outcome(&claim, &outcome);
+            Either::Left((claim, outcome))
+        };
         let results = self.pool.map(needed, |it| &it.proof.name, run_or_defer);
         let (ended, deferred): (Vec<_>, Vec<_>) = results.into_iter().partition_map(|it| it);
         finished.extend(ended);
@@ -161,7 +170,7 @@ impl<'r> Comparison<'r> {
                 Either::Right(claimant) => finished.push(self.run(claimant, 1)),
             }
         }
-        let checked = Cover::of(&finished);
+        let checked = Cover::of(&finished).with_unit_tests();
         let mut outcomes = Vec::new();
         for (claim, outcome) in finished {
             if outcome.lacks_time() && checked.includes(&claim) {

@@ -37,6 +37,8 @@ pub struct Claim {
     pub size: usize,
     /// Whether it [takes input](Profile::takes_input).
     pub takes_input: bool,
+    /// Whether it is a unit test that reaches all lines in use.
+    pub is_varied_test: bool,
     /// Whether its code is that of the revision, so that it needs no time.
     pub is_unchanged: bool,
     /// Whether each new open check fails the comparison.
@@ -64,7 +66,7 @@ pub struct Profile {
     pub is_clean: bool,
     /// False for a test or an example in which no other input has reached other code, so that its values seem fixed.
     pub takes_input: bool,
-    /// Whether it is a unit test, which takes input for the functions that it reaches.
+    /// Whether it is a unit test, whose calls of its library are varied.
     pub is_unit_test: bool,
     /// Whether it is a library with a guessed driver.
     pub has_driver: bool,
@@ -81,6 +83,7 @@ impl Profile {
     ) -> Claim {
         let in_use = Vec::from_iter(affected.filter(|(_, name)| !self.uncalled.contains(*name)));
         let reached = in_use.iter().filter(|(_, name)| self.reached.contains(*name)).count();
+        let is_varied_test = self.is_unit_test && reached > 0 && reached == in_use.len();
         Claim {
             changed,
             reached,
@@ -88,7 +91,8 @@ impl Profile {
             has_driver: self.has_driver,
             size: self.files.len(),
             is_strict: self.is_clean,
-            takes_input: if self.is_unit_test { reached > 0 } else { self.takes_input },
+            takes_input: self.takes_input,
+            is_varied_test,
             ..Claim::default()
         }
     }
@@ -198,9 +202,13 @@ impl Estimates {
             claim(&Profile { takes_input: profile.takes_input, ..Profile::default() }, &|_| true)?;
         Some(match own {
             Some(own) if own.changed == whole.changed => own,
-            Some(own) => {
-                Claim { changed: whole.changed, in_use: whole.in_use, is_strict: false, ..own }
-            }
+            Some(own) => Claim {
+                changed: whole.changed,
+                in_use: whole.in_use,
+                is_strict: false,
+                is_varied_test: false,
+                ..own
+            },
             None => Claim { stands_by: true, ..whole },
         })
     }

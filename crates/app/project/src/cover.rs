@@ -3,6 +3,7 @@
 
 use std::collections::BTreeSet;
 
+use baseline::Judgement;
 use report::change::Place;
 
 use crate::claim::Claim;
@@ -15,6 +16,8 @@ pub(crate) struct Cover {
     in_use: BTreeSet<Place>,
     /// The lines in use of those that take input.
     varied: BTreeSet<Place>,
+    /// Those of the unit tests that reach them.
+    tested: BTreeSet<Place>,
     /// The changed lines that they contain, but do not analyse.
     missed: BTreeSet<Place>,
 }
@@ -26,19 +29,35 @@ impl Cover {
         self.missed.extend(missed.iter().cloned());
         self.changed.extend(claim.changed.iter().filter(is_seen).cloned());
         self.in_use.extend(claim.in_use.iter().filter(is_seen).cloned());
-        self.varied
-            .extend(claim.in_use.iter().filter(|it| claim.takes_input && is_seen(it)).cloned());
+        let seen = || claim.in_use.iter().filter(is_seen).cloned();
+        self.varied.extend(seen().filter(|_| claim.takes_input));
+        self.tested.extend(seen().filter(|_| claim.is_varied_test));
     }
 
     /// What those of the `finished` programs have analysed that have had enough time.
     pub(crate) fn of(finished: &[(Claim, Outcome<'_>)]) -> Self {
         let mut cover = Self::default();
-        for (claim, outcome) in finished.iter().filter(|(_, it)| !it.lacks_time()) {
-            if let Some(lines) = outcome.answer().and_then(|it| it.lines.as_ref()) {
-                cover.add(claim, &lines.not_analysed);
-            }
+        for (claim, outcome) in finished {
+            cover.add_outcome(claim, outcome);
         }
         cover
+    }
+
+    /// Adds what the program with a `claim` has analysed. A unit test that has found a violation needs no second opinion.
+    pub(crate) fn add_outcome(&mut self, claim: &Claim, outcome: &Outcome<'_>) {
+        let Some(answer) = outcome.answer().filter(|_| !outcome.lacks_time()) else { return };
+        if let Some(lines) = &answer.lines {
+            self.add(claim, &lines.not_analysed);
+        }
+        if claim.is_varied_test && answer.result == Judgement::Violated {
+            self.varied.extend(claim.in_use.iter().cloned());
+        }
+    }
+
+    /// The same for the programs that have had no time. A unit test may vary less than they would, but stands for them.
+    pub(crate) fn with_unit_tests(mut self) -> Self {
+        self.varied.append(&mut self.tested);
+        self
     }
 
     /// Whether the program with this `claim` may be left out. What holds in a program without input says little about

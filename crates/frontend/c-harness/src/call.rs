@@ -239,7 +239,8 @@ impl<'u, 'a> Callee<'u, 'a> {
     pub(crate) fn signature(&self, unit: usize) -> Option<Signature> {
         let roles = self.roles(&self.begin(Bounds::default(), 1).1).ok()?;
         let names = self.params.iter().map(|param| param.name);
-        let parameters = signature::parameters(self.unit, names, &self.slots(), &roles);
+        let body = self.unit.within(self.unit.ast.stmt_range(self.body));
+        let parameters = signature::parameters(self.unit, body, names, &self.slots(), &roles);
         Some(Signature {
             unit,
             offset: self.offset,

@@ -3,6 +3,7 @@
 
 use std::ops::Range;
 
+use c_syntax::Token;
 use c_syntax::ast::Item;
 use cfa::types::{Kind, Type};
 
@@ -150,9 +151,27 @@ impl Purpose {
     }
 }
 
-/// The parameters with these `names`, given what is known of them and their guessed `roles`.
+/// Whether an `if` or a conditional in a `body` compares the variable with this `name` with an upper bound.
+fn is_checked(body: &[Token<'_>], name: &str) -> bool {
+    let text = |at: usize| body.get(at).map_or("", |it| it.text);
+    let is_bound = |operator: usize, other: usize| {
+        matches!(text(operator), "<" | "<=" | ">" | ">=") && !matches!(text(other), "0" | "1" | "-")
+    };
+    let is_in_test = |at: usize| {
+        let is_start = |it: &&str| matches!(*it, "if" | "for" | "while" | ";" | "{" | "}");
+        let mut rest = body[at..].iter().map(|it| it.text).take_while(|it| !is_start(it));
+        body[..at].iter().rev().map(|it| it.text).find(is_start) == Some("if")
+            || rest.any(|it| it == "?")
+    };
+    let mut uses =
+        (2..body.len()).filter(|&at| text(at) == name && !matches!(text(at - 1), "." | "->"));
+    uses.any(|at| (is_bound(at - 1, at - 2) || is_bound(at + 1, at + 2)) && is_in_test(at))
+}
+
+/// The parameters with these `names` of the function with a `body`, given what is known of them and their guessed `roles`.
 pub(crate) fn parameters<'n>(
     unit: &Unit<'_>,
+    body: &[Token<'_>],
     names: impl Iterator<Item = &'n str>,
     slots: &[Slot],
     roles: &[Role],
@@ -165,7 +184,13 @@ pub(crate) fn parameters<'n>(
             _ => roles.iter().position(|other| *other == Role::End(position)),
         };
         let (ty, members) = (slot.ty.clone(), bytes_members(unit, &slot.ty));
-        Parameter { name: name.into(), ty, meaning: meaning(slot, role), measure, members }
+        Parameter {
+            name: name.into(),
+            ty,
+            meaning: meaning(slot, role, is_checked(body, name)),
+            measure,
+            members,
+        }
     };
     names.enumerate().map(parameter).collect()
 }
@@ -208,8 +233,7 @@ fn bytes_members(unit: &Unit<'_>, ty: &Type) -> Vec<BytesMember> {
     roles.iter().enumerate().filter_map(member).collect()
 }
 
-fn meaning(slot: &Slot, role: &Role) -> Meaning {
-    let is_checked = slot.usage == Usage::Compared;
+fn meaning(slot: &Slot, role: &Role, is_checked: bool) -> Meaning {
     let is_untyped = |target: &Type| target.kind == Kind::Void;
     match (slot.ty.target(), role) {
         (None, _) if slot.ty.integer().is_none() => Meaning::Other,

@@ -60,11 +60,12 @@ impl<'a> FunctionCasts<'a> {
         }
     }
 
-    /// Whether the address of the named function is converted to a pointer to a type like `ty`.
+    /// Whether the address of the named function is converted to a pointer to a type like `ty`. One without a
+    /// prototype may have any parameters in another declaration.
     pub fn has(&self, name: &str, ty: &FunctionType, records: &[Record]) -> bool {
         self.0.get(name).into_iter().flatten().any(|target| {
             let mut parts = target.params.iter().zip(&ty.params).chain([(&target.ret, &ty.ret)]);
-            target.params.len() == ty.params.len()
+            (target.unspecified || target.params.len() == ty.params.len())
                 && !parts.any(|(one, other)| disagree(one, other, records))
         })
     }

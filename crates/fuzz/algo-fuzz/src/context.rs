@@ -72,6 +72,8 @@ pub(crate) struct Context {
     /// The runs of a unit test as it is, each with its work. They are cut into scenarios.
     pub(crate) test_runs: Vec<(Rc<TestCase>, u64)>,
     is_unit_test: bool,
+    /// Whether it is one that [expects only its own inputs](Plan::has_only_own_inputs).
+    has_only_own_inputs: bool,
     /// `None` unless the program chooses nondeterministic values.
     pub(crate) values: Option<ValueMutator>,
     /// The random numbers of all strategies.
@@ -185,6 +187,7 @@ impl Context {
             aims: Aims::default(),
             test_runs: Vec::new(),
             is_unit_test: plan.is_unit_test(),
+            has_only_own_inputs: plan.has_only_own_inputs(),
             growths: 0,
             other_sizes: Share::one_in(mutants::OTHER_SIZES_SHARE),
             varied_operands: FxHashMap::default(),

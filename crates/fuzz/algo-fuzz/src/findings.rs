@@ -29,6 +29,8 @@ pub(crate) struct Findings {
     pub(crate) failed: FxHashMap<Symptom, bool>,
     /// The failures that have been reported with the arguments of an inner call.
     pub(crate) unlifted: FxHashSet<Symptom>,
+    /// The expectations of a unit test that are in `failed` without a finding, since only other inputs have failed them.
+    ignored: FxHashSet<Symptom>,
     /// `None` unless the campaign aims at a change.
     pub(crate) regressions: Option<Regressions>,
 }
@@ -40,6 +42,7 @@ impl Findings {
             pending: Vec::new(),
             failed: FxHashMap::default(),
             unlifted: FxHashSet::default(),
+            ignored: FxHashSet::default(),
             regressions,
         }
     }
@@ -48,6 +51,17 @@ impl Findings {
     pub(crate) fn is_known_as_new(&self, symptom: Symptom) -> bool {
         self.failed.get(&symptom) == Some(&false)
             && self.regressions.as_ref().is_none_or(|it| !it.inherited.contains(&symptom))
+    }
+
+    /// Notes the `failure` of an expectation of a unit test. It counts only if the input `is_given` by the test.
+    pub(crate) fn admits_expectation(&mut self, failure: &Failure, is_given: bool) -> bool {
+        let key = symptom(failure);
+        if is_given && self.ignored.remove(&key) {
+            self.failed.remove(&key);
+        } else if !is_given && self.failed.insert(key, false).is_none() {
+            self.ignored.insert(key);
+        }
+        is_given
     }
 
     /// Whether a `failure` in the run of `case` is worth a finding.

@@ -161,6 +161,11 @@ impl Plan {
         self.interface.unit_test.is_some()
     }
 
+    /// Whether it is one that expects only its own inputs, and its calls to succeed.
+    pub fn has_only_own_inputs(&self) -> bool {
+        self.interface.unit_test.as_ref().is_some_and(|it| !it.may_be_program)
+    }
+
     /// Whether the user has given test cases, or a test suite.
     pub fn has_samples(&self) -> bool {
         !self.samples.is_empty() || !self.recorded.is_empty()

@@ -122,8 +122,8 @@ pub struct Report {
     pub samples: Vec<SampleRun>,
     /// The runs of the recorded test cases.
     pub recorded: RecordedRuns,
-    /// The number of the scenarios that have been cut out of a unit test.
-    pub scenarios: usize,
+    /// For a unit test, the number of the scenarios that have been cut out of it.
+    pub scenarios: Option<usize>,
     /// How the first run of a unit test has ended, unless it is a sample.
     pub test_ending: Option<Ending>,
     /// What the runs have reached of each function that the program may call.

@@ -41,6 +41,8 @@ pub struct Interface {
 pub struct UnitTest {
     /// A digest of the test's translation units.
     pub digest: u64,
+    /// Whether only its name says that it is a test, and it takes input. It is then verified like any program too.
+    pub may_be_program: bool,
     /// The functions of the library that its users cannot call.
     pub private: BTreeSet<String>,
     /// Those that no header declares.

@@ -78,6 +78,8 @@ pub(crate) struct Effects {
     pub(crate) allocates: bool,
     pub(crate) reads_file: bool,
     pub(crate) calls_test: bool,
+    /// Whether it has executed an instruction that no earlier call has.
+    pub(crate) is_new: bool,
     /// Whether its result points to an object that it has made.
     pub(crate) makes_result: bool,
 }

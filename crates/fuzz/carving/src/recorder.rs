@@ -90,6 +90,8 @@ pub(crate) struct Recorder {
     pub(crate) log: Log,
     state: ProcessState,
     active: Option<ActiveCall>,
+    /// By its position, whether a call has executed an instruction.
+    is_executed: Vec<bool>,
     kept_bytes: usize,
     /// Whether nothing more is recorded.
     is_stopped: bool,
@@ -116,6 +118,7 @@ impl Recorder {
             log: Log::default(),
             state: ProcessState::default(),
             active: None,
+            is_executed: Vec::new(),
             kept_bytes: 0,
             is_stopped: false,
             work: 0,

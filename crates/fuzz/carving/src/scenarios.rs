@@ -5,12 +5,12 @@ mod builder;
 mod handles;
 mod slice;
 
-use std::cell::RefCell;
+use std::cell::{Cell, RefCell};
 use std::collections::BTreeSet;
 use std::rc::Rc;
 use std::sync::Arc;
 
-use c_harness::signature::Meaning;
+use c_harness::signature::{Meaning, Parameter};
 use concrete_libc::{Ending, Options, Process};
 use rustc_hash::{FxHashMap, FxHashSet};
 use test_case::{EntryKind, Part, Scenario, TestCase};
@@ -25,12 +25,17 @@ use crate::recorder::Recorder;
 
 /// The most scenarios of one function that vary only numbers, or only let its calls of the C library fail.
 const MAX_WITHOUT_TEXT: u32 = 6;
+/// The most scenarios of one function for calls that execute nothing new, nor do the `NEARBY` records after them.
+const MAX_REPEATED: u32 = 24;
+const NEARBY: usize = 4;
 /// The most instructions of a scenario.
 const MAX_WORK: u64 = 20_000_000;
 /// A recorded run is so many times slower.
 const SLOWDOWN: u64 = 5;
 /// The instructions that it takes to build a scenario, and to start its run.
 const BUILDING_WORK: u64 = 10_000;
+/// The same for each record that is looked at for a slice.
+const SCANNING_WORK: u64 = 20;
 /// The name under which a scenario runs.
 const PROGRAM: &[u8] = b"./reproducer";
 /// The ways in which a scenario is cut out, until one behaves like the test.
@@ -51,6 +56,8 @@ pub struct Scenarios {
     covered: FxHashSet<Position>,
     /// For each function, the number of its scenarios without a text.
     without_text: FxHashMap<Arc<str>, u32>,
+    /// The same for those that execute nothing new.
+    repeated: FxHashMap<Arc<str>, u32>,
     /// How the run has ended.
     pub ending: Ending,
     /// The instructions of all work so far.
@@ -62,16 +69,19 @@ struct Facts {
     interface: Arc<Interface>,
     log: Log,
     handles: Handles,
+    /// The number of the records that slices have looked at, and that are not charged yet.
+    scanned: Cell<u64>,
     /// The values of each integer parameter, by the function and the position.
     numbers: FxHashMap<(Arc<str>, usize), BTreeSet<i64>>,
-    /// The parameters of which some call has read a string up to its terminator.
-    strings: FxHashSet<(Arc<str>, usize)>,
+    /// For each parameter, the lengths of the strings that calls have read up to their terminators. Unless it points to
+    /// characters, they have read no further.
+    strings: FxHashMap<(Arc<str>, usize), BTreeSet<usize>>,
 }
 
 impl Facts {
     fn new(interface: &Arc<Interface>, log: Log) -> Self {
         let (mut numbers, mut strings) =
-            (FxHashMap::<_, BTreeSet<_>>::default(), FxHashSet::default());
+            (FxHashMap::<_, BTreeSet<_>>::default(), FxHashMap::<_, BTreeSet<_>>::default());
         for call in log.records.iter().filter_map(|it| it.call()) {
             let parameters = call.signature.iter().flat_map(|it| &it.parameters);
             for (position, (parameter, argument)) in parameters.zip(&call.arguments).enumerate() {
@@ -81,22 +91,30 @@ impl Facts {
                 } else if let Some(own) = call.use_of(argument)
                     && let Some(rest) =
                         own.view.bytes.get((argument.bits - own.view.address) as usize..)
-                    && rest
-                        .iter()
-                        .take(own.read_end.saturating_sub(argument.bits) as usize)
-                        .any(|&it| it == 0)
+                    && let read = own.read_end.saturating_sub(argument.bits) as usize
+                    && let Some(length) = rest.iter().take(read).position(|&it| it == 0)
+                    && (is_text(parameter) || length + 1 == read)
                 {
-                    strings.insert(key());
+                    strings.entry(key()).or_default().insert(length);
                 }
             }
         }
         Self {
             interface: Arc::clone(interface),
             handles: Handles::new(&log),
+            scanned: Cell::new(0),
             log,
             numbers,
             strings,
         }
+    }
+
+    /// Whether the callee of a `call` stops at the terminator of the argument at a `position`. Other bytes than
+    /// characters may have a fixed number, and end with a zero by chance.
+    fn takes_string(&self, call: &Call, position: usize) -> bool {
+        let lengths = self.strings.get(&(call.function.name.clone(), position));
+        let is_text = call.signature.as_ref().is_some_and(|it| is_text(&it.parameters[position]));
+        lengths.is_some_and(|it| is_text || it.len() > 1)
     }
 
     /// Whether the library's users may make a `call`.
@@ -106,6 +124,11 @@ impl Facts {
             .as_ref()
             .is_some_and(|it| !it.private.contains(&*call.function.name))
     }
+}
+
+/// Whether a `parameter` leads to plain characters.
+fn is_text(parameter: &Parameter) -> bool {
+    parameter.ty.target().is_some_and(|it| it.target().unwrap_or(it).is_character())
 }
 
 impl Scenarios {
@@ -126,7 +149,7 @@ impl Scenarios {
             false => process.run_with(recorder.clone(), case, max_work),
         };
         let mut recorder = recorder.borrow_mut();
-        let (covered, without_text) = Default::default();
+        let (covered, without_text, repeated) = Default::default();
         Self {
             work: SLOWDOWN * process.work()
                 + recorder.work
@@ -136,6 +159,7 @@ impl Scenarios {
             next: 0,
             covered,
             without_text,
+            repeated,
             ending,
         }
     }
@@ -154,6 +178,14 @@ impl Scenarios {
         if !facts.is_public(call) || self.covered.contains(&target) {
             return None;
         }
+        let mut nearby = facts.log.records[target..].iter().take(1 + NEARBY);
+        if !nearby.any(|it| it.call().is_some_and(|it| it.effects.is_new)) {
+            let count = self.repeated.entry(call.function.name.clone()).or_default();
+            *count += 1;
+            if *count > MAX_REPEATED {
+                return None;
+            }
+        }
         if !builder::has_text(facts, call) && (!call.effects.reads_file || call.is_of_c_library) {
             let count = self.without_text.entry(call.function.name.clone()).or_default();
             let is_wanted = call.effects.allocates || builder::has_number(facts, call);
@@ -164,8 +196,9 @@ impl Scenarios {
         }
         let mut tried = Vec::<Scenario>::new();
         for (history, reliance) in ATTEMPTS {
-            self.work += BUILDING_WORK;
-            let Some(positions) = slice::around(facts, target, history) else { continue };
+            let positions = slice::around(facts, target, history);
+            self.work += BUILDING_WORK + SCANNING_WORK * facts.scanned.take();
+            let Some(positions) = positions else { continue };
             let Some((scenario, varied)) = Builder::build(facts, &positions, target, reliance)
             else {
                 continue;

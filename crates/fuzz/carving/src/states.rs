@@ -69,6 +69,8 @@ struct Watcher {
     code: Rc<ChangedCode>,
     calls: FxHashMap<FuncId, u32>,
     active: Vec<Activation>,
+    /// The changed functions that have been called from unchanged code alone.
+    outermost: FxHashSet<FuncId>,
     /// The best state of each function so far, with its merit.
     best: Vec<(State, (bool, usize))>,
 }
@@ -112,8 +114,14 @@ impl ChangedCode {
         case: &Rc<TestCase>,
         max_work: u64,
     ) -> (Vec<State>, u64) {
-        let (calls, active, best) = Default::default();
-        let watcher = Rc::new(RefCell::new(Watcher { code: Rc::clone(self), calls, active, best }));
+        let (calls, active, outermost, best) = Default::default();
+        let watcher = Rc::new(RefCell::new(Watcher {
+            code: Rc::clone(self),
+            calls,
+            active,
+            outermost,
+            best,
+        }));
         process.run_with(watcher.clone(), case, max_work);
         let best = std::mem::take(&mut watcher.borrow_mut().best);
         (best.into_iter().map(|(state, _)| state).collect(), SLOWDOWN * process.work())
@@ -122,6 +130,7 @@ impl ChangedCode {
 
 impl Watcher {
     fn enter(&mut self, step: &Step<'_>, function: FuncId, arguments: Vec<u64>) {
+        self.outermost.extend(self.active.is_empty().then_some(function));
         let count = self.calls.entry(function).or_default();
         let earlier_calls = std::mem::replace(count, *count + 1);
         let signature =
@@ -160,9 +169,10 @@ impl Watcher {
             return;
         }
         let module = &step.code.executable().module;
-        // No instruction calls the function at which the run starts.
-        let is_outermost =
-            self.active.is_empty() && step.functions().all(|it| !self.code.is_changed[it.index()]);
+        // No instruction calls the function at which the run starts. One that has run before may now have the test.
+        let is_outermost = self.outermost.len() == 1
+            && self.active.is_empty()
+            && step.functions().all(|it| !self.code.is_changed[it.index()]);
         let call = CallState {
             function: callees::symbol(module, function),
             earlier_calls,

@@ -133,6 +133,8 @@ pub struct Entry {
 pub struct DataFile {
     /// The path of the real file, from the folder in which the verifier runs.
     pub path: Bytes,
+    /// The SHA-256 of the bytes that it had when it was known not to be private.
+    pub digest: String,
     /// Its bytes, once they have been read.
     #[serde(skip)]
     pub contents: Option<Bytes>,
@@ -213,11 +215,11 @@ impl Entry {
         Self { kind, contents, permissions, modified: START_TIME, data_file: None }
     }
 
-    /// This copy of the real file at `path`, as a [`DataFile`].
+    /// This copy of the real file at `path`, as a [`DataFile`] with a `digest`.
     #[must_use]
-    pub fn into_data_file(mut self, path: Bytes) -> Self {
+    pub fn into_data_file(mut self, path: Bytes, digest: String) -> Self {
         let contents = Some(std::mem::take(&mut self.contents));
-        Self { data_file: Some(DataFile { path, contents }), ..self }
+        Self { data_file: Some(DataFile { path, digest, contents }), ..self }
     }
 
     /// What a run finds in it. `None` for a data file that has not been read.

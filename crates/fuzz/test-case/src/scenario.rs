@@ -41,6 +41,8 @@ pub struct TestObject {
     pub size: u64,
     /// Whether the library is told that size. If not, an overflow is the fault of the test.
     pub is_measured: bool,
+    /// Whether the library may write bytes to it.
+    pub is_buffer: bool,
 }
 
 /// One step of a [`Scenario`].

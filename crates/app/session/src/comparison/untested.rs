@@ -119,7 +119,7 @@ impl Session {
         }
     }
 
-    /// Of the `changed` functions that lead to a `function`, the furthest from it.
+    /// Of the functions that lead to a `function`, the furthest that is `changed` or also calls another such one.
     fn outermost_caller<'s>(&'s self, function: &'s str, changed: &BTreeSet<&str>) -> &'s str {
         let (lines, bodies) = (&self.code.listing.lines, self.code.bodies(&self.input));
         let (mut seen, mut level, mut outermost) =
@@ -131,7 +131,13 @@ impl Session {
                 .into_iter()
                 .filter(|it| seen.insert(it))
                 .collect();
-            outermost = level.iter().copied().find(|it| changed.contains(it)).unwrap_or(outermost);
+            let calls_other = |caller: &str| {
+                let rows = bodies.iter().filter(|(_, name)| *name == caller);
+                let mut names = rows.flat_map(|(row, _)| lines[*row].tokens());
+                names.any(|it| changed.contains(it) && !seen.contains(it))
+            };
+            let is_start = |it: &&str| changed.contains(it) || calls_other(it);
+            outermost = level.iter().copied().find(is_start).unwrap_or(outermost);
         }
         outermost
     }

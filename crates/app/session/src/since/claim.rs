@@ -21,7 +21,8 @@ pub(crate) fn profile_of(session: &Session, baseline: &Baseline) -> Profile {
     let ledger = session.monitor.ledger();
     let reports = || ledger.iter().flat_map(|it| &it.campaign.report);
     let coverage = reports().flat_map(|it| &it.coverage);
-    let mut inputs = reports().flat_map(|it| &it.corpus).filter(|it| !it.is_disturbed());
+    let mut inputs =
+        reports().flat_map(|it| &it.corpus).filter(|it| !it.is_disturbed() && !it.is_varied());
     let of_text = profile_of_text(session);
     Profile {
         uncalled: uncalled.into_iter().cloned().collect(),

@@ -26,8 +26,10 @@ pub(super) fn write(
 ) -> Result<usize, file_io::Error> {
     let mut by_function = BTreeMap::<&str, Vec<VariedCall<'_>>>::new();
     for (case, scenario) in corpus.iter().filter_map(|it| Some((it, it.scenario.as_ref()?))) {
-        // A target has no files.
-        let calls = scenario.varied_calls().into_iter().filter(|_| case.files.is_empty());
+        // A target has no files, and cannot tell that a buffer without a size is just too small.
+        let may_overflow = scenario.objects.iter().any(|it| it.is_buffer && !it.is_measured);
+        let calls =
+            scenario.varied_calls().into_iter().filter(|_| case.files.is_empty() && !may_overflow);
         calls.for_each(|(function, inputs)| {
             by_function.entry(function).or_default().push((case, inputs))
         });

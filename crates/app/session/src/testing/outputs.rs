@@ -51,7 +51,7 @@ impl Results<'_> {
             count: report.runs,
             samples: self.sample_results(samples, report, summary),
             files: self.coverage(report),
-            is_unit_test: report.scenarios > 0 || self.request.tests.unit_test,
+            is_unit_test: report.scenarios.is_some(),
         };
         samples.describe_recordings(report, summary);
         let tests = &self.request.tests;
@@ -129,7 +129,7 @@ impl Results<'_> {
             summary.notes.push(format!(
                 "the test's calls of {names} were also run with other arguments; proofs hold only for its own"
             ));
-        } else if self.request.tests.unit_test && report.scenarios == 0 {
+        } else if self.request.tests.unit_test && report.scenarios.unwrap_or(0) == 0 {
             summary.notes.push("no call of a library in another file could be varied".into());
         }
     }

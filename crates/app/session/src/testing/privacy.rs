@@ -19,6 +19,7 @@ use std::sync::Mutex;
 use std::time::Duration;
 
 use file_io::shown;
+use report::witness::file_hash;
 use test_case::{Entry, TestCase};
 
 use self::data_files::DataFiles;
@@ -56,7 +57,7 @@ impl Privacy {
 
     /// A copy of the file or directory at `path`, unless it is a private file.
     pub(super) fn entry(&self, path: &Path) -> Option<Entry> {
-        if let Some(entry) = self.data_files.get(path) {
+        if let Some((entry, _)) = self.data_files.get(path) {
             return Some(entry);
         }
         let real = path.canonicalize().ok().filter(|it| !test_case::is_system_state(it))?;
@@ -73,16 +74,19 @@ impl Privacy {
         entry
     }
 
-    /// Lets the runs have the data files that some recorded `cases` name. Returns the paths of the missing ones.
+    /// Lets the runs have the data files that some recorded `cases` name, unless they are private and have changed
+    /// since. Returns the paths of the missing ones.
     pub(super) fn admit_data_files(&self, cases: &[TestCase]) -> Vec<String> {
         let entries = cases.iter().flat_map(|it| it.files.values().chain(it.system_files.values()));
-        let named = entries
-            .filter_map(|it| Some(Path::new(OsStr::from_bytes(&it.data_file.as_ref()?.path))));
-        let is_missing = |path: &&Path| {
-            self.data_files.load(path, || test_case::read_entry(path)).is_none()
+        let named = entries.filter_map(|it| it.data_file.as_ref());
+        let named = named.map(|it| (Path::new(OsStr::from_bytes(&it.path)), &it.digest));
+        let is_missing = |&(path, digest): &(&Path, &String)| {
+            let unchanged =
+                || test_case::read_entry(path).filter(|it| file_hash(&it.contents) == *digest);
+            self.data_files.load(path, || unchanged().or_else(|| self.entry(path))).is_none()
                 && self.entry(path).is_none()
         };
-        BTreeSet::from_iter(named).into_iter().filter(is_missing).map(shown).collect()
+        BTreeSet::from_iter(named).into_iter().filter(is_missing).map(|it| shown(it.0)).collect()
     }
 
     /// Whether a test has passed the value of a private variable to the program.
@@ -112,8 +116,8 @@ impl test_recorder::Filter for Privacy {
 
     fn data_file(&self, path: &Path) -> Option<Entry> {
         let name = path.strip_prefix(&self.files.working_directory).ok()?;
-        let entry = self.data_files.load(name, || self.entry(path))?;
-        Some(entry.into_data_file(name.as_os_str().as_bytes().into()))
+        let (entry, digest) = self.data_files.load(name, || self.entry(path))?;
+        Some(entry.into_data_file(name.as_os_str().as_bytes().into(), digest))
     }
 
     fn is_private(&self, path: &Path) -> bool {

@@ -87,7 +87,7 @@ impl Samples {
             }
         }
         summary.warnings.extend(self.missing_files.iter().map(|file| {
-            format!("the recorded runs need {file}, which cannot be read; build the project first")
+            format!("the recorded runs need {file}, which is missing, or has changed and is private; build the project, or pass --allow-file")
         }));
         summary.notes.extend(withheld_notes(&self.privacy, self.private_runs));
         let (tried, kept) = (report.recorded.tried, report.recorded.kept.len());

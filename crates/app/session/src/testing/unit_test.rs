@@ -18,6 +18,9 @@ use cfa::Span;
 use self::files::{Part, Region};
 use crate::version::is_marker;
 
+/// The names by which code gets input, apart from its arguments and files.
+const INPUTS: [&str; 6] = ["accept", "getchar", "getenv", "read", "scanf", "stdin"];
+
 /// What the fuzzer needs to know in order to vary calls.
 #[derive(Clone, Default)]
 pub(crate) struct Calls {
@@ -96,6 +99,10 @@ impl Calls {
         );
         let unit_test = UnitTest {
             digest: digest(program, &units),
+            may_be_program: is_test.is_none()
+                && !files::RUNNERS.iter().any(|it| named.contains(it))
+                && (INPUTS.iter().any(|it| named.contains(it))
+                    || words(Part::Test).filter(|it| it.0 == "argv").count() > 1),
             private,
             undeclared: signatures
                 .iter()

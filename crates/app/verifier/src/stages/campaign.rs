@@ -164,7 +164,9 @@ impl<'a> Schedulable<'a> for Campaign {
     fn notice(&mut self, run: &mut Run<'a>, cx: &Cx, notice: Notice<'_>) -> Result<(), Error> {
         match notice {
             Notice::DecisionsBegin => {
-                run.decisions.is_unit_test = is_unit_test(run);
+                let testing = run.verifier.testing.as_ref();
+                run.decisions.is_unit_test =
+                    testing.is_some_and(|it| it.plan.has_only_own_inputs());
                 // One worker suffices for a program without any input.
                 let has_input =
                     run.tested.takes_input || run.features.contains(&Feature::TestChoices);

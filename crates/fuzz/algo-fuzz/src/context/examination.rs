@@ -143,7 +143,7 @@ impl Context {
             Part::File(path) => case.arguments.contains(path),
             _ => *part == Part::Input,
         };
-        let is_held = !process.observations().inputs.iter().any(is_own);
+        let is_held = self.has_only_own_inputs && !process.observations().inputs.iter().any(is_own);
         for listener in self.listeners.iter().filter(|_| is_held && is_given) {
             listener.borrow_mut().on_test_run(case, process);
         }
@@ -202,7 +202,7 @@ impl Context {
         variants.retain(|_| !case.is_varied());
         // A unit test expects its calls to succeed, whereas a scenario tests their results.
         let (new_calls, known_calls) =
-            match case.inner.is_some() || self.is_unit_test && case.scenario.is_none() {
+            match case.inner.is_some() || self.has_only_own_inputs && case.scenario.is_none() {
                 true => Default::default(),
                 false => self.prober.failing_calls(observations),
             };

@@ -38,11 +38,11 @@ impl Context {
         let end = process.machine().span();
         for (position, failure) in failures.iter().enumerate() {
             // A test expects only its own inputs.
-            if failure.kind == FailureKind::Assertion
-                && self.executor.options.is_test_code(failure.span)
-                && !matches!(origin, Origin::Sample(_) | Origin::Recorded | Origin::Start)
-            {
-                self.findings.failed.insert(symptom(failure), false);
+            let is_expectation = failure.kind == FailureKind::Assertion
+                && self.has_only_own_inputs
+                && self.executor.options.is_test_code(failure.span);
+            let is_given = matches!(origin, Origin::Sample(_) | Origin::Recorded | Origin::Start);
+            if is_expectation && !self.findings.admits_expectation(failure, is_given) {
                 continue;
             }
             let (is_new, watch) = (self.findings.is_new(failure, case), Stopwatch::start());

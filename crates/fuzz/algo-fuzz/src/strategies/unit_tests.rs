@@ -112,6 +112,6 @@ impl Strategy for UnitTests {
     }
 
     fn report(&self, report: &mut Report) {
-        report.scenarios = self.scenarios;
+        report.scenarios = Some(self.scenarios);
     }
 }

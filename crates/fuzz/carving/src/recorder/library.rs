@@ -13,6 +13,11 @@ impl Recorder {
 
     #[inline]
     pub(super) fn step_library(&mut self, step: &Step<'_>) {
+        let at = step.pc.index();
+        if self.is_executed.get(at) != Some(&true) {
+            self.is_executed.resize(self.is_executed.len().max(at + 1), false);
+            (self.is_executed[at], self.call().effects.is_new) = (true, true);
+        }
         match *step.instruction {
             Instruction::LoadGlobal { .. } => self.call().effects.touches_variables = true,
             Instruction::StoreGlobal { .. } => {

@@ -73,6 +73,7 @@ fn earlier_changes(
     };
     let is_change = |&it: &Position| {
         let own = &handles.of[it];
+        facts.scanned.update(|count| count + 1);
         let is_stale =
             history == History::Live && it < target && own.taken.iter().any(|&it| is_over(it));
         own.changed.contains(&handle) && !is_stale

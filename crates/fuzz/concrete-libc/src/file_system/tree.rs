@@ -229,14 +229,14 @@ impl Libc {
         };
         let known = name.map_or(self.case.system_files.get(path), |name| self.case.files.get(name));
         let real = std::path::Path::new(OsStr::from_bytes(name.unwrap_or(path)));
-        if let Some(DataFile { path: source, contents: None }) =
+        if let Some(DataFile { path: source, digest, contents: None }) =
             known.and_then(|it| it.data_file.clone())
             && let Some(entry) = read(OsStr::from_bytes(&source).as_ref())
         {
             let case = Rc::make_mut(&mut self.case);
             let entries = if name.is_some() { &mut case.files } else { &mut case.system_files };
             Arc::make_mut(entries)
-                .insert(name.unwrap_or(path).into(), entry.into_data_file(source));
+                .insert(name.unwrap_or(path).into(), entry.into_data_file(source, digest));
         } else if known.is_none()
             && (name.is_none() || *has_working_directory)
             && let Some(entry) = read(real)

@@ -19,7 +19,7 @@ const TESTS: [&str; 8] =
 /// The names of testing frameworks have one of these words, or contain `test` or `unit`.
 const FRAMEWORKS: [&str; 5] = ["check", "clar", "cmocka", "cmockery", "tap"];
 /// The program is a test if the unit with `main` has one of these names of Check, cmocka, Unity and greatest.
-const RUNNERS: [&str; 4] =
+pub(super) const RUNNERS: [&str; 4] =
     ["srunner_run_all", "_cmocka_run_group_tests", "UnityBegin", "greatest_info"];
 /// The words in the path of a header that the users of a library do not include.
 const PRIVATE: [&str; 4] = ["impl", "internal", "priv", "private"];

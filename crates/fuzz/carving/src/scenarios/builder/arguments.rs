@@ -12,7 +12,7 @@ use super::{Builder, Placed, depends_on_state};
 use crate::callees;
 use crate::forms::{self, Buffer, Passed, Reliance};
 use crate::log::{Call, Operand, Source, Use};
-use crate::scenarios::Facts;
+use crate::scenarios::{Facts, is_text};
 
 /// Bytes to which a member of a structure of the test points.
 struct Held<'c> {
@@ -149,6 +149,16 @@ fn number(facts: &Facts, call: &Call, position: usize) -> Option<Input> {
             }
         });
     let is_free = argument.source == Source::Constant && !argument.is_derived;
+    // What another object admits, as an index, this one need not.
+    let takes_object = signature
+        .parameters
+        .iter()
+        .zip(&call.arguments)
+        .any(|(it, argument)| it.ty.is_pointer() && it.measure.is_none() && argument.bits != 0);
+    let parameter = signature.parameters.get(position)?;
+    let is_unchecked = parameter.meaning == Meaning::Number { is_checked: false }
+        && matches!(parameter.ty.kind, Kind::Integer(_));
+    let is_free = is_free && !(takes_object && is_unchecked);
     let seen = facts.numbers.get(&(call.function.name.clone(), position));
     forms::number(
         signature,
@@ -187,7 +197,8 @@ impl Builder<'_> {
                 address: pointer.bits,
                 rest: &own.view.rest(pointer.bits, self.facts.log.objects[own.view.object].size),
                 heeds_terminator: own.is_read_first.is_none()
-                    || self.facts.strings.contains(&(call.function.name.clone(), position)),
+                    && is_text(&signature.parameters[position])
+                    || self.facts.takes_string(call, position),
                 is_written: own.is_written,
             };
             let Buffer { input, length } = passed.buffer(self.reliance);
@@ -244,6 +255,13 @@ impl Builder<'_> {
                     return None;
                 }
                 let mut value = self.value(argument, class)?;
+                // An offset into a result suits only the original text.
+                let is_of_varied =
+                    matches!(value.base, Base::Result(step) if step >= self.scenario.set_up);
+                let is_bytes = parameter.and_then(|it| it.ty.target()).is_some_and(Type::is_byte);
+                if self.is_varied && is_of_varied && is_bytes && value.offset != 0 {
+                    return None;
+                }
                 value.is_cast =
                     class == Class::Pointer && !self.fits(argument, parameter.map(|it| &it.ty));
                 value

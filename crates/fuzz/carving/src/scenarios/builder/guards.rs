@@ -76,8 +76,23 @@ impl Guards {
             it.purpose == Purpose::Element
                 || it.parameters.iter().any(|it| matches!(it.meaning, Meaning::Position { .. }))
         });
+        // Only the test's knowledge says that there is an element, as for `pop`.
+        let takes_any =
+            signature.is_some_and(|it| it.purpose == Purpose::Element && it.parameters.len() == 1);
+        let is_counted = self.counts.iter().any(|(base, _)| is_same(base));
+        if takes_any && !is_counted && !self.status.is_empty() && !involved.changed.is_empty() {
+            return None;
+        }
         let queries = self.kinds.iter().chain(self.counts.iter().filter(|_| needs_element));
         needed.extend(queries.filter(|(base, _)| is_same(base)).flat_map(|it| &it.1));
+
+        // That there was any element says nothing once one may be gone.
+        if needs_element && !involved.changed.is_empty() {
+            for (_, guards) in self.counts.iter_mut().filter(|(base, _)| is_same(base)) {
+                let own = guards.pop_last();
+                guards.extend(own.map(|it| Guard { is_exact: true, ..it }));
+            }
+        }
 
         let is_enumeration = signature.is_some_and(|it| matches!(it.result.kind, Kind::Enum(..)));
         let class = step

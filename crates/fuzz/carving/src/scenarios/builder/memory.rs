@@ -80,7 +80,14 @@ impl Builder<'_> {
         let (index, _) = *self.objects.entry(id).or_insert((count, 0));
         if index == count {
             let name = parameter.map_or("object", |it| &it.name).into();
-            self.scenario.objects.push(TestObject { name, size: object.size, is_measured: false });
+            let target = parameter.and_then(|it| it.ty.target());
+            let is_buffer = target.is_some_and(|it| it.is_byte() && !it.qualifiers.constant);
+            self.scenario.objects.push(TestObject {
+                name,
+                size: object.size,
+                is_measured: false,
+                is_buffer,
+            });
             self.scenario
                 .given_away
                 .extend(object.is_freed_by_library.then_some(Base::Object(index)));
