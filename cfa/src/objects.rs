@@ -357,6 +357,12 @@ pub struct Module {
 }
 
 impl Module {
+    /// The number of the parameters of a `function` before the ghosts that have the bounds of member arrays. Zeros in
+    /// those mean no bounds.
+    pub fn real_params(&self, function: &crate::Function) -> usize {
+        function.params.iter().take_while(|it| !self.vars[it.index()].ghost).count()
+    }
+
     /// Adds a temporary variable to a function, or a global one.
     pub fn temporary(&mut self, name: &str, ty: IntTy, scope: Scope) -> VarId {
         let name = match scope {

@@ -18,7 +18,7 @@ use crate::{Context, RECORDINGS};
 /// The limit of a trial, which only has to load a program and to run its tests.
 const TRIAL_LIMIT: &str = "--steplimit=3G";
 /// The same for a unit test, of which many are tried.
-const TEST_LIMIT: &str = "--steplimit=800M";
+const TEST_LIMIT: &str = "--steplimit=1500M";
 /// The limit of a trial that only loads a program.
 const LOAD_LIMIT: &str = "--steplimit=1M";
 /// The most bytes of the runs that are tried.

@@ -27,7 +27,7 @@ use crate::runner::{Process, Runner, placed};
 
 /// The most verifiers that wait with their programs in memory. Further ones start again.
 const MAX_WAITING: usize = 32;
-/// A program whose tests reach the change gets so many times the share of another.
+/// A program whose tests reach the change gets so many times the share of another. A unit test gets twice that.
 const WEIGHT_OF_REACH: u32 = 3;
 
 impl Claim {
@@ -35,6 +35,7 @@ impl Claim {
         match (self.is_strict, self.reached) {
             (true, _) => 0,
             (false, 0) => 1,
+            (false, _) if self.is_varied_test => 2 * WEIGHT_OF_REACH,
             (false, _) => WEIGHT_OF_REACH,
         }
     }
@@ -115,6 +116,7 @@ impl<'r> Comparison<'r> {
     fn run_all<'p>(&self, all: Vec<Claimant<'p, 'r>>) -> Compared<'p> {
         let (mut finished, mut claimants) = self.claims(all);
         // Of equals, a real caller shows more than a driver, and a small program has more time left after loading.
+        // A unit test may vary less, so it must be much smaller.
         claimants.sort_by_key(|Claimant { claim, proof, .. }| {
             (
                 Reverse((
@@ -123,13 +125,16 @@ impl<'r> Comparison<'r> {
                     claim.in_use.len(),
                 )),
                 claim.has_driver,
-                claim.size,
+                claim.size << usize::from(claim.is_varied_test && !claim.takes_input),
                 &proof.name,
             )
         });
         let mut planned = Cover::default();
         let (needed, others): (Vec<_>, Vec<_>) = claimants.into_iter().partition(|it| {
-            let is_needed = !it.claim.stands_by && !planned.includes(&it.claim);
+            // Beside a unit test, a program whose own tests miss the change gets only the time that is left.
+            let is_needed = !it.claim.stands_by
+                && !planned.includes(&it.claim)
+                && (it.claim.reached > 0 || !planned.clone().with_unit_tests().includes(&it.claim));
             if is_needed {
                 planned.add(&it.claim, &[]);
             }

@@ -10,7 +10,7 @@ use crate::claim::Claim;
 use crate::outcome::Outcome;
 
 /// The parts of the change that some programs take care of.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(crate) struct Cover {
     changed: BTreeSet<Place>,
     in_use: BTreeSet<Place>,

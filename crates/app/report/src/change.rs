@@ -362,11 +362,12 @@ impl Summary {
             Some((&*line.file, line.number))
         };
         let by_line = self.checks.iter().into_group_map_by(|check| line_of(check));
-        let is_reached = |check: &&CheckResult| {
-            let Location { file, line, .. } = &check.source.location;
+        let is_run = |file: &str, line: u32| {
             let coverage = self.runs.as_ref().and_then(|runs| runs.files.get(file));
-            coverage.and_then(|it| it.lines.get(line)).is_some_and(|&count| count > 0)
+            coverage.and_then(|it| it.lines.get(&line)).is_some_and(|&count| count > 0)
         };
+        let is_reached =
+            |check: &&CheckResult| is_run(&check.source.location.file, check.source.location.line);
         let is_unit_test = self.runs.as_ref().is_some_and(|it| it.is_unit_test);
         let mut counts = ChangedLines::default();
         for line in changed.iter().map(|&row| &new.lines[row]) {
@@ -375,6 +376,8 @@ impl Summary {
             let is_open = checks.iter().any(|check| is_unit_test || check.doubt().is_some());
             if checks.iter().any(|check| check.violation().is_some()) {
                 counts.violated += 1;
+            } else if is_unit_test && is_run(&line.file, line.number) {
+                counts.tested += 1;
             } else if !is_open && line.proof.is_some() {
                 counts.proved += 1;
             } else if is_open && checks.iter().any(is_reached) {

@@ -234,6 +234,11 @@ impl Finder<'_> {
                 return Ok((Since::Unchanged, None));
             }
             let result = match self.is_wanted(&old, &checkout, doubt.is_some())? {
+                // It has had no first verification, which is outside the limit.
+                Ok(true) if self.session.request.tests.unit_test => {
+                    let allowance = Allowance { time_left: None, ..self.account.for_old_version() };
+                    self.account.exempt(|| self.result(&old, &checkout, allowance))?
+                }
                 Ok(true) => self.result(&old, &checkout, self.account.for_old_version())?,
                 Ok(false) => return Ok((Since::Declined, None)),
                 Err(error) => Err(error),

@@ -24,6 +24,8 @@ use crate::{Plan, Transcript};
 /// The instruction limit for running a sample, or any other test case that is not a mutant.
 pub(crate) const SAMPLE_WORK: u64 = 10_000_000_000;
 pub(crate) const FIRST_WORK: u64 = 100_000_000;
+/// A longer run is too slow to be repeated often. As a unit test, it may make more calls than can be recorded.
+pub(crate) const LONG_WORK: u64 = 20_000_000;
 /// A mutant may execute this many times the instructions of its seed, plus a fixed allowance and an
 /// allowance per byte.
 pub(crate) const MUTANT_FACTOR: u64 = 4;

@@ -2,7 +2,6 @@
 //! Which functions a unit test reaches as it is, without any search.
 
 use std::collections::BTreeSet;
-use std::rc::Rc;
 use std::sync::Arc;
 
 use cfa::FuncId;
@@ -23,8 +22,8 @@ pub fn reached_functions(cx: &Cx, plan: &Plan) -> BTreeSet<Arc<str>> {
     let cases = plan.samples.iter().chain(&plan.recorded).chain(&plain);
     for case in cases.take_while(|_| cx.check().is_ok()) {
         let files = |read| RealFiles { read, has_working_directory: true };
-        let case = Rc::new(case.clone());
-        process.run_in_haste(None, &case, FIRST_WORK, plan.read_entry.clone().map(files));
+        let case = process.in_haste(case);
+        process.run_with_real_files(&case, FIRST_WORK, plan.read_entry.clone().map(files));
         for (at, function) in plan.executable.module.funcs.iter().enumerate() {
             let entry = code.entry_counter(FuncId::new(at));
             if entry.is_some_and(|it| process.machine().counts()[it.index()] > 0) {

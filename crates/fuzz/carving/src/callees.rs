@@ -19,7 +19,7 @@ pub(crate) fn signatures(module: &Module, interface: &Interface) -> Vec<Option<R
         let signature = *by_name.get(&(function.span.file, &*function.name))?;
         let has_scalars = signature.parameters.iter().all(|it| class(&it.ty).is_some());
         let count = signature.parameters.len() + usize::from(signature.is_variadic);
-        (has_scalars && count == function.params.len()).then(|| Rc::new(signature.clone()))
+        (has_scalars && count == module.real_params(function)).then(|| Rc::new(signature.clone()))
     };
     module.funcs.iter().map(of_function).collect()
 }

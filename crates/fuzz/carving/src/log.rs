@@ -80,6 +80,7 @@ pub(crate) struct Effects {
     pub(crate) calls_test: bool,
     /// Whether it has executed an instruction that no earlier call has.
     pub(crate) is_new: bool,
+    pub(crate) reaches_change: bool,
     /// Whether its result points to an object that it has made.
     pub(crate) makes_result: bool,
 }

@@ -15,12 +15,13 @@ use std::sync::Arc;
 
 use c_harness::signature::Signature;
 use c_spec::Fact;
+use cfa::Span;
 use cfa_vm::{
     Address, Code, Event, Global, Kind, Memory, MemoryEvent, Observer, Pc, Register, Step,
     ThreadEvent,
 };
 use concrete_libc::Options;
-use rustc_hash::FxHashMap;
+use rustc_hash::{FxHashMap, FxHashSet};
 
 use self::objects::Tracked;
 use crate::log::{Call, Log, Position};
@@ -90,8 +91,9 @@ pub(crate) struct Recorder {
     pub(crate) log: Log,
     state: ProcessState,
     active: Option<ActiveCall>,
-    /// By its position, whether a call has executed an instruction.
-    is_executed: Vec<bool>,
+    changed: FxHashSet<Span>,
+    /// For each instruction that a call has executed, whether it belongs to one of those operations.
+    is_changed: Vec<Option<bool>>,
     kept_bytes: usize,
     /// Whether nothing more is recorded.
     is_stopped: bool,
@@ -100,7 +102,12 @@ pub(crate) struct Recorder {
 }
 
 impl Recorder {
-    pub(crate) fn new(code: &Arc<Code>, options: &Options, interface: &Arc<Interface>) -> Self {
+    pub(crate) fn new(
+        code: &Arc<Code>,
+        options: &Options,
+        interface: &Arc<Interface>,
+        changed: &FxHashSet<Span>,
+    ) -> Self {
         let module = &code.executable().module;
         let is_test = |it: &cfa::Function| {
             it.span.file as usize >= module.library || options.is_test_code(it.span)
@@ -118,7 +125,8 @@ impl Recorder {
             log: Log::default(),
             state: ProcessState::default(),
             active: None,
-            is_executed: Vec::new(),
+            changed: changed.clone(),
+            is_changed: Vec::new(),
             kept_bytes: 0,
             is_stopped: false,
             work: 0,

@@ -11,6 +11,7 @@ use std::rc::Rc;
 use std::sync::Arc;
 
 use c_harness::signature::{Meaning, Parameter};
+use cfa::Span;
 use concrete_libc::{Ending, Options, Process};
 use rustc_hash::{FxHashMap, FxHashSet};
 use test_case::{EntryKind, Part, Scenario, TestCase};
@@ -20,7 +21,7 @@ use self::handles::Handles;
 use self::slice::History;
 use crate::Interface;
 use crate::forms::Reliance;
-use crate::log::{Call, Log, Position};
+use crate::log::{Call, Effects, Log, Position, Record};
 use crate::recorder::Recorder;
 
 /// The most scenarios of one function that vary only numbers, or only let its calls of the C library fail.
@@ -51,7 +52,8 @@ pub struct Scenarios {
     facts: Facts,
     /// The test case of that run.
     case: Rc<TestCase>,
-    next: Position,
+    /// The records that are still to be dealt with, the next one last.
+    untried: Vec<Position>,
     /// The calls whose inputs an earlier scenario varies.
     covered: FxHashSet<Position>,
     /// For each function, the number of its scenarios without a text.
@@ -126,29 +128,41 @@ impl Facts {
     }
 }
 
+/// Whether one of the `records` at a `position` or shortly after it is a call that `has` some effect.
+fn is_near(records: &[Record], position: Position, has: fn(&Effects) -> bool) -> bool {
+    records[position..]
+        .iter()
+        .take(1 + NEARBY)
+        .any(|it| it.call().is_some_and(|it| has(&it.effects)))
+}
+
 /// Whether a `parameter` leads to plain characters.
 fn is_text(parameter: &Parameter) -> bool {
     parameter.ty.target().is_some_and(|it| it.target().unwrap_or(it).is_character())
 }
 
 impl Scenarios {
-    /// Runs a unit test on `case` for at most `max_work` instructions, and records its calls. If it `is_long`, its
-    /// long loops are left early.
+    /// Runs a unit test on `case` for at most `max_work` instructions, and records its calls. Those that execute
+    /// one of the `changed` operations come first.
     pub fn record(
         process: &mut Process,
         options: &Options,
         interface: &Arc<Interface>,
         case: &Rc<TestCase>,
         max_work: u64,
-        is_long: bool,
+        changed: &FxHashSet<Span>,
     ) -> Self {
-        let recorder =
-            Rc::new(RefCell::new(Recorder::new(process.machine().code(), options, interface)));
-        let ending = match is_long {
-            true => process.run_in_haste(Some(recorder.clone()), case, max_work, None),
-            false => process.run_with(recorder.clone(), case, max_work),
-        };
+        let recorder = Rc::new(RefCell::new(Recorder::new(
+            process.machine().code(),
+            options,
+            interface,
+            changed,
+        )));
+        let ending = process.run_with(recorder.clone(), case, max_work);
         let mut recorder = recorder.borrow_mut();
+        let records = &recorder.log.records;
+        let mut untried = Vec::from_iter((0..records.len()).rev());
+        untried.sort_by_cached_key(|&at| is_near(records, at, |it| it.reaches_change));
         let (covered, without_text, repeated) = Default::default();
         Self {
             work: SLOWDOWN * process.work()
@@ -156,7 +170,7 @@ impl Scenarios {
                 + 200 * recorder.log.records.len() as u64,
             facts: Facts::new(interface, std::mem::take(&mut recorder.log)),
             case: Rc::clone(case),
-            next: 0,
+            untried,
             covered,
             without_text,
             repeated,
@@ -166,20 +180,24 @@ impl Scenarios {
 
     /// Whether every call has been dealt with.
     pub fn is_finished(&self) -> bool {
-        self.next >= self.facts.log.records.len()
+        self.untried.is_empty()
+    }
+
+    /// Whether the next call, or one shortly after it, executes a changed operation.
+    pub fn is_at_change(&self) -> bool {
+        let records = &self.facts.log.records;
+        self.untried.last().is_some_and(|&at| is_near(records, at, |it| it.reaches_change))
     }
 
     /// Deals with the next call. If that gives a scenario which behaves like the test, returns its test case, whose run
     /// is then the latest of `process`.
     pub fn try_next(&mut self, process: &mut Process) -> Option<Rc<TestCase>> {
-        let (target, facts) = (self.next, &self.facts);
-        self.next += 1;
+        let (target, facts) = (self.untried.pop()?, &self.facts);
         let call = facts.log.records.get(target)?.call().filter(|it| it.signature.is_some())?;
         if !facts.is_public(call) || self.covered.contains(&target) {
             return None;
         }
-        let mut nearby = facts.log.records[target..].iter().take(1 + NEARBY);
-        if !nearby.any(|it| it.call().is_some_and(|it| it.effects.is_new)) {
+        if !is_near(&facts.log.records, target, |it| it.is_new) {
             let count = self.repeated.entry(call.function.name.clone()).or_default();
             *count += 1;
             if *count > MAX_REPEATED {

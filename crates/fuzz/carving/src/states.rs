@@ -222,7 +222,9 @@ impl Observer for Watcher {
             && self.code.is_changed[function.index()]
         {
             let arguments = step.code.arguments(arguments).iter().map(|&it| step.value(it));
-            self.enter(step, function, arguments.collect());
+            let module = &step.code.executable().module;
+            let count = module.real_params(&module.funcs[function.index()]);
+            self.enter(step, function, arguments.take(count).collect());
         }
     }
 

@@ -257,8 +257,8 @@ impl Process {
             let stop = self.run_varied(case, max_work, may_keep);
             return ending(self.machine.span(), stop);
         }
-        let status =
-            self.resume(case, max_work).unwrap_or_else(|| self.start(case, max_work, None));
+        let resumed = case.hurried.is_none().then(|| self.resume(case, max_work)).flatten();
+        let status = resumed.unwrap_or_else(|| self.start_as_told(case, max_work));
         let result = self.finish(status);
         ending(self.libc.kernel.stopped_at.or_else(|| self.machine.span()), result)
     }

@@ -40,7 +40,7 @@ mod scenario;
 mod schedule;
 mod streams;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
@@ -103,7 +103,10 @@ pub struct TestCase {
     /// The call in the middle of the run whose arguments are replaced. No real run need pass those.
     #[serde(skip)]
     pub inner: Option<InnerCall>,
-    /// The values of the [inputs](Self::inputs) of those two.
+    /// The functions of a unit test that return early from long loops, as in no real run.
+    #[serde(skip)]
+    pub hurried: Option<Arc<BTreeSet<Arc<str>>>>,
+    /// The values of the [inputs](Self::inputs) of the scenario and of the inner call.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub passed: Vec<Bytes>,
     /// What the peers have done in the run of this test case; `None` if that run has involved neither
@@ -247,6 +250,7 @@ impl Default for TestCase {
             scenario: None,
             inner: None,
             passed: Vec::new(),
+            hurried: None,
             acts: None,
         }
     }

@@ -162,7 +162,7 @@ impl TestCase {
     #[must_use]
     pub fn without_inner_call(&self) -> Self {
         let passed = self.passed[..self.first_inner_input()].to_vec();
-        Self { passed, inner: None, ..self.clone() }
+        Self { passed, inner: None, hurried: None, ..self.clone() }
     }
 }
 

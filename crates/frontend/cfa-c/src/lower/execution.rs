@@ -198,8 +198,11 @@ impl<'a> Lower<'a> {
     /// Lowers a call of a function that has no body, and that the concrete library lacks. Only builtins
     /// that compute on their operands, and the functions of installed libraries, can be executed.
     pub(super) fn call_without_library(&mut self, call: &Call<'_, 'a>) -> Val {
-        if call.name == "__builtin_unreachable" || call.name == "__builtin_prefetch" {
+        if call.name == "__builtin_unreachable" {
             return self.call_without_values(call, None);
+        } else if call.name == "__builtin_prefetch" {
+            self.values(call, &[]);
+            return Val::Void;
         }
         // An arbitrary pointer stands for a valid one, which no test case provides.
         if let Some(suffix) = nondet_suffix(call.name)

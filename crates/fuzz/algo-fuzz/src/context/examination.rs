@@ -12,7 +12,7 @@ use test_case::{Part, TestCase};
 use super::{Context, is_text};
 use crate::corpus::{Novelty, Requests, Seed, StartUp, cost};
 use crate::edits::Probe;
-use crate::executor::{FIRST_READS_AT_END, MUTANT_READS_AT_END, charge};
+use crate::executor::{FIRST_READS_AT_END, LONG_WORK, MUTANT_READS_AT_END, charge};
 use crate::report::SampleRun;
 
 /// The most runs of a unit test that are cut into scenarios.
@@ -144,10 +144,18 @@ impl Context {
             _ => *part == Part::Input,
         };
         let is_held = self.has_only_own_inputs && !process.observations().inputs.iter().any(is_own);
-        for listener in self.listeners.iter().filter(|_| is_held && is_given) {
-            listener.borrow_mut().on_test_run(case, process);
+        if is_held && is_given {
+            self.announce_test_run(case);
         }
         is_held
+    }
+
+    /// Tells the listeners of the latest run, which is that of a unit test on `case`, unless it is too long.
+    pub(crate) fn announce_test_run(&self, case: &Rc<TestCase>) {
+        let process = &self.executor.complete;
+        for listener in self.listeners.iter().filter(|_| process.work_from_start() <= LONG_WORK) {
+            listener.borrow_mut().on_test_run(case, process);
+        }
     }
 
     /// Runs a test case. Returns it with the files and the values that its run has got, and how the run ends.

@@ -14,7 +14,7 @@ use super::{BATCH_WORK, Context, Origin};
 use crate::corpus::{Novelty, Seed, SeedId, StartUp, cost};
 use crate::edits::Probe;
 use crate::executor::{
-    FIRST_WORK, MAX_CHARGED_BYTES, MUTANT_FACTOR, MUTANT_READS_AT_END, MUTANT_WORK,
+    FIRST_WORK, LONG_WORK, MAX_CHARGED_BYTES, MUTANT_FACTOR, MUTANT_READS_AT_END, MUTANT_WORK,
     MUTANT_WORK_PER_BYTE, RUN_WORK, SHORTEST_WORK, charge_rest, run, run_traced,
 };
 use crate::findings::FailedRun;
@@ -120,6 +120,9 @@ impl Context {
         let Seed { work, is_cut_off, .. } = self.corpus[id];
         if is_cut_off {
             return work;
+        } else if work > LONG_WORK && self.findings.regressions.is_some() {
+            // A comparison has no time for many long runs. The search from states gets to a late change.
+            return MUTANT_WORK * 5;
         }
         let allowance = if self.has_choices() { SHORTEST_WORK } else { MUTANT_WORK };
         MUTANT_FACTOR * work + allowance + MUTANT_WORK_PER_BYTE * case.size() as u64

@@ -5,7 +5,7 @@ use std::rc::Rc;
 
 use algo_concolic::INSTRUCTION_COST;
 use cfa::Fault;
-use cfa_vm::FailureKind;
+use cfa_vm::{Failure, FailureKind};
 use steps::{Deadline, Steps, Stopwatch};
 use test_case::{Bytes, OldBehaviour, TestCase};
 
@@ -38,11 +38,9 @@ impl Context {
         let end = process.machine().span();
         for (position, failure) in failures.iter().enumerate() {
             // A test expects only its own inputs.
-            let is_expectation = failure.kind == FailureKind::Assertion
-                && self.has_only_own_inputs
-                && self.executor.options.is_test_code(failure.span);
             let is_given = matches!(origin, Origin::Sample(_) | Origin::Recorded | Origin::Start);
-            if is_expectation && !self.findings.admits_expectation(failure, is_given) {
+            if self.is_expectation(failure) && !self.findings.admits_expectation(failure, is_given)
+            {
                 continue;
             }
             let (is_new, watch) = (self.findings.is_new(failure, case), Stopwatch::start());
@@ -83,6 +81,13 @@ impl Context {
         }
     }
 
+    /// Whether a `failure` is that of an assertion which a unit test makes about its own input.
+    fn is_expectation(&self, failure: &Failure) -> bool {
+        failure.kind == FailureKind::Assertion
+            && self.has_only_own_inputs
+            && self.executor.options.is_test_code(failure.span)
+    }
+
     /// Minimises the test case of a new `finding`, and adds the finding to the campaign's results.
     /// `work` is the number of instructions of the failing run.
     fn report_failure(&mut self, mut finding: Finding, work: u64) {
@@ -120,11 +125,13 @@ impl Context {
         let is_short = finding.failure.is_survived || self.has_choices();
         let steps = if is_short { SHORT_MINIMISATION_STEPS } else { MINIMISATION_STEPS };
         let max_work = if self.has_choices() { work + RUN_WORK } else { 2 * work + MUTANT_WORK };
+        let is_expectation = self.is_expectation(&finding.failure);
         let (deadline, process) = (Deadline::after(steps), &mut self.executor.complete);
         // The surplus of a deep nesting lets it overflow the stack of an optimised build too.
         let is_nesting = key.1 == FailureKind::Fault(Fault::StackOverflow)
             && finding.case.size() > MAX_PLAIN_OVERFLOW;
-        let is_worthwhile = INSTRUCTION_COST.of(work as usize) < steps && !is_nesting;
+        let is_worthwhile =
+            INSTRUCTION_COST.of(work as usize) < steps && !is_nesting && !is_expectation;
         let (mut acts, mut size) = (finding.case.acts.take(), finding.case.size());
         finding.case = minimise(finding.case.clone(), |case| {
             let is_inherited = finding.old_behaviour == Some(OldBehaviour::FailsAlike);

@@ -6,11 +6,13 @@ use std::sync::Arc;
 
 use algo_concolic::INSTRUCTION_COST;
 use carving::{Interface, Scenarios};
+use cfa::Span;
+use rustc_hash::FxHashSet;
 use steps::{Deadline, Steps, Stopwatch};
 
 use crate::context::{BATCH_WORK, Context, Origin};
 use crate::corpus::{Novelty, cost};
-use crate::executor::{FIRST_WORK, MUTANT_WORK, charge_rest};
+use crate::executor::{FIRST_WORK, LONG_WORK, MUTANT_WORK, charge_rest};
 use crate::scheduler::Strategy;
 use crate::share::Share;
 use crate::{Plan, Report};
@@ -18,14 +20,12 @@ use crate::{Plan, Report};
 /// Carving gets `FIRST_STEPS`, and one in `SHARE` steps of the campaign.
 const SHARE: u32 = 2;
 const FIRST_STEPS: Steps = Steps::giga(2);
-/// A test with more instructions may have more calls than can be recorded.
-const LONG_WORK: u64 = 20_000_000;
 
 pub(super) struct UnitTests {
     interface: Arc<Interface>,
     share: Share,
-    /// Whether the campaign aims at a change.
-    is_aimed: bool,
+    /// The operations of the change at which the campaign aims.
+    changed: FxHashSet<Span>,
     /// The number of the runs that have been recorded.
     recorded: usize,
     /// The scenarios of the latest of them, and whether one has behaved like the test.
@@ -39,7 +39,7 @@ impl UnitTests {
         Self {
             interface: Arc::clone(&plan.interface),
             share: Share::one_in(SHARE).with_allowance(FIRST_STEPS),
-            is_aimed: plan.change.is_some(),
+            changed: plan.change.as_ref().map(|it| it.operations.clone()).unwrap_or_default(),
             recorded: 0,
             current: None,
             scenarios: 0,
@@ -53,11 +53,19 @@ impl UnitTests {
             self.try_scenarios(context);
         } else if let Some((case, work)) = context.test_runs.get(self.recorded) {
             let (process, options) = (&mut context.executor.complete, &context.executor.options);
-            let is_long = *work > LONG_WORK;
-            let scenarios =
-                Scenarios::record(process, options, &self.interface, case, FIRST_WORK, is_long);
-            if is_long && self.recorded == 0 {
+            let case = if *work > LONG_WORK { process.in_haste(case) } else { Rc::clone(case) };
+            let scenarios = Scenarios::record(
+                process,
+                options,
+                &self.interface,
+                &case,
+                FIRST_WORK,
+                &self.changed,
+            );
+            if case.hurried.is_some() {
                 context.records.test_ending = Some(scenarios.ending.clone());
+                context.guidance.cover(context.executor.complete.machine().counts());
+                context.announce_test_run(&case);
             }
             charge_rest(scenarios.work, watch);
             self.recorded += 1;
@@ -97,13 +105,14 @@ impl UnitTests {
 
 impl Strategy for UnitTests {
     fn take_turn(&mut self, context: &mut Context, _: ()) -> bool {
-        // The scenarios of an earlier campaign spare the recording, if they reach the change.
+        // Once a scenario reaches the change, as one of an earlier campaign may, those that do not can wait.
         let reaches_change = |id| {
             context.corpus[id].case.scenario.is_some()
                 && context.corpus[id].relevance.reaches_change()
         };
-        let is_needless =
-            self.is_aimed && self.recorded == 0 && context.corpus.ids().any(reaches_change);
+        let is_needless = !self.changed.is_empty()
+            && self.current.as_ref().is_none_or(|it| !it.0.is_at_change())
+            && context.corpus.ids().any(reaches_change);
         !is_needless && !self.share.is_exceeded(context.steps) && self.work(context)
     }
 

@@ -14,9 +14,13 @@ impl Recorder {
     #[inline]
     pub(super) fn step_library(&mut self, step: &Step<'_>) {
         let at = step.pc.index();
-        if self.is_executed.get(at) != Some(&true) {
-            self.is_executed.resize(self.is_executed.len().max(at + 1), false);
-            (self.is_executed[at], self.call().effects.is_new) = (true, true);
+        if self.is_changed.get(at).is_none_or(Option::is_none) {
+            self.is_changed.resize(self.is_changed.len().max(at + 1), None);
+            self.is_changed[at] = Some(self.changed.contains(&step.code.span(step.pc)));
+            self.call().effects.is_new = true;
+        }
+        if self.is_changed[at] == Some(true) {
+            self.call().effects.reaches_change = true;
         }
         match *step.instruction {
             Instruction::LoadGlobal { .. } => self.call().effects.touches_variables = true,

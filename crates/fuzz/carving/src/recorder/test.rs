@@ -204,7 +204,11 @@ impl Recorder {
     ) {
         let registers = step.instruction.arguments().map_or(&[][..], |it| step.code.arguments(it));
         let (mut arguments, mut further_classes) = (Vec::new(), Vec::new());
-        for (position, &register) in registers.iter().enumerate() {
+        // The bounds of member arrays follow the real arguments.
+        let count = signature
+            .as_ref()
+            .map_or(usize::MAX, |it| it.parameters.len() + usize::from(it.is_variadic));
+        for (position, &register) in registers.iter().enumerate().take(count) {
             let (bits, flow) = (step.value(register), self.flow(step, register));
             match signature.as_ref().map(|it| it.parameters.get(position)) {
                 Some(None) => match self.variable_arguments(step.memory, bits) {

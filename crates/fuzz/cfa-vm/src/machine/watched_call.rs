@@ -26,11 +26,18 @@ impl Machine {
         self.state.watched = WatchedCall { function: Some(function), skipped, depth: 0 };
     }
 
-    /// The values of the parameters of the innermost activation.
+    /// The values of the [real parameters](cfa::Module::real_params) of the innermost activation.
     pub fn parameters(&self) -> &[u64] {
         let frame = self.frame();
-        let count = self.code.executable.module.funcs[frame.function.index()].params.len();
+        let module = &self.code.executable.module;
+        let count = module.real_params(&module.funcs[frame.function.index()]);
         &self.registers[frame.first_register + Register::of_parameter(0).index()..][..count]
+    }
+
+    /// Lets the pointers that the innermost activation has got reach their whole objects.
+    pub fn forget_member_bounds(&mut self) {
+        let all = self.code.executable.module.funcs[self.frame().function.index()].params.len();
+        (self.parameters().len()..all).for_each(|position| self.set_parameter(position, 0));
     }
 
     /// Gives a parameter of the innermost activation a `value`, which is converted to its type.

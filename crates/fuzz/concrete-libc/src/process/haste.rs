@@ -5,19 +5,19 @@
 
 use std::cell::RefCell;
 use std::rc::Rc;
+use std::sync::Arc;
 
-use cfa_vm::{Instruction, Pc, SharedObserver, Step};
+use cfa_vm::{Instruction, Pc, Step, Stop};
 use test_case::TestCase;
 
-use super::{Ending, Process, ending};
-use crate::file_system::RealFiles;
+use super::Process;
 
 /// A function of the test returns once it has gone back to an earlier call so often.
 const MAX_ROUNDS: u32 = 1024;
 
 /// Counts the rounds of each activation.
 struct Loops {
-    is_test: Vec<bool>,
+    is_hurried: Vec<bool>,
     /// By the depth, the latest call and the rounds.
     active: Vec<(Option<Pc>, u32)>,
 }
@@ -33,30 +33,34 @@ impl Loops {
         }
         *rounds > MAX_ROUNDS
             && step.depth > 1
-            && self.is_test[step.function().index()]
+            && self.is_hurried[step.function().index()]
             && std::mem::take(rounds) > 0
     }
 }
 
 impl Process {
-    /// Runs a unit test on `case`, perhaps with an `observer` and with `real_files`. Its functions with long loops
-    /// return early.
-    pub fn run_in_haste(
+    /// `case`, with the functions of the unit test as its [hurried](TestCase::hurried) ones.
+    pub fn in_haste(&self, case: &TestCase) -> Rc<TestCase> {
+        let functions = self.machine.code().executable().module.funcs.iter();
+        let own = functions.filter(|it| self.libc.options.is_test_code(it.span));
+        let hurried = Some(Arc::new(own.map(|it| Arc::clone(&it.name)).collect()));
+        TestCase { hurried, ..case.clone() }.into()
+    }
+
+    /// [Starts](Self::start) a run of `case`, in which its hurried functions leave their long loops.
+    pub(super) fn start_as_told(
         &mut self,
-        observer: Option<SharedObserver>,
         case: &Rc<TestCase>,
         max_work: u64,
-        real_files: Option<RealFiles>,
-    ) -> Ending {
+    ) -> Result<u64, Stop> {
+        let Some(hurried) = &case.hurried else { return self.start(case, max_work, None) };
         let functions = self.machine.code().executable().module.funcs.iter();
-        let is_test = functions.map(|it| self.libc.options.is_test_code(it.span)).collect();
-        let loops = Rc::new(RefCell::new(Loops { is_test, active: Vec::new() }));
+        let is_hurried = functions.map(|it| hurried.contains(&it.name)).collect();
+        let loops = Rc::new(RefCell::new(Loops { is_hurried, active: Vec::new() }));
         let breakpoint = || {
             let loops = Rc::clone(&loops);
             move |step: &Step<'_>| loops.borrow_mut().has_enough(step)
         };
-        let is_observed = observer.map(|it| self.machine.attach(it)).is_some();
-        self.initial.libc.real_files = real_files;
         self.machine.break_at(breakpoint());
         let mut status = self.start(case, max_work, None);
         while self.has_reached_breakpoint(&status) {
@@ -64,11 +68,6 @@ impl Process {
             self.machine.break_at(breakpoint());
             status = self.machine.resume(&mut self.libc);
         }
-        self.initial.libc.real_files = None;
-        let stop = self.finish(status);
-        if is_observed {
-            self.machine.detach();
-        }
-        ending(self.machine.span(), stop)
+        status
     }
 }

@@ -76,7 +76,8 @@ impl Process {
             self.begin_run(0);
             return true;
         }
-        if self.start(case, MAX_APPROACH_WORK, None) != Err(Stop::Paused) || !self.libc.is_alone() {
+        if self.start_as_told(case, MAX_APPROACH_WORK) != Err(Stop::Paused) || !self.libc.is_alone()
+        {
             return false;
         }
         self.call().begin_variation();

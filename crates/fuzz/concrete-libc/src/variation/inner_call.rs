@@ -58,6 +58,9 @@ impl Call<'_> {
         }
         let stays = before == after && !self.machine.memory.is_constant(old);
         let new = self.store_passed(position, stays.then_some(old))?;
+        if !stays {
+            self.machine.forget_member_bounds();
+        }
         if let Some(pointer) = pointer.filter(|_| !stays) {
             self.store(pointer, 8, new)?;
         }

@@ -174,10 +174,12 @@ impl Call<'_> {
         let function =
             self.function_of(symbol).map(|it| (it, &code.executable().module.funcs[it.index()]));
         if let Some((id, function)) = function.filter(|(_, it)| it.body.is_some()) {
-            if function.params.len() != arguments.len() {
+            if code.executable().module.real_params(function) != arguments.len() {
                 return Err(Stop::unsupported("a call of a function with other parameters"));
             }
-            return self.machine.call(self.libc, id, arguments);
+            let mut arguments = arguments.to_vec();
+            arguments.resize(function.params.len(), 0);
+            return self.machine.call(self.libc, id, &arguments);
         }
         let missing = || Stop::unsupported(format!("a call of '{}'", symbol.name));
         let definition = definition(&symbol.name).ok_or_else(missing)?;

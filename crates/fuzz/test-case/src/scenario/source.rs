@@ -182,6 +182,8 @@ impl<'a> Printer<'a> {
                 }
             }
             let variable = self.name(&Base::Result(position)).map(|name| format!("{name} = "));
+            let is_load = matches!(step.action, Action::Load { .. });
+            let variable = variable.or_else(|| is_load.then(|| "(void)".into()));
             let (indent, action) = ("  ".repeat(open.len() + 1), self.action(step));
             _ = writeln!(text, "{indent}{}{action};", variable.unwrap_or_default());
         }

@@ -80,7 +80,7 @@ impl Guards {
         let takes_any =
             signature.is_some_and(|it| it.purpose == Purpose::Element && it.parameters.len() == 1);
         let is_counted = self.counts.iter().any(|(base, _)| is_same(base));
-        if takes_any && !is_counted && !self.status.is_empty() && !involved.changed.is_empty() {
+        if takes_any && !is_counted && !needed.is_empty() && !involved.changed.is_empty() {
             return None;
         }
         let queries = self.kinds.iter().chain(self.counts.iter().filter(|_| needs_element));
