@@ -75,7 +75,7 @@ fn write_target(folder: &Path, function: &str, calls: &[VariedCall<'_>]) -> io::
          with -fsanitize=fuzzer,address,undefined. */\n\n{}",
         original.fuzz_target(inputs).unwrap_or_default()
     );
-    fs::write(folder.join(TARGET), encode(&text))?;
+    create(&folder.join(TARGET), &encode(&text))?;
     fs::create_dir(folder.join(CORPUS))?;
     let kinds = |call: &VariedCall<'_>| Vec::from_iter(shape(call).into_iter().map(|it| it.0));
     let data = calls
@@ -83,7 +83,11 @@ fn write_target(folder: &Path, function: &str, calls: &[VariedCall<'_>]) -> io::
         .filter(|it| kinds(it) == kinds(best))
         .map(|(case, inputs)| case.fuzzer_data(inputs));
     for data in BTreeSet::from_iter(data) {
-        fs::write(folder.join(CORPUS).join(&project::digest([&data])[..40]), data)?;
+        create(&folder.join(CORPUS).join(&project::digest([&data])[..40]), &data)?;
     }
     Ok(())
+}
+
+fn create(path: &Path, contents: &[u8]) -> io::Result<()> {
+    file_io::replace_own_file(path, contents).map_err(|it| io::Error::other(String::from(it)))
 }

@@ -10,6 +10,7 @@ use std::sync::Arc;
 
 use c_harness::Trees;
 use c_harness::signature::{signatures, tells_kind};
+use c_spec::Fact;
 use c_syntax::ast::{Item, Storage};
 use c_syntax::tokenize;
 use carving::{Interface, UnitTest};
@@ -17,9 +18,6 @@ use cfa::Span;
 
 use self::files::{Part, Region};
 use crate::version::is_marker;
-
-/// The names by which code gets input, apart from its arguments and files.
-const INPUTS: [&str; 6] = ["accept", "getchar", "getenv", "read", "scanf", "stdin"];
 
 /// What the fuzzer needs to know in order to vary calls.
 #[derive(Clone, Default)]
@@ -101,7 +99,7 @@ impl Calls {
             digest: digest(program, &units),
             may_be_program: is_test.is_none()
                 && !files::RUNNERS.iter().any(|it| named.contains(it))
-                && (INPUTS.iter().any(|it| named.contains(it))
+                && (takes_input(&named)
                     || words(Part::Test).filter(|it| it.0 == "argv").count() > 1),
             private,
             undeclared: signatures
@@ -134,6 +132,12 @@ impl Calls {
             test_code: test_code.collect(),
         }
     }
+}
+
+/// Whether code with these `names` seems to read more than its own data files.
+fn takes_input(names: &BTreeSet<&str>) -> bool {
+    names.contains("stdin")
+        || !names.contains("fopen") && names.iter().any(|it| Fact::ReadsTestCase.holds_for(it))
 }
 
 /// Whether a translation `unit` has code of the test.
