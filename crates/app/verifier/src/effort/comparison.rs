@@ -102,7 +102,7 @@ impl<'a> Comparison<'a> {
             _ if has_regression(run) => true,
             // A few long test cases may have taken all steps before the search.
             Kind::Campaign
-                if self.starts_with_campaign(run)
+                if run.tested.takes_input
                     && run.tested.report.as_ref().is_some_and(|it| it.runs < MIN_RUNS)
                     && steps < run.verifier.config.change_steps * SUSPICION_FACTOR =>
             {
