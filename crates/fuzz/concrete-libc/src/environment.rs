@@ -2,16 +2,13 @@
 //! Environment variables, and the locale, which is always "C".
 
 use cfa_vm::{Address, Stop};
-use libc::{EINVAL, ENOENT};
+use libc::EINVAL;
 
 use crate::call::{Call, Outcome, error, unsupported};
 use crate::host;
 use crate::library::{Definition, function};
 
 const ENVIRON: [&str; 2] = ["environ", "__environ"];
-
-/// What a `locale_t` points to.
-const LOCALE: &str = "the locale \"C\"";
 
 pub(crate) const FUNCTIONS: &[Definition] = &[
     function("getenv secure_getenv", getenv),
@@ -29,24 +26,6 @@ pub(crate) const FUNCTIONS: &[Definition] = &[
     }),
     function("clearenv", |call| Ok(call.set_environment(0).map(|()| 0)?)),
     function("setlocale", setlocale),
-    function("newlocale", |call| {
-        let name = call.string_argument(1)?;
-        if call.is_known_locale(name)? { Ok(call.static_object(LOCALE, 1)?) } else { error(ENOENT) }
-    })
-    .null_on_error(),
-    function("duplocale", |call| Ok(call.static_object(LOCALE, 1)?)),
-    function("freelocale", |_| Ok(0)),
-    function("uselocale", |call| {
-        // It is kept as its complement, so that it starts as `LC_GLOBAL_LOCALE`.
-        let current = call.static_object("the locale in use", 8)?;
-        let old = !call.load(current, 8)?;
-        if call.machine.has_started_threads() {
-            return unsupported("the locale of a thread");
-        } else if call.argument(0) != 0 {
-            call.store(current, 8, !call.argument(0))?;
-        }
-        Ok(old)
-    }),
     function("localeconv", localeconv),
     function("nl_langinfo", |call| match host::language_item(call.int(0)) {
         Some(text) => Ok(call.constant_string(&text)?),
@@ -143,20 +122,14 @@ fn setenv(call: &mut Call<'_>) -> Outcome {
 
 /// Implements `setlocale` on a system that has only the locale "C".
 fn setlocale(call: &mut Call<'_>) -> Outcome {
-    let name = if call.argument(1) == 0 { b"C".to_vec() } else { call.string_argument(1)? };
-    Ok(if call.is_known_locale(name)? { call.constant_string(b"C")? } else { 0 })
-}
-
-impl Call<'_> {
-    /// Whether the system has the locale with a `name`. The empty name stands for that of the environment.
-    fn is_known_locale(&mut self, mut name: Vec<u8>) -> Outcome<bool> {
-        for variable in [&b"LC_ALL"[..], b"LANG"] {
-            if name.is_empty() {
-                name = self.value_of_variable(variable)?.unwrap_or_default();
-            }
+    let mut name = if call.argument(1) == 0 { b"C".to_vec() } else { call.string_argument(1)? };
+    for variable in [&b"LC_ALL"[..], b"LANG"] {
+        if name.is_empty() {
+            name = call.value_of_variable(variable)?.unwrap_or_default();
         }
-        Ok(matches!(&name[..], b"" | b"C" | b"POSIX"))
     }
+    let is_known = matches!(&name[..], b"" | b"C" | b"POSIX");
+    Ok(if is_known { call.constant_string(b"C")? } else { 0 })
 }
 
 /// Implements `localeconv` for the locale "C". Of the 10 strings of the `struct lconv`, only the
