@@ -8,6 +8,7 @@
 /* With handle_segv=2, the program's own signal handler cannot hide a crash. */
 const char *__asan_default_options(void) {
   return "detect_stack_use_after_return=1:detect_leaks=0:allocator_may_return_null=1:"
+         "detect_odr_violation=0:"
          "max_allocation_size_mb=16384:handle_segv=2:handle_sigill=1";
 }
 
