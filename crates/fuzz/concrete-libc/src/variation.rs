@@ -65,12 +65,28 @@ impl Call<'_> {
 
     /// The function of the program that a `symbol` names.
     fn function_of(&self, symbol: &Symbol) -> Option<FuncId> {
+        self.best_function(symbol, |_| true)
+    }
+
+    /// The object with the address of that function. Several may have its name, such as `free` and a model of it.
+    fn function_object(&self, symbol: &Symbol) -> Option<ObjectId> {
+        let objects = &self.names().function_objects;
+        Some(objects[&self.best_function(symbol, |it| objects.contains_key(it))?])
+    }
+
+    fn best_function(
+        &self,
+        symbol: &Symbol,
+        is_eligible: impl Fn(&FuncId) -> bool,
+    ) -> Option<FuncId> {
         let functions = &self.machine.code().executable().module.funcs;
-        self.names().functions.get(&symbol.name)?.iter().copied().max_by_key(|id| {
-            let function = &functions[id.index()];
-            let is_external = function.linkage == Linkage::External;
-            (function.body.is_some(), function.span.file == symbol.unit, is_external)
-        })
+        self.names().functions.get(&symbol.name)?.iter().copied().filter(is_eligible).max_by_key(
+            |id| {
+                let function = &functions[id.index()];
+                let is_external = function.linkage == Linkage::External;
+                (function.body.is_some(), function.span.file == symbol.unit, is_external)
+            },
+        )
     }
 
     /// Stores the passed value at a `position` in a new block of the heap, or else at the address `to`. Returns its address.

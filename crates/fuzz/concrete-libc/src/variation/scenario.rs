@@ -119,8 +119,7 @@ impl Call<'_> {
             Base::Length(input) => length(self, input),
             Base::Result(step) => self.libc.variation.player.results[step].ok_or(END)?,
             Base::Function(ref symbol) => {
-                let function = self.function_of(symbol).ok_or(END)?;
-                return address(self, self.names().function_objects.get(&function));
+                return address(self, self.function_object(symbol).as_ref());
             }
             Base::Variable(ref name) => address(self, self.names().variables.get(&**name))?,
             Base::Output => {
