@@ -21,6 +21,7 @@ const INHERITED_ALARM: &str = "it was proved only behind an open check with the 
 const QUESTIONED_REGRESSION: &str =
     "it fails on calls that pass in the old version, unless the library forbids them";
 const UNTRACKED_POINTER: &str = "it was proved, and the analysis now loses track of a pointer";
+const LATE_PROOF: &str = "only a late pass had proved it, and the runs that reach it pass";
 const UNTRIED_VIOLATION: &str =
     "it is now violated, by an input that cannot be tried on the old version";
 
@@ -256,6 +257,20 @@ impl Baseline {
             {
                 standing = Standing::Worse(UNTRACKED_POINTER.into());
             }
+            let is_beside_edit = || {
+                finding
+                    .row
+                    .is_some_and(|row| edited.range(new.rows_of_function(row)).next().is_some())
+            };
+            let is_fragile = matches!(standing, Standing::LostProof { old_row }
+                    if self.lines[old_row].proof.is_some_and(Effort::is_late_pass))
+                && finding.severity == Severity::Open
+                && finding.is_reached
+                && !is_strict
+                && !is_beside_edit();
+            if is_fragile {
+                standing = Standing::Worse(LATE_PROOF.into());
+            }
             // Both an open check and a violation may stand for an old one whose line is rewritten.
             let is_rewritten = || {
                 let mut gone = unmatched.iter().map(|&index| &self.findings[index]);
@@ -319,11 +334,6 @@ impl Baseline {
                     other => other,
                 };
             }
-            let is_beside_edit = || {
-                finding
-                    .row
-                    .is_some_and(|row| edited.range(new.rows_of_function(row)).next().is_some())
-            };
             judgements.push(match standing {
                 Standing::Worse(ref how)
                     if how == UNTRIED_VIOLATION && !is_strict && is_beside_edit() =>
@@ -540,6 +550,39 @@ mod tests {
         };
         assert_eq!(standings(0, 1), [Standing::Worse(INHERITED_ALARM.into())]);
         assert_eq!(standings(1, 0), [Standing::LostProof { old_row: 0 }]);
+    }
+
+    #[test]
+    fn the_proof_of_a_late_pass_is_evidence_unless_runs_pass_in_an_unedited_function() {
+        let version = |depth, first: &str, findings| {
+            let line = |number, text: &str| Line {
+                proof: Some(Effort::Depth(depth)),
+                is_in_function: true,
+                starts_function: number == 1,
+                ..Line::new("a.c".into(), number, text.split(' '))
+            };
+            let lines = vec![line(1, first), line(2, "* second ;")];
+            // The finding of the run keeps the comparison from being strict.
+            let findings = [vec![Finding::of_run(Severity::Open)], findings].concat();
+            Baseline { lines, findings, depth, ..Baseline::default() }
+        };
+        let judgement = |depth, first, is_reached| {
+            let finding = Finding {
+                row: Some(1),
+                tokens: [0, 2],
+                rule: "out-of-bounds-read".into(),
+                has_alarm: true,
+                is_reached,
+                ..Finding::of_run(Severity::Open)
+            };
+            let (old, new) =
+                (version(depth, "one ;", vec![]), version(depth, first, vec![finding]));
+            old.compare(&new, Strictness::Evidence, &|_| true).judgements[1]
+        };
+        assert_eq!(judgement(5, "one ;", true), Judgement::Passed);
+        assert_eq!(judgement(4, "one ;", true), Judgement::Open);
+        assert_eq!(judgement(5, "one ;", false), Judgement::Open);
+        assert_eq!(judgement(5, "one + 1 ;", true), Judgement::Open);
     }
 
     #[test]

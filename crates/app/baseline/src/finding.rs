@@ -114,6 +114,9 @@ pub struct Finding {
     /// Whether the check is open only since the analysis does not know the object of a pointer.
     #[serde(skip)]
     pub is_untracked: bool,
+    /// Whether a run has executed the line.
+    #[serde(skip)]
+    pub is_reached: bool,
 }
 
 impl Finding {
@@ -136,6 +139,7 @@ impl Finding {
             is_questioned: false,
             fails_if_reached: false,
             is_untracked: false,
+            is_reached: false,
         }
     }
 

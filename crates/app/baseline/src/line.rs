@@ -22,6 +22,12 @@ pub enum Effort {
 impl Effort {
     /// The passes up to the first fixpoint over the whole program. No comparison is complete without them.
     pub const FIRST_FIXPOINT: Self = Self::Depth(3);
+
+    /// Whether it is that of a pass after the precise one. Those split cases within a budget, so a harmless edit may
+    /// take their proofs away.
+    pub(crate) fn is_late_pass(self) -> bool {
+        matches!(self, Self::Depth(5..))
+    }
 }
 
 /// A line with code, without its spacing and its comments.

@@ -35,7 +35,7 @@ impl Claim {
         match (self.is_strict, self.reached) {
             (true, _) => 0,
             (false, 0) => 1,
-            (false, _) if self.is_varied_test => 2 * WEIGHT_OF_REACH,
+            (false, _) if self.is_reaching_test => 2 * WEIGHT_OF_REACH,
             (false, _) => WEIGHT_OF_REACH,
         }
     }
@@ -116,16 +116,16 @@ impl<'r> Comparison<'r> {
     fn run_all<'p>(&self, all: Vec<Claimant<'p, 'r>>) -> Compared<'p> {
         let (mut finished, mut claimants) = self.claims(all);
         // Of equals, a real caller shows more than a driver, and a small program has more time left after loading.
-        // A unit test may vary less, so it must be much smaller.
+        // A unit test may vary less, so it must be much smaller, and is of little use if it misses the change.
         claimants.sort_by_key(|Claimant { claim, proof, .. }| {
             (
                 Reverse((
                     claim.reached,
-                    claim.takes_input || claim.is_varied_test,
+                    claim.reached > 0 || !proof.is_unit_test(),
                     claim.in_use.len(),
                 )),
                 claim.has_driver,
-                claim.size << usize::from(claim.is_varied_test && !claim.takes_input),
+                claim.size << usize::from(claim.is_reaching_test && !claim.takes_input),
                 &proof.name,
             )
         });
@@ -136,7 +136,7 @@ impl<'r> Comparison<'r> {
                 && !planned.includes(&it.claim)
                 && (it.claim.reached > 0 || !planned.clone().with_unit_tests().includes(&it.claim));
             if is_needed {
-                planned.add(&it.claim, &[]);
+                planned.plan(&it.claim);
             }
             is_needed
         });

@@ -38,7 +38,7 @@ pub struct Claim {
     /// Whether it [takes input](Profile::takes_input).
     pub takes_input: bool,
     /// Whether it is a unit test that reaches all lines in use.
-    pub is_varied_test: bool,
+    pub is_reaching_test: bool,
     /// Whether its code is that of the revision, so that it needs no time.
     pub is_unchanged: bool,
     /// Whether each new open check fails the comparison.
@@ -72,6 +72,8 @@ pub struct Profile {
     pub has_driver: bool,
     /// Whether no version has been verified, so that only the files are known.
     pub is_only_read: bool,
+    /// Whether it is a unit test that has been run, but not verified.
+    pub is_only_run: bool,
 }
 
 impl Profile {
@@ -83,7 +85,7 @@ impl Profile {
     ) -> Claim {
         let in_use = Vec::from_iter(affected.filter(|(_, name)| !self.uncalled.contains(*name)));
         let reached = in_use.iter().filter(|(_, name)| self.reached.contains(*name)).count();
-        let is_varied_test = self.is_unit_test && reached > 0 && reached == in_use.len();
+        let is_reaching_test = self.is_unit_test && reached > 0 && reached == in_use.len();
         Claim {
             changed,
             reached,
@@ -92,7 +94,7 @@ impl Profile {
             size: self.files.len(),
             is_strict: self.is_clean,
             takes_input: self.takes_input,
-            is_varied_test,
+            is_reaching_test,
             ..Claim::default()
         }
     }
@@ -206,7 +208,7 @@ impl Estimates {
                 changed: whole.changed,
                 in_use: whole.in_use,
                 is_strict: false,
-                is_varied_test: false,
+                is_reaching_test: false,
                 ..own
             },
             None => Claim { stands_by: true, ..whole },

@@ -16,22 +16,27 @@ pub(crate) struct Cover {
     in_use: BTreeSet<Place>,
     /// The lines in use of those that take input.
     varied: BTreeSet<Place>,
-    /// Those of the unit tests that reach them.
+    /// Those of the unit tests that vary a call which reaches them.
     tested: BTreeSet<Place>,
     /// The changed lines that they contain, but do not analyse.
     missed: BTreeSet<Place>,
 }
 
 impl Cover {
-    /// Adds the lines of a `claim`, except the `missed` ones.
-    pub(crate) fn add(&mut self, claim: &Claim, missed: &[Place]) {
+    /// Adds the lines that a program with this `claim` is expected to take care of.
+    pub(crate) fn plan(&mut self, claim: &Claim) {
+        self.add(claim, &[], true);
+    }
+
+    /// Adds the lines of a `claim`, except the `missed` ones. A unit test counts only if a call `is_varied`.
+    fn add(&mut self, claim: &Claim, missed: &[Place], is_varied: bool) {
         let is_seen = |line: &&Place| !missed.contains(line);
         self.missed.extend(missed.iter().cloned());
         self.changed.extend(claim.changed.iter().filter(is_seen).cloned());
         self.in_use.extend(claim.in_use.iter().filter(is_seen).cloned());
         let seen = || claim.in_use.iter().filter(is_seen).cloned();
         self.varied.extend(seen().filter(|_| claim.takes_input));
-        self.tested.extend(seen().filter(|_| claim.is_varied_test));
+        self.tested.extend(seen().filter(|_| claim.is_reaching_test && is_varied));
     }
 
     /// What those of the `finished` programs have analysed that have had enough time.
@@ -47,9 +52,9 @@ impl Cover {
     pub(crate) fn add_outcome(&mut self, claim: &Claim, outcome: &Outcome<'_>) {
         let Some(answer) = outcome.answer().filter(|_| !outcome.lacks_time()) else { return };
         if let Some(lines) = &answer.lines {
-            self.add(claim, &lines.not_analysed);
+            self.add(claim, &lines.not_analysed, lines.is_varied);
         }
-        if claim.is_varied_test && answer.result == Judgement::Violated {
+        if claim.is_reaching_test && answer.result == Judgement::Violated {
             self.varied.extend(claim.in_use.iter().cloned());
         }
     }
@@ -68,5 +73,22 @@ impl Cover {
         !(claim.is_strict || claim.has_doubt || claim.changed.is_empty() && claim.in_use.is_empty())
             && claim.changed.difference(&self.changed).all(is_missed_by_all)
             && claim.in_use.difference(checked).all(is_missed_by_all)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_unit_test_stands_for_a_program_only_if_it_has_varied_a_call() {
+        let lines = || BTreeSet::from([Place { file: "a.c".into(), line: 1 }]);
+        let claim = || Claim { changed: lines(), in_use: lines(), ..Claim::default() };
+        let spares_program = |is_varied| {
+            let mut cover = Cover::default();
+            cover.add(&Claim { is_reaching_test: true, ..claim() }, &[], is_varied);
+            cover.with_unit_tests().includes(&Claim { takes_input: true, ..claim() })
+        };
+        assert_eq!([false, true].map(spares_program), [false, true]);
     }
 }

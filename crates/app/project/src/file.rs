@@ -117,11 +117,10 @@ impl Proof {
         limit.ok().filter(|limit| !limit.is_zero())
     }
 
-    /// Whether it is a unit test, or has test cases or a library's header, and so is no proof of a single harness.
+    /// Whether it has test cases or a library's header, and so is no proof of a single harness.
     pub(crate) fn is_whole_program(&self) -> bool {
         ["--corpus", "--recorded", "--sample"].iter().any(|it| self.option(it).is_some())
             || self.arguments.iter().any(|it| !it.starts_with('-') && it.ends_with(".h"))
-            || self.is_unit_test()
     }
 
     /// Whether it is said to be a unit test.

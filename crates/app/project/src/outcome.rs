@@ -61,6 +61,8 @@ pub(crate) struct Answer {
 pub(crate) struct EditedLines {
     pub(crate) analysed: Vec<Place>,
     pub(crate) not_analysed: Vec<Place>,
+    /// Whether a varied call has executed one of them.
+    pub(crate) is_varied: bool,
 }
 
 impl Output {

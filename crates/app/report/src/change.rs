@@ -78,6 +78,8 @@ pub struct ChangedLines {
     pub not_analysed: Vec<Place>,
     /// The lines that are deleted without a replacement.
     pub deleted: usize,
+    /// Whether the search has varied a call of a unit test, or one in a real state, that executes any of them.
+    pub is_varied: bool,
 }
 
 /// A failure in some state of a changed function, which the old version survives. No input is known to lead there.
@@ -218,8 +220,13 @@ impl fmt::Debug for Version {
 impl Summary {
     /// The findings, also the reviewed ones, in the order of their rows.
     pub fn findings(&self) -> Vec<(Subject, Finding)> {
-        let of_checks =
-            self.checks.iter().filter_map(|it| Some((Subject::Check(it.id), it.finding.clone()?)));
+        let of_checks = self.checks.iter().filter_map(|check| {
+            let finding = check.finding.clone()?;
+            Some((
+                Subject::Check(check.id),
+                Finding { is_reached: self.is_reached(check), ..finding },
+            ))
+        });
         let mut findings = Vec::from_iter(of_checks);
         findings.extend(self.idle_reviews.iter().map(|it| (Subject::IdleReview, it.clone())));
         for (index, assumption) in self.stated_assumptions.iter().enumerate() {
@@ -354,6 +361,16 @@ impl Summary {
         })
     }
 
+    /// Whether a run has executed a `line` of a `file`.
+    fn is_run(&self, file: &str, line: u32) -> bool {
+        let coverage = self.runs.as_ref().and_then(|runs| runs.files.get(file));
+        coverage.and_then(|it| it.lines.get(&line)).is_some_and(|&count| count > 0)
+    }
+
+    fn is_reached(&self, check: &CheckResult) -> bool {
+        self.is_run(&check.source.location.file, check.source.location.line)
+    }
+
     /// Sorts the `changed` rows of the baseline of this result.
     fn changed_lines(&self, new: &Baseline, changed: &BTreeSet<usize>) -> ChangedLines {
         let listing = self.version_of_code.as_ref().map(|version| &version.listing);
@@ -362,21 +379,17 @@ impl Summary {
             Some((&*line.file, line.number))
         };
         let by_line = self.checks.iter().into_group_map_by(|check| line_of(check));
-        let is_run = |file: &str, line: u32| {
-            let coverage = self.runs.as_ref().and_then(|runs| runs.files.get(file));
-            coverage.and_then(|it| it.lines.get(&line)).is_some_and(|&count| count > 0)
-        };
-        let is_reached =
-            |check: &&CheckResult| is_run(&check.source.location.file, check.source.location.line);
+        let is_reached = |check: &&CheckResult| self.is_reached(check);
         let is_unit_test = self.runs.as_ref().is_some_and(|it| it.is_unit_test);
-        let mut counts = ChangedLines::default();
+        let is_varied = self.runs.as_ref().is_some_and(|it| it.varies_change);
+        let mut counts = ChangedLines { is_varied, ..ChangedLines::default() };
         for line in changed.iter().map(|&row| &new.lines[row]) {
             let checks =
                 by_line.get(&Some((&*line.file, line.number))).map_or(&[][..], Vec::as_slice);
             let is_open = checks.iter().any(|check| is_unit_test || check.doubt().is_some());
             if checks.iter().any(|check| check.violation().is_some()) {
                 counts.violated += 1;
-            } else if is_unit_test && is_run(&line.file, line.number) {
+            } else if is_unit_test && self.is_run(&line.file, line.number) {
                 counts.tested += 1;
             } else if !is_open && line.proof.is_some() {
                 counts.proved += 1;

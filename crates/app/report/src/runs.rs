@@ -137,6 +137,8 @@ pub struct Runs {
     pub files: BTreeMap<String, FileCoverage>,
     /// Whether the program is a unit test, whose proofs hold only for its own values.
     pub is_unit_test: bool,
+    /// Whether the search has varied a call of a unit test, or one in a real state, that executes the change.
+    pub varies_change: bool,
 }
 
 impl Runs {

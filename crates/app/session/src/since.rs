@@ -234,8 +234,13 @@ impl Finder<'_> {
                 return Ok((Since::Unchanged, None));
             }
             let result = match self.is_wanted(&old, &checkout, doubt.is_some())? {
-                // It has had no first verification, which is outside the limit.
-                Ok(true) if self.session.request.tests.unit_test => {
+                // The first verification is outside the limit.
+                Ok(true)
+                    if self
+                        .cache
+                        .profile(&self.session.program_key())
+                        .is_some_and(|it| it.is_only_run) =>
+                {
                     let allowance = Allowance { time_left: None, ..self.account.for_old_version() };
                     self.account.exempt(|| self.result(&old, &checkout, allowance))?
                 }

@@ -20,8 +20,8 @@ use crate::paths::Paths;
 use crate::threads;
 
 pub(crate) struct Decisions<'a> {
-    /// Whether the program is a unit test. It expects the calls of the C library to succeed, so only its runs violate checks.
-    pub(crate) is_unit_test: bool,
+    /// Whether the program is a unit test without input from outside. It expects the calls of the C library to succeed, so only its runs violate checks.
+    pub(crate) has_only_own_inputs: bool,
     pub(crate) checked: &'a CheckedModule,
     pub(crate) checks: &'a [Check],
     observer: &'a dyn Observer,
@@ -69,7 +69,7 @@ impl<'a> Decisions<'a> {
             interference = Some(Interference::new(checked)).filter(|known| !known.may_jump());
         }
         let mut decisions = Self {
-            is_unit_test: false,
+            has_only_own_inputs: false,
             covers_threads,
             interference,
             independent: BTreeSet::new(),
@@ -136,7 +136,8 @@ impl<'a> Decisions<'a> {
     /// limitation of the verifier, the counterexample becomes the reason why the check is unknown.
     pub(crate) fn reached(&mut self, check: &Check, violation: &Outcome) {
         self.settle(&[check]);
-        let of_test = || self.is_unit_test.then(|| Reason::Unconfirmed(UNEXPECTED_BY_TEST.into()));
+        let of_test =
+            || self.has_only_own_inputs.then(|| Reason::Unconfirmed(UNEXPECTED_BY_TEST.into()));
         let Some(reason) = limitation_reached(self.checked, check).or_else(of_test) else {
             self.give_up_doubt(check);
             return self.report(&[check], violation);

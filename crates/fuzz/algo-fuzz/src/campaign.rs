@@ -156,6 +156,11 @@ impl Campaign {
             test_ending: records.test_ending.clone(),
             coverage: guidance.coverage(executor.complete.machine().code()),
             corpus: corpus.owners(),
+            varies_change: corpus.ids().map(|id| &corpus[id]).any(|it| {
+                it.case.is_varied()
+                    && it.relevance.reaches_change()
+                    && !it.requests.contents.is_empty()
+            }),
             tokens: dictionary.tokens.iter().cloned().collect(),
             obstacle: obstacle
                 .map(|((what, span), &runs)| (Ending::Unsupported(what.clone(), *span), runs)),

@@ -98,7 +98,7 @@ impl Recorder {
     /// Looks at an instruction, before `origins` has.
     pub(crate) fn step(&mut self, step: &Step<'_>, origins: &Origins) {
         let operand = |register| (step.value(register), origins.of(step, register));
-        self.boundaries.observe(step);
+        self.boundaries.observe(step, origins.cursor);
         match *step.instruction {
             Instruction::Branch { left, right, relation, counter, .. } => {
                 if self.checksums.len() < MAX_CHECKSUMS {

@@ -20,6 +20,7 @@ mod triage;
 mod trimming;
 
 use std::cell::RefCell;
+use std::collections::VecDeque;
 use std::rc::Rc;
 use std::sync::Arc;
 
@@ -39,8 +40,9 @@ pub(crate) use self::initialisation::{MAX_OBSERVED_WORK, is_uninitialised_use};
 pub(crate) use self::triage::SHORT_MINIMISATION_STEPS;
 use crate::Plan;
 use crate::aims::Aims;
-use crate::corpus::Corpus;
+use crate::corpus::{Corpus, SeedId};
 use crate::dictionary::Dictionary;
+use crate::edits::Probe;
 use crate::executor::Executor;
 use crate::findings::{Findings, Regressions};
 use crate::guidance::Guidance;
@@ -69,6 +71,8 @@ pub(crate) struct Context {
     pub(crate) records: Records,
     pub(crate) dictionary: Dictionary,
     pub(crate) aims: Aims,
+    /// The changes that give seeds the [boundary values](crate::boundaries) of the change.
+    pub(crate) boundary_probes: VecDeque<(SeedId, Probe)>,
     /// The runs of a unit test as it is, each with its work. They are cut into scenarios.
     pub(crate) test_runs: Vec<(Rc<TestCase>, u64)>,
     is_unit_test: bool,
@@ -185,6 +189,7 @@ impl Context {
             sample_arguments: samples.map(|sample| sample.arguments.clone()).collect(),
             deep_mutant: None,
             aims: Aims::default(),
+            boundary_probes: VecDeque::new(),
             test_runs: Vec::new(),
             is_unit_test: plan.is_unit_test(),
             has_only_own_inputs: plan.has_only_own_inputs(),
@@ -239,7 +244,12 @@ impl Context {
 }
 
 /// Whether a part of a test case is a sequence of bytes that the program is meant to read.
-fn is_text(case: &TestCase, part: &Part) -> bool {
+pub(crate) fn is_text(case: &TestCase, part: &Part) -> bool {
     let Part::Stream(id) = *part else { return true };
     case.stream(id).is_some_and(|it| it.source == Source::Buffer && it.bytes.len() > 1)
+}
+
+/// Those of the `parts` that [are texts](is_text).
+pub(crate) fn texts(case: &TestCase, parts: &[Part]) -> Vec<Part> {
+    parts.iter().filter(|part| is_text(case, part)).cloned().collect()
 }

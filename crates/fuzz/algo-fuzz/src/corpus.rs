@@ -375,13 +375,15 @@ impl Corpus {
         &self.seeds[position]
     }
 
-    /// The test cases that are the cheapest for at least one coverage feature.
+    /// The test cases that are the cheapest for at least one coverage feature. An input on which the program does not
+    /// end is left out.
     pub(crate) fn owners(&self) -> Vec<TestCase> {
         let mut is_owner = vec![false; self.seeds.len()];
         for &position in &self.known {
             is_owner[self.features[position as usize].owner as usize - 1] = true;
         }
         let owners = self.seeds.iter().zip(is_owner).filter(|&(_, is_owner)| is_owner);
+        let owners = owners.filter(|(seed, _)| self.values_depth || !seed.is_cut_off);
         owners.map(|(seed, _)| TestCase::clone(&seed.case)).collect()
     }
 }

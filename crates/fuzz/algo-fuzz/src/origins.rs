@@ -13,6 +13,10 @@ use cfa_vm::{
     ThreadEvent, ThreadId,
 };
 use rustc_hash::FxHashMap;
+use test_case::{Part, TestCase};
+
+use crate::context::is_text;
+use crate::edits::Field;
 
 /// The longest origin, in bytes: that of a decimal number of 64 bits.
 const MAX_LENGTH: u32 = 20;
@@ -44,6 +48,12 @@ impl Origin {
 
     pub(crate) fn range(self) -> Range<usize> {
         self.start as usize..self.end() as usize
+    }
+
+    /// The field of `case` that this stands for, in a run that has read these `parts`.
+    pub(crate) fn field(self, case: &TestCase, parts: &[Part]) -> Option<Field> {
+        let part = parts.get(self.input().index()).filter(|part| is_text(case, part))?;
+        Some(Field { part: part.clone(), range: self.range() }).filter(|it| it.text(case).is_some())
     }
 
     fn end(self) -> u32 {
@@ -86,6 +96,8 @@ pub(crate) struct Origins {
     library_result: Option<usize>,
     /// The object that the library has written to last, since its reads of input tell only an address.
     written: Range<Address>,
+    /// The byte of an input that the program has loaded last.
+    pub(crate) cursor: Option<Origin>,
 }
 
 impl Origins {
@@ -243,7 +255,9 @@ impl Observer for Origins {
             Instruction::Allocate { .. } => None,
             ref load if let Some((place, size)) = load.loaded() => {
                 let bytes = self.at(step.memory, step.address(place), size);
-                bytes.iter().copied().fold(None, Origin::join)
+                let origin = bytes.iter().copied().fold(None, Origin::join);
+                self.cursor = origin.filter(|_| size == 1).or(self.cursor);
+                origin
             }
             ref store if let Some((place, size, value)) = store.stored() => {
                 return self.fill(step.memory, step.address(place), size, self.of(step, value));

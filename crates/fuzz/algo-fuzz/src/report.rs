@@ -124,6 +124,8 @@ pub struct Report {
     pub recorded: RecordedRuns,
     /// For a unit test, the number of the scenarios that have been cut out of it.
     pub scenarios: Option<usize>,
+    /// Whether a scenario or a call in a real state has executed the change, and has had anything to vary.
+    pub varies_change: bool,
     /// How the first run of a unit test has ended, unless it is a sample.
     pub test_ending: Option<Ending>,
     /// What the runs have reached of each function that the program may call.

@@ -3,6 +3,7 @@
 
 mod aimed;
 mod approach;
+mod bounds;
 mod concolic;
 mod contents;
 mod earlier_corpus;
@@ -47,9 +48,12 @@ pub(crate) fn for_campaign(context: &mut Context, plan: &Plan, is_first_worker: 
         if plan.is_unit_test() {
             scheduler.add(unit_tests::UnitTests::new(plan));
         }
-        if let Some(states) = states::States::new(context, plan) {
-            scheduler.add(states);
-        }
+    }
+    if plan.change.is_some() {
+        scheduler.add(bounds::Bounds::new());
+    }
+    if is_first_worker && let Some(states) = states::States::new(context, plan) {
+        scheduler.add(states);
     }
     scheduler.add(systematic::Systematic::new());
     scheduler.add(failing_calls::FailingCalls::new(plan));
@@ -73,6 +77,7 @@ pub(crate) fn for_campaign(context: &mut Context, plan: &Plan, is_first_worker: 
 /// The strategies for the search from one [state](states).
 fn for_inner_call(context: &Context, plan: &Plan) -> Scheduler {
     let mut scheduler = Scheduler::new();
+    scheduler.add(bounds::Bounds::new());
     scheduler.add(systematic::Systematic::new());
     scheduler.add(weighing::Weighing::default());
     scheduler.add(concolic::Concolic::new(plan));

@@ -50,7 +50,7 @@ pub(super) fn profile_of_text(session: &Session) -> Profile {
 /// The profile of the program of a `session` after one run, if it is a unit test.
 pub(super) fn profile_of_unit_test(session: &Session) -> Option<Profile> {
     let profile = Some(profile_of_text(session)).filter(|it| it.is_unit_test)?;
-    Some(Profile { reached: session.reached_functions()?, ..profile })
+    Some(Profile { reached: session.reached_functions()?, is_only_run: true, ..profile })
 }
 
 /// Leaves the files of the program of `session` in the cache, unless that has the profile of a run.

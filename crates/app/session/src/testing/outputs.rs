@@ -52,6 +52,7 @@ impl Results<'_> {
             samples: self.sample_results(samples, report, summary),
             files: self.coverage(report),
             is_unit_test: report.scenarios.is_some(),
+            varies_change: report.varies_change,
         };
         samples.describe_recordings(report, summary);
         let tests = &self.request.tests;

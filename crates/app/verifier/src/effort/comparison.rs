@@ -30,8 +30,6 @@ const LATER_PASS_STEPS: Steps = Steps::mega(400);
 const FIRST_PART: u32 = 3;
 /// The campaign gets so many times its steps if a proof is lost, or an open check of the change is new or not reached.
 const SUSPICION_FACTOR: u32 = 4;
-/// It also does until it has made so many runs.
-const MIN_RUNS: u64 = 20_000;
 
 /// The state of a comparison within a run.
 #[derive(Clone, Copy)]
@@ -100,14 +98,6 @@ impl<'a> Comparison<'a> {
             // The first fixpoint tells which of the changed lines are proved.
             Kind::Passes if has_regression(run) => depth >= old.depth.min(depth::COARSE),
             _ if has_regression(run) => true,
-            // A few long test cases may have taken all steps before the search.
-            Kind::Campaign
-                if run.tested.takes_input
-                    && run.tested.report.as_ref().is_some_and(|it| it.runs < MIN_RUNS)
-                    && steps < run.verifier.config.change_steps * SUSPICION_FACTOR =>
-            {
-                false
-            }
             Kind::Campaign if self.starts_with_campaign(run) && self.campaign_steps.is_none() => {
                 let usual = run.verifier.config.change_steps;
                 steps >= usual * SUSPICION_FACTOR

@@ -165,7 +165,7 @@ impl<'a> Schedulable<'a> for Campaign {
         match notice {
             Notice::DecisionsBegin => {
                 let testing = run.verifier.testing.as_ref();
-                run.decisions.is_unit_test =
+                run.decisions.has_only_own_inputs =
                     testing.is_some_and(|it| it.plan.has_only_own_inputs());
                 // One worker suffices for a program without any input.
                 let has_input =

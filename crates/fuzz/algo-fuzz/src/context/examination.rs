@@ -5,14 +5,16 @@ use std::collections::VecDeque;
 use std::rc::Rc;
 
 use cfa_vm::Resource;
-use concrete_libc::{Ending, Entry, RealFiles};
+use concrete_libc::{Ending, Entry, Process, RealFiles};
 use steps::{Steps, Stopwatch};
 use test_case::{Part, TestCase};
 
 use super::{Context, is_text};
 use crate::corpus::{Novelty, Requests, Seed, StartUp, cost};
 use crate::edits::Probe;
-use crate::executor::{FIRST_READS_AT_END, LONG_WORK, MUTANT_READS_AT_END, charge};
+use crate::executor::{
+    FIRST_READS_AT_END, LONG_WORK, MUTANT_READS_AT_END, MUTANT_WORK, charge, run,
+};
 use crate::report::SampleRun;
 
 /// The most runs of a unit test that are cut into scenarios.
@@ -41,9 +43,18 @@ pub(crate) enum Origin {
     LongMutant,
 }
 
+impl Origin {
+    /// The work by which a run is compared with others, if it takes so much `work` with all guards.
+    fn compared_work(self, work: u64) -> u64 {
+        if let Self::Mutant { work: focused_work } = self { focused_work } else { work }
+    }
+}
+
 /// What the run of an examined test case has shown.
 pub(crate) struct Examination {
     pub(crate) has_new_block: bool,
+    /// Whether the run has not come to its end.
+    pub(crate) is_cut_off: bool,
     /// The steps of the run itself, without those for its failures.
     pub(crate) steps: Steps,
 }
@@ -76,8 +87,11 @@ impl Context {
         if has_new_block {
             self.note_for_replay(&case, self.executor.complete.work_from_start());
         }
-        let examination = Examination { has_new_block, steps: watch.elapsed() };
         let (has_choices, features) = (self.has_choices(), self.corpus.features());
+        let work_before_spinning = self.executor.complete.work_before_spinning(&ending);
+        let is_cut_off = matches!(ending, Ending::Exhausted(Resource::Work, _))
+            && (has_choices || work_before_spinning.is_none());
+        let examination = Examination { has_new_block, is_cut_off, steps: watch.elapsed() };
         let is_redundant = origin == Origin::Recorded && !has_new_block;
         let is_sample = match origin {
             Origin::Sample(_) | Origin::Carved => true,
@@ -89,8 +103,6 @@ impl Context {
                 listener.borrow_mut().on_sample(&case, &self.executor.complete);
             }
         }
-        let is_cut_off = has_choices && matches!(ending, Ending::Exhausted(Resource::Work, _));
-        let work_before_spinning = self.executor.complete.work_before_spinning(&ending);
         if origin == Origin::Start {
             self.executor.spins_without_input = work_before_spinning.is_some();
         }
@@ -105,10 +117,13 @@ impl Context {
         if !self.holds_back(&case, &ending, origin)
             && !case.is_disturbed()
             && case.earlier_inputs.is_empty()
-            && !is_redundant
-            && (ends_well || is_sample || origin == Origin::Start)
         {
-            self.keep(&case, &ending, origin, work, is_sample, is_cut_off);
+            let start = is_cut_off.then(|| self.work_around_change(&case, work)).flatten();
+            let is_wanted = !is_redundant && (ends_well || is_sample || origin == Origin::Start);
+            if is_wanted || start.is_some() {
+                let limit = start.or(is_cut_off.then_some(origin.compared_work(work)));
+                self.keep(&case, &ending, origin, work, is_sample, limit);
+            }
         }
         if has_new_block {
             self.records.covered_at = self.steps;
@@ -123,6 +138,26 @@ impl Context {
             }
         }
         examination
+    }
+
+    /// The instructions that take `case` some way beyond the change, if its latest run has got there early, and has
+    /// been cut off after so much `work`.
+    fn work_around_change(&mut self, case: &Rc<TestCase>, work: u64) -> Option<u64> {
+        let reaches_change = |this: &Self, process: &Process| {
+            this.guidance.relevance(process.machine().counts()).reaches_change()
+        };
+        if self.guidance.suspects.is_empty()
+            || self.has_choices()
+            || !reaches_change(self, &self.executor.complete)
+        {
+            return None;
+        }
+        let limits = std::iter::successors(Some(MUTANT_WORK), |it| Some(it * 2));
+        let limit = limits.take_while(|&it| it <= work.min(LONG_WORK) / 4).find(|&limit| {
+            run(&mut self.executor.focused, case, limit);
+            reaches_change(self, &self.executor.focused)
+        });
+        limit.map(|it| it + MUTANT_WORK)
     }
 
     /// Notes the latest run, of `case`, if it is that of a unit test as it is. Returns whether it is to be no seed: its
@@ -190,7 +225,8 @@ impl Context {
         (case, ending)
     }
 
-    /// Makes a seed of `case`, whose run with all guards has just come to this `ending` after so much `work`.
+    /// Makes a seed of `case`, whose run with all guards has just come to this `ending` after so much `work`. If
+    /// it was cut off, its mutants get a `limit`.
     fn keep(
         &mut self,
         case: &Rc<TestCase>,
@@ -198,7 +234,7 @@ impl Context {
         origin: Origin,
         work: u64,
         is_sample: bool,
-        is_cut_off: bool,
+        limit: Option<u64>,
     ) {
         let process = &self.executor.complete;
         let (machine, observations) = (process.machine(), process.observations());
@@ -217,13 +253,11 @@ impl Context {
         let is_contents = |part: &&Part| {
             !matches!(part, Part::Argument(_) | Part::Variable(_)) && is_text(case, part)
         };
-        let compared_work =
-            if let Origin::Mutant { work: focused_work } = origin { focused_work } else { work };
         let kept = KeptRun {
             case: TestCase::clone(case),
-            work: if is_cut_off { compared_work } else { work },
-            is_cut_off,
-            cost: cost(compared_work, case.size()),
+            work: limit.unwrap_or(work),
+            is_cut_off: limit.is_some(),
+            cost: cost(origin.compared_work(work), case.size()),
             counts: machine.counts().into(),
             is_sample,
             requests: Requests {

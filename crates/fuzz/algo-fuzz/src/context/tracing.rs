@@ -9,16 +9,16 @@ use algo_concolic::INSTRUCTION_COST;
 use cfa_vm::{Event, Memory, MemoryEvent, Observer, Step, ThreadEvent};
 use itertools::Itertools;
 use rand::prelude::*;
-use test_case::{Part, TestCase};
+use test_case::Part;
 
-use super::{Context, is_text};
+use super::{Context, texts};
 use crate::boundaries::Boundaries;
 use crate::comparisons::{Recorder, Replacement};
 use crate::corpus::SeedId;
-use crate::edits::{Field, Probe};
+use crate::edits::Probe;
 use crate::executor::{RUN_WORK, TRACED_WORK, TRACING_SLOWDOWN};
 use crate::fields::{self, Layout};
-use crate::origins::{Origin, Origins};
+use crate::origins::Origins;
 use crate::uses::Uses;
 
 /// The most changes that the comparisons of one seed suggest, and the most of them at places that are guessed,
@@ -69,9 +69,8 @@ impl Context {
         let seed = &mut self.corpus[id];
         if !seed.is_adopted {
             seed.probes.extend(probes);
-            let at_boundaries =
-                comparisons.boundaries.probes(&seed.case, &texts(&seed.case, &parts));
-            at_boundaries.into_iter().rev().for_each(|probe| seed.probes.push_front(probe));
+            let at_boundaries = comparisons.boundaries.probes(&seed.case, &parts);
+            self.boundary_probes.extend(at_boundaries.into_iter().map(|probe| (id, probe)));
         }
         for &checksum in &comparisons.checksums {
             if !checksum.has_failed(self.executor.focused.machine().counts())
@@ -125,8 +124,7 @@ impl Context {
         let (mut failing, mut extreme) = (Vec::new(), Vec::new());
         for operand in &uses.operands {
             let tried = self.varied_operands.entry(operand.operation).or_default();
-            let field =
-                field(case, parts, operand.origin).filter(|_| *tried < MAX_FIELDS_PER_CHECK);
+            let field = operand.origin.field(case, parts).filter(|_| *tried < MAX_FIELDS_PER_CHECK);
             let Some(field) = field.filter(|_| failing.len() + extreme.len() < MAX_PROBES) else {
                 continue;
             };
@@ -158,7 +156,7 @@ impl Context {
         for ((replacement, is_promising), origins) in comparisons.replacements.iter().rev() {
             if *is_promising && probes.len() <= MAX_PROBES {
                 let fields =
-                    origins.iter().flatten().dedup().filter_map(|&it| field(case, parts, it));
+                    origins.iter().flatten().dedup().filter_map(|&it| it.field(case, parts));
                 let found = Vec::from_iter(fields.flat_map(|it| replacement.probes_at(case, &it)));
                 unplaced.extend(found.is_empty().then_some(replacement));
                 add(&mut probes, replacement, found);
@@ -175,16 +173,6 @@ impl Context {
         }
         probes
     }
-}
-
-fn texts(case: &TestCase, parts: &[Part]) -> Vec<Part> {
-    parts.iter().filter(|part| is_text(case, part)).cloned().collect()
-}
-
-/// The field of `case` that an `origin` stands for, in a run that has read these `parts`.
-fn field(case: &TestCase, parts: &[Part], origin: Origin) -> Option<Field> {
-    let part = parts.get(origin.input().index()).filter(|part| is_text(case, part))?;
-    Some(Field { part: part.clone(), range: origin.range() }).filter(|it| it.text(case).is_some())
 }
 
 impl Observer for Trace {

@@ -6,7 +6,7 @@ use std::rc::Rc;
 use test_case::TestCase;
 
 use crate::context::{Context, Origin};
-use crate::executor::FIRST_WORK;
+use crate::executor::{FIRST_WORK, LONG_WORK};
 use crate::scheduler::Strategy;
 use crate::share::Share;
 use crate::{Plan, RecordedRuns, Report};
@@ -18,6 +18,9 @@ pub(super) struct Recorded {
     share: Share,
     cases: Vec<TestCase>,
     runs: RecordedRuns,
+    /// The instruction limit of the next run, and that after one has been cut off.
+    limit: u64,
+    later_limit: u64,
 }
 
 impl Recorded {
@@ -26,6 +29,15 @@ impl Recorded {
             share: Share::one_in(SHARE),
             cases: plan.recorded.clone(),
             runs: RecordedRuns::default(),
+            limit: FIRST_WORK,
+            // The earlier corpus has what the runs that end contribute.
+            later_limit: match plan.change.is_some()
+                && !plan.earlier_corpus.is_empty()
+                && !plan.is_unit_test()
+            {
+                true => LONG_WORK / 4,
+                false => FIRST_WORK,
+            },
         }
     }
 }
@@ -36,7 +48,10 @@ impl Strategy for Recorded {
             return false;
         }
         let Some(case) = self.cases.get(self.runs.tried) else { return false };
-        let examination = context.examine(Rc::new(case.clone()), FIRST_WORK, Origin::Recorded);
+        let examination = context.examine(Rc::new(case.clone()), self.limit, Origin::Recorded);
+        if examination.is_cut_off {
+            self.limit = self.later_limit;
+        }
         if examination.has_new_block {
             self.runs.kept.push(self.runs.tried);
         } else {

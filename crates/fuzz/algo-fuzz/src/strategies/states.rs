@@ -18,11 +18,11 @@ use steps::{Steps, Stopwatch};
 use test_case::TestCase;
 
 use self::search::Search;
-use crate::Plan;
 use crate::context::{Context, Listener};
 use crate::executor::{FIRST_WORK, MUTANT_WORK, charge_rest};
 use crate::scheduler::Strategy;
 use crate::share::Share;
+use crate::{Plan, Report};
 
 /// These searches get one in this many steps of the campaign.
 const SHARE: u32 = 3;
@@ -59,6 +59,8 @@ pub(super) struct States {
     code: Rc<ChangedCode>,
     targets: Rc<RefCell<Targets>>,
     share: Share,
+    /// Whether a search has started from a call that executes a changed operation.
+    varies_change: bool,
 }
 
 impl Targets {
@@ -129,6 +131,7 @@ impl States {
             code: code.into(),
             targets: context.subscribe(Targets(targets)),
             share: Share::one_in(SHARE),
+            varies_change: false,
         })
     }
 
@@ -164,9 +167,14 @@ impl Strategy for States {
             (None, Some(search)) => search.advance(context),
             (None, None) => {}
         }
+        self.varies_change |= search.as_ref().is_some_and(|it| it.reaches_change);
         let target = &mut self.targets.borrow_mut().0[position];
         (target.search, target.spent) = (search, target.spent + watch.elapsed());
         self.share.charge(watch.elapsed());
         true
+    }
+
+    fn report(&self, report: &mut Report) {
+        report.varies_change |= self.varies_change;
     }
 }
