@@ -230,6 +230,7 @@ impl Baseline {
         let (counterparts, mut unmatched) = self.match_findings(new, &correspondence);
         let is_strict = strictness == Strictness::Strict || self.is_clean();
         let edited = correspondence.diff.edited();
+        let edits_only_functions = edited.iter().all(|&row| new.lines[row].is_in_function);
         let (mut standings, mut judgements) = (Vec::new(), Vec::new());
         let successors = counterparts.iter().zip(&new.findings);
         let mut successors =
@@ -267,7 +268,8 @@ impl Baseline {
                 && finding.severity == Severity::Open
                 && finding.is_reached
                 && !is_strict
-                && !is_beside_edit();
+                && !is_beside_edit()
+                && edits_only_functions;
             if is_fragile {
                 standing = Standing::Worse(LATE_PROOF.into());
             }
@@ -557,7 +559,7 @@ mod tests {
         let version = |depth, first: &str, findings| {
             let line = |number, text: &str| Line {
                 proof: Some(Effort::Depth(depth)),
-                is_in_function: true,
+                is_in_function: !text.starts_with("static"),
                 starts_function: number == 1,
                 ..Line::new("a.c".into(), number, text.split(' '))
             };
@@ -583,6 +585,7 @@ mod tests {
         assert_eq!(judgement(4, "one ;", true), Judgement::Open);
         assert_eq!(judgement(5, "one ;", false), Judgement::Open);
         assert_eq!(judgement(5, "one + 1 ;", true), Judgement::Open);
+        assert_eq!(judgement(5, "static int table [ 1 ] ;", true), Judgement::Open);
     }
 
     #[test]

@@ -124,7 +124,7 @@ pub struct Report {
     pub recorded: RecordedRuns,
     /// For a unit test, the number of the scenarios that have been cut out of it.
     pub scenarios: Option<usize>,
-    /// Whether a scenario or a call in a real state has executed the change, and has had anything to vary.
+    /// Whether the change in each function has been executed by a scenario with something to vary, or by a call in a real state.
     pub varies_change: bool,
     /// How the first run of a unit test has ended, unless it is a sample.
     pub test_ending: Option<Ending>,

@@ -49,6 +49,8 @@ struct Target {
     waiting: Vec<Entrance>,
     search: Option<Search>,
     spent: Steps,
+    /// Whether a search has started from a call that executes a changed operation.
+    is_varied: bool,
 }
 
 /// The changed functions, which hear of each run that enters one.
@@ -59,8 +61,6 @@ pub(super) struct States {
     code: Rc<ChangedCode>,
     targets: Rc<RefCell<Targets>>,
     share: Share,
-    /// Whether a search has started from a call that executes a changed operation.
-    varies_change: bool,
 }
 
 impl Targets {
@@ -123,6 +123,7 @@ impl States {
                 waiting: Vec::new(),
                 search: None,
                 spent: Steps::ZERO,
+                is_varied: false,
             })
         };
         let targets = Vec::from_iter(code.functions().filter_map(target).take(MAX_FUNCTIONS));
@@ -131,7 +132,6 @@ impl States {
             code: code.into(),
             targets: context.subscribe(Targets(targets)),
             share: Share::one_in(SHARE),
-            varies_change: false,
         })
     }
 
@@ -167,14 +167,18 @@ impl Strategy for States {
             (None, Some(search)) => search.advance(context),
             (None, None) => {}
         }
-        self.varies_change |= search.as_ref().is_some_and(|it| it.reaches_change);
         let target = &mut self.targets.borrow_mut().0[position];
+        target.is_varied |= search.as_ref().is_some_and(|it| it.reaches_change);
         (target.search, target.spent) = (search, target.spent + watch.elapsed());
         self.share.charge(watch.elapsed());
         true
     }
 
     fn report(&self, report: &mut Report) {
-        report.varies_change |= self.varies_change;
+        let targets = &self.targets.borrow().0;
+        // A scenario that executes one changed function says nothing about another.
+        report.varies_change &= targets.len() == 1;
+        report.varies_change |=
+            targets.len() < MAX_FUNCTIONS && targets.iter().all(|it| it.is_varied);
     }
 }
