@@ -203,6 +203,18 @@ impl CheckResult {
         }
     }
 
+    /// Whether it checks the bounds of an access with a subscript, or of a buffer that a call writes.
+    pub(crate) fn is_indexed_or_copy(&self) -> bool {
+        let text = &self.source.line[self.source.range.clone()];
+        let after_name = text.trim_start_matches(|it: char| it.is_alphanumeric() || it == '_');
+        let is_call = after_name.len() < text.len() && after_name.trim_start().starts_with('(');
+        match self.fault() {
+            Some(Fault::OutOfBoundsRead) => !is_call && text.contains('['),
+            Some(Fault::OutOfBoundsWrite) => is_call || text.contains('['),
+            _ => false,
+        }
+    }
+
     /// The stable identifier of its kind.
     pub fn rule(&self) -> &'static str {
         rule(&self.kind)

@@ -179,6 +179,7 @@ impl Summary {
             "minor_lines": review.minor_lines(),
             "change": self.change_as_json(),
             "lines": review.total(),
+            "indexed_lines": review.indexed,
             "runs": self.runs.as_ref().map(|runs| runs.json(&self.checks)),
             "public_functions": Value::from_iter(self.functions.iter().map(public_function)),
             "files": review.files,

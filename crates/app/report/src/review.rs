@@ -116,6 +116,8 @@ pub(crate) struct Review<'a> {
     /// The origins of the open lines, sorted by descending number of lines. A line may have several
     /// origins.
     pub(crate) origins: Vec<Origin<'a>>,
+    /// The counts of the lines with an [indexed access or a copy](CheckResult::is_indexed_or_copy).
+    pub(crate) indexed: LineCounts,
 }
 
 impl<'a> Review<'a> {
@@ -125,6 +127,9 @@ impl<'a> Review<'a> {
         let by_file = sorted.chunk_by(|a, b| a.source.location.file == b.source.location.file);
         let files =
             by_file.map(FileSummary::of).sorted_by_key(|file| file.lines.urgency()).collect();
+
+        let lines = sorted.chunk_by(|a, b| is_same_line(a, b));
+        let indexed = lines.filter(|line| is_indexed(line)).map(LineCounts::of).sum();
 
         let cause = |check: &CheckResult| check.doubt().map(|doubt| doubt.cause);
         let mut groups: BTreeMap<&Cause, Vec<_>> = BTreeMap::new();
@@ -136,7 +141,7 @@ impl<'a> Review<'a> {
             groups.entry(first).or_default().push(line.to_vec());
         }
         let group = |(cause, lines)| CauseGroup { cause, lines: ranked(lines) };
-        Self { files, groups: groups.into_iter().map(group).collect(), origins }
+        Self { files, groups: groups.into_iter().map(group).collect(), origins, indexed }
     }
 
     /// The counts of the whole program.
@@ -190,9 +195,14 @@ fn origins<'a>(open: &[&'a CheckResult]) -> Vec<Origin<'a>> {
     by_place.into_values().sorted_by_key(|origin| Reverse(origin.checks.len())).collect()
 }
 
-/// Moves the lines to the end that repeat the origin of an earlier one, so the first lines show different
-/// problems.
-fn ranked(lines: Vec<Vec<&CheckResult>>) -> Vec<Vec<&CheckResult>> {
+fn is_indexed(line: &[&CheckResult]) -> bool {
+    line.iter().any(|check| check.is_indexed_or_copy())
+}
+
+/// Puts the indexed accesses and copies first. Then moves the lines to the end that repeat the origin of an earlier
+/// one, so the first lines show different problems.
+fn ranked(mut lines: Vec<Vec<&CheckResult>>) -> Vec<Vec<&CheckResult>> {
+    lines.sort_by_key(|line| !is_indexed(line));
     let mut seen = BTreeSet::new();
     let is_new = |line: &Vec<&CheckResult>| {
         origin(line[0]).is_none_or(|origin| seen.insert(origin.location.clone()))

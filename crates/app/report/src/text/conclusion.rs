@@ -43,7 +43,11 @@ impl Summary {
             Vec::from_iter(self.unfinished.iter().map(|it| format!("Incomplete: {it}")));
         let (total, places) = (review.total(), places(review));
 
-        let mut rest = Vec::from_iter(totals(total).filter(|_| !self.lacks_checks));
+        let mut rest =
+            Vec::from_iter(totals("Lines with checks", total).filter(|_| !self.lacks_checks));
+        if total.open > FEW_OPEN_LINES {
+            rest.extend(totals("Of these, with indexed accesses or copies", review.indexed));
+        }
         if !style.lists_open() {
             rest.extend(open_lines(review, &places));
         }
@@ -195,10 +199,10 @@ fn other_lines(finding: &Finding<'_>) -> Vec<String> {
 }
 
 /// The line with the numbers of proved, dead, violated and open lines; `None` if no line has a check.
-fn totals(counts: LineCounts) -> Option<String> {
+fn totals(title: &str, counts: LineCounts) -> Option<String> {
     let LineCounts { checked, proved, dead, violated, open, reviewed } = counts;
     let percent = (100 * proved).checked_div(checked)?;
-    let mut text = format!("Lines with checks: {proved} of {checked} proved ({percent} %)");
+    let mut text = format!("{title}: {proved} of {checked} proved ({percent} %)");
     for (number, status) in
         [(dead, "dead"), (violated, "violated"), (open, "open"), (reviewed, "reviewed")]
     {
