@@ -20,6 +20,14 @@ pub enum Behaviour {
     SharesMemory,
     /// It keeps memory of the program, which the library may write at any later time. It runs no code of the program.
     WritesLater,
+    /// The pointers that it returns or stores lead to memory of the library.
+    YieldsOwnMemory,
+    /// Its first argument says which system call it makes.
+    MakesAnySystemCall,
+    /// It releases no block of the heap that the program may know, even if the call is unsupported.
+    ReleasesNoBlock,
+    /// It calls the functions that it is given only before it returns, even if the call is unsupported.
+    CallsMeanwhile,
     /// It sends the bytes of a buffer to where the program may read them again.
     SendsBytes,
     /// It closes the standard streams without being given them.

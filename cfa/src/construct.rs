@@ -37,6 +37,8 @@ pub enum Construct {
     Explained(Box<Construct>, Arc<str>),
     /// An access that may read or write any memory, but changes no variable and calls nothing.
     Access(Arc<str>),
+    /// An ordinary access that may end the execution instead, as one to a protected page does.
+    Trap(Arc<str>),
     /// Any other construct. The text is only ever shown.
     Other(Arc<str>),
 }
@@ -63,6 +65,32 @@ impl Construct {
         self.has_behaviour(Behaviour::WritesLater)
     }
 
+    /// Whether functions of the program may run because of the construct, after its call has returned.
+    pub fn calls_later(&self) -> bool {
+        self.may_interfere() && !self.only_writes_later()
+    }
+
+    /// Whether the construct is a call that runs the functions which it is given only before it returns.
+    pub fn calls_meanwhile(&self) -> bool {
+        self.has_behaviour(Behaviour::CallsMeanwhile)
+    }
+
+    /// Whether the construct is a call that is known to release no block of the heap.
+    pub fn releases_no_block(&self) -> bool {
+        self.has_behaviour(Behaviour::ReleasesNoBlock)
+    }
+
+    /// Whether the construct is a call of the C library that is taken to change only the variables of that
+    /// library, and what its pointer arguments reach.
+    pub fn keeps_to_arguments(&self) -> bool {
+        matches!(self.innermost(), Self::UnmodelledCall(..))
+            && !self.has_behaviour(Behaviour::MakesAnySystemCall)
+            && self.is_call()
+            && !self.may_jump()
+            && !self.may_close_streams()
+            && !self.calls_later()
+    }
+
     /// Marks the construct as one after which functions of the program may run at any time.
     pub fn interfering(self) -> Self {
         if self.may_interfere() { self } else { Self::Interfering(self.into()) }
@@ -87,7 +115,7 @@ impl Construct {
                 true
             }
             Self::Interfering(construct) | Self::Explained(construct, _) => construct.is_call(),
-            Self::Asynchronous(_) | Self::Access(_) | Self::Other(_) => false,
+            Self::Asynchronous(_) | Self::Access(_) | Self::Trap(_) | Self::Other(_) => false,
         }
     }
 
@@ -106,6 +134,7 @@ impl Construct {
             | Self::Explained(..)
             | Self::Asynchronous(_)
             | Self::Access(_)
+            | Self::Trap(_)
             | Self::Other(_) => false,
         }
     }
@@ -148,7 +177,10 @@ impl fmt::Display for Construct {
             Self::Spawn => f.write_str("the start of a thread whose code no analysis has covered"),
             Self::Interfering(construct) => construct.fmt(f),
             Self::Explained(construct, reason) => write!(f, "{construct} ({reason})"),
-            Self::Asynchronous(text) | Self::Access(text) | Self::Other(text) => f.write_str(text),
+            Self::Asynchronous(text)
+            | Self::Access(text)
+            | Self::Trap(text)
+            | Self::Other(text) => f.write_str(text),
         }
     }
 }

@@ -342,6 +342,10 @@ pub struct Module {
     pub alignments: FxHashMap<usize, u64>,
     /// What the library's functions do, by the names under which the module has or calls them.
     pub behaviours: FxHashMap<Arc<str>, crate::Behaviours>,
+    /// The declarations of the variables whose first values a library chooses.
+    pub library_variables: FxHashSet<crate::Span>,
+    /// Whether a call may make pages executable, so that a pointer to data may be called.
+    pub maps_code: bool,
     /// The objects `*stdin`, `*stdout` and `*stderr`.
     pub standard_streams: Vec<ObjectId>,
     /// The function whose allocations are streams.

@@ -24,6 +24,7 @@ mod hypotheses;
 mod passes;
 mod schedule;
 mod simple;
+mod spills;
 mod unknowns;
 
 use std::fmt::Debug;
@@ -39,6 +40,7 @@ pub use self::hypotheses::{Claim, Hypothesis};
 pub use self::passes::{Detail, Interpretable, Passes};
 pub use self::schedule::{Analysis, Readers, Schedule};
 pub use self::simple::{Exits, Simple};
+pub use self::spills::{Spill, Spills, Use};
 pub use self::unknowns::{Dependences, Persistent, Premises, UnitStates, Unknowns};
 use crate::PartitionKey;
 

@@ -5,6 +5,7 @@ mod checks;
 mod children;
 mod compilers;
 mod confirm;
+mod containment;
 mod folder;
 mod formats;
 mod head_start;

@@ -44,6 +44,11 @@ pub trait Passes: Domain + Sized {
         Estimates::default()
     }
 
+    /// Where the pass that has just ended has lost the contents of objects.
+    fn spills(&self) -> super::Spills {
+        super::Spills::default()
+    }
+
     /// Starts a pass. No state of an earlier one is used again. A pass that `is_modular` may leave
     /// functions out, so the domain must not rely on [`Unknowns`] in it.
     fn begin_pass(&mut self, _is_modular: bool) {}

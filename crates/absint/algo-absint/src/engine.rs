@@ -226,7 +226,8 @@ impl AbstractInterpreter {
         Ok(())
     }
 
-    /// Runs the pass of `floor`, and publishes its proofs. Returns whether it has covered the program.
+    /// Runs the pass of `floor`, and publishes its proofs and [spills](cpa_core::domain::Spills). Returns whether it has
+    /// covered the program without losing all objects.
     fn run_floor(
         &mut self,
         cx: &mut Cx,
@@ -238,10 +239,12 @@ impl AbstractInterpreter {
             Ok(_) | Err(Stop::GaveUp(_)) => return Ok(false),
             Err(stop) => return Err(stop),
         }
+        let spills = Arc::new(floor.domain.spills());
+        self.facts.publish(Arc::clone(&spills));
         self.analyser.domain.start_from(Arc::new(floor.domain.estimates()));
         self.analyser.adopt_floor(cx, floor.findings)?;
         self.publish(cx, 0, false, Invariants::new(), Described::default());
-        Ok(true)
+        Ok(!spills.is_general)
     }
 
     /// The steps by which the first fixpoint is to start before the modular pass, given those of the floor.

@@ -12,8 +12,8 @@ use std::sync::Arc;
 use cfa::{EdgeId, ExprId, Exprs, Fault, FuncId, NodeId, Span, Step, VarId};
 use cpa_core::PartitionKey;
 use cpa_core::domain::{
-    Alarms, Call, Calls, Detail, Domain, Env, Estimates, Interpretable, Level, Passes, Unit,
-    Unknowns,
+    Alarms, Call, Calls, Detail, Domain, Env, Estimates, Interpretable, Level, Passes, Spills,
+    Unit, Unknowns,
 };
 
 pub(crate) use self::values::{Context, State, Summary};
@@ -40,6 +40,7 @@ pub(crate) trait AnyDomain: Any {
     // From `Passes`.
     fn start_from(&mut self, estimates: Arc<Estimates>);
     fn estimates(&mut self) -> Estimates;
+    fn spills(&self) -> Spills;
     fn begin_pass(&mut self, is_modular: bool);
     fn set_detail(&mut self, detail: Detail);
     fn unknowns(&mut self) -> Option<&mut dyn Unknowns>;
@@ -162,6 +163,10 @@ impl<D: Interpretable> AnyDomain for D {
 
     fn estimates(&mut self) -> Estimates {
         Passes::estimates(self)
+    }
+
+    fn spills(&self) -> Spills {
+        Passes::spills(self)
     }
 
     fn begin_pass(&mut self, is_modular: bool) {

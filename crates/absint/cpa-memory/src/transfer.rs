@@ -358,6 +358,9 @@ impl Transfer<'_, '_> {
                 return Err(Infeasible);
             }
         }
+        if let Construct::Trap(_) = construct {
+            return Ok(());
+        }
         if Interference::is_start(construct) {
             heap.note_unanalysed_start();
         }

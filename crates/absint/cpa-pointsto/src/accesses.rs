@@ -4,7 +4,8 @@
 //! Each store extends the memory at once, so a fact about a load may be dropped at any time. It must
 //! be dropped when other code may write to the same bytes.
 
-use cfa::{ExprId, ExprKind, IntTy, PointerExpr, Scope, VarId};
+use cfa::{Behaviour, ExprId, ExprKind, IntTy, Op, PointerExpr, Scope, VarId};
+use cpa_core::domain::Use;
 
 use crate::classes::Traits;
 use crate::domain::Path;
@@ -124,6 +125,7 @@ impl Transfer<'_> {
     pub(crate) fn fetch(&mut self, path: &Path, pointer: &Value, place: Place) -> Value {
         let access = self.memory.access(pointer.targets, place);
         self.note_use(access, pointer.targets);
+        self.note_concurrent_access(path, pointer, access, false);
         let loaded = self.memory.load(access);
         let mut value = loaded.stored;
         let Offsets { low, high, .. } = place.offsets;
@@ -133,14 +135,15 @@ impl Transfer<'_> {
             value = value.join(&loaded.initial, &mut self.memory.sets);
         }
         if pointer.is_wild() {
-            let unknown =
-                self.memory.uninitialised(Value::unknown(pointer.flags & Flags::WILD, place.ty));
+            let mut unknown = Value::unknown(pointer.flags & Flags::WILD, place.ty);
+            unknown.flags |= pointer.flags & Flags::PROVENANCE;
+            let unknown = self.memory.uninitialised(Value { sources: pointer.sources, ..unknown });
             value = value.join(&unknown, &mut self.memory.sets);
             self.memory.simplify(&mut value);
         }
         if place.ty.bits != self.memory.word.bits && !value.is_number() {
-            self.memory.expose_value(&value);
-            return Value::any_number(place.ty).derived_from(&value);
+            let bits = Value::any_number(place.ty).computed_from(&value, &mut self.memory.sets);
+            return bits.derived_from(&value);
         }
         if value.is_wild() || self.may_be_released(path, value.targets) {
             value.flags |= Flags::DANGLING;
@@ -192,16 +195,20 @@ impl Transfer<'_> {
     }
 
     /// Writes `value` to some of the elements of `place`, relative to the valid pointer `base`.
-    pub(crate) fn write(&mut self, path: &mut Path, base: Slot, place: Place, value: Value) {
-        let pointer = path.state[base].as_pointer(self.memory.word);
+    pub(crate) fn write(&mut self, path: &mut Path, base: Slot, place: Place, mut value: Value) {
+        if size_of(place.ty) == 1 && value.has_provenance() && self.writes_text() {
+            value = value.without_provenance();
+        }
+        let pointer = path.state[base].as_pointer(self.memory.word).for_use();
+        let access = self.memory.access(pointer.targets, place);
+        self.note_concurrent_access(path, &pointer, access, true);
         if !pointer.targets.is_empty() {
-            let access = self.memory.access(pointer.targets, place);
             self.note_use(access, pointer.targets);
             self.memory.store(access, value);
             path.effects.push(Effect::Write(access, pointer.targets));
         }
         if pointer.is_wild() {
-            self.memory.escape_reach(pointer.flags);
+            self.memory.escape_reach(&pointer, Use::Store);
             self.memory.escape_value(&value);
             path.effects.push(Effect::WildWrite);
         }
@@ -218,6 +225,12 @@ impl Transfer<'_> {
                     || pointer.is_wild() && this.ask(Question::HasEscaped(cell.targets))
             }
         });
+    }
+
+    /// Whether the current edge belongs to a call of the library that writes only text.
+    fn writes_text(&self) -> bool {
+        let call = self.contexts[self.unit].users_call.map(|it| &self.checked.edge(it.edge).op);
+        matches!(call, Some(&Op::Call { callee, .. }) if self.checked.module.is_model_with(callee, Behaviour::WritesText))
     }
 
     /// Drops the facts about the cells for which `may_change` holds.

@@ -2,6 +2,8 @@
 //! Copies and fills of blocks of bytes, as loads and stores of their words.
 
 use cfa::{BinOp, IntTy};
+use cpa_core::domain::Use;
+use itertools::Itertools;
 use numeric::Interval;
 use smallvec::SmallVec;
 
@@ -45,22 +47,45 @@ impl Transfer<'_> {
     ) -> Result<(), Infeasible> {
         let length = self.bits(&mut path.state, length, self.memory.word)?;
         let most = path.state[length].numbers.high;
-        let source = path.state[from].as_pointer(self.memory.word);
-        let unit = self.unit_of(&path.state[length], unit);
-        let period = self
-            .likely_element_size(path, length)
-            .filter(|it| unit > 2 && it % unit == 0 && it / unit <= MAX_COPIED_WORDS);
-        let period = period.unwrap_or(unit);
+        let source = self.pointer(path, from);
+        let (unit, word) = (self.unit_of(&path.state[length], unit), size_of(self.memory.word));
+        let size = self.likely_element_size(path, length).filter(|it| unit > 2 && it % unit == 0);
+        let places = match size {
+            Some(size) if size / unit <= MAX_COPIED_WORDS => {
+                let firsts = (0..size).step_by(unit as usize);
+                firsts.filter_map(|first| elements(first, size, unit, most)).collect()
+            }
+            Some(size) if most == size.into() => self.members(&source, size, unit),
+            _ => Vec::from_iter(elements(0, unit, unit, most)),
+        };
         let mut writes = SmallVec::<(Place, Value), 4>::new();
-        for first in (0..period).step_by(unit as usize) {
-            let place = elements(first, period, unit, most);
-            writes.extend(place.map(|place| (place, self.fetch(path, &source, place))));
+        writes.extend(places.into_iter().map(|place| (place, self.fetch(path, &source, place))));
+        if unit < word
+            && most >= word.into()
+            && let Some(words) = elements(0, word, word, most + i128::from(word) - 1)
+        {
+            // The pointers go with the words that the block touches, so that its other bytes stay plain data.
+            writes.iter_mut().for_each(|(_, value)| *value = value.without_provenance());
+            let value = self.fetch(path, &source, words);
+            writes.extend(
+                (value.may_have_object() || value.has_provenance()).then_some((words, value)),
+            );
         }
         for (place, value) in writes {
             self.write(path, to, place, value);
         }
         self.note_written(path, to, length);
         Ok(())
+    }
+
+    /// Divides a structure of some `size` at `source` into places of `unit` bytes. Each member that has been written as such
+    /// a unit is a place of its own, and so is each run of units between them.
+    fn members(&mut self, source: &Value, size: Bytes, unit: Bytes) -> Vec<Place> {
+        let mut ends = self.memory.written_members(source.targets, unit);
+        ends.retain(|start| (0..size).contains(start) && start % unit == 0);
+        ends = ends.into_iter().flat_map(|start| [start, start + unit]).chain([0, size]).collect();
+        let runs = ends.into_iter().tuple_windows();
+        runs.filter_map(|(start, end)| elements(start, unit, unit, end.into())).collect()
     }
 
     /// The size of the structures in a block of some `length`, by the way in which that is computed.
@@ -76,7 +101,7 @@ impl Transfer<'_> {
     pub(crate) fn inherit(&mut self, path: &mut Path, [to, from]: [Slot; 2]) {
         let (new, old) = (path.state[to], path.state[from].as_pointer(self.memory.word));
         if old.is_wild() || new.is_wild() {
-            self.memory.escape_reach(old.flags);
+            self.memory.escape_reach(&old, Use::Release);
             self.memory.escape(new.targets);
             self.memory.escape(old.targets);
         }
@@ -104,9 +129,10 @@ impl Transfer<'_> {
             }
             return self.fill(path, to, length, self.unit_of(&path.state[length], 1), |_| byte);
         }
-        self.memory.expose_value(&byte);
         let range = if byte.is_number() { byte.numbers } else { Interval::TOP };
-        self.fill(path, to, length, 1, |ty| Value::range(range.wrap(ty)).derived_from(&byte))
+        let value =
+            Value::range(range.wrap(unit_type(1))).computed_from(&byte, &mut self.memory.sets);
+        self.fill(path, to, length, 1, |_| value.derived_from(&byte))
     }
 
     /// Fills a block that has been checked with elements of `unit` bytes, which `value` gives for
@@ -154,7 +180,8 @@ impl Transfer<'_> {
     pub(crate) fn expose_contents(&mut self, path: &Path, start: Slot, length: Slot) {
         let pointer = path.state[start].as_pointer(self.memory.word);
         if let Some(place) = elements(0, 1, 1, path.state[length].numbers.high) {
-            self.fetch(path, &pointer, place);
+            let bytes = self.fetch(path, &pointer, place);
+            self.memory.show(&bytes);
         }
     }
 }

@@ -2,7 +2,7 @@
 //! Calls. A call extends the entry state of its unit, and then learns from the exit states what has
 //! become of its arguments.
 
-use cfa::threads::Primitive;
+use cfa::threads::{AccessKind, Primitive};
 use cfa::{EdgeId, FuncId, FunctionRole, Op};
 use cpa_core::domain::{Alarms, Call, Calls, Domain, Unit};
 use smallvec::SmallVec;
@@ -12,6 +12,7 @@ use crate::classes::Traits;
 use crate::contexts::{CallSite, Context};
 use crate::domain::{Path, PointsTo};
 use crate::effects::{Effect, Position, Question, Scope};
+use crate::races::Actors;
 use crate::state::{Frame, Jump, Operator, Slot, State, Term};
 use crate::transfer::{Infeasible, Transfer};
 use crate::values::{Flags, Value, Widening};
@@ -94,9 +95,15 @@ impl Calls for PointsTo {
         for &argument in &frame.arguments {
             self.at(site.edge, &mut ()).share(&mut caller.state, argument);
         }
-        if self.checked.module.primitive(call.func) == Some(Primitive::ThreadBody) {
+        let primitive = self.checked.module.primitive(call.func);
+        if primitive == Some(Primitive::ThreadBody) {
             // The new thread has its own copies of thread-local variables.
             (caller.state.facts, caller.state.assigned) = Default::default();
+            caller.state.actors = Actors::SPAWNED;
+            frame
+                .arguments
+                .iter()
+                .for_each(|&it| self.memory.share_with_threads(&caller.state[it]));
         }
         // A library model has no use for facts, and handlers run at so many points that none holds at all.
         let has_facts = !self.checked.module.is_model(call.func)
@@ -175,6 +182,10 @@ impl Calls for PointsTo {
         for (mut path, exit) in std::iter::repeat_n(caller, exits.clone().count()).zip(exits) {
             let is_jump = exit.jump == Jump::InProgress;
             transfer.suffer(&mut path, call.unit, is_jump);
+            // The state also stands for the first thread before it has started another.
+            if transfer.syntax.spawning.contains(call.func.index()) {
+                path.state.actors |= Actors::FIRST;
+            }
             if let Ok(result) = transfer.import(&mut path.state, &arguments, exit) {
                 path.set_result(result);
                 paths.push(path);
@@ -264,6 +275,12 @@ impl Transfer<'_> {
                 && !pointers.iter().all(|&it| self.is_undisturbed(&path, callee, it, block))
             {
                 return None;
+            }
+        }
+        if self.has_threads() {
+            let length = self.bits(&mut path.state, length, self.memory.word).ok()?;
+            for (&pointer, kind) in pointers.iter().zip([AccessKind::Write, AccessKind::Read]) {
+                self.check_block_for_race(&path, pointer, length, kind);
             }
         }
         let outcome = if model == "memset" {

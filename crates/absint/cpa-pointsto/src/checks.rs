@@ -35,7 +35,7 @@ impl Transfer<'_> {
 
     /// The value of `slot` as a pointer, with the best bounds that are known.
     pub(crate) fn pointer(&self, path: &Path, slot: Slot) -> Value {
-        let mut pointer = path.state[slot].as_pointer(self.memory.word);
+        let mut pointer = path.state[slot].as_pointer(self.memory.word).for_use();
         pointer.tighten(&self.memory.sets);
         pointer
     }
@@ -49,7 +49,7 @@ impl Transfer<'_> {
         is_write: bool,
     ) -> Result<(), Infeasible> {
         let Address { base, offset: start } = address;
-        let pointer = self.pointer(path, base);
+        let pointer = self.used_pointer(path, base);
         let traits = self.memory.sets.digest(pointer.targets).traits;
         let may_have = |wanted| pointer.is_wild() || traits.intersects(wanted);
         let is_constant = is_write
@@ -100,7 +100,7 @@ impl Transfer<'_> {
     /// Checks the argument of `free`, and returns its valid part.
     pub(crate) fn check_free(&mut self, path: &mut Path, id: ExprId) -> Result<Value, Infeasible> {
         let slot = self.evaluate(path, id)?;
-        let pointer = self.pointer(path, slot);
+        let pointer = self.used_pointer(path, slot);
         let digest = *self.memory.sets.digest(pointer.targets);
         if pointer.flags.contains(Flags::STRAY) {
             self.raise_about(&pointer, &NO_OBJECT_TO_FREE, Cause::Null);
@@ -211,7 +211,13 @@ impl Transfer<'_> {
         is_fatal: bool,
     ) -> Result<(), Infeasible> {
         match (fault, operands) {
-            (Fault::UncheckedOutput, Operands::Value(value)) => _ = self.number(path, value)?,
+            (Fault::UncheckedOutput, Operands::Value(value)) => {
+                let slot = self.number(path, value)?;
+                self.memory.expose(&path.state[slot]);
+            }
+            (Fault::DataRace, Operands::Shared(access)) => {
+                return self.check_for_race(path, access);
+            }
             (Fault::SignedOverflow, Operands::Binary(op @ ("+" | "-"), left, right)) => {
                 let op = if op == "+" { BinOp::Add } else { BinOp::Sub };
                 return self.check_sum(path, op, [left, right], is_fatal);

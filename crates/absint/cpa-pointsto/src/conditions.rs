@@ -2,6 +2,7 @@
 //! Conditions: their truth, and the restriction of a state to one outcome.
 
 use cfa::{BinOp, CmpOp, EdgeId, ExprId, ExprKind, IntTy};
+use cpa_core::domain::Use;
 use numeric::Interval;
 use smallvec::SmallVec;
 
@@ -31,15 +32,20 @@ impl Transfer<'_> {
             let pointer = self.evaluate(path, pointer)?;
             return Ok((!self.may_call(path, pointer, function)).then_some(op != CmpOp::Eq));
         }
+        if let Some(&(var, address)) = self.syntax.traps.get(&sides[1])
+            && !self.may_trap(path, var, address)?
+        {
+            return Ok(Some(false));
+        }
         self.truth(path, cond)
     }
 
     /// Whether a call through `pointer` may reach `function`. As in an access, an indeterminate
-    /// pointer has no object, and a number can only have an exposed one.
+    /// pointer has no object, and a number can only have one of its provenance.
     fn may_call(&mut self, path: &mut Path, pointer: Slot, function: cfa::ObjectId) -> bool {
-        let pointer = self.pointer(path, pointer);
+        let pointer = self.used_pointer(path, pointer);
         let function = self.memory.address(function).targets;
-        self.memory.escape_reach(pointer.flags);
+        self.memory.escape_reach(&pointer, Use::Call);
         self.memory.sets.intersect(pointer.targets, function)
             || pointer.is_wild() && self.ask(Question::HasEscaped(function))
     }
@@ -106,15 +112,26 @@ impl Transfer<'_> {
             if is_of_pointers {
                 for (own, other) in [(left, right), (right, left)] {
                     if !other.is_number()
-                        && other.as_pointer(self.memory.word).flags.contains(Flags::FORGED)
+                        && other
+                            .as_pointer(self.memory.word)
+                            .for_use()
+                            .flags
+                            .contains(Flags::FORGED)
+                        && !other.may_have_object()
                     {
-                        self.memory.expose_value(own);
+                        self.memory.expose(own);
                     }
                 }
                 return Ok(None);
             }
         }
-        Ok(Some([self.bits(state, operands[0], ty)?, self.bits(state, operands[1], ty)?]))
+        let numbers = [self.bits(state, operands[0], ty)?, self.bits(state, operands[1], ty)?];
+        for [own, other] in [numbers, [numbers[1], numbers[0]]] {
+            if !state[other].has_provenance() {
+                self.reveal(&state[own]);
+            }
+        }
+        Ok(Some(numbers))
     }
 
     /// The result of a comparison of two values of type `ty`, if that is known.
@@ -180,6 +197,7 @@ impl Transfer<'_> {
         truth: bool,
     ) -> Result<(), Infeasible> {
         let mut value = state[slot];
+        self.reveal(&value);
         if truth {
             value.exclude_zero();
         } else if value.may_be_zero() {
@@ -214,6 +232,11 @@ impl Transfer<'_> {
         for [own, other] in both_ways {
             if is_equality && state[other].truth() == Some(false) {
                 return self.assume_truth(state, own, op == CmpOp::Ne);
+            }
+        }
+        if op == CmpOp::Eq {
+            for [own, other] in both_ways {
+                state[own] = self.equal_to(state[own], &state[other]);
             }
         }
         if let Some(numbers) = self.as_numbers(state, op, operands, ty)? {
@@ -368,7 +391,7 @@ impl Transfer<'_> {
     fn preimage(&self, operator: Operator, mut operand: Value, result: &Value) -> Option<Value> {
         match operator {
             Operator::Displace(_) | Operator::Index(_) if result.has_object() => {
-                operand = operand.as_pointer(self.memory.word);
+                operand = operand.as_pointer(self.memory.word).for_use();
                 operand.assume_object();
                 operand.flags -= Flags::DANGLING - result.flags;
                 if let Operator::Displace(bytes) = operator {

@@ -2,13 +2,14 @@
 //! Calling contexts.
 //!
 //! Most functions have one unit for all their calls. A wrapper of `malloc` or `free` gets a *clone*
-//! for each call, since the objects of its callers would otherwise be mixed. The solver gives a library
+//! for each call, since the objects of its callers would otherwise be mixed. So does a small function for
+//! each call that passes a member array, whose size then bounds its stores. The solver gives a library
 //! model a unit for each call in the user's code.
 
 use std::ops::Index;
 use std::sync::Arc;
 
-use cfa::{CheckedModule, EdgeId, FuncId, FunctionRole, Op};
+use cfa::{CheckedModule, EdgeId, FuncId, FunctionRole, Op, Role};
 use cpa_core::domain::Unit;
 use mem_tables::Tables;
 use rustc_hash::FxHashMap;
@@ -21,6 +22,9 @@ const MAX_WRAPPER: usize = 2500;
 
 /// The same for a function that releases an argument.
 const MAX_DESTRUCTOR: usize = 300;
+
+/// The same for a function that is given a member array.
+const MAX_FILLER: usize = 1500;
 
 /// The same for any other function that is cloned.
 const MAX_ACCESSOR: usize = 12;
@@ -136,7 +140,7 @@ impl Contexts {
         let is_cloned = self.cloned_edges < MAX_CLONED_EDGES
             && self.chain(call.unit).count() <= MAX_DEPTH
             && self.chain(call.unit).all(|instance| instance.func != func)
-            && self.cost(func).is_some();
+            && (self.cost(func).is_some() || self.passes_member(call.edge, func));
         // Such a model has a unit of its own anyway.
         let is_users_model_call =
             self.checked.module.is_model(func) && self[call.unit].users_call.is_none();
@@ -145,6 +149,17 @@ impl Contexts {
         }
         self.is_cloned.insert(call, is_cloned);
         is_cloned
+    }
+
+    /// Whether the call at `edge` may pass a pointer into a member array to `func`, and that function is small.
+    fn passes_member(&self, edge: EdgeId, func: FuncId) -> bool {
+        let Op::Call { ref args, .. } = self.checked.edge(edge).op else { return false };
+        let is_size = |(&param, &arg)| {
+            self.checked.var(param).role == Role::MemberSize
+                && self.checked.module.exprs.as_const(arg) != Some(0)
+        };
+        self.edges[func.index()].len() <= MAX_FILLER
+            && self.checked.func(func).params.iter().zip(args).any(is_size)
     }
 
     /// The operations of `func` and its cloned callees, if it is worth cloning.

@@ -5,7 +5,9 @@ use std::sync::Arc;
 
 use cfa::{CheckedModule, EdgeId, Fault, FuncId, NodeId, Op, Program, Step, VarId};
 use cpa_core::PartitionKey;
-use cpa_core::domain::{Alarms, Cfg, Domain, Env, Estimates, Level, Passes, Schedule, Unknowns};
+use cpa_core::domain::{
+    Alarms, Cfg, Domain, Env, Estimates, Level, Passes, Schedule, Spills, Unknowns,
+};
 use mem_tables::Tables;
 use smallvec::SmallVec;
 
@@ -84,7 +86,7 @@ impl PointsTo {
             cfg: Cfg::Module(Arc::clone(checked)),
             checked: Arc::clone(checked),
             tables: Arc::clone(tables),
-            syntax: Syntax::new(&checked.module, tables),
+            syntax: Syntax::new(checked, tables),
             memory: Memory::new(checked, tables),
             effects: Effects::default(),
             contexts: Contexts::new(checked, tables),
@@ -96,8 +98,11 @@ impl PointsTo {
 
     /// Prepares the analysis of `edge` in the current unit.
     pub(crate) fn at<'t>(&'t mut self, edge: EdgeId, alarms: &'t mut dyn Alarms) -> Transfer<'t> {
+        let unit = self.memory.schedule.current;
+        let users_edge = self.contexts[unit].users_call.map_or(edge, |call| call.edge);
+        self.memory.spills.span = self.checked.edge(users_edge).span;
         Transfer {
-            unit: self.memory.schedule.current,
+            unit,
             edge,
             checked: &self.checked,
             exprs: &self.checked.module.exprs,
@@ -189,6 +194,7 @@ impl Domain for PointsTo {
         let Op::Assume { cond, .. } = self.checked.edge(sides[0]).op else {
             unreachable!("only assumptions branch")
         };
+        let is_trap = self.syntax.traps.contains_key(&sides[1]);
         let mut transfer = self.at(sides[0], env.alarms);
         let outcomes: &[bool] = match transfer.outcome(&mut path, cond, sides) {
             Ok(Some(false)) => &[false],
@@ -197,7 +203,8 @@ impl Domain for PointsTo {
             Err(_) => &[],
         };
         for (mut path, &truth) in std::iter::repeat_n(path, outcomes.len()).zip(outcomes) {
-            if transfer.assume(&mut path, cond, truth).is_ok() {
+            // An access that does not trap goes on in either case.
+            if is_trap || transfer.assume(&mut path, cond, truth).is_ok() {
                 next[usize::from(truth)].push(path);
             }
         }
@@ -239,6 +246,10 @@ impl Passes for PointsTo {
         self.estimates_of_fixpoint()
     }
 
+    fn spills(&self) -> Spills {
+        self.memory.list_spills()
+    }
+
     fn unknowns(&mut self) -> Option<&mut dyn Unknowns> {
         Some(self)
     }
@@ -265,7 +276,9 @@ impl Passes for PointsTo {
 
     fn decides(&self, fault: Fault) -> bool {
         !fault.is_leak()
-            && !matches!(fault, Fault::DataRace | Fault::Deadlock)
+            && fault != Fault::Deadlock
+            && (fault != Fault::DataRace
+                || self.tables.threads.is_some() && !self.checked.module.has_kernel)
             && (self.tables.threads.is_none() || cfa::threads::is_checked(fault))
     }
 }

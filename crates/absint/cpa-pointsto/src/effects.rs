@@ -17,6 +17,7 @@ use smallvec::SmallVec;
 
 use crate::classes::{Class, Traits};
 use crate::memory::{AccessId, FieldId, Memory, Place};
+use crate::races::Actors;
 use crate::state::Jump;
 use crate::targets::TargetSet;
 use crate::{POINTS_TO_POINT_COST, POINTS_TO_TARGET_COST};
@@ -52,6 +53,8 @@ pub(crate) enum Scope {
     Handlers,
     /// All code of handlers. The summary counts their loads as writes too.
     HandlerAccesses,
+    /// The reads or the writes of one kind of thread while others run. The summary counts both as writes.
+    Concurrent { actor: Actors, is_write: bool },
 }
 
 /// A change of memory.
@@ -81,6 +84,10 @@ pub(crate) enum Question {
     ReleasesAny(Scope),
     /// Has one of the targets escaped?
     HasEscaped(TargetSet),
+    /// May a pointer from outside the program be in an escaped object, or have left the program?
+    HasForeignPointers,
+    /// May two threads reach one of the targets?
+    IsShared(TargetSet),
     /// May a handler be left by `longjmp`?
     HandlerJumps,
 }
@@ -311,6 +318,8 @@ impl Effects {
                 let summary = summary(scope);
                 (summary.released_traits | summary.wildly_released).intersects(Traits::ALLOCATED)
             }
+            Question::HasForeignPointers => memory.has_foreign_pointers(),
+            Question::IsShared(targets) => memory.is_shared(targets),
             Question::HandlerJumps => self.handler_jumps,
             Question::HasEscaped(targets) => {
                 memory.sets.classes(targets).any(|class| memory.has_escaped(class))

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The evaluation of expressions. The numbers of a result always lie within its type.
 
-use cfa::{BinOp, ExprId, ExprKind, IntTy, MARGIN, PointerExpr, Scope, VarId};
+use cfa::{BinOp, ExprId, ExprKind, Fault, IntTy, PointerExpr, Scope, VarId};
 use numeric::Interval;
 
 use crate::domain::Path;
@@ -44,7 +44,11 @@ impl Transfer<'_> {
                 return self.convert(path, slot, self.exprs.ty(operand), ty);
             }
             ExprKind::Binary(op, left, right) => return self.binary(path, op, left, right, ty),
-            ExprKind::Unary(op, operand) => Value::range(self.range(path, operand)?.unary(op, ty)),
+            ExprKind::Unary(op, operand) => {
+                let operand = self.number(path, operand).map(|slot| path.state[slot])?;
+                Value::range(operand.numbers.unary(op, ty))
+                    .computed_from(&operand, &mut self.memory.sets)
+            }
             ExprKind::Cmp(op, left, right) => {
                 let (operands, ty) = self.operands(path, left, right)?;
                 let truth = truth_value(self.compare(path, op, operands, ty)?);
@@ -69,12 +73,7 @@ impl Transfer<'_> {
         self.bits(&mut path.state, slot, self.exprs.ty(id))
     }
 
-    pub(crate) fn range(&mut self, path: &mut Path, id: ExprId) -> Result<Interval, Infeasible> {
-        let slot = self.number(path, id)?;
-        Ok(path.state[slot].numbers)
-    }
-
-    /// The number with the bits of `slot`, which has the type `ty`. That exposes its targets.
+    /// The number with the bits of `slot`, which has the type `ty`.
     pub(crate) fn bits(
         &mut self,
         state: &mut State,
@@ -85,8 +84,7 @@ impl Transfer<'_> {
             return typed(state, slot, ty);
         }
         self.share(state, slot);
-        self.memory.expose_value(&state[slot]);
-        let mut number = Value::any_number(ty);
+        let mut number = Value::any_number(ty).computed_from(&state[slot], &mut self.memory.sets);
         if !state[slot].may_be_zero() {
             number.exclude_zero();
         }
@@ -123,18 +121,19 @@ impl Transfer<'_> {
     fn opaque(&mut self, path: &mut Path, id: ExprId) -> Result<Value, Infeasible> {
         let exprs = self.exprs;
         let is_leaf = |&part: &ExprId| exprs.operands(part).next().is_none();
+        let mut operands = Vec::from_iter(exprs.operands(id));
         if self.is_large(id) {
-            for leaf in
-                cfa::reachable([id], |part| exprs.operands(part)).into_iter().filter(is_leaf)
-            {
-                self.number(path, leaf)?;
-            }
-        } else {
-            for operand in exprs.operands(id) {
-                self.number(path, operand)?;
-            }
+            operands = cfa::reachable([id], |part| exprs.operands(part))
+                .into_iter()
+                .filter(is_leaf)
+                .collect();
         }
-        Ok(if exprs.is_truth(id) { truth_value(None) } else { Value::any_number(exprs.ty(id)) })
+        let mut result = Value::any_number(exprs.ty(id));
+        for operand in operands {
+            let slot = self.number(path, operand)?;
+            result = result.computed_from(&path.state[slot], &mut self.memory.sets);
+        }
+        Ok(if exprs.is_truth(id) { truth_value(None) } else { result })
     }
 
     /// The join of the `sides` for a false and a true condition.
@@ -194,7 +193,8 @@ impl Transfer<'_> {
         let operands = [self.evaluate(path, left)?, self.evaluate(path, right)?];
         let first = self.bits(&mut path.state, operands[0], ty)?;
         let second = self.bits(&mut path.state, operands[1], self.exprs.ty(right))?;
-        if let Some(address) = self.address_arithmetic(op, ty, operands.map(|it| path.state[it])) {
+        let values = operands.map(|it| path.state[it]);
+        if let Some(address) = self.address_arithmetic(op, ty, values) {
             return Ok(path.state.add(address));
         }
         let term = match [left, right].map(|operand| self.exprs.as_const(operand)) {
@@ -204,7 +204,8 @@ impl Transfer<'_> {
             }
             _ => Term { operator: Operator::Binary(op, ty), operands: [first, second] },
         };
-        let value = arithmetic(op, ty, &path.state[first], &path.state[second]);
+        let ([x, y], sets) = ([first, second].map(|it| &path.state[it]), &mut self.memory.sets);
+        let value = arithmetic(op, ty, x, y).computed_from(x, sets).computed_from(y, sets);
         self.remember(&mut path.state, term, value.reinterpreted(result))
     }
 
@@ -233,16 +234,13 @@ impl Transfer<'_> {
             _ => return None,
         };
         let pointer = address.as_pointer(self.memory.word);
-        let moved = pointer.moved(Offsets::multiples(distances, 1), &mut self.memory.sets);
-        let is_short = moved.is_near() && distances.abs().high < MARGIN;
-        let is_computed =
-            matches!(op, BinOp::Add | BinOp::Sub) && distances.as_constant().is_none();
-        let is_inside = moved.before >= 0 && moved.room > 0;
-        if is_short && (is_inside || !is_computed) && !moved.is_wild() {
+        let moved = self.moved(pointer, distances, Offsets::multiples(distances, 1));
+        if other.is_number() && !other.has_provenance() {
             return Some(moved);
         }
         // The amount may be the distance to another object, even if a test has bounded it since.
-        Some(moved.join(&Value::any_number(ty), &mut self.memory.sets))
+        let other = Value::any_number(ty).computed_from(&other, &mut self.memory.sets);
+        Some(moved.join(&other, &mut self.memory.sets))
     }
 
     fn pointer_operator(
@@ -261,7 +259,11 @@ impl Transfer<'_> {
                 if let Some(bytes) = self.constant_distance(index, scale) {
                     return self.displace(&mut path.state, base, bytes);
                 }
-                let (index, is_address) = self.index(path, index)?;
+                let (index, original) = self.index(path, index)?;
+                // `(char *)0 + address` is an old way to convert an integer to a pointer.
+                if scale == 1 && path.state[base].as_constant() == Some(0) {
+                    return Ok(path.state.add(path.state[original].reinterpreted(ty)));
+                }
                 let Value { numbers, zeros, .. } = path.state[index];
                 let (scaled, stride) =
                     (numbers * Interval::constant(scale.into()), i128::from(scale).abs() << zeros);
@@ -270,30 +272,37 @@ impl Transfer<'_> {
                 }
                 let pointer = path.state[base].as_pointer(self.memory.word);
                 let mut value = self.moved(pointer, scaled, Offsets::multiples(scaled, stride));
-                if is_address && !pointer.has_object() {
-                    // `(char *)0 + address` is an old way to convert an integer to a pointer.
-                    value = value.join(&Value::any_number(ty), &mut self.memory.sets);
+                if path.state[original].flags.contains(Flags::CONVERTED) && !pointer.has_object() {
+                    let sets = &mut self.memory.sets;
+                    value = value
+                        .join(&Value::any_number(ty).computed_from(&path.state[index], sets), sets);
                 }
                 let term = Term { operator: Operator::Index(scale), operands: [base, index] };
                 self.remember(&mut path.state, term, value)
             }
             PointerExpr::Distance(left, right) => {
                 let operands = [self.evaluate(path, left)?, self.evaluate(path, right)?];
-                let distance = self.distance(&path.state, operands).wrap(ty);
-                Ok(path.state.add(Value::range(distance)))
+                if path.state[operands[1]].as_constant() == Some(0) {
+                    let address = self.converted(&mut path.state, operands[0]);
+                    return self.convert(path, address, self.memory.word, ty);
+                }
+                let distance = self.distance(&path.state, operands, ty);
+                Ok(path.state.add(distance))
             }
             PointerExpr::Expose(pointer) => {
                 let slot = self.evaluate(path, pointer)?;
-                self.share(&mut path.state, slot);
-                let mut value = path.state[slot];
-                self.memory.expose_value(&value);
-                if value.targets.is_empty() {
-                    return Ok(slot);
-                }
-                value.flags |= Flags::CONVERTED;
-                Ok(path.state.add(value))
+                Ok(self.converted(&mut path.state, slot))
             }
         }
+    }
+
+    /// The pointer `slot`, converted to an integer.
+    fn converted(&mut self, state: &mut State, slot: Slot) -> Slot {
+        self.share(state, slot);
+        if state[slot].targets.is_empty() {
+            return slot;
+        }
+        state.add(Value { flags: state[slot].flags | Flags::CONVERTED, ..state[slot] })
     }
 
     /// The pointer to the start of a declared object.
@@ -315,16 +324,16 @@ impl Transfer<'_> {
         Some(self.signed_word().wrap(bytes) as i64)
     }
 
-    /// Evaluates an index, which has the type of pointers, as a signed number. Also returns whether
-    /// it may be an address that the program has converted.
-    fn index(&mut self, path: &mut Path, mut id: ExprId) -> Result<(Slot, bool), Infeasible> {
+    /// Evaluates an index, which has the type of pointers, as a signed number. Also returns its
+    /// value as it is, which may be an address that the program has converted.
+    fn index(&mut self, path: &mut Path, mut id: ExprId) -> Result<(Slot, Slot), Infeasible> {
         if let ExprKind::Cast(operand) = self.exprs.get(self.tables.unplaced[id.index()]).kind {
             id = operand;
         }
         let (slot, ty) = (self.evaluate(path, id)?, self.exprs.ty(id));
-        let is_address = path.state[slot].flags.contains(Flags::CONVERTED);
         let number = self.bits(&mut path.state, slot, ty)?;
-        Ok((self.convert(path, number, ty, self.signed_word())?, is_address))
+        let index = self.convert(path, number, ty, self.signed_word())?;
+        Ok((index, if ty.bits == self.memory.word.bits && number != slot { slot } else { index }))
     }
 
     /// `pointer` plus one of the `distances`, which lie in `range`.
@@ -376,21 +385,27 @@ impl Transfer<'_> {
         self.remember(state, Term::unary(Operator::Displace(distance.low), base), value)
     }
 
-    /// The bounds of the difference of two pointers.
-    fn distance(&mut self, state: &State, operands: [Slot; 2]) -> Interval {
+    /// The difference of two pointers, which has the type `ty`.
+    fn distance(&mut self, state: &State, operands: [Slot; 2], ty: IntTy) -> Value {
         let [left, right] = operands.map(|slot| state[slot].as_pointer(self.memory.word));
-        if !self.have_same_object(state, operands) {
-            // The distance from a null pointer is an address.
-            [left, right].iter().for_each(|pointer| self.memory.expose_value(pointer));
-            return Interval::TOP;
+        let (any, sets) = (Value::any_number(ty), &mut self.memory.sets);
+        if !self.checked.options.faults.contains(&Fault::UnrelatedPointers) {
+            // The difference may lead from one object to another.
+            let far = any.computed_from(&left, sets).computed_from(&right, sets);
+            if !self.have_same_object(state, operands) {
+                return far;
+            }
         }
-        if [left, right].iter().any(|it| it.is_wild() || it.flags.contains(Flags::STRAY)) {
-            return Interval::TOP;
+        if !self.have_same_object(state, operands)
+            || [left, right].iter().any(|it| it.is_wild() || it.flags.contains(Flags::STRAY))
+        {
+            return any;
         }
         let [to, from] =
             [left, right].map(|it| self.memory.sets.digest(it.targets).offsets.range());
         let may_be_null = left.flags.contains(Flags::ZERO);
-        if may_be_null { (to - from).join(Interval::constant(0)) } else { to - from }
+        let range = if may_be_null { (to - from).join(Interval::constant(0)) } else { to - from };
+        Value::range(range.wrap(ty))
     }
 }
 

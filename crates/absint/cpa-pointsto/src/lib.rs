@@ -33,12 +33,12 @@
 //!
 //! | Modules | Contents |
 //! |---|---|
-//! | `offsets`, `classes`, `targets`, `values` | abstract values |
+//! | `offsets`, `classes`, `targets`, `values`, `provenance` | abstract values |
 //! | `state` | what is known at a point |
-//! | `memory` | the values of fields; the objects that wild pointers may reach |
+//! | `memory` | the values of fields; the objects that wild pointers and other threads may reach |
 //! | `domain`, `contexts`, `calls`, `effects` | the interface to the solver; calling contexts; what calls change |
-//! | `transfer`, `expressions`, `conditions`, `accesses`, `blocks`, `lifetimes`, `initialisation` | the meaning of operations |
-//! | `concurrency` | threads and handlers |
+//! | `transfer`, `expressions`, `conditions`, `accesses`, `blocks`, `lifetimes`, `initialisation`, `unsupported` | the meaning of operations |
+//! | `concurrency`, `races` | threads and handlers |
 //! | `checks`, `estimates` | alarms; the values for the memory domain |
 //! | `syntax` | variables with a special role |
 
@@ -58,10 +58,13 @@ mod initialisation;
 mod lifetimes;
 mod memory;
 mod offsets;
+mod provenance;
+mod races;
 mod state;
 mod syntax;
 mod targets;
 mod transfer;
+mod unsupported;
 mod values;
 
 pub use crate::domain::PointsTo;

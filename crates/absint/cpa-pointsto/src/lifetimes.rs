@@ -6,6 +6,7 @@
 
 use cfa::{AllocKind, ExprId, ObjectId, Op, VarId};
 use cpa_core::domain::Unit;
+use cpa_core::domain::Use;
 use numeric::Interval;
 
 use crate::classes::Traits;
@@ -110,7 +111,7 @@ impl Transfer<'_> {
         let first = path.effects.len();
         path.effects.push(Effect::Release(pointer.targets));
         if pointer.is_wild() {
-            self.memory.escape_reach(pointer.flags);
+            self.memory.escape_reach(&pointer, Use::Release);
             path.effects.push(Effect::WildRelease(kinds));
         }
         if self.has_threads() {

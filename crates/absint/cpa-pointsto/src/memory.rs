@@ -6,12 +6,15 @@
 
 mod escapes;
 mod objects;
+mod sharing;
+mod spills;
 
+use std::collections::BTreeSet;
 use std::rc::Rc;
 use std::sync::Arc;
 
 use cfa::{CheckedModule, IntTy};
-use cpa_core::domain::{Readers, Schedule};
+use cpa_core::domain::{Readers, Schedule, Use};
 use mem_tables::Tables;
 use numeric::Interval;
 use rustc_hash::FxHashMap;
@@ -19,6 +22,7 @@ use smallvec::SmallVec;
 
 use self::escapes::Escapes;
 pub(crate) use self::objects::Site;
+use self::spills::Blame;
 use crate::POINTS_TO_TARGET_COST;
 use crate::classes::{Class, Source, Traits};
 use crate::offsets::{Bytes, Elements, Offsets};
@@ -80,8 +84,7 @@ struct Field {
     written: Value,
     /// The values in this place from all overlapping stores; `None` until the field is read.
     loaded: Option<Loaded>,
-    /// Whether a store may overwrite only some bytes of a value. What is left of a pointer is a
-    /// number that may still be an address in its object, so all targets in the field are exposed.
+    /// Whether a store may overwrite only some bytes of a value. What is left of a pointer may lead anywhere in its object.
     is_torn: bool,
     /// The fields that share bytes with this one, including itself.
     overlapping: SmallVec<FieldId, 4>,
@@ -112,6 +115,8 @@ struct ClassState {
     is_cleared: bool,
     is_exposed: bool,
     has_escaped: bool,
+    /// Whether another thread than the one that creates an object may get its address.
+    is_shared: bool,
 }
 
 /// The contents of all objects and global variables, at any time.
@@ -135,6 +140,7 @@ pub(crate) struct Memory {
     /// The accesses that have got pending fields since the last [`Self::propagate`].
     outdated: Vec<AccessId>,
     escapes: Escapes,
+    pub(crate) spills: Blame,
     /// The number of visits of fields so far.
     work: usize,
 }
@@ -158,6 +164,7 @@ impl Memory {
             access_ids: FxHashMap::default(),
             outdated: Vec::new(),
             escapes: Escapes::default(),
+            spills: Blame::default(),
             work: 0,
         }
     }
@@ -230,6 +237,23 @@ impl Memory {
 
     pub(crate) fn fields(&self, access: AccessId) -> &[FieldId] {
         &self.accesses[access.index()].fields
+    }
+
+    /// The offsets from the `targets` at which a single value of so many `bytes` has been stored.
+    pub(crate) fn written_members(&mut self, targets: TargetSet, bytes: Bytes) -> BTreeSet<Bytes> {
+        let mut members = BTreeSet::new();
+        for target in Rc::clone(self.sets.get(targets)).iter().filter(|it| it.offsets.is_constant())
+        {
+            self.charge(self.classes[target.class.index()].fields.len());
+            for field in &self.classes[target.class.index()].fields {
+                let Field { place, written, .. } = &self.fields[field.index()];
+                if place.offsets.is_constant() && size_of(place.ty) == bytes && !written.is_empty()
+                {
+                    members.insert(place.offsets.low - target.offsets.low);
+                }
+            }
+        }
+        members
     }
 
     /// The fields whose stores may change what `access` reads.
@@ -333,7 +357,11 @@ impl Memory {
         let Field { class, place, written: old, growths, computed_growths, .. } =
             self.fields[field.index()];
         if self.classes[class.index()].has_escaped {
+            self.blame(Use::StoreInEscaped);
             self.escape_value(value);
+        }
+        if self.classes[class.index()].is_shared {
+            self.share_with_threads(value);
         }
         if self.has_unknown_contents(class) {
             return;
@@ -377,10 +405,10 @@ impl Memory {
         let seen = if is_nested && (has_same_width || has_uniform_bytes) {
             value.reinterpreted(ty)
         } else {
-            self.expose_value(&value);
             // The two may still coincide, and then a pointer keeps its targets.
             let whole = if has_same_width { value.reinterpreted(ty) } else { Value::NONE };
-            whole.join(&Value::any_number(ty), &mut self.sets)
+            let bits = Value::any_number(ty).computed_from(&value, &mut self.sets);
+            whole.join(&bits, &mut self.sets)
         };
         if !is_nested {
             self.tear(target);
@@ -391,22 +419,19 @@ impl Memory {
     /// Notes that a store may overwrite a part of a value in `field`, which has been read.
     fn tear(&mut self, field: FieldId) {
         let data = &mut self.fields[field.index()];
-        if !data.is_torn
+        if !std::mem::replace(&mut data.is_torn, true)
             && let Some(loaded) = data.loaded
         {
-            data.is_torn = true;
-            self.expose_value(&loaded.stored);
-            self.expose_value(&loaded.initial);
+            let old = loaded.stored.join(&loaded.initial, &mut self.sets);
+            self.extend_loaded(field, &old);
         }
     }
 
     fn extend_loaded(&mut self, field: FieldId, value: &Value) {
-        if self.fields[field.index()].is_torn {
-            self.expose_value(value);
-        }
         let data = &mut self.fields[field.index()];
         let Some(loaded) = &mut data.loaded else { return };
-        let joined = loaded.stored.join(value, &mut self.sets);
+        let value = if data.is_torn { value.anywhere(&mut self.sets) } else { *value };
+        let joined = loaded.stored.join(&value, &mut self.sets);
         if std::mem::replace(&mut loaded.stored, joined) == joined {
             return;
         }
@@ -442,6 +467,7 @@ impl Memory {
         }
         data.successors.push(new);
         if data.has_escaped {
+            self.blame(Use::StoreInEscaped);
             return self.escape_classes(vec![new]);
         }
         for field in data.fields.clone() {

@@ -18,6 +18,7 @@ use smallvec::SmallVec;
 
 use crate::memory::Memory;
 use crate::offsets::Bytes;
+use crate::races::Actors;
 use crate::values::{Value, Widening};
 
 /// The most facts of a state within a block.
@@ -165,6 +166,7 @@ pub(crate) struct State {
     /// The global pointers that no longer hold their initial null.
     pub(crate) assigned: Globals,
     pub(crate) jump: Jump,
+    pub(crate) actors: Actors,
 }
 
 /// A copy is about to be extended, so it gets spare capacity.
@@ -363,6 +365,7 @@ impl State {
     /// Whether this compacted state includes `other`.
     pub(crate) fn includes(&self, other: &Self, memory: &mut Memory) -> bool {
         let is_comparable = self.jump.includes(other.jump)
+            && self.actors.contains(other.actors)
             && self.assigned.intersection(other.assigned) == self.assigned
             && self.variables().eq(other.variables());
         let Some(images) = is_comparable.then(|| self.embedding(other)).flatten() else {
@@ -382,6 +385,8 @@ impl State {
     pub(crate) fn absorb(&mut self, new: &Self, widening: Widening, memory: &mut Memory) -> bool {
         let assigned = self.assigned.intersection(new.assigned);
         let mut has_changed = std::mem::replace(&mut self.assigned, assigned) != assigned;
+        has_changed |= !self.actors.contains(new.actors);
+        self.actors |= new.actors;
         if !self.jump.includes(new.jump) {
             (self.jump, has_changed) = (Jump::Possible, true);
         }

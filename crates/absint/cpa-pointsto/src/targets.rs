@@ -67,6 +67,8 @@ pub(crate) enum Operation {
     /// Keeps the valid arguments of `free`.
     Freeable,
     Without(Target),
+    /// Moves each target to the start of its object.
+    Starts,
 }
 
 /// All classes, and all sets of targets.
@@ -219,6 +221,7 @@ impl TargetSets {
             Operation::Freeable => offsets.within(0, 0)?,
             Operation::Without(removed) if target == removed => return None,
             Operation::Without(_) => offsets,
+            Operation::Starts => Offsets::ZERO,
             Operation::Union(_) | Operation::Widening(_) => unreachable!("it has two operands"),
         };
         Some(Target { offsets, ..target })

@@ -6,16 +6,16 @@ use cfa::{
     CheckedModule, Choice, Construct, CopyShape, EdgeId, ExprId, Exprs, Filling, HavocOrigin,
     IntTy, ObjectOp, Op, Query, VarId,
 };
-use cfa_analysis::{Damage, slot_of};
+use cfa_analysis::slot_of;
 use cpa_core::domain::{Alarms, Unit};
 use mem_tables::Tables;
 use numeric::Interval;
 
 use crate::accesses::Address;
-use crate::classes::{Size, Traits};
+use crate::classes::Traits;
 use crate::contexts::Contexts;
 use crate::domain::Path;
-use crate::effects::{Effect, Effects, Question};
+use crate::effects::{Effects, Question};
 use crate::estimates::Yield;
 use crate::memory::{Memory, size_of};
 use crate::offsets::Bytes;
@@ -65,10 +65,12 @@ impl Transfer<'_> {
                     // As a number, `SIG_ERR` would join with a null pointer to any address.
                     slot = path.state.add(path.state[slot].as_pointer(self.memory.word));
                 }
+                self.keep_provenance(var, &path.state[slot]);
                 self.assign(path, var, slot);
             }
             Op::Havoc { var, ref origin } => {
-                let slot = path.state.add(self.arbitrary(var, origin));
+                let value = self.arbitrary(var, origin);
+                let slot = path.state.add(self.with_kept_provenance(var, value));
                 self.assign(path, var, slot);
             }
             Op::Load { var, addr, .. } => {
@@ -119,7 +121,7 @@ impl Transfer<'_> {
     }
 
     /// The value that `var` gets from the current havoc.
-    fn arbitrary(&mut self, var: VarId, origin: &HavocOrigin) -> Value {
+    fn arbitrary(&self, var: VarId, origin: &HavocOrigin) -> Value {
         let (data, is_startup) =
             (self.checked.var(var), self.tables.startup.contains(self.edge.index()));
         let is_word = data.ty.bits == self.memory.word.bits;
@@ -139,56 +141,22 @@ impl Transfer<'_> {
                     && Choice::of(function).is_none()
             }
             HavocOrigin::Uninitialised => is_wide && !data.temporary,
+            HavocOrigin::Unmodelled { .. } => is_wide && is_startup,
             _ => false,
         };
         if self.tables.is_pointer[var.index()] || may_be_address && is_word && is_startup {
-            return Value::unknown(Flags::FOREIGN, data.ty);
+            return Value::unknown(self.supplied_pointers(), data.ty);
         }
-        if may_be_address {
-            self.memory.expose_all();
-        }
-        Value::any_number(data.ty)
-    }
-
-    fn pass_construct(&mut self, path: &mut Path, construct: &Construct) -> Result<(), Infeasible> {
-        if construct.may_interfere() && !construct.only_writes_later() {
-            // Code that is not analysed may run at any time from here on.
-            *self.has_given_up = true;
-            return Err(Infeasible);
-        }
-        if let Some(&pointer) = self.tables.callees.get(&self.edge)
-            && !self.may_be_foreign_code(path, pointer)?
-        {
-            return Err(Infeasible);
-        }
-        self.memory.suffer(Damage::of(construct));
-        self.forget_loads(path, |_, _| true);
-        path.effects.push(Effect::WildWrite);
-        let unknown = Value::unknown(Flags::ESCAPED, self.memory.word);
-        self.release(path, unknown, Traits::ALLOCATED);
-        if !construct.is_call() {
-            for &var in &self.syntax.locals[self.contexts[self.unit].func.index()] {
-                let unknown = Value::unknown(Flags::ESCAPED, self.checked.var(var).ty);
-                let slot = path.state.add(self.memory.uninitialised(unknown));
-                self.assign(path, var, slot);
+        let mut number = Value::any_number(data.ty);
+        number.flags.set(Flags::PROVENANCE, may_be_address);
+        // Not each pointer that the library returns is known to be one.
+        if matches!(origin, HavocOrigin::Unmodelled { .. }) && is_wide && !data.ty.signed {
+            if is_word && self.supplied_pointers() == Flags::ESCAPED {
+                return Value::unknown(Flags::ESCAPED, data.ty);
             }
+            number.flags |= Flags::OF_EXPOSED;
         }
-        Ok(())
-    }
-
-    /// Whether a call through the pointer `id`, which equals no suitable function of the program,
-    /// may reach other code. Otherwise the call is undefined.
-    fn may_be_foreign_code(&mut self, path: &mut Path, id: ExprId) -> Result<bool, Infeasible> {
-        let slot = self.evaluate(path, id)?;
-        let pointer = self.pointer(path, slot);
-        let is_data = |class| self.memory.sets.class(class).size != Size::of(Interval::constant(0));
-        let may_be_data =
-            pointer.is_wild() || self.memory.sets.classes(pointer.targets).any(is_data);
-        let may_be_rom =
-            pointer.flags.contains(Flags::STRAY) && !self.checked.module.device_memory.is_empty();
-        Ok(pointer.flags.intersects(Flags::FORGED | Flags::FOREIGN)
-            || may_be_rom
-            || may_be_data && self.tables.may_execute_data)
+        number
     }
 
     fn object_operation(&mut self, path: &mut Path, op: &ObjectOp) -> Result<(), Infeasible> {
@@ -209,6 +177,9 @@ impl Transfer<'_> {
                         let byte = self.copy_of(path, byte, self.exprs.ty(byte))?;
                         self.fill_with_byte(path, to, path.state[byte], length)?;
                     }
+                    Filling::Unmodelled { .. } if self.is_in_confined_call() => {
+                        self.give_to_library(path, to)
+                    }
                     Filling::Unmodelled { has_pointers, unit, is_partial, .. } => {
                         let source = if is_partial {
                             self.memory.uninitialised(Value::NONE)
@@ -216,8 +187,8 @@ impl Transfer<'_> {
                             Value::NONE
                         };
                         if has_pointers {
-                            let foreign =
-                                |ty| Value::unknown(Flags::FOREIGN, ty).derived_from(&source);
+                            let wild = self.supplied_pointers();
+                            let foreign = |ty| Value::unknown(wild, ty).derived_from(&source);
                             self.fill(path, to, length, unit as Bytes, foreign)?;
                         } else {
                             let number = |ty| Value::any_number(ty).derived_from(&source);
@@ -228,8 +199,17 @@ impl Transfer<'_> {
             }
             ObjectOp::Query { var, pointer, query } => {
                 let pointer = self.evaluate(path, pointer)?;
-                let answer = self.answer(path, pointer, query).wrap(self.checked.var(var).ty);
-                let slot = path.state.add(Value::range(answer));
+                let mut answer =
+                    Value::range(self.answer(path, pointer, query).wrap(self.checked.var(var).ty));
+                if query == Query::Object && self.is_in_confined_call() {
+                    self.give_to_library(path, pointer);
+                }
+                if query == Query::Object {
+                    // That number is the address of the object, as `%p` prints it.
+                    self.memory.show(&path.state[pointer]);
+                    answer = answer.computed_from(&path.state[pointer], &mut self.memory.sets);
+                }
+                let slot = path.state.add(answer);
                 self.assign(path, var, slot);
             }
             ObjectOp::StorageLive(object) => self.declare(path, object),
@@ -240,7 +220,7 @@ impl Transfer<'_> {
             }
             ObjectOp::Close(pointer) => {
                 let slot = self.evaluate(path, pointer)?;
-                let pointer = self.pointer(path, slot);
+                let pointer = self.used_pointer(path, slot);
                 self.release(path, pointer, Traits::ALLOCATED);
             }
             ObjectOp::When(cond, ref inner) => match self.truth(path, cond)? {
@@ -295,7 +275,7 @@ impl Transfer<'_> {
     }
 
     /// The bounds of the answer to a `query` about the pointer `slot`.
-    fn answer(&mut self, path: &Path, slot: Slot, query: Query) -> Interval {
+    fn answer(&self, path: &Path, slot: Slot, query: Query) -> Interval {
         let pointer = path.state[slot].as_pointer(self.memory.word);
         match query {
             Query::IsDevice { bytes } if self.is_device(&path.state[slot], bytes) => {
@@ -307,14 +287,11 @@ impl Transfer<'_> {
                 Interval::constant(0)
             }
             Query::IsUnknown | Query::IsDevice { .. } | Query::SameObject { .. } => Interval::BOOL,
-            Query::Object => {
-                // That number is the address of the object.
-                self.memory.expose_value(&pointer);
-                Interval::TOP
-            }
-            Query::Offset | Query::Size | Query::DynamicSize | Query::Accessible { .. } => {
-                Interval::TOP
-            }
+            Query::Object
+            | Query::Offset
+            | Query::Size
+            | Query::DynamicSize
+            | Query::Accessible { .. } => Interval::TOP,
         }
     }
 }

@@ -26,7 +26,7 @@ bitflags::bitflags! {
         const DANGLING = 1 << 2;
         /// A pointer into any object that has escaped.
         const ESCAPED = 1 << 3;
-        /// A pointer that is made from a number, into any object that is exposed or has escaped.
+        /// A pointer that is made from a number, into any object that its provenance names or that has escaped.
         const FORGED = 1 << 4;
         /// A pointer from outside the program, into any object.
         const FOREIGN = 1 << 5;
@@ -40,6 +40,14 @@ bitflags::bitflags! {
         const SHARED = 1 << 9;
         /// A value of which some bits have never been written.
         const UNINITIALISED = 1 << 10;
+        /// A number that may be computed from the address of any object that is exposed or has escaped.
+        const OF_EXPOSED = 1 << 11;
+        /// A number that may be computed from the address of any object.
+        const OF_FOREIGN = 1 << 12;
+        /// A stray pointer that is made from a large number without provenance.
+        const NUMERIC = 1 << 13;
+        /// The provenance of a number, besides its [sources](Value::sources).
+        const PROVENANCE = Self::OF_EXPOSED.bits() | Self::OF_FOREIGN.bits();
         /// The pointers that may reach other objects than their targets.
         const WILD = Self::ESCAPED.bits() | Self::FORGED.bits() | Self::FOREIGN.bits();
         /// What a wild pointer may be until an access through it has succeeded.
@@ -135,6 +143,8 @@ pub(crate) struct Value {
     pub(crate) zeros: u8,
     pub(crate) flags: Flags,
     pub(crate) trend: Trend,
+    /// The objects whose addresses have flowed into the numbers, or into the [forged](Flags::FORGED) pointers.
+    pub(crate) sources: TargetSet,
     pub(crate) targets: TargetSet,
     /// A lower bound of the bytes of the object before the pointer.
     pub(crate) before: Bytes,
@@ -152,6 +162,7 @@ impl Value {
         zeros: MAX_ZEROS,
         flags: Flags::empty(),
         trend: Trend::NONE,
+        sources: TargetSet::EMPTY,
         targets: TargetSet::EMPTY,
         before: Bytes::MAX,
         room: Bytes::MAX,
@@ -185,10 +196,12 @@ impl Value {
 
     /// Any number of type `ty`, or an unchecked pointer with the [`Flags::WILD`] flags `wild`.
     pub(crate) fn unknown(wild: Flags, ty: IntTy) -> Self {
-        Self::any_number(ty).or_wild(wild)
+        let mut value = Self::any_number(ty).or_wild(wild | Flags::OF_EXPOSED);
+        value.flags.set(Flags::OF_FOREIGN, wild.contains(Flags::FOREIGN));
+        value
     }
 
-    fn or_wild(self, wild: Flags) -> Self {
+    pub(crate) fn or_wild(self, wild: Flags) -> Self {
         let flags = self.flags | wild | Flags::UNCHECKED | Flags::SHARED;
         Self { flags, before: Bytes::MIN, room: Bytes::MIN, written: Words::NONE, ..self }
     }
@@ -260,8 +273,8 @@ impl Value {
         self
     }
 
-    /// The value as a pointer of type `word`: no number but 0 is left. A number near 0 points to no
-    /// object, and any other may be the address of an exposed object.
+    /// The value as a pointer of type `word`: no number but 0 is left. A number points to no object
+    /// if it is near 0 or has no provenance.
     #[inline]
     pub(crate) fn as_pointer(mut self, word: IntTy) -> Self {
         if self.numbers.leq(Interval::constant(0)) {
@@ -271,13 +284,17 @@ impl Value {
         self.restrict(Interval::constant(0));
         self.zeros = MAX_ZEROS;
         self.flags |= Flags::STRAY;
-        if is_small { self } else { self.or_wild(Flags::FORGED) }
+        match (is_small, self.has_provenance()) {
+            (true, _) => self,
+            (false, true) => self.or_wild(Flags::FORGED),
+            (false, false) => Self { flags: self.flags | Flags::NUMERIC, ..self },
+        }
     }
 
     /// Keeps only the part of a [pointer](Self::as_pointer) that has an object.
     pub(crate) fn assume_object(&mut self) {
         self.numbers = NO_NUMBERS;
-        self.flags -= Flags::ZERO | Flags::STRAY;
+        self.flags -= Flags::ZERO | Flags::STRAY | Flags::NUMERIC;
     }
 
     /// Improves the bounds of a pointer by what its targets imply.
@@ -319,6 +336,15 @@ impl Value {
         self
     }
 
+    /// The same value, with its pointers at any offsets in their objects.
+    pub(crate) fn anywhere(self, sets: &mut TargetSets) -> Self {
+        if self.targets.is_empty() {
+            return self;
+        }
+        let targets = sets.apply(self.targets, Operation::Move(Offsets::ALL));
+        Self { targets, before: Bytes::MIN, room: Bytes::MIN, written: Words::NONE, ..self }
+    }
+
     /// Adds what the description `other` of the same concrete value knows. Targets are not
     /// intersected.
     pub(crate) fn meet(&mut self, other: &Self, word: IntTy) {
@@ -334,7 +360,7 @@ impl Value {
         }
         let other = other.as_pointer(word);
         if other.has_object() {
-            *self = self.as_pointer(word);
+            *self = self.as_pointer(word).for_use();
             self.assume_object();
         }
         if self.may_have_object() && other.may_have_object() {
@@ -353,6 +379,7 @@ impl Value {
             zeros: self.zeros.min(other.zeros),
             flags: self.flags | other.flags,
             trend: self.trend.join(other.trend),
+            sources: sets.union(self.sources, other.sources),
             targets: sets.union(self.targets, other.targets),
             before: self.before.min(other.before),
             room: self.room.min(other.room),

@@ -347,7 +347,7 @@ impl Tables {
                 .iter()
                 .filter_map(|&at| Some((module.func_of(at), Interrupt::at(module, at)?)))
                 .collect(),
-            may_execute_data: has_call_with(checked, Behaviour::MapsCode),
+            may_execute_data: module.maps_code,
             has_shared_memory: has_call_with(checked, Behaviour::SharesMemory),
             checks_overlap: checked.options.faults.contains(&Fault::OverlappingCopy),
             checks_initialisation: checked.options.faults.contains(&Fault::UninitializedRead)

@@ -227,6 +227,7 @@ fn of_construct(construct: &Construct) -> &'static Cause {
         Construct::Spawn
         | Construct::Asynchronous(_)
         | Construct::Access(_)
+        | Construct::Trap(_)
         | Construct::Other(_) => &UNSUPPORTED,
     }
 }

@@ -2,6 +2,7 @@
 //! The text of `--explain-unknown`, and the advice on how to get more from the next run.
 
 use c_load::Caller;
+use cpa_core::domain::{Spill, Spills, Use};
 use cpa_core::{Reason, Stop, Verdict};
 use report::Summary;
 use verifier::Outlook;
@@ -9,6 +10,11 @@ use verifier::Outlook;
 use crate::patience::stall;
 use crate::progress::loop_location;
 use crate::results::Results;
+
+/// The most operations that are named as the causes of lost objects.
+const MAX_SPILLS: usize = 5;
+/// An operation is not named if another loses so many times as many objects.
+const MINOR_SPILL: usize = 50;
 
 /// Lines that say why each stage of the last search failed, followed by advice. If
 /// `is_from_checks`, the causes of the open checks explain the verdict and give the advice instead.
@@ -42,10 +48,42 @@ pub(crate) fn explain(results: &Results<'_>, reason: &Reason, is_from_checks: bo
             search_time.as_secs_f64()
         ));
     }
+    lines.extend(spills(results));
     if is_from_checks {
         lines.push("Try: the next steps under the open lines".into());
     } else {
         lines.extend(advice(reason).iter().map(|text| format!("Try: {text}")));
+    }
+    lines
+}
+
+/// The first operations at which the points-to analysis has lost the contents of objects.
+fn spills(results: &Results<'_>) -> Vec<String> {
+    let (checked, found) =
+        (results.ledger.loaded.checked(), results.ledger.facts.results::<Spills>().last());
+    let all = found.iter().flat_map(|spills| &spills.list);
+    let causes = all.filter(|it| it.usage != Use::StoreInEscaped && checked.is_users(it.span));
+    let causes = Vec::from_iter(causes);
+    // An operation that loses next to nothing would hide the others.
+    let least = causes.iter().map(|it| it.objects).max().unwrap_or(0) / MINOR_SPILL;
+    let describe = |&Spill { span, usage, objects }: &Spill| {
+        let operation = match usage {
+            Use::Store | Use::StoreInEscaped => {
+                "a store through a pointer whose object is not known"
+            }
+            Use::Release => "the release of a pointer whose object is not known",
+            Use::Call => "a call through a pointer whose function is not known",
+            Use::Unsupported => "an unsupported operation",
+            Use::Exposure => "an address that goes where it is not followed",
+            Use::Size => "a pointer with too many targets",
+        };
+        let plural = if objects == 1 { "" } else { "s" };
+        format!("  {}: {operation}, for {objects} object{plural}", checked.location(span))
+    };
+    let first = causes.into_iter().filter(|it| it.objects >= least).take(MAX_SPILLS);
+    let mut lines = Vec::from_iter(first.map(describe));
+    if !lines.is_empty() {
+        lines.insert(0, "The contents of objects were first lost at:".into());
     }
     lines
 }

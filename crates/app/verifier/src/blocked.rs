@@ -8,7 +8,7 @@
 
 use std::collections::{BTreeMap, BTreeSet, HashMap, VecDeque};
 
-use algo_absint::{INVARIANT_PASS, PassResult, Reachable};
+use algo_absint::{PassResult, Reachable};
 use cfa::{
     CheckedModule, Fault, FlowGraph, FuncId, Link, LinkKind, NodeId, Op, PointId, Span, Subject,
 };
@@ -82,11 +82,11 @@ impl<'a> Run<'a> {
         let results = Vec::from_iter(self.facts.results::<PassResult>());
         let is_left = |point: &&PointId| results.iter().all(|pass| pass.reachable.reaches(**point));
         // A proof that did not rest on dead code stays when a later pass finds that code dead.
-        let precise = results.iter().find(|pass| pass.passes == INVARIANT_PASS);
         let was_proved_live = |check: &Check| {
-            let is_reached =
-                |&point: &PointId| precise.is_some_and(|it| it.reachable.reaches(point));
-            check.tests.iter().any(is_reached) && !check.targets.iter().any(is_reached)
+            results.iter().any(|pass| {
+                let is_reached = |&point: &PointId| pass.reachable.reaches(point);
+                check.tests.iter().any(is_reached) && !check.targets.iter().any(is_reached)
+            })
         };
         let (mut doubtful, mut places) = (Vec::new(), BTreeMap::new());
         self.dead.clear();
@@ -97,6 +97,13 @@ impl<'a> Run<'a> {
             let blocked_at = if self.interpreted.dead.contains(&check.id) {
                 let direct = check.tests.iter().find_map(|&test| cut_off.of(test));
                 match (direct, earlier) {
+                    // A call that violates its precondition may have any effect.
+                    (Some(failing), _)
+                        if failing.kind != CheckKind::Fault(Fault::Precondition)
+                            && was_proved_live(check) =>
+                    {
+                        hiding.get(&check.id).map(|other| other.span)
+                    }
                     (Some(failing), _) => Some(failing.span),
                     (None, Some(blocker)) if blocker.cause == Cause::Undecided => {
                         let hider = hiding.get(&check.id);

@@ -120,7 +120,7 @@ impl<'a> Decisions<'a> {
         let Some(interference) = &self.interference else { return false };
         let mut points = check.targets.iter().chain(&check.tests);
         self.obstacles.iter().any(is_start)
-            && points.any(|&point| interference.is_callable(self.checked.flow.func(point)))
+            && points.any(|&point| interference.is_concurrent(self.checked.flow.func(point)))
     }
 
     /// Stores `outcome` for each of `checks` and notifies the observer, without settling the checks

@@ -18,6 +18,9 @@ const IMPLIED: &[(Fact, Behaviour)] = &[
     (Fact::LinksCode, Behaviour::LinksCode),
     (Fact::MapsCode, Behaviour::MapsCode),
     (Fact::SharesMemory, Behaviour::SharesMemory),
+    (Fact::YieldsOwnMemory, Behaviour::YieldsOwnMemory),
+    (Fact::ReleasesNoBlock, Behaviour::ReleasesNoBlock),
+    (Fact::CallsMeanwhile, Behaviour::CallsMeanwhile),
     (Fact::SendsBytes, Behaviour::SendsBytes),
     (Fact::ClosesAllStreams, Behaviour::ClosesAllStreams),
     (Fact::Allocates, Behaviour::Allocates),
@@ -46,6 +49,7 @@ pub fn behaviours_of(name: &str) -> Behaviours {
 fn behaviour_of_model(name: &str) -> Option<Behaviour> {
     match name {
         crate::getopt::OPTION_INVARIANT => Some(Behaviour::StatesInvariant),
+        "syscall" => Some(Behaviour::MakesAnySystemCall),
         "__at_exit" => Some(Behaviour::CallsExitHandlers),
         "__qsort_exchange" | "__qsort_exchange_bytes" => Some(Behaviour::ExchangesElements),
         EXPECT_ACCESS | EXPECT_ACCESS_THROUGH | EXPECT_MODE | "__expect_open" => {

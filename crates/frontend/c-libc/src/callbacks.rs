@@ -2,6 +2,7 @@
 //! Calls of the program's functions by the library and by other code without a body.
 
 use c_expand::Val;
+use c_expand::variadic::for_each_pointer;
 use c_sema::layout::leads_to_function;
 use c_sema::types::Type;
 use c_spec::Fact;
@@ -9,8 +10,10 @@ use cfa::{CmpOp, Construct, ExprId, Filling, FuncId, HavocOrigin, ObjectOp, Quer
 
 use crate::Caller;
 use crate::aliases::target_of;
+use crate::caller::clobber_errno;
 use crate::entries::has_pointers;
 use crate::mappings::note_changed_pages;
+use crate::undefined::{load_pointers, pointer_offsets};
 
 /// The address-taken functions that `pointer` may point to, each with the run-time condition that
 /// it does. If `count` is given, only functions with that many parameters are considered.
@@ -75,13 +78,18 @@ pub(crate) fn refuse_call(out: &mut impl Caller, mut call: Construct, values: &[
         });
     }
     if Fact::ChangesPages.holds_for(target_of(name)) {
-        note_changed_pages(out, values);
+        note_changed_pages(out, name, values);
     }
     if Fact::LinksCode.holds_for(name) {
         call = call.interfering();
     }
+    let keeps_to_arguments = call.keeps_to_arguments();
     out.refuse_call(call, &given);
+    clobber_errno(out);
     overwrite_arguments(out, values);
+    if keeps_to_arguments {
+        query_hidden_pointers(out, values);
+    }
     call_back(out, values);
 }
 
@@ -103,6 +111,31 @@ fn overwrite_arguments(out: &mut impl Caller, values: &[Val]) {
             let value = Filling::Unmodelled { what, unit: 1, has_pointers, is_partial: false };
             out.emit(ObjectOp::Fill { to, value, size }.into());
         });
+    }
+}
+
+/// Asks for the object of each address that an unsupported call may get in an integer, a `va_list` or a structure.
+fn query_hidden_pointers(out: &mut impl Caller, values: &[Val]) {
+    let word = out.machine().size_type();
+    for value in values {
+        let addresses = match *value {
+            Val::Int(list, Type::VaList) => {
+                for_each_pointer(out, list, |out, pointer| _ = out.query(Query::Object, pointer));
+                continue;
+            }
+            Val::Int(number, Type::Int(_))
+                if out.exprs().ty(number).bits >= word.bits
+                    && out.exprs().as_const(number).is_none() =>
+            {
+                vec![out.exprs().cast(number, word)]
+            }
+            Val::Aggregate(ref place, ref ty) => match pointer_offsets(out, ty) {
+                Some(offsets) => load_pointers(out, place, offsets),
+                None => return out.refuse("a structure with so many pointers as an argument"),
+            },
+            _ => continue,
+        };
+        addresses.into_iter().for_each(|address| _ = out.query(Query::Object, address));
     }
 }
 

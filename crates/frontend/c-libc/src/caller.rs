@@ -142,8 +142,10 @@ pub trait Caller: Emitter + Sized {
     /// Assigns `value`, or an arbitrary value for `None`, to `errno` or another library variable.
     /// Does nothing if the program does not use the variable.
     fn write_global(&mut self, name: &str, value: Option<Val>);
-    /// Records that the pages at `pointer` may be inaccessible from here on.
-    fn note_protection(&mut self, pointer: ExprId);
+    /// Records that the pages at `pointer` may be inaccessible from here on; only to writes if it `keeps_reads`.
+    fn note_protection(&mut self, pointer: ExprId, keeps_reads: bool);
+    /// Records that the call may make pages executable.
+    fn note_executable_pages(&mut self);
     /// Whether a file of the program gives a function this assembler label.
     fn has_label(&self, function: &str, label: &str) -> bool;
     /// Whether each symbol that the program uses has the prefix `variant`, if its plain name starts

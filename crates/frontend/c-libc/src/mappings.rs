@@ -10,11 +10,14 @@ use c_spec::Fact;
 use c_syntax::ast::{Ast, Binary, Expr, ExprRef};
 use cfa::{BinOp, Construct};
 
+use crate::aliases::target_of;
 use crate::preconditions::word_argument;
 use crate::{Call, Caller};
 
 const PROT_READ: u32 = 1;
 const PROT_WRITE: u32 = 2;
+const PROT_EXEC: u32 = 4;
+const SHM_EXEC: u32 = 0o100_000;
 const MAP_SHARED: u32 = 1;
 const MAP_FIXED: u32 = 0x10;
 const MAP_ANONYMOUS: u32 = 0x20;
@@ -59,16 +62,32 @@ pub(crate) fn refuse_fixed_mapping(out: &mut impl Caller, call: &Call<'_>, value
     if out.exprs().as_truth(is_fixed) != Some(false) {
         let construct = Construct::from("a mapping at a fixed address").interfering();
         out.when(is_fixed, |out| {
-            note_changed_pages(out, values);
+            note_changed_pages(out, call.name, values);
             out.refuse(construct);
         });
     }
 }
 
-/// Records that a call may make the pages at the first pointer among its `values` inaccessible.
-pub(crate) fn note_changed_pages(out: &mut impl Caller, values: &[Val]) {
+/// Records a call whose third argument may ask for executable pages.
+pub fn note_mapped_code(out: &mut impl Caller, call: &Call<'_>, values: &[Val]) {
+    let name = target_of(call.name);
+    if !Fact::MapsCode.holds_for(name) {
+        return;
+    }
+    let flag = if Fact::SharesMemory.holds_for(name) { SHM_EXEC } else { PROT_EXEC };
+    let flags = word_argument(out, values, 2).and_then(|flags| out.exprs().as_const(flags));
+    if flags.is_none_or(|flags| flags & i128::from(flag) != 0) {
+        out.note_executable_pages();
+    }
+}
+
+/// Records that a call of `name` may make the pages at the first pointer among its `values` inaccessible.
+pub(crate) fn note_changed_pages(out: &mut impl Caller, name: &str, values: &[Val]) {
+    let protection = word_argument(out, values, 2).and_then(|it| out.exprs().as_const(it));
+    let keeps_reads =
+        name == "mprotect" && protection.is_some_and(|it| it & i128::from(PROT_READ) != 0);
     let first = values.iter().find(|value| matches!(value, Val::Int(_, Type::Pointer(_))));
     if let Some(&Val::Int(pointer, _)) = first {
-        out.note_protection(pointer);
+        out.note_protection(pointer, keeps_reads);
     }
 }

@@ -12,7 +12,7 @@ use cfa::{FuncId, MachineModel};
 use crate::entries::{Observations, invalidate_results};
 use crate::environment::{exposes_environment, uses_environment, variable};
 use crate::locale::changes_locale;
-use crate::mappings::refuse_fixed_mapping;
+use crate::mappings::{note_mapped_code, refuse_fixed_mapping};
 use crate::members::check_extent;
 use crate::results::unspecified_result;
 use crate::streams::{expect_open_stream, note_stream};
@@ -93,6 +93,7 @@ pub fn call_model(out: &mut impl Caller, call: &Call<'_>, func: FuncId) -> Val {
     check_preconditions(out, call, &values);
     check_extent(out, call, &values);
     refuse_fixed_mapping(out, call, &values);
+    note_mapped_code(out, call, &values);
     if let Some(result) = threads::create(out, call, func, &values) {
         return result;
     }

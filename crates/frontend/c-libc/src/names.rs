@@ -135,6 +135,17 @@ pub fn belongs_to_implementation(name: &str) -> bool {
         || has_global_effects(rest)
 }
 
+/// Whether a name that starts with `__` looks like that of an intrinsic, of a run-time library of the compiler, of
+/// the C library's own version of a function, or of a function of the verifier.
+pub(crate) fn may_belong_to_toolchain(name: &str) -> bool {
+    const PREFIXES: &str = "aeabi_ afl_ asan_ contract_ cpa_ gcov_ gnu_ hidden_ hwasan_ llvm_ lsan_ msan_ \
+        real_ sanitizer_ stack_chk tls_ tsan_ ubsan_";
+    let rest = name.strip_prefix("__").unwrap_or_default();
+    !rest.starts_with(|first: char| first.is_ascii_lowercase())
+        || PREFIXES.split(' ').any(|prefix| rest.starts_with(prefix))
+        || is_function(rest)
+}
+
 /// Whether a name is reserved for the harness language of CBMC.
 pub fn belongs_to_cbmc(name: &str) -> bool {
     name.strip_prefix("__CPROVER_").is_some_and(|rest| !rest.starts_with("file_local_"))

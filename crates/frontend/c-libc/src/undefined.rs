@@ -9,7 +9,9 @@ use c_sema::layout::size_align;
 use c_sema::types::Type;
 use c_spec::Fact;
 use c_syntax::ast::Expr;
-use cfa::{Check, CmpOp, Construct, Fault, HavocOrigin, Options, Query, UndefinedFunctions};
+use cfa::{
+    Check, CmpOp, Construct, ExprId, Fault, HavocOrigin, Options, Query, UndefinedFunctions,
+};
 
 use crate::callbacks::refuse_call;
 use crate::caller::{clobber_errno, fail, over_approximate, unusual_choice};
@@ -85,7 +87,8 @@ impl Treatment {
         }
         let (in_library, firmware) = (is_in_library(out, call), &options.firmware);
         let mut masks = firmware.critical_sections.iter().chain(&firmware.mask_functions);
-        let is_special = (in_library || is_reserved(name, values, meaning))
+        let is_helper = call.model.is_some() && name.starts_with("__");
+        let is_special = (in_library || is_helper || is_reserved(name, values, options))
             && !masks.any(|pair| pair.mask == name || pair.unmask == name);
         match meaning {
             UndefinedFunctions::Error => Self::Refused,
@@ -132,7 +135,7 @@ impl Treatment {
 pub fn may_name_program(name: &str, options: &Options) -> bool {
     let is_refused = match options.undefined_functions {
         UndefinedFunctions::Error => true,
-        UndefinedFunctions::Havoc => name.starts_with("__"),
+        UndefinedFunctions::Havoc => is_reserved(name, &[], options),
         UndefinedFunctions::Skip | UndefinedFunctions::Competition => false,
     };
     let is_known = names::is_function(name)
@@ -159,13 +162,15 @@ fn is_in_standard_header(out: &impl Caller) -> bool {
     out.system_header().is_some_and(c_spec::library::has_header)
 }
 
-/// Whether a function may have a meaning that the implementation defines. The competition's tasks
-/// include kernel code, which uses reserved names for itself.
-fn is_reserved(name: &str, values: &[Val], meaning: UndefinedFunctions) -> bool {
+/// Whether a function may have a meaning that the implementation defines. Libraries for glibc use reserved
+/// names for themselves, and so does the kernel code among the competition's tasks.
+fn is_reserved(name: &str, values: &[Val], options: &Options) -> bool {
     let is_float =
         |value: &Val| matches!(value, Val::Int(_, ty) | Val::Opaque(ty, _) if ty.is_float());
+    let may_be_ordinary = options.undefined_functions == UndefinedFunctions::Competition
+        || options.machine.has_glibc() && !names::may_belong_to_toolchain(name);
     name.starts_with("__")
-        && (meaning != UndefinedFunctions::Competition
+        && (!may_be_ordinary
             || names::belongs_to_implementation(name)
             || values.iter().any(is_float))
 }
@@ -242,19 +247,31 @@ fn check_member_pointers(out: &mut impl Caller, call: &Call<'_>, place: &Place, 
     if offsets.is_empty() {
         return;
     }
-    let (uses_members, word) = (unusual_choice(out), out.machine().size_type());
+    let uses_members = unusual_choice(out);
     out.when(uses_members, |out| {
         over_approximate(out, &format!("whether '{}' uses the pointers in a structure", call.name));
-        for offset in offsets {
-            let member = place.offset(out.exprs(), offset);
-            let pointer = c_expand::places::load(out, &member, word, None);
+        for pointer in load_pointers(out, place, offsets) {
             out.check(Check::Passable(pointer));
         }
     });
 }
 
+/// The pointers at some `offsets` in `place`.
+pub(crate) fn load_pointers(
+    out: &mut impl Caller,
+    place: &Place,
+    offsets: BTreeSet<u64>,
+) -> Vec<ExprId> {
+    let word = out.machine().size_type();
+    let load = |offset| {
+        let member = place.offset(out.exprs(), offset);
+        c_expand::places::load(out, &member, word, None)
+    };
+    offsets.into_iter().map(load).collect()
+}
+
 /// The offsets of the pointers to objects in a value of type `ty`; `None` if there are too many.
-fn pointer_offsets(out: &impl Caller, ty: &Type) -> Option<BTreeSet<u64>> {
+pub(crate) fn pointer_offsets(out: &impl Caller, ty: &Type) -> Option<BTreeSet<u64>> {
     let mut offsets = BTreeSet::new();
     match ty {
         Type::Pointer(pointee) if !matches!(**pointee, Type::Function(_)) => {

@@ -139,9 +139,10 @@ gethostid():
 sethostid(id): returns -1..0
 
 # Options. glibc permutes the arguments, although they are declared constant.
-getopt, __posix_getopt(count, arguments, letters): unsupported "the permutation of arguments"; glibc
+getopt, __posix_getopt(count, arguments, letters):
+    unsupported "the permutation of arguments"; sets optarg; sets optind; sets optopt; glibc
 getopt_long, getopt_long_only(count, arguments, letters, options, index):
-    unsupported "the permutation of arguments"; glibc
+    unsupported "the permutation of arguments"; sets optarg; sets optind; sets optopt; glibc
 
 alias pread64 = pread
 alias pwrite64 = pwrite

@@ -53,6 +53,8 @@ facts! {
     EndsProcess,
     /// Goes on for as long as a callback supplies input, so the program decides whether it ends.
     LoopsOnCallback,
+    /// Calls the functions that it is given only before it returns, also in the calls that are unsupported.
+    CallsMeanwhile,
 
     // Processes and signals
     /// May raise a signal, unblock one or wait for one.
@@ -90,6 +92,10 @@ facts! {
     MapsCode,
     /// Provides memory that other processes may change at any time.
     SharesMemory,
+    /// Returns and stores only pointers to memory of the library, or to what an unsupported call has been given.
+    YieldsOwnMemory,
+    /// Releases no block of the heap that the program may know, although some of its calls are unsupported.
+    ReleasesNoBlock,
     /// Is a spelling of `mmap`.
     CreatesMapping,
     /// Is `malloc` or a relative whose failure the options decide.

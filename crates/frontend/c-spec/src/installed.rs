@@ -26,7 +26,7 @@ struct Library {
     entries: OnceLock<FxHashMap<String, Entry>>,
 }
 
-static LIBRARIES: [Library; 2] = [
+static LIBRARIES: [Library; 3] = [
     Library {
         headers: &["zlib.h"],
         linker_flag: "-lz",
@@ -41,6 +41,14 @@ static LIBRARIES: [Library; 2] = [
         arrays: &[("acs_map", 128)],
         file: "curses.spec",
         text: include_str!("../entries/installed/curses.spec"),
+        entries: OnceLock::new(),
+    },
+    Library {
+        headers: &["termcap.h", "term.h"],
+        linker_flag: "-ltinfo",
+        arrays: &[],
+        file: "termcap.spec",
+        text: include_str!("../entries/installed/termcap.spec"),
         entries: OnceLock::new(),
     },
 ];

@@ -65,6 +65,8 @@ pub struct Interference {
     /// outside code run functions of the program at any time.
     later: BTreeSet<FuncId>,
     has_start: bool,
+    /// Whether one of these constructs may let functions run, and does not only write memory later.
+    calls_later: bool,
     may_free: bool,
     may_jump: bool,
 }
@@ -174,6 +176,9 @@ impl Interference {
             objects: module.objects.iter().enumerate().map(of_object).collect(),
             later: calls.reachable(called_after(module, &starts)),
             has_start: !starts.is_empty(),
+            calls_later: starts.iter().any(
+                |&at| matches!(&edges[at].op, Op::Unsupported { construct } if construct.calls_later()),
+            ),
             may_free: is_lasting || releases || taken.iter().any(is_undefined),
             may_jump: checked.mentions.iter().any(is_jump)
                 || is_lasting && checked.mentions.iter().any(|(name, _)| returns_twice(name))
@@ -207,9 +212,14 @@ impl Interference {
     }
 
     /// The functions that may run asynchronously, without a call edge: all that outside code can
-    /// call if the module has a [start](Interference::is_start), and otherwise none.
+    /// call if a construct [calls later](Construct::calls_later), and otherwise none.
     pub fn concurrent(&self) -> impl Iterator<Item = FuncId> {
-        self.has_start.then_some(&self.callable).into_iter().flatten().copied()
+        self.calls_later.then_some(&self.callable).into_iter().flatten().copied()
+    }
+
+    /// Whether a function is among the [concurrent](Self::concurrent) ones.
+    pub fn is_concurrent(&self, func: FuncId) -> bool {
+        self.calls_later && self.is_callable(func)
     }
 
     /// The most that unanalysed code may change at any time, in any function.
@@ -219,7 +229,7 @@ impl Interference {
 
     /// What unanalysed code may change at any time from the entry of `func` on.
     pub fn at_entry(&self, func: FuncId) -> Damage {
-        if self.has_start && self.is_callable(func) {
+        if self.is_concurrent(func) {
             Damage::Thread
         } else if self.later.contains(&func) {
             Damage::Call
@@ -234,10 +244,10 @@ impl Interference {
         self.may_free
     }
 
-    /// Whether the functions that outside code can call may call `longjmp`. As handlers, they then
+    /// Whether the [concurrent](Self::concurrent) functions may call `longjmp`. As handlers, they then
     /// change the flow of control too.
     pub fn may_jump(&self) -> bool {
-        self.may_jump
+        self.calls_later && self.may_jump
     }
 }
 

@@ -59,6 +59,8 @@ pub struct Annotations {
     pub last_poisoned: Option<cfa::VarId>,
     /// The global variable that receives each pointer whose pages may become inaccessible, as by `mprotect`.
     pub last_protected: Option<cfa::VarId>,
+    /// Whether such pages may become inaccessible to reads too.
+    pub protects_from_reads: bool,
     /// The calls of `setjmp` and `longjmp`.
     pub long_jumps: LongJumps,
     /// The scalar objects whose addresses the environment can certainly obtain.

@@ -11,6 +11,9 @@
 //!   call that is given it is unsupported. So that its checks are listed, it gets a call that no
 //!   execution makes, after that one.
 //!
+//! An unsupported call that [calls meanwhile](Construct::calls_meanwhile) is followed by any number of calls of the
+//! functions that it reaches.
+//!
 //! The client of a library may call any function with external linkage, or whose address is taken. So
 //! may the code that `dlopen` loads.
 
@@ -19,8 +22,8 @@ use std::sync::Arc;
 
 use cfa::pointees::{Pointee, PointeeId, Pointees};
 use cfa::{
-    Builder, Construct, EdgeId, FuncId, HavocOrigin, IntTy, Linkage, Module, ObjectId, Op, Options,
-    Scope, VarId,
+    Builder, Construct, EdgeId, Filling, FuncId, HavocOrigin, IntTy, Linkage, Module, ObjectId,
+    ObjectOp, Op, Options, Scope, VarId,
 };
 use cfa_analysis::memory::{self, Callback, Escape};
 use cfa_analysis::starts_foreign_code;
@@ -115,10 +118,18 @@ pub(crate) fn add(
             continue;
         }
         let mut called = FxHashSet::from_iter(reachable.iter().map(|&at| module.func_of(at)));
-        let mut has_changed = false;
+        let (mut has_changed, mut meanwhile) = (false, BTreeMap::<_, Vec<_>>::new());
         for (index, callback) in reached(module, annotations, options, &reachable, &called)? {
             let Annotations { callbacks, stubs, .. } = annotations;
             let (call, func) = (&callbacks.calls[index], callbacks.functions[&callback.object]);
+            if let Effects::Refused(at) = call.effects
+                && matches!(&module.graph[at].op, Op::Unsupported { construct } if construct.calls_meanwhile())
+            {
+                if is_users(module, func) && given.insert((index, func)) {
+                    meanwhile.entry(call.edge).or_default().push(func);
+                }
+                continue;
+            }
             if let Effects::Refused(at) = call.effects
                 && is_users(module, func)
                 && let Op::Unsupported { construct } = &mut module.graph[at].op
@@ -151,7 +162,10 @@ pub(crate) fn add(
                 has_changed = true;
             }
         }
-        if !has_changed {
+        for (edge, functions) in &meanwhile {
+            call_repeatedly(module, edge.index(), functions);
+        }
+        if !has_changed && meanwhile.is_empty() {
             let Some(hooks) = hooks else { return Ok(None) };
             hooks.call_from_foreign_code(module);
             return Ok(Some(hooks.describe(module)));
@@ -311,6 +325,38 @@ pub(crate) fn keep_after(module: &mut Module, at: usize, callee: FuncId) {
     });
 }
 
+/// Adds any number of calls of some `functions` after the edge `at` of an unsupported call, which gets their results.
+fn call_repeatedly(module: &mut Module, at: usize, functions: &[FuncId]) {
+    Builder::after(module, at, |code| {
+        let (head, after) = (code.fresh(), code.fresh());
+        code.flow_to(head);
+        let goes_on = code.havoc(callback_origin(), IntTy::INT);
+        code.branch(goes_on, after);
+        for &callee in functions {
+            let is_called = code.havoc(callback_origin(), IntTy::INT);
+            code.when(is_called, |code| call_for_library(code, callee));
+        }
+        code.flow_to(head);
+        code.current = after;
+    });
+}
+
+/// Calls `callee` with any arguments. The object of its result is filled like those of the arguments of an unsupported call.
+fn call_for_library(code: &mut Builder<'_>, callee: FuncId) {
+    let returned = code.module.funcs[callee.index()].ret.map(|it| code.module.read(it));
+    if !returned.is_some_and(|it| code.module.pointers.contains(&it)) {
+        return call_with_any_arguments(code, callee);
+    }
+    let (args, result) =
+        (any_arguments(code, callee), code.temporary(code.module.machine.size_type()));
+    code.emit(Op::Call { callee, args, result: Some(result) });
+    let (to, size) = (code.module.read(result), code.module.word(0));
+    code.module.pointers.insert(to);
+    let what = "memory that an unsupported call may write".into();
+    let value = Filling::Unmodelled { what, unit: 1, has_pointers: true, is_partial: false };
+    code.emit(ObjectOp::Fill { to, value, size }.into());
+}
+
 /// Keeps the functions that unknown code at the edge `at` may call reachable in the graph, by calls
 /// on branches that are never taken. These are the user's functions that are external or have their
 /// address taken, except the entry function.
@@ -395,6 +441,11 @@ fn callback_origin() -> HavocOrigin {
 }
 
 fn call_with_any_arguments(code: &mut Builder<'_>, callee: FuncId) {
+    let args = any_arguments(code, callee);
+    code.emit(Op::Call { callee, args, result: None });
+}
+
+fn any_arguments(code: &mut Builder<'_>, callee: FuncId) -> Vec<cfa::ExprId> {
     let mut args = Vec::new();
     for param in code.module.funcs[callee.index()].params.clone() {
         let cfa::Var { ty, ghost, .. } = code.module.vars[param.index()];
@@ -409,5 +460,5 @@ fn call_with_any_arguments(code: &mut Builder<'_>, callee: FuncId) {
         }
         args.push(arg);
     }
-    code.emit(Op::Call { callee, args, result: None });
+    args
 }

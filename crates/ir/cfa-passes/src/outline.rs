@@ -40,6 +40,8 @@ impl Loaded {
             members: Default::default(),
             alignments: Default::default(),
             behaviours: Default::default(),
+            library_variables: Default::default(),
+            maps_code: false,
             standard_streams: Vec::new(),
             stream_allocator: None,
             thread_locals: Vec::new(),

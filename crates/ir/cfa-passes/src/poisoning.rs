@@ -4,9 +4,7 @@
 //!
 //! Which bytes are affected is not modelled. So each later access to such an object stays open.
 
-use cfa::{Builder, Construct};
-
-use cfa::{FuncId, Module, Op, Options, VarId};
+use cfa::{Builder, Check, Construct, FuncId, Module, ObjectOp, Op, Options, VarId};
 use cfa_analysis::memory::Tag;
 
 use crate::survey::Surveys;
@@ -59,10 +57,15 @@ pub(crate) fn refuse_accesses(
         // In such a program a mapping is an unknown pointer, whose accesses are open in any case.
         let may_be_anywhere = protected.may_be(Tag::Unknown) && !creates_mappings(module);
         let tags = Vec::from_iter(protected.objects().map(|object| provenance.objects[object].tag));
-        // Objects of one kind of storage may share a page.
-        let may_share_page = |object: usize| tags.contains(&provenance.objects[object].tag);
+        // Variables of one kind of storage may share a page. A block of the heap is taken to have pages of its own.
+        let may_share_page = |object: usize| match provenance.objects[object].tag {
+            Tag::Heap => protected.targets.contains(object),
+            tag => tags.contains(&tag),
+        };
         let affected = accesses.iter().filter(|&&(at, pointer)| {
-            if is_users(at) {
+            if !annotations.protects_from_reads && only_reads(&survey.module.graph.edges[at].op) {
+                false
+            } else if is_users(at) {
                 may_be_anywhere || may_access(pointer, &may_share_page)
             } else {
                 may_access(pointer, &|object| protected.targets.contains(object))
@@ -72,6 +75,11 @@ pub(crate) fn refuse_accesses(
         refuse_once_set(module, var, affected.map(|&(at, _)| at), what);
     }
     Ok(())
+}
+
+fn only_reads(access: &Op) -> bool {
+    matches!(access, Op::Load { .. })
+        || matches!(access.as_object(), Some(ObjectOp::Check(Check::Access { write: false, .. })))
 }
 
 /// Whether each pointer that is assigned to `protected` is an argument of `mremap`.
@@ -102,7 +110,8 @@ fn refuse_once_set(
 ) {
     let is_set = module.read(var);
     for at in edges {
-        Builder::before(module, at, |code| code.unsupported_if(is_set, what));
+        let refusal = Op::Unsupported { construct: Construct::Trap(what.into()) };
+        Builder::before(module, at, |code| code.when(is_set, |code| code.emit(refusal)));
     }
     start_as_null(module, var);
 }

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The objects that wild pointers may reach.
 //!
-//! An object is *exposed* once its address may have become a number (the model PNVI-ae of ISO/IEC TS
-//! 6010). It *escapes* once a wild pointer may be used to change it. An escaped object may hold
+//! An object is *exposed* once its address may have become a number that is not [followed](crate::provenance),
+//! as by output. It *escapes* once a wild pointer may be used to change it. An escaped object may hold
 //! anything, and all that is stored in it escapes too. So a wild access costs as much as any other,
 //! and says nothing about the objects that have not escaped.
 
 use cfa_analysis::Damage;
-use cpa_core::domain::Origin;
+use cpa_core::domain::{Origin, Use};
 use fixedbitset::FixedBitSet;
 use rustc_hash::FxHashMap;
 
@@ -18,6 +18,9 @@ use crate::values::{Flags, Value};
 
 /// The objects of a points-to set escape if it has more targets than this.
 const MAX_TARGETS: usize = 1000;
+
+/// The sources of a stored number are exposed if they are more than this.
+const MAX_SOURCES: usize = 48;
 
 /// After so many visits of fields, all allocated objects escape. From then on, the cost of the
 /// analysis is about linear in the size of the program.
@@ -31,8 +34,13 @@ pub(super) struct Escapes {
     escaped_sets: FixedBitSet,
     /// The targets of each set that have not escaped, as far as they were asked for.
     remainders: FxHashMap<TargetSet, TargetSet>,
+    /// The addresses that output or branches may have shown. They are exposed once a plain number is used as a pointer.
+    shown: Option<Value>,
+    has_numeric_pointers: bool,
     /// Whether a number may be the address of any object.
     is_all_exposed: bool,
+    /// Whether a pointer from outside the program is exposed, or unanalysed code may have stored one.
+    has_foreign_pointers: bool,
     /// Whether a forged pointer is used for a write or a call, so that exposed objects escape.
     has_forgeries: bool,
     /// Whether all allocated objects escape, since [`MAX_WORK`] is exceeded.
@@ -51,6 +59,15 @@ impl Memory {
         self.classes[class.index()].has_escaped
     }
 
+    /// Whether all objects have escaped that a pointer may reach.
+    pub(super) fn is_lost(&self) -> bool {
+        self.escapes.damage != Damage::None
+    }
+
+    pub(crate) fn has_foreign_pointers(&self) -> bool {
+        self.escapes.has_foreign_pointers || self.escapes.damage > Damage::Pointer
+    }
+
     /// The classes that have escaped and have one of the `traits`.
     pub(crate) fn escaped(&self, traits: Traits) -> impl Iterator<Item = Class> {
         let has_trait = move |class| self.sets.class(class).traits.intersects(traits);
@@ -61,39 +78,73 @@ impl Memory {
         (0..self.classes.len()).map(Class::new)
     }
 
-    /// Notes that the bits of `value` are used as a number.
-    pub(crate) fn expose_value(&mut self, value: &Value) {
-        if value.flags.contains(Flags::FOREIGN) {
+    /// Notes that the bits of `value` are written or tested, so that they may come back as a plain number.
+    pub(crate) fn show(&mut self, value: &Value) {
+        if self.escapes.has_numeric_pointers {
+            return self.expose(value);
+        }
+        let known = self.escapes.shown.unwrap_or(Value::NONE);
+        self.escapes.shown = Some(known.computed_from(value, &mut self.sets));
+    }
+
+    /// Notes that a pointer is used which can only be a plain number.
+    pub(crate) fn note_numeric_pointer(&mut self) {
+        self.escapes.has_numeric_pointers = true;
+        if let Some(shown) = self.escapes.shown.take() {
+            self.expose(&shown);
+        }
+    }
+
+    /// Notes that the bits of `value` go where they are not followed.
+    pub(crate) fn expose(&mut self, value: &Value) {
+        if value.flags.intersects(Flags::FOREIGN | Flags::OF_FOREIGN) {
+            self.escapes.has_foreign_pointers = true;
             self.expose_all();
         }
+        self.expose_set(value.targets);
+        self.expose_set(value.sources);
+    }
+
+    fn expose_set(&mut self, set: TargetSet) {
         if self.escapes.has_forgeries {
-            self.escape(value.targets);
-        } else if !self.escapes.exposed_sets.contains(value.targets.index()) {
-            self.escapes.exposed_sets.grow_and_insert(value.targets.index());
-            for class in self.sets.classes(value.targets) {
+            self.blame(Use::Exposure);
+            self.escape(set);
+        } else if !self.escapes.exposed_sets.contains(set.index()) {
+            self.escapes.exposed_sets.grow_and_insert(set.index());
+            for class in self.sets.classes(set) {
                 self.classes[class.index()].is_exposed = true;
             }
         }
     }
 
-    pub(crate) fn expose_all(&mut self) {
+    fn expose_all(&mut self) {
         if !std::mem::replace(&mut self.escapes.is_all_exposed, true) && self.escapes.has_forgeries
         {
-            self.suffer(Damage::Pointer);
+            self.suffer(Damage::Pointer, Use::Exposure);
         }
     }
 
-    /// Lets all objects escape that a pointer with `flags` may reach besides its targets.
-    pub(crate) fn escape_reach(&mut self, flags: Flags) {
-        if flags.contains(Flags::FOREIGN) {
-            self.expose_all();
-        }
-        if !flags.intersects(Flags::FORGED | Flags::FOREIGN) || self.escapes.has_forgeries {
+    /// Lets all objects escape that a `pointer` may reach besides its targets, since it has this `usage`.
+    pub(crate) fn escape_reach(&mut self, pointer: &Value, usage: Use) {
+        self.blame(usage);
+        if !pointer.flags.intersects(Flags::FORGED | Flags::FOREIGN) {
             return;
         }
-        self.escapes.has_forgeries = true;
+        self.escape(pointer.sources);
+        if pointer.flags.intersects(Flags::FOREIGN | Flags::OF_FOREIGN) {
+            self.suffer(Damage::Pointer, usage);
+        } else if pointer.flags.contains(Flags::OF_EXPOSED) {
+            self.escape_exposed(usage);
+        }
+    }
+
+    /// Lets the exposed objects escape, also in the future.
+    fn escape_exposed(&mut self, usage: Use) {
+        if std::mem::replace(&mut self.escapes.has_forgeries, true) {
+            return;
+        }
         if self.escapes.is_all_exposed {
-            self.suffer(Damage::Pointer);
+            self.suffer(Damage::Pointer, usage);
         }
         let exposed = self.all_classes().filter(|class| self.classes[class.index()].is_exposed);
         self.escape_classes(exposed.collect());
@@ -101,10 +152,8 @@ impl Memory {
 
     /// Notes that `value` is stored in an escaped object.
     pub(crate) fn escape_value(&mut self, value: &Value) {
-        if value.flags.contains(Flags::FOREIGN) {
-            self.expose_all();
-        }
         self.escape(value.targets);
+        self.expose(&Value { targets: TargetSet::EMPTY, ..*value });
     }
 
     pub(crate) fn escape(&mut self, set: TargetSet) {
@@ -123,13 +172,14 @@ impl Memory {
 
     /// Lets the `classes` escape, with all that they point to.
     pub(super) fn escape_classes(&mut self, mut classes: Vec<Class>) {
-        let mut flags = Flags::empty();
+        let mut numbers = Value::NONE;
         while let Some(class) = classes.pop() {
             let data = &mut self.classes[class.index()];
             if std::mem::replace(&mut data.has_escaped, true) {
                 continue;
             }
             self.escapes.remainders = FxHashMap::default();
+            self.spills.count();
             classes.extend(&data.successors);
             let fields = data.fields.clone();
             let mut contents = vec![self.initial_pointers(class)];
@@ -140,12 +190,13 @@ impl Memory {
                 }
             }
             for value in contents {
-                flags |= value.flags;
+                let number = Value { targets: TargetSet::EMPTY, ..value };
+                numbers = numbers.computed_from(&number, &mut self.sets);
                 self.list_escaping(value.targets, &mut classes);
             }
         }
-        if flags.contains(Flags::FOREIGN) {
-            self.expose_all();
+        if numbers.has_provenance() {
+            self.expose(&numbers);
         }
     }
 
@@ -162,11 +213,13 @@ impl Memory {
         self.extend_loaded(field, &value);
     }
 
-    /// Lets all that code with the effects `damage` may change escape, also in the future.
-    pub(crate) fn suffer(&mut self, damage: Damage) {
+    /// Lets all that code with the effects `damage` may change escape, also in the future. The current operation is
+    /// to blame, by its `usage`.
+    pub(crate) fn suffer(&mut self, damage: Damage, usage: Use) {
         if damage > self.escapes.damage {
-            self.escapes.damage = damage;
-            self.escape_reach(Flags::FOREIGN);
+            (self.escapes.damage, self.escapes.is_all_exposed) = (damage, true);
+            self.note_general_escape(usage);
+            self.escape_exposed(usage);
             self.escape_classes(self.all_classes().filter(|&it| self.must_escape(it)).collect());
         }
     }
@@ -174,6 +227,7 @@ impl Memory {
     /// Lets all allocated objects escape if their fields have taken too much work.
     pub(super) fn limit_work(&mut self) {
         if self.work > MAX_WORK && !std::mem::replace(&mut self.escapes.is_saturated, true) {
+            self.note_general_escape(Use::Size);
             self.escape_classes(self.all_classes().filter(|&it| self.must_escape(it)).collect());
         }
     }
@@ -197,10 +251,24 @@ impl Memory {
     /// Keeps the points-to set of `value` small, by letting [`Flags::ESCAPED`] stand for targets.
     #[inline]
     pub(crate) fn simplify(&mut self, value: &mut Value) {
+        if !value.sources.is_empty()
+            && (value.flags.contains(Flags::OF_FOREIGN)
+                || self.sets.get(value.sources).len() > MAX_SOURCES)
+        {
+            let sources = std::mem::replace(&mut value.sources, TargetSet::EMPTY);
+            if !value.flags.contains(Flags::OF_FOREIGN) {
+                self.expose_set(sources);
+                value.flags |= Flags::OF_EXPOSED;
+            }
+        }
+        if value.flags.contains(Flags::OF_EXPOSED) && !value.sources.is_empty() {
+            value.sources = self.unexposed(value.sources);
+        }
         if value.targets.is_empty() {
             return;
         }
         if self.sets.get(value.targets).len() > MAX_TARGETS {
+            self.blame(Use::Size);
             self.escape(value.targets);
             value.flags |= Flags::ESCAPED;
         }
@@ -210,6 +278,17 @@ impl Memory {
             }
             value.targets = self.remainder(value.targets);
         }
+    }
+
+    /// The targets of `set` that are neither exposed nor have escaped.
+    fn unexposed(&mut self, set: TargetSet) -> TargetSet {
+        let is_known = |class: Class| {
+            let data = &self.classes[class.index()];
+            data.is_exposed || data.has_escaped
+        };
+        let kept = self.sets.get(set).iter().filter(|target| !is_known(target.class));
+        let kept = Vec::from_iter(kept.copied());
+        if kept.len() == self.sets.get(set).len() { set } else { self.sets.of(kept) }
     }
 
     /// The targets of `set` that have not escaped.

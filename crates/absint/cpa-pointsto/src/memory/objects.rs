@@ -30,12 +30,24 @@ pub(super) struct Startup(FxHashSet<Source>);
 
 impl Startup {
     pub(super) fn new(module: &Module, tables: &Tables) -> Self {
+        let loaded = tables.startup.ones().filter_map(|at| match module.graph.edges[at].op {
+            Op::Load { addr, .. } => Some(module.exprs.as_address(addr)?.0),
+            _ => None,
+        });
+        let loaded = FxHashSet::from_iter(loaded);
         let written = |at: usize| match module.graph.edges[at].op {
             Op::Zero { addr, size, .. } => {
                 let (object, offset) = module.exprs.as_address(addr)?;
                 let whole = Some(module.objects[object.index()].size.into());
                 let is_whole = offset == 0 && module.exprs.as_const(size) == whole;
                 is_whole.then_some(Source::Object(Origin::Declared(object)))
+            }
+            Op::Store { addr, value, .. } => {
+                let (object, offset) = module.exprs.as_address(addr)?;
+                let whole = module.objects[object.index()].size;
+                let is_whole = offset == 0 && size_of(module.exprs.ty(value)) as u64 == whole;
+                (is_whole && !loaded.contains(&object))
+                    .then_some(Source::Object(Origin::Declared(object)))
             }
             ref op => op.written().map(Source::Variable),
         };
@@ -55,7 +67,11 @@ impl Memory {
             self.declared.insert(description.source, self.sets.start_of(class));
         }
         if self.must_escape(class) {
+            self.blame_general_escape();
             self.escape_classes(vec![class]);
+        }
+        if self.is_static(class) {
+            self.share_classes(vec![class]);
         }
         class
     }
@@ -209,8 +225,7 @@ impl Memory {
             }
             Element::Fragments => {
                 let pointers = self.initial_pointers(class);
-                self.expose_value(&pointers);
-                Value::any_number(ty)
+                Value::any_number(ty).computed_from(&pointers, &mut self.sets)
             }
             Element::Unknown => Value::unknown(Flags::FOREIGN, ty),
         }

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use std::path::Path;
 
 use algo_absint::{Analyser, FLOOR};
-use cfa::{Category, MachineModel, Options, Property, Source};
+use cfa::{Category, Fault, MachineModel, Options, Property, Source};
 use cpa_core::Cx;
 use cpa_core::domain::Passes;
 use cpa_pointsto::PointsTo;
@@ -18,8 +18,16 @@ const PRELUDE: &str = "typedef unsigned long size_t, uintptr_t; int nondet_int(v
     *memmove(void *, const void *, size_t); size_t strlen(const char *); \
     char *strcpy(char *, const char *);";
 
-/// The lines of `text` with a check that is left open. `None` if the analysis does not cover the program.
+/// The lines of `text` with a check that is left open, other than for a race. `None` if the analysis does not cover the program.
 fn alarms(text: &str, categories: &[Category]) -> Option<BTreeSet<u32>> {
+    alarms_of(text, categories, |fault| fault != Fault::DataRace)
+}
+
+fn alarms_of(
+    text: &str,
+    categories: &[Category],
+    is_wanted: fn(Fault) -> bool,
+) -> Option<BTreeSet<u32>> {
     let faults = Property::of(categories).faults;
     let options = Options { machine: MachineModel::LP64, faults, ..Options::default() };
     let source = Source { name: "t.c".into(), text: format!("{PRELUDE}{text}") };
@@ -28,7 +36,10 @@ fn alarms(text: &str, categories: &[Category]) -> Option<BTreeSet<u32>> {
     let mut analyser = Analyser::with_domain(PointsTo::of(checked, &Tables::new(checked).into())?);
     analyser.refine(&Cx::unlimited(), FLOOR).unwrap();
     let alarms = analyser.alarms();
-    let guards = checked.guards.iter().filter(|guard| analyser.domain().decides(guard.fault));
+    let guards = checked
+        .guards
+        .iter()
+        .filter(|it| is_wanted(it.fault) && analyser.domain().decides(it.fault));
     let open = guards.filter(|guard| guard.target.is_some_and(|it| alarms.contains_key(&it)));
     let lines = open.map(|guard| checked.location(guard.span).line).collect();
     analyser.domain().is_valid().then_some(lines)
@@ -59,6 +70,15 @@ fn alarms_are_at_the_marked_lines() {
         }
     }
     assert!(failures.is_empty(), "{failures:#?}");
+}
+
+#[test]
+fn races_are_left_open_at_the_marked_lines() {
+    for (name, text) in programs("tests/it/programs") {
+        let marked = (1..).zip(text.lines()).filter(|(_, line)| line.contains("// RACE"));
+        let found = alarms_of(&text, &Category::DEFAULT, |fault| fault == Fault::DataRace);
+        assert_eq!(found, Some(marked.map(|it| it.0).collect()), "{name}");
+    }
 }
 
 #[test]

@@ -13,7 +13,7 @@ use algo_absint::{
     COARSE, Extent, FLOOR, HeadStart, Lines, PRECISIONS, PassResult, Reachable, Wanted,
 };
 use cfa::{Fault, PointId};
-use cpa_core::domain::Domain;
+use cpa_core::domain::{Domain, Spills};
 use cpa_core::{Check, CheckId, CheckKind, Convergence, Cx, Invariants, Outcome, Stop};
 use cpa_memory::MemoryDomain;
 use steps::Steps;
@@ -225,7 +225,9 @@ fn assess_passes(run: &mut Run<'_>, job: JobId) {
     run.queue[job].has_partial_results =
         passes <= 1 && !has_ended(Extent::Modular) && !is_in_fixpoint;
     let expected = STEPS_PER_EDGE * estimated_edges(run.decisions.checked) as u32;
-    let convergence = if passes == 0 && !is_in_fixpoint
+    let convergence = if awaits_fixpoint && has_ended(Extent::Modular) && is_on_cliff(run) {
+        Convergence::Diverging
+    } else if passes == 0 && !is_in_fixpoint
         || awaits_fixpoint && run.queue[job].account.steps < expected
     {
         Convergence::Converging
@@ -238,6 +240,13 @@ fn assess_passes(run: &mut Run<'_>, job: JobId) {
         Convergence::Unknown
     };
     run.queue[Kind::Passes].account.expect(convergence);
+}
+
+/// Whether the floor has lost all objects, and left many checks open. A fixpoint over the whole program then takes
+/// long, and proves little more than the modular pass.
+fn is_on_cliff(run: &Run<'_>) -> bool {
+    run.facts.results::<Spills>().any(|it| it.is_general)
+        && run.interpreted.alarms.len() > MANY_ALARMS
 }
 
 /// Whether so many checks are open that the campaign is likely to decide more of them than a refinement

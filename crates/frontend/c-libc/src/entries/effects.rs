@@ -92,13 +92,18 @@ impl<'e, C: Caller> Expansion<'e, '_, C> {
                 this.new_object(1, AllocKind::Heap);
             })?;
         }
+        self.set_variables(clauses)?;
+        self.change_state(clauses);
+        Some(result)
+    }
+
+    pub(super) fn set_variables(&mut self, clauses: &[&Clause]) -> Option<()> {
         for clause in clauses {
             if let Clause::Sets(variable, values) = clause {
                 self.set_variable(variable, values, clauses)?;
             }
         }
-        self.change_state(clauses);
-        Some(result)
+        Some(())
     }
 
     /// Gives a variable of the library one of the `values`, or any value if there are none.

@@ -366,6 +366,7 @@ impl<'e, 'c, C: Caller> Expansion<'e, 'c, C> {
             if let Clause::Unsupported(reason) = clause {
                 let later = clauses.iter().map(|clause| LaterEffect::of(clause)).max();
                 self.refuse(reason, later.unwrap_or(LaterEffect::None));
+                self.set_variables(clauses)?;
                 return Some(self.any_result());
             }
         }

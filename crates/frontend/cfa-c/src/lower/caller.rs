@@ -57,7 +57,11 @@ impl<'a> Caller for Construct<'_, 'a, Call<'_, 'a>> {
         fn write_global(name: &str, value: Option<Val>) = write_global;
         fn end_process(name: &str) = end_process;
         fn refuse_call(call: cfa::Construct, values: &[Val]) = refuse_call;
-        fn note_protection(pointer: cfa::ExprId) = note_protection;
+        fn note_protection(pointer: cfa::ExprId, keeps_reads: bool) = note_protection;
+    }
+
+    fn note_executable_pages(&mut self) {
+        self.lower.memory.maps_code = true;
     }
 
     fn room_in_member(&mut self, arg: ExprRef, pointer: ExprId) -> Option<ExprId> {

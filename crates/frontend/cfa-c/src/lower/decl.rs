@@ -2,6 +2,7 @@
 //! Lowering of declarations in blocks, of the lengths of arrays, and of static initialisers.
 
 use c_sema::initialisers::flexible_room;
+use c_sema::layout::leads_to_function;
 use c_sema::{Declaration, DeclarationId, DeclarationKind, RuntimeOperand, TypeSite};
 use cfa::ExprId;
 use cfa::ir::{BinOp, HavocOrigin, Op};
@@ -136,6 +137,9 @@ impl<'a> Lower<'a> {
         let ops = self.captured(|lower| match init {
             _ if lower.object_of(binding).is_some_and(|object| object.table.is_some()) => {}
             _ if rank == Rank::Declared && lower.installed_header_at(range).is_some() => {
+                if !leads_to_function(&ty, lower.records) {
+                    lower.memory.library_variables.insert(lower.span(range));
+                }
                 lower.set_by_library(name, &place, &ty, range);
                 lower.normalise_booleans(&place, &ty, range);
             }
@@ -164,6 +168,10 @@ impl<'a> Lower<'a> {
             Some(init) => lower.initialise(&place, &ty, init, true, range),
         });
         let init = Init { ops, rank, span: self.span(range) };
+        // The library uses the program's definition of one of its variables.
+        if rank > Rank::Declared && c_libc::names::GLOBALS.iter().any(|&(known, _)| known == name) {
+            self.memory.library_variables.insert(init.span);
+        }
         match known {
             Some(at) => self.inits[at] = init,
             None => {

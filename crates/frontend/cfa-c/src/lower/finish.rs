@@ -74,6 +74,8 @@ impl Lower<'_> {
             members: memory.members,
             alignments: memory.alignments,
             behaviours,
+            library_variables: memory.library_variables,
+            maps_code: memory.maps_code,
             standard_streams: memory.standard_streams,
             stream_allocator: memory.stream_allocator,
             thread_locals: memory.thread_locals,

@@ -196,6 +196,7 @@ impl Lower<'_> {
                     .map(|addr| Val::Int(addr, Type::Pointer(Type::Void.into()))),
                 Initial::Unmodelled => None,
             };
+            self.memory.library_variables.insert(self.inits[at].span);
             self.inits[at].ops = self.captured(|lower| match initial {
                 Initial::Value(0) => lower.static_zero(&lvalue.place, &lvalue.ty, (0, 0)),
                 _ => lower.write_global(name, value, (0, 0)),

@@ -49,6 +49,10 @@ pub(super) struct Memory {
     pub(super) alignments: FxHashMap<usize, u64>,
     /// See [`cfa::Module::members`].
     pub(super) members: cfa::Members,
+    /// See [`cfa::Module::library_variables`].
+    pub(super) library_variables: FxHashSet<cfa::Span>,
+    /// See [`cfa::Module::maps_code`].
+    pub(super) maps_code: bool,
     pub(super) standard_streams: Vec<ObjectId>,
     pub(super) stream_allocator: Option<FuncId>,
     /// The objects of which each thread has its own copy. See [`cfa::Module::thread_locals`].

@@ -20,12 +20,13 @@ use super::{Lower, Val};
 const MAX_BOOLEANS: usize = 1024;
 
 impl<'a> Lower<'a> {
-    /// Records that the pages at `pointer` may be inaccessible from here on.
-    pub(super) fn note_protection(&mut self, pointer: ExprId, range: Range) {
+    /// Records that the pages at `pointer` may be inaccessible from here on; only to writes if it `keeps_reads`.
+    pub(super) fn note_protection(&mut self, pointer: ExprId, keeps_reads: bool, range: Range) {
         if self.checks.has_memory() && self.is_evaluated() {
             let known = self.annotations.last_protected;
             let ghost = self.note_inaccessible(known, "(protected)", pointer, range);
             self.annotations.last_protected = Some(ghost);
+            self.annotations.protects_from_reads |= !keeps_reads;
         }
     }
 
@@ -50,6 +51,8 @@ impl<'a> Lower<'a> {
     /// A call of a function that has neither a body nor a model. Unless it has an entry or belongs to
     /// a library, its result is an input.
     pub(super) fn undefined(&mut self, call: &Call<'_, 'a>, values: &[Val]) -> Val {
+        let (mut out, description) = self.library_call(call);
+        c_libc::note_mapped_code(&mut out, &description, values);
         if let Some(result) = self.call_entry(call, values) {
             return result;
         }
@@ -184,7 +187,8 @@ impl<'a> Lower<'a> {
     /// Emits an unsupported call. It may end the process, and at any time call the functions that it
     /// finds from `values`.
     pub(super) fn refuse_call(&mut self, mut call: Construct, values: &[Val], range: Range) {
-        if values.iter().any(|value| matches!(value.pointee(), Some(Type::Function(_)))) {
+        let is_function = |value: &Val| matches!(value.pointee(), Some(Type::Function(_)));
+        if values.iter().any(is_function) && !call.calls_meanwhile() {
             call = call.interfering();
         }
         if call.is_foreign() && call.may_interfere() {

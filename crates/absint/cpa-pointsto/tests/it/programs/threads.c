@@ -2,10 +2,10 @@
 int pthread_create(unsigned long *, const void *, void *(*)(void *), void *);
 int position, mode, table[4], *block;
 static void *work(void *given) {
-  position = 9;
-  mode = 3;
-  *(int *)given = 0; // ALARM
-  free(block); // ALARM
+  position = 9; // RACE
+  mode = 3; // RACE
+  *(int *)given = 0; // RACE // ALARM
+  free(block); // RACE // ALARM
   return 0;
 }
 int main(void) {
@@ -15,9 +15,9 @@ int main(void) {
   *own = 0;
   block = own;
   pthread_create(&thread, 0, work, &local);
-  if (position < 4) table[position] = 0; // ALARM
-  int copy = position;
-  if (copy < 4) table[copy] = table[mode];
-  *own = 1; // ALARM
-  *own = 2; // ALARM
+  if (position < 4) table[position] = 0; // RACE // ALARM
+  int copy = position; // RACE
+  if (copy < 4) table[copy] = table[mode]; // RACE
+  *own = 1; // RACE // ALARM
+  *own = 2; // RACE // ALARM
 }
