@@ -107,6 +107,33 @@ int main(void) {
 }
 
 #[test]
+fn a_call_may_write_through_a_constant_structure() {
+    assert_open_lines(
+        "#include <sys/ioctl.h>
+static int answer;
+static const struct { int *to; } request = {&answer};
+int main(void) {
+  ioctl(0, 0x12345678, &request); // OPEN
+  return counts[answer]; // OPEN
+}",
+    );
+}
+
+#[test]
+fn a_call_may_write_through_a_member_that_the_program_never_reads() {
+    assert_open_lines(
+        "#include <sys/ioctl.h>
+int main(void) {
+  int answer = 0, **request = malloc(sizeof *request);
+  if (!request) return 1;
+  *request = &answer;
+  ioctl(0, 0x12345678, request); // OPEN
+  return counts[answer]; // OPEN
+}",
+    );
+}
+
+#[test]
 fn a_check_that_always_fails_takes_back_no_proof() {
     let program = "#include <stdio.h>
 char name[64];

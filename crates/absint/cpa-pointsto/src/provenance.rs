@@ -2,7 +2,7 @@
 //! The addresses from which a number is computed.
 //!
 //! A pointer that is made from a number reaches only the objects whose addresses have flowed into that number, by
-//! conversions, arithmetic or copies of bytes. This is the model PVI of Memarian et al. (2019), with sets of objects.
+//! conversions, arithmetic or copies of bytes.
 
 use cfa::VarId;
 
@@ -52,11 +52,11 @@ impl Value {
 impl Transfer<'_> {
     /// The [pointer](Self::pointer) `slot`, through which the program accesses, releases or calls something.
     pub(crate) fn used_pointer(&mut self, path: &Path, slot: Slot) -> Value {
-        // An unknown format tries each argument as a pointer.
         let pointer = path.state[slot].as_pointer(self.memory.word);
         let is_unmodelled = pointer.flags & Flags::WILD == Flags::FORGED
             && pointer.targets.is_empty()
             && pointer.sources.is_empty();
+        // An unknown format tries each argument as a pointer.
         if (pointer.is_numeric() || is_unmodelled)
             && !self.syntax.unchecked_calls.contains(&self.memory.spills.span)
         {

@@ -88,7 +88,7 @@ pub(crate) fn refuse_call(out: &mut impl Caller, mut call: Construct, values: &[
     clobber_errno(out);
     overwrite_arguments(out, values);
     if keeps_to_arguments {
-        query_hidden_pointers(out, values);
+        query_addresses(out, values);
     }
     call_back(out, values);
 }
@@ -114,14 +114,21 @@ fn overwrite_arguments(out: &mut impl Caller, values: &[Val]) {
     }
 }
 
-/// Asks for the object of each address that an unsupported call may get in an integer, a `va_list` or a structure.
-fn query_hidden_pointers(out: &mut impl Caller, values: &[Val]) {
+/// Asks for the object of each address that an unsupported call may get in an integer, a `va_list` or a structure. So too for
+/// each pointer, since a constant object is not overwritten, but may lead to others.
+fn query_addresses(out: &mut impl Caller, values: &[Val]) {
     let word = out.machine().size_type();
     for value in values {
         let addresses = match *value {
             Val::Int(list, Type::VaList) => {
                 for_each_pointer(out, list, |out, pointer| _ = out.query(Query::Object, pointer));
                 continue;
+            }
+            Val::Int(pointer, Type::Pointer(ref target))
+                if !matches!(**target, Type::Function(_))
+                    && out.exprs().as_const(pointer) != Some(0) =>
+            {
+                vec![pointer]
             }
             Val::Int(number, Type::Int(_))
                 if out.exprs().ty(number).bits >= word.bits

@@ -32,7 +32,7 @@ pub(crate) fn keep_sent_addresses(module: &Module, partition: &mut Partition) {
             && module.objects[object.index()].is_exposed
         {
             let region = region_of.entry(object).or_insert_with(|| {
-                partition.regions.push(region_without_loads(object));
+                partition.regions.push(region_without_loads(vec![object]));
                 RegionId::new(partition.regions.len() - 1)
             });
             regions.push(*region);
@@ -40,12 +40,30 @@ pub(crate) fn keep_sent_addresses(module: &Module, partition: &mut Partition) {
     }
 }
 
-/// A region for the bytes of an object that are never loaded.
-fn region_without_loads(object: ObjectId) -> Region {
+/// Keeps the dead stores that may put an address where an unsupported call finds it, as in a `struct iovec`.
+pub(crate) fn keep_passed_addresses(module: &Module, partition: &mut Partition) {
+    let (word, mut region) = (module.machine.size_type(), None);
+    for (&at, regions) in &mut partition.of_edges {
+        if regions.is_empty()
+            && let Op::Store { value, .. } = module.graph.edges[at].op
+            && module.exprs.ty(value).bits >= word.bits
+            && module.exprs.as_const(value).is_none()
+        {
+            regions.push(*region.get_or_insert_with(|| {
+                let objects = (0..module.objects.len()).map(ObjectId::new).collect();
+                partition.regions.push(Region { others: true, ..region_without_loads(objects) });
+                RegionId::new(partition.regions.len() - 1)
+            }));
+        }
+    }
+}
+
+/// A region for the bytes of some `objects` that are never loaded.
+fn region_without_loads(objects: Vec<ObjectId>) -> Region {
     Region {
         width: None,
         zeroed: false,
-        objects: vec![object],
+        objects,
         others: false,
         offsets: Offsets::ALL,
         shadow: false,

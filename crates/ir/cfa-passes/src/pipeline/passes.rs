@@ -427,6 +427,11 @@ fn regions(State { module, sites, results, .. }: &mut State<'_>) -> PassResult {
     if sites.calls.iter().any(|(name, ..)| module.has_behaviour(name, cfa::Behaviour::SendsBytes)) {
         regions::keep_sent_addresses(module, &mut results.partition);
     }
+    let keeps_to_arguments =
+        |op: &Op| matches!(op, Op::Unsupported { construct } if construct.keeps_to_arguments());
+    if module.graph.edges.iter().any(|edge| keeps_to_arguments(&edge.op)) {
+        regions::keep_passed_addresses(module, &mut results.partition);
+    }
     results.dead_stores = regions::assign(module, &results.partition);
     Ok(())
 }
