@@ -61,7 +61,7 @@ pub(crate) struct Answer {
 pub(crate) struct EditedLines {
     pub(crate) analysed: Vec<Place>,
     pub(crate) not_analysed: Vec<Place>,
-    /// Whether a varied call has executed one of them.
+    /// Whether varied calls have executed the change in each of their functions.
     pub(crate) is_varied: bool,
 }
 

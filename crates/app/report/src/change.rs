@@ -78,7 +78,7 @@ pub struct ChangedLines {
     pub not_analysed: Vec<Place>,
     /// The lines that are deleted without a replacement.
     pub deleted: usize,
-    /// Whether the search has varied a call of a unit test, or one in a real state, that executes any of them.
+    /// Whether the search has varied a call of a unit test, or one in a real state, in each changed function.
     pub is_varied: bool,
 }
 

@@ -99,6 +99,11 @@ impl ChangedCode {
         }
     }
 
+    /// Whether more than one function is changed.
+    pub fn has_several_functions(&self) -> bool {
+        self.is_changed.iter().filter(|&&is_changed| is_changed).nth(1).is_some()
+    }
+
     /// The changed functions whose arguments may be varied.
     pub fn functions(&self) -> impl Iterator<Item = FuncId> {
         let takes_any = |it: &Rc<Signature>| !it.parameters.is_empty() && !it.is_variadic;

@@ -108,7 +108,7 @@ impl Target {
 }
 
 impl States {
-    /// `None` unless the `plan` has a change with a function whose arguments may be varied.
+    /// `None` unless the `plan` changes several functions, or one whose arguments may be varied.
     pub(super) fn new(context: &mut Context, plan: &Plan) -> Option<Self> {
         let change = plan.change.as_ref().filter(|_| !plan.has_choices())?;
         let compiled = context.executor.complete.machine().code();
@@ -127,7 +127,7 @@ impl States {
             })
         };
         let targets = Vec::from_iter(code.functions().filter_map(target).take(MAX_FUNCTIONS));
-        (!targets.is_empty()).then(|| Self {
+        (!targets.is_empty() || code.has_several_functions()).then(|| Self {
             plan: plan.without_test_cases(),
             code: code.into(),
             targets: context.subscribe(Targets(targets)),
@@ -177,8 +177,8 @@ impl Strategy for States {
     fn report(&self, report: &mut Report) {
         let targets = &self.targets.borrow().0;
         // A scenario that executes one changed function says nothing about another.
-        report.varies_change &= targets.len() == 1;
+        report.varies_change &= !self.code.has_several_functions();
         report.varies_change |=
-            targets.len() < MAX_FUNCTIONS && targets.iter().all(|it| it.is_varied);
+            (1..MAX_FUNCTIONS).contains(&targets.len()) && targets.iter().all(|it| it.is_varied);
     }
 }
