@@ -96,3 +96,9 @@ pub use summary::{CoveredLine, Draft, StatedAssumption, Summary, UsedContract};
 pub use type_invariant::describe_failed_step;
 pub use verdict::{EXIT_INCOMPLETE, EXIT_OPEN, EXIT_VIOLATED, VerdictLine};
 pub use violation::{ALLOCATION_ROLE, CALLER_ROLE, MAX_CALLERS, Violation};
+
+/// A number with a noun in the singular or plural.
+pub fn count(number: impl ToString, noun: &str) -> String {
+    let number = number.to_string();
+    format!("{number} {noun}{}", if number == "1" { "" } else { "s" })
+}

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 
 use cfa::{AllocKind, Declaration, Program, Role, Span, source_name};
 
+use crate::count;
 use crate::source::is_word;
 
 /// The minimum number of unused bytes that the interpreter leaves between two objects.
@@ -64,11 +65,7 @@ impl<'a> Objects<'a> {
                 format!("<object of line {}>", program.location(span).line)
             }
         };
-        if addr == *base {
-            start
-        } else {
-            format!("{start} + {}", count((addr - base).into(), "byte"))
-        }
+        if addr == *base { start } else { format!("{start} + {}", count(addr - base, "byte")) }
     }
 }
 
@@ -112,9 +109,4 @@ pub(crate) fn identifier(program: &Program, declaration: &Declaration) -> Option
     let end = text.floor_char_boundary(visible.start as usize + name.len());
     let start = text[..end].rmatch_indices(&**name).map(|(at, _)| at).find(is_whole)? as u32;
     Some(Span { start, end: start + name.len() as u32, ..*visible })
-}
-
-/// A number with a noun in the singular or plural.
-pub(crate) fn count(number: i128, noun: &str) -> String {
-    format!("{number} {noun}{}", if number == 1 { "" } else { "s" })
 }

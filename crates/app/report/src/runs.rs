@@ -8,8 +8,8 @@ use serde::Serialize;
 use serde_json::{Value, json};
 
 use crate::checks::CheckResult;
+use crate::count;
 use crate::lcov::FileCoverage;
-use crate::objects::count;
 
 /// The most lines of a reproducing program that are shown.
 const MAX_PROGRAM_LINES: usize = 60;
@@ -137,7 +137,7 @@ pub struct Runs {
     pub files: BTreeMap<String, FileCoverage>,
     /// Whether the program is a unit test, whose proofs hold only for its own values.
     pub is_unit_test: bool,
-    /// Whether the search has varied a call of a unit test, or one in a real state, that executes the change.
+    /// Whether the search has varied a call of a unit test, or one in a real state, in each changed function.
     pub varies_change: bool,
 }
 
@@ -167,12 +167,12 @@ impl Runs {
     /// The lines of the printed result. With `lists_open`, they name the open lines that no run has reached.
     pub(crate) fn text(&self, checks: &[CheckResult], lists_open: bool) -> Vec<String> {
         let ((reached, all), unreached) = (self.reached_and_all(), self.unreached(checks));
-        let runs = count(self.count.into(), "run");
+        let runs = count(self.count, "run");
         let mut lines = vec![format!("Tested: {runs} reached {reached} of {all} lines with code")];
         if unreached.is_empty() {
             return lines;
         }
-        let open_lines = count(unreached.len() as i128, "open line");
+        let open_lines = count(unreached.len(), "open line");
         if !lists_open {
             lines[0] += &format!(", and missed {open_lines}");
             return lines;

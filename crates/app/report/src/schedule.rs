@@ -112,7 +112,7 @@ pub(crate) fn explain(
         related.extend(event.locks.iter().map(|&call| (call, taken.clone())));
         match event.locks.len() {
             0 => "no lock".to_owned(),
-            count => crate::objects::count(count as i128, "lock"),
+            count => crate::count(count, "lock"),
         }
     };
     let mut others = Vec::new();

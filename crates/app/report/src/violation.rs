@@ -9,9 +9,10 @@ use cpa_core::{Check, CheckKind, Counterexample};
 use itertools::Itertools;
 use program_interp::{Interpreter, PossibleViolation};
 
+use crate::count;
 use crate::final_state::final_state;
 use crate::needs::{Condition, conditions};
-use crate::objects::{Origin, count, identifier, resolve};
+use crate::objects::{Origin, identifier, resolve};
 use crate::path::{PathStep, Tracer};
 use crate::runs::{Priority, Reproducer};
 use crate::schedule::{self, ScheduledStep};
@@ -162,7 +163,7 @@ impl Violation {
             [] => "if unmodelled values suit it".into(),
             [only] => format!("if {}", only.text),
             [others @ .., last] => {
-                format!("if {} (and {})", last.text, count(others.len() as i128, "more condition"))
+                format!("if {} (and {})", last.text, count(others.len(), "more condition"))
             }
         }
     }
@@ -381,7 +382,7 @@ impl<'a> Explainer<'a> {
     /// Describes the object at an address, and records where its lifetime begins and ends.
     fn object(&mut self, base: i128, fault: Fault) -> Option<String> {
         let object = self.tracer.objects.all.get(&(base as u64))?;
-        let size = count(object.size.into(), "byte");
+        let size = count(object.size, "byte");
         if let Some(declaration @ Declaration { name, visible, .. }) =
             object.declaration(self.program)
         {

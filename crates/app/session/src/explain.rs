@@ -62,26 +62,25 @@ fn spills(results: &Results<'_>) -> Vec<String> {
     let (checked, found) =
         (results.ledger.loaded.checked(), results.ledger.facts.results::<Spills>().last());
     let all = found.iter().flat_map(|spills| &spills.list);
-    let causes = all.filter(|it| it.usage != Use::StoreInEscaped && checked.is_users(it.span));
-    let causes = Vec::from_iter(causes);
-    // An operation that loses next to nothing would hide the others.
-    let least = causes.iter().map(|it| it.objects).max().unwrap_or(0) / MINOR_SPILL;
     let describe = |&Spill { span, usage, objects }: &Spill| {
         let operation = match usage {
-            Use::Store | Use::StoreInEscaped => {
-                "a store through a pointer whose object is not known"
-            }
+            // It only follows from an earlier loss.
+            Use::StoreInEscaped => return None,
+            Use::Store => "a store through a pointer whose object is not known",
             Use::Release => "the release of a pointer whose object is not known",
             Use::Call => "a call through a pointer whose function is not known",
             Use::Unsupported => "an unsupported operation",
             Use::Exposure => "an address that goes where it is not followed",
             Use::Size => "a pointer with too many targets",
         };
-        let plural = if objects == 1 { "" } else { "s" };
-        format!("  {}: {operation}, for {objects} object{plural}", checked.location(span))
+        let (place, lost) = (checked.location(span), report::count(objects, "object"));
+        Some((objects, format!("  {place}: {operation}, for {lost}")))
     };
-    let first = causes.into_iter().filter(|it| it.objects >= least).take(MAX_SPILLS);
-    let mut lines = Vec::from_iter(first.map(describe));
+    let causes = Vec::from_iter(all.filter(|it| checked.is_users(it.span)).filter_map(describe));
+    // An operation that loses next to nothing would hide the others.
+    let least = causes.iter().map(|&(objects, _)| objects).max().unwrap_or(0) / MINOR_SPILL;
+    let first = causes.into_iter().filter(|&(objects, _)| objects >= least).take(MAX_SPILLS);
+    let mut lines = Vec::from_iter(first.map(|(_, line)| line));
     if !lines.is_empty() {
         lines.insert(0, "The contents of objects were first lost at:".into());
     }

@@ -96,12 +96,13 @@ impl<'a> Run<'a> {
             let searched = Vec::from_iter(check.targets.iter().filter(is_left));
             let blocked_at = if self.interpreted.dead.contains(&check.id) {
                 let direct = check.tests.iter().find_map(|&test| cut_off.of(test));
+                // A call that violates its precondition may have any effect.
+                let follows_failure = match direct {
+                    Some(failing) => failing.kind != CheckKind::Fault(Fault::Precondition),
+                    None => earlier.is_some_and(|blocker| blocker.cause == Cause::Violation),
+                };
                 match (direct, earlier) {
-                    // A call that violates its precondition may have any effect.
-                    (Some(failing), _)
-                        if failing.kind != CheckKind::Fault(Fault::Precondition)
-                            && was_proved_live(check) =>
-                    {
+                    _ if follows_failure && was_proved_live(check) => {
                         hiding.get(&check.id).map(|other| other.span)
                     }
                     (Some(failing), _) => Some(failing.span),
@@ -111,11 +112,6 @@ impl<'a> Run<'a> {
                             self.dead.insert(check.id, DeadCode::IfChecksHold);
                         }
                         hider.map(|other| other.span)
-                    }
-                    (None, Some(blocker))
-                        if blocker.cause == Cause::Violation && was_proved_live(check) =>
-                    {
-                        hiding.get(&check.id).map(|other| other.span)
                     }
                     (None, Some(blocker)) => Some(blocker.span),
                     (None, None) => {

@@ -5,10 +5,10 @@ use baseline::{Judgement, Standing};
 use itertools::Itertools;
 use plain_text::one_line;
 
-use super::review::count;
 use super::{Style, some_of};
 use crate::change::{Change, ChangedLines, Difference, Unlifted};
 use crate::checks::CheckResult;
+use crate::count;
 use crate::escaping::escape_lines;
 use crate::questions::OpenQuestion;
 use crate::reviewed::KEYWORD;

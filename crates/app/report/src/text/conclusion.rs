@@ -8,8 +8,9 @@ use itertools::Itertools;
 
 use super::Style;
 use super::assumptions::is_standing;
-use super::review::{count, wrap};
+use super::review::wrap;
 use crate::checks::{Cause, CheckResult};
+use crate::count;
 use crate::review::{LineCounts, Review};
 use crate::root_cause::Finding;
 use crate::runs::Priority;

@@ -5,6 +5,7 @@ use itertools::Itertools;
 
 use super::{MAX_LINES, Style};
 use crate::checks::{CheckResult, Status};
+use crate::count;
 use crate::review::{CauseGroup, LineCounts, Origin, Review};
 use crate::summary::Draft;
 
@@ -150,10 +151,6 @@ pub(super) fn drafts(drafts: &[Draft]) -> Vec<String> {
     }
     lines.push(String::new());
     lines
-}
-
-pub(super) fn count(number: usize, noun: &str) -> String {
-    format!("{number} {noun}{}", if number == 1 { "" } else { "s" })
 }
 
 /// A paragraph whose lines start with `indent`, and all but the first with two more blanks.
