@@ -11,7 +11,7 @@ use std::sync::Arc;
 use algo_concolic::INSTRUCTION_COST;
 use cfa::{Fault, Span};
 use cfa_passes::World;
-use cfa_vm::{Code, Races, SharedObserver};
+use cfa_vm::{Code, Failure, FailureKind, Races, SharedObserver};
 use concrete_libc::{Ending, Options, Process};
 use cpa_core::Cx;
 use steps::{Steps, Stopwatch};
@@ -62,6 +62,8 @@ pub(crate) struct Executor {
     /// The program with all guards. `focused` omits the guards of proved checks.
     pub(crate) complete: Process,
     pub(crate) focused: Process,
+    /// The program with its objects at other addresses, once it is needed.
+    relocated: Option<Process>,
     /// Whether the program reads forever if its input is empty. It is then likely to do so at the end of most mutants.
     pub(crate) spins_without_input: bool,
     /// The number of the runs that have searched for coverage or failures.
@@ -89,6 +91,7 @@ impl Executor {
             is_modelled: plan.executable.world != World::Concrete,
             complete,
             focused,
+            relocated: None,
             spins_without_input: false,
             runs: 0,
         })
@@ -100,6 +103,32 @@ impl Executor {
         if let Ok(process) = new_process(&self.limits, code.into(), &self.options) {
             self.focused = process;
         }
+    }
+
+    /// Whether `case` gets to its `failure` only through an address that it has guessed: with the objects at other
+    /// addresses, an earlier access fails. `work` is that of the failing run.
+    pub(crate) fn guesses_address(
+        &mut self,
+        case: &Rc<TestCase>,
+        failure: &Failure,
+        work: u64,
+    ) -> bool {
+        if self.relocated.is_none() {
+            let code = self.complete.machine().code().relocated();
+            self.relocated = new_process(&self.limits, code.into(), &self.options).ok();
+        }
+        let Some(process) = &mut self.relocated else { return false };
+        run(process, case, work + MUTANT_WORK);
+        let failures = process.machine().failures();
+        let is_stray = |it: &Failure| {
+            matches!(
+                it.kind,
+                FailureKind::Fault(
+                    Fault::InvalidPointer | Fault::OutOfBoundsRead | Fault::OutOfBoundsWrite
+                )
+            )
+        };
+        failures.iter().all(|it| it.span != failure.span) && failures.last().is_some_and(is_stray)
     }
 
     /// The test case of the latest mutant, with the values that its run has got.

@@ -46,6 +46,7 @@ pub struct Code {
     pub(crate) thread_locals: Vec<cfa::ObjectId>,
     pub(crate) thread_globals: Vec<Global>,
     pub(crate) globals: FxHashMap<VarId, Global>,
+    pub(crate) layout: crate::layout::Layout,
     /// The address of each declared object with static storage duration.
     pub(crate) addresses: Vec<Address>,
     pub(crate) counters: usize,

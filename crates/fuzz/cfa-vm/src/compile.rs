@@ -91,6 +91,20 @@ struct FunctionState {
 impl Code {
     /// Compiles a program without the guards that `is_skipped` accepts. Accesses are always checked.
     pub fn new(executable: Arc<Executable>, is_skipped: &dyn Fn(Span, Fault) -> bool) -> Self {
+        let layout = Layout::of(executable.module.machine);
+        Self::with_layout(executable, is_skipped, layout)
+    }
+
+    /// The program with all guards, and with all objects at other addresses. They keep their order.
+    pub fn relocated(&self) -> Self {
+        Self::with_layout(Arc::clone(&self.executable), &|_, _| false, self.layout.relocated())
+    }
+
+    fn with_layout(
+        executable: Arc<Executable>,
+        is_skipped: &dyn Fn(Span, Fault) -> bool,
+        layout: Layout,
+    ) -> Self {
         let module = &executable.module;
         steps::charge(COMPILED_EDGE_COST, module.graph.edges.len());
         let mut in_degrees = vec![0; module.graph.len()];
@@ -129,7 +143,8 @@ impl Code {
                     .collect(),
                 thread_globals: Vec::new(),
                 globals: FxHashMap::default(),
-                addresses: Layout::of(module.machine).place_declared(module),
+                layout,
+                addresses: layout.place_declared(module),
                 counters: 0,
             },
             span: Span::default(),

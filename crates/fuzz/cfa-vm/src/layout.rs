@@ -16,16 +16,24 @@ const MIN_ALIGNMENT: u64 = 64;
 pub(crate) struct Layout {
     window_bits: u32,
     address_bits: u32,
+    /// Selects where the objects lie in their windows.
+    salt: u32,
 }
 
 impl Layout {
     /// The windows have 128 MiB on a 64-bit target, 32 KiB on a 32-bit one, and otherwise 32 bytes.
     pub(crate) fn of(machine: MachineModel) -> Self {
-        match machine.pointer_bits {
-            64 => Self { window_bits: 27, address_bits: 47 },
-            32 => Self { window_bits: 15, address_bits: 32 },
-            address_bits => Self { window_bits: 5, address_bits },
-        }
+        let (window_bits, address_bits) = match machine.pointer_bits {
+            64 => (27, 47),
+            32 => (15, 32),
+            address_bits => (5, address_bits),
+        };
+        Self { window_bits, address_bits, salt: 0 }
+    }
+
+    /// The same windows, with each object at another place in its own.
+    pub(crate) fn relocated(self) -> Self {
+        Self { salt: self.salt + 1, ..self }
     }
 
     /// The size of a window in bytes.
@@ -45,7 +53,7 @@ impl Layout {
     /// Where the object in a window starts: between one and three eighths into it.
     pub(crate) fn start_in(self, window: usize, align: u64) -> Address {
         let eighth = self.window_size() / 8;
-        let hash = (window as u64).wrapping_mul(0x9e37_79b9_7f4a_7c15);
+        let hash = (window as u64 + u64::from(self.salt)).wrapping_mul(0x9e37_79b9_7f4a_7c15);
         let scattered = hash >> (u64::BITS + 2 - self.window_bits);
         let align = align.max(MIN_ALIGNMENT).min(eighth).next_power_of_two();
         ((window as u64) << self.window_bits) + ((eighth + scattered) & !(align - 1))

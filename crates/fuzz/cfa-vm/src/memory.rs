@@ -212,7 +212,7 @@ impl Memory {
     /// writable until they are [sealed](Self::seal).
     pub(crate) fn new(code: &Code) -> Self {
         let Executable { module, symbols, world, .. } = &*code.executable;
-        let layout = Layout::of(module.machine);
+        let layout = code.layout;
         let mut objects = vec![Object::default(); FIRST_WINDOW];
         for (index, declared) in module.objects.iter().enumerate() {
             let (id, storage) = (ObjectId::new(index), Storage::Object(ObjectId::new(index)));

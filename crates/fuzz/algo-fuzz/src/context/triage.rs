@@ -49,6 +49,16 @@ impl Context {
             {
                 continue;
             }
+            let is_mutant = matches!(origin, Origin::Mutant { .. } | Origin::LongMutant);
+            if is_new
+                && is_mutant
+                && !self.executor.is_modelled
+                // Only the complete program has a detector of races.
+                && failure.kind != FailureKind::Fault(Fault::DataRace)
+                && self.executor.guesses_address(case, failure, work)
+            {
+                continue;
+            }
             let failed =
                 FailedRun { case, failure, failed_call, work, end, choices: Some(&choices) };
             let old_behaviour = self
